@@ -95,15 +95,12 @@ EOF
 @test "install: the manual pages render without a warning" {
   pages=("$usr"/share/man/man*/*)
   assert [ "${#pages[@]}" -ge 3 ]
-  if type -P mandoc > /dev/null; then
-    run -0 mandoc -T lint -W warning "${pages[@]}"
-    assert_output ""
-  fi
+  run -0 mandoc -T lint -W warning "${pages[@]}" # bin/setup test installs it
+  assert_output ""
   if type -P groff > /dev/null; then
     for page in "${pages[@]}"; do
       run -0 groff -man -Tutf8 -ww -z "$page"
       assert_output ""
     done
   fi
-  type -P mandoc > /dev/null || type -P groff > /dev/null || skip "neither mandoc nor groff here"
 }
