@@ -9,8 +9,9 @@
 #include "base/pace.h"
 #include "comms/bulk.h"
 #include "comms/fragment.h"
+#include "comms/peers.h"
 
-enum { RAFT_BULK_LINKS_MAX = RAFT_NODES_MAX + RAFT_BULK_CLIENTS_MAX };
+enum { RAFT_BULK_LINKS_MAX = RAFT_NODES_MAX + RAFT_PEERS_SENDERS_MAX + RAFT_BULK_CLIENTS_MAX };
 
 /* A packet that waits in a queue. */
 struct raft_bulk_queued {

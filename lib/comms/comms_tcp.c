@@ -3,7 +3,8 @@
  * Comms over TCP, for networks that drop or limit UDP.
  *
  * Messages between nodes go from the node that connected (tcp_links.h) to the one that accepted
- * (tcp_listener.h). A client sends its requests on one connection and gets the replies there.
+ * (tcp_listener.h). A client sends its requests on one connection and gets the replies there. So
+ * does a node whose address is not known, or that has moved and is not reached at the known one.
  *
  * All descriptors are in one epoll descriptor, which the host's loop watches. The timer in it wakes
  * the loop in two cases: a read has left datagrams in memory, or it is time to accept connections
@@ -48,6 +49,7 @@ struct tcp_comms {
     uint32_t turn;    /* place in the listener's list that is served first */
     bool has_greeted; /* the other nodes (seal.h) */
     uint8_t outgoing[RAFT_PACKET_BYTES_MAX + RAFT_SEAL_BYTES];
+    uint8_t incoming[RAFT_STREAM_FRAME_MAX]; /* from a link */
 };
 
 static struct tcp_comms *cast_comms(struct raft_comms *comms)
@@ -57,18 +59,28 @@ static struct tcp_comms *cast_comms(struct raft_comms *comms)
 
 /* -- sending ------------------------------------------------------------------------------------*/
 
-/* Sends what prepare() has written; 0 bytes are counted as lost. */
+/* Sends what prepare() has written; 0 bytes are counted as lost. address: a connection on which the
+ * receiver can be answered; NULL = the one that a node has used last. */
 static void send_prepared(struct tcp_comms *self, const struct raft_packet *packet,
                           const struct raft_address *address, size_t bytes)
 {
     const struct raft_place *node = raft_peers_find(&self->net.peers, packet->to);
     const struct raft_span datagram = {.data = self->outgoing, .bytes = bytes};
-    if (bytes > 0 && node != NULL && node->id != self->net.peers.self) {
+    bool has_link = bytes > 0 && node != NULL && node->id != self->net.peers.self;
+    if (has_link) {
         raft_tcp_links_send(&self->links, node, packet, datagram);
-    } else if (bytes == 0 || packet->to != 0 ||
-               !raft_tcp_listener_send(&self->listener, address, datagram)) {
-        self->counts.lost++;
+        if (raft_tcp_links_is_connected(&self->links, node->id)) {
+            return;
+        }
     }
+    const struct raft_place *sender = raft_peers_find_sender(&self->net.peers, packet->to);
+    struct raft_address last;
+    if (address == NULL && sender != NULL) {
+        last = raft_tcp_listener_find(&self->listener, &sender->address);
+        address = &last;
+    }
+    bool is_sent = bytes > 0 && raft_tcp_listener_send(&self->listener, address, datagram);
+    self->counts.lost += !is_sent && !has_link;
 }
 
 /* Writes a packet to self->outgoing. Returns its size, or 0 if that is impossible. */
@@ -104,7 +116,7 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
             return;
         }
     }
-    send_prepared(self, packet, address, prepare(self, packet, address));
+    send_prepared(self, packet, packet->to == 0 ? address : NULL, prepare(self, packet, address));
 }
 
 static void spoil_packet(struct raft_comms *comms, const struct raft_packet *packet, uint64_t dice)
@@ -153,15 +165,23 @@ static bool verify_datagram(struct tcp_comms *self, const struct raft_tcp_inboun
                             struct raft_span datagram, const struct raft_datagram_header *header)
 {
     enum raft_drop drop = raft_peers_verify(&self->net.peers, datagram, header);
+    if (one != NULL && drop == RAFT_DROP_COUNT) {
+        (void)raft_peers_follow(&self->net.peers, header->from, &one->source); /* It has no link. */
+    }
     size_t bytes = raft_peers_answer(&self->net.peers, header, self->outgoing);
     if (bytes > 0) {
         const struct raft_packet answer = {
             .kind = RAFT_PACKET_MESSAGE, .to = header->from, .message.type = RAFT_MESSAGE_VOTE};
-        const struct raft_address client = name_client(self, one);
+        const struct raft_place *node = raft_peers_find(&self->net.peers, header->from);
+        struct raft_address back = {.bytes = 0};
+        if (one != NULL &&
+            (node == NULL || !raft_endpoint_has_host(&node->address, &one->source))) {
+            back = name_client(self, one);
+        }
         if (header->from != 0) {
             raft_tcp_links_hurry(&self->links, header->from);
         }
-        send_prepared(self, &answer, &client, bytes);
+        send_prepared(self, &answer, &back, bytes);
     }
     return drop == RAFT_DROP_COUNT && header->type != RAFT_DATAGRAM_GREETING;
 }
@@ -193,20 +213,21 @@ static enum raft_error change_keys(struct raft_comms *comms, const struct raft_k
     return RAFT_OK;
 }
 
+/* one is NULL for a datagram that came back on a link. No client uses those. */
 static void receive_datagram(struct tcp_comms *self, struct raft_tcp_inbound *one,
-                             struct raft_span datagram)
+                             const union raft_socket_address *source, struct raft_span datagram)
 {
     struct raft_datagram_header header;
     struct raft_packet packet;
     struct raft_address from = {.bytes = 0};
     size_t bytes = datagram.bytes;
-    if (raft_peers_check(&self->net.peers, &datagram, &one->source, &header) != RAFT_DROP_COUNT ||
-        !verify_datagram(self, one, datagram, &header) ||
+    if (raft_peers_check(&self->net.peers, &datagram, source, &header) != RAFT_DROP_COUNT ||
+        (one == NULL && header.from == 0) || !verify_datagram(self, one, datagram, &header) ||
         raft_peers_read(&self->net.peers, raft_datagram_body(datagram), &header, &packet) !=
             RAFT_DROP_COUNT) {
         return;
     }
-    bool is_first = raft_tcp_listener_prove(&self->listener, one);
+    bool is_first = one != NULL && raft_tcp_listener_prove(&self->listener, one);
     if (packet.from == 0) {
         from = name_client(self, one);
     } else if (is_first) {
@@ -230,7 +251,7 @@ static bool take_datagrams(struct tcp_comms *self, struct raft_tcp_inbound *one,
     while (*budget > left && self->net.receiver != NULL && next == RAFT_STREAM_DATAGRAM) {
         next = raft_stream_next(&one->stream, &datagram);
         if (next == RAFT_STREAM_DATAGRAM) {
-            receive_datagram(self, one, datagram);
+            receive_datagram(self, one, &one->source, datagram);
             (*budget)--;
         }
     }
@@ -267,12 +288,26 @@ static bool read_inbound(struct tcp_comms *self, struct raft_tcp_inbound *one, u
     return state == RAFT_STREAM_MORE;
 }
 
+/* Takes all that one read has brought, because epoll would not report a rest. */
+static void read_link(struct tcp_comms *self, uint32_t mark, uint32_t *budget)
+{
+    union raft_socket_address source;
+    size_t bytes;
+    while ((bytes = raft_tcp_links_take(&self->links, mark, self->incoming, &source)) > 0) {
+        if (self->net.receiver != NULL) {
+            receive_datagram(self, NULL, &source, (struct raft_span){self->incoming, bytes});
+        }
+        *budget -= *budget > 0;
+    }
+}
+
 /* Returns whether there may be more events at once. */
 static bool handle_event(struct tcp_comms *self, const struct epoll_event *event, uint32_t *budget)
 {
     uint32_t mark = event->data.u32;
     if (mark < MARK_LISTENER) {
         raft_tcp_links_run(&self->links, mark, event->events);
+        read_link(self, mark, budget);
         return false;
     }
     if (mark == MARK_TIMER) {

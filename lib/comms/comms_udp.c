@@ -75,11 +75,11 @@ static bool find_target(const struct udp_comms *self, const struct raft_packet *
 {
     *target = (struct raft_place){.id = packet->to};
     if (packet->to != 0) {
-        const struct raft_place *peer = raft_peers_find(&self->net.peers, packet->to);
+        const struct raft_place *peer = raft_peers_route(&self->net.peers, packet->to);
         if (peer != NULL) {
             *target = *peer;
         }
-        return peer != NULL && peer->id != self->net.peers.self;
+        return peer != NULL;
     }
     if (address == NULL || address->bytes == 0 || address->bytes > sizeof target->address) {
         return false;
@@ -346,7 +346,11 @@ static void receive_datagram(struct udp_comms *self, uint32_t slot)
         return;
     }
     enum raft_drop drop = raft_peers_verify(&self->net.peers, datagram, &header);
-    raft_peers_follow(&self->net.peers, &header, source);
+    raft_id replaced =
+        drop == RAFT_DROP_COUNT ? raft_peers_follow(&self->net.peers, header.from, source) : 0;
+    if (replaced != 0) {
+        forget_node(&self->net.base, replaced);
+    }
     size_t answer = raft_peers_answer(&self->net.peers, &header, self->outgoing);
     if (answer > 0) {
         send_outgoing(self, answer, &(struct raft_place){.address = *source});

@@ -17,6 +17,27 @@ const struct raft_place *raft_peers_find(const struct raft_peers *peers, raft_id
     return NULL;
 }
 
+const struct raft_place *raft_peers_find_sender(const struct raft_peers *peers, raft_id id)
+{
+    for (uint32_t i = 0; id != 0 && i < RAFT_PEERS_SENDERS_MAX; i++) {
+        if (peers->senders[i].id == id) {
+            return &peers->senders[i];
+        }
+    }
+    return NULL;
+}
+
+const struct raft_place *raft_peers_route(const struct raft_peers *peers, raft_id id)
+{
+    const struct raft_place *node = raft_peers_find(peers, id);
+    return id == peers->self ? NULL : node != NULL ? node : raft_peers_find_sender(peers, id);
+}
+
+bool raft_peers_is_removed(const struct raft_config *config, bool is_committed, raft_id id)
+{
+    return is_committed && raft_config_flags(config, id) == 0;
+}
+
 /* Without a key there is no seal. */
 static enum raft_error take_keys(struct raft_peers *peers,
                                  const struct raft_comms_udp_options *options, char *message,
@@ -98,6 +119,10 @@ enum raft_error raft_peers_introduce(struct raft_peers *peers, const struct raft
 
 void raft_peers_forget(struct raft_peers *peers, raft_id id)
 {
+    const struct raft_place *sender = raft_peers_find_sender(peers, id);
+    if (sender != NULL) {
+        peers->senders[sender - peers->senders].id = 0;
+    }
     for (uint32_t i = 0; i < peers->count; i++) {
         if (peers->nodes[i].id == id && id != peers->self) {
             peers->nodes[i] = peers->nodes[--peers->count];
@@ -173,17 +198,19 @@ size_t raft_peers_greet(struct raft_peers *peers, const struct raft_place *to, u
     return raft_sealed_finish(peers->seal, &party, buffer, RAFT_HEADER_BYTES);
 }
 
-/* A client must be on this machine. A node must send from its known address; with a key, its seal
- * says who it is. */
-static bool is_sender_fine(const struct raft_peers *peers,
-                           const struct raft_datagram_header *header,
-                           const union raft_socket_address *source)
+/* A client must be on this machine, and hears only the nodes that it has asked. A node that was
+ * introduced must send from that address; with a key, its seal says who it is. */
+bool raft_peers_admits(const struct raft_peers *peers, raft_id from,
+                       const union raft_socket_address *source)
 {
-    if (header->from == 0) {
+    if (from == 0) {
         return peers->self != 0 && raft_endpoint_is_loopback(source);
     }
-    const struct raft_place *node = raft_peers_find(peers, header->from);
-    return node != NULL && node->id != peers->self &&
+    const struct raft_place *node = raft_peers_find(peers, from);
+    if (node == NULL) {
+        return peers->self != 0;
+    }
+    return node->id != peers->self &&
            (peers->seal != NULL ||
             (peers->any_port ? raft_endpoint_has_host(&node->address, source)
                              : raft_endpoint_equals(&node->address, source)));
@@ -237,7 +264,7 @@ static enum raft_drop find_fault(struct raft_peers *peers, struct raft_span *dat
     if (node != NULL && !raft_endpoint_has_host(&node->address, source)) {
         peers->counters.moved = node->id;
     }
-    if (!is_sender_fine(peers, header, source)) {
+    if (!raft_peers_admits(peers, header->from, source)) {
         return RAFT_DROP_SENDER;
     }
     return is_type_fine(peers, header) ? RAFT_DROP_COUNT : RAFT_DROP_TYPE;
@@ -269,14 +296,35 @@ enum raft_drop raft_peers_verify(struct raft_peers *peers, struct raft_span data
     return count_drop(peers, raft_sealed_verify(peers->seal, datagram, header, &peers->verdict));
 }
 
-void raft_peers_follow(struct raft_peers *peers, const struct raft_datagram_header *header,
-                       const union raft_socket_address *source)
+/* Puts a sender first. It leaves its own place, or takes a free one, or that of the last one. */
+static raft_id note_sender(struct raft_peers *peers, const struct raft_place *sender)
 {
-    for (uint32_t i = 0; i < peers->count && peers->verdict.is_newest; i++) {
-        if (peers->nodes[i].id == header->from) {
-            peers->nodes[i].address = *source;
-        }
+    const struct raft_place *own = raft_peers_find_sender(peers, sender->id);
+    size_t at = own != NULL ? (size_t)(own - peers->senders) : 0;
+    while (own == NULL && at < RAFT_PEERS_SENDERS_MAX - 1 && peers->senders[at].id != 0) {
+        at++;
     }
+    raft_id replaced = own == NULL ? peers->senders[at].id : 0;
+    memmove(&peers->senders[1], &peers->senders[0], at * sizeof *sender);
+    peers->senders[0] = *sender;
+    return replaced;
+}
+
+raft_id raft_peers_follow(struct raft_peers *peers, raft_id from,
+                          const union raft_socket_address *source)
+{
+    if (from == 0 || (peers->seal != NULL && !peers->verdict.is_newest)) {
+        return 0;
+    }
+    const struct raft_place *node = raft_peers_find(peers, from);
+    /* The source of a connection does not tell at which port a node listens. */
+    if (node == NULL || (peers->any_port && !raft_endpoint_has_host(&node->address, source))) {
+        return note_sender(peers, &(struct raft_place){.id = from, .address = *source});
+    }
+    if (!peers->any_port) {
+        peers->nodes[node - peers->nodes].address = *source;
+    }
+    return 0;
 }
 
 size_t raft_peers_answer(struct raft_peers *peers, const struct raft_datagram_header *header,

@@ -10,6 +10,11 @@
  *
  * Each outgoing datagram passes raft_peers_finish() once, as its last step before the socket. Each
  * incoming one passes raft_peers_check() before anything else reads it.
+ *
+ * A node also accepts packets from a node that was not introduced, and answers at their source: the
+ * address of a new leader is in entries that only this leader can send (thesis 4.1). Such senders
+ * have a small table of their own, so that they never replace a node that was introduced. The
+ * simulator uses the same tables and rules.
  */
 #ifndef RAFT_COMMS_PEERS_H
 #define RAFT_COMMS_PEERS_H
@@ -18,6 +23,9 @@
 #include "comms/datagram.h"
 #include "comms/places.h"
 #include "comms/sealed.h"
+#include "raft/config.h"
+
+enum { RAFT_PEERS_SENDERS_MAX = 16 };
 
 struct raft_peers {
     uint64_t cluster;
@@ -27,6 +35,7 @@ struct raft_peers {
     struct raft_comms_counters counters;
     struct raft_place nodes[RAFT_NODES_MAX]; /* self included */
     uint32_t count;
+    struct raft_place senders[RAFT_PEERS_SENDERS_MAX]; /* heard last comes first; id 0 = free */
     bool any_port; /* nodes connect from other ports than their own */
     uint8_t places[RAFT_PLACES_BYTES_MAX];
     struct raft_entry entries[RAFT_PACKET_ENTRIES_MAX]; /* of the packet decoded last */
@@ -40,8 +49,21 @@ enum raft_error raft_peers_init(struct raft_peers *peers,
                                 const struct raft_comms_udp_options *options, char *message,
                                 size_t message_bytes) RAFT_MUST_USE;
 
-/* Returns the node with this id; NULL = unknown. */
+/* Returns the node that was introduced with this id; NULL = none. */
 const struct raft_place *raft_peers_find(const struct raft_peers *peers, raft_id id);
+
+/* Returns the source that raft_peers_follow() has noted for a node; NULL = none. */
+const struct raft_place *raft_peers_find_sender(const struct raft_peers *peers, raft_id id);
+
+/* Returns where datagrams to a node go: the first of these two. NULL = it cannot be reached. */
+const struct raft_place *raft_peers_route(const struct raft_peers *peers, raft_id id);
+
+/* Whether a node, or a client (0), may send from this source. */
+bool raft_peers_admits(const struct raft_peers *peers, raft_id from,
+                       const union raft_socket_address *source);
+
+/* Whether to forget a node that only the log has introduced, by the newest configuration. */
+bool raft_peers_is_removed(const struct raft_config *config, bool is_committed, raft_id id);
 
 /* As the functions of the port. */
 enum raft_error raft_peers_introduce(struct raft_peers *peers,
@@ -73,7 +95,7 @@ size_t raft_peers_greet(struct raft_peers *peers, const struct raft_place *to, u
                         uint8_t *buffer);
 
 /* Checks a datagram by its header: the cheapest checks come first. source is the address of the
- * sender; a node without a key must use the address that is known of it. Returns RAFT_DROP_COUNT
+ * sender; without a key, a node that was introduced must use that address. Returns RAFT_DROP_COUNT
  * for a valid one, else counts the reason and returns it. */
 enum raft_drop raft_peers_check(struct raft_peers *peers, struct raft_span *datagram,
                                 const union raft_socket_address *source,
@@ -84,9 +106,10 @@ enum raft_drop raft_peers_check(struct raft_peers *peers, struct raft_span *data
 enum raft_drop raft_peers_verify(struct raft_peers *peers, struct raft_span datagram,
                                  const struct raft_datagram_header *header);
 
-/* Notes the address of a node that has moved: with a key, its newest datagram came from there. */
-void raft_peers_follow(struct raft_peers *peers, const struct raft_datagram_header *header,
-                       const union raft_socket_address *source);
+/* Notes the source of a valid datagram, if its node was not introduced or has moved. With a key
+ * only the newest datagram counts. Returns the sender that had to make room; 0 = none. */
+raft_id raft_peers_follow(struct raft_peers *peers, raft_id from,
+                          const union raft_socket_address *source);
 
 /* Makes the datagram that must be sent back now, also if the verified one was dropped. buffer is
  * RAFT_SEALED_ANSWER_MAX long. Returns its size, 0 = none. */

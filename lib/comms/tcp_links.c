@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "comms/tcp_links.h"
 
+#include <string.h>
 #include <sys/epoll.h>
 
 #include "base/assert.h"
@@ -264,14 +265,39 @@ void raft_tcp_links_send(struct raft_tcp_links *links, const struct raft_place *
     settle_lane(links, link, lane, is_fine);
 }
 
-/* The other node sends nothing on these connections, so input means that one has ended. */
+bool raft_tcp_links_is_connected(struct raft_tcp_links *links, raft_id id)
+{
+    const struct raft_tcp_link *link = find_link(links, id);
+    return link != NULL &&
+           (link->lanes[RAFT_TCP_BULK].is_connected || link->lanes[RAFT_TCP_URGENT].is_connected);
+}
+
 void raft_tcp_links_run(struct raft_tcp_links *links, uint32_t mark, uint32_t events)
 {
     ASSERT(mark < RAFT_TCP_MARKS);
     struct raft_tcp_link *link = &links->list[mark / RAFT_TCP_LANES];
     struct raft_tcp_lane_state *lane = &link->lanes[mark % RAFT_TCP_LANES];
     if (lane->stream.fd >= 0) { /* An earlier event may have closed it. */
-        bool is_fine = (events & ~(uint32_t)EPOLLOUT) == 0 && raft_stream_flush(&lane->stream);
-        settle_lane(links, link, lane, is_fine);
+        bool has_ended = (events & ~(uint32_t)EPOLLOUT) != 0 &&
+                         raft_stream_fill(&lane->stream) == RAFT_STREAM_ENDED;
+        settle_lane(links, link, lane, !has_ended && raft_stream_flush(&lane->stream));
     }
+}
+
+size_t raft_tcp_links_take(struct raft_tcp_links *links, uint32_t mark,
+                           uint8_t buffer[RAFT_STREAM_FRAME_MAX], union raft_socket_address *source)
+{
+    struct raft_tcp_link *link = &links->list[mark / RAFT_TCP_LANES];
+    struct raft_tcp_lane_state *lane = &link->lanes[mark % RAFT_TCP_LANES];
+    struct raft_span datagram = {.bytes = 0};
+    if (raft_stream_next(&lane->stream, &datagram) == RAFT_STREAM_PARTIAL) {
+        return 0;
+    }
+    if (datagram.bytes < RAFT_HEADER_BYTES) { /* or too long: no node has sent it */
+        close_lane(lane);
+        return 0;
+    }
+    memcpy(buffer, datagram.data, datagram.bytes);
+    *source = link->address;
+    return datagram.bytes;
 }

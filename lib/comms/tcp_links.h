@@ -76,8 +76,17 @@ void raft_tcp_links_make_heartbeat(const struct raft_tcp_links *links, struct ra
 bool raft_tcp_links_has_entries(const struct raft_tcp_links *links,
                                 const struct raft_packet *append);
 
-/* Handles an event of epoll. */
+/* Whether there is a connection that the node has accepted. */
+bool raft_tcp_links_is_connected(struct raft_tcp_links *links, raft_id id);
+
+/* Handles an event of epoll. Afterwards take all datagrams of this mark. */
 void raft_tcp_links_run(struct raft_tcp_links *links, uint32_t mark, uint32_t events);
+
+/* Copies the next datagram that a node has sent back, because it has no address of this one. The
+ * connection may end while the copy is in use. Returns its size; 0 = there is none. */
+size_t raft_tcp_links_take(struct raft_tcp_links *links, uint32_t mark,
+                           uint8_t buffer[RAFT_STREAM_FRAME_MAX],
+                           union raft_socket_address *source);
 
 /* The node has connected to this one, so it can be reached: the next datagram is sent without a
  * pause, and not on a connection that is late. */

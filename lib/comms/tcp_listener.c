@@ -160,6 +160,17 @@ struct raft_address raft_tcp_listener_address(const struct raft_tcp_listener *li
     return address;
 }
 
+struct raft_address raft_tcp_listener_find(const struct raft_tcp_listener *listener,
+                                           const union raft_socket_address *source)
+{
+    for (uint32_t i = 0; i < RAFT_TCP_INBOUND_MAX; i++) {
+        if (raft_endpoint_equals(&listener->list[i].source, source)) {
+            return raft_tcp_listener_address(listener, &listener->list[i]);
+        }
+    }
+    return (struct raft_address){.bytes = 0};
+}
+
 bool raft_tcp_listener_send(struct raft_tcp_listener *listener, const struct raft_address *address,
                             struct raft_span datagram)
 {

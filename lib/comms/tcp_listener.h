@@ -70,9 +70,15 @@ bool raft_tcp_listener_prove(struct raft_tcp_listener *listener, struct raft_tcp
 /* Sends what is queued. */
 void raft_tcp_listener_flush(struct raft_tcp_listener *listener, struct raft_tcp_inbound *one);
 
-/* The address of a client is its connection. Sending returns false if the connection has ended. */
+/* The address of a client is its connection. */
 struct raft_address raft_tcp_listener_address(const struct raft_tcp_listener *listener,
                                               const struct raft_tcp_inbound *one);
+
+/* Returns that of the connection from this source; its bytes are 0 if there is none. */
+struct raft_address raft_tcp_listener_find(const struct raft_tcp_listener *listener,
+                                           const union raft_socket_address *source);
+
+/* Returns false if the connection has ended. */
 bool raft_tcp_listener_send(struct raft_tcp_listener *listener, const struct raft_address *address,
                             struct raft_span datagram);
 

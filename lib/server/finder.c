@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/random.h"
-#include "comms/endpoint.h"
+#include "comms/peers.h"
 #include "server/internal.h"
 #include "server/mailbox.h"
 #include "server/resolver.h"
@@ -258,7 +258,7 @@ static void forget(struct raft_finder *finder, struct sought *node)
 {
     const struct raft_shm_node *record = &finder->server->publisher.record;
     if (node->id != 0 && node->given.port == 0 && node->logged.endpoint.port == 0 &&
-        record->config_committed != 0 && raft_config_flags(&record->config, node->id) == 0) {
+        raft_peers_is_removed(&record->config, record->config_committed != 0, node->id)) {
         raft_comms_forget(finder->server->comms, node->id);
         *node = (struct sought){.id = 0};
     }

@@ -37,13 +37,25 @@ static void drop_list(struct raft_sim_datagram **list);
 static void damage(struct raft_sim *sim, const struct raft_packet *packet, uint64_t dice);
 static void push_datagram(struct raft_sim *sim, struct raft_sim_datagram *datagram, raft_time at);
 
+static bool can_send(struct raft_sim_process *process, const struct raft_packet *packet)
+{
+    if (!raft_sim_process_lives(process)) {
+        return false;
+    }
+    bool is_known = packet->to == 0 || raft_sim_addresses_has(process, packet->to);
+    if (!is_known && packet->kind == RAFT_PACKET_MESSAGE) {
+        raft_sim_trace_message(process->sim, process->id, "has no address for", &packet->message);
+    }
+    return is_known;
+}
+
 /* Receives what a node sends through its memory comms. */
 void raft_sim_network_send(void *context, const struct raft_packet *packet,
                            const struct raft_address *address)
 {
     struct raft_sim_process *process = context;
     const struct raft_address peer = {.bytes = 0};
-    if (raft_sim_process_lives(process)) {
+    if (can_send(process, packet)) {
         raft_sim_network_post(process->sim, packet, address != NULL ? address : &peer, 0);
     }
 }
@@ -54,7 +66,7 @@ void raft_sim_network_carry(void *context, const struct raft_packet *packet, raf
 {
     struct raft_sim_process *process = context;
     const struct raft_address peer = {.bytes = 0};
-    if (!raft_sim_process_lives(process)) {
+    if (!can_send(process, packet)) {
         return;
     }
     if (dice != 0) {
@@ -102,7 +114,8 @@ void raft_sim_network_arrive(struct raft_sim *sim, struct raft_sim_datagram *dat
     } else if (raft_sim_process(sim, packet.to)->paused) {
         wait_in_inbox(raft_sim_process(sim, packet.to), datagram);
         return;
-    } else if (raft_sim_node(sim, packet.to) != NULL) {
+    } else if (raft_sim_node(sim, packet.to) != NULL &&
+               raft_sim_addresses_hear(raft_sim_process(sim, packet.to), packet.from)) {
         raft_comms_memory_deliver(raft_sim_process(sim, packet.to)->wire, &packet,
                                   &datagram->address);
     }

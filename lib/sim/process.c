@@ -59,6 +59,8 @@ static void destroy_ports(struct raft_sim_process *process)
     raft_gate_destroy(&process->gate);
     raft_comms_destroy(&process->comms);
     raft_app_destroy(&process->app);
+    free(process->addresses);
+    process->addresses = NULL;
 }
 
 uint64_t raft_sim_events(const struct raft_sim_process *process)
@@ -415,6 +417,7 @@ static void build_node(struct raft_sim_process *process)
     process->gate = raft_sim_gate_create(process);
     raft_gate_wrap(process->gate, &ports);
     process->node = raft_node_create(&options, &ports);
+    process->addresses = raft_sim_addresses_create(process);
     raft_sim_observe(process);
     raft_gate_attach(process->gate, process->node);
 }

@@ -30,7 +30,8 @@ struct raft_sim_process {
     struct raft_node *node;  /* NULL = down */
     struct raft_comms *wire; /* memory comms, inside comms */
     struct raft_comms *comms;
-    struct raft_gate *gate; /* between the node and its ports */
+    struct raft_sim_addresses *addresses; /* of the nodes that it knows in this life */
+    struct raft_gate *gate;               /* between the node and its ports */
     struct raft_app *app;
     struct raft_node_observer observer;
     struct raft_sim_disk disk;
@@ -84,6 +85,13 @@ bool raft_sim_process_rests(const struct raft_sim_process *process);
 void raft_sim_observe(struct raft_sim_process *process);
 /* Sends an event about the process to the checkers. */
 void raft_sim_report(struct raft_sim_process *process, struct raft_check_event *event);
+
+/* addresses.c: call the first one when the node is made; free() ends them. */
+struct raft_sim_addresses *raft_sim_addresses_create(struct raft_sim_process *process);
+/* Whether the process can send to a node. */
+bool raft_sim_addresses_has(struct raft_sim_process *process, raft_id to);
+/* A packet of a node has arrived. Returns whether the process accepts it. */
+bool raft_sim_addresses_hear(struct raft_sim_process *process, raft_id from);
 
 /* network.c */
 void raft_sim_network_send(void *process, const struct raft_packet *packet,

@@ -306,7 +306,7 @@ static void bad_frames_are_counted(void **state)
     int bad = connect_there(fixture);
     int good = connect_there(fixture);
     size_t bytes = make_frame(false, 3, frame, sizeof frame);
-    frame[RAFT_STREAM_LENGTH_BYTES + 19] = 7; /* an unknown node */
+    frame[RAFT_STREAM_LENGTH_BYTES + 19] = 1; /* the node itself */
     assert_int_equal(send(bad, frame, bytes, 0), bytes);
     while (count_drops(fixture, RAFT_DROP_SENDER) == 0) {
         (void)read_more(fixture, 64);

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The addresses that a process knows: those of the first members from its file, those of the
+ * members from its log, and the sources of packets. A restart forgets what is not in the file or
+ * the log. The tables and rules are those of real adapters without a key (comms/peers.h).
+ */
+#include <stdlib.h>
+
+#include "base/assert.h"
+#include "comms/peers.h"
+#include "sim/internal.h"
+
+struct raft_sim_addresses {
+    struct raft_peers peers;
+    struct raft_node_observer observer;
+    raft_id founders; /* the ids up to this one */
+};
+
+static union raft_socket_address find_address(raft_id id)
+{
+    return (union raft_socket_address){
+        .v4 = {.sin_family = AF_INET, .sin_port = htons(1), .sin_addr.s_addr = htonl(id)}};
+}
+
+static void introduce(struct raft_peers *peers, raft_id id)
+{
+    if (raft_peers_find(peers, id) == NULL) {
+        const union raft_socket_address address = find_address(id);
+        struct raft_endpoint endpoint = {.id = id};
+        raft_endpoint_write(&address, &endpoint);
+        enum raft_error error = raft_peers_introduce(peers, &endpoint);
+        ASSERT(error == RAFT_OK || error == RAFT_LIMIT); /* A forged entry may have any ids. */
+    }
+}
+
+static void note_config(void *context, raft_index index, const struct raft_config *config,
+                        bool committed)
+{
+    struct raft_sim_addresses *addresses = context;
+    struct raft_peers *peers = &addresses->peers;
+    (void)index;
+    for (uint32_t i = peers->count; i-- > 0;) {
+        raft_id id = peers->nodes[i].id;
+        if (id > addresses->founders && raft_peers_is_removed(config, committed, id)) {
+            raft_peers_forget(peers, id);
+        }
+    }
+    for (uint32_t i = 0; i < config->count; i++) {
+        introduce(peers, config->members[i].id);
+    }
+}
+
+struct raft_sim_addresses *raft_sim_addresses_create(struct raft_sim_process *process)
+{
+    const struct raft_sim_options *options = &process->sim->options;
+    struct raft_sim_addresses *addresses = calloc(1, sizeof *addresses);
+    ASSERT(addresses != NULL);
+    struct raft_peers *peers = &addresses->peers;
+    peers->self = process->id;
+    peers->nodes[peers->count++] =
+        (struct raft_place){.id = process->id, .address = find_address(process->id)};
+    addresses->founders = options->voters == 0 ? options->nodes : options->voters;
+    for (raft_id id = 1; id <= addresses->founders; id++) {
+        introduce(peers, id);
+    }
+    addresses->observer = (struct raft_node_observer){.context = addresses, .config = note_config};
+    raft_node_observe(process->node, &addresses->observer);
+    return addresses;
+}
+
+bool raft_sim_addresses_has(struct raft_sim_process *process, raft_id to)
+{
+    return raft_peers_route(&process->addresses->peers, to) != NULL;
+}
+
+bool raft_sim_addresses_hear(struct raft_sim_process *process, raft_id from)
+{
+    struct raft_peers *peers = &process->addresses->peers;
+    const union raft_socket_address source = find_address(from);
+    if (from != 0 && !raft_peers_admits(peers, from, &source)) {
+        return false;
+    }
+    (void)raft_peers_follow(peers, from, &source); /* Nothing else is kept of a sender. */
+    return true;
+}

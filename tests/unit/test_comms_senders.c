@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Packets from a node that was not introduced, or that has moved, over UDP and TCP, with and
+ * without a key. Node 1 has the address of node 2 only; all others know node 1.
+ */
+#include "comms/peers.h"
+#include "unit/nodes_fixture.h"
+
+enum { MEMBER = 2, ADDED = 3, LARGE_BYTES = 200 * 1000 };
+
+static void open_member_and_added(struct network *network)
+{
+    open_node(network, 1, "127.0.0.1");
+    open_node(network, MEMBER, "127.0.0.1");
+    open_node(network, ADDED, "127.0.0.1");
+    introduce(network, 1, MEMBER);
+    introduce(network, MEMBER, 1);
+    introduce(network, ADDED, 1);
+}
+
+static void an_unknown_node_is_heard_and_answered(void **state)
+{
+    struct network *network = *state;
+    open_member_and_added(network);
+    send_packet(network, 1, ADDED, 0);
+    assert_int_equal(count_drops(network, 1, RAFT_DROP_SEND), 1); /* It has no address yet. */
+    deliver(network, ADDED, 1, 0);
+    deliver(network, 1, ADDED, 0);
+    deliver(network, ADDED, 1, LARGE_BYTES);
+    deliver(network, 1, ADDED, LARGE_BYTES);
+
+    introduce(network, 1, ADDED);
+    deliver(network, 1, ADDED, 0);
+    deliver(network, ADDED, 1, 0);
+}
+
+static void many_unknown_nodes_replace_only_each_other(void **state)
+{
+    struct network *network = *state;
+    const raft_id last = ADDED + RAFT_PEERS_SENDERS_MAX;
+    open_member_and_added(network);
+    deliver(network, ADDED, 1, 0);
+    for (raft_id id = ADDED + 1; id <= last; id++) {
+        deliver(network, 1, ADDED, 0); /* The table is not full yet. */
+        open_node(network, id, "127.0.0.1");
+        introduce(network, id, 1);
+        deliver(network, id, 1, 0);
+    }
+    uint64_t before = count_drops(network, 1, RAFT_DROP_SEND);
+    send_packet(network, 1, ADDED, 0);
+    assert_int_equal(count_drops(network, 1, RAFT_DROP_SEND), before + 1);
+    deliver(network, 1, MEMBER, 0);
+    deliver(network, 1, last, 0);
+    deliver(network, ADDED, 1, 0);
+    deliver(network, 1, ADDED, 0);
+}
+
+/* The new address is in entries that node 1 does not have. */
+static void a_node_with_the_key_is_answered_where_it_has_moved(void **state)
+{
+    struct network *network = *state;
+    open_node(network, 1, "127.0.0.1");
+    open_node(network, MEMBER, "127.0.0.2");
+    introduce(network, 1, MEMBER);
+    raft_comms_destroy(&network->nodes[MEMBER].comms);
+    open_node(network, MEMBER, "127.0.0.3");
+    introduce(network, MEMBER, 1);
+    deliver(network, MEMBER, 1, 0);
+    deliver(network, 1, MEMBER, 0);
+}
+
+static void an_unknown_node_with_another_key_gets_no_answer(void **state)
+{
+    struct network *network = *state;
+    struct raft_comms_counters counters;
+    open_node(network, 1, "127.0.0.1");
+    network->key = (const uint8_t[RAFT_KEY_BYTES]){9};
+    open_node(network, ADDED, "127.0.0.1");
+    introduce(network, ADDED, 1);
+    while (count_drops(network, 1, RAFT_DROP_FORGED) == 0) {
+        send_packet(network, ADDED, 1, 0);
+        run_network(network);
+    }
+    send_packet(network, 1, ADDED, 0);
+    raft_comms_counters(network->nodes[1].comms, &counters);
+    assert_int_equal(counters.sent + counters.received, 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        WITHOUT_KEY(an_unknown_node_is_heard_and_answered),
+        WITH_KEY(an_unknown_node_is_heard_and_answered),
+        WITHOUT_KEY(many_unknown_nodes_replace_only_each_other),
+        WITH_KEY(many_unknown_nodes_replace_only_each_other),
+        WITH_KEY(a_node_with_the_key_is_answered_where_it_has_moved),
+        WITH_KEY(an_unknown_node_with_another_key_gets_no_answer),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
