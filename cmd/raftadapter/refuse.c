@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "adapter.h"
+#include "node/change.h"
 
 void raft_node_resume(struct raft_node *node)
 {
@@ -119,22 +120,14 @@ const char *raft_node_edit(struct raft_node *node, const struct raft_edit *edit)
     return "its state is in the user's own program";
 }
 
-enum raft_refusal raft_node_change(struct raft_node *node, const struct raft_config *target,
-                                   raft_index base, raft_index *index)
+enum raft_refusal raft_node_request_change(struct raft_node *node,
+                                           const struct raft_change_request *request,
+                                           raft_index *index)
 {
     (void)node;
-    (void)target;
-    (void)base;
+    (void)request;
     (void)index;
     return RAFT_REFUSAL_NOT_LEADER;
-}
-
-enum raft_refusal raft_node_change_places(struct raft_node *node, const struct raft_config *target,
-                                          const struct raft_member_places *places,
-                                          raft_index *index)
-{
-    (void)places;
-    return raft_node_change(node, target, 0, index);
 }
 
 raft_id raft_node_find_old(const struct raft_node *node, const struct raft_config *target)

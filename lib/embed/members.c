@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "comms/endpoint.h"
 #include "embed/internal.h"
+#include "node/change.h"
 #include "server/mailbox.h"
 #include "server/users.h"
 
@@ -134,7 +135,9 @@ static enum raftctl_error remove_member(struct raft_node *node, struct raft_conf
                                         raft_id id)
 {
     (void)raft_config_set(target, id, 0); /* This one always fits. */
-    enum raft_refusal refusal = raft_node_change(node, target, 0, NULL);
+    const struct raft_change_request request = {.target = target,
+                                                .heard_within_ms = RAFT_HEARD_RECENTLY};
+    enum raft_refusal refusal = raft_node_request_change(node, &request, NULL);
     return refusal == RAFT_REFUSAL_NO_VOTER && target->count > 0 ? RAFTCTL_BUSY
                                                                  : translate_refusal(refusal);
 }

@@ -28,19 +28,6 @@ enum raft_error raft_node_configs_load(struct raft_node *node, const struct raft
     return error;
 }
 
-enum raft_refusal raft_node_change_places(struct raft_node *node, const struct raft_config *target,
-                                          const struct raft_member_places *places,
-                                          raft_index *index)
-{
-    if (node->leading && raft_node_find_old(node, target) != 0) {
-        return RAFT_REFUSAL_OLD_MEMBER;
-    }
-    node->moved = places;
-    enum raft_refusal refusal = raft_node_change(node, target, 0, index);
-    node->moved = NULL;
-    return refusal;
-}
-
 uint32_t raft_node_places(const struct raft_node *node,
                           struct raft_member_place places[RAFT_NODES_MAX])
 {

@@ -213,20 +213,6 @@ enum raft_refusal raft_node_transfer(struct raft_node *node, raft_id to, raft_id
     return node->transfer.refusal;
 }
 
-enum raft_refusal raft_node_change(struct raft_node *node, const struct raft_config *target,
-                                   raft_index base, raft_index *index)
-{
-    struct raft_event event = {
-        .type = RAFT_EVENT_CHANGE,
-        .change = {.target = target, .base = base, .has_notes = node->moved != NULL}};
-    ASSERT(!node->busy);
-    raft_node_step(node, &event);
-    if (index != NULL) {
-        *index = node->change.index;
-    }
-    return node->change.refusal;
-}
-
 uint32_t raft_node_tail(const struct raft_node *node, raft_index first, raft_index last,
                         struct raft_entry *entries, uint32_t entries_max)
 {

@@ -7,6 +7,9 @@
  * term. Any other change of voters goes through a joint configuration (4.3). Every leader that
  * finds a joint configuration committed replaces it by the final one.
  *
+ * A change is in force at once, so only its own voters can commit it or undo it. Unless it is
+ * forced, the leader refuses a change whose voters have no majority that answers.
+ *
  * A removed node cannot disrupt the others. It learns of its removal while it is still a peer and
  * stops its timer. If it misses that, voters that hear a leader refuse its requests.
  */
@@ -17,7 +20,10 @@ static enum raft_refusal check_change(const struct raft *r, const struct raft_ev
 static enum raft_refusal check_target(const struct raft *r, const struct raft_config *target,
                                       bool has_notes);
 static enum raft_refusal check_moment(const struct raft *r);
+static enum raft_refusal check_quorum(const struct raft *r, const struct raft_config *target,
+                                      uint32_t within_ms);
 static bool is_simple(const struct raft_config *from, const struct raft_config *to);
+static uint32_t count_changed_votes(const struct raft_config *from, const struct raft_config *to);
 static uint32_t votes_of(const struct raft_config *config, raft_id id);
 static bool make_joint(const struct raft_config *from, const struct raft_config *to,
                        struct raft_config *joint);
@@ -34,6 +40,8 @@ void raft_change(struct raft *r, const struct raft_event *event)
     effect->changed.index = refusal == RAFT_REFUSAL_NONE ? r->trail.last + 1 : 0;
     if (refusal == RAFT_REFUSAL_NONE) {
         change_to(r, event->change.target);
+    } else if (refusal == RAFT_REFUSAL_NOT_HEARD_YET) {
+        raft_replicate_heartbeats(r); /* Their replies decide the next request. */
     }
 }
 
@@ -107,7 +115,13 @@ static enum raft_refusal check_change(const struct raft *r, const struct raft_ev
         return RAFT_REFUSAL_CHANGED;
     }
     enum raft_refusal refusal = check_target(r, event->change.target, event->change.has_notes);
-    return refusal != RAFT_REFUSAL_NONE ? refusal : check_moment(r);
+    if (refusal == RAFT_REFUSAL_NONE) {
+        refusal = check_moment(r);
+    }
+    if (refusal == RAFT_REFUSAL_NONE) {
+        refusal = check_quorum(r, event->change.target, event->change.heard_within_ms);
+    }
+    return refusal;
 }
 
 static enum raft_refusal check_target(const struct raft *r, const struct raft_config *target,
@@ -153,8 +167,44 @@ static enum raft_refusal check_moment(const struct raft *r)
     return raft_propose_has_room(r, 1) ? RAFT_REFUSAL_NONE : RAFT_REFUSAL_BUSY;
 }
 
+/* A node that is no member yet has never replied. A peer of a new leader, or a new peer, has an
+ * election timeout for its first reply: until then the refusal is not final. */
+static enum raft_refusal check_quorum(const struct raft *r, const struct raft_config *target,
+                                      uint32_t within_ms)
+{
+    struct raft_ids heard = {0};
+    struct raft_ids possible = {0};
+    if (within_ms == 0 || count_changed_votes(raft_members(r), target) == 0) {
+        return RAFT_REFUSAL_NONE;
+    }
+    for (uint32_t i = 0; i < r->as_leader.peers_count; i++) {
+        const struct raft_peer *peer = &r->peers[i];
+        raft_time silence = r->now - peer->heard;
+        if (votes_of(target, peer->id) == 0 || silence >= r->options.election_timeout) {
+            continue;
+        }
+        raft_ids_add(&possible, peer->id);
+        if (peer->replied && silence < (raft_time)within_ms * 1000) {
+            raft_ids_add(&heard, peer->id);
+        }
+    }
+    if (votes_of(target, r->options.id) != 0) {
+        raft_ids_add(&possible, r->options.id);
+        raft_ids_add(&heard, r->options.id);
+    }
+    if (raft_quorum_has(target, &heard)) {
+        return RAFT_REFUSAL_NONE;
+    }
+    return raft_quorum_has(target, &possible) ? RAFT_REFUSAL_NOT_HEARD_YET : RAFT_REFUSAL_NO_QUORUM;
+}
+
 /* Whether at most one voter is added or removed. */
 static bool is_simple(const struct raft_config *from, const struct raft_config *to)
+{
+    return count_changed_votes(from, to) <= 1;
+}
+
+static uint32_t count_changed_votes(const struct raft_config *from, const struct raft_config *to)
 {
     uint32_t differences = 0;
     for (uint32_t i = 0; i < from->count; i++) {
@@ -165,7 +215,7 @@ static bool is_simple(const struct raft_config *from, const struct raft_config *
         raft_id id = to->members[i].id;
         differences += votes_of(to, id) != 0 && votes_of(from, id) == 0;
     }
-    return differences <= 1;
+    return differences;
 }
 
 static uint32_t votes_of(const struct raft_config *config, raft_id id)

@@ -105,6 +105,9 @@ struct raft_event {
             raft_index base; /* the present configuration must have this index; 0 = any */
             bool has_notes; /* the host writes other notes (config.h): target may be the present one
                              */
+            uint32_t heard_within_ms; /* if the voters change, a majority of the new ones must have
+                                         replied within this time and an election timeout; 0 = the
+                                         change is forced */
         } change;
         struct {         /* a linearizable read */
             uint64_t id; /* chosen by the host; the read effect has it too */

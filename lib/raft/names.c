@@ -84,6 +84,10 @@ const char *raft_refusal_name(enum raft_refusal refusal)
         return "impossible";
     case RAFT_REFUSAL_OLD_MEMBER:
         return "old_member";
+    case RAFT_REFUSAL_NO_QUORUM:
+        return "no_quorum";
+    case RAFT_REFUSAL_NOT_HEARD_YET:
+        return "not_heard_yet";
     }
     return "unknown";
 }

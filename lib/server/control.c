@@ -178,7 +178,9 @@ static struct raft_json *answer_snapshot(const struct call *call)
 /* The supervisor has written the command event. */
 static struct raft_json *answer_change(const struct call *call)
 {
-    return raft_server_answer_change(call->server, call->request);
+    int64_t ms = raft_json_integer(call->request, "heard_within_ms", 0); /* node/change.h */
+    return raft_server_answer_change(call->server, call->request,
+                                     ms >= 0 && ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX);
 }
 
 static struct raft_json *start_transfer(const struct call *call)

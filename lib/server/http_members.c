@@ -6,7 +6,7 @@
  */
 #include <string.h>
 
-#include "raft/effect.h"
+#include "node/change.h"
 #include "server/http.h"
 
 static void list_members(struct raft_http_call *call);
@@ -50,7 +50,14 @@ static void change_members(struct raft_http_call *call)
     if (body == NULL) {
         return;
     }
-    struct raft_json *answer = raft_server_answer_change(server, body);
+    enum raft_json_kind force = raft_json_kind(raft_json_get(body, "force"));
+    if (force != RAFT_JSON_NONE && force != RAFT_JSON_BOOL) {
+        raft_json_free(&body);
+        raft_http_refuse(call, 400, "change: force: expected true or false");
+        return;
+    }
+    struct raft_json *answer = raft_server_answer_change(
+        server, body, raft_json_bool(body, "force", false) ? 0 : RAFT_HEARD_RECENTLY);
     const char *refusal = raft_json_string(answer, "refusal", "");
     raft_json_free(&body);
     if (!raft_json_bool(answer, "ok", false)) {

@@ -196,7 +196,8 @@ struct raft_server_peers {
 /* Reads the table: adds the endpoints of new nodes, removes those of nodes that have left. */
 void raft_server_update_peers(struct raft_server *server);
 struct raft_json *raft_server_answer_change(struct raft_server *server,
-                                            const struct raft_json *request);
+                                            const struct raft_json *request,
+                                            uint32_t heard_within_ms);
 /* Returns "voter", "learner", "joining", "leaving" or "none". */
 const char *raft_server_member_kind(uint32_t flags);
 /* Returns the configuration in force as {"index", "committed", "joint", "members": [{"id", "as",

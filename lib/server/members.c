@@ -3,10 +3,12 @@
  * Keeps the addresses of the other nodes up to date, and handles requests to change the members.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "comms/endpoint.h"
 #include "control/control.h"
+#include "node/change.h"
 #include "server/finder.h"
 #include "server/internal.h"
 
@@ -78,6 +80,17 @@ struct wish {
     uint32_t places_count;
 };
 
+/* Reads 3, or "n3" as GET /members shows it; 0 = it is neither. */
+static raft_id read_id(const struct raft_json *change)
+{
+    const char *name = raft_json_string(change, "id", "");
+    int64_t id = raft_json_integer(change, "id", 0);
+    if (name[0] == 'n' && name[1 + strspn(name + 1, "0123456789")] == '\0') {
+        id = strtoll(name + 1, NULL, 10);
+    }
+    return id > 0 && id <= UINT32_MAX ? (raft_id)id : 0;
+}
+
 /* Reads an endpoint, which may be missing; returns NULL, or what is wrong with it. */
 static const char *read_endpoint(const struct raft_json *change, const char *key,
                                  struct raft_endpoint *endpoint)
@@ -100,7 +113,7 @@ static const char *read_place(const struct raft_server *server, const struct raf
     struct raft_member_place known[RAFT_NODES_MAX];
     struct raft_member_place *place = &wish->places[wish->places_count];
     uint32_t count = raft_node_places(server->node, known);
-    raft_id id = (raft_id)raft_json_integer(change, "id", 0);
+    raft_id id = read_id(change);
     *place = (struct raft_member_place){.id = id, .endpoint.id = id, .http.id = id};
     const char *wrong = read_endpoint(change, "endpoint", &place->endpoint);
     wrong = wrong == NULL ? read_endpoint(change, "http", &place->http) : wrong;
@@ -120,16 +133,19 @@ static const char *read_place(const struct raft_server *server, const struct raf
 /* Changes one member of target as requested; returns NULL, or what is wrong with the request. */
 static const char *read_change(const struct raft_json *change, struct raft_config *target)
 {
-    int64_t id = raft_json_integer(change, "id", 0);
+    raft_id id = read_id(change);
     const char *as = raft_json_string(change, "as", "");
-    if (id <= 0 || id > UINT32_MAX) {
-        return "id: expected a node's number";
+    if (id == 0) {
+        return "id: expected a node's number or name, like 3 or n3";
     }
-    uint32_t flags = raft_config_flags(target, (raft_id)id);
+    uint32_t flags = raft_config_flags(target, id);
     bool has_place =
         raft_json_get(change, "endpoint") != NULL || raft_json_get(change, "http") != NULL;
     if (raft_json_get(change, "as") == NULL && has_place && flags != 0) {
         return NULL; /* Only its place changes. */
+    }
+    if (strcmp(as, "leaving") == 0 && (flags & RAFT_MEMBER_VOTER) == 0) {
+        return NULL; /* As GET showed it during a joint change, which decides what it becomes. */
     }
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         if (strcmp(kinds[i].name, as) == 0) {
@@ -137,7 +153,7 @@ static const char *read_change(const struct raft_json *change, struct raft_confi
             if (is_joining && (flags & RAFT_MEMBER_VOTER) != 0) {
                 return NULL; /* It has already joined. */
             }
-            return raft_config_set(target, (raft_id)id, kinds[i].flags)
+            return raft_config_set(target, id, kinds[i].flags)
                        ? NULL
                        : "there is no room for one more member";
         }
@@ -145,24 +161,24 @@ static const char *read_change(const struct raft_json *change, struct raft_confi
     return "as: expected none, voter, learner or joining";
 }
 
-static enum raft_refusal change(const struct raft_server *server, const struct wish *wish,
-                                raft_index *index)
-{
-    const struct raft_member_places places = {wish->places, wish->places_count};
-    return places.count == 0 ? raft_node_change(server->node, &wish->target, 0, index)
-                             : raft_node_change_places(server->node, &wish->target, &places, index);
-}
-
 static void add_refusal(struct raft_json *answer, const struct raft_server *server,
                         enum raft_refusal refusal, const struct raft_config *target)
 {
-    char why[160];
+    char why[256];
     (void)snprintf(why, sizeof why, "%s", raft_refusal_text(refusal));
     if (refusal == RAFT_REFUSAL_OLD_MEMBER) {
         (void)snprintf(why, sizeof why,
                        "n%u has not said that it can read endpoints in the log: upgrade it first, "
                        "start it, or remove it in the same request",
                        raft_node_find_old(server->node, target));
+    } else if (refusal == RAFT_REFUSAL_NO_QUORUM) {
+        (void)snprintf(
+            why, sizeof why,
+            "%s, so the cluster would stop: check the ids, start the nodes that are down, "
+            "add new nodes as joining, or set force to true",
+            raft_refusal_text(refusal));
+    } else if (refusal == RAFT_REFUSAL_NOT_HEARD_YET) {
+        (void)snprintf(why, sizeof why, "%s: try again", raft_refusal_text(refusal));
     }
     raft_json_add_string(answer, "refusal", raft_refusal_name(refusal));
     raft_json_add_string(answer, "why", why);
@@ -171,7 +187,8 @@ static void add_refusal(struct raft_json *answer, const struct raft_server *serv
 /* Builds the target from the configuration in force now, so that a client can send the same request
  * again to a new leader. */
 struct raft_json *raft_server_answer_change(struct raft_server *server,
-                                            const struct raft_json *request)
+                                            const struct raft_json *request,
+                                            uint32_t heard_within_ms)
 {
     const struct raft_json *changes = raft_json_get(request, "members");
     size_t count = changes != NULL ? raft_json_count(changes) : 0;
@@ -192,7 +209,11 @@ struct raft_json *raft_server_answer_change(struct raft_server *server,
         return raft_control_error(EXIT_USAGE, "change: %s", wrong);
     }
     raft_index index = 0;
-    enum raft_refusal refusal = change(server, &wish, &index);
+    const struct raft_member_places places = {wish.places, wish.places_count};
+    const struct raft_change_request change = {.target = &wish.target,
+                                               .places = places.count > 0 ? &places : NULL,
+                                               .heard_within_ms = heard_within_ms};
+    enum raft_refusal refusal = raft_node_request_change(server->node, &change, &index);
     struct raft_json *answer = raft_control_ok(raft_shm_seq(server->options.shm));
     add_refusal(answer, server, refusal, &wish.target);
     raft_json_add_integer(answer, "index", (int64_t)index);

@@ -331,13 +331,18 @@ enum raft_refusal raft_sim_change_places(struct raft_sim *sim, raft_id id,
                                          const struct raft_config *config,
                                          const struct raft_member_places *places)
 {
+    const struct raft_change_request request = {.target = config, .places = places};
+    return raft_sim_request_change(sim, id, &request);
+}
+
+enum raft_refusal raft_sim_request_change(struct raft_sim *sim, raft_id id,
+                                          const struct raft_change_request *request)
+{
     struct raft_node *node = raft_sim_listener(sim, id);
     if (node == NULL) {
         return RAFT_REFUSAL_NOT_LEADER;
     }
-    enum raft_refusal refusal = places == NULL
-                                    ? raft_node_change(node, config, 0, NULL)
-                                    : raft_node_change_places(node, config, places, NULL);
+    enum raft_refusal refusal = raft_node_request_change(node, request, NULL);
     if (refusal != RAFT_REFUSAL_NONE) {
         raft_sim_trace(sim, RAFT_SIM_ANSWERS, id, "change refused: %s", raft_refusal_text(refusal));
     }

@@ -20,7 +20,7 @@
 #define RAFT_SIM_SIM_H
 
 #include "faults/faults.h"
-#include "node/node.h"
+#include "node/change.h"
 #include "node/sessions.h"
 #include "sim/choices.h"
 #include "sim/workload.h"
@@ -156,6 +156,9 @@ enum raft_refusal raft_sim_change(struct raft_sim *sim, raft_id id,
 enum raft_refusal raft_sim_change_places(struct raft_sim *sim, raft_id id,
                                          const struct raft_config *config,
                                          const struct raft_member_places *places);
+/* The two above are forced; this one has all options (node/change.h). */
+enum raft_refusal raft_sim_request_change(struct raft_sim *sim, raft_id id,
+                                          const struct raft_change_request *request);
 void raft_sim_propose(struct raft_sim *sim, raft_id id, const char *value); /* a kv command */
 
 /* Submits a command to a node's app (0 = the leader) and runs until it is answered. The result is

@@ -25,6 +25,15 @@ static bool add_members(struct raft_story *story, const char *key, uint32_t flag
     return true;
 }
 
+/* A story forces its changes, unless it says checked=1. The trace shows a refusal. */
+static void request_change(struct raft_story *story, raft_id id, const struct raft_config *config)
+{
+    const struct raft_change_request request = {
+        .target = config,
+        .heard_within_ms = raft_story_has(story, "checked=1") ? RAFT_HEARD_RECENTLY : 0};
+    (void)raft_sim_request_change(raft_story_world(story), id, &request);
+}
+
 /* "change n1 voters=n1,n2 learners=n3" */
 bool raft_story_change(struct raft_story *story)
 {
@@ -39,7 +48,7 @@ bool raft_story_change(struct raft_story *story)
     if (!raft_config_is_valid(&config)) {
         return raft_story_fail(story, "no such configuration can be");
     }
-    (void)raft_sim_change(raft_story_world(story), id, &config); /* The trace shows a refusal. */
+    request_change(story, id, &config);
     return true;
 }
 
@@ -117,6 +126,6 @@ bool raft_story_member(struct raft_story *story)
     if (is_new) {
         raft_sim_start(sim, id);
     }
-    (void)raft_sim_change(sim, leader, config); /* The trace shows a refusal. */
+    request_change(story, leader, config);
     return true;
 }

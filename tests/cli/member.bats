@@ -251,6 +251,15 @@ n4"
   run -5 raftctl member remove n1 --force
 }
 
+@test "with --force the leader accepts a change that leaves no quorum" {
+  cluster_up 3 --timing wan
+  must_put a 1
+  raftctl kill follower
+  up=$(raftctl status followers -o id)
+  run -7 raftctl member remove "$up" --force --timeout 2
+  assert_output --partial "may still be"
+}
+
 @test "without a leader member add fails and removes the new node" {
   cluster_up 2 --timing fast
   raftctl kill follower

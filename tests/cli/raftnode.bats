@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # raftnode without a supervisor: its options, its readiness line, its exit codes, its end.
 
+bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
 
@@ -321,4 +322,35 @@ EOF
   run "$RAFTNODE" --spec "$DIR/spec" --id 2 --status
   assert_failure 64
   assert_output "raftnode: status: cluster alone has no node n2 with HTTP"
+}
+
+# put_members BODY: prints the answer and its status.
+put_members() { curl -s -m 20 --noproxy '*' -w ' %{http_code}' -X PUT -d "$1" "$MEMBERS"; }
+
+@test "PUT /members takes the answer of GET, and refuses voters that never answered unless forced" {
+  local id
+  until [[ ${READY-} == ok ]]; do # A port may be taken.
+    PORT=$((20000 + RANDOM % 40000))
+    write_spec "$DIR/spec" 00000000000000aa "$PORT"
+    sed -i "s/\"slot\":0/&,\"http_host\":\"127.0.0.1\",\"http_port\":$PORT/" "$DIR/spec"
+    launch --spec "$DIR/spec" --id 1 --data "$DIR/n1"
+  done
+  MEMBERS=http://127.0.0.1:$PORT/members
+  until [[ $(put_members '{"members": [{"id": 2, "as": "voter"}]}') == *"does not hear a majority"*" 409" ]]; do
+    kill -0 "$PID" # It has not committed in its term yet.
+  done
+  run -0 curl -s -m 20 --noproxy '*' "$MEMBERS"
+  assert_output --regexp '"id": ?"n1"'
+  refute_output --partial '"n2"'
+  run -0 put_members "$output"
+  assert_output --regexp ' 200$'
+  for id in '"n"' '"n0"' '"n-1"' '"n1x"' '"n4294967297"' 0; do
+    run -0 put_members "{\"members\": [{\"id\": $id, \"as\": \"voter\"}]}"
+    assert_output --regexp 'id: expected .* 400$'
+  done
+  run -0 put_members '{"members": [{"id": "n2", "as": "voter"}], "force": "yes"}'
+  assert_output --regexp 'force: expected true or false.* 400$'
+  until [[ $(put_members '{"members": [{"id": "n2", "as": "voter"}], "force": true}') == *" 200" ]]; do
+    kill -0 "$PID" # The former change may not be committed yet.
+  done
 }

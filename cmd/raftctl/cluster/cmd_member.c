@@ -193,10 +193,6 @@ static int run_demote(struct member_run *run)
     if (code != EXIT_DONE) {
         return code;
     }
-    code = member_check_safety(call, change.goals, 1);
-    if (code != EXIT_DONE) {
-        return code;
-    }
     if (raft_view_find(call->view, *id)->member == 0) {
         return complain(call, EXIT_FALSE, "n%u is no member of cluster %s", *id, call->paths.name);
     }
@@ -251,13 +247,6 @@ static int run_remove(struct member_run *run)
     if (code != EXIT_DONE) {
         return code;
     }
-    const struct raft_view_node *node = raft_view_find(call->view, *id);
-    if (node != NULL && node->member != 0) {
-        code = member_check_safety(call, change.goals, 1);
-        if (code != EXIT_DONE) {
-            return code;
-        }
-    }
     code = confirm_wipe(call, *id);
     if (code != EXIT_DONE) {
         return code;
@@ -283,10 +272,6 @@ static int swap(struct member_run *run, raft_id old, raft_id fresh)
                                    .count = 2,
                                    .goals = {{old, "none"}, {fresh, "voter"}}};
     int code = member_await_catch_up(call, fresh, run->deadline);
-    if (code != EXIT_DONE) {
-        return code;
-    }
-    code = member_check_safety(call, change.goals, 2);
     if (code != EXIT_DONE) {
         return code;
     }

@@ -58,6 +58,12 @@ static struct raft_json *make_request(const struct member_change *change)
 {
     struct raft_json *request = raft_json_object();
     raft_json_add_string(request, "verb", "change");
+    if (!options_given(&change->call->options, "force")) {
+        /* Only replies since the command began count: a node may have been killed just before. */
+        raft_time now = change->call->view->now;
+        raft_time age_ms = now > change->began ? (now - change->began) / 1000 : 0;
+        raft_json_add_count(request, "heard_within_ms", age_ms > 0 ? age_ms : 1);
+    }
     struct raft_json *members = raft_json_add_array(request, "members");
     for (uint32_t i = 0; i < change->count; i++) {
         struct raft_json *member = raft_json_add_object(members, NULL);
@@ -67,13 +73,32 @@ static struct raft_json *make_request(const struct member_change *change)
     return request;
 }
 
+static int refuse_for_quorum(const struct member_change *change)
+{
+    struct raft_config after = change->call->view->config;
+    for (uint32_t i = 0; i < change->count; i++) {
+        bool votes = strcmp(change->goals[i].as, "voter") == 0;
+        /* The leader has found that it fits. */
+        (void)raft_config_set(&after, change->goals[i].id, votes ? RAFT_MEMBER_VOTER : 0U);
+    }
+    uint32_t voters = raft_config_count(&after, RAFT_MEMBER_VOTER);
+    return complain(change->call, EXIT_REFUSED,
+                    "too few of the %u voter%s left would be up for a quorum of %u (--force "
+                    "does it all the same)",
+                    voters, voters == 1 ? "" : "s", voters / 2 + 1);
+}
+
 /* Some refusals are final; after the others the request is sent again. */
 static enum outcome judge_refusal(struct member_change *change, const char *refusal, int *code)
 {
     struct call *call = change->call;
     if (strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_NO_VOTER)) == 0) {
-        *code =
-            complain(call, EXIT_REFUSED, "no voter would be left in cluster %s", call->paths.name);
+        *code = complain(call, EXIT_REFUSED, "n%u is the last voter of cluster %s",
+                         change->goals[0].id, call->paths.name);
+        return OUTCOME_FAILED;
+    }
+    if (strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_NO_QUORUM)) == 0) {
+        *code = refuse_for_quorum(change);
         return OUTCOME_FAILED;
     }
     if (strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_IMPOSSIBLE)) == 0) {
@@ -135,6 +160,7 @@ int member_change_run(struct member_change *change)
     char why[192] = "there was no leader";
     int code = EXIT_DONE;
     enum outcome outcome = OUTCOME_WAIT;
+    change->began = call->view->now;
     while (outcome == OUTCOME_WAIT) {
         uint32_t bell = raft_shm_bell(call->shm);
         call_look(call);
@@ -180,30 +206,6 @@ int member_await_catch_up(struct call *call, raft_id id, uint64_t deadline)
         }
         sleep_a_little(call, bell, deadline);
         call_look(call);
-    }
-    return EXIT_DONE;
-}
-
-int member_check_safety(struct call *call, const struct member_goal *goals, uint32_t count)
-{
-    struct raft_config after = call->view->config;
-    for (uint32_t i = 0; i < count; i++) {
-        uint32_t flags = strcmp(goals[i].as, "voter") == 0     ? RAFT_MEMBER_VOTER
-                         : strcmp(goals[i].as, "learner") == 0 ? RAFT_MEMBER_LEARNER
-                                                               : 0U;
-        (void)raft_config_set(&after, goals[i].id, flags); /* The leader judges what fits. */
-    }
-    uint32_t voters = raft_config_count(&after, RAFT_MEMBER_VOTER);
-    if (voters == 0) {
-        return complain(call, EXIT_REFUSED, "n%u is the last voter of cluster %s", goals[0].id,
-                        call->paths.name);
-    }
-    if (!raft_view_would_have_quorum(call->view, &after) &&
-        !options_given(&call->options, "force")) {
-        return complain(call, EXIT_REFUSED,
-                        "too few of the %u voter%s left would be up for a quorum of %u (--force "
-                        "does it all the same)",
-                        voters, voters == 1 ? "" : "s", voters / 2 + 1);
     }
     return EXIT_DONE;
 }

@@ -21,6 +21,7 @@ struct member_goal {
 struct member_change {
     struct call *call;
     uint64_t deadline; /* CLOCK_MONOTONIC ns */
+    raft_time began;   /* on the clock of the cluster; member_change_run() sets it */
     uint32_t count;
     struct member_goal goals[MEMBER_GOALS_MAX];
     bool is_taken;   /* out: a leader took it, or may have */
@@ -31,14 +32,11 @@ struct member_change {
 uint64_t member_deadline(uint64_t ms);
 uint32_t member_left_ms(uint64_t deadline);
 
-/* The exit code; complained of. The last look is left in call->view. */
+/* Returns the exit code, and prints the error. It is 5 if the leader refuses a change that leaves
+ * no voter or, without --force, no quorum that answers. The last look is left in call->view. */
 int member_change_run(struct member_change *change);
 
 /* Waits until the leader has replicated to this node all that was committed when we began. */
 int member_await_catch_up(struct call *call, raft_id id, uint64_t deadline);
-
-/* Refuses (5) what would leave no voter, or too few of them up for a quorum; --force overrides the
- * second. */
-int member_check_safety(struct call *call, const struct member_goal *goals, uint32_t count);
 
 #endif

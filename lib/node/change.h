@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A request to change the members, with all of its options.
+ *
+ * raft_node_change() and raft_node_change_places() of node.h are forced changes: their caller may
+ * name a voter first and start it later. Requests of users come through this function.
+ */
+#ifndef RAFT_NODE_CHANGE_H
+#define RAFT_NODE_CHANGE_H
+
+#include "node/node.h"
+
+/* For heard_within_ms: only the election timeout limits the age of a reply. */
+#define RAFT_HEARD_RECENTLY UINT32_MAX
+
+struct raft_change_request {
+    const struct raft_config *target;
+    const struct raft_member_places *places; /* new ones for the log; NULL = none */
+    raft_index base;          /* the configuration that target was made from; 0 = any */
+    uint32_t heard_within_ms; /* see raft/event.h; 0 = forced. A caller that repeats its request
+                                 gives its age: then a node that died just before does not count */
+};
+
+/* *index, if not NULL, gets the index of the new entry. */
+enum raft_refusal raft_node_request_change(struct raft_node *node,
+                                           const struct raft_change_request *request,
+                                           raft_index *index);
+
+#endif
