@@ -16,6 +16,8 @@
 #define TOKEN   DIGITS LETTERS "!#$%&'*+-.^_`|~" /* RFC 9110, 5.6.2 */
 #define HOST    DIGITS LETTERS "-._~%!$&'()*+;=" /* the name of a host: RFC 3986, 3.2.2 */
 
+#define NOT_CHUNKED "Transfer-Encoding can only be chunked, once"
+
 static char *copy(const char *text)
 {
     char *copied = strdup(text);
@@ -141,13 +143,23 @@ static void take_length(struct raft_http_reader *reader, const char *value)
     }
 }
 
+/* Reads a list of codings, which may go on in another header of this name. */
 static void take_encoding(struct raft_http_reader *reader, const char *value)
 {
-    if (reader->is_chunked || strcasecmp(value, "chunked") != 0) {
-        raft_http_reader_refuse(reader, 400, "Transfer-Encoding can only be chunked, once");
-        return;
-    }
-    reader->is_chunked = true;
+    const char *at = value;
+    do {
+        at += strspn(at, " \t");
+        size_t bytes = strcspn(at, ",");
+        if (reader->is_chunked || bytes == 0) {
+            raft_http_reader_refuse(reader, 400, NOT_CHUNKED);
+            return;
+        }
+        size_t name_bytes = strspn(at, TOKEN);
+        reader->is_chunked = name_bytes == 7 && strncasecmp(at, "chunked", name_bytes) == 0 &&
+                             name_bytes + strspn(at + name_bytes, " \t") == bytes;
+        reader->has_other_coding |= !reader->is_chunked;
+        at += bytes;
+    } while (*at++ == ',');
 }
 
 static void take_expect(struct raft_http_reader *reader, const char *value)
@@ -223,6 +235,16 @@ const char *raft_http_find_header(const struct raft_http_reader *reader, const c
     return NULL;
 }
 
+int raft_http_evaluate_conditions(const struct raft_http_reader *reader)
+{
+    const char *match = raft_http_find_header(reader, "If-Match", NULL);
+    if (match != NULL && strcmp(match, "*") != 0) {
+        return 412;
+    }
+    const char *none_match = raft_http_find_header(reader, "If-None-Match", NULL);
+    return none_match != NULL && strcmp(none_match, "*") == 0 ? 304 : 200;
+}
+
 /* Other programs assume that requests with other methods have no body, and would read the body as
  * the next request. */
 static bool may_have_body(const char *method)
@@ -241,6 +263,8 @@ void raft_http_check_headers(struct raft_http_reader *reader)
     const char *wrong = NULL;
     if (!reader->has_host && !reader->is_old) {
         wrong = "the Host header is missing";
+    } else if (reader->has_other_coding && !reader->is_chunked) {
+        wrong = NOT_CHUNKED; /* The end of the body is unknown: RFC 9112, 6.3. */
     } else if (reader->is_chunked && reader->has_length) {
         wrong = "the request has both Content-Length and Transfer-Encoding";
     } else if (reader->is_chunked && (reader->is_old || reader->is_typed)) {
@@ -250,5 +274,7 @@ void raft_http_check_headers(struct raft_http_reader *reader)
     }
     if (wrong != NULL) {
         raft_http_reader_refuse(reader, 400, wrong);
+    } else if (reader->has_other_coding) { /* RFC 9112, 6.1 */
+        raft_http_reader_refuse(reader, 501, "chunked is the only supported transfer coding");
     }
 }

@@ -14,6 +14,8 @@ bool raft_http_has_token(const struct raft_http_reader *reader, const char *toke
         return false;
     }
     sent += sizeof scheme - 1;
+    sent += strspn(sent, " "); /* RFC 9110, 11.4: one or more blanks follow the scheme. */
+    token += strspn(token, " ");
     size_t bytes = strlen(token);
     if (strlen(sent) != bytes) {
         return false;

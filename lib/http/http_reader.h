@@ -72,6 +72,7 @@ struct raft_http_reader {
     bool has_host;
     bool has_length;
     bool is_chunked;
+    bool has_other_coding; /* in Transfer-Encoding */
 };
 
 /* Takes bytes until the request is WHOLE or REFUSED; returns how many. */
@@ -92,6 +93,9 @@ void raft_http_read_header(struct raft_http_reader *reader, char *line);
  * found. NULL = none. Host and the headers that end a request have fields of their own. */
 const char *raft_http_find_header(const struct raft_http_reader *reader, const char *name,
                                   const char *after);
+/* Returns the code for a GET or HEAD of something that exists and has no entity tag: 200, or 412 or
+ * 304 if If-Match or If-None-Match is false (RFC 9110, 13.2.2). */
+int raft_http_evaluate_conditions(const struct raft_http_reader *reader);
 /* After the last header: refuses the request if the headers contradict each other. */
 void raft_http_check_headers(struct raft_http_reader *reader);
 

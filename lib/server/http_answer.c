@@ -75,6 +75,7 @@ static const char *phrase_of(int code)
         const char *phrase;
     } rows[] = {{200, "OK"},
                 {204, "No Content"},
+                {304, "Not Modified"},
                 {307, "Temporary Redirect"},
                 {400, "Bad Request"},
                 {401, "Unauthorized"},
@@ -83,6 +84,7 @@ static const char *phrase_of(int code)
                 {405, "Method Not Allowed"},
                 {408, "Request Timeout"},
                 {409, "Conflict"},
+                {412, "Precondition Failed"},
                 {413, "Content Too Large"},
                 {414, "URI Too Long"},
                 {415, "Unsupported Media Type"},
@@ -162,10 +164,52 @@ static void end_answer(struct raft_http_call *call)
     raft_http_connection_send(connection);
 }
 
+static void print_json(struct raft_http_call *call, struct raft_json *json)
+{
+    char *text = raft_json_text(json);
+    raft_http_print(call, "%s\n", text);
+    free(text);
+    raft_json_free(&json);
+}
+
+/* Writes the headers and the body of an error. */
+static void print_error(struct raft_http_call *call, const char *reason, const char *cause)
+{
+    struct raft_node_status status;
+    char leader[96];
+    raft_node_status(call->http->server->node, &status);
+    if (raft_http_find_peer(call, status.core.leader, leader, sizeof leader)) {
+        raft_http_header(call, "X-Raft-Leader", leader);
+    }
+    raft_http_header(call, "X-Raft-Reason", reason);
+    if (call->route != NULL && call->route->error_style == RAFT_HTTP_SUCCESS) {
+        raft_http_print(call, "{\"success\": false}");
+        return;
+    }
+    struct raft_json *json = raft_json_object();
+    raft_json_add_string(json, "error", reason);
+    if (cause != NULL) {
+        raft_json_add_string(json, "cause", cause);
+    }
+    print_json(call, json);
+}
+
+/* Conditions count only if the request would succeed without them (RFC 9110, 13.2.1). An update
+ * with a false condition was refused before it ran. */
 void raft_http_answer(struct raft_http_call *call, int code, const char *type)
 {
     char length[48] = "";
-    if (code != 204) {
+    code = code == 200 ? raft_http_evaluate_conditions(&call->connection->reader) : code;
+    if (code == 304 || code == 412) {
+        int failed = evbuffer_drain(call->out, evbuffer_get_length(call->out));
+        ASSERT(failed == 0);
+        type = NULL;
+    }
+    if (code == 412) {
+        print_error(call, "If-Match can only be *: no answer has an ETag", NULL);
+        type = "application/json";
+    }
+    if (code != 204 && code != 304) {
         (void)snprintf(length, sizeof length, "Content-Length: %zu\r\n",
                        evbuffer_get_length(call->out));
     }
@@ -176,10 +220,7 @@ void raft_http_answer(struct raft_http_call *call, int code, const char *type)
 
 void raft_http_answer_json(struct raft_http_call *call, int code, struct raft_json *json)
 {
-    char *text = raft_json_text(json);
-    raft_http_print(call, "%s\n", text);
-    free(text);
-    raft_json_free(&json);
+    print_json(call, json);
     raft_http_answer(call, code, "application/json");
 }
 
@@ -191,24 +232,8 @@ void raft_http_refuse(struct raft_http_call *call, int code, const char *reason)
 void raft_http_refuse_for(struct raft_http_call *call, int code, const char *reason,
                           const char *cause)
 {
-    struct raft_node_status status;
-    char leader[96];
-    raft_node_status(call->http->server->node, &status);
-    if (raft_http_find_peer(call, status.core.leader, leader, sizeof leader)) {
-        raft_http_header(call, "X-Raft-Leader", leader);
-    }
-    raft_http_header(call, "X-Raft-Reason", reason);
-    if (call->route != NULL && call->route->error_style == RAFT_HTTP_SUCCESS) {
-        raft_http_print(call, "{\"success\": false}");
-        raft_http_answer(call, code, "application/json");
-        return;
-    }
-    struct raft_json *json = raft_json_object();
-    raft_json_add_string(json, "error", reason);
-    if (cause != NULL) {
-        raft_json_add_string(json, "cause", cause);
-    }
-    raft_http_answer_json(call, code, json);
+    print_error(call, reason, cause);
+    raft_http_answer(call, code, "application/json");
 }
 
 /* HTTP/1.0 has no chunks: there the end of the connection ends the body. */
@@ -245,7 +270,7 @@ void raft_http_answer_pieces(struct raft_http_call *call, const char *type,
 {
     struct raft_http_connection *connection = call->connection;
     call->context = context;
-    if (!pull(call, context)) {
+    if (!pull(call, context) || raft_http_evaluate_conditions(&connection->reader) != 200) {
         raft_http_answer(call, 200, type);
         return;
     }

@@ -80,25 +80,49 @@ bool raft_http_is_redirected(const struct raft_http_call *call)
     return false;
 }
 
+/* Adds the call's path in a form that clients do not change. They remove the segments . and .. (RFC
+ * 3986, 5.2.4), and browsers read a backslash as a slash: the update would go to another key. */
+static void add_path(struct raft_http_text *to, const struct raft_http_call *call)
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+                                "-._~!$&'()*+,;=:@/";
+    const char *rest = call->rest;
+    bool is_only_dots = call->rest_bytes > 0 && strspn(rest, ".") == call->rest_bytes;
+    raft_http_text_add(to, call->route->path, strlen(call->route->path));
+    for (size_t i = 0; i < call->rest_bytes; i++) {
+        bool is_beside_dot = rest[i + 1] == '.' || (i > 0 && rest[i - 1] == '.');
+        char code[4];
+        if (is_only_dots || memchr(plain, rest[i], sizeof plain - 1) == NULL ||
+            (rest[i] == '/' && is_beside_dot)) {
+            (void)snprintf(code, sizeof code, "%%%02X", (unsigned char)rest[i]);
+            raft_http_text_add(to, code, sizeof code - 1);
+        } else {
+            raft_http_text_add(to, &rest[i], 1);
+        }
+    }
+}
+
 /* Redirects an update to the leader. Returns false if it was redirected before, or if the leader's
  * address is not known. */
 static bool redirect(struct raft_http_call *call)
 {
-    const char *target = call->target;
-    int bytes = (int)strcspn(target, "#");
+    const char *query = call->target + strcspn(call->target, "?#");
+    size_t query_bytes = strcspn(query, "#");
     char leader[96];
     struct raft_node_status status;
     raft_node_status(call->http->server->node, &status);
-    if (call->is_read || target[0] != '/' || raft_http_is_redirected(call) ||
+    if (call->is_read || raft_http_is_redirected(call) ||
         !raft_http_find_peer(call, status.core.leader, leader, sizeof leader)) {
         return false;
     }
-    char *location = NULL;
-    bytes = asprintf(&location, "%s%.*s%c%s", leader, bytes, target,
-                     memchr(target, '?', (size_t)bytes) == NULL ? '?' : '&', redirect_mark);
-    ASSERT(bytes > 0);
-    raft_http_header(call, "Location", location);
-    free(location);
+    struct raft_http_text location = {.data = NULL};
+    raft_http_text_add(&location, leader, strlen(leader));
+    add_path(&location, call);
+    raft_http_text_add(&location, query, query_bytes);
+    raft_http_text_add(&location, query_bytes == 0 ? "?" : "&", 1);
+    raft_http_text_add(&location, redirect_mark, sizeof redirect_mark - 1);
+    raft_http_header(call, "Location", location.data);
+    free(location.data);
     raft_http_refuse(call, 307, "not the leader");
     return true;
 }

@@ -133,8 +133,13 @@ static void put_message(struct raft_http_call *call)
     run_body(call, RAFT_QUEUE_PUT);
 }
 
+/* This GET is an update: a 304 or 412 after it has run would lose the message. */
 static void get_message(struct raft_http_call *call)
 {
+    if (raft_http_evaluate_conditions(&call->connection->reader) != 200) {
+        raft_http_refuse(call, 501, "this condition is not supported for an update");
+        return;
+    }
     run(call, RAFT_QUEUE_GET, (struct raft_span){call->rest, call->rest_bytes},
         (struct raft_span){0});
 }

@@ -272,6 +272,28 @@ PYTHON
   expect 200 '{"success": true, "message": "m"}' GET "http://localhost:${at##*:}/message/t"
 }
 
+@test "a redirect leads to the same key, also if it has dots or a backslash" {
+  cluster_up 3 --timing wan --app kv
+  local at follows
+  at=$(url "$(leader)")
+  follows=$(url "$(followers | tr ' ' '\n' | head -n 1)")
+  while read -r sent location key; do
+    run -0 rest PUT "$follows" one --request-target "/kv/$sent"
+    assert_equal "$(header Location)" "$at/kv/$location?redirected=1"
+    expect 204 "" PUT "$(header Location)" "$sent"
+    assert_equal "$(raftctl get "$key")" "$sent"
+  done << 'PATHS'
+a/../b a%2F..%2Fb a/../b
+../members ..%2Fmembers ../members
+c/%2e c%2F. c/.
+a\b%25 a%5Cb%25 a\b%
+a/b.c+d a/b.c+d a/b.c+d
+PATHS
+  run -1 raftctl get b
+  run -0 rest PUT "$follows" one --request-target /kv/..
+  assert_equal "$(header Location)" "$at/kv/%2E%2E?redirected=1"
+}
+
 @test "a follower redirects an update once, and answers a read" {
   cluster_up 3 --timing wan --app kv
   local at follows

@@ -367,7 +367,7 @@ static void test_malformed_requests_are_refused(void **state)
         "PUT /kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nxy",
         ("PUT /kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\nTransfer-Encoding: "
          "chunked\r\n\r\n0\r\n\r\n"),
-        "PUT /kv/a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: gzip, chunked\r\n\r\n0\r\n\r\n",
+        "PUT /kv/a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked, gzip\r\n\r\n0\r\n\r\n",
         "GET /kv/a\rX:y HTTP/1.1\r\nHost: x\r\n\r\n",
         "GET /kv/a b HTTP/1.1\r\nHost: x\r\n\r\n",
         "GET http://[::1/status HTTP/1.1\r\nHost: x\r\n\r\n",

@@ -39,14 +39,48 @@ static void test_an_update_with_another_meaning_is_refused(void **state)
         answer = call_with("DELETE", "/kv/a", cases[i].header, "", 0);
         assert_int_equal(answer.code, cases[i].code);
         forget(&answer);
-        answer = call_with("GET", "/kv/a", cases[i].header, "", 0);
-        assert_int_equal(answer.code, 200);
-        assert_string_equal(answer.body, "hello world");
-        forget(&answer);
+        check_call("GET", "/kv/a", "", 200, "hello world");
     }
     struct answer answer = call_with("PUT", "/kv/a", "Content-Encoding: identity\r\n", "b", 1);
     assert_int_equal(answer.code, 204);
     forget(&answer);
+}
+
+/* All requests use one connection, so an answer with a wrong length breaks the next one. */
+static void test_a_read_meets_its_conditions(void **state)
+{
+    static const struct {
+        const char *path;
+        const char *headers;
+        int code;
+        const char *body;
+    } cases[] = {{"/kv/a", "If-None-Match: *", 304, ""},
+                 {"/kv/a", "If-None-Match: \"one\"", 200, "1"},
+                 {"/kv/a", "If-Match: *", 200, "1"},
+                 {"/kv/a", "If-Match: \"*\"", 412, "{\"error\":\"If-Match can only be *"},
+                 {"/kv/a", "If-None-Match: *\r\nIf-Match: \"one\"", 412, "{\"error\""},
+                 {"/kv/b", "If-None-Match: *", 404, "{\"error\""},
+                 {"/kv/b", "If-Match: \"one\"", 404, "{\"error\""},
+                 {"/status", "If-None-Match: *", 304, ""},
+                 {"/kv/a", "Content-Range: bytes 6-10/11\r\nContent-Encoding: gzip", 200, "1"}};
+    (void)state;
+    serve();
+    check_code("PUT", "/kv/a", "1", 204);
+    int fd = dial();
+    for (size_t i = 0; i < 2 * (sizeof cases / sizeof cases[0]); i++) {
+        bool is_head = i % 2 != 0;
+        const char *body = is_head ? "" : cases[i / 2].body;
+        char request[160];
+        (void)snprintf(request, sizeof request, "%s %s HTTP/1.1\r\nHost: x\r\n%s\r\n\r\n",
+                       is_head ? "HEAD" : "GET", cases[i / 2].path, cases[i / 2].headers);
+        assert_true(say(fd, request));
+        struct answer answer = is_head ? hear_head(fd) : hear(fd);
+        assert_int_equal(answer.code, cases[i / 2].code);
+        assert_int_equal(strncmp(answer.body, body, strlen(body)), 0);
+        assert_true((find_header(&answer, "Content-Length") == NULL) == (answer.code == 304));
+        forget(&answer);
+    }
+    assert_int_equal(close(fd), 0);
 }
 
 /* k and %6B are the same character, / and %2F are not. */
@@ -119,6 +153,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         WITH(test_an_update_with_another_meaning_is_refused, make_plain),
+        WITH(test_a_read_meets_its_conditions, make_plain),
         WITH(test_a_path_may_be_percent_encoded, make_plain),
         WITH(test_a_client_can_ask_for_the_end_of_the_connection, make_plain),
         WITH(test_a_refused_head_is_answered_without_a_body, make_plain),

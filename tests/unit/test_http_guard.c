@@ -38,6 +38,9 @@ static void test_every_request_needs_the_token(void **state)
                  {"Authorization: Bearer open sesamee\r\n", 401},
                  {"Authorization: Bearer \r\n", 401},
                  {"Authorization: Basic open sesame\r\n", 401},
+                 {"Authorization: Beareropen sesame\r\n", 401},
+                 {"Authorization: Bearer open  sesame\r\n", 401},
+                 {"Authorization: Bearer   open sesame\r\n", 200},
                  {"Authorization: Bearer open sesame\r\n", 200},
                  {"authorization: bearer open sesame\r\n", 200}};
     (void)state;

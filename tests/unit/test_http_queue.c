@@ -69,6 +69,25 @@ static void test_messages_keep_their_order(void **state)
     check_call("GET", "/message/u", "", 200, "{\"success\": true, \"message\": \"1\"}");
 }
 
+static void test_a_false_condition_takes_no_message(void **state)
+{
+    static const char *const headers[] = {"If-None-Match: *\r\n", "If-Match: \"one\"\r\n"};
+    (void)state;
+    serve();
+    check_call("PUT", "/topic", "{\"topic\": \"t\"}", 200, YES);
+    check_call("PUT", "/message", "{\"topic\": \"t\", \"message\": \"1\"}", 200, YES);
+    for (size_t i = 0; i < sizeof headers / sizeof headers[0]; i++) {
+        struct answer answer = call_with("GET", "/message/t", headers[i], "", 0);
+        assert_int_equal(answer.code, 501);
+        forget(&answer);
+        answer = call_with("GET", "/topic", headers[i], "", 0);
+        assert_int_equal(answer.code, i == 0 ? 304 : 412);
+        assert_string_equal(answer.body, i == 0 ? "" : NO);
+        forget(&answer);
+    }
+    check_call("GET", "/message/t", "", 200, "{\"success\": true, \"message\": \"1\"}");
+}
+
 static void test_names_and_messages_are_any_text(void **state)
 {
     static const struct {
@@ -461,6 +480,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WITH(test_topics_are_listed_as_created, make_queue),
         WITH(test_messages_keep_their_order, make_queue),
+        WITH(test_a_false_condition_takes_no_message, make_queue),
         WITH(test_names_and_messages_are_any_text, make_queue),
         WITH(test_a_topic_has_512_bytes_and_a_message_1_MiB, make_queue),
         WITH(test_bodies_other_than_the_expected_object_are_400, make_queue),
