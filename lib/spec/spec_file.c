@@ -147,7 +147,7 @@ enum expected { ANY_FILE, COURSE_FILE, HOSTS_FILE };
 static enum raft_error load(const char *path, enum expected expected, struct raft_spec_file *file,
                             char *message, size_t message_bytes)
 {
-    struct raft_spec_reading reading = {.file = file, .has_hosts = expected == HOSTS_FILE};
+    struct raft_spec_reading reading = {.file = file};
     struct raft_fields fields = {.file = strcmp(path, "-") == 0 ? "standard input" : path,
                                  .message = message,
                                  .message_bytes = message_bytes,
@@ -164,6 +164,7 @@ static enum raft_error load(const char *path, enum expected expected, struct raf
         return error;
     }
     file->is_course = expected == COURSE_FILE || raft_tree_find(root, "addresses") != NULL;
+    reading.has_hosts = expected == HOSTS_FILE && !file->is_course;
     fields.is_lenient = file->is_course;
     fields.form = file->is_course ? IN_COURSE : IN_FILE;
     read_root(&fields, root);

@@ -32,6 +32,22 @@ teardown() { cluster_down; }
   assert_equal "$(json '["nodes"][1]["http"]' <<< "$output")" 127.0.0.1:8351
 }
 
+@test "config accepts a file for other hosts, which up refuses" {
+  cd "$RAFTCTL_HOME"
+  printf '%s\n' 'name: shop' 'http_token: secret' 'nodes:' '  - {host: 10.9.0.1, port: 9100}' \
+    '  - {host: db2.example.org, port: 9100, http: none}' > shop.yaml
+  run -0 raftctl config shop.yaml
+  assert_line --regexp '^n2 +db2.example.org:9100 +none'
+  assert_line --partial "for other hosts: use raftctl export"
+  run -0 --separate-stderr raftctl config shop.yaml --json
+  assert_equal "$(json '["local"], value["nodes"][0]["http"]' <<< "$output")" "(False, '10.9.0.1:9100')"
+  run -2 raftctl up -d -f shop.yaml
+  assert_output --partial "raftctl up starts nodes only here"
+  echo '{"addresses": [{"ip": "10.9.0.1", "port": 9100}]}' > config.json
+  run -2 raftctl config config.json
+  assert_output --partial "an address of this machine alone"
+}
+
 @test "config reads ./raftctl.yaml, and reports if there is none" {
   cd "$RAFTCTL_HOME"
   run -2 raftctl config

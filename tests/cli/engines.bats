@@ -4,6 +4,7 @@
 load cli.bash
 
 export TOKEN="a secret"
+PODS=shop.default.svc.cluster.local.
 
 engine() { "$BATS_TEST_DIRNAME/engine" "$@"; }
 writes() { "$BATS_TEST_DIRNAME/writes" "$1" "$ENGINE" "${@:2}"; }
@@ -49,7 +50,7 @@ update() {
   engine client "$BATS_TEST_DIRNAME/writes" check "$ENGINE" "$1"
 }
 
-members() { engine client curl -s -f -m 2 -L --location-trusted -H "Authorization: Bearer $TOKEN" "$@" http://shop-1.shop:8100/members; }
+members() { engine client curl -s -f -m 2 -L --location-trusted -H "Authorization: Bearer $TOKEN" "$@" "http://shop-1.$PODS:8100/members"; }
 
 @test "engines: the containers of a compose file, updated one by one, lose no acknowledged write" {
   begin compose n1 n2 n3
@@ -57,11 +58,11 @@ members() { engine client curl -s -f -m 2 -L --location-trusted -H "Authorizatio
 }
 
 @test "engines: the pods of a StatefulSet, one replaced and all updated one by one, lose no acknowledged write" {
-  begin kubernetes shop-1.shop shop-2.shop shop-3.shop
+  begin kubernetes shop-{1,2,3}."$PODS"
   engine start 4
-  until members -X PUT -d '{"members": [{"id": 3, "as": "none"}, {"id": 4, "as": "joining", "endpoint": "shop-4.shop:9100"}]}'; do
+  until members -X PUT -d '{"members": [{"id": 3, "as": "none"}, {"id": 4, "as": "joining", "endpoint": "shop-4.'"$PODS"':9100"}]}'; do
     engine running 4
   done
   until members | grep -E '"n4", ?"as": ?"voter"'; do engine running 4; done
-  update shop-4.shop 1 2 3 4
+  update "shop-4.$PODS" 1 2 3 4
 }

@@ -20,9 +20,78 @@ teardown() { cluster_down; }
   assert_equal "$(json '["nodes"][1]["host"], value["founders"], value["next_id"]' < units/cluster.json)" \
     "('10.9.0.2', [1, 2], 3)"
   grep -qx "RestartPreventExitStatus=64 65 69 70" units/shop-n2.service
+  grep -q '^ExecStart="raftnode" --spec ' units/shop-n2.service # no path of this machine
+  grep -q '^ExecReload=/bin/sh ' units/shop-n2.service
+  program="$PWD/100%n \$HOME; größe/raftnode"
+  install -D /bin/true "$program"
+  raftctl export systemd -f shop.yaml -o other --raftnode "$program"
+  grep -qF "ExecStart=\"$PWD/100%%n \$HOME; größe/raftnode\" --spec " other/shop-n2.service
   [[ -n $(command -v systemd-analyze) ]] || skip "systemd-analyze is not installed: the units were not checked"
-  run -0 systemd-analyze verify --man=no units/shop-n1.service units/shop-n2.service
+  run -0 systemd-analyze verify --man=no other/shop-n1.service other/shop-n2.service # It looks for the program.
   assert_output ""
+}
+
+@test "export: a path that systemd cannot start is refused" {
+  for path in "" bin/raftnode /opt/ "/it's/raftnode" '/"a"/raftnode' '/a\b/raftnode' $'/a\nUser=root' $'/gr\xf6sse/raftnode'; do
+    run -2 raftctl export systemd -f shop.yaml -o units --raftnode "$path"
+    assert_output --partial --raftnode
+  done
+  assert [ ! -e units ]
+}
+
+# refuses TEXT: export and config say the same about shop.yaml.
+refuses() {
+  run -2 raftctl export systemd -f shop.yaml -o units
+  assert_output --partial "shop.yaml: $1"
+  run -2 raftctl config shop.yaml
+  assert_output --partial "shop.yaml: $1"
+  assert [ ! -e units ]
+}
+
+accepts() {
+  raftctl config shop.yaml
+  raftctl export systemd -f shop.yaml -o units
+  rm -r units
+}
+
+# describe TOKEN NODE..: writes shop.yaml; each node has a port.
+describe() { { printf 'name: shop\nhttp_token: %s\nnodes:\n' "$1" && printf '  - {port: 9100, %s}\n' "${@:2}"; } > shop.yaml; }
+
+@test "export: nodes that cannot reach each other are refused, also by config" {
+  describe secret 'host: 10.9.0.1' ''
+  refuses "n2 has no host that n1 (10.9.0.1) can reach, only 127.0.0.1"
+  describe secret 'host: localhost' 'host: db2.example.org'
+  refuses "n1 has no host that n2 (db2.example.org) can reach"
+  describe secret 'host: 0.0.0.0' 'host: 10.9.0.2'
+  refuses "n1 has no host that n2 (10.9.0.2) can reach, only 0.0.0.0"
+  describe secret 'host: 10.9.0.1' 'host: db2.example.org' 'host: "fd00::3"'
+  refuses "n3 has an IPv6 address (fd00::3) and n1 an IPv4 address (10.9.0.1)"
+  raftctl export compose -f shop.yaml -o c # There the hosts do not count.
+  describe secret 'host: db1.example.org' 'host: "fd00::2"' 'host: "fd00::3"'
+  accepts
+  describe secret '' 'host: 127.0.0.2'
+  accepts
+}
+
+@test "export: a placeholder is not taken for the token" {
+  for token in '${TOKEN}' '"$TOKEN"' '"a-${TOKEN:-b}"' '$(cat token)' '"{{ token }}"'; do
+    describe "$token" 'host: 10.9.0.1'
+    refuses "http_token looks like a variable"
+    run -2 raftctl export kubernetes -f shop.yaml -o units
+  done
+  describe '"secret "' 'host: 10.9.0.1'
+  refuses "http_token ends with a blank"
+  for token in '$ecret' 'pa$$WORD' 'a${b'; do
+    describe "$token" 'host: 10.9.0.1'
+    accepts
+  done
+}
+
+@test "export: a file with a byte-order mark and CR LF gives the same nodes, also from a pipe" {
+  raftctl export systemd -f shop.yaml -o plain
+  { printf '\xef\xbb\xbf' && sed 's/$/\r/' shop.yaml; } | raftctl export systemd -f - -o saved
+  diff <(json '["http_token"], value["nodes"]' < plain/cluster.json) <(json '["http_token"], value["nodes"]' < saved/cluster.json)
+  cmp plain/shop-n2.service saved/shop-n2.service
 }
 
 # read_yaml FILE: Python on stdin gets its documents as the list d. bin/setup installs the package of the system's Python.
@@ -55,7 +124,7 @@ PYTHON
   run -0 raftctl export kubernetes -f shop.yaml -o k
   assert_equal "$(stat -c '%a %n' k/*)" \
     $'600 k/cluster.json\n600 k/key\n600 k/kustomization.yaml\n600 k/nodes.yaml\n700 k/update'
-  assert_equal "$(json '["nodes"][1]["host"]' < k/cluster.json)" yes-2.yes
+  assert_equal "$(json '["nodes"][1]["host"]' < k/cluster.json)" yes-2.yes.default.svc.cluster.local.
   refute grep HIDDEN k/kustomization.yaml k/nodes.yaml k/update
   shellcheck -S warning k/update
   read_yaml k/kustomization.yaml << 'PYTHON'
@@ -74,6 +143,26 @@ assert pod["spec"]["volumes"][0]["secret"]["secretName"] == "yes"
 mounts = [mount["name"] for mount in pod["spec"]["containers"][0]["volumeMounts"]]
 assert mounts == ["config", spec["volumeClaimTemplates"][0]["metadata"]["name"]]
 PYTHON
+}
+
+# A resolver tries a name without the last dot in other domains too. Redirects use http_host.
+@test "export kubernetes: all names of pods are absolute, in the namespace of the files" {
+  for domain in k8s.example k8s.example.; do
+    raftctl export kubernetes -f shop.yaml -o "$domain" --namespace no --domain "$domain"
+    assert_equal "$(grep -ohE 'shop-(\$\w+|[0-9])\.[a-z0-9.]*' "$domain"/{cluster.json,update} <(grep -v '#' "$domain/nodes.yaml") |
+      cut -d . -f 2- | uniq -c | xargs)" "8 shop.no.svc.k8s.example."
+  done
+  read_yaml "$domain/kustomization.yaml" <<< 'assert d[0]["namespace"] == "no"'
+  assert_equal "$(grep -o 'kubectl .....' "$domain/update" | sort -u)" "kubectl -n no"
+  run -2 raftctl export kubernetes -f shop.yaml -o k --namespace 'a;b'
+  assert_output --partial '--namespace: Kubernetes does not accept "a;b"'
+  run -2 raftctl export kubernetes -f shop.yaml -o k --domain .local
+  assert_output --partial '--domain: ".local" is no DNS domain'
+  run -2 raftctl export compose -f shop.yaml -o k --namespace no
+  assert_output --partial "--namespace is for kubernetes, not for compose"
+  run -2 raftctl export kubernetes -f shop.yaml -o k --namespace "$(printf 'x%.0s' {1..33})"
+  assert_output --partial "has more than 63 bytes"
+  raftctl export kubernetes -f shop.yaml -o k --namespace "$(printf 'x%.0s' {1..32})"
 }
 
 # The engine is a script here. A node has missed entries when it starts, and gets them during a sleep. n3 was removed from
@@ -163,6 +252,7 @@ SH
   run -0 --separate-stderr raftctl export systemd -o units --json
   assert_equal "$(json '["cluster"]' <<< "$output")" default
   cmp units/key data/default/key
+  grep -qF "ExecStart=\"$(dirname "$(realpath "$RAFTCTL_BIN")")/raftnode\" " units/default-n1.service
   run -0 "$(dirname "$(realpath "$RAFTCTL_BIN")")/raftnode" --spec units/cluster.json --id 1 --data data/default/n1 --check
   assert_output ok
   diff <(json '["cluster"], value["nodes"]' < units/cluster.json) <(json '["cluster"], value["nodes"]' < data/default/cluster.json)

@@ -27,21 +27,24 @@ const char *cluster_file_path(const struct call *call)
     return path != NULL ? path : find_default();
 }
 
-static int load(const struct call *call, const char *path, struct raft_spec_file *file)
+static int load(const struct call *call, const char *path, bool has_hosts,
+                struct raft_spec_file *file)
 {
     char message[1024] = "";
-    enum raft_error error = raft_spec_load(path, file, message, sizeof message);
+    enum raft_error error = has_hosts ? raft_spec_load_hosts(path, file, message, sizeof message)
+                                      : raft_spec_load(path, file, message, sizeof message);
     return error == RAFT_OK
                ? EXIT_DONE
                : complain(call, error == RAFT_PERMISSION ? EXIT_NOT_PERMITTED : EXIT_USAGE, "%s",
                           message);
 }
 
-int cluster_file_read(const struct call *call, const char *path, struct raft_spec_file **file)
+static int read_file(const struct call *call, const char *path, bool has_hosts,
+                     struct raft_spec_file **file)
 {
     *file = calloc(1, sizeof **file);
     ASSERT(*file != NULL);
-    int code = load(call, path, *file);
+    int code = load(call, path, has_hosts, *file);
     if (code == EXIT_DONE && (*file)->notices[0] != 0) {
         say(call, "%.*s", (int)strlen((*file)->notices) - 1, (*file)->notices);
     }
@@ -49,6 +52,16 @@ int cluster_file_read(const struct call *call, const char *path, struct raft_spe
         cluster_file_free(file);
     }
     return code;
+}
+
+int cluster_file_read(const struct call *call, const char *path, struct raft_spec_file **file)
+{
+    return read_file(call, path, false, file);
+}
+
+int cluster_file_read_hosts(const struct call *call, const char *path, struct raft_spec_file **file)
+{
+    return read_file(call, path, true, file);
 }
 
 void cluster_file_free(struct raft_spec_file **file)
@@ -69,7 +82,7 @@ int cluster_file_name(const struct call *call, char *name, size_t bytes)
     }
     struct raft_spec_file *file = calloc(1, sizeof *file);
     ASSERT(file != NULL);
-    int code = load(call, path, file);
+    int code = load(call, path, false, file);
     if (code == EXIT_DONE && (file->given & RAFT_SPEC_GIVEN_NAME) != 0) {
         snprintf(name, bytes, "%s", file->spec.name);
     }

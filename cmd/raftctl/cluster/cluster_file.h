@@ -17,6 +17,9 @@ const char *cluster_file_path(const struct call *call);
 /* Reads the file and prints its notices. Complains with 2, or 126 without permission. The caller
  * frees it with cluster_file_free. */
 int cluster_file_read(const struct call *call, const char *path, struct raft_spec_file **file);
+/* The same for a file whose nodes may be on other hosts. */
+int cluster_file_read_hosts(const struct call *call, const char *path,
+                            struct raft_spec_file **file);
 void cluster_file_free(struct raft_spec_file **file); /* NULL is fine */
 
 /* Returns the name of the cluster in ./raftctl.yaml, which commands without -c use; "" if there is

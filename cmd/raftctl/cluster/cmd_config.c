@@ -7,6 +7,7 @@
 
 #include "app/apps.h"
 #include "cluster/cluster_file.h"
+#include "cluster/export.h"
 #include "comms/endpoint.h"
 #include "print.h"
 #include "status/status_json.h"
@@ -75,6 +76,7 @@ static void print_json(const char *path, const struct raft_spec_file *file,
     raft_json_add_string(json, "file", path);
     raft_json_add_string(json, "cluster",
                          (file->given & RAFT_SPEC_GIVEN_NAME) != 0 ? spec->name : NULL);
+    raft_json_add_bool(json, "local", export_is_local(spec));
     raft_json_add_string(json, "app", spec->app);
     raft_json_add_string(json, "timing", spec->timing);
     raft_json_add_count(json, "election_timeout_ms", spec->election_timeout / 1000);
@@ -180,13 +182,31 @@ static void print_text(const struct call *call, const char *path, const struct r
         raft_link_text(&spec->faults[i].link, text, sizeof text);
         printf("from the start: link %s %s\n", spec->faults[i].links, text);
     }
+    if (!export_is_local(spec)) {
+        printf("for other hosts: use raftctl export, not up (raftctl-hosts(7))\n");
+    }
+}
+
+/* Checks a file as the command does that can use it: up, or for other hosts export systemd. */
+static int fill_plan(struct export_plan *plan, const struct raft_spec_file *file)
+{
+    char message[256] = "";
+    const struct raft_spec_options options = {
+        .file = file, .restart_crash = file->spec.restart_crash, .name = file->spec.name};
+    if (!export_is_local(&file->spec)) {
+        int code = export_take_file(plan, file);
+        return code == EXIT_DONE ? export_check_hosts(plan) : code;
+    }
+    return raft_spec_fill(&options, &plan->spec, message, sizeof message) == RAFT_OK
+               ? EXIT_DONE
+               : complain(plan->call, EXIT_USAGE, "%s: %s", plan->source, message);
 }
 
 static int run_config(struct call *call)
 {
     const char *path = call->argc > 0 ? call->argv[0] : cluster_file_path(call);
     struct raft_spec_file *file = NULL;
-    struct raft_spec spec;
+    struct export_plan plan = {.call = call, .source = path};
     if (call->argc > 0 && options_given(&call->options, "file")) {
         return complain(call, EXIT_USAGE, "two files are given: %s and --file %s", path,
                         options_text(&call->options, "file", ""));
@@ -195,19 +215,15 @@ static int run_config(struct call *call)
         return complain(call, EXIT_USAGE, "no file: give -f FILE (there is no ./%s)",
                         CLUSTER_FILE_DEFAULT);
     }
-    int code = cluster_file_read(call, path, &file);
+    int code = cluster_file_read_hosts(call, path, &file);
     if (code != EXIT_DONE) {
         return code;
     }
-    char message[256] = "";
-    struct raft_spec_options options = {
-        .file = file, .restart_crash = file->spec.restart_crash, .name = file->spec.name};
-    if (raft_spec_fill(&options, &spec, message, sizeof message) != RAFT_OK) {
-        code = complain(call, EXIT_USAGE, "%s: %s", path, message);
-    } else if (call->json) {
-        print_json(path, file, &spec);
-    } else {
-        print_text(call, path, file, &spec);
+    code = fill_plan(&plan, file);
+    if (code == EXIT_DONE && call->json) {
+        print_json(path, file, &plan.spec);
+    } else if (code == EXIT_DONE) {
+        print_text(call, path, file, &plan.spec);
     }
     cluster_file_free(&file);
     return code;

@@ -6,12 +6,10 @@
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/assert.h"
 #include "cluster/cluster_file.h"
 #include "cluster/export.h"
 #include "comms/key.h"
@@ -22,6 +20,9 @@ static const struct option_row export_options[] = {
     FILE_OPTION("a cluster file (default: the current cluster)"),
     ONCE_OPTION('o', "output", "DIR", "files", "the folder for the files; made if missing"),
     ONCE_OPTION(0, "image", "NAME", NULL, "the image of containers (default: raftctl)"),
+    ONCE_OPTION(0, "namespace", "NAME", NULL, "the namespace in Kubernetes (default: default)"),
+    ONCE_OPTION(0, "domain", "NAME", NULL, "its DNS domain (default: cluster.local)"),
+    ONCE_OPTION(0, "raftnode", "FILE", "files", "where systemd finds raftnode on the hosts"),
     {.kind = OPTION_END},
 };
 
@@ -53,58 +54,11 @@ static const struct export_format *find_format(const char *name)
     return NULL;
 }
 
-/* Checks what a description for other hosts needs and `up` would choose by itself. */
-static int check_nodes(struct export_plan *plan)
-{
-    char message[256] = "";
-    for (uint32_t i = 0; i < plan->spec.nodes_count; i++) {
-        struct raft_spec_node *node = &plan->spec.nodes[i];
-        bool has_http = (plan->without_http >> i & 1) == 0;
-        if (node->endpoint.port == 0) {
-            return complain(plan->call, EXIT_USAGE,
-                            "%s: n%u has no port: add one, such as port: 9100", plan->source,
-                            node->id);
-        }
-        if (has_http && node->http.port == 0) {
-            return complain(plan->call, EXIT_USAGE,
-                            "%s: n%u has no port for HTTP: add one, such as http: 8100, or "
-                            "http: none",
-                            plan->source, node->id);
-        }
-        if (!has_http) {
-            memset(&node->http, 0, sizeof node->http);
-        }
-    }
-    return raft_spec_check(&plan->spec, message, sizeof message) == RAFT_OK
-               ? EXIT_DONE
-               : complain(plan->call, EXIT_USAGE, "%s: %s", plan->source, message);
-}
-
 static int read_file(struct export_plan *plan)
 {
-    char message[1024] = "";
-    const struct call *call = plan->call;
-    const char *path = plan->source;
-    struct raft_spec_file *file = calloc(1, sizeof *file);
-    ASSERT(file != NULL);
-    enum raft_error error = raft_spec_load_hosts(path, file, message, sizeof message);
-    const struct raft_spec_options options = {
-        .file = file, .restart_crash = file->spec.restart_crash, .name = file->spec.name};
-    int code = EXIT_DONE;
-    if (error == RAFT_OK && (file->given & RAFT_SPEC_GIVEN_NAME) == 0) {
-        code = complain(call, EXIT_USAGE,
-                        "%s: the cluster has no name: add one, such as name: shop", path);
-    } else if (error == RAFT_OK && (file->has_starts || file->spec.faults_count != 0)) {
-        code = complain(call, EXIT_USAGE,
-                        "%s: start states and faults are for experiments: remove them", path);
-    } else if (error == RAFT_OK) {
-        error = raft_spec_fill(&options, &plan->spec, message, sizeof message);
-    }
-    if (error != RAFT_OK) {
-        code = complain(call, error == RAFT_PERMISSION ? EXIT_NOT_PERMITTED : EXIT_USAGE, "%s",
-                        message);
-    }
-    plan->without_http = file->without_http;
+    struct raft_spec_file *file = NULL;
+    int code = cluster_file_read_hosts(plan->call, plan->source, &file);
+    code = code == EXIT_DONE ? export_take_file(plan, file) : code;
     cluster_file_free(&file);
     return code;
 }
@@ -208,8 +162,19 @@ static int check_call(const struct export_plan *plan, const struct export_format
     if (plan->folder == NULL) {
         return complain(call, EXIT_USAGE, "-o is missing: the folder for the files");
     }
-    if (format->place == NULL && options_given(&call->options, "image")) {
-        return complain(call, EXIT_USAGE, "--image is for containers, not for %s", format->name);
+    const struct {
+        const char *option;
+        const char *purpose;
+        bool is_used;
+    } rows[] = {{"image", "containers", format != &export_systemd},
+                {"namespace", "kubernetes", format == &export_kubernetes},
+                {"domain", "kubernetes", format == &export_kubernetes},
+                {"raftnode", "systemd", format == &export_systemd}};
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if (!rows[i].is_used && options_given(&call->options, rows[i].option)) {
+            return complain(call, EXIT_USAGE, "--%s is for %s, not for %s", rows[i].option,
+                            rows[i].purpose, format->name);
+        }
     }
     return is_image(plan->image)
                ? EXIT_DONE
@@ -229,10 +194,10 @@ static int make_plan(struct export_plan *plan, const struct export_format *forma
         return complain(plan->call, EXIT_USAGE,
                         "cluster %s runs a program of your own, not raftnode", plan->spec.name);
     }
-    if (format->place != NULL) {
-        return format->place(plan);
+    if (is_new && format == &export_systemd) {
+        code = export_check_hosts(plan);
     }
-    return is_new ? check_nodes(plan) : EXIT_DONE;
+    return code == EXIT_DONE ? format->place(plan) : code;
 }
 
 static int run_export(struct call *call)

@@ -9,10 +9,11 @@
 #ifndef RAFTCTL_CLUSTER_EXPORT_H
 #define RAFTCTL_CLUSTER_EXPORT_H
 
+#include <limits.h>
 #include <stdio.h>
 
 #include "command.h"
-#include "spec/spec.h"
+#include "spec/spec_file.h"
 
 /* In a container. */
 #define EXPORT_CONFIG "/etc/raftctl"
@@ -27,19 +28,30 @@ struct export_plan {
     uint64_t without_http; /* bit i: spec.nodes[i] has no HTTP */
     struct raft_spec spec;
     char before[sizeof((struct raft_spec *)0)->name + 2]; /* the host of n1 in containers: */
-    char after[sizeof((struct raft_spec *)0)->name + 2];  /* BEFORE 1 AFTER */
+    char after[256];                                      /* BEFORE 1 AFTER */
+    const char *space;                                    /* the namespace in Kubernetes */
+    char program[PATH_MAX];                               /* raftnode, for systemd */
 };
 
 struct export_format {
     const char *name;
     const char *files;                      /* what it writes, for the message at the end */
-    int (*place)(struct export_plan *plan); /* chooses the hosts of the nodes; NULL: as they are */
+    int (*place)(struct export_plan *plan); /* chooses or checks where the nodes run */
     int (*write)(const struct export_plan *plan);
 };
 
 extern const struct export_format export_systemd;
 extern const struct export_format export_compose;
 extern const struct export_format export_kubernetes;
+
+/* Fills the plan from a cluster file, and checks what all formats need. */
+int export_take_file(struct export_plan *plan, const struct raft_spec_file *file);
+
+/* Whether all nodes have loopback addresses. */
+bool export_is_local(const struct raft_spec *spec);
+
+/* Checks that nodes at the file's own hosts and ports can reach each other. */
+int export_check_hosts(struct export_plan *plan);
 
 /* Creates a file in the folder. NULL: complained. */
 FILE *export_create(const struct export_plan *plan, const char *name);

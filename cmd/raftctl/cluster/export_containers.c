@@ -22,8 +22,9 @@ int export_contain(struct export_plan *plan)
                              plan->after);
         if ((size_t)bytes >= sizeof node->endpoint.host) {
             return complain(plan->call, EXIT_USAGE,
-                            "%s: the name %s is too long for a host name: choose a shorter one",
-                            plan->source, spec->name);
+                            "%s: the name %s is too long for a host name: %s%u%s has more than 63 "
+                            "bytes; choose a shorter name",
+                            plan->source, spec->name, plan->before, node->id, plan->after);
         }
         if ((plan->without_http >> i & 1) != 0) {
             return complain(plan->call, EXIT_USAGE,

@@ -6,10 +6,15 @@
  * shown to everybody. No check of a pod needs a majority: a node that waits for one is ready, and
  * others find it by name even before. The pods are updated by a script only (OnDelete), since a
  * StatefulSet itself would not leave the leader to the end.
+ *
+ * The hosts are absolute names, with the last dot. While a pod has no record, a resolver would ask
+ * for shop-2.shop outside the cluster, and .shop is a public domain. So the files are for one
+ * namespace.
  */
 #include <string.h>
 
 #include "cluster/export.h"
+#include "comms/endpoint.h"
 
 enum { USER = 10000 }; /* of the nodes; any number but 0 */
 
@@ -37,14 +42,38 @@ static bool count_nodes(const struct raft_spec *spec, struct names *names)
     return names->count > 0;
 }
 
+/* Whether Kubernetes accepts the name: a label of RFC 1123. */
+static bool is_label(const char *name)
+{
+    size_t bytes = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-");
+    return bytes >= 1 && bytes <= 63 && name[bytes] == 0 && name[0] != '-' &&
+           name[bytes - 1] != '-';
+}
+
+static int choose_names(struct export_plan *plan)
+{
+    const char *domain = options_text(&plan->call->options, "domain", "cluster.local");
+    plan->space = options_text(&plan->call->options, "namespace", "default");
+    if (!is_label(plan->space)) {
+        return complain(plan->call, EXIT_USAGE,
+                        "--namespace: Kubernetes does not accept \"%s\": use a-z, 0-9 and -",
+                        plan->space);
+    }
+    if (!raft_endpoint_is_name(domain)) {
+        return complain(plan->call, EXIT_USAGE,
+                        "--domain: \"%s\" is no DNS domain, such as cluster.local", domain);
+    }
+    snprintf(plan->before, sizeof plan->before, "%s-", plan->spec.name);
+    snprintf(plan->after, sizeof plan->after, ".%s.%s.svc.%s%s", plan->spec.name, plan->space,
+             domain, domain[strlen(domain) - 1] == '.' ? "" : ".");
+    return EXIT_DONE;
+}
+
 static int place(struct export_plan *plan)
 {
-    static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789-";
     struct names names = {.count = 0};
     const char *name = plan->spec.name;
-    size_t bytes = strlen(name);
-    if (strspn(name, letters) != bytes || strchr("0123456789-", name[0]) != NULL ||
-        name[bytes - 1] == '-') {
+    if (!is_label(name) || strchr("0123456789", name[0]) != NULL) {
         return complain(plan->call, EXIT_USAGE,
                         "%s: Kubernetes does not accept the name %s: use a-z, 0-9 and -, and begin "
                         "with a letter",
@@ -57,9 +86,8 @@ static int place(struct export_plan *plan)
             "ids without a gap, or compose",
             plan->source);
     }
-    snprintf(plan->before, sizeof plan->before, "%s-", name);
-    snprintf(plan->after, sizeof plan->after, ".%s", name);
-    return export_contain(plan);
+    int code = choose_names(plan);
+    return code == EXIT_DONE ? export_contain(plan) : code;
 }
 
 static void write_services(FILE *file, const struct names *names, const char *protocol)
@@ -204,11 +232,12 @@ static int write_kustomization(const struct export_plan *plan)
             "# After a change of these files: kubectl apply -k . && ./update\n"
             "apiVersion: kustomize.config.k8s.io/v1beta1\n"
             "kind: Kustomization\n"
+            "namespace: \"%s\" # is part of the nodes' names: export again for another one\n"
             "resources: [nodes.yaml]\n"
             "secretGenerator:\n"
             "  - {name: \"%s\", files: [cluster.json, key]}\n"
             "generatorOptions: {disableNameSuffixHash: true}\n",
-            plan->spec.name, plan->spec.name);
+            plan->spec.name, plan->space, plan->spec.name);
     return export_finish(plan, file, "kustomization.yaml");
 }
 
@@ -216,17 +245,19 @@ static int write_kustomization(const struct export_plan *plan)
  * next pod waits until the name servers know the new address. */
 static int write_update(const struct export_plan *plan)
 {
-    char list[sizeof plan->spec.name + 80];
-    char run[sizeof plan->spec.name + 32];
-    char restart[5 * sizeof plan->spec.name + 512];
+    char kubectl[80];
+    char list[256];
+    char run[256];
+    char restart[1536];
     const struct export_engine engine = {.list = list, .run = run, .restart = restart};
     const char *name = plan->spec.name;
-    snprintf(list, sizeof list, "kubectl get pods -l raft-cluster=%s -o name | sed 's/.*-//'",
+    snprintf(kubectl, sizeof kubectl, "kubectl -n %s", plan->space);
+    snprintf(list, sizeof list, "%s get pods -l raft-cluster=%s -o name | sed 's/.*-//'", kubectl,
              name);
-    snprintf(run, sizeof run, "kubectl exec \"%s-$1\" --", name);
+    snprintf(run, sizeof run, "%s exec \"%s-$1\" --", kubectl, name);
     snprintf(restart, sizeof restart,
              "restart() {\n"
-             "  kubectl delete pod \"%s-$1\"\n"
+             "  %s delete pod \"%s-$1\"\n"
              "  for id in $nodes; do\n"
              "    until [ -z \"$(role \"$id\")\" ] || finds \"$id\" \"$1\"; do sleep 1; done\n"
              "  done\n"
@@ -235,10 +266,10 @@ static int write_update(const struct export_plan *plan)
              "# Whether node $1 gets the new address of node $2. Name servers may keep the former "
              "one for a while.\n"
              "finds() {\n"
-             "  address=$(kubectl get pod \"%s-$2\" -o 'jsonpath={.status.podIP}')\n"
-             "  kubectl exec \"%s-$1\" -- getent ahosts \"%s-$2.%s\" | grep -q \"^$address \"\n"
+             "  address=$(%s get pod \"%s-$2\" -o 'jsonpath={.status.podIP}')\n"
+             "  %s getent ahosts \"%s$2%s\" | grep -q \"^$address \"\n"
              "} 2>/dev/null\n",
-             name, name, name, name, name);
+             kubectl, name, kubectl, name, run, plan->before, plan->after);
     return export_update(plan, &engine);
 }
 

@@ -1,18 +1,59 @@
 /* SPDX-License-Identifier: MIT */
-#include <limits.h>
+#include <string.h>
 
+#include "base/input.h"
 #include "cluster/export.h"
 #include "cluster/node_program.h"
 
-/* Exit codes that need a person are not followed by a new start (raftnode(8)). */
+/* systemd refuses quotes, backslashes and control characters in a program's path, even escaped. */
+static bool is_program(const char *path)
+{
+    struct raft_span text = {path, strlen(path)};
+    struct raft_input_fault fault;
+    for (const char *at = path; *at != 0; at++) {
+        if ((unsigned char)*at < ' ' || strchr("\"'\\\x7f", *at) != NULL) {
+            return false;
+        }
+    }
+    return path[0] == '/' && path[text.bytes - 1] != '/' && raft_input_decode(&text, &fault);
+}
+
+/* The path of this machine's raftnode means nothing on other hosts. There systemd searches the
+ * standard folders for the name. */
+static int place(struct export_plan *plan)
+{
+    const char *given = options_text(&plan->call->options, "raftnode", NULL);
+    if (given == NULL && !export_is_local(&plan->spec)) {
+        snprintf(plan->program, sizeof plan->program, "raftnode");
+        return EXIT_DONE;
+    }
+    if (given != NULL) {
+        snprintf(plan->program, sizeof plan->program, "%s", given);
+    } else if (!find_raftnode(plan->program, sizeof plan->program)) {
+        return complain(plan->call, EXIT_FALSE, "the program raftnode is not beside raftctl");
+    }
+    return is_program(plan->program)
+               ? EXIT_DONE
+               : complain(plan->call, EXIT_USAGE,
+                          "systemd cannot start \"%s\": give --raftnode an absolute path in UTF-8, "
+                          "without quotes, backslashes and control characters",
+                          plan->program);
+}
+
+/* In a unit, % begins a specifier. */
+static void write_program(FILE *file, const char *path)
+{
+    for (const char *at = path; *at != 0; at++) {
+        fprintf(file, "%s%c", *at == '%' ? "%" : "", *at);
+    }
+}
+
+/* Exit codes that need a person are not followed by a new start (raftnode(8)). The shell has its
+ * own kill; /bin/kill is not installed everywhere. */
 static int write_unit(const struct export_plan *plan, const struct raft_spec_node *node)
 {
     char unit[sizeof plan->spec.name + 32];
-    char program[PATH_MAX];
     const char *name = plan->spec.name;
-    if (!find_raftnode(program, sizeof program)) {
-        return complain(plan->call, EXIT_FALSE, "the program raftnode is not beside raftctl");
-    }
     snprintf(unit, sizeof unit, "%s-n%u.service", name, node->id);
     FILE *file = export_create(plan, unit);
     if (file == NULL) {
@@ -28,9 +69,13 @@ static int write_unit(const struct export_plan *plan, const struct raft_spec_nod
             "\n"
             "[Service]\n"
             "User=raftctl\n"
-            "ExecStart=\"%s\" --spec /etc/raftctl/%s/cluster.json --id %u "
+            "ExecStart=\"",
+            node->id, name);
+    write_program(file, plan->program);
+    fprintf(file,
+            "\" --spec /etc/raftctl/%s/cluster.json --id %u "
             "--data /var/lib/raftctl/%s/n%u --key /etc/raftctl/%s/key\n"
-            "ExecReload=/bin/kill -HUP $MAINPID\n"
+            "ExecReload=/bin/sh -c 'kill -HUP $MAINPID'\n"
             "StateDirectory=raftctl/%s\n"
             "StateDirectoryMode=0700\n"
             "Restart=always\n"
@@ -41,7 +86,7 @@ static int write_unit(const struct export_plan *plan, const struct raft_spec_nod
             "\n"
             "[Install]\n"
             "WantedBy=multi-user.target\n",
-            node->id, name, program, name, node->id, name, node->id, name, name);
+            name, node->id, name, node->id, name, name);
     return export_finish(plan, file, unit);
 }
 
@@ -56,4 +101,4 @@ static int write_units(const struct export_plan *plan)
 }
 
 const struct export_format export_systemd = {
-    .name = "systemd", .files = "and a unit for each node", .write = write_units};
+    .name = "systemd", .files = "and a unit for each node", .place = place, .write = write_units};
