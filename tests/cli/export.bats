@@ -69,6 +69,8 @@ describe() { { printf 'name: shop\nhttp_token: %s\nnodes:\n' "$1" && printf '  -
   raftctl export compose -f shop.yaml -o c # There the hosts do not count.
   describe secret 'host: db1.example.org' 'host: "fd00::2"' 'host: "fd00::3"'
   accepts
+  cp shop.yaml raftctl.yaml # Each command reads the cluster's name from this file.
+  accepts
   describe secret '' 'host: 127.0.0.2'
   accepts
 }

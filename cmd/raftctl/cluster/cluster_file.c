@@ -82,7 +82,7 @@ int cluster_file_name(const struct call *call, char *name, size_t bytes)
     }
     struct raft_spec_file *file = calloc(1, sizeof *file);
     ASSERT(file != NULL);
-    int code = load(call, path, false, file);
+    int code = load(call, path, true, file); /* It may be the file that export gets. */
     if (code == EXIT_DONE && (file->given & RAFT_SPEC_GIVEN_NAME) != 0) {
         snprintf(name, bytes, "%s", file->spec.name);
     }
