@@ -40,7 +40,7 @@ if(CMOCKA_FOUND)
         raft_test(${folder}/${name} ${label} ${name})
     endforeach()
     target_compile_definitions(test_former_datagrams PRIVATE
-        FORMER_DATAGRAMS="${CMAKE_CURRENT_SOURCE_DIR}/compat/data/3d487b1/datagrams")
+        FORMER_DATA="${CMAKE_CURRENT_SOURCE_DIR}/compat/data")
 else()
     message(STATUS "libcmocka-dev is not installed, so the tests in C cannot be built")
 endif()

@@ -160,6 +160,9 @@ cut_leader() {
   await_copy "$cut"
 }
 
+# Whether the hosts begin with a version that knows neither host names nor endpoints in the log.
+lacks_endpoints() { [[ -n ${RAFTCTL_FORMER-} && $("$RAFTCTL_FORMER/raftnode" --help) != *--endpoint* ]]; }
+
 refuses_endpoint() {
   on 0 curl -s -m 2 -H "$TOKEN" -X PUT -d '{"members": [{"id": 2, "endpoint": "10.9.0.2:9100"}]}' \
     "http://${ADDRESS[$1]}:9100/members" | grep -F "n$2 has not said that it can read endpoints"
@@ -180,7 +183,7 @@ upgrade() {
   for host in 1 2 3; do [[ $host -eq $LEADER ]] || order+=("$host"); done
   order+=("$LEADER")
   for host in "${order[@]}"; do
-    [[ -z ${RAFTCTL_FORMER-} || $host -ne ${order[2]} ]] || check_old_member "$host"
+    if [[ $host -eq ${order[2]} ]] && lacks_endpoints; then check_old_member "$host"; fi
     install_programs "$host" "$PROGRAMS"
     type_on "$host" UPGRADE 1 "/curl/d; s/n1/n$host/"
     until_true type_on "$host" UPGRADE 1 "/systemctl/d; s/curl/& -f/; s/10.9.0.1/${ADDRESS[host]}/"
@@ -245,7 +248,7 @@ move() {
 }
 
 @test "hosts: the same with host names and over tcp" {
-  [[ -z ${RAFTCTL_FORMER-} ]] || skip "the former version knows no host names"
+  ! lacks_endpoints || skip "the former version knows no host names"
   start_cluster 's/10.9.0.\([1-3]\), port: 9100/db\1.example.org, port: 9101, http: 9100/; s/^app/transport: tcp\n&/'
   cut_leader
   upgrade

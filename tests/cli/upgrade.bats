@@ -182,25 +182,58 @@ EOF
   raftctl -c kv down --wipe --yes
 }
 
-@test "upgrade: programs written for an older version compile with these headers, and run" {
+@test "upgrade: nodes from the exported files of an older version go on with their data, or begin anew" {
+  unshare -rnpf --mount-proc true 2> /dev/null || skip "this user may not make namespaces"
+  for archive in "$BATS_TEST_DIRNAME"/../compat/data/*/exported.tar.xz; do
+    for what in check found; do
+      TMPDIR=$BATS_TEST_TMPDIR run -0 "$BATS_TEST_DIRNAME/../compat/exported" "$what" "$RAFTCTL_BIN" "$archive"
+    done
+  done
+}
+
+install_library() {
   build=$(dirname "$(dirname "$(realpath "$RAFTCTL_BIN")")")
   [[ -r $build/cmake_install.cmake ]] || skip "no build folder around $RAFTCTL_BIN"
   cmake --install "$build" --prefix "$RAFTCTL_HOME/prefix" > "$RAFTCTL_HOME/install.log"
   PKG_CONFIG_PATH=$(dirname "$(find "$RAFTCTL_HOME/prefix" -name raftctl.pc)")
   export PKG_CONFIG_PATH
   compiler=$(sed -n 's/^CMAKE_C_COMPILER:[A-Z]*=//p' "$build/CMakeCache.txt")
+}
+
+# compile SOURCE: sets program.
+compile() {
+  local library=raftctl
+  program=$RAFTCTL_HOME/$(basename "$1" .c)
+  ! grep -q '<raftctl_test.h>' "$1" || library=raftctl-test
+  ! grep -q '<raftctl_node.h>' "$1" || library=raftctl-node
+  # shellcheck disable=SC2046 # words are what pkg-config prints
+  "$compiler" -std=c11 -Wall -Wextra -Werror "$1" -o "$program" $(pkg-config --cflags --libs $library) \
+    -Wl,-rpath,"${PKG_CONFIG_PATH%/*}"
+}
+
+@test "upgrade: programs written for an older version compile with these headers, and run" {
+  install_library
   for source in "$BATS_TEST_DIRNAME"/../compat/programs/*/*.c; do
-    program=$RAFTCTL_HOME/$(basename "$source" .c)
-    mkdir "$program.data"
-    library=raftctl
-    ! grep -q raftctl_test.h "$source" || library=raftctl-test
-    # shellcheck disable=SC2046 # words are what pkg-config prints
-    "$compiler" -std=c11 -Wall -Wextra -Werror "$source" -o "$program" $(pkg-config --cflags --libs $library)
+    compile "$source"
     for _ in {1..20}; do
+      rm -rf "$program.data" && mkdir "$program.data"
       run "$program" "$program.data" "$((32000 - RANDOM % 10000))"
       [[ $output == *"in use"* ]] || break
     done
     assert_success
     assert_output "$(sed -n 's,^ \* Prints: ,,p' "$source")"
+  done
+}
+
+# The address of the fourth node is in the log, so the ports must be the same.
+@test "upgrade: embedded nodes go on with the data and the added member of an older version" {
+  unshare -rn true 2> /dev/null || skip "this user may not make network namespaces"
+  install_library
+  compile "$BATS_TEST_DIRNAME/../compat/programs/76b01ab1/grown.c"
+  for archive in "$BATS_TEST_DIRNAME"/../compat/data/*/grown.tar.xz; do
+    data=$(mktemp -d "$BATS_TEST_TMPDIR/data.XXXXXX")
+    tar -C "$data" -xf "$archive"
+    run -0 unshare -rn sh -c 'ip link set lo up && exec "$@"' sh "$program" "$data/grown" 9101
+    assert_output "84 on 4 nodes"
   done
 }

@@ -20,9 +20,9 @@
 
 enum { FILE_BYTES = 64 * 1024, BODY_SIZE_AT = 44, TYPES = 256 };
 
-static size_t read_file(uint8_t *bytes)
+static size_t read_file(const char *path, uint8_t *bytes)
 {
-    FILE *file = fopen(FORMER_DATAGRAMS, "rb");
+    FILE *file = fopen(path, "rb");
     assert_non_null(file);
     size_t size = fread(bytes, 1, FILE_BYTES, file);
     assert_int_equal(fclose(file), 0);
@@ -46,8 +46,7 @@ static void datagrams_of_the_released_version_mean_the_same(void **state)
 {
     static uint8_t bytes[FILE_BYTES];
     bool has_type[TYPES] = {false};
-    size_t size = read_file(bytes);
-    (void)state;
+    size_t size = read_file(*state, bytes);
     for (size_t at = 0; at < size;) {
         struct raft_datagram_header header;
         assert_true(size - at >= RAFT_HEADER_BYTES);
@@ -79,7 +78,10 @@ static void datagrams_of_the_released_version_mean_the_same(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(datagrams_of_the_released_version_mean_the_same),
+        cmocka_unit_test_prestate(datagrams_of_the_released_version_mean_the_same,
+                                  FORMER_DATA "/3d487b1/datagrams"),
+        cmocka_unit_test_prestate(datagrams_of_the_released_version_mean_the_same,
+                                  FORMER_DATA "/76b01ab1/datagrams"),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
