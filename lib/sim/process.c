@@ -8,6 +8,7 @@
 #include "app/kv.h"
 #include "base/assert.h"
 #include "base/hash.h"
+#include "node/change.h"
 #include "sim/internal.h"
 
 static void build_node(struct raft_sim_process *process);

@@ -20,11 +20,12 @@
 #define RAFT_SIM_SIM_H
 
 #include "faults/faults.h"
-#include "node/change.h"
+#include "node/node.h"
 #include "node/sessions.h"
 #include "sim/choices.h"
 #include "sim/workload.h"
 
+struct raft_change_request;
 struct raft_sim;
 
 /* Topics of trace lines, as a mask. */

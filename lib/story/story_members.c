@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "node/change.h"
 #include "story/story.h"
 
 static bool add_members(struct raft_story *story, const char *key, uint32_t flags,
