@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "comms/endpoint.h"
 #include "embed/internal.h"
 #include "node/change.h"
@@ -74,13 +75,21 @@ size_t raftctl_members(struct raftctl_node *node, char *text, size_t bytes)
     return length;
 }
 
-/* A change that waits for the loop. */
+/* A change waits for its commit for ELECTIONS election timeouts, and at least PATIENCE_MS. */
+enum { ELECTIONS = 10, PATIENCE_MS = 5000, PAUSE_MS = 5 };
+
+/* A change, for which the loop does one step at a time. */
 struct change {
     pthread_mutex_t lock;
-    pthread_cond_t ended;
-    bool has_ended;
+    pthread_cond_t stepped;
+    bool has_stepped;
     struct raft_member_place place; /* without a port: remove it */
-    enum raftctl_error error;
+    uint64_t began;                 /* raft_clock_ms() */
+    bool is_taken;                  /* it is in the log .. */
+    raft_index index;               /* .. here; 0 = by an earlier call */
+    raft_term term;
+    bool is_open;             /* another step is needed */
+    enum raftctl_error error; /* the answer, if no other step follows */
 };
 
 static enum raftctl_error translate_refusal(enum raft_refusal refusal)
@@ -115,68 +124,117 @@ static bool is_known(const struct raft_node *node, const struct raft_member_plac
     return false;
 }
 
-/* Adds a member, or changes its address in the log. */
-static enum raftctl_error add_member(struct raft_node *node, struct raft_config *target,
-                                     const struct raft_member_place *place)
+/* Whether the configuration in force is as the change wants it. */
+static bool is_reached(const struct raft_node *node, const struct raft_status *status,
+                       const struct raft_member_place *place)
 {
+    bool is_member = raft_config_flags(&status->config, place->id) != 0;
+    return place->endpoint.port == 0 ? !is_member : is_member && is_known(node, place);
+}
+
+/* Adds a member, changes its address in the log, or removes it. */
+static void request_change(struct change *change, struct raft_node *node,
+                           const struct raft_status *status)
+{
+    const struct raft_member_place *place = &change->place;
     const struct raft_member_places places = {.list = place, .count = 1};
-    if (raft_config_flags(target, place->id) == 0) {
-        if (!raft_config_set(target, place->id, RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING)) {
-            return RAFTCTL_INVALID;
-        }
-    } else if (is_known(node, place)) {
-        return RAFTCTL_OK;
+    const bool adds = place->endpoint.port != 0;
+    struct raft_config target = status->config;
+    const struct raft_change_request request = {
+        .target = &target,
+        .places = adds ? &places : NULL,
+        .heard_within_ms = (uint32_t)(raft_clock_ms() - change->began) + 1};
+    uint32_t flags = raft_config_flags(&target, place->id);
+    flags = flags != 0 ? flags : RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING;
+    if (adds && is_reached(node, status, place)) {
+        change->is_taken = true;
+        return;
     }
-    return translate_refusal(raft_node_change_places(node, target, &places, NULL));
+    if (!raft_config_set(&target, place->id, adds ? flags : 0)) {
+        change->error = RAFTCTL_INVALID;
+        return;
+    }
+    enum raft_refusal refusal = raft_node_request_change(node, &request, &change->index);
+    change->term = status->term;
+    change->is_taken = refusal == RAFT_REFUSAL_NONE;
+    change->is_open = refusal == RAFT_REFUSAL_NOT_HEARD_YET;
+    /* The last voter can go when a node that joins has got all data. */
+    bool is_early = refusal == RAFT_REFUSAL_NO_VOTER && target.count > 0;
+    change->error = is_early ? RAFTCTL_BUSY : translate_refusal(refusal);
 }
 
-/* The last voter can go when a node that joins has got all data. */
-static enum raftctl_error remove_member(struct raft_node *node, struct raft_config *target,
-                                        raft_id id)
+/* In a later term another entry may have the index of the change. */
+static bool is_committed(const struct change *change, const struct raft_node *node,
+                         const struct raft_status *status)
 {
-    (void)raft_config_set(target, id, 0); /* This one always fits. */
-    const struct raft_change_request request = {.target = target,
-                                                .heard_within_ms = RAFT_HEARD_RECENTLY};
-    enum raft_refusal refusal = raft_node_request_change(node, &request, NULL);
-    return refusal == RAFT_REFUSAL_NO_VOTER && target->count > 0 ? RAFTCTL_BUSY
-                                                                 : translate_refusal(refusal);
+    return (change->index != 0 && status->term == change->term &&
+            status->commit >= change->index) ||
+           (status->config_committed && is_reached(node, status, &change->place));
 }
 
-static void change_members(void *context, struct raft_node *node)
+static void step_change(void *context, struct raft_node *node)
 {
     struct change *change = context;
     struct raft_node_status status;
-    enum raftctl_error error = RAFTCTL_CLOSED;
-    if (node != NULL) { /* else the loop has ended */
+    change->is_open = false;
+    if (node == NULL) { /* The loop has ended. */
+        change->error = change->is_taken ? RAFTCTL_UNKNOWN : RAFTCTL_CLOSED;
+    } else {
         raft_node_status(node, &status);
-        struct raft_config target = status.core.config;
-        error = change->place.endpoint.port != 0 ? add_member(node, &target, &change->place)
-                                                 : remove_member(node, &target, change->place.id);
+        if (!change->is_taken) {
+            request_change(change, node, &status.core);
+        }
+        if (change->is_taken) { /* The status from before the request shows no commit of it. */
+            change->is_open = !is_committed(change, node, &status.core);
+            change->error = change->is_open ? RAFTCTL_UNKNOWN : RAFTCTL_OK;
+        }
     }
     int failed = pthread_mutex_lock(&change->lock);
-    change->error = error;
-    change->has_ended = true;
-    failed |= pthread_cond_signal(&change->ended) | pthread_mutex_unlock(&change->lock);
+    change->has_stepped = true;
+    failed |= pthread_cond_signal(&change->stepped) | pthread_mutex_unlock(&change->lock);
+    ASSERT(failed == 0);
+}
+
+/* Waits for one step, and pauses if another one is needed: a reply of a peer wakes no caller. */
+static void await_step(struct raft_server *server, struct change *change)
+{
+    change->has_stepped = false;
+    enum raft_error error = raft_server_post(server, step_change, change);
+    if (error != RAFT_OK) {
+        change->is_open = false;
+        change->error = change->is_taken ? RAFTCTL_UNKNOWN : raft_embed_translate(error);
+        return;
+    }
+    int failed = pthread_mutex_lock(&change->lock);
+    while (!change->has_stepped) {
+        failed |= pthread_cond_wait(&change->stepped, &change->lock);
+    }
+    const struct timespec until = raft_clock_after(PAUSE_MS);
+    while (change->is_open &&
+           pthread_cond_timedwait(&change->stepped, &change->lock, &until) == 0) {
+    }
+    failed |= pthread_mutex_unlock(&change->lock);
     ASSERT(failed == 0);
 }
 
 static enum raftctl_error change_and_wait(struct raftctl_node *node,
                                           const struct raft_member_place *place)
 {
+    struct raft_server *server = node->server; /* raftctl_close clears it, and waits for users */
     struct change change = {
-        .lock = PTHREAD_MUTEX_INITIALIZER, .ended = PTHREAD_COND_INITIALIZER, .place = *place};
+        .lock = PTHREAD_MUTEX_INITIALIZER, .place = *place, .began = raft_clock_ms()};
+    uint64_t patience_ms = (uint64_t)ELECTIONS * node->config.election_ms;
+    patience_ms = patience_ms > PATIENCE_MS ? patience_ms : PATIENCE_MS;
     if (pthread_equal(node->thread, pthread_self()) != 0) {
         return RAFTCTL_INVALID;
     }
-    enum raft_error error = raft_server_post(node->server, change_members, &change);
-    if (error != RAFT_OK) {
-        return raft_embed_translate(error);
-    }
-    int failed = pthread_mutex_lock(&change.lock);
-    while (!change.has_ended) {
-        failed |= pthread_cond_wait(&change.ended, &change.lock);
-    }
-    failed |= pthread_mutex_unlock(&change.lock);
+    raft_clock_condition(&change.stepped);
+    raft_users_begin(server);
+    do {
+        await_step(server, &change);
+    } while (change.is_open && raft_clock_ms() - change.began < patience_ms);
+    raft_users_end(server);
+    int failed = pthread_cond_destroy(&change.stepped);
     ASSERT(failed == 0);
     return change.error;
 }

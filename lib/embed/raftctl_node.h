@@ -136,9 +136,10 @@ void raftctl_get_status(struct raftctl_node *node, struct raftctl_status *status
 /* Writes the members as in the configuration, and returns the length of the text. */
 size_t raftctl_members(struct raftctl_node *node, char *text, size_t bytes);
 
-/* Changes the members, on the leader only: else RAFTCTL_NO_LEADER. RAFTCTL_BUSY: another change has
- * not ended. Start a new node first, with joins = 1. It gets all data, and then it votes. All
- * members learn its address, or the new address of a member. */
+/* Changes the members, on the leader only: else RAFTCTL_NO_LEADER. RAFTCTL_OK: the change is
+ * committed. RAFTCTL_UNKNOWN: not yet, and it may be undone. RAFTCTL_BUSY: another change has not
+ * ended, or too few voters would answer. Start a new node first, with joins = 1. It gets all data,
+ * and then it votes. All members learn its address, or the new address of a member. */
 enum raftctl_error raftctl_add(struct raftctl_node *node, uint32_t id, const char *address);
 enum raftctl_error raftctl_remove(struct raftctl_node *node, uint32_t id);
 

@@ -39,6 +39,8 @@ static int restore(void *context, const void *image, size_t bytes)
     return 0;
 }
 
+static uint32_t election_ms;
+
 /* Starts a node that knows itself and node 1. */
 static struct raftctl_node *try_node(uint32_t id)
 {
@@ -50,6 +52,7 @@ static struct raftctl_node *try_node(uint32_t id)
                                     .members = members,
                                     .id = id,
                                     .joins = id != 1,
+                                    .election_ms = election_ms,
                                     .context = &counts[id],
                                     .apply = apply,
                                     .query = query,
@@ -82,7 +85,7 @@ static uint32_t ask(struct raftctl_node *node)
 static void change(struct raftctl_node *leader, uint32_t id, const char *address)
 {
     enum raftctl_error error = RAFTCTL_BUSY;
-    while (error == RAFTCTL_BUSY) {
+    while (error == RAFTCTL_BUSY || error == RAFTCTL_UNKNOWN) {
         (void)ask(leader);
         error = address != NULL ? raftctl_add(leader, id, address) : raftctl_remove(leader, id);
     }
@@ -136,6 +139,70 @@ static void the_last_voter_stays_until_another_node_votes(void **state)
     (void)ask(nodes[1]); /* It leads alone. */
     raftctl_close(nodes[0]);
     raftctl_close(nodes[1]);
+}
+
+struct adding {
+    struct raftctl_node *node;
+    enum raftctl_error error;
+};
+
+static void *add_third(void *context)
+{
+    struct adding *adding = context;
+    adding->error = raftctl_add(adding->node, 3, endpoints[2]);
+    return NULL;
+}
+
+/* Returns when both nodes vote. The promotion is the entry after the one that adds the node. */
+static void grow_to_two(struct raftctl_node *nodes[2])
+{
+    (void)ask(nodes[0]);
+    uint64_t before = raftctl_status_number(nodes[0], "committed");
+    change(nodes[0], 2, endpoints[1]);
+    while (raftctl_status_number(nodes[0], "committed") < before + 2) {
+        (void)ask(nodes[1]);
+    }
+}
+
+/* Node 1 goes on as the leader for an election timeout, and cannot commit. */
+static void a_change_without_a_commit_is_not_ok(void **state)
+{
+    char members[256];
+    (void)state;
+    election_ms = 60000;
+    struct raftctl_node *nodes[] = {open_node(1), open_node(2)};
+    grow_to_two(nodes);
+    raftctl_close(nodes[1]);
+    pthread_t thread;
+    struct adding first = {.node = nodes[0]};
+    assert_int_equal(pthread_create(&thread, NULL, add_third, &first), 0);
+    do {
+        assert_true(raftctl_members(nodes[0], members, sizeof members) < sizeof members);
+    } while (strstr(members, " 3=") == NULL);
+    assert_int_equal(raftctl_remove(nodes[0], 3), RAFTCTL_BUSY);
+    raftctl_close(nodes[0]);
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_int_equal(first.error, RAFTCTL_UNKNOWN);
+    election_ms = 0;
+}
+
+/* It was heard within the election timeout, but not since the call began. */
+static void a_voter_that_has_just_ended_does_not_count(void **state)
+{
+    struct raftctl_node *nodes[] = {open_node(1), open_node(2)};
+    char members[256];
+    (void)state;
+    grow_to_two(nodes);
+    uint32_t leader = (uint32_t)raftctl_status_number(nodes[0], "leader");
+    leader = leader != 0 ? leader : 1;
+    raftctl_close(nodes[2 - leader]);
+    (void)raftctl_remove(nodes[leader - 1], 9); /* Its loop has read the last replies. */
+    assert_int_not_equal(raftctl_ask(nodes[leader - 1], "?", 1, 50, NULL, NULL), RAFTCTL_NO_ROOM);
+    enum raftctl_error error = raftctl_remove(nodes[leader - 1], leader);
+    assert_true(error == RAFTCTL_BUSY || error == RAFTCTL_NO_LEADER);
+    assert_true(raftctl_members(nodes[leader - 1], members, sizeof members) < sizeof members);
+    assert_non_null(strchr(members, ' '));
+    raftctl_close(nodes[leader - 1]);
 }
 
 static void errors_name_the_fields_of_the_program(void **state)
@@ -233,6 +300,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_last_voter_stays_until_another_node_votes,
                                         make_directory, remove_nodes),
         cmocka_unit_test_setup_teardown(a_lack_of_descriptors_is_an_error, make_directory,
+                                        remove_nodes),
+        cmocka_unit_test_setup_teardown(a_change_without_a_commit_is_not_ok, make_directory,
+                                        remove_nodes),
+        cmocka_unit_test_setup_teardown(a_voter_that_has_just_ended_does_not_count, make_directory,
                                         remove_nodes),
         cmocka_unit_test(errors_name_the_fields_of_the_program),
         cmocka_unit_test_setup_teardown(a_callback_of_close_may_use_the_node, make_directory,
