@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "base/assert.h"
+#include "log/folder.h"
 #include "node/sessions.h"
 
 /* Does the store's file have content? */
@@ -37,7 +38,11 @@ static enum raft_error open_durable(const struct options *options,
                        options->data);
         return RAFT_CORRUPT;
     }
-    return raft_log_journal_open(lmdb, &store->log, message, message_bytes);
+    enum raft_error error = raft_log_journal_open(lmdb, &store->log, message, message_bytes);
+    if (error == RAFT_OK && options->table != NULL) { /* The supervisor follows a renamed home. */
+        raft_folder_follow_parent(raft_log_folder(store->log));
+    }
+    return error;
 }
 
 static enum raft_error open_memory(const struct raft_log_identity *identity,

@@ -28,6 +28,8 @@ struct raft_journal_place {
     uint64_t position;
 };
 
+struct raft_folder;
+
 struct raft_journal {
     int fd;
     uint64_t bytes; /* size of the ring */
@@ -36,7 +38,8 @@ struct raft_journal {
     struct raft_journal_place tail; /* of the oldest frame that is still needed */
     uint8_t *buffer;                /* the next frame */
     size_t buffer_bytes;
-    uint8_t *copy; /* read only: the content of the file */
+    uint8_t *copy;              /* read only: the content of the file */
+    struct raft_folder *folder; /* borrowed: checked with each frame (folder.h); NULL = none */
 };
 
 /* Makes a new file for a journal, or replaces it. Its size is rounded up to whole blocks. */

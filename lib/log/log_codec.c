@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "log/folder.h"
 #include "log/log.h"
 #include "serializer/serializer.h"
 
@@ -199,6 +200,11 @@ struct raft_log *raft_log_codec_create(struct raft_log *inner,
     self->inner = inner;
     self->serializer = serializer;
     return &self->base;
+}
+
+const struct raft_log *raft_log_codec_inner(const struct raft_log *log)
+{
+    return log->ops == &codec_ops ? ((const struct codec_log *)log)->inner : log;
 }
 
 uint32_t raft_log_codec_mark(const struct raft_serializer *serializer)

@@ -48,6 +48,16 @@ static void note_error(struct raft_log_journal *self, enum raft_error error)
                                           error != RAFT_INVALID && error != RAFT_PERMISSION);
 }
 
+/* Ends a write to the store. It has failed if the next start would not find it. */
+static enum raft_error check_files(struct raft_log_journal *self, enum raft_error error)
+{
+    if (error == RAFT_OK && raft_folder_check_files(self->folder) != NULL) {
+        self->is_broken = true;
+        return RAFT_IO;
+    }
+    return error;
+}
+
 /* -- the thread ---------------------------------------------------------------------------------*/
 
 static void make_file(void *context)
@@ -71,6 +81,9 @@ static enum raft_error finish_task(struct raft_log_journal *self)
         if (self->task_error != RAFT_OK ||
             raft_journal_open(self->directory, false, &self->journal) != RAFT_OK) {
             self->writes_left = WRITES_BETWEEN;
+        } else {
+            raft_folder_add_journal(self->folder, self->journal->fd);
+            self->journal->folder = self->folder;
         }
         self->recent.journal = self->journal;
     }
@@ -186,48 +199,6 @@ static enum raft_error write_directly(struct raft_log_journal *self,
     return error;
 }
 
-/* Returns the term of an entry after the first `done` writes. */
-static enum raft_error find_term(struct raft_log_journal *self, const struct raft_log_write *writes,
-                                 uint32_t done, raft_index index, raft_term *term)
-{
-    *term = index == self->tip.snapshot.index ? self->tip.snapshot.term : 0;
-    if (index == 0 || index == self->tip.snapshot.index) {
-        return RAFT_OK;
-    }
-    for (uint32_t i = done; i > 0; i--) {
-        const struct raft_log_write *write = &writes[i - 1];
-        if (write->count > 0 && index >= write->entries[0].index &&
-            index - write->entries[0].index < write->count) {
-            *term = write->entries[index - write->entries[0].index].term;
-            return RAFT_OK;
-        }
-        if (write->install != NULL && write->install->index == index) {
-            *term = write->install->term;
-            return RAFT_OK;
-        }
-    }
-    if (index >= self->recent.first) {
-        *term = raft_recent_find(&self->recent, index)->term;
-        return RAFT_OK;
-    }
-    return raft_store_read_term(self->store, index, term);
-}
-
-enum raft_error raft_log_journal_check(struct raft_log_journal *self,
-                                       const struct raft_log_write *writes, uint32_t count,
-                                       struct raft_log_tip *tip)
-{
-    enum raft_error error = RAFT_OK;
-    for (uint32_t i = 0; i < count && error == RAFT_OK; i++) {
-        raft_term asked = 0;
-        error = find_term(self, writes, i, raft_log_tip_asks(tip, &writes[i]), &asked);
-        if (error == RAFT_OK) {
-            error = raft_log_tip_advance(tip, &writes[i], asked);
-        }
-    }
-    return error;
-}
-
 /* Returns whether the journal can have the snapshot, with its image or because the store has it. */
 static bool has_image(const struct raft_log_journal *self, const struct raft_snapshot *snapshot,
                       const void *image)
@@ -259,7 +230,7 @@ static enum raft_error write_log(struct raft_log *log, const struct raft_log_wri
     }
     size_t bytes = measure_writes(self, writes, count);
     if (bytes == 0) {
-        return write_directly(self, writes, count);
+        return check_files(self, write_directly(self, writes, count));
     }
     enum raft_error error = raft_log_journal_check(self, writes, count, &tip);
     if (error == RAFT_OK && !raft_journal_has_room(self->journal, bytes)) {
@@ -309,21 +280,17 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
     return error;
 }
 
-enum raft_error raft_log_journal_compact(struct raft_log_journal *self,
-                                         const struct raft_snapshot *snapshot, raft_index first,
-                                         struct raft_log_tip *tip)
-{
-    raft_term stored = 0;
-    bool holds = snapshot->index > tip->base && snapshot->index <= tip->last;
-    enum raft_error error = holds ? find_term(self, NULL, 0, snapshot->index, &stored) : RAFT_OK;
-    return error == RAFT_OK ? raft_log_tip_compact(tip, snapshot, first, stored) : error;
-}
-
 bool raft_log_is_quick(const struct raft_log *log)
 {
     const struct raft_log_journal *self = (const struct raft_log_journal *)log;
     return log->ops == &journal_ops && self->is_active && !self->is_broken &&
            raft_journal_has_room(self->journal, self->journal->bytes / ROOM_SHARE);
+}
+
+struct raft_folder *raft_log_folder(const struct raft_log *log)
+{
+    log = raft_log_codec_inner(log);
+    return log->ops == &journal_ops ? ((const struct raft_log_journal *)log)->folder : NULL;
 }
 
 static enum raft_error compact_log(struct raft_log *log, const struct raft_snapshot *snapshot,
@@ -340,7 +307,7 @@ static enum raft_error compact_log(struct raft_log *log, const struct raft_snaps
         prepare_start(self);
         error = raft_log_compact(&self->store->base, snapshot, image, first);
     }
-    return finish_direct(self, error);
+    return check_files(self, finish_direct(self, error));
 }
 
 static enum raft_error prepare_image(struct raft_log *log, const struct raft_snapshot *snapshot,
@@ -459,6 +426,7 @@ static void close_log(struct raft_log *log)
         (void)error; /* If it fails, the next start does it. */
     }
     raft_journal_close(&self->journal);
+    raft_folder_close(&self->folder);
     raft_recent_finish(&self->recent);
     log = &self->store->base;
     raft_log_close(&log);

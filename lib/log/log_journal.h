@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * The state of a log with a journal, for log_journal.c and log_open.c.
+ * The state of a log with a journal, for log_journal.c, journal_check.c and log_open.c.
  */
 #ifndef RAFT_LOG_LOG_JOURNAL_H
 #define RAFT_LOG_LOG_JOURNAL_H
 
 #include <limits.h>
 
+#include "log/folder.h"
 #include "log/journal.h"
 #include "log/recent.h"
 #include "log/store.h"
@@ -16,6 +17,7 @@ struct raft_log_journal {
     struct raft_log base;
     struct raft_store *store;
     struct raft_journal *journal; /* NULL = no file */
+    struct raft_folder *folder;   /* NULL = read only */
     bool is_active;               /* the store has the mark of the journal */
     bool is_broken;               /* the outcome of a write is unknown: refuse all others */
     struct raft_log_tip tip;

@@ -93,11 +93,33 @@ static enum raft_error open_view(const struct raft_log_lmdb_options *options, st
 
 /* -- for all ------------------------------------------------------------------------------------*/
 
+/* Puts a journal before the store in *log. */
+static enum raft_error add_journal(const struct raft_log_lmdb_options *options,
+                                   struct raft_log **log, char *message, size_t message_bytes)
+{
+    struct raft_journal *journal = NULL;
+    struct raft_folder *folder = NULL;
+    enum raft_error error = raft_folder_open(options->directory, &folder);
+    if (error != RAFT_OK) {
+        (void)snprintf(message, message_bytes, "log: cannot open %s: %s", options->directory,
+                       raft_error_text(error));
+        return error;
+    }
+    if (raft_journal_open(options->directory, false, &journal) == RAFT_OK) {
+        raft_folder_add_journal(folder, journal->fd);
+        journal->folder = folder;
+    } /* Else the log makes a new file. */
+    struct raft_log_journal *self =
+        raft_log_journal_make((struct raft_store *)*log, journal, options);
+    self->folder = folder;
+    *log = &self->base;
+    return RAFT_OK;
+}
+
 static enum raft_error open_log(const struct raft_log_lmdb_options *options, bool has_journal,
                                 struct raft_log **log, char *message, size_t message_bytes)
 {
     struct raft_store *store;
-    struct raft_journal *journal = NULL;
     enum raft_error error = RAFT_BUSY;
     for (int i = 0; i < VIEWS_MAX && options->read_only && error == RAFT_BUSY; i++) {
         raft_log_close(log);
@@ -114,13 +136,8 @@ static enum raft_error open_log(const struct raft_log_lmdb_options *options, boo
     if (store->is_marked) {
         error = raft_replay_all(store, options->directory, message, message_bytes);
     }
-    if (error == RAFT_OK && has_journal) {
-        if (raft_journal_open(options->directory, false, &journal) != RAFT_OK) {
-            journal = NULL; /* The log makes a new file. */
-        }
-        *log = &raft_log_journal_make(store, journal, options)->base;
-    }
-    return error;
+    return error == RAFT_OK && has_journal ? add_journal(options, log, message, message_bytes)
+                                           : error;
 }
 
 static enum raft_error open_or_explain(const struct raft_log_lmdb_options *options,

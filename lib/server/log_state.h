@@ -28,6 +28,8 @@ struct raft_server_log_thread {
     bool is_slow;         /* its last write took more than SLOW_NS */
     struct raft_server_images *images;
     raft_index installed; /* newest snapshot of a leader */
+    uint64_t check_ms;    /* the thread's: when it checks the data folder, as raft_clock_ms() .. */
+    struct timespec check_at; /* .. and for a wait */
     int finished_fd;
     bool is_signalled; /* finished_fd is readable, or will be at once */
     bool is_running;

@@ -10,11 +10,15 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/lock.h"
+#include "log/folder.h"
 #include "server/log_state.h"
 
 /* If writes of the loop's thread often take more than SLOW_NS, the thread does some: up to
  * PAUSE_MAX after each slow one. */
 enum { BATCH_MAX = 256, RETRY_MS = 100, SLOW_NS = 2000000, PAUSE_MAX = 32 };
+
+/* Between two checks of the data folder. */
+enum { FOLDER_MS = 1000 };
 
 void raft_server_log_gather(struct raft_server_log_thread *thread)
 {
@@ -83,15 +87,41 @@ static enum raft_error write_log(struct raft_server_log_thread *thread,
     return error;
 }
 
+static void report_failure(struct raft_server_log_thread *thread, enum raft_error error)
+{
+    struct raft_operation *failed = raft_operation_make(RAFT_OPERATION_FAILED, 0);
+    failed->error = error;
+    finish(thread, failed, 0);
+}
+
+/* Checks the data folder if that is due. The mutex is held, but not during the check. */
+static void watch_folder(struct raft_server_log_thread *thread)
+{
+    if (thread->is_stopping || raft_clock_ms() < thread->check_ms) {
+        return;
+    }
+    raft_unlock(&thread->mutex);
+    thread->check_ms = raft_clock_ms() + FOLDER_MS;
+    thread->check_at = raft_clock_after(FOLDER_MS);
+    bool is_lost = raft_folder_check(raft_log_folder(thread->log)) != NULL;
+    if (is_lost) {
+        report_failure(thread, RAFT_IO);
+    }
+    raft_lock(&thread->mutex);
+    thread->is_stopping = thread->is_stopping || is_lost;
+}
+
 /* Waits for work, and takes all persists at the head of the queue, or one other operation. Returns
  * how many; 0: stop. */
 static uint32_t take_batch(struct raft_server_log_thread *thread, struct raft_operation **batch)
 {
     uint32_t count = 0;
     raft_lock(&thread->mutex);
+    watch_folder(thread);
     while ((thread->requested.head == NULL || thread->is_used) && !thread->is_stopping) {
-        int failed = pthread_cond_wait(&thread->wanted, &thread->mutex);
-        ASSERT(failed == 0);
+        int failed = pthread_cond_timedwait(&thread->wanted, &thread->mutex, &thread->check_at);
+        ASSERT(failed == 0 || failed == ETIMEDOUT);
+        watch_folder(thread);
     }
     if (!thread->is_stopping) {
         batch[count++] = raft_operation_pop(&thread->requested);
@@ -114,16 +144,10 @@ static bool wait_for_space(struct raft_server_log_thread *thread)
     while (!thread->is_stopping && timed_out == 0) {
         timed_out = pthread_cond_timedwait(&thread->wanted, &thread->mutex, &until);
     }
+    watch_folder(thread);
     bool is_stopping = thread->is_stopping;
     raft_unlock(&thread->mutex);
     return !is_stopping;
-}
-
-static void report_failure(struct raft_server_log_thread *thread, enum raft_error error)
-{
-    struct raft_operation *failed = raft_operation_make(RAFT_OPERATION_FAILED, 0);
-    failed->error = error;
-    finish(thread, failed, 0);
 }
 
 /* Writes all persists in one transaction, and retries while the disk is full. Returns false if the

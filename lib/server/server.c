@@ -152,7 +152,8 @@ static void note_failed(void *context, enum raft_error error)
 {
     struct raft_server *server = context;
     char text[RAFT_ERROR_TEXT];
-    (void)snprintf(text, sizeof text, "the log failed: %s", raft_error_text(error));
+    const char *why = raft_folder_explain(raft_log_folder(server->options.log), error);
+    (void)snprintf(text, sizeof text, "the log failed: %s", why);
     raft_errors_say(server->errors, RAFT_LINE_ERROR, "%s", text);
     end_unhandled(server, RAFT_TROUBLE_LOG_FAILED, error, text);
     raft_server_stop(server, error == RAFT_CORRUPT   ? RAFT_SHM_EXIT_CORRUPT

@@ -238,7 +238,7 @@ end() {
   assert_output --partial abacus
 }
 
-@test "datagrams of no sense and a vanished directory do not end it" {
+@test "datagrams of no sense and a vanished socket do not end it" {
   serve --socket "$DIR/sock"
   local i
   for i in {1..50}; do
@@ -353,4 +353,43 @@ put_members() { curl -s -m 20 --noproxy '*' -w ' %{http_code}' -X PUT -d "$1" "$
   until [[ $(put_members '{"members": [{"id": "n2", "as": "voter"}], "force": true}') == *" 200" ]]; do
     kill -0 "$PID" # The former change may not be committed yet.
   done
+}
+
+# ends_with TEXT: the node ends by itself with 74.
+ends_with() {
+  CODE=0
+  wait "$PID" || CODE=$?
+  assert_equal "$CODE" 74
+  run cat "$DIR/log"
+  assert_output --partial "the log failed: $1"
+}
+
+@test "an idle node ends with 74 when its data folder is deleted or replaced" {
+  serve
+  await_entry
+  rm "$DIR/n1/data.mdb"
+  ends_with "its data folder or data.mdb in it was deleted or replaced"
+  rm -r "$DIR/n1"
+  serve
+  await_entry
+  mv "$DIR/n1" "$DIR/former"
+  cp -r "$DIR/former" "$DIR/n1"
+  ends_with "another folder has taken the place of its data folder"
+}
+
+@test "a node ends with 74 when its data folder is unmounted" {
+  unshare -Urnm true || skip "no namespaces here"
+  write_spec "$DIR/spec" 00000000000000aa 9100
+  mkdir "$DIR/volume"
+  mkfifo "$DIR/ready"
+  # shellcheck disable=SC2016 # the inner shell expands them
+  PATH=$PATH:/usr/sbin:/sbin unshare -Urnm sh -ec '
+    ip link set lo up
+    mount -t tmpfs none "$1/volume"
+    (read -r _ < "$1/ready"; umount -l "$1/volume") &
+    exec "$2" --spec "$1/spec" --id 1 --data "$1/volume/n1" --ready-fd 7 7> "$1/ready"' \
+    sh "$DIR" "$RAFTNODE" > "$DIR/log" 2>&1 3>&- &
+  PID=$!
+  PIDS+=("$PID")
+  ends_with "its data folder was unmounted"
 }

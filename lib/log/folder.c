@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: MIT */
+#include "log/folder.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+
+/* No other file gets this identity while the file is open. */
+struct identity {
+    dev_t device;
+    uint64_t inode;
+};
+
+struct raft_folder {
+    int fd;
+    int base_fd;         /* where a relative path begins: the program may change its directory */
+    char path[PATH_MAX]; /* as it was given */
+    char sibling[NAME_MAX + 4]; /* "../NAME" replaces the path; "" = it does not */
+    bool had_root;              /* it was below the root directory */
+    struct identity self;
+    struct identity data;
+    struct identity journal;
+    atomic_bool has_journal;
+    _Atomic(const char *) fault;
+};
+
+enum likeness { SAME, OTHER, MISSING, BROKEN, UNKNOWN };
+
+/* Returns 0 or errno; "" is fd itself. It does not ask for times, as stat() does: since Linux 6.13
+ * that makes the next write change the inode. */
+static int identify(int fd, const char *name, struct identity *identity)
+{
+    struct statx about;
+    if (statx(fd, name, AT_EMPTY_PATH, STATX_INO, &about) != 0) {
+        return errno;
+    }
+    *identity = (struct identity){makedev(about.stx_dev_major, about.stx_dev_minor), about.stx_ino};
+    return 0;
+}
+
+static enum likeness compare(int fd, const char *name, const struct identity *known)
+{
+    struct identity found = {0};
+    switch (identify(fd, name, &found)) {
+    case 0:
+        return found.device == known->device && found.inode == known->inode ? SAME : OTHER;
+    case ENOENT:
+    case ENOTDIR:
+        return MISSING;
+    case EIO:
+    case ESTALE:
+    case ENOTCONN:
+        return BROKEN;
+    default: /* For example, the program has given up its privileges. */
+        return UNKNOWN;
+    }
+}
+
+/* Follows ".." to its end, which is not the root directory after a lazy unmount. */
+static enum likeness compare_top(int fd)
+{
+    char path[PATH_MAX] = "..";
+    struct identity top = {0};
+    for (size_t end = 2; end + sizeof "/.." <= sizeof path; end += 3) {
+        if (identify(fd, path, &top) != 0) {
+            return UNKNOWN;
+        }
+        memcpy(path + end, "/..", sizeof "/..");
+        if (compare(fd, path, &top) == SAME) {
+            return compare(AT_FDCWD, "/", &top);
+        }
+    }
+    return UNKNOWN;
+}
+
+enum raft_error raft_folder_open(const char *path, struct raft_folder **folder)
+{
+    struct raft_folder *self = calloc(1, sizeof *self);
+    ASSERT(self != NULL);
+    *folder = self;
+    (void)snprintf(self->path, sizeof self->path, "%s", path);
+    self->base_fd = path[0] == '/' ? AT_FDCWD : open(".", O_PATH | O_CLOEXEC);
+    self->fd = self->base_fd == -1 ? -1 : open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    int number = self->fd < 0 ? errno : identify(self->fd, "", &self->self);
+    number = number == 0 ? identify(self->fd, "data.mdb", &self->data) : number;
+    if (number != 0) {
+        raft_folder_close(folder);
+        return raft_error_of_errno(number);
+    }
+    self->had_root = compare_top(self->fd) == SAME;
+    return RAFT_OK;
+}
+
+void raft_folder_close(struct raft_folder **folder)
+{
+    struct raft_folder *old = *folder;
+    if (old != NULL && old->fd >= 0) {
+        (void)close(old->fd); /* Nothing was written with these descriptors. */
+    }
+    if (old != NULL && old->base_fd >= 0) {
+        (void)close(old->base_fd);
+    }
+    free(old);
+    *folder = NULL;
+}
+
+void raft_folder_add_journal(struct raft_folder *folder, int fd)
+{
+    folder->has_journal = identify(fd, "", &folder->journal) == 0;
+}
+
+void raft_folder_follow_parent(struct raft_folder *folder)
+{
+    const char *slash = strrchr(folder->path, '/');
+    (void)snprintf(folder->sibling, sizeof folder->sibling, "../%.*s", NAME_MAX,
+                   slash != NULL ? slash + 1 : folder->path);
+}
+
+static const char *note_fault(struct raft_folder *folder, const char *fault)
+{
+    const char *none = NULL;
+    (void)atomic_compare_exchange_strong(&folder->fault, &none, fault); /* The first one stays. */
+    return folder->fault;
+}
+
+static const char *find_fault(const struct raft_folder *folder)
+{
+    return folder != NULL ? folder->fault : NULL;
+}
+
+static bool is_gone(const struct raft_folder *folder, const char *name, const struct identity *file)
+{
+    enum likeness likeness = compare(folder->fd, name, file);
+    return likeness != SAME && likeness != UNKNOWN;
+}
+
+const char *raft_folder_check_files(struct raft_folder *folder)
+{
+    if (folder != NULL && is_gone(folder, "data.mdb", &folder->data)) {
+        return note_fault(folder, "its data folder or data.mdb in it was deleted or replaced while "
+                                  "the node ran");
+    }
+    if (folder != NULL && folder->has_journal && is_gone(folder, "journal", &folder->journal)) {
+        return note_fault(folder, "its data folder or the journal in it was deleted or replaced "
+                                  "while the node ran");
+    }
+    return find_fault(folder);
+}
+
+const char *raft_folder_check(struct raft_folder *folder)
+{
+    if (folder == NULL || raft_folder_check_files(folder) != NULL) {
+        return find_fault(folder);
+    }
+    enum likeness likeness = folder->sibling[0] != '\0'
+                                 ? compare(folder->fd, folder->sibling, &folder->self)
+                                 : compare(folder->base_fd, folder->path, &folder->self);
+    if (folder->had_root && compare_top(folder->fd) == OTHER) {
+        return note_fault(folder, "its data folder was unmounted while the node ran");
+    }
+    if (likeness == OTHER) {
+        return note_fault(folder, "another folder has taken the place of its data folder while the "
+                                  "node ran");
+    }
+    return NULL;
+}
+
+const char *raft_folder_explain(const struct raft_folder *folder, enum raft_error error)
+{
+    const char *fault = find_fault(folder);
+    return fault != NULL ? fault : raft_error_text(error);
+}

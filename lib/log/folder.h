@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Checks that the open files of a store are still the ones that the next start will find.
+ *
+ * A write to a deleted file succeeds, and so does its sync. So the log compares its files with
+ * their names with each write, before it is acknowledged. The folder itself is compared with
+ * its path less often, by the host. A folder that was only renamed is fine, as long as no other one
+ * has taken its path.
+ *
+ * The first fault stays: all later checks fail too. Any thread may check.
+ */
+#ifndef RAFT_LOG_FOLDER_H
+#define RAFT_LOG_FOLDER_H
+
+#include "log/log.h"
+
+struct raft_folder;
+
+/* Notes the folder of an open store, and its data.mdb. */
+enum raft_error raft_folder_open(const char *path, struct raft_folder **folder) RAFT_MUST_USE;
+void raft_folder_close(struct raft_folder **folder); /* NULL is allowed */
+
+/* Notes the open journal. Call it once. */
+void raft_folder_add_journal(struct raft_folder *folder, int fd);
+
+/* For a host that finds the folder again after a folder above it was renamed: then only its name in
+ * its parent counts, not the whole path. Call it before the first check. */
+void raft_folder_follow_parent(struct raft_folder *folder);
+
+/* Both return NULL, or a sentence that says what has happened. The first one checks only the files,
+ * with one system call each. A folder of NULL has no fault. */
+const char *raft_folder_check_files(struct raft_folder *folder);
+const char *raft_folder_check(struct raft_folder *folder);
+
+/* Returns what a check has found, or else the text of the error. */
+const char *raft_folder_explain(const struct raft_folder *folder, enum raft_error error);
+
+/* Returns the folder of a writable log with a journal, also inside a codec log; else NULL. */
+struct raft_folder *raft_log_folder(const struct raft_log *log);
+/* Returns the log inside a codec log, and any other log itself. */
+const struct raft_log *raft_log_codec_inner(const struct raft_log *log);
+
+#endif

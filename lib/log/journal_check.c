@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Checks what goes into the journal against the rules of the log (rules.h). The terms that the
+ * rules need are in the same batch, in the journal or in the store.
+ */
+#include "log/log_journal.h"
+
+/* Returns the term of an entry after the first `done` writes. */
+static enum raft_error find_term(struct raft_log_journal *self, const struct raft_log_write *writes,
+                                 uint32_t done, raft_index index, raft_term *term)
+{
+    *term = index == self->tip.snapshot.index ? self->tip.snapshot.term : 0;
+    if (index == 0 || index == self->tip.snapshot.index) {
+        return RAFT_OK;
+    }
+    for (uint32_t i = done; i > 0; i--) {
+        const struct raft_log_write *write = &writes[i - 1];
+        if (write->count > 0 && index >= write->entries[0].index &&
+            index - write->entries[0].index < write->count) {
+            *term = write->entries[index - write->entries[0].index].term;
+            return RAFT_OK;
+        }
+        if (write->install != NULL && write->install->index == index) {
+            *term = write->install->term;
+            return RAFT_OK;
+        }
+    }
+    if (index >= self->recent.first) {
+        *term = raft_recent_find(&self->recent, index)->term;
+        return RAFT_OK;
+    }
+    return raft_store_read_term(self->store, index, term);
+}
+
+enum raft_error raft_log_journal_check(struct raft_log_journal *self,
+                                       const struct raft_log_write *writes, uint32_t count,
+                                       struct raft_log_tip *tip)
+{
+    enum raft_error error = RAFT_OK;
+    for (uint32_t i = 0; i < count && error == RAFT_OK; i++) {
+        raft_term asked = 0;
+        error = find_term(self, writes, i, raft_log_tip_asks(tip, &writes[i]), &asked);
+        if (error == RAFT_OK) {
+            error = raft_log_tip_advance(tip, &writes[i], asked);
+        }
+    }
+    return error;
+}
+
+enum raft_error raft_log_journal_compact(struct raft_log_journal *self,
+                                         const struct raft_snapshot *snapshot, raft_index first,
+                                         struct raft_log_tip *tip)
+{
+    raft_term stored = 0;
+    bool holds = snapshot->index > tip->base && snapshot->index <= tip->last;
+    enum raft_error error = holds ? find_term(self, NULL, 0, snapshot->index, &stored) : RAFT_OK;
+    return error == RAFT_OK ? raft_log_tip_compact(tip, snapshot, first, stored) : error;
+}

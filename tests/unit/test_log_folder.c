@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A log whose files or folder are taken away while it is open.
+ */
+#include <fcntl.h>
+#include <ftw.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "log/log_journal.h"
+
+static char top[PATH_MAX];
+static struct raft_log *opened;
+static raft_term term;
+
+static enum raft_error write_once(void)
+{
+    return raft_log_write(opened, &(struct raft_log_write){.term = ++term}, 1);
+}
+
+/* Opens TOP/home/n1, and makes TOP the working directory. */
+static int open_log(void **state)
+{
+    char path[PATH_MAX + 16];
+    struct raft_log_state ignored;
+    const char *temporary = getenv("TMPDIR");
+    (void)state;
+    (void)snprintf(top, sizeof top, "%s/folder.XXXXXX", temporary != NULL ? temporary : "/tmp");
+    assert_non_null(mkdtemp(top));
+    assert_int_equal(chdir(top) | mkdir("home", 0700), 0);
+    assert_int_equal(mkdir("home/n1", 0700), 0);
+    (void)snprintf(path, sizeof path, "%s/home/n1", top);
+    const struct raft_log_lmdb_options options = {
+        .directory = path, .identity = {.cluster = 1, .node = 1}, .journal_bytes = 65536};
+    assert_int_equal(raft_log_journal_open(&options, &opened, NULL, 0), RAFT_OK);
+    assert_int_equal(raft_log_load(opened, &ignored), RAFT_OK);
+    return 0;
+}
+
+static int remove_one(const char *path, const struct stat *about, int type, struct FTW *place)
+{
+    (void)about, (void)type, (void)place;
+    return remove(path);
+}
+
+static int close_log(void **state)
+{
+    (void)state;
+    raft_log_close(&opened);
+    return chdir("/") | nftw(top, remove_one, 8, FTW_DEPTH | FTW_PHYS);
+}
+
+static void use_journal(void)
+{
+    while (!raft_log_is_quick(opened)) {
+        assert_int_equal(write_once(), RAFT_OK);
+    }
+}
+
+static void expect_fault(const char *words)
+{
+    assert_int_equal(write_once(), RAFT_IO);
+    assert_non_null(strstr(raft_folder_explain(raft_log_folder(opened), RAFT_IO), words));
+}
+
+static void a_write_to_a_deleted_store_fails(void **state)
+{
+    (void)state;
+    assert_int_equal(write_once(), RAFT_OK);
+    assert_int_equal(unlink("home/n1/data.mdb"), 0);
+    expect_fault("data.mdb");
+}
+
+static void the_journal_needs_its_store(void **state)
+{
+    use_journal();
+    a_write_to_a_deleted_store_fails(state);
+}
+
+/* The link of a backup keeps the count of links above 0. */
+static void a_write_to_a_replaced_journal_fails_for_good(void **state)
+{
+    (void)state;
+    use_journal();
+    assert_int_equal(link("home/n1/journal", "backup"), 0);
+    assert_int_equal(write_once(), RAFT_OK);
+    assert_int_equal(close(creat("other", 0600)), 0);
+    assert_int_equal(rename("other", "home/n1/journal"), 0);
+    expect_fault("journal");
+    assert_int_equal(rename("backup", "home/n1/journal"), 0);
+    expect_fault("journal");
+}
+
+static void a_renamed_folder_works_until_another_one_has_its_path(void **state)
+{
+    (void)state;
+    use_journal();
+    assert_int_equal(rename("home", "moved"), 0);
+    assert_int_equal(mkdir("home", 0700), 0);
+    assert_null(raft_folder_check(raft_log_folder(opened)));
+    assert_int_equal(write_once(), RAFT_OK);
+    assert_int_equal(mkdir("home/n1", 0700), 0);
+    assert_non_null(raft_folder_check(raft_log_folder(opened)));
+    expect_fault("another folder");
+}
+
+static void a_host_that_follows_the_parent_needs_only_the_name(void **state)
+{
+    (void)state;
+    raft_folder_follow_parent(raft_log_folder(opened));
+    assert_int_equal(rename("home", "moved"), 0);
+    assert_int_equal(mkdir("home", 0700), 0);
+    assert_int_equal(mkdir("home/n1", 0700), 0);
+    assert_null(raft_folder_check(raft_log_folder(opened)));
+    assert_int_equal(rename("moved/n1", "moved/former"), 0);
+    assert_int_equal(mkdir("moved/n1", 0700), 0);
+    assert_non_null(raft_folder_check(raft_log_folder(opened)));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, open_log, close_log)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_write_to_a_deleted_store_fails),
+        TEST(the_journal_needs_its_store),
+        TEST(a_write_to_a_replaced_journal_fails_for_good),
+        TEST(a_renamed_folder_works_until_another_one_has_its_path),
+        TEST(a_host_that_follows_the_parent_needs_only_the_name),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
