@@ -74,7 +74,9 @@ static enum raft_error read_open(int fd, const char *path, struct raft_keys *key
         snprintf(message, message_bytes, "cannot read the key %s: %s", path, strerror(reason));
         return raft_error_of_errno(reason);
     }
-    if (take_keys(bytes, (size_t)got, keys)) {
+    bool is_taken = take_keys(bytes, (size_t)got, keys);
+    explicit_bzero(bytes, sizeof bytes);
+    if (is_taken) {
         return RAFT_OK;
     }
     snprintf(message, message_bytes,
@@ -141,7 +143,9 @@ enum raft_error raft_key_create(const char *path, char *message, size_t message_
     uint8_t key[RAFT_KEY_BYTES];
     raft_cipher_make_key(key);
     snprintf(temporary, sizeof temporary, "%s.new", path);
-    if (write_key(temporary, key) && rename(temporary, path) == 0 && sync_folder(path)) {
+    bool is_written = write_key(temporary, key);
+    explicit_bzero(key, sizeof key);
+    if (is_written && rename(temporary, path) == 0 && sync_folder(path)) {
         return RAFT_OK;
     }
     int reason = errno;

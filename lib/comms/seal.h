@@ -28,12 +28,14 @@
  * A datagram of a former process, or for one, is dropped and answered as in step 2. So a restart
  * needs no notice. The sender then sends the last datagram again, if it is small.
  *
- * The three numbers are the nonce of tag and body. It never repeats for a key:
+ * The three numbers are the nonce of tag and body. It does not repeat for a key:
  *   - No two processes draw the same token: each begins at a random one of 2^54 and counts on. So
  *     `ours` differs in datagrams of two processes. Should two of them meet by chance, `theirs`
  *     differs, because their peers draw tokens too. A greeting names none, but has no body either.
  *   - A process gives each of its tokens to one place only, and the numbers of a place only grow.
  *     So `number` differs in datagrams with the same `ours`.
+ * This needs a process that runs once. A copy of its memory that is resumed, as from the snapshot
+ * of a virtual machine, uses the nonces since the copy again, and cannot notice it.
  *
  * Processes of the first release only make and check tags. They begin to count at 1, all others at
  * 2^63. So a process knows from the first datagram of a pairing whether the other one can decrypt,

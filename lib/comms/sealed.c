@@ -12,6 +12,7 @@ struct raft_seal *raft_sealed_create(uint64_t cluster, const struct raft_keys *k
     struct raft_seal_options options = {.cluster = cluster, .random = raft_random_system()};
     memcpy(options.key, keys->list[0], sizeof options.key);
     struct raft_seal *seal = raft_seal_create(&options);
+    explicit_bzero(options.key, sizeof options.key);
     if (seal != NULL) {
         raft_seal_change_keys(seal, keys);
     }

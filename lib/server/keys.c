@@ -5,6 +5,7 @@
 #include "comms/key.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/assert.h"
 #include "server/errors.h"
@@ -14,6 +15,12 @@ struct change {
     struct raft_server *server;
     struct raft_keys keys;
 };
+
+static void free_change(struct change *change)
+{
+    explicit_bzero(&change->keys, sizeof change->keys);
+    free(change);
+}
 
 static void change_keys(void *context, struct raft_node *node)
 {
@@ -26,7 +33,7 @@ static void change_keys(void *context, struct raft_node *node)
                         : change->keys.count > 1 ? "accepts the new key and the former one"
                                                  : "accepts one key");
     }
-    free(change);
+    free_change(change);
 }
 
 enum raft_error raft_server_change_keys(struct raft_server *server, const struct raft_keys *keys)
@@ -36,10 +43,11 @@ enum raft_error raft_server_change_keys(struct raft_server *server, const struct
     }
     struct change *change = malloc(sizeof *change);
     ASSERT(change != NULL);
-    *change = (struct change){server, *keys};
+    change->server = server;
+    change->keys = *keys;
     enum raft_error error = raft_server_post(server, change_keys, change);
     if (error != RAFT_OK) {
-        free(change);
+        free_change(change);
     }
     return error;
 }
@@ -55,6 +63,7 @@ enum raft_error raft_server_read_keys(struct raft_server *server, const char *ke
             (void)raft_errors_fail(message, message_bytes, error, "the server has ended");
         }
     }
+    explicit_bzero(&keys, sizeof keys);
     return error;
 }
 

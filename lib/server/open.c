@@ -2,6 +2,7 @@
 #include "server/open.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/assert.h"
 #include "comms/endpoint.h"
@@ -43,6 +44,7 @@ static enum raft_error open_comms(const struct raft_server_config *config,
     enum raft_error error = config->transport == RAFT_TRANSPORT_TCP
                                 ? raft_comms_tcp_open(&comms, udp, message, message_bytes)
                                 : raft_comms_udp_open(&comms, udp, message, message_bytes);
+    explicit_bzero(&keys, sizeof keys);
     if (error == RAFT_OK && parts->wrap_comms != NULL) {
         *udp = parts->wrap_comms(*udp);
     }

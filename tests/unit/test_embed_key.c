@@ -2,6 +2,7 @@
  *
  * Embedded nodes with a key: how it is given, and how a cluster without one gets it.
  */
+#include <fcntl.h>
 #include <sys/stat.h>
 
 #include "unit/embed_fixture.h"
@@ -143,12 +144,75 @@ static void a_wrong_key_file_is_refused(void **state)
     assert_int_equal(unlink(path), 0);
 }
 
+/* Whether the key is in the writable memory of this process. The test never has it there as a
+ * whole. free() overwrites the first 16 bytes of a block, so the second half is looked for. */
+static bool is_in_memory(uint8_t (*byte_of)(size_t))
+{
+    enum { MAPPING_MAX = 64 << 20, HALF = RAFT_KEY_BYTES / 2 }; /* Sanitizers have larger ones. */
+    static uint8_t page[4096];
+    char line[512];
+    size_t found = 0;
+    FILE *maps = fopen("/proc/self/maps", "re");
+    int memory = open("/proc/self/mem", O_RDONLY | O_CLOEXEC);
+    assert_true(maps != NULL && memory >= 0);
+    while (found < HALF && fgets(line, sizeof line, maps) != NULL) {
+        char *rest;
+        uint64_t at = strtoull(line, &rest, 16);
+        uint64_t end = strtoull(rest + 1, &rest, 16);
+        end = strncmp(rest, " rw", 3) == 0 && end - at <= MAPPING_MAX ? end : at;
+        for (; at < end && pread(memory, page, sizeof page, (off_t)at) > 0; at += sizeof page) {
+            for (size_t i = 0; found < HALF && i < sizeof page; i++) {
+                found = page[i] == byte_of(HALF + found) ? found + 1 : page[i] == byte_of(HALF);
+            }
+        }
+    }
+    explicit_bzero(page, sizeof page);
+    assert_int_equal(fclose(maps) | close(memory), 0);
+    return found == HALF;
+}
+
+static volatile uint8_t secret_step = 37; /* so that the compiler stores no copy */
+
+static uint8_t find_secret(size_t at)
+{
+    return (uint8_t)(at * at * secret_step + at + 11);
+}
+
+static void a_key_from_a_file_leaves_no_copy(void **state)
+{
+    static volatile uint8_t copy[RAFT_KEY_BYTES];
+    char path[128];
+    struct raft_server_config config = make_config(make_probe(), make_gate());
+    (void)state;
+    (void)snprintf(path, sizeof path, "%s/key", directory);
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    for (size_t i = 0; i < RAFT_KEY_BYTES; i++) {
+        assert_int_equal(write(fd, &(uint8_t){find_secret(i)}, 1), 1);
+    }
+    assert_int_equal(close(fd), 0);
+    config.key_file = path;
+    struct raft_server *server = open_server(&config);
+    assert_false(is_in_memory(find_secret));
+    pthread_t thread = start_loop(server);
+    assert_int_equal(raft_server_read_keys(server, path, message, sizeof message), RAFT_OK);
+    (void)call(server, "a");
+    end_loop(&server, thread);
+    assert_false(is_in_memory(find_secret));
+    assert_int_equal(unlink(path), 0);
+    for (size_t i = 0; i < sizeof copy; i++) {
+        copy[i] = find_secret(i);
+    }
+    assert_true(is_in_memory(find_secret));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(nodes_get_a_key_one_by_one, make_directory,
                                         remove_directory),
         cmocka_unit_test_setup_teardown(a_running_cluster_gets_a_new_key, make_directory,
+                                        remove_directory),
+        cmocka_unit_test_setup_teardown(a_key_from_a_file_leaves_no_copy, make_directory,
                                         remove_directory),
         cmocka_unit_test_setup_teardown(a_wrong_key_file_is_refused, make_directory,
                                         remove_directory),
