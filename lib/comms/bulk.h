@@ -7,6 +7,10 @@
  * earlier append would be refused. So while an append with entries waits, later ones wait behind
  * it, and heartbeats refer to what comes before it.
  *
+ * A path may silently drop packets above some size. So if fragments go unanswered, they are cut
+ * again, to a size that every IPv6 path carries. The full size is tried again after
+ * RAFT_BULK_NARROW_US.
+ *
  * Memory: nothing until it is needed. Then at most RAFT_BULK_QUEUE_BYTES_MAX for each receiver and
  * one packet from each sender; a new packet of a sender replaces an unfinished one. At most
  * RAFT_BULK_CLIENTS_MAX clients are served at a time; others must repeat their packets.
@@ -21,6 +25,8 @@
 
 enum {
     RAFT_BULK_CLIENTS_MAX = 16,
+    RAFT_BULK_NARROW_BYTES = 1120, /* of a part: with all headers below 1280 bytes (RFC 8200) */
+    RAFT_BULK_NARROW_US = 10 * 1000 * 1000,
     RAFT_BULK_QUEUE_BYTES_MAX = 4 << 20,
     RAFT_BULK_QUEUE_MAX = 128 /* packets */
 };
@@ -39,6 +45,7 @@ struct raft_bulk_packet {
     struct raft_bulk_append append;
     struct raft_span body;
     uint32_t part_bytes; /* the most that a datagram to this receiver should carry */
+    bool is_far;         /* the path may drop datagrams of this size */
 };
 
 struct raft_bulk_options {
@@ -64,6 +71,9 @@ bool raft_bulk_put(struct raft_bulk *bulk, const struct raft_place *to,
 
 /* Whether a packet is on its way to this node, which still reports what it gets. */
 bool raft_bulk_is_sending(const struct raft_bulk *bulk, raft_id to);
+
+/* Whether the path to this node has lately dropped fragments of the full size. */
+bool raft_bulk_is_narrow(const struct raft_bulk *bulk, raft_id to);
 
 /* Whether an append with entries waits for this node. */
 bool raft_bulk_has_append(const struct raft_bulk *bulk, raft_id to);

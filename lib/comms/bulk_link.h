@@ -32,6 +32,9 @@ struct raft_bulk_link {
     raft_time due; /* until then a report is expected */
     struct raft_pace pace;
     uint32_t timeouts; /* in a row */
+    uint32_t silences; /* the same, but only a report resets it */
+    bool is_far;
+    raft_time narrow_until; /* parts have RAFT_BULK_NARROW_BYTES until then */
 
     struct raft_fragment_in in;
     uint64_t incarnation; /* of the sender */

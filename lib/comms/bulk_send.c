@@ -8,8 +8,9 @@ enum {
     WINDOW_BYTES = 180000, /* on their way to one receiver: fits into a default socket */
     WINDOW_MIN = 2,        /* fragments */
     WINDOW_MAX = 128,
-    TIMEOUTS_FEW = 2, /* in a row; then one fragment at a time is tried */
-    TIMEOUTS_MAX = 12 /* in a row; then the receiver's queue is dropped */
+    TIMEOUTS_FEW = 2,    /* in a row; then one fragment at a time is tried */
+    SILENCES_MIDWAY = 8, /* then a packet is cut again although full parts of it have arrived */
+    TIMEOUTS_MAX = 12    /* in a row; then the receiver's queue is dropped */
 };
 
 static void pump(struct raft_bulk *bulk, struct raft_bulk_link *link);
@@ -47,7 +48,16 @@ static bool has_same(const struct raft_bulk_queued *packet, const struct raft_bu
            memcmp(packet->out.body, other->body.data, other->body.bytes) == 0;
 }
 
+/* A packet of one part gets no report. So it must have a size that is certain to pass. */
+static uint32_t choose_part(const struct raft_bulk *bulk, const struct raft_bulk_link *link,
+                            const struct raft_bulk_packet *packet)
+{
+    bool is_narrow = bulk->now < link->narrow_until || packet->body.bytes <= packet->part_bytes;
+    return packet->is_far && is_narrow ? RAFT_BULK_NARROW_BYTES : packet->part_bytes;
+}
+
 static struct raft_bulk_queued *copy_packet(struct raft_bulk *bulk,
+                                            const struct raft_bulk_link *link,
                                             const struct raft_bulk_packet *from)
 {
     struct raft_bulk_queued *packet = malloc(sizeof *packet);
@@ -60,7 +70,7 @@ static struct raft_bulk_queued *copy_packet(struct raft_bulk *bulk,
     memcpy(body, from->body.data, from->body.bytes);
     *packet = (struct raft_bulk_queued){.header = from->header, .append = from->append};
     if (!raft_fragment_out_init(&packet->out, ++bulk->transfer, body, (uint32_t)from->body.bytes,
-                                from->part_bytes)) {
+                                choose_part(bulk, link, from))) {
         free(packet);
         return NULL;
     }
@@ -95,10 +105,11 @@ bool raft_bulk_put(struct raft_bulk *bulk, const struct raft_place *to,
         packet->body.bytes > RAFT_BULK_QUEUE_BYTES_MAX - link->bytes) {
         return false;
     }
-    *end = copy_packet(bulk, packet);
+    *end = copy_packet(bulk, link, packet);
     if (*end == NULL) {
         return false;
     }
+    link->is_far = packet->is_far;
     link->packets++;
     bulk->packets++;
     link->bytes += packet->body.bytes;
@@ -112,6 +123,13 @@ bool raft_bulk_is_sending(const struct raft_bulk *bulk, raft_id to)
     const struct raft_place place = {.id = to};
     const struct raft_bulk_link *link = raft_bulk_find(bulk, &place);
     return link != NULL && link->queue != NULL && link->timeouts < TIMEOUTS_FEW;
+}
+
+bool raft_bulk_is_narrow(const struct raft_bulk *bulk, raft_id to)
+{
+    const struct raft_place place = {.id = to};
+    const struct raft_bulk_link *link = raft_bulk_find(bulk, &place);
+    return link != NULL && bulk->now < link->narrow_until;
 }
 
 /* Returns the first append with entries that waits for this node. */
@@ -204,6 +222,7 @@ void raft_bulk_report(struct raft_bulk *bulk, const struct raft_place *from,
     }
     link->place = *from;
     link->timeouts = 0;
+    link->silences = 0;
     link->used = bulk->now;
     link->due = bulk->now + link->pace.wait_us;
     if (link->queue->out.missing == 0) {
@@ -214,9 +233,38 @@ void raft_bulk_report(struct raft_bulk *bulk, const struct raft_place *from,
     pump(bulk, link);
 }
 
+/* Whether the size of the parts may be why they are lost. The last part is shorter, and may pass.
+ */
+static bool is_too_wide(const struct raft_bulk_link *link)
+{
+    const struct raft_fragment_out *out = &link->queue->out;
+    bool has_begun = out->count - out->missing > 1;
+    return link->is_far && out->part_bytes > RAFT_BULK_NARROW_BYTES &&
+           link->silences >= (has_begun ? SILENCES_MIDWAY : TIMEOUTS_FEW);
+}
+
+/* Cuts all packets again. Each gets a new number, because a receiver ignores older ones. Returns
+ * false without memory. */
+static bool narrow_queue(struct raft_bulk *bulk, struct raft_bulk_link *link)
+{
+    link->narrow_until = bulk->now + RAFT_BULK_NARROW_US;
+    for (struct raft_bulk_queued *packet = link->queue; packet != NULL; packet = packet->next) {
+        struct raft_fragment_out *out = &packet->out;
+        uint8_t *body = out->body;
+        out->body = NULL;
+        raft_fragment_out_finish(out);
+        if (!raft_fragment_out_init(out, ++bulk->transfer, body, out->bytes,
+                                    RAFT_BULK_NARROW_BYTES)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void raft_bulk_queue_repeat(struct raft_bulk *bulk, struct raft_bulk_link *link)
 {
-    if (++link->timeouts >= TIMEOUTS_MAX) {
+    link->silences++;
+    if (++link->timeouts >= TIMEOUTS_MAX || (is_too_wide(link) && !narrow_queue(bulk, link))) {
         raft_bulk_queue_drop(bulk, link);
         return;
     }

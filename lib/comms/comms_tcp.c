@@ -21,6 +21,7 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
+#include "comms/family.h"
 #include "comms/network.h"
 #include "comms/tcp_links.h"
 #include "comms/tcp_listener.h"
@@ -434,13 +435,16 @@ static enum raft_error open_sockets(struct raft_network *network,
 {
     struct tcp_comms *self = cast_comms(&network->base);
     self->epoll = self->timer = -1;
-    raft_tcp_links_init(&self->links, &self->counts);
+    raft_tcp_links_init(&self->links, &network->peers, &self->counts);
     raft_tcp_listener_init(&self->listener, &self->counts);
     network->peers.any_port = true;
     const struct raft_place *node = raft_peers_find(&network->peers, options->self);
     if (node == NULL) {
         snprintf(message, message_bytes, "comms: only nodes use this adapter for TCP");
         return RAFT_INVALID;
+    }
+    if (!raft_family_is_any(&node->address)) {
+        raft_peers_set_source(&network->peers, node->address.any.sa_family, &node->address);
     }
     enum raft_error error =
         raft_tcp_listener_open(&self->listener, &node->address, message, message_bytes);

@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "comms/bulk.h"
+#include "comms/family.h"
 #include "comms/fragment.h"
 #include "comms/network.h"
 #include "comms/repeats.h"
@@ -23,6 +24,8 @@ enum {
     FAR_BYTES = 1280
 };
 
+_Static_assert(RAFT_PACKET_BYTES_MAX <= RAFT_FRAGMENTS_MAX * RAFT_BULK_NARROW_BYTES,
+               "the largest packet passes a narrow path");
 _Static_assert(sizeof(union raft_socket_address) <= sizeof(((struct raft_address *)0)->data),
                "an address holds any socket address");
 
@@ -93,10 +96,12 @@ static bool find_target(const struct udp_comms *self, const struct raft_packet *
 static void send_outgoing(struct udp_comms *self, size_t bytes, const struct raft_place *target)
 {
     struct raft_comms_counters *counters = &self->net.peers.counters;
+    const union raft_socket_address *source =
+        target->id != 0 ? raft_peers_source(&self->net.peers, &target->address) : NULL;
     ssize_t sent;
     do {
-        sent = sendto(self->fd, self->outgoing, bytes, MSG_DONTWAIT | MSG_NOSIGNAL,
-                      &target->address.any, raft_endpoint_bytes(&target->address));
+        sent = raft_comms_socket_send(self->fd, (struct raft_span){self->outgoing, bytes},
+                                      &target->address, source);
     } while (sent < 0 && errno == EINTR);
     if (sent != (ssize_t)bytes) {
         counters->dropped[RAFT_DROP_SEND]++;
@@ -152,8 +157,9 @@ static bool send_bulk(struct udp_comms *self, const struct raft_packet *packet,
     size_t bytes = buffer != NULL
                        ? raft_peers_encode(&self->net.peers, packet, buffer, RAFT_PACKET_BYTES_MAX)
                        : 0;
-    struct raft_bulk_packet large = {
-        .part_bytes = raft_endpoint_is_loopback(&target->address) ? NEAR_BYTES : FAR_BYTES};
+    bool is_far = !raft_endpoint_is_loopback(&target->address);
+    struct raft_bulk_packet large = {.part_bytes = is_far ? FAR_BYTES : NEAR_BYTES,
+                                     .is_far = is_far};
     bool is_queued = false;
     if (bytes > 0 && need_bulk(self) != NULL) {
         struct raft_span datagram = {buffer, bytes};
@@ -172,16 +178,21 @@ static bool send_bulk(struct udp_comms *self, const struct raft_packet *packet,
     return is_queued;
 }
 
+static bool needs_fragments(struct udp_comms *self, const struct raft_packet *packet)
+{
+    return (self->bulk != NULL && raft_bulk_is_narrow(self->bulk, packet->to)) ||
+           raft_repeats_note(&self->repeats, packet);
+}
+
 /* Returns the size of the datagram; 0 if it would be too large. */
 static size_t prepare(struct udp_comms *self, const struct raft_packet *packet,
                       const struct raft_place *target)
 {
     size_t bytes =
         raft_peers_encode(&self->net.peers, packet, self->outgoing, RAFT_DATAGRAM_BYTES_MAX);
-    bool is_certain = bytes <= RAFT_HEADER_BYTES + FAR_BYTES ||
-                      raft_endpoint_is_loopback(&target->address) || !is_append(packet);
-    bool is_small =
-        bytes > 0 && (is_certain || !raft_repeats_note(&self->repeats, &packet->message));
+    bool is_certain = bytes <= RAFT_HEADER_BYTES + RAFT_BULK_NARROW_BYTES ||
+                      raft_endpoint_is_loopback(&target->address);
+    bool is_small = bytes > 0 && (is_certain || !needs_fragments(self, packet));
     return is_small ? raft_peers_finish(&self->net.peers, target, false, self->outgoing, bytes) : 0;
 }
 
@@ -402,6 +413,7 @@ bool raft_comms_udp_read(struct raft_comms *comms, uint32_t budget)
         uint32_t wanted = budget < BATCH ? budget : BATCH;
         uint32_t received = fill_batch(self, wanted);
         for (uint32_t i = 0; i < received && self->net.receiver != NULL; i++) {
+            raft_family_unmap(&self->sources[i]);
             receive_datagram(self, i);
         }
         if (self->bulk != NULL) {

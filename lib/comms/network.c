@@ -62,3 +62,8 @@ enum raft_error raft_network_introduce(struct raft_comms *comms,
 {
     return raft_peers_introduce(&cast_comms(comms)->peers, endpoint);
 }
+
+struct raft_peers *raft_network_peers(struct raft_comms *comms)
+{
+    return comms->ops->introduce == raft_network_introduce ? &cast_comms(comms)->peers : NULL;
+}

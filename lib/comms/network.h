@@ -44,4 +44,7 @@ void raft_network_stop(struct raft_comms *comms);
 enum raft_error raft_network_introduce(struct raft_comms *comms,
                                        const struct raft_endpoint *endpoint) RAFT_MUST_USE;
 
+/* Returns the peers of an adapter for a real network; NULL for any other comms. */
+struct raft_peers *raft_network_peers(struct raft_comms *comms);
+
 #endif

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "comms/family.h"
 
 const struct raft_place *raft_peers_find(const struct raft_peers *peers, raft_id id)
 {
@@ -52,6 +53,7 @@ static enum raft_error take_keys(struct raft_peers *peers,
         return RAFT_OK;
     }
     peers->seal = raft_sealed_create(peers->cluster, &keys);
+    explicit_bzero(&keys, sizeof keys);
     if (peers->seal == NULL) {
         snprintf(message, message_bytes, "comms: no memory for the key");
         return RAFT_MEMORY;
@@ -101,12 +103,32 @@ enum raft_error raft_peers_init(struct raft_peers *peers,
     return error == RAFT_OK ? take_keys(peers, options, message, message_bytes) : error;
 }
 
+void raft_peers_set_source(struct raft_peers *peers, int family,
+                           const union raft_socket_address *source)
+{
+    union raft_socket_address *own = &peers->sources[family == AF_INET6];
+    *own = source != NULL ? *source : (union raft_socket_address){.any.sa_family = AF_UNSPEC};
+    *(family == AF_INET6 ? &own->v6.sin6_port : &own->v4.sin_port) = 0;
+}
+
+/* Debian gives the host's own name the address 127.0.1.1, from which no other host is reached. */
+const union raft_socket_address *raft_peers_source(const struct raft_peers *peers,
+                                                   const union raft_socket_address *target)
+{
+    const union raft_socket_address *own = &peers->sources[target->any.sa_family == AF_INET6];
+    bool is_needed = peers->seal == NULL && own->any.sa_family != AF_UNSPEC &&
+                     (!raft_endpoint_is_loopback(own) || raft_endpoint_is_loopback(target));
+    return is_needed ? own : NULL;
+}
+
 enum raft_error raft_peers_introduce(struct raft_peers *peers, const struct raft_endpoint *endpoint)
 {
+    const struct raft_place *self = raft_peers_find(peers, peers->self);
+    const union raft_socket_address *own = self != NULL ? &self->address : &peers->nodes[0].address;
     struct raft_place known = {.id = endpoint->id};
     if (endpoint->id == 0 || endpoint->id == peers->self || endpoint->port == 0 ||
         raft_endpoint_parse(endpoint, &known.address) != RAFT_OK ||
-        known.address.any.sa_family != peers->nodes[0].address.any.sa_family) {
+        (known.address.any.sa_family != own->any.sa_family && !raft_family_is_both(own))) {
         return RAFT_INVALID;
     }
     raft_peers_forget(peers, endpoint->id);

@@ -36,7 +36,8 @@ struct raft_peers {
     struct raft_place nodes[RAFT_NODES_MAX]; /* self included */
     uint32_t count;
     struct raft_place senders[RAFT_PEERS_SENDERS_MAX]; /* heard last comes first; id 0 = free */
-    bool any_port; /* nodes connect from other ports than their own */
+    union raft_socket_address sources[2]; /* to send from, for IPv4 and IPv6; family 0 = any */
+    bool any_port;                        /* nodes connect from other ports than their own */
     uint8_t places[RAFT_PLACES_BYTES_MAX];
     struct raft_entry entries[RAFT_PACKET_ENTRIES_MAX]; /* of the packet decoded last */
     struct raft_seal *seal;                             /* NULL = no key */
@@ -64,6 +65,15 @@ bool raft_peers_admits(const struct raft_peers *peers, raft_id from,
 
 /* Whether to forget a node that only the log has introduced, by the newest configuration. */
 bool raft_peers_is_removed(const struct raft_config *config, bool is_committed, raft_id id);
+
+/* Without a key, other nodes accept only what comes from the address that they know of this one. On
+ * a host with several addresses the kernel may choose another one. NULL = let it choose. */
+void raft_peers_set_source(struct raft_peers *peers, int family,
+                           const union raft_socket_address *source);
+
+/* Returns the address from which to send to a node; NULL = any. */
+const union raft_socket_address *raft_peers_source(const struct raft_peers *peers,
+                                                   const union raft_socket_address *target);
 
 /* As the functions of the port. */
 enum raft_error raft_peers_introduce(struct raft_peers *peers,

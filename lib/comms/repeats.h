@@ -3,29 +3,38 @@
  * Notices that a network loses large datagrams.
  *
  * On a real network IP cuts a datagram above the MTU into packets, and all of it is lost with any
- * one of them. With 20 % loss hardly any large datagram arrives. Without loss it is the fastest
- * way. So a large append is sent as one datagram first. If the leader has to repeat it, this and
- * the next ones are sent in fragments (fragment.h).
+ * one of them. With 20 % loss hardly any large datagram arrives, and none does through a tunnel
+ * that silently drops full packets. Without loss it is the fastest way. So a large append, request
+ * or reply is sent as one datagram first. If the node has to repeat it, this and the next ones are
+ * sent in fragments (fragment.h). If the next try fails soon, twice as many follow in fragments.
  */
 #ifndef RAFT_COMMS_REPEATS_H
 #define RAFT_COMMS_REPEATS_H
 
 #include <stdbool.h>
 
-#include "raft/types.h"
+#include "serializer/serializer.h"
 
-enum { RAFT_REPEATS_CARE = 64 /* appends in fragments after a repeated one */ };
+enum {
+    RAFT_REPEATS_CARE = 64, /* packets in fragments after a repeated one */
+    RAFT_REPEATS_CARE_MAX = 4096,
+    RAFT_REPEATS_KEPT = 8 /* a repeat of so many last packets to a node is noticed */
+};
 
 struct raft_repeats {
+    uint64_t notes; /* of all packets */
     struct raft_repeats_node {
-        raft_id id; /* 0 = this place is free */
-        raft_term term;
-        raft_index prev_index; /* of the last large append */
-        uint32_t care;         /* so many further ones are sent in fragments */
+        raft_id id;                        /* 0 = this place is free */
+        uint64_t used;                     /* `notes` at its last packet */
+        uint64_t names[RAFT_REPEATS_KEPT]; /* a ring: hashes of what its last packets were */
+        uint32_t next;                     /* in the ring */
+        uint32_t care;                     /* so many further ones are sent in fragments */
+        uint32_t length; /* `care` at the last repeat; 0 = whole datagrams have arrived since */
+        uint32_t whole;  /* packets in one datagram since then */
     } nodes[RAFT_NODES_MAX];
 };
 
-/* Notes a large append to a node. Returns whether to send it in fragments. */
-bool raft_repeats_note(struct raft_repeats *repeats, const struct raft_message *append);
+/* Notes a large packet to a node. Returns whether to send it in fragments. */
+bool raft_repeats_note(struct raft_repeats *repeats, const struct raft_packet *packet);
 
 #endif

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "comms/family.h"
 
 enum {
     BACKLOG = 128,
@@ -32,10 +33,7 @@ static int listen_at(const union raft_socket_address *address)
     int yes = 1;
     int fd = socket(address->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     bool is_open = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) == 0 &&
-                   (address->any.sa_family == AF_INET ||
-                    setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &yes, sizeof yes) == 0) &&
-                   bind(fd, &address->any, raft_endpoint_bytes(address)) == 0 &&
-                   listen(fd, BACKLOG) == 0;
+                   raft_family_bind(fd, address) && listen(fd, BACKLOG) == 0;
     if (!is_open && fd >= 0) {
         int number = errno;
         close(fd);
@@ -81,12 +79,23 @@ static void start_stream(struct raft_stream *stream, int fd, struct raft_stream_
 bool raft_stream_connect(struct raft_stream *stream, const union raft_socket_address *address,
                          struct raft_stream_counts *counts)
 {
+    return raft_stream_connect_from(stream, NULL, address, counts);
+}
+
+bool raft_stream_connect_from(struct raft_stream *stream, const union raft_socket_address *source,
+                              const union raft_socket_address *address,
+                              struct raft_stream_counts *counts)
+{
     int fd = socket(address->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0) {
         return false;
     }
     start_stream(stream, fd, counts);
-    if (connect(fd, &address->any, raft_endpoint_bytes(address)) != 0 && errno != EINPROGRESS) {
+    if (source != NULL) { /* connect() chooses the port, and can share it. */
+        set_option(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1);
+    }
+    if ((source != NULL && !raft_family_bind(fd, source)) ||
+        (connect(fd, &address->any, raft_endpoint_bytes(address)) != 0 && errno != EINPROGRESS)) {
         counts->refusal = errno;
         counts->refused++;
         raft_stream_close(stream);

@@ -31,9 +31,11 @@ static void close_link(struct raft_tcp_link *link)
     reset_link(link);
 }
 
-void raft_tcp_links_init(struct raft_tcp_links *links, struct raft_stream_counts *counts)
+void raft_tcp_links_init(struct raft_tcp_links *links, const struct raft_peers *peers,
+                         struct raft_stream_counts *counts)
 {
     links->epoll = -1;
+    links->peers = peers;
     links->counts = counts;
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         reset_link(&links->list[i]);
@@ -156,7 +158,8 @@ static bool open_lane(const struct raft_tcp_links *links, const struct raft_tcp_
         return lane->stream.fd >= 0;
     }
     lane->began_ms = now;
-    if (!raft_stream_connect(&lane->stream, &link->address, links->counts)) {
+    const union raft_socket_address *source = raft_peers_source(links->peers, &link->address);
+    if (!raft_stream_connect_from(&lane->stream, source, &link->address, links->counts)) {
         close_lane(lane);
         return false;
     }

@@ -17,7 +17,7 @@
 #ifndef RAFT_COMMS_TCP_LINKS_H
 #define RAFT_COMMS_TCP_LINKS_H
 
-#include "comms/places.h"
+#include "comms/peers.h"
 #include "comms/stream.h"
 
 enum raft_tcp_lane { RAFT_TCP_BULK, RAFT_TCP_URGENT, RAFT_TCP_LANES };
@@ -50,13 +50,15 @@ struct raft_tcp_link {
 
 struct raft_tcp_links {
     int epoll; /* watches the connections; their marks are 0 to RAFT_TCP_MARKS - 1 */
+    const struct raft_peers *peers;
     struct raft_stream_counts *counts;
     struct raft_tcp_link list[RAFT_NODES_MAX];
 };
 enum { RAFT_TCP_MARKS = RAFT_NODES_MAX * RAFT_TCP_LANES };
 
 /* epoll is to be set before the first datagram is sent. */
-void raft_tcp_links_init(struct raft_tcp_links *links, struct raft_stream_counts *counts);
+void raft_tcp_links_init(struct raft_tcp_links *links, const struct raft_peers *peers,
+                         struct raft_stream_counts *counts);
 
 /* Sends a packet, which the datagram contains. Lost ones are counted. */
 void raft_tcp_links_send(struct raft_tcp_links *links, const struct raft_place *node,

@@ -8,6 +8,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "comms/family.h"
+
 enum {
     SOCKET_BUFFER_BYTES = 4 * 1024 * 1024, /* the system may grant less */
     DRAIN_MAX = 64 * 1024                  /* a limit, in case datagrams keep coming */
@@ -43,16 +45,12 @@ static void set_buffers(int fd)
 /* Returns -1 and sets errno on error. */
 static int bind_socket(const union raft_socket_address *address)
 {
-    int yes = 1;
     int fd = socket(address->any.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0) {
         return -1;
     }
     set_buffers(fd);
-    bool is_bound = (address->any.sa_family == AF_INET ||
-                     setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &yes, sizeof yes) == 0) &&
-                    bind(fd, &address->any, raft_endpoint_bytes(address)) == 0;
-    if (!is_bound) {
+    if (!raft_family_bind(fd, address)) {
         int error = errno;
         close(fd);
         errno = error;
@@ -128,4 +126,33 @@ enum raft_error raft_comms_socket_take(int fd, const union raft_socket_address *
     set_buffers(fd);
     drain(fd);
     return RAFT_OK;
+}
+
+ssize_t raft_comms_socket_send(int fd, struct raft_span datagram,
+                               const union raft_socket_address *target,
+                               const union raft_socket_address *source)
+{
+    const int flags = MSG_DONTWAIT | MSG_NOSIGNAL;
+    if (source == NULL) {
+        return sendto(fd, datagram.data, datagram.bytes, flags, &target->any,
+                      raft_endpoint_bytes(target));
+    }
+    bool is_v4 = source->any.sa_family == AF_INET;
+    const struct in_pktinfo v4 = {.ipi_spec_dst = source->v4.sin_addr};
+    const struct in6_pktinfo v6 = {.ipi6_addr = source->v6.sin6_addr};
+    size_t bytes = is_v4 ? sizeof v4 : sizeof v6;
+    _Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof v6)] = {0};
+    const struct cmsghdr head = {.cmsg_len = CMSG_LEN(bytes),
+                                 .cmsg_level = is_v4 ? IPPROTO_IP : IPPROTO_IPV6,
+                                 .cmsg_type = is_v4 ? IP_PKTINFO : IPV6_PKTINFO};
+    memcpy(control, &head, sizeof head);
+    memcpy(control + CMSG_LEN(0), is_v4 ? (const void *)&v4 : &v6, bytes);
+    struct iovec part = {.iov_base = (void *)datagram.data, .iov_len = datagram.bytes};
+    const struct msghdr message = {.msg_name = (void *)target,
+                                   .msg_namelen = raft_endpoint_bytes(target),
+                                   .msg_iov = &part,
+                                   .msg_iovlen = 1,
+                                   .msg_control = control,
+                                   .msg_controllen = CMSG_SPACE(bytes)};
+    return sendmsg(fd, &message, flags);
 }

@@ -27,4 +27,10 @@ bool raft_comms_socket_is_bound(int fd, const union raft_socket_address *address
 enum raft_error raft_comms_socket_take(int fd, const union raft_socket_address *address,
                                        char *message, size_t message_bytes) RAFT_MUST_USE;
 
+/* Sends as sendto() does, without waiting. source: an address of this host, of the target's family;
+ * NULL = the kernel chooses. */
+ssize_t raft_comms_socket_send(int fd, struct raft_span datagram,
+                               const union raft_socket_address *target,
+                               const union raft_socket_address *source);
+
 #endif

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 #include "server/finder.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/random.h"
-#include "comms/peers.h"
+#include "comms/family.h"
+#include "comms/network.h"
 #include "server/internal.h"
 #include "server/mailbox.h"
 #include "server/resolver.h"
@@ -21,9 +23,11 @@ struct sought {
     struct raft_member_place logged; /* port 0 = none */
     struct raft_endpoint given;      /* port 0 = none */
     struct raft_endpoint used;       /* numeric, known to comms; port 0 = none */
+    char missed[64];                 /* its name that had no address at the last look-up */
     bool uses_given;                 /* tries this one, not the one in the log */
-    bool is_missed;                  /* a line has said that its name has no address */
     bool is_checked;                 /* its name was looked up because it seemed to have moved */
+    uint32_t attempt;                /* counts through the addresses of its name */
+    uint32_t answered;               /* the attempt at which it last answered */
     uint64_t quiet;                  /* when it was last heard, or another endpoint was tried */
     uint64_t patience;
 };
@@ -34,9 +38,11 @@ struct raft_finder {
     struct raft_resolver *resolver; /* NULL: there was no name yet */
     struct raft_server_watch *watch;
     struct raft_random random;
-    int family;     /* of all addresses; AF_UNSPEC (0) = any */
-    uint64_t since; /* when the search began; 0 = there is none */
+    int family;                 /* of all addresses; AF_UNSPEC (0) = any */
+    uint64_t since;             /* when the search began; 0 = there is none */
+    struct raft_peers *keyless; /* of comms without a key, on all addresses; else NULL */
     struct sought nodes[RAFT_NODES_MAX];
+    char cause[128];
 };
 
 static struct sought *find_node(struct raft_finder *finder, raft_id id)
@@ -62,10 +68,20 @@ static struct sought *take_node(struct raft_finder *finder, raft_id id)
     return node;
 }
 
+static bool is_self(const struct raft_finder *finder, const struct sought *node)
+{
+    return node->id == finder->server->options.node.core.id;
+}
+
+static bool has_two(const struct sought *node)
+{
+    return node->logged.endpoint.port != 0 && node->given.port != 0 &&
+           !raft_endpoint_is_same(&node->logged.endpoint, &node->given);
+}
+
 static const struct raft_endpoint *choose(const struct sought *node)
 {
-    bool has_both = node->logged.endpoint.port != 0 && node->given.port != 0;
-    bool is_given = has_both ? node->uses_given : node->given.port != 0;
+    bool is_given = has_two(node) ? node->uses_given : node->given.port != 0;
     return is_given ? &node->given : &node->logged.endpoint;
 }
 
@@ -101,10 +117,11 @@ static void use(struct raft_finder *finder, struct sought *node)
 {
     const struct raft_endpoint *endpoint = choose(node);
     union raft_socket_address address;
-    if (endpoint->port == 0 || node->id == finder->server->options.node.core.id) {
+    bool is_numeric = raft_endpoint_parse(endpoint, &address) == RAFT_OK;
+    if (endpoint->port == 0 || (is_self(finder, node) && (is_numeric || finder->keyless == NULL))) {
         return;
     }
-    if (raft_endpoint_parse(endpoint, &address) == RAFT_OK) {
+    if (is_numeric) {
         introduce(finder, node, endpoint);
         return;
     }
@@ -114,7 +131,23 @@ static void use(struct raft_finder *finder, struct sought *node)
             raft_server_loop_watch(finder->server->loop, raft_resolver_fd(finder->resolver),
                                    RAFT_SERVER_LATER, wake, finder);
     }
-    raft_resolver_ask(finder->resolver, endpoint->host);
+    raft_resolver_ask(finder->resolver, endpoint->host, node->attempt > 0 || is_self(finder, node));
+}
+
+/* Of several own addresses of one family the kernel chooses the right one for each node. */
+static void take_sources(struct raft_finder *finder, const struct raft_resolved *answer, int family)
+{
+    const union raft_socket_address *source = NULL;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < answer->count; i++) {
+        const union raft_socket_address *address = &answer->addresses[i];
+        if (address->any.sa_family == family && raft_resolver_is_own(address) &&
+            (source == NULL || !raft_endpoint_has_host(source, address))) {
+            source = address;
+            count++;
+        }
+    }
+    raft_peers_set_source(finder->keyless, family, count == 1 ? source : NULL);
 }
 
 static void take_answer(struct raft_finder *finder, const struct raft_resolved *answer)
@@ -122,18 +155,28 @@ static void take_answer(struct raft_finder *finder, const struct raft_resolved *
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         struct sought *node = &finder->nodes[i];
         struct raft_endpoint endpoint = *choose(node);
-        if (node->id == 0 || strcmp(endpoint.host, answer->name) != 0) {
+        if (node->id == 0 || strcmp(endpoint.host, answer->name) != 0 ||
+            (is_self(finder, node) && finder->keyless == NULL)) {
             continue;
         }
-        if (answer->address[0] != '\0') {
-            memcpy(endpoint.host, answer->address, sizeof endpoint.host);
+        bool was_missed = strcmp(node->missed, answer->name) == 0;
+        if (answer->count > 0 && is_self(finder, node)) {
+            take_sources(finder, answer, AF_INET);
+            take_sources(finder, answer, AF_INET6);
+        } else if (answer->count > 0) {
+            raft_endpoint_write(&answer->addresses[node->attempt % answer->count], &endpoint);
+            endpoint.port = choose(node)->port;
             introduce(finder, node, &endpoint);
-        } else if (!node->is_missed) {
+        } else if (!was_missed) {
             raft_errors_say(finder->server->errors, RAFT_LINE_NOTICE,
                             "n%u: %s has no address: %s; trying again", node->id, answer->name,
                             answer->why);
         }
-        node->is_missed = answer->address[0] == '\0';
+        if (answer->count == 0) {
+            memcpy(node->missed, answer->name, sizeof node->missed);
+        } else if (was_missed) {
+            node->missed[0] = '\0';
+        }
     }
 }
 
@@ -143,11 +186,19 @@ static bool can_move(const struct raft_finder *finder, const struct sought *node
     const struct raft_config *config = &finder->server->publisher.record.config;
     union raft_socket_address address;
     const struct raft_endpoint *endpoint = choose(node);
-    bool has_both = node->logged.endpoint.port != 0 && node->given.port != 0 &&
-                    !raft_endpoint_is_same(&node->logged.endpoint, &node->given);
-    return endpoint->port != 0 && node->id != finder->server->options.node.core.id &&
+    return endpoint->port != 0 &&
            (config->count == 0 || raft_config_flags(config, node->id) != 0) &&
-           (has_both || raft_endpoint_parse(endpoint, &address) != RAFT_OK);
+           (has_two(node) || raft_endpoint_parse(endpoint, &address) != RAFT_OK);
+}
+
+/* A follower needs no other node. But it must know its own address, or its answers are dropped. */
+static bool is_wanted(const struct raft_finder *finder, const struct sought *node)
+{
+    const struct raft_shm_node *record = &finder->server->publisher.record;
+    if (is_self(finder, node)) {
+        return finder->keyless != NULL && (record->leader == 0 || node->missed[0] != '\0');
+    }
+    return finder->since != 0 && can_move(finder, node);
 }
 
 /* Whether a silent node has sent something from another host. Comms drops that, or cannot answer.
@@ -170,13 +221,16 @@ static uint64_t search(struct raft_finder *finder, struct sought *node, uint64_t
     uint64_t quiet = node->quiet > finder->since ? node->quiet : finder->since;
     if (now - quiet >= node->patience) {
         node->uses_given = !node->uses_given;
+        node->attempt += !has_two(node) || node->uses_given;
         node->quiet = quiet = now;
         draw_patience(finder, node);
         use(finder, node);
     } else if (begins) {
+        node->attempt = node->answered;
         use(finder, node);
     } else if (has_moved(finder, node, now)) {
         node->is_checked = true;
+        node->attempt = 0;
         use(finder, node);
     }
     return quiet + node->patience;
@@ -189,15 +243,16 @@ uint64_t raft_finder_turn(struct raft_finder *finder, uint64_t sleep)
     while (finder->resolver != NULL && raft_resolver_take(finder->resolver, &answer)) {
         take_answer(finder, &answer);
     }
-    if (record->role != RAFT_ROLE_LEADER && record->leader != 0) {
+    bool is_following = record->role != RAFT_ROLE_LEADER && record->leader != 0;
+    if (is_following && finder->keyless == NULL) {
         finder->since = 0;
         return sleep;
     }
     uint64_t now = raft_clock_ns();
-    bool begins = finder->since == 0;
-    finder->since = begins ? now : finder->since;
+    bool begins = finder->since == 0 && !is_following;
+    finder->since = is_following ? 0 : begins ? now : finder->since;
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
-        if (can_move(finder, &finder->nodes[i])) {
+        if (is_wanted(finder, &finder->nodes[i])) {
             uint64_t left = search(finder, &finder->nodes[i], now, begins) - now;
             sleep = sleep < left ? sleep : left;
         }
@@ -225,7 +280,10 @@ void raft_finder_begin(struct raft_server *server, const struct raft_known_endpo
     struct raft_finder *finder = server->finder;
     union raft_socket_address address;
     if (raft_endpoint_parse(&known->numeric[0], &address) == RAFT_OK) {
-        finder->family = address.any.sa_family;
+        struct raft_peers *peers = raft_network_peers(server->options.udp);
+        bool is_keyless = peers != NULL && peers->seal == NULL;
+        finder->family = raft_family_is_both(&address) ? AF_UNSPEC : address.any.sa_family;
+        finder->keyless = is_keyless && raft_family_is_any(&address) ? peers : NULL;
     }
     for (uint32_t i = 0; i < known->count; i++) {
         struct sought *node = take_node(finder, known->list[i].id);
@@ -295,6 +353,19 @@ void raft_finder_update(struct raft_finder *finder)
     }
 }
 
+const char *raft_finder_cause(struct raft_finder *finder)
+{
+    for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
+        const struct sought *node = &finder->nodes[i];
+        if (node->missed[0] != '\0' && can_move(finder, node)) {
+            (void)snprintf(finder->cause, sizeof finder->cause,
+                           "the name of n%u has no address: %s", node->id, node->missed);
+            return finder->cause;
+        }
+    }
+    return NULL;
+}
+
 struct raft_member_place raft_finder_place(const struct raft_finder *finder, raft_id id)
 {
     struct raft_member_place place = {.id = id};
@@ -324,6 +395,7 @@ static void note_message(void *context, bool outgoing, const struct raft_message
     if (node != NULL) {
         node->quiet = raft_clock_ns();
         node->is_checked = false;
+        node->answered = message->type != RAFT_MESSAGE_APPEND ? node->attempt : node->answered;
     }
 }
 

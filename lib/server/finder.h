@@ -6,7 +6,9 @@
  * While a node is not heard, its name is looked up again, at once if it sends from another host,
  * and its endpoints are tried in turn. So a node with a new address is found, and so is a cluster
  * that was restored on other hosts, whose log has the old ones. A follower hears only its leader,
- * so it searches only without a leader.
+ * so it searches only without a leader. The addresses of one name are tried in turn too.
+ *
+ * A node without a key also looks up its own name, because it must send from that address.
  *
  * Without names and without endpoints in the log there is nothing to do, and no thread.
  */
@@ -43,6 +45,10 @@ void raft_finder_update(struct raft_finder *finder);
 
 /* At the end of each turn: searches. Returns the nanoseconds to sleep. */
 uint64_t raft_finder_turn(struct raft_finder *finder, uint64_t sleep);
+
+/* Returns a sentence about a member whose name has no address, valid until the next call; NULL =
+ * there is none. */
+const char *raft_finder_cause(struct raft_finder *finder);
 
 /* Returns the endpoints that count for a node; port 0 = not known. HTTP: only with one in the log;
  * without an own one it has that host, and the port where this node has HTTP. */

@@ -2,7 +2,6 @@
 #include "server/http.h"
 
 #include <errno.h>
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +12,7 @@
 #include <event2/event.h>
 
 #include "base/assert.h"
-#include "comms/endpoint.h"
+#include "comms/family.h"
 #include "server/account.h"
 #include "server/finder.h"
 #include "server/resolver.h"
@@ -96,9 +95,8 @@ enum raft_error raft_http_open(struct raft_http *http, char *message, size_t mes
     int fd = bind_socket(&address);
     if (fd < 0) {
         int code = errno;
-        enum raft_error error = code == EADDRINUSE      ? RAFT_BUSY
-                                : code == EADDRNOTAVAIL ? RAFT_INVALID
-                                                        : raft_error_of_errno(code);
+        /* A missing address is no wrong configuration: at boot it may come later. */
+        enum raft_error error = code == EADDRINUSE ? RAFT_BUSY : raft_error_of_errno(code);
         return raft_errors_fail(message, message_bytes, error,
                                 "http: cannot listen on %s port %u: %s", endpoint->host,
                                 endpoint->port, strerror(code));
@@ -123,7 +121,7 @@ static int bind_socket(const union raft_socket_address *address)
         return -1;
     }
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) != 0 ||
-        bind(fd, &address->any, raft_endpoint_bytes(address)) != 0 || listen(fd, BACKLOG) != 0) {
+        !raft_family_bind(fd, address) || listen(fd, BACKLOG) != 0) {
         int code = errno;
         (void)close(fd); /* nothing was written */
         errno = code;
@@ -224,14 +222,14 @@ void raft_http_pause_listening(struct raft_http *http)
 static void print_url(const struct raft_http_call *call, const char *host, uint16_t port,
                       char *text, size_t bytes)
 {
-    char local[64];
-    union raft_socket_address address;
+    struct raft_endpoint local;
+    union raft_socket_address address = {.any.sa_family = AF_UNSPEC};
     socklen_t address_bytes = sizeof address;
     bool is_any = strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
-    if (is_any && getsockname(call->connection->fd, &address.any, &address_bytes) == 0 &&
-        getnameinfo(&address.any, address_bytes, local, sizeof local, NULL, 0, NI_NUMERICHOST) ==
-            0) {
-        host = local;
+    if (is_any && getsockname(call->connection->fd, &address.any, &address_bytes) == 0) {
+        raft_family_unmap(&address);
+        raft_endpoint_write(&address, &local);
+        host = local.host;
     }
     bool is_six = strchr(host, ':') != NULL;
     (void)snprintf(text, bytes, is_six ? "http://[%s]:%u" : "http://%s:%u", host, port);

@@ -2,6 +2,7 @@
  *
  * The routes that every node serves, whatever its app and its role.
  */
+#include "server/finder.h"
 #include "server/http.h"
 
 static void answer_status(struct raft_http_call *call);
@@ -54,7 +55,7 @@ static const char *find_doubt(const struct raft_server *server, raft_id leader)
     }
     if (raft_server_differences(server, list) == 0 ||
         list[0].node != server->options.node.core.id) {
-        return NULL;
+        return leader == 0 ? raft_finder_cause(server->finder) : NULL;
     }
     return list[0].lost != 0
                ? "its data was lost: let a new node take its place"

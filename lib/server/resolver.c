@@ -12,41 +12,80 @@
 
 #include "base/assert.h"
 #include "base/lock.h"
-#include "comms/endpoint.h"
+#include "comms/family.h"
 
 /* A node can have two names, see finder.h. */
 enum { QUESTIONS_MAX = 2 * RAFT_NODES_MAX };
 
-enum state { FREE, WAITING, ASKED, ANSWERED };
+enum { ANY_PORT = 9 }; /* for a connect() that sends nothing */
+
+enum state { FREE, ASKED, ANSWERED };
 
 struct question {
+    struct raft_resolver *resolver;
     enum state state;
-    struct raft_resolved answer;
+    bool wants_all;
+    struct raft_resolved answer; /* the thread's while it is asked, but for the name */
 };
 
-/* The owner and the thread share it; the last one frees it. */
+/* The owner and the threads share it; the last one frees it. */
 struct raft_resolver {
     pthread_mutex_t lock;
     int family;
     int answered;   /* an eventfd */
     bool is_closed; /* the owner has left */
-    bool is_running;
     struct question questions[QUESTIONS_MAX];
 };
 
-/* Writes the first address of a name, or why there is none. */
-static void resolve(int family, struct raft_resolved *answer)
+/* Whether a UDP socket can send to an address, or else be bound to it. */
+static bool try_address(union raft_socket_address address, bool is_target)
+{
+    int fd = socket(address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd < 0) {
+        return false;
+    }
+    *(address.any.sa_family == AF_INET6 ? &address.v6.sin6_port : &address.v4.sin_port) =
+        htons(is_target ? ANY_PORT : 0);
+    bool is_fine = is_target ? connect(fd, &address.any, raft_endpoint_bytes(&address)) == 0
+                             : raft_family_bind(fd, &address);
+    (void)close(fd); /* nothing was written */
+    return is_fine;
+}
+
+/* Adds the addresses of one family that have a route. *first becomes the first one of all. Returns
+ * the result of getaddrinfo(). */
+static int add_addresses(int family, struct raft_resolved *answer, union raft_socket_address *first)
 {
     const struct addrinfo hints = {.ai_family = family, .ai_socktype = SOCK_DGRAM};
     struct addrinfo *list = NULL;
     int code = getaddrinfo(answer->name, NULL, &hints, &list);
-    if (code == 0) {
-        code = getnameinfo(list->ai_addr, list->ai_addrlen, answer->address, sizeof answer->address,
-                           NULL, 0, NI_NUMERICHOST);
-        freeaddrinfo(list);
-    }
     if (code != 0) {
-        answer->address[0] = '\0';
+        return code;
+    }
+    for (const struct addrinfo *at = list; at != NULL; at = at->ai_next) {
+        union raft_socket_address address = {.any.sa_family = AF_UNSPEC};
+        ASSERT(at->ai_addrlen <= sizeof address);
+        memcpy(&address, at->ai_addr, at->ai_addrlen);
+        *first = first->any.sa_family == AF_UNSPEC ? address : *first;
+        if (answer->count < RAFT_RESOLVED_MAX && try_address(address, true)) {
+            answer->addresses[answer->count++] = address;
+        }
+    }
+    freeaddrinfo(list);
+    return 0;
+}
+
+static void resolve(int family, bool wants_all, struct raft_resolved *answer)
+{
+    union raft_socket_address first = {.any.sa_family = AF_UNSPEC};
+    int code = add_addresses(family == AF_UNSPEC ? AF_INET : family, answer, &first);
+    if (family == AF_UNSPEC && (wants_all || answer->count == 0)) {
+        (void)add_addresses(AF_INET6, answer, &first); /* The first error is reported. */
+    }
+    if (answer->count == 0 && first.any.sa_family != AF_UNSPEC) {
+        answer->addresses[answer->count++] = first;
+    }
+    if (answer->count == 0) {
         (void)snprintf(answer->why, sizeof answer->why, "%s", gai_strerror(code));
     }
 }
@@ -61,10 +100,10 @@ static struct question *find_question(struct raft_resolver *resolver, enum state
     return NULL;
 }
 
-/* Unlocks the resolver, and frees it if the owner and the thread have left. */
+/* Unlocks the resolver, and frees it if the owner and all threads have left. */
 static void leave(struct raft_resolver *resolver)
 {
-    bool is_last = resolver->is_closed && !resolver->is_running;
+    bool is_last = resolver->is_closed && find_question(resolver, ASKED) == NULL;
     raft_unlock(&resolver->lock);
     if (is_last) {
         (void)close(resolver->answered); /* nothing was written */
@@ -76,36 +115,27 @@ static void leave(struct raft_resolver *resolver)
 
 static void *run_thread(void *context)
 {
-    struct raft_resolver *resolver = context;
+    struct question *question = context;
+    struct raft_resolver *resolver = question->resolver;
     const uint64_t one = 1;
+    resolve(resolver->family, question->wants_all, &question->answer);
     raft_lock(&resolver->lock);
-    struct question *question = find_question(resolver, WAITING);
-    while (question != NULL && !resolver->is_closed) {
-        struct raft_resolved answer = question->answer;
-        question->state = ASKED;
-        raft_unlock(&resolver->lock);
-        resolve(resolver->family, &answer);
-        raft_lock(&resolver->lock);
-        question->answer = answer;
-        question->state = ANSWERED;
-        ssize_t written = write(resolver->answered, &one, sizeof one);
-        ASSERT(written == (ssize_t)sizeof one);
-        question = find_question(resolver, WAITING);
-    }
-    resolver->is_running = false;
+    question->state = ANSWERED;
+    ssize_t written = write(resolver->answered, &one, sizeof one);
+    ASSERT(written == (ssize_t)sizeof one);
     leave(resolver);
     return NULL;
 }
 
 /* The thread gets no signals: they are for the program that uses the library. If there can be no
  * thread now, the next question tries again. */
-static bool start_thread(struct raft_resolver *resolver)
+static bool start_thread(struct question *question)
 {
     sigset_t all;
     sigset_t former;
     pthread_t thread;
     int failed = sigfillset(&all) | pthread_sigmask(SIG_SETMASK, &all, &former);
-    bool is_running = pthread_create(&thread, NULL, run_thread, resolver) == 0;
+    bool is_running = pthread_create(&thread, NULL, run_thread, question) == 0;
     failed |= is_running ? pthread_detach(thread) : 0;
     failed |= pthread_sigmask(SIG_SETMASK, &former, NULL);
     ASSERT(failed == 0);
@@ -128,7 +158,7 @@ int raft_resolver_fd(const struct raft_resolver *resolver)
     return resolver->answered;
 }
 
-void raft_resolver_ask(struct raft_resolver *resolver, const char *name)
+void raft_resolver_ask(struct raft_resolver *resolver, const char *name, bool wants_all)
 {
     raft_lock(&resolver->lock);
     struct question *question = find_question(resolver, FREE);
@@ -139,11 +169,9 @@ void raft_resolver_ask(struct raft_resolver *resolver, const char *name)
         }
     }
     if (question != NULL) {
-        *question = (struct question){.state = WAITING};
+        *question = (struct question){.resolver = resolver, .wants_all = wants_all};
         (void)snprintf(question->answer.name, sizeof question->answer.name, "%s", name);
-    }
-    if (!resolver->is_running && find_question(resolver, WAITING) != NULL) {
-        resolver->is_running = start_thread(resolver);
+        question->state = start_thread(question) ? ASKED : FREE;
     }
     raft_unlock(&resolver->lock);
 }
@@ -174,22 +202,9 @@ void raft_resolver_free(struct raft_resolver **resolver)
     }
 }
 
-/* Whether a name has IPv6 addresses only. */
-static bool is_only_v6(const char *name)
+bool raft_resolver_is_own(const union raft_socket_address *address)
 {
-    const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM};
-    struct addrinfo *list = NULL;
-    bool has_v6 = false;
-    bool has_v4 = false;
-    if (getaddrinfo(name, NULL, &hints, &list) != 0) {
-        return false;
-    }
-    for (const struct addrinfo *at = list; at != NULL; at = at->ai_next) {
-        has_v4 = has_v4 || at->ai_family == AF_INET;
-        has_v6 = has_v6 || at->ai_family == AF_INET6;
-    }
-    freeaddrinfo(list);
-    return has_v6 && !has_v4;
+    return try_address(*address, false);
 }
 
 void raft_resolver_bind(struct raft_endpoint *endpoint)
@@ -199,8 +214,9 @@ void raft_resolver_bind(struct raft_endpoint *endpoint)
         !raft_endpoint_is_name(endpoint->host)) {
         return; /* bind() will report the error. */
     }
+    const union raft_socket_address both = {.v6.sin6_family = AF_INET6};
     const char *host = strcmp(endpoint->host, "localhost") == 0 ? "127.0.0.1"
-                       : is_only_v6(endpoint->host)             ? "::"
+                       : raft_resolver_is_own(&both)            ? "::"
                                                                 : "0.0.0.0";
     (void)snprintf(endpoint->host, sizeof endpoint->host, "%s", host);
 }

@@ -1,38 +1,46 @@
 /* SPDX-License-Identifier: MIT
  *
- * Finds the addresses of host names. A name server may take many seconds to answer, so a thread
- * asks it. The thread exists only while there are questions.
+ * Finds the addresses of host names. A name server may take many seconds to answer, so each
+ * question has a thread of its own, which ends with it.
  */
 #ifndef RAFT_SERVER_RESOLVER_H
 #define RAFT_SERVER_RESOLVER_H
 
-#include "comms/comms.h"
+#include "comms/endpoint.h"
 
 struct raft_resolver;
 
+enum { RAFT_RESOLVED_MAX = 8 };
+
 struct raft_resolved {
     char name[64];
-    char address[64]; /* numeric; "" = not found */
-    char why[96];     /* it was not found */
+    /* Those to which this host has a route, IPv4 first. If it has none, the first address. */
+    union raft_socket_address addresses[RAFT_RESOLVED_MAX];
+    uint32_t count; /* 0 = not found */
+    char why[96];   /* it was not found */
 };
 
-/* Finds addresses of this family only: AF_INET or AF_INET6. */
+/* Finds addresses of this family: AF_INET, AF_INET6, or AF_UNSPEC for both. */
 struct raft_resolver *raft_resolver_create(int family);
 
 /* Is readable when there are answers. */
 int raft_resolver_fd(const struct raft_resolver *resolver);
 
-/* Asks for a name, unless that is under way. */
-void raft_resolver_ask(struct raft_resolver *resolver, const char *name);
+/* Asks for a name, unless that is under way. Unless wants_all is set, IPv6 is asked only if IPv4 is
+ * of no use: some name servers never answer such a question. */
+void raft_resolver_ask(struct raft_resolver *resolver, const char *name, bool wants_all);
 
 /* Takes an answer; false if there is none. */
 bool raft_resolver_take(struct raft_resolver *resolver, struct raft_resolved *answer);
 
-/* Returns at once, even if the thread still waits for a name server. *resolver becomes NULL. */
+/* Returns at once, even if threads still wait for a name server. *resolver becomes NULL. */
 void raft_resolver_free(struct raft_resolver **resolver);
 
-/* Prepares an endpoint that this node will bind. A name becomes all addresses of this host: in a
- * container it may have no address yet, or that of a former one. */
+/* Whether an address belongs to this host. */
+bool raft_resolver_is_own(const union raft_socket_address *address);
+
+/* Prepares an endpoint that this node will bind. A name becomes all addresses of this host, IPv4
+ * and IPv6: in a container it may have no address yet, or that of a former one. */
 void raft_resolver_bind(struct raft_endpoint *endpoint);
 
 #endif

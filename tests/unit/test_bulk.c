@@ -45,6 +45,7 @@ struct fixture {
     uint64_t life; /* of the first side */
     uint32_t loss; /* percent */
     uint32_t copies;
+    size_t path_bytes; /* larger bodies are lost; 0 = the receiver is on this machine */
     raft_time delay;
     raft_time jitter;
     uint64_t order;
@@ -55,7 +56,8 @@ struct fixture {
 
 static void carry(struct fixture *fixture, const struct flight *flight)
 {
-    if (raft_random_below(&fixture->random, 100) < fixture->loss) {
+    if (raft_random_below(&fixture->random, 100) < fixture->loss ||
+        (fixture->path_bytes != 0 && flight->bytes > fixture->path_bytes)) {
         return;
     }
     uint32_t place = 0;
@@ -195,10 +197,69 @@ static bool put(struct fixture *fixture, uint32_t number, uint32_t bytes,
         .append = append,
         .body = {body, bytes},
         .part_bytes = PART,
+        .is_far = fixture->path_bytes != 0,
     };
     bool is_queued = raft_bulk_put(fixture->sides[0].bulk, &fixture->sides[1].place, &packet);
     free(body);
     return is_queued;
+}
+
+enum {
+    NARROW = RAFT_FRAGMENT_HEAD_BYTES + RAFT_BULK_NARROW_BYTES,
+    WIDE = RAFT_FRAGMENT_HEAD_BYTES + PART
+};
+
+/* Returns the number of datagrams that a packet needs, with the reports. */
+static uint64_t count_datagrams(struct fixture *fixture, uint32_t bytes)
+{
+    uint64_t before = fixture->sent;
+    unsigned received = fixture->sides[1].received;
+    assert_true(put(fixture, received, bytes, (struct raft_bulk_append){0}));
+    run_all(fixture);
+    assert_int_equal(fixture->sides[1].received, received + 1);
+    return fixture->sent - before;
+}
+
+static void parts_shrink_on_a_narrow_path_and_grow_again(void **state)
+{
+    struct fixture *fixture = *state;
+    const uint32_t bytes = 56 * PART; /* or 64 narrow parts */
+    fixture->path_bytes = WIDE;
+    assert_int_equal(count_datagrams(fixture, bytes), 2 * 56);
+    fixture->path_bytes = NARROW;
+    assert_true(count_datagrams(fixture, bytes) > 56 + 2 * 64);
+    assert_true(raft_bulk_is_narrow(fixture->sides[0].bulk, 2));
+    assert_int_equal(count_datagrams(fixture, bytes), 2 * 64);
+    fixture->path_bytes = WIDE;
+    fixture->now += RAFT_BULK_NARROW_US;
+    raft_bulk_run(fixture->sides[0].bulk, fixture->now);
+    assert_false(raft_bulk_is_narrow(fixture->sides[0].bulk, 2));
+    assert_int_equal(count_datagrams(fixture, bytes), 2 * 56);
+}
+
+static void packets_of_all_sizes_pass_a_narrow_path_in_order(void **state)
+{
+    static const uint32_t sizes[] = {
+        PART, PART + 1, RAFT_BULK_NARROW_BYTES, RAFT_BULK_NARROW_BYTES + 1, LARGE, 2 * PART};
+    struct fixture *fixture = *state;
+    const uint32_t count = sizeof sizes / sizeof sizes[0];
+    fixture->path_bytes = NARROW;
+    for (uint32_t i = 0; i < count; i++) {
+        assert_true(put(fixture, i + 1, sizes[i], (struct raft_bulk_append){0}));
+    }
+    run_all(fixture);
+    assert_int_equal(fixture->sides[1].received, count);
+    assert_int_equal(fixture->sides[1].last, count);
+}
+
+static void a_path_may_become_narrow_within_a_packet(void **state)
+{
+    struct fixture *fixture = *state;
+    fixture->path_bytes = WIDE;
+    assert_true(put(fixture, 1, LARGE, (struct raft_bulk_append){0})); /* The first parts leave. */
+    fixture->path_bytes = NARROW;
+    run_all(fixture);
+    assert_int_equal(fixture->sides[1].received, 1);
 }
 
 static void a_large_packet_arrives_without_waste(void **state)
@@ -453,6 +514,9 @@ int main(void)
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
     const struct CMUnitTest tests[] = {
         CASE(a_large_packet_arrives_without_waste),
+        CASE(parts_shrink_on_a_narrow_path_and_grow_again),
+        CASE(packets_of_all_sizes_pass_a_narrow_path_in_order),
+        CASE(a_path_may_become_narrow_within_a_packet),
         CASE(a_bad_network_loses_no_packet),
         CASE(appends_keep_their_order),
         CASE(a_repeated_append_is_sent_once),

@@ -1,0 +1,100 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# raftnode on networks with faults that the loopback does not have. Each host is a network namespace; host 0 has the bridge.
+load cli.bash
+
+on() { nsenter -t "${NET[$1]}" -n -m -w "${@:2}" 3>&-; }
+
+# add_host NUMBER: no name server is asked, and no name has an address.
+add_host() {
+  exec 8< <(exec unshare -n -m sh -c 'mount --bind nsswitch /etc/nsswitch.conf && echo $$ && exec sleep 600' 3>&-)
+  read -r "NET[$1]" <&8
+  exec 8<&-
+  on "$1" ip link set lo up
+  if [[ $1 -eq 0 ]]; then
+    on 0 ip link add br0 type bridge
+  else
+    on 0 ip link add "v$1" type veth peer name br0 netns "${NET[$1]}"
+    on 0 ip link set "v$1" master br0 up
+  fi
+  on "$1" ip addr add "10.9.0.$(($1 == 0 ? 100 : $1))/24" dev br0
+  on "$1" ip link set br0 up
+}
+
+setup() {
+  unshare -n -m true 2> /dev/null || skip "this user may not make network namespaces"
+  RAFTNODE=$(dirname "$(realpath "$RAFTCTL_BIN")")/raftnode
+  export RAFTCTL_HOME=$BATS_TEST_TMPDIR/home
+  cd "$BATS_TEST_TMPDIR" || return
+  echo 'hosts: files' > nsswitch
+  NET=() PIDS=()
+  add_host 0
+  add_host 1
+}
+
+teardown() {
+  [[ -n ${RAFTNODE-} ]] || return 0
+  [[ -n ${BATS_TEST_COMPLETED-} ]] || tail -n 20 ./*.log >&2 || true
+  kill -9 "${PIDS[@]}" "${NET[@]}" 2> /dev/null || true
+  for pid in "${PIDS[@]}" "${NET[@]}"; do await_exit "$pid"; done
+}
+
+# describe NODE..: the files of a cluster with these nodes.
+describe() {
+  printf 'name: shop\nhttp_token: SECRET\nsnapshot_every: 16\nnodes:\n' > shop.yaml
+  printf '  - {port: 9100, %s}\n' "$@" >> shop.yaml
+  "$RAFTCTL_BIN" export systemd -f shop.yaml -o shop -q
+}
+
+start() {
+  nsenter -t "${NET[$1]}" -n -m -w "$RAFTNODE" --spec shop/cluster.json --id "$1" --data "$PWD/n$1" --key shop/key >> "n$1.log" 2>&1 3>&- &
+  PIDS+=($!)
+}
+
+# ask HOST PATH [OPTION..]: a request on the host itself, so that no narrow path is in its way.
+ask() { on "$1" curl -s -m 2 --noproxy '*' -H "Authorization: Bearer SECRET" "http://10.9.0.$1:9100$2" "${@:3}"; }
+
+field() { ask "$1" /status | grep -oP "\"$2\": ?\"?\K\w+"; }
+
+# put KEY BYTES: the time limit of the test ends it.
+put() {
+  head -c "$2" /dev/urandom > value
+  until [[ $(ask "$LEADER" "/kv/$1" -X PUT --data-binary @value -w '%{http_code}') == 204 ]]; do LEADER=$((LEADER % 2 + 1)); done
+}
+
+@test "network: entries and a snapshot pass a path that silently drops packets above 1280 bytes" {
+  add_host 2
+  add_host 3
+  for host in 1 2 3; do on 0 ip link set "v$host" mtu 1280; done
+  describe "host: 10.9.0.1" "host: 10.9.0.2" "host: 10.9.0.3"
+  LEADER=1
+  start 1
+  start 2
+  for bytes in 1000 1150 1250 2000 70000 1000000; do put "$bytes" "$bytes"; done
+  until (($(field "$LEADER" first) > 1)); do put more 2000; done
+  start 3
+  goal=$(field "$LEADER" commit)
+  until [[ $(field 3 applied) -ge $goal ]]; do :; done
+  assert [ "$(field 3 first)" -gt 1 ]
+  dropped=0
+  for host in 1 2; do dropped=$((dropped + $(on 0 ip -j -s link show "v$host" | json '[0]["stats64"]["rx"]["dropped"]'))); done
+  assert [ "$dropped" -gt 0 ]
+}
+
+@test "network: a node without a leader names the host name that has no address" {
+  describe "host: db1.test" "host: db2.test"
+  start 1
+  until [[ $(ask 1 /health) == *"the name of n"* ]]; do :; done
+  run -0 ask 1 /status
+  assert_output --regexp '"cause": ?"the name of n2 has no address: db2.test"'
+}
+
+@test "network: a node whose address is not there yet ends so that its unit starts it again" {
+  for node in 'host: 10.8.0.1' 'host: 10.9.0.1, http: "10.8.0.1:8100"'; do
+    rm -rf shop n1
+    describe "$node"
+    run -74 on 1 "$RAFTNODE" --spec shop/cluster.json --id 1 --data "$PWD/n1" --key shop/key
+    assert_output --regexp "10.8.0.1 port .100: Cannot assign requested address"
+    run -1 grep -E '^RestartPreventExitStatus=.*74' shop/shop-n1.service
+  done
+}
