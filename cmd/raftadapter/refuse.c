@@ -8,6 +8,7 @@
 
 #include "adapter.h"
 #include "node/change.h"
+#include "node/wait.h"
 
 void raft_node_resume(struct raft_node *node)
 {
@@ -21,6 +22,18 @@ void raft_node_recall_loss(struct raft_node *node, raft_index lost)
 }
 
 bool raft_node_is_removed(const struct raft_node *node)
+{
+    (void)node;
+    return false;
+}
+
+struct raft_node_wait raft_node_wait(struct raft_node *node)
+{
+    (void)node;
+    return (struct raft_node_wait){RAFT_WAIT_NOTHING, 0};
+}
+
+bool raft_node_is_stranger(const struct raft_node *node)
 {
     (void)node;
     return false;

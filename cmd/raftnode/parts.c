@@ -5,6 +5,7 @@
 
 #include "app/apps.h"
 #include "base/hash.h"
+#include "base/random.h"
 #include "comms/endpoint.h"
 #include "config_file.h"
 #include "embed/process.h"
@@ -114,6 +115,23 @@ static void choose_snapshots(const struct options *options, const struct raft_sp
     }
 }
 
+/* Gives the data folder an id, and says who founds the cluster. Nodes in memory have none. Nor do
+ * start states, which stand for a cluster that exists, unless the supervisor has founded it. */
+static void choose_founding(const struct options *options, const struct raft_spec *spec,
+                            struct raft_node_options *node)
+{
+    bool is_founder = raft_spec_is_founder(spec, options->id);
+    bool is_given = options->table != NULL && spec->founded != 0;
+    if (options->config != NULL || spec->program[0] != '\0' ||
+        (options->start != NULL && !is_given)) {
+        return;
+    }
+    node->folder = raft_random_system() | 1;
+    node->founding = is_given ? RAFT_FOUNDING_NEVER : spec->founding;
+    node->founded = is_given && options->fresh && is_founder ? spec->founded : 0;
+    node->founder = spec->founders_count == 1 && !is_founder ? spec->founders[0] : 0;
+}
+
 /* Returns NULL for a node in memory: it reports errors on stderr only. */
 static const char *name_error_file(const struct options *options, struct parts *parts)
 {
@@ -150,6 +168,7 @@ static void fill_parts(const struct options *options, struct parts *parts)
         (void)raft_config_set(&node.config, spec->founders[i], RAFT_MEMBER_VOTER); /* They fit. */
     }
     choose_snapshots(options, spec, &node);
+    choose_founding(options, spec, &node);
     force_role(parts, &node);
     parts->open.cluster = spec->cluster;
     parts->open.socket = options->udp_fd;

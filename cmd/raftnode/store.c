@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,15 +12,6 @@
 #include "log/folder.h"
 #include "node/sessions.h"
 
-/* Does the store's file have content? */
-static bool has_store(const char *directory)
-{
-    char path[PATH_MAX];
-    struct stat about;
-    (void)snprintf(path, sizeof path, "%s/data.mdb", directory);
-    return stat(path, &about) == 0 && about.st_size > 0;
-}
-
 static enum raft_error open_durable(const struct options *options,
                                     const struct raft_log_lmdb_options *lmdb, struct store *store,
                                     char *message, size_t message_bytes)
@@ -30,13 +20,6 @@ static enum raft_error open_durable(const struct options *options,
         int code = errno;
         (void)snprintf(message, message_bytes, "cannot make %s: %s", options->data, strerror(code));
         return code == ENOSPC || code == EDQUOT ? RAFT_FULL : RAFT_PERMISSION;
-    }
-    /* The supervisor gives --fresh until the node was ready once. Later the node may have voted. */
-    if (options->table != NULL && !options->fresh && !has_store(options->data)) {
-        (void)snprintf(message, message_bytes,
-                       "n%u has run before, but %s is empty: its store is gone", options->id,
-                       options->data);
-        return RAFT_CORRUPT;
     }
     enum raft_error error = raft_log_journal_open(lmdb, &store->log, message, message_bytes);
     if (error == RAFT_OK && options->table != NULL) { /* The supervisor follows a renamed home. */

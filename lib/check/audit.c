@@ -22,6 +22,7 @@ static void update_promise(struct raft_facts *node, const struct raft_check_even
 static void update_durable(struct raft_audit *audit, struct raft_facts *node,
                            const struct raft_log_write *write);
 static void update_loss(struct raft_audit *audit, struct raft_facts *node, raft_index first);
+static void update_wipe(struct raft_audit *audit, struct raft_facts *node);
 static uint64_t hash_written(const struct raft_facts *node, const struct raft_entry *entry);
 static void update_install(struct raft_audit *audit, struct raft_chain *chain, raft_index index,
                            bool keep);
@@ -55,6 +56,7 @@ void raft_audit_destroy(struct raft_audit *audit)
             raft_chain_finish(&audit->nodes[i]->chain);
             raft_chain_finish(&audit->nodes[i]->disk.chain);
             raft_chain_finish(&audit->nodes[i]->lost.chain);
+            raft_chain_finish(&audit->nodes[i]->wiped);
         }
         free(audit->nodes[i]);
     }
@@ -122,7 +124,8 @@ uint64_t raft_audit_holders(const struct raft_audit *audit, const struct raft_ch
     for (uint32_t i = 0; i < audit->nodes_count; i++) {
         const struct raft_facts *node = audit->nodes[i];
         if (node != NULL && (raft_chain_agree(&node->disk.chain, chain, index) ||
-                             raft_chain_agree(&node->lost.chain, chain, index))) {
+                             raft_chain_agree(&node->lost.chain, chain, index) ||
+                             raft_chain_agree(&node->wiped, chain, index))) {
             set |= UINT64_C(1) << i;
         }
     }
@@ -209,6 +212,9 @@ static void update(struct raft_audit *audit, const struct raft_check_event *even
         break;
     case RAFT_ON_LOSS:
         update_loss(audit, node, event->index);
+        break;
+    case RAFT_ON_WIPE:
+        update_wipe(audit, node);
         break;
     case RAFT_ON_ASKED:
     case RAFT_ON_VOTE:
@@ -316,6 +322,20 @@ static void update_loss(struct raft_audit *audit, struct raft_facts *node, raft_
             node->lost.term = audit->nodes[i]->term;
         }
     }
+}
+
+/* The new disk has promised nothing. */
+static void update_wipe(struct raft_audit *audit, struct raft_facts *node)
+{
+    update_loss(audit, node, 1);
+    if (raft_last_is_older(raft_chain_last(&node->wiped), raft_chain_last(&node->lost.chain))) {
+        raft_chain_copy(&node->wiped, &node->lost.chain, node->lost.chain.count);
+    }
+    node->lost.chain.count = 0;
+    node->disk.term = 0;
+    node->disk.vote = 0;
+    memset(&node->promised, 0, sizeof node->promised);
+    node->wipes++;
 }
 
 /* A node writes what it has appended and keeps the bytes until they are durable. So if the same

@@ -47,6 +47,7 @@ enum raft_check_event_kind {
                          index; else it refuses index */
     RAFT_ON_DURABLE,  /* id's disk has finished write */
     RAFT_ON_LOSS,     /* id is down, and its disk loses the entries from index on */
+    RAFT_ON_WIPE,     /* id is down, and gets a new, empty disk */
     RAFT_ON_CALL,     /* a client sends call */
     RAFT_ON_RETURN,   /* a client knows the outcome of call */
     RAFT_ON_HEALED,   /* from now on the nodes in set have no faults */
@@ -127,6 +128,8 @@ struct raft_facts {
         struct raft_chain chain; /* what the disk had, until it has as much again */
         raft_term term;          /* leaders up to this term may rely on it */
     } lost;
+    uint32_t wipes;          /* disks that it had before this one */
+    struct raft_chain wiped; /* the newest log of those: a leader may still count its replies */
 };
 
 struct raft_audit;

@@ -3,7 +3,8 @@
  * Configuration safety (Raft thesis 4.1, 4.3, and Ongaro's correction of 2015): the quorums of any
  * two adjacent configurations intersect. A leader changes the configuration only after the one
  * before and an entry of its own term are committed. A joint configuration is followed by its new
- * half. Each node uses the newest configuration in its own log.
+ * half. Only the founding, the first entry, repeats the voters at once. Each node uses the newest
+ * configuration in its own log.
  */
 #include "check/check.h"
 
@@ -72,7 +73,8 @@ static void on_append(struct raft_audit *audit, const struct raft_check_event *e
         raft_audit_fail(audit, "joint configuration %llu is left for another one at %llu",
                         (ull)before->index, (ull)config.index);
     }
-    if (node->role == RAFT_ROLE_LEADER) {
+    bool is_founding = config.index == 1 && config.voters == before->voters;
+    if (node->role == RAFT_ROLE_LEADER && !is_founding) {
         judge_leader(audit, node, before, event->entry);
     }
 }

@@ -127,8 +127,8 @@ static void judge_progress(struct raft_live *live, const struct raft_live_node *
                  node->id, (ull)before->last, (ull)node->last);
         }
     }
-    if (is_same_process) {
-        return;
+    if (is_same_process || (node->boots != 0 && node->boots <= before->boots)) {
+        return; /* A new store has promised nothing, and has no vote. */
     }
     live->results[RAFT_LIVE_PROMISES].judged++;
     bool is_vote_lost = node->term == before->promised_term && before->promised_vote != 0 &&

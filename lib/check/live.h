@@ -59,6 +59,7 @@ struct raft_live_node {
     raft_index promised_index;
     raft_id vote;
     bool is_repairing; /* the leader sends again what its disk has lost */
+    uint64_t boots;    /* starts on its present store; 0 = not known */
 };
 
 struct raft_live;

@@ -27,7 +27,8 @@ static const struct field fields[] = {
     FIELD(NUMBER, election_ms), FIELD(NUMBER, heartbeat_ms), FIELD(POINTER, context),
     FIELD(POINTER, apply),      FIELD(POINTER, query),       FIELD(POINTER, snapshot),
     FIELD(POINTER, restore),    FIELD(POINTER, applied),     FIELD(POINTER, recall),
-    FIELD(POINTER, stored),     FIELD(POINTER, failed),      FIELD(POINTER, log)};
+    FIELD(POINTER, stored),     FIELD(POINTER, failed),      FIELD(POINTER, log),
+    FIELD(TEXT, founding)};
 
 enum { FIELDS = sizeof fields / sizeof fields[0] };
 

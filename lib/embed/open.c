@@ -59,15 +59,19 @@ static bool read_members(const struct raftctl_config *config, struct places *pla
                 "id");
 }
 
-static bool read_transport(const char *name, enum raft_transport *transport)
+#define X(name, text) text,
+static const char *const transports[] = {RAFT_TRANSPORTS(X) NULL};
+static const char *const foundings[] = {RAFT_FOUNDINGS(X) NULL};
+#undef X
+
+/* Returns the place of a word in a list, or that of the list's end. No word is the first one. */
+static unsigned find_word(const char *const *words, const char *word)
 {
-    for (unsigned i = 0; name != NULL && i < RAFT_TRANSPORT_COUNT; i++) {
-        if (strcmp(raft_transport_name((enum raft_transport)i), name) == 0) {
-            *transport = (enum raft_transport)i;
-            return true;
-        }
+    unsigned place = 0;
+    while (word != NULL && words[place] != NULL && strcmp(words[place], word) != 0) {
+        place++;
     }
-    return name == NULL;
+    return place;
 }
 
 /* Sets the fields that have other names here. */
@@ -89,7 +93,13 @@ static bool fill_options(const struct raftctl_config *config, const struct place
     if (config->heartbeat_ms != 0) {
         options->heartbeat_interval = (raft_time)config->heartbeat_ms * 1000;
     }
-    if (!read_transport(config->transport, &options->transport)) {
+    options->transport = (enum raft_transport)find_word(transports, config->transport);
+    options->founding = (enum raft_founding)find_word(foundings, config->founding);
+    if (options->founding == RAFT_FOUNDING_COUNT) {
+        return fail(why, why_bytes, "founding: expected all, majority or never, not '%s'",
+                    config->founding);
+    }
+    if (options->transport == RAFT_TRANSPORT_COUNT) {
         return fail(why, why_bytes, "transport: expected udp or tcp, not '%s'", config->transport);
     }
     return config->http == NULL ||

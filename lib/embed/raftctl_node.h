@@ -85,6 +85,10 @@ struct raftctl_config {
     /* A line for the program's log; level 1: error, 2: notice, 3: event. Default: errors go to
      * stderr. */
     void (*log)(void *context, int level, const char *text);
+
+    /* Empty nodes begin a new cluster if "all" members say that they are empty, a "majority" of
+     * them (default), or "never". */
+    const char *founding;
 };
 
 /* Adds bytes to a result, an answer or an image. Returns 0, or RAFTCTL_NO_ROOM: a result has at

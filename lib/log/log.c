@@ -53,6 +53,15 @@ enum raft_error raft_log_prepare(struct raft_log *log, const struct raft_snapsho
     return RAFT_OK;
 }
 
+enum raft_error raft_log_label(struct raft_log *log, struct raft_log_label *label)
+{
+    if (log->ops->version >= 4 && log->ops->label != NULL) {
+        return log->ops->label(log, label);
+    }
+    *label = (struct raft_log_label){.folder = 0};
+    return RAFT_OK;
+}
+
 enum raft_error raft_log_read_image(struct raft_log *log, raft_index index, uint64_t offset,
                                     size_t bytes, void *buffer)
 {
@@ -74,8 +83,9 @@ enum raft_error raft_log_check(const struct raft_log *log, char *message, size_t
         X(load) X(write) X(read) X(runs) X(configs) X(compact) X(read_image) X(close)
     };
 #undef X
-    bool is_older = log->ops != NULL && log->ops->version == VERSION_MIN;
-    const struct raft_port port = {"log", is_older ? VERSION_MIN : RAFT_LOG_VERSION,
+    bool is_older = log->ops != NULL && log->ops->version >= VERSION_MIN &&
+                    log->ops->version < RAFT_LOG_VERSION;
+    const struct raft_port port = {"log", is_older ? log->ops->version : RAFT_LOG_VERSION,
                                    sizeof ops / sizeof ops[0], ops};
     return raft_port_check(&port, log->ops, message, message_bytes);
 }

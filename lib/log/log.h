@@ -43,6 +43,12 @@ struct raft_log_identity {
     uint32_t records; /* raft_log_codec_mark() of the serializer; 0 = none */
 };
 
+/* What tells a store from every other one of the same node. */
+struct raft_log_label {
+    uint64_t folder;   /* a random number that the store gets once; 0 = none yet */
+    uint64_t founding; /* of the cluster that its entries are from; 0 = not known */
+};
+
 /* What a node finds when it starts. */
 struct raft_log_state {
     raft_term term;
@@ -92,9 +98,11 @@ struct raft_log_ops {
     void (*close)(struct raft_log *log);
     enum raft_error (*prepare)(struct raft_log *log, const struct raft_snapshot *snapshot,
                                const void *image, uint64_t *done) RAFT_MUST_USE; /* may be NULL */
+    enum raft_error (*label)(struct raft_log *log,
+                             struct raft_log_label *label) RAFT_MUST_USE; /* may be NULL */
 };
 
-enum { RAFT_LOG_VERSION = 3 }; /* version 2 had no prepare */
+enum { RAFT_LOG_VERSION = 4 }; /* version 2 had no prepare, 3 no label */
 
 struct raft_log {
     const struct raft_log_ops *ops;
@@ -135,10 +143,16 @@ enum raft_error raft_log_compact(struct raft_log *log, const struct raft_snapsho
 
 /* Stores the next part of an image ahead of raft_log_compact(), or of the write that installs it,
  * which then take little time. *done begins with 0; the image is complete when it is
- * snapshot->bytes. One image at a time. This is the only function that another thread may call
+ * snapshot->bytes. One image at a time. Another thread may call it
  * while the log is used. A log without this function changes only *done. */
 enum raft_error raft_log_prepare(struct raft_log *log, const struct raft_snapshot *snapshot,
                                  const void *image, uint64_t *done) RAFT_MUST_USE;
+
+/* Stores label->folder if the log has none, and label->founding unless it is 0. Then copies the
+ * stored label to *label. Before raft_log_load() it becomes durable with that call, later at once;
+ * then another thread may call it while the log is used. A log without this function sets both to
+ * 0: the cluster cannot notice that such a log was lost. */
+enum raft_error raft_log_label(struct raft_log *log, struct raft_log_label *label) RAFT_MUST_USE;
 
 /* Copies a part of the stored image. RAFT_NOT_FOUND if the stored snapshot has another index,
  * RAFT_INVALID if the range exceeds the image. */

@@ -165,6 +165,11 @@ static enum raft_error prepare_image(struct raft_log *log, const struct raft_sna
     return raft_log_prepare(cast_log(log)->inner, snapshot, image, done);
 }
 
+static enum raft_error label_log(struct raft_log *log, struct raft_log_label *label)
+{
+    return raft_log_label(cast_log(log)->inner, label);
+}
+
 static enum raft_error read_image(struct raft_log *log, raft_index index, uint64_t offset,
                                   size_t bytes, void *buffer)
 {
@@ -189,6 +194,7 @@ static const struct raft_log_ops codec_ops = {
     .read_image = read_image,
     .close = close_log,
     .prepare = prepare_image,
+    .label = label_log,
 };
 
 struct raft_log *raft_log_codec_create(struct raft_log *inner,

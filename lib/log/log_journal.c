@@ -399,6 +399,11 @@ static enum raft_error list_configs(struct raft_log *log, raft_index after, raft
     return error;
 }
 
+static enum raft_error label_log(struct raft_log *log, struct raft_log_label *label)
+{
+    return raft_log_label(&cast_log(log)->store->base, label);
+}
+
 static enum raft_error read_image(struct raft_log *log, raft_index index, uint64_t offset,
                                   size_t bytes, void *buffer)
 {
@@ -444,6 +449,7 @@ static const struct raft_log_ops journal_ops = {
     .read_image = read_image,
     .close = close_log,
     .prepare = prepare_image,
+    .label = label_log,
 };
 
 struct raft_log_journal *raft_log_journal_make(struct raft_store *store,

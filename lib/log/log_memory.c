@@ -20,6 +20,7 @@ struct memory_log {
     uint64_t room;          /* of records */
     void *image;            /* of the stored snapshot, owned; NULL = none */
     uint64_t boots;
+    struct raft_log_label label;
     enum raft_error failure; /* returned by each write; RAFT_OK = none */
 };
 
@@ -289,6 +290,17 @@ static enum raft_error read_image(struct raft_log *log, raft_index index, uint64
     return error;
 }
 
+static enum raft_error label_log(struct raft_log *log, struct raft_log_label *label)
+{
+    struct memory_log *self = cast_log(log);
+    bool is_new = raft_log_label_merge(&self->label, label);
+    if (is_new && self->label.folder != 0 && self->failure != RAFT_OK) {
+        return self->failure; /* The first one goes with the load, which never fails here. */
+    }
+    self->label = *label;
+    return RAFT_OK;
+}
+
 static void close_log(struct raft_log *log)
 {
     struct memory_log *self = cast_log(log);
@@ -308,6 +320,7 @@ static const struct raft_log_ops memory_ops = {
     .compact = compact_log,
     .read_image = read_image,
     .close = close_log,
+    .label = label_log,
 };
 
 struct raft_log *raft_log_memory_open(const struct raft_log_identity *identity)
@@ -319,6 +332,11 @@ struct raft_log *raft_log_memory_open(const struct raft_log_identity *identity)
     }
     self->base.ops = &memory_ops;
     return &self->base;
+}
+
+bool raft_log_is_memory(const struct raft_log *log)
+{
+    return log->ops == &memory_ops;
 }
 
 void raft_log_memory_fail(struct raft_log *log, enum raft_error error)

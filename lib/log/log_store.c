@@ -63,6 +63,9 @@ enum raft_error raft_store_put_identity(struct raft_store *self)
     record.format = self->mark.salt != 0 ? RAFT_LOG_FORMAT_JOURNAL : RAFT_LOG_FORMAT;
     record.format = has_images(self) ? RAFT_LOG_FORMAT_IMAGES : record.format;
     record.format = self->has_lost ? RAFT_LOG_FORMAT_LOST : record.format;
+    if (self->label.founding != 0 && has_images(self)) {
+        record.format = self->has_lost ? RAFT_LOG_FORMAT_FOUNDED_LOST : RAFT_LOG_FORMAT_FOUNDED;
+    }
     return put_record(self, "identity", &record, sizeof record);
 }
 
@@ -161,6 +164,9 @@ static enum raft_error complete(struct raft_store *self, const struct raft_log_t
         return error;
     }
     error = put_lost(self, tip);
+    if (error == RAFT_OK && !self->is_loaded && self->label.folder != 0) {
+        error = raft_store_put_label(self);
+    }
     if (error == RAFT_OK && self->is_mark_new) {
         error = put_mark(self);
     }
@@ -358,6 +364,7 @@ static enum raft_error load_log(struct raft_log *log, struct raft_log_state *sta
 {
     struct raft_store *self = cast_log(log);
     enum raft_error error = self->lock_fd >= 0 ? count_boot(self) : RAFT_OK;
+    self->is_loaded = true;
     *state = (struct raft_log_state){.boots = self->boots, .fresh = self->is_fresh};
     raft_log_tip_show(&self->tip, state);
     return error;
@@ -486,4 +493,5 @@ const struct raft_log_ops raft_store_ops = {
     .read_image = read_image,
     .close = close_log,
     .prepare = prepare_image,
+    .label = raft_store_label,
 };

@@ -99,7 +99,7 @@ enum raft_error raft_record_check_identity(struct raft_span bytes,
     if (raft_record_open(bytes, &record, sizeof record) != RAFT_OK) {
         return RAFT_CORRUPT;
     }
-    if (record.format < RAFT_LOG_FORMAT || record.format > RAFT_LOG_FORMAT_LOST) {
+    if (record.format < RAFT_LOG_FORMAT || record.format > RAFT_LOG_FORMAT_FOUNDED_LOST) {
         snprintf(message, message_bytes, "log: the store has format %016" PRIx64 ", not %016llx",
                  record.format, RAFT_LOG_FORMAT);
         return RAFT_VERSION;

@@ -26,6 +26,11 @@
  * not know it would vote. */
 #define RAFT_LOG_FORMAT_LOST 0x7261667400000005ULL
 
+/* Formats 4 and 5 with a founding in the label: a program that does not know it would count the
+ * votes of any folder. The other formats may have a label without a founding. */
+#define RAFT_LOG_FORMAT_FOUNDED      0x7261667400000006ULL
+#define RAFT_LOG_FORMAT_FOUNDED_LOST 0x7261667400000007ULL
+
 /* Stands before each entry's payload. */
 struct raft_record_head {
     uint64_t hash; /* over index, term, type, bytes and the payload */
@@ -79,11 +84,17 @@ struct raft_record_lost {
     uint64_t term;
 };
 
+struct raft_record_label {
+    uint64_t hash; /* over the rest */
+    struct raft_log_label label;
+};
+
 /* The journal's format; raft_hash_words() is a part of it. */
 enum { RAFT_JOURNAL_VERSION = 2 }; /* version 1 had no images of snapshots and no raft_frame_end */
 
 _Static_assert(sizeof(struct raft_record_journal) == 40, "no padding");
 _Static_assert(sizeof(struct raft_record_lost) == 24, "no padding");
+_Static_assert(sizeof(struct raft_record_label) == 24, "no padding");
 _Static_assert(sizeof(struct raft_record_head) == 24, "no padding");
 _Static_assert(sizeof(struct raft_record_state) == 40, "no padding");
 _Static_assert(sizeof(struct raft_record_snapshot) == 48, "no padding");

@@ -42,6 +42,13 @@ void raft_log_tip_lose(struct raft_log_tip *tip, struct raft_last last)
     match_lost(tip);
 }
 
+bool raft_log_label_merge(const struct raft_log_label *stored, struct raft_log_label *wanted)
+{
+    wanted->folder = stored->folder != 0 ? stored->folder : wanted->folder;
+    wanted->founding = wanted->founding != 0 ? wanted->founding : stored->founding;
+    return wanted->folder != stored->folder || wanted->founding != stored->founding;
+}
+
 bool raft_log_is_entry_type(uint32_t type)
 {
     switch (type) {

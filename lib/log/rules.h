@@ -28,6 +28,12 @@ void raft_log_tip_show(const struct raft_log_tip *tip, struct raft_log_state *st
 /* The log had ended with `last`, and the tip is what the disk has kept of it. */
 void raft_log_tip_lose(struct raft_log_tip *tip, struct raft_last last);
 
+/* Makes *wanted the label that raft_log_label() stores. Returns whether it is another one. */
+bool raft_log_label_merge(const struct raft_log_label *stored, struct raft_log_label *wanted);
+
+/* log_memory.c: whether this log ends with its process. */
+bool raft_log_is_memory(const struct raft_log *log);
+
 bool raft_log_is_entry_type(uint32_t type);
 
 /* Whether this write removes entries from a log that ends at last. */

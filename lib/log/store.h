@@ -27,7 +27,9 @@ struct raft_store {
     struct raft_log_tip tip; /* what is durable */
     uint64_t boots;
     struct raft_log_identity identity;
+    struct raft_log_label label;
     bool is_fresh;
+    bool is_loaded;
     struct raft_record_journal mark; /* salt 0 = none */
     bool is_marked;                  /* in the table */
     bool is_mark_new;                /* the next commit writes it */
@@ -98,6 +100,10 @@ bool raft_store_claim(struct raft_store *store, const struct raft_snapshot *snap
 /* Stores a whole image within the transaction, unless it is prepared, and removes all others. */
 enum raft_error raft_store_put_image(struct raft_store *store, const struct raft_snapshot *snapshot,
                                      const void *image) RAFT_MUST_USE;
+
+/* store_label.c: the function of the port, and its part of an open transaction. */
+enum raft_error raft_store_label(struct raft_log *log, struct raft_log_label *label) RAFT_MUST_USE;
+enum raft_error raft_store_put_label(struct raft_store *store) RAFT_MUST_USE;
 
 /* After RAFT_FULL: frees space that is no longer needed, and makes the next transactions take
  * theirs from another place (raft_table_change_space). */

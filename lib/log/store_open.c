@@ -107,6 +107,18 @@ static enum raft_error read_lost(struct raft_store *self, struct raft_table_view
     return error;
 }
 
+/* Without a founding the label may be missing. Then the store gets a new one. */
+static enum raft_error read_label(struct raft_store *self, struct raft_table_view *view,
+                                  uint64_t format)
+{
+    struct raft_record_label record;
+    enum raft_error error = read_record(view, "label", &record, sizeof record);
+    if (error == RAFT_OK) {
+        self->label = record.label;
+    }
+    return format >= RAFT_LOG_FORMAT_FOUNDED ? error : RAFT_OK;
+}
+
 /* Keeps the owner as it is stored: the options may not name it. */
 static enum raft_error read_identity(struct raft_store *self, struct raft_table_view *view,
                                      char *message, size_t message_bytes)
@@ -120,6 +132,9 @@ static enum raft_error read_identity(struct raft_store *self, struct raft_table_
     if (error == RAFT_OK) {
         error = raft_record_open(bytes, &record, sizeof record);
     }
+    if (error == RAFT_OK) {
+        error = read_label(self, view, record.format);
+    }
     if (error != RAFT_OK) {
         return error;
     }
@@ -129,7 +144,8 @@ static enum raft_error read_identity(struct raft_store *self, struct raft_table_
         return RAFT_OK;
     }
     self->has_images = record.format >= RAFT_LOG_FORMAT_IMAGES;
-    self->has_lost = record.format == RAFT_LOG_FORMAT_LOST;
+    self->has_lost =
+        record.format == RAFT_LOG_FORMAT_LOST || record.format == RAFT_LOG_FORMAT_FOUNDED_LOST;
     error = read_record(view, "journal", &self->mark, sizeof self->mark);
     if (error == RAFT_OK && self->mark.salt != 0 && self->mark.version > RAFT_JOURNAL_VERSION) {
         snprintf(message, message_bytes, "log: the journal has version %" PRIu64 ", newer than %d",

@@ -8,8 +8,9 @@ enum raft_refusal raft_node_request_change(struct raft_node *node,
                                            const struct raft_change_request *request,
                                            raft_index *index)
 {
+    struct raft_config target = *request->target;
     struct raft_event event = {.type = RAFT_EVENT_CHANGE,
-                               .change = {.target = request->target,
+                               .change = {.target = &target,
                                           .base = request->base,
                                           .has_notes = request->places != NULL,
                                           .heard_within_ms = request->heard_within_ms}};
@@ -18,6 +19,7 @@ enum raft_refusal raft_node_request_change(struct raft_node *node,
         raft_node_find_old(node, request->target) != 0) {
         return RAFT_REFUSAL_OLD_MEMBER;
     }
+    raft_node_folders_fit(node, &target);
     node->moved = request->places;
     raft_node_step(node, &event);
     node->moved = NULL;

@@ -234,5 +234,6 @@ static struct raft_node_difference describe_lost(const struct raft_node *node,
     return (struct raft_node_difference){.node = partner->peer,
                                          .other = node->options.core.id,
                                          .is_sure = true,
-                                         .lost = partner->lost};
+                                         .lost = partner->lost,
+                                         .heals = node->folders.label.founding != 0};
 }

@@ -60,7 +60,8 @@ raft_id raft_node_find_old(const struct raft_node *node, const struct raft_confi
     struct raft_status status;
     uint32_t readers = 0;
     raft_id old = 0;
-    if (!node->options.compares || raft_notes_at(&node->notes, UINT64_MAX).bytes > 0) {
+    if (!node->options.compares || node->folders.label.founding != 0 ||
+        raft_notes_at(&node->notes, UINT64_MAX).bytes > 0) {
         return 0;
     }
     raft_status(node->core, &status);

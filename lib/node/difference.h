@@ -19,6 +19,8 @@ struct raft_node_difference {
     bool is_sure;       /* the majority has the other state; false: either state may be right */
     raft_index lost;    /* it came back without its data, up to this entry, and may vote twice; 0 =
                            it has not */
+    bool heals;         /* lost: it has no vote until it has caught up, and needs no person */
+    bool is_over;       /* lost: it has caught up */
 };
 
 /* Copies the nodes whose state differs or is lost, and returns their number. A leader knows all of

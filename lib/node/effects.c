@@ -24,6 +24,7 @@ void raft_node_send(struct raft_node *node, struct raft_packet *packet,
     const struct raft_address peer = {.bytes = 0};
     packet->from = node->options.core.id;
     packet->incarnation = node->options.incarnation;
+    raft_node_folders_stamp(node, packet);
     raft_comms_send(node->ports.comms, packet, address == NULL ? &peer : address);
 }
 
@@ -72,6 +73,7 @@ void raft_node_execute(struct raft_node *node, const struct raft_effect *effect)
     case RAFT_EFFECT_CONFIG:
         NOTIFY(node, config, effect->config.index, effect->config.config, effect->config.committed);
         raft_node_removal_note(node, effect->config.index, effect->config.config);
+        node->folders.is_stale = true;
         break;
     case RAFT_EFFECT_READ:
         raft_node_read_known(node, effect);
@@ -98,6 +100,9 @@ void raft_node_execute(struct raft_node *node, const struct raft_effect *effect)
     case RAFT_EFFECT_TRACE:
         NOTIFY(node, trace, effect->trace.code, effect->trace.peer, effect->trace.a,
                effect->trace.b);
+        if (effect->trace.code == RAFT_TRACE_MALFORMED_DROPPED && effect->trace.b != 0) {
+            raft_node_folders_contradicted(node, effect->trace.peer, effect->trace.b);
+        }
         break;
     }
 }
@@ -135,6 +140,7 @@ static void execute_persist(struct raft_node *node, const struct raft_effect *ef
     if (effect->persist.append_first > 0) {
         append_entries(node, effect);
     }
+    node->folders.has_entries |= effect->persist.append_first > 0 || effect->persist.install > 0;
     raft_node_persists_push(&node->persists, &node->tail, effect->persist.seq,
                             effect->persist.append_first, effect->persist.append_last);
     submit_write(node, effect);
@@ -152,8 +158,9 @@ static struct raft_entry find_source(struct raft_node *node, const struct raft_e
     if (effect->persist.config != NULL) {
         const struct raft_config *config = effect->persist.config;
         size_t bytes = raft_config_encode(config, node->config);
+        raft_node_folders_name(node, config, index);
         bytes += raft_notes_write(config, raft_notes_at(&node->notes, index), node->moved,
-                                  node->config + bytes);
+                                  &node->folders.named, node->config + bytes);
         entry.type = RAFT_ENTRY_CONFIG;
         entry.bytes = (uint32_t)bytes;
         entry.data = node->config;

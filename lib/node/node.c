@@ -95,6 +95,7 @@ void raft_node_run(struct raft_node *node)
     }
     raft_node_pull_run(node);
     raft_node_forward_run(node);
+    raft_node_founding_run(node);
     raft_node_work(node);
 }
 
@@ -113,7 +114,9 @@ raft_time raft_node_timer(const struct raft_node *node)
 {
     raft_time due = raft_node_pull_due(node);
     raft_time forward = raft_node_forward_due(node);
+    raft_time founding = raft_node_founding_due(node);
     due = due < forward ? due : forward;
+    due = due < founding ? due : founding;
     return due < node->deadline ? due : node->deadline;
 }
 
@@ -136,7 +139,8 @@ void raft_node_receive(void *context, const struct raft_packet *packet,
     switch (packet->kind) {
     case RAFT_PACKET_MESSAGE:
         if (packet->message.to == self && packet->message.from != self &&
-            packet->message.from != 0 && raft_node_state_hear(node, packet)) {
+            packet->message.from != 0 && raft_node_folders_admit(node, packet) &&
+            raft_node_state_hear(node, packet)) {
             struct raft_event event = {.type = RAFT_EVENT_RECEIVE, .receive = &packet->message};
             raft_node_rtt_received(node, &packet->message);
             NOTIFY(node, message, false, &packet->message);
@@ -335,7 +339,10 @@ static enum raft_error load_log(struct raft_node *node, struct raft_event *start
                                 struct raft_run *runs, struct raft_config_at **configs)
 {
     struct raft_log_state state = {.term = 0}; /* Older adapters do not set all fields. */
-    enum raft_error error = raft_log_load(node->ports.log, &state);
+    enum raft_error error = raft_node_folders_open(node);
+    if (error == RAFT_OK) {
+        error = raft_log_load(node->ports.log, &state);
+    }
     if (error == RAFT_OK) {
         error = raft_node_kept_find(node, &state);
     }
@@ -374,6 +381,7 @@ static enum raft_error load_log(struct raft_node *node, struct raft_event *start
     node->commit = state.commit;
     error = raft_node_snapshot_load(node, &state, start);
     raft_node_removal_load(node, start);
+    raft_node_folders_load(node, start);
     return error == RAFT_OK ? force_role(node, start) : error;
 }
 
@@ -410,6 +418,7 @@ static void run_event(struct raft_node *node, struct raft_event *event)
     }
     event->now = node->now;
     event->entropy = draw_entropy(node);
+    event->standing = raft_node_folders_begin_step(node);
     note_source(node, event);
     if (event->type == RAFT_EVENT_PERSISTED) {
         complete_persists(node, event->persisted.seq);
@@ -423,6 +432,7 @@ static void run_event(struct raft_node *node, struct raft_event *event)
     }
     node->source = NULL;
     node->source_count = 0;
+    raft_node_folders_update(node);
     if (event->type == RAFT_EVENT_PERSISTED && !node->gathers) {
         raft_node_replicate_retry(node);
     }

@@ -30,6 +30,7 @@
 #include "raft/raft.h"
 
 struct raft_node;
+struct raft_node_wait;
 
 /* Gets the changes of a node. Any callback may be NULL. It is called during the step, after the
  * change. It must neither call the node nor block. */
@@ -68,6 +69,10 @@ struct raft_node_observer {
     void (*differs)(void *context, const struct raft_node_difference *difference);
     /* This node was removed from the cluster, by the configuration at index or an earlier one. */
     void (*removed)(void *context, raft_index index);
+    /* It waits for other nodes or for a person, or has found a node that does. */
+    void (*waits)(void *context, const struct raft_node_wait *wait);
+    /* It must end: RAFT_CORRUPT, a leader lacks a committed entry; else the log has failed. */
+    void (*failed)(void *context, enum raft_error error, const char *why);
     struct raft_node_observer *next; /* owned by the node's list */
 };
 
@@ -93,7 +98,11 @@ struct raft_node_options {
     uint32_t snapshot_trailing; /* entries kept before a snapshot; 0 = 1024 */
     bool check;                 /* assert raft_check() after each step */
     bool compares;              /* exchange features and digests with the other nodes */
-    bool forwards; /* raft_node_submit() brings a command to the leader, if another node leads */
+    bool forwards;   /* raft_node_submit() brings a command to the leader, if another node leads */
+    uint64_t folder; /* random: the id for a log that has none. 0 = a lost log is not noticed */
+    enum raft_founding founding;
+    uint64_t founded; /* the launcher has founded the cluster with this id, and this log is new */
+    raft_id founder;  /* the only founder, if this node is none; 0 = not so */
 };
 
 /* Where a member is reached. A host is a numeric address or a name; port 0 = not known. */
@@ -109,7 +118,7 @@ struct raft_member_places {
 
 /* Borrowed for the node's life; the caller destroys them after the node. */
 struct raft_node_ports {
-    struct raft_log *log; /* after raft_node_start only the writer uses it */
+    struct raft_log *log; /* after raft_node_start only the writer writes entries */
     struct raft_writer *writer;
     struct raft_comms *comms;
     struct raft_app *app;

@@ -8,15 +8,28 @@
 #include "base/bytes.h"
 #include "comms/endpoint.h"
 
-enum { ENDPOINT = 1, HTTP = 2 };           /* the kinds of a note */
+/* The kinds of a note. The first member has that of the founding. */
+enum { ENDPOINT = 1, HTTP = 2, FOLDER = 3, FOUNDING = 4 };
+enum { NUMBER_NOTE = RAFT_CONFIG_NOTE_HEAD + 8 };
 enum { TEXT_MAX = 72, ROOM_AT_FIRST = 4 }; /* "[" host "]:" port */
-_Static_assert(2 * (RAFT_CONFIG_NOTE_HEAD + TEXT_MAX) * RAFT_NODES_MAX <= RAFT_CONFIG_NOTES_MAX,
-               "there is room for two notes of each member");
+_Static_assert((2 * (RAFT_CONFIG_NOTE_HEAD + TEXT_MAX) + NUMBER_NOTE) * RAFT_NODES_MAX +
+                       NUMBER_NOTE <=
+                   RAFT_CONFIG_NOTES_MAX,
+               "there is room for all notes of each member");
+
+struct note {
+    raft_id id;
+    uint8_t kind;
+    struct raft_span content;
+};
 
 static struct raft_member_place *find_place(struct raft_member_place *places, uint32_t *count,
                                             raft_id id);
-static uint8_t *write_note(uint8_t *to, raft_id id, uint8_t kind,
-                           const struct raft_endpoint *endpoint);
+static bool take_note(struct raft_span *notes, struct note *note);
+static uint8_t *write_endpoint(uint8_t *to, raft_id id, uint8_t kind,
+                               const struct raft_endpoint *endpoint);
+static uint8_t *write_number(uint8_t *to, raft_id id, uint8_t kind, uint64_t number);
+static uint8_t *write_note(uint8_t *to, const struct note *note);
 
 void raft_notes_add(struct raft_notes *notes, raft_index index, struct raft_span bytes)
 {
@@ -88,30 +101,48 @@ void raft_notes_finish(struct raft_notes *notes)
 
 uint32_t raft_notes_read(struct raft_span notes, struct raft_member_place places[RAFT_NODES_MAX])
 {
-    const uint8_t *from = notes.data;
     uint32_t count = 0;
-    for (size_t left = notes.bytes; left > 0;) {
-        raft_id id = (raft_id)from[0] | (raft_id)from[1] << 8 | (raft_id)from[2] << 16 |
-                     (raft_id)from[3] << 24;
-        uint8_t kind = from[4];
-        uint8_t bytes = from[5];
+    for (struct note note; take_note(&notes, &note);) {
         char text[UINT8_MAX + 1] = "";
-        struct raft_endpoint endpoint = {.id = id};
-        memcpy(text, from + RAFT_CONFIG_NOTE_HEAD, bytes);
-        from += RAFT_CONFIG_NOTE_HEAD + bytes;
-        left -= RAFT_CONFIG_NOTE_HEAD + bytes;
-        if ((kind != ENDPOINT && kind != HTTP) || strlen(text) != bytes ||
+        struct raft_endpoint endpoint = {.id = note.id};
+        memcpy(text, note.content.data, note.content.bytes);
+        if ((note.kind != ENDPOINT && note.kind != HTTP) || strlen(text) != note.content.bytes ||
             raft_endpoint_read_name(text, &endpoint) != RAFT_OK) {
             continue;
         }
-        struct raft_member_place *place = find_place(places, &count, id);
-        *(kind == HTTP ? &place->http : &place->endpoint) = endpoint;
+        struct raft_member_place *place = find_place(places, &count, note.id);
+        *(note.kind == HTTP ? &place->http : &place->endpoint) = endpoint;
     }
     return count;
 }
 
+void raft_notes_read_named(struct raft_span notes, struct raft_named *named)
+{
+    named->founding = 0;
+    named->count = 0;
+    for (struct note note; take_note(&notes, &note);) {
+        uint64_t number = note.content.bytes == 8 ? raft_bytes_get(note.content.data, 8) : 0;
+        if (note.kind == FOUNDING) {
+            named->founding = number;
+        } else if (note.kind == FOLDER) { /* A member has at most one note of a kind. */
+            named->voters[named->count++] = (struct raft_named_voter){note.id, number};
+        }
+    }
+}
+
+const struct raft_named_voter *raft_named_find(const struct raft_named *named, raft_id id)
+{
+    for (uint32_t i = 0; i < named->count; i++) {
+        if (named->voters[i].id == id) {
+            return &named->voters[i];
+        }
+    }
+    return NULL;
+}
+
 size_t raft_notes_write(const struct raft_config *config, struct raft_span former,
-                        const struct raft_member_places *given, uint8_t *notes)
+                        const struct raft_member_places *given, const struct raft_named *named,
+                        uint8_t *notes)
 {
     struct raft_member_place places[2 * RAFT_NODES_MAX];
     uint32_t count = raft_notes_read(former, places);
@@ -128,8 +159,11 @@ size_t raft_notes_write(const struct raft_config *config, struct raft_span forme
     for (uint32_t i = 0; i < config->count; i++) {
         raft_id id = config->members[i].id;
         const struct raft_member_place *place = find_place(places, &count, id);
-        to = write_note(to, id, ENDPOINT, &place->endpoint);
-        to = write_note(to, id, HTTP, &place->http);
+        const struct raft_named_voter *voter = raft_named_find(named, id);
+        to = write_endpoint(to, id, ENDPOINT, &place->endpoint);
+        to = write_endpoint(to, id, HTTP, &place->http);
+        to = voter != NULL ? write_number(to, id, FOLDER, voter->folder) : to;
+        to = i == 0 && named->founding != 0 ? write_number(to, id, FOUNDING, named->founding) : to;
     }
     return (size_t)(to - notes);
 }
@@ -147,19 +181,46 @@ static struct raft_member_place *find_place(struct raft_member_place *places, ui
     return &places[(*count)++];
 }
 
-static uint8_t *write_note(uint8_t *to, raft_id id, uint8_t kind,
-                           const struct raft_endpoint *endpoint)
+/* Takes the first of notes whose form was checked (raft/config.h). Returns false at their end. */
+static bool take_note(struct raft_span *notes, struct note *note)
+{
+    const uint8_t *from = notes->data;
+    if (notes->bytes == 0) {
+        return false;
+    }
+    size_t bytes = (size_t)RAFT_CONFIG_NOTE_HEAD + from[5];
+    note->id =
+        (raft_id)from[0] | (raft_id)from[1] << 8 | (raft_id)from[2] << 16 | (raft_id)from[3] << 24;
+    note->kind = from[4];
+    note->content = (struct raft_span){from + RAFT_CONFIG_NOTE_HEAD, from[5]};
+    *notes = (struct raft_span){from + bytes, notes->bytes - bytes};
+    return true;
+}
+
+static uint8_t *write_endpoint(uint8_t *to, raft_id id, uint8_t kind,
+                               const struct raft_endpoint *endpoint)
 {
     char text[TEXT_MAX];
     if (endpoint->port == 0) {
         return to;
     }
     raft_endpoint_text(endpoint, text, sizeof text);
-    uint8_t bytes = (uint8_t)strlen(text);
+    return write_note(to, &(struct note){id, kind, {text, strlen(text)}});
+}
+
+static uint8_t *write_number(uint8_t *to, raft_id id, uint8_t kind, uint64_t number)
+{
+    uint8_t bytes[8];
+    (void)raft_bytes_put(bytes, number, sizeof bytes);
+    return write_note(to, &(struct note){id, kind, {bytes, sizeof bytes}});
+}
+
+static uint8_t *write_note(uint8_t *to, const struct note *note)
+{
     for (unsigned shift = 0; shift < 32; shift += 8) {
-        *to++ = (uint8_t)(id >> shift);
+        *to++ = (uint8_t)(note->id >> shift);
     }
-    *to++ = kind;
-    *to++ = bytes;
-    return raft_bytes_put_span(to, (struct raft_span){text, bytes});
+    *to++ = note->kind;
+    *to++ = (uint8_t)note->content.bytes;
+    return raft_bytes_put_span(to, note->content);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The places of the members: their endpoints, as notes of the configurations in the log.
+ * The notes of the configurations in the log: the places (endpoints) of the members, the data
+ * folders of the voters, and the founding.
  *
  * The newest configuration in the log is in force, committed or not, and so are its places. A
  * leader copies them into each configuration that it makes, without those of removed members. A
@@ -17,6 +18,19 @@ struct raft_noted {
     size_t bytes;
     uint8_t *data; /* owned; NULL = no notes */
 };
+
+/* The data folders that have the votes in one configuration (folders.c). */
+struct raft_named {
+    uint64_t founding; /* 0 = the configuration names no folders */
+    uint32_t count;
+    struct raft_named_voter {
+        raft_id id;
+        uint64_t folder; /* 0 = no folder has this vote */
+    } voters[RAFT_NODES_MAX];
+};
+
+/* Returns NULL if this node is no voter. */
+const struct raft_named_voter *raft_named_find(const struct raft_named *named, raft_id id);
 
 /* The notes of the configurations that the core may need, oldest first. */
 struct raft_notes {
@@ -43,9 +57,12 @@ void raft_notes_finish(struct raft_notes *notes);
 /* Reads the places in notes, and returns their number. What is no endpoint is left out. */
 uint32_t raft_notes_read(struct raft_span notes, struct raft_member_place places[RAFT_NODES_MAX]);
 
-/* Writes the notes of a new configuration: the former places and the given ones, as far as they
- * belong to members. Returns their size, at most RAFT_CONFIG_NOTES_MAX. */
+void raft_notes_read_named(struct raft_span notes, struct raft_named *named);
+
+/* Writes the notes of a new configuration: the folders, the former places and the given ones, as
+ * far as they belong to members. Returns their size, at most RAFT_CONFIG_NOTES_MAX. */
 size_t raft_notes_write(const struct raft_config *config, struct raft_span former,
-                        const struct raft_member_places *given, uint8_t *notes);
+                        const struct raft_member_places *given, const struct raft_named *named,
+                        uint8_t *notes);
 
 #endif

@@ -27,6 +27,15 @@ struct raft_node_partner {
     bool has_told;                    /* what it knows of this node's former processes */
     struct raft_node_proof proofs[2]; /* of its last processes, the newest first */
 
+    /* Its data folder (folders.c, founding.c). */
+    uint64_t stamps;  /* the last incarnation that has sent a stamp */
+    uint64_t told;    /* the folder in that stamp */
+    raft_index needs; /* the commit index when that folder was first heard */
+    uint64_t counted; /* the folder whose replies the core has got last; 0 = none */
+    bool is_empty;    /* it has said so since this process began */
+    raft_id awaits;   /* as in raft_state */
+    uint64_t refused; /* the incarnation that was reported for its founding or its version */
+
     /* Only a leader compares. */
     struct raft_digest digests[RAFT_STATE_DIGESTS]; /* the newest ones that it has told */
     raft_index compared;
@@ -53,6 +62,8 @@ struct raft_node_partner *raft_node_partner(struct raft_node *node, raft_id peer
 /* Asks the others what they know of this node, and reports a loss that a former process has found.
  */
 void raft_node_state_begin(struct raft_node *node);
+/* Tells a node what this one knows, and wants an answer. */
+void raft_node_state_ask(struct raft_node *node, raft_id peer);
 /* Notes the process that a message is from, and what the message proves. False: ignore it. */
 bool raft_node_state_hear(struct raft_node *node, const struct raft_packet *packet);
 /* Keeps the digest of the present state if it is the turn of this entry. */

@@ -20,6 +20,7 @@
 #include "node/image.h"
 #include "node/pieces.h"
 #include "node/sessions_image.h"
+#include "raft/effect.h"
 #include "serializer/serializer.h"
 
 struct raft_node;
@@ -117,5 +118,37 @@ struct raft_node_install {
 void raft_node_image_discard(struct raft_node *node, struct raft_image_buffer *buffer);
 /* Frees the next part. Returns false after the last one. */
 bool raft_node_image_free_part(struct raft_node *node);
+
+/* pull.c: gets the image of a snapshot. begin() and from() are called in this order; the second one
+ * again if the node to fetch from is another one, or has shown that it can be reached. */
+void raft_node_pull_begin(struct raft_node *node, const struct raft_snapshot *snapshot);
+void raft_node_pull_from(struct raft_node *node, raft_id from);
+/* Whether nothing has come for a long time. */
+bool raft_node_pull_is_stuck(const struct raft_node *node);
+/* When to run next; UINT64_MAX = never. */
+raft_time raft_node_pull_due(const struct raft_node *node);
+/* Requests what was lost, and more if there is room. */
+void raft_node_pull_run(struct raft_node *node);
+/* Takes the answer to the request with this id. Returns whether it brings anything new. */
+bool raft_node_pull_take(struct raft_node *node, uint64_t id, const struct raft_chunk *chunk);
+/* Whether the beginning of the image has grown. join() then adds a part of it to the buffer, and
+ * returns whether the image is complete. */
+bool raft_node_pull_has_rest(const struct raft_node *node);
+bool raft_node_pull_join(struct raft_node *node);
+
+/* fetch.c: an offer, a chunk, and the install of the complete snapshot. */
+void raft_node_fetch(struct raft_node *node, const struct raft_effect *effect);
+void raft_node_chunk(struct raft_node *node, const struct raft_packet *packet);
+/* Continues with the complete image when the loop is free. */
+void raft_node_fetch_run(struct raft_node *node);
+/* Frees a fetched snapshot that is no longer needed, because the commit index has passed it. */
+void raft_node_fetch_tidy(struct raft_node *node);
+/* The writer has stored the image, or had no room. */
+void raft_node_fetch_stored(struct raft_node *node, enum raft_error error);
+/* Loads a complete snapshot if the core will accept it; else the core does not get the event. */
+bool raft_node_fetch_accept(struct raft_node *node, const struct raft_event *event);
+void raft_node_fetch_install(struct raft_node *node, const struct raft_effect *effect);
+void raft_node_fetch_restored(struct raft_node *node, const struct raft_effect *effect);
+void raft_node_fetch_persisted(struct raft_node *node, uint64_t seq);
 
 #endif

@@ -8,13 +8,10 @@
  * older version drops these packets; without an answer they become rarer. compare.c compares the
  * digests.
  *
- * A node whose log is empty may be new, or have lost its data. It cannot know, so it asks the other
- * members at its start, and before it takes part in an election: only they know which entries it
- * had. It does not wait long, because some may be down, or of an older version.
- *
- * Until it has these entries again, it does not vote for a node without them. But it does not know
- * its former votes, and could vote twice in a term. So the loss is not over when its log is
- * complete. It is reported, also after a restart, until a new node takes its place.
+ * The rest is for clusters whose configurations name no folders (folders.c), because a member has
+ * an older version. There a node with an empty log asks the others which entries it had. Until it
+ * has these again, it does not vote for a node without them. But it does not know its former votes,
+ * so the loss is reported, also after a restart, until the folders are named.
  */
 #include "node/internal.h"
 
@@ -37,6 +34,7 @@ static uint32_t ask(struct raft_node *node);
 static bool is_known(const struct raft_node_partner *partner);
 static bool find_present(const struct raft_node *node, struct raft_digest *digest);
 static void tell(struct raft_node *node, const struct raft_node_partner *partner);
+static void send_state(struct raft_node *node, const struct raft_node_partner *partner, bool asks);
 static void tell_later(struct raft_node *node, struct raft_node_partner *partner);
 
 uint64_t raft_node_features(const struct raft_node *node, raft_id peer)
@@ -133,7 +131,8 @@ static raft_index find_former(const struct raft_node *node, const struct raft_no
 static bool must_ignore(struct raft_node *node, const struct raft_message *message)
 {
     bool is_vote = message->type == RAFT_MESSAGE_VOTE;
-    if (!is_vote && message->type != RAFT_MESSAGE_VOTE_REPLY) {
+    if ((!is_vote && message->type != RAFT_MESSAGE_VOTE_REPLY) ||
+        node->folders.named.founding != 0) {
         return false;
     }
     raft_index lost = node->emptied.lost;
@@ -144,7 +143,8 @@ static bool must_ignore(struct raft_node *node, const struct raft_message *messa
 /* Whether the node may have had a log, and another member can still tell. */
 static bool is_in_doubt(struct raft_node *node)
 {
-    if (!node->began_empty || node->options.fresh || raft_durable(node->core) != 0) {
+    if (!node->began_empty || node->options.fresh || raft_node_founding_is_allowed(node) ||
+        raft_durable(node->core) != 0) {
         return false;
     }
     if (node->doubted == 0) {
@@ -219,7 +219,8 @@ void raft_node_state_offer(struct raft_node *node, raft_id leader)
 static void take_own(struct raft_node *node, raft_id from, const struct raft_state *state)
 {
     const raft_id self = node->options.core.id;
-    if (state->former > node->emptied.lost && node->began_empty) {
+    if (state->former > node->emptied.lost && node->began_empty &&
+        node->folders.named.founding == 0) {
         node->emptied = (struct raft_node_difference){
             .node = self, .other = from, .is_sure = true, .lost = state->former};
         node->tells = RAFT_NODE_TELLS;
@@ -239,7 +240,8 @@ static void take_own(struct raft_node *node, raft_id from, const struct raft_sta
 void raft_node_state_take(struct raft_node *node, const struct raft_packet *packet)
 {
     const struct raft_state *state = &packet->state;
-    if (!node->options.compares || packet->from == 0 || packet->from == node->options.core.id) {
+    if (!node->options.compares || packet->from == 0 || packet->from == node->options.core.id ||
+        !raft_node_folders_admit(node, packet)) {
         return;
     }
     struct raft_node_partner *partner = raft_node_partner(node, packet->from);
@@ -253,7 +255,7 @@ void raft_node_state_take(struct raft_node *node, const struct raft_packet *pack
     partner->heard = node->now;
     partner->tries = 0;
     /* A new process learns what its former one had, even if it was the first to send a packet. */
-    if (is_new || state->known != node->options.incarnation) {
+    if (is_new || state->asks || state->known != node->options.incarnation) {
         tell(node, partner);
     }
     if (state->known == node->options.incarnation) {
@@ -309,7 +311,17 @@ static void tell_later(struct raft_node *node, struct raft_node_partner *partner
     partner->tries += !is_known(partner) && partner->tries < TRIES_MAX ? 1 : 0;
 }
 
+void raft_node_state_ask(struct raft_node *node, raft_id peer)
+{
+    send_state(node, raft_node_partner(node, peer), true);
+}
+
 static void tell(struct raft_node *node, const struct raft_node_partner *partner)
+{
+    send_state(node, partner, false);
+}
+
+static void send_state(struct raft_node *node, const struct raft_node_partner *partner, bool asks)
 {
     struct raft_packet packet = {.kind = RAFT_PACKET_STATE, .to = partner->peer};
     struct raft_state *state = &packet.state;
@@ -320,6 +332,8 @@ static void tell(struct raft_node *node, const struct raft_node_partner *partner
     state->former = find_former(node, partner);
     state->lost = node->emptied.lost;
     state->removed = raft_node_removal_find(node, partner->peer);
+    state->asks = asks;
+    raft_node_founding_describe(node, state);
     if (find_present(node, &state->digests[0])) {
         for (uint32_t i = 0; i < RAFT_NODE_STEPS; i++) {
             raft_index index = node->applied - node->applied % steps[i];

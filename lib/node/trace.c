@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "node/node.h"
+#include "node/wait.h"
 
 /* What follows the trace's own text. $n is the peer; $a and $b are the numbers; $v, $d, $m and $r
  * are $a as a reason of a refused vote, a reason to step down, a message type and a role. */
@@ -50,8 +51,11 @@ static const char *const endings[] = {
     [RAFT_TRACE_SNAPSHOT_ABANDONED] =
         " of entry $a: after $b bytes the app announces more, but writes nothing new",
     [RAFT_TRACE_DISK_HANGS] = ": no write finished for $a ms -> another node should lead",
+    [RAFT_TRACE_REPLACED] = ": $n -> it votes again when it has caught up",
 };
 
+static void add_words(const char *ending, raft_id peer, const uint64_t numbers[2], char *text,
+                      size_t bytes);
 static size_t write_value(char key, raft_id peer, const uint64_t numbers[2], char *text,
                           size_t bytes);
 
@@ -68,6 +72,16 @@ void raft_node_trace_text(enum raft_trace_code code, raft_id peer, uint64_t a, u
     }
     size_t used =
         (size_t)snprintf(text, bytes, "%s%s", is_pre_vote ? "pre-" : "", raft_trace_text(code));
+    if (used < bytes) {
+        add_words(ending, peer, numbers, text + used, bytes - used);
+    }
+}
+
+/* Writes words with the values for their $. The text is empty before. */
+static void add_words(const char *ending, raft_id peer, const uint64_t numbers[2], char *text,
+                      size_t bytes)
+{
+    size_t used = 0;
     while (*ending != '\0' && used < bytes) {
         size_t plain = strcspn(ending, "$");
         if (plain > 0) {
@@ -109,6 +123,14 @@ void raft_node_difference_text(const struct raft_node_difference *difference, ch
                                size_t bytes)
 {
     char equal[48] = "";
+    if (difference->lost != 0 && difference->heals) {
+        (void)snprintf(text, bytes,
+                       difference->is_over ? "n%u has caught up after the loss of its data"
+                                           : "n%u came back without its data. It has no vote until "
+                                             "a leader has sent it all entries",
+                       difference->node);
+        return;
+    }
     if (difference->lost != 0) {
         (void)snprintf(text, bytes,
                        "n%u came back without its data, which went up to entry %llu. It could vote "
@@ -128,4 +150,29 @@ void raft_node_difference_text(const struct raft_node_difference *difference, ch
     if (difference->is_sure && used > 0 && (size_t)used < bytes) {
         (void)snprintf(text + used, bytes - (size_t)used, ". Replace n%u", difference->node);
     }
+}
+
+void raft_node_wait_text(const struct raft_node_wait *wait, char *text, size_t bytes)
+{
+    static const char *const texts[] = {
+        [RAFT_WAIT_NOTHING] = "",
+        [RAFT_WAIT_LISTENS] = "this node is empty, and listens for a cluster before it founds one",
+        [RAFT_WAIT_MAJORITY] = "this node is empty, and founds a cluster when a majority of the "
+                               "founders says the same: $n has not",
+        [RAFT_WAIT_ALL] = "this node is empty, and founds a cluster when all founders say the "
+                          "same: $n has not",
+        [RAFT_WAIT_LEADER] = "this node's data folder has no vote. It waits for a leader: start "
+                             "the nodes that have data. If most have lost it, restore the cluster",
+        [RAFT_WAIT_VOTE] = "this node's data folder has no vote until $n has sent it all entries",
+        [RAFT_WAIT_VOTERS] = "the data folder of $n has no vote. Start the nodes that have data. "
+                             "If most have lost it, restore the cluster",
+        [RAFT_WAIT_FOREIGN] = "$n has the data of another founding of this cluster, and is "
+                              "ignored. Keep the data that you want, and empty the other nodes",
+        [RAFT_WAIT_OLDER] = "$n has no id of its data folder, and is ignored: upgrade it",
+        [RAFT_WAIT_RESTORES] = "all other voters are empty and wait for this node: it founds the "
+                               "cluster anew from its own data",
+    };
+    const uint64_t none[2] = {0, 0};
+    text[0] = '\0';
+    add_words(texts[wait->kind], wait->peer, none, text, bytes);
 }

@@ -6,7 +6,6 @@
 
 static raft_index find_hint(const struct raft *r, const struct raft_append *append);
 static bool is_same_entry(const struct raft *r, raft_index index, raft_term term);
-static bool contradicts_committed(const struct raft *r, raft_index index, raft_term term);
 static uint32_t count_known(const struct raft *r, const struct raft_append *append, uint32_t count);
 static uint32_t store_entries(struct raft *r, const struct raft_entry *entries, uint32_t count);
 static bool store_entry(struct raft *r, const struct raft_entry *entry);
@@ -30,12 +29,14 @@ void raft_receive_append(struct raft *r, const struct raft_message *message)
         return;
     }
     uint32_t known = count_known(r, append, count);
-    if (contradicts_committed(r, append->prev_index, append->prev_term) ||
-        (known < count && append->entries[known].index <= r->commit)) {
-        raft_effect_malformed(r, message); /* Every leader has all committed entries. */
-        return;
+    /* Every leader has all committed entries. */
+    if (raft_commit_contradicts(r, append->prev_index, append->prev_term)) {
+        raft_effect_contradicted(r, message, append->prev_index);
+    } else if (known < count && append->entries[known].index <= r->commit) {
+        raft_effect_contradicted(r, message, append->entries[known].index);
+    } else {
+        accept_append(r, message, known);
     }
-    accept_append(r, message, known);
 }
 
 /* Rejects an append and names the newest entry that may still match (Raft paper 5.3). */
@@ -86,12 +87,6 @@ static bool is_same_entry(const struct raft *r, raft_index index, raft_term term
     return index <= r->trail.last && raft_trail_term(&r->trail, index) == term;
 }
 
-static bool contradicts_committed(const struct raft *r, raft_index index, raft_term term)
-{
-    raft_term known = raft_trail_term(&r->trail, index);
-    return index <= r->commit && known != 0 && known != term;
-}
-
 /* Returns how many of the first entries the log already has. */
 static uint32_t count_known(const struct raft *r, const struct raft_append *append, uint32_t count)
 {
@@ -99,7 +94,7 @@ static uint32_t count_known(const struct raft *r, const struct raft_append *appe
     while (known < count) {
         const struct raft_entry *entry = &append->entries[known];
         if (!is_same_entry(r, entry->index, entry->term) ||
-            contradicts_committed(r, entry->index, entry->term)) {
+            raft_commit_contradicts(r, entry->index, entry->term)) {
             break;
         }
         known++;

@@ -45,6 +45,36 @@ void raft_change(struct raft *r, const struct raft_event *event)
     }
 }
 
+/* The lost disk leaves the voters, and the new one joins like a new member. That waits until the
+ * former disk is silent: two processes may run with one id. The host repeats the event. */
+void raft_change_replaced(struct raft *r, raft_id id)
+{
+    struct raft_peer *peer = raft_peer_find(r, id);
+    struct raft_config target = *raft_members(r);
+    if (peer == NULL) {
+        return;
+    }
+    if ((peer->flags & ANY_VOTER) == 0) {
+        raft_peer_renew(r, peer);
+        return;
+    }
+    (void)raft_config_set(&target, id, RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING);
+    if (r->now - peer->heard >= r->options.election_timeout && raft_members_is_committed(r) &&
+        !raft_config_is_joint(raft_members(r)) && check_moment(r) == RAFT_REFUSAL_NONE &&
+        raft_config_is_valid(&target)) {
+        raft_effect_trace(r, RAFT_TRACE_REPLACED, id, 0, 0);
+        raft_peer_renew(r, peer);
+        append_config(r, &target);
+    }
+}
+
+/* The same voters have the same majorities, so this need not wait for a commit. */
+void raft_change_repeat(struct raft *r)
+{
+    const struct raft_config same = *raft_members(r);
+    append_config(r, &same);
+}
+
 /* Raft thesis 4.2.1: a new member is caught up when it needed less than an election timeout for all
  * entries that the log had at the beginning of the round. Rounds repeat until it is promoted. */
 void raft_change_acked(struct raft *r, struct raft_peer *peer)
@@ -281,7 +311,7 @@ static void change_to(struct raft *r, const struct raft_config *target)
 static void append_config(struct raft *r, const struct raft_config *config)
 {
     bool appended = raft_trail_append(&r->trail, r->term, r->commit);
-    ASSERT(appended); /* This term already has its run in the trail. */
+    ASSERT(appended); /* This term has its run in the trail, or there was room for it. */
     r->sizes[r->trail.last % r->limits.proposals_max] = 0;
     raft_members_append(r, r->trail.last, config);
     raft_persist_append(r, r->trail.last, r->trail.last);

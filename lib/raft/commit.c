@@ -35,3 +35,12 @@ void raft_commit_count(struct raft *r)
     raft_commit_to(r, index, raft_quorum_acks(r, index));
     raft_replicate_all(r);
 }
+
+/* Whether this entry of another log differs from a committed one. Where the trail does not know
+ * the term, it is at most that at the commit index. */
+bool raft_commit_contradicts(const struct raft *r, raft_index index, raft_term term)
+{
+    raft_term known = raft_trail_term(&r->trail, index);
+    return index <= r->commit &&
+           (known != 0 ? known != term : term > raft_trail_term(&r->trail, r->commit));
+}

@@ -20,8 +20,22 @@
 enum {
     RAFT_CONFIG_BYTES_MAX = 1 + 5 * RAFT_NODES_MAX, /* without notes */
     RAFT_CONFIG_NOTE_HEAD = 4 + 1 + 1,
-    RAFT_CONFIG_NOTES_MAX = 160 * RAFT_NODES_MAX, /* bytes of all notes */
+    RAFT_CONFIG_NOTES_MAX = 176 * RAFT_NODES_MAX, /* bytes of all notes */
     RAFT_CONFIG_PAYLOAD_MAX = RAFT_CONFIG_BYTES_MAX + RAFT_CONFIG_NOTES_MAX
+};
+
+/* When empty nodes begin a new cluster: if a majority of the founders says that it is empty, if all
+ * do, or never. */
+#define RAFT_FOUNDINGS(X)                                                                          \
+    X(MAJORITY, "majority")                                                                        \
+    X(ALL, "all")                                                                                  \
+    X(NEVER, "never")
+
+enum raft_founding {
+#define X(name, text) RAFT_FOUNDING_##name,
+    RAFT_FOUNDINGS(X)
+#undef X
+        RAFT_FOUNDING_COUNT
 };
 
 /* Returns the flags of a member, 0 if it is none. */

@@ -73,7 +73,8 @@ enum raft_effect_type {
 };
 
 /* What happened, for people. raft_node_trace_text() makes a sentence of it. The meaning of peer, a
- * and b stands behind each code. */
+ * and b stands behind each code. MALFORMED_DROPPED with b above 0: the message proves that a leader
+ * lacks the committed entry b. */
 #define RAFT_TRACES(X)                                                                             \
     X(TIMEOUT, "election timeout")          /* a: ms since the leader was last heard */            \
     X(PRE_VOTE_STARTED, "pre-vote started") /* a: term asked for */                                \
@@ -86,7 +87,7 @@ enum raft_effect_type {
     X(TERM_SEEN, "higher term seen")  /* peer: sender, a: the term */                              \
     X(STEPPED_DOWN, "stepped down")   /* a: enum raft_step_down_reason */                          \
     X(STALE_DROPPED, "stale message dropped")          /* peer, a: message type, b: its term */    \
-    X(MALFORMED_DROPPED, "impossible message dropped") /* peer, a: message type */                 \
+    X(MALFORMED_DROPPED, "impossible message dropped") /* peer, a: message type, b: see below */   \
     X(APPEND_REFUSED, "append refused")           /* peer: leader, a: prev index, b: hint index */ \
     X(APPEND_DENIED, "append denied by follower") /* peer, a: prev index, b: hint index */         \
     X(TRUNCATED, "log truncated")                 /* a: first removed index, b: former last */     \
@@ -111,7 +112,8 @@ enum raft_effect_type {
     X(REPAIRING, "entries are lost")            /* a: last index now, b: before */                 \
     X(REPAIRED, "lost entries received")        /* a: last index now */                            \
     X(SNAPSHOT_ABANDONED, "snapshot abandoned") /* a: its index, b: its bytes so far */            \
-    X(DISK_HANGS, "the disk does not answer")   /* a: ms since a write was finished */
+    X(DISK_HANGS, "the disk does not answer")   /* a: ms since a write was finished */             \
+    X(REPLACED, "a voter has another data folder") /* peer */
 
 enum raft_trace_code {
 #define X(name, text) RAFT_TRACE_##name,
@@ -138,7 +140,8 @@ enum raft_vote_reason {
     X(QUORUM, "no quorum heard")                                                                   \
     X(DISK, "disk full")                                                                           \
     X(REMOVED, "no longer a voter")                                                                \
-    X(DISK_HANGS, "the disk does not answer")
+    X(DISK_HANGS, "the disk does not answer")                                                      \
+    X(ABSTAINS, "this node must not lead")
 
 enum raft_step_down_reason {
 #define X(name, text) RAFT_STEP_DOWN_##name,

@@ -29,3 +29,9 @@ void raft_effect_trace(struct raft *r, enum raft_trace_code code, raft_id peer, 
     effect->trace.a = a;
     effect->trace.b = b;
 }
+
+void raft_effect_contradicted(struct raft *r, const struct raft_message *message, raft_index index)
+{
+    raft_effect_trace(r, RAFT_TRACE_MALFORMED_DROPPED, message->from, (uint64_t)message->type,
+                      index);
+}

@@ -17,7 +17,8 @@ bool raft_election_can_start(const struct raft *r)
         raft_persist_hangs(r, RAFT_DISK_HANGS) || raft_repair_is_needed(r)) {
         return false;
     }
-    if (r->role == RAFT_ROLE_LEADER || raft_persist_is_installing(r) ||
+    if (r->role == RAFT_ROLE_LEADER || r->standing == RAFT_STANDING_ABSTAINS ||
+        raft_persist_is_installing(r) ||
         (r->role == RAFT_ROLE_CANDIDATE && r->candidate.vote_seq != 0)) {
         return false;
     }
@@ -183,7 +184,11 @@ static void win_election(struct raft *r)
     raft_election_lead(r, &granted);
     r->as_leader.term_start = r->trail.last + 1;
     r->as_leader.own_first = r->trail.last + 2;
-    raft_election_append_noop(r);
+    if (r->standing == RAFT_STANDING_FOUNDS && raft_members_has_room(r)) {
+        raft_change_repeat(r);
+    } else {
+        raft_election_append_noop(r);
+    }
 }
 
 /* A leader begins to lead with these votes. */

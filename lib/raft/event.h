@@ -56,12 +56,22 @@ struct raft_edit {
     X(SNAPSHOT_TAKEN, "snapshot_taken")                                                            \
     X(SNAPSHOT_RECEIVED, "snapshot_received")                                                      \
     X(EDIT, "edit")                                                                                \
-    X(TIMERS, "timers")
+    X(TIMERS, "timers")                                                                            \
+    X(REPLACED, "replaced")
 
 enum raft_event_type {
 #define X(name, text) RAFT_EVENT_##name,
     RAFT_EVENTS(X)
 #undef X
+};
+
+/* What a node may do in an election. The host knows whether its disk is the one that has the vote.
+ */
+enum raft_standing {
+    RAFT_STANDING_NORMAL,
+    RAFT_STANDING_ABSTAINS, /* it does not campaign */
+    RAFT_STANDING_FOUNDS    /* if it wins, its first entry repeats the configuration, so that the
+                               host can write notes (config.h) */
 };
 
 struct raft_event {
@@ -137,7 +147,12 @@ struct raft_event {
         struct {             /* by hand: these timers do not fire, and all others do */
             uint32_t paused; /* mask of 1 << enum raft_timer */
         } timers;
+        struct { /* another disk answers for this member: it has none of its acknowledged entries,
+                    and a voter must join again */
+            raft_id peer;
+        } replaced;
     };
+    enum raft_standing standing;
 };
 
 #endif

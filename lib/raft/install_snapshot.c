@@ -9,13 +9,16 @@
  */
 #include "raft/state.h"
 
-static bool contradicts(const struct raft *r, const struct raft_snapshot *offer);
 static bool holds_entry(const struct raft *r, const struct raft_snapshot *snapshot);
 
 void raft_receive_snapshot(struct raft *r, const struct raft_message *message)
 {
     const struct raft_snapshot *offer = &message->snapshot;
-    if (contradicts(r, offer) || !raft_receive_accept_leader(r, message)) {
+    if (raft_commit_contradicts(r, offer->index, offer->term)) {
+        raft_effect_contradicted(r, message, offer->index);
+        return;
+    }
+    if (!raft_receive_accept_leader(r, message)) {
         raft_effect_malformed(r, message);
         return;
     }
@@ -69,13 +72,6 @@ void raft_snapshot_taken(struct raft *r, const struct raft_event *event)
     r->snapshot = *snapshot;
     r->first = event->taken.first;
     raft_trail_set_base(&r->trail, snapshot);
-}
-
-/* Every leader's snapshot agrees with what is committed here. */
-static bool contradicts(const struct raft *r, const struct raft_snapshot *offer)
-{
-    raft_term known = raft_trail_term(&r->trail, offer->index);
-    return offer->index <= r->commit && known != 0 && known != offer->term;
 }
 
 static bool holds_entry(const struct raft *r, const struct raft_snapshot *snapshot)

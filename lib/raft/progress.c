@@ -72,6 +72,13 @@ void raft_peer_remove_old(struct raft *r)
     }
 }
 
+/* Forgets all about a member. The pointer is not valid afterwards. */
+void raft_peer_renew(struct raft *r, struct raft_peer *peer)
+{
+    drop_peer(r, (uint32_t)(peer - r->peers));
+    raft_peer_update_all(r);
+}
+
 /* Returns to one append at a time, from next on. */
 void raft_peer_probe(struct raft *r, struct raft_peer *peer, raft_index next)
 {

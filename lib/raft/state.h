@@ -128,11 +128,12 @@ struct raft {
     struct raft_snapshot snapshot; /* the stored one */
     struct raft_last lost; /* end of the log before the disk lost a part; index 0 = it did not */
 
-    raft_time now;           /* of this step */
-    uint64_t entropy;        /* of this step */
-    uint64_t next_id;        /* of the next request */
-    raft_time heard;         /* last message of a leader; 0 = never */
-    raft_time granted_until; /* lease_reads: no vote for another leader before */
+    raft_time now;               /* of this step */
+    uint64_t entropy;            /* of this step */
+    enum raft_standing standing; /* of this step */
+    uint64_t next_id;            /* of the next request */
+    raft_time heard;             /* last message of a leader; 0 = never */
+    raft_time granted_until;     /* lease_reads: no vote for another leader before */
     raft_time election_deadline;
     raft_time reported_deadline;
     uint32_t paused_timers; /* mask of 1 << enum raft_timer */
@@ -158,6 +159,8 @@ void raft_effect_trace(struct raft *r, enum raft_trace_code code, raft_id peer, 
 /* Both trace a message that is dropped: it is outdated, or no correct peer sends it. */
 void raft_effect_stale(struct raft *r, const struct raft_message *message);
 void raft_effect_malformed(struct raft *r, const struct raft_message *message);
+/* The same for one that contradicts a committed entry. */
+void raft_effect_contradicted(struct raft *r, const struct raft_message *message, raft_index index);
 
 /* send.c */
 /* Sends a message that shows our term: it leaves when term and vote are durable. */
@@ -197,6 +200,7 @@ struct raft_peer *raft_peer_find(struct raft *r, raft_id id);
 void raft_peer_update_all(struct raft *r);
 void raft_peer_load(struct raft *r, const struct raft_known_peer *known);
 void raft_peer_remove_old(struct raft *r);
+void raft_peer_renew(struct raft *r, struct raft_peer *peer);
 void raft_peer_probe(struct raft *r, struct raft_peer *peer, raft_index next);
 void raft_peer_forget(struct raft *r, struct raft_peer *peer, raft_index rest);
 void raft_peer_replicate(struct raft *r, struct raft_peer *peer);
@@ -226,6 +230,7 @@ void raft_propose_committed(struct raft *r, raft_index first, raft_index last);
 /* commit.c */
 void raft_commit_to(struct raft *r, raft_index index, uint32_t acks);
 void raft_commit_count(struct raft *r);
+bool raft_commit_contradicts(const struct raft *r, raft_index index, raft_term term);
 
 /* election.c */
 void raft_election_campaign(struct raft *r, bool transfer);
@@ -259,6 +264,8 @@ void raft_timers_pause(struct raft *r, uint32_t paused);
 
 /* change.c, edit.c, install_snapshot.c, repair.c, start.c: events */
 void raft_change(struct raft *r, const struct raft_event *event);
+void raft_change_replaced(struct raft *r, raft_id id);
+void raft_change_repeat(struct raft *r);
 void raft_change_acked(struct raft *r, struct raft_peer *peer);
 void raft_change_proceed(struct raft *r); /* the leader's own changes, after each event */
 void raft_edit(struct raft *r, const struct raft_edit *edit);

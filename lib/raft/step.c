@@ -26,7 +26,11 @@ void raft_step(struct raft *r, const struct raft_event *event, struct raft_effec
         r->now = event->now;
     }
     r->entropy = event->entropy;
+    r->standing = event->standing;
     r->effects_count = 0;
+    if (r->role == RAFT_ROLE_CANDIDATE && r->standing == RAFT_STANDING_ABSTAINS) {
+        raft_role_step_down(r, r->term, RAFT_STEP_DOWN_ABSTAINS);
+    }
     dispatch(r, event);
     raft_repair_proceed(r);
     if (r->persists.issued == issued) { /* At most one persist per step. */
@@ -95,6 +99,9 @@ static void dispatch(struct raft *r, const struct raft_event *event)
         break;
     case RAFT_EVENT_TIMERS:
         raft_timers_pause(r, event->timers.paused);
+        break;
+    case RAFT_EVENT_REPLACED:
+        raft_change_replaced(r, event->replaced.peer);
         break;
     }
 }

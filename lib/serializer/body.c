@@ -17,27 +17,36 @@
 #define BYTES(member, max) FIELD(SPAN, member, max)
 #define ENTRIES(member)    FIELD(ENTRIES, member, 0)
 
+#define STAMP WORD(stamp.folder), WORD(stamp.founding), TRUTH(stamp.is_settled), WORD(stamp.expects)
+enum { STAMP_FIELDS = 4 };
+
 static const struct raft_body_field vote[] = {
-    NUMBER(message.term), TRUTH(message.vote.pre), TRUTH(message.vote.transfer),
-    NUMBER(message.vote.last_index), NUMBER(message.vote.last_term)};
+    NUMBER(message.term),           TRUTH(message.vote.pre),
+    TRUTH(message.vote.transfer),   NUMBER(message.vote.last_index),
+    NUMBER(message.vote.last_term), STAMP};
 static const struct raft_body_field vote_reply[] = {
-    NUMBER(message.term), TRUTH(message.vote_reply.pre), TRUTH(message.vote_reply.granted)};
-static const struct raft_body_field append[] = {
-    NUMBER(message.term), NUMBER(message.append.prev_index), NUMBER(message.append.prev_term),
-    NUMBER(message.append.commit), ENTRIES(message.append)};
+    NUMBER(message.term), TRUTH(message.vote_reply.pre), TRUTH(message.vote_reply.granted), STAMP};
+static const struct raft_body_field append[] = {NUMBER(message.term),
+                                                NUMBER(message.append.prev_index),
+                                                NUMBER(message.append.prev_term),
+                                                NUMBER(message.append.commit),
+                                                ENTRIES(message.append),
+                                                STAMP};
 static const struct raft_body_field append_reply[] = {NUMBER(message.term),
                                                       TRUTH(message.append_reply.ok),
                                                       NUMBER(message.append_reply.index),
                                                       NUMBER(message.append_reply.hint_index),
                                                       NUMBER(message.append_reply.hint_term),
                                                       NUMBER(message.append_reply.last),
-                                                      TRUTH(message.append_reply.full)};
-static const struct raft_body_field term_only[] = {NUMBER(message.term)};
+                                                      TRUTH(message.append_reply.full),
+                                                      STAMP};
+static const struct raft_body_field term_only[] = {NUMBER(message.term), STAMP};
 static const struct raft_body_field snapshot[] = {
-    NUMBER(message.term), NUMBER(message.snapshot.index), NUMBER(message.snapshot.term),
-    NUMBER(message.snapshot.bytes), WORD(message.snapshot.checksum)};
-static const struct raft_body_field read_reply[] = {
-    NUMBER(message.term), TRUTH(message.read_reply.refused), NUMBER(message.read_reply.index)};
+    NUMBER(message.term),           NUMBER(message.snapshot.index),  NUMBER(message.snapshot.term),
+    NUMBER(message.snapshot.bytes), WORD(message.snapshot.checksum), STAMP};
+static const struct raft_body_field read_reply[] = {NUMBER(message.term),
+                                                    TRUTH(message.read_reply.refused),
+                                                    NUMBER(message.read_reply.index), STAMP};
 static const struct raft_body_field request[] = {
     CLIENT(request.client), WORD(request.seq), NUMBER(request.known),
     SMALL(request.read, RAFT_READ_LOCAL), BYTES(request.command, RAFT_PACKET_BYTES_MAX)};
@@ -68,7 +77,11 @@ static const struct raft_body_field state[] = {WORD(state.features),
                                                DIGEST(3),
                                                NUMBER(state.former),
                                                NUMBER(state.lost),
-                                               NUMBER(state.removed)};
+                                               NUMBER(state.removed),
+                                               SMALL(state.extent, RAFT_EXTENT_COMMITTED),
+                                               TRUTH(state.asks),
+                                               SMALL(state.awaits, UINT32_MAX),
+                                               STAMP};
 _Static_assert(RAFT_STATE_DIGESTS == 4, "each digest has its fields");
 
 #define SCHEMA(fields) ((struct raft_body_schema){fields, sizeof fields / sizeof fields[0]})
@@ -95,7 +108,7 @@ static struct raft_body_schema find_message(enum raft_message_type type)
     return (struct raft_body_schema){NULL, 0};
 }
 
-struct raft_body_schema raft_body_schema(const struct raft_packet *packet)
+static struct raft_body_schema find_packet(const struct raft_packet *packet)
 {
     switch (packet->kind) {
     case RAFT_PACKET_MESSAGE:
@@ -114,6 +127,15 @@ struct raft_body_schema raft_body_schema(const struct raft_packet *packet)
         return SCHEMA(state);
     }
     return (struct raft_body_schema){NULL, 0};
+}
+
+struct raft_body_schema raft_body_schema(const struct raft_packet *packet)
+{
+    struct raft_body_schema schema = find_packet(packet);
+    if (packet->kind == RAFT_PACKET_MESSAGE && schema.count > 0 && packet->stamp.folder == 0) {
+        schema.count -= STAMP_FIELDS;
+    }
+    return schema;
 }
 
 static uint64_t take_number(struct raft_reader *reader)
@@ -241,22 +263,26 @@ static bool is_possible(const struct raft_packet *packet)
     return false;
 }
 
-/* Only what a node says of itself may have more or fewer fields than this version knows. */
+/* Only what a node says of itself may have more or fewer fields than this version knows. A message
+ * may lack its stamp. */
 static uint32_t take_count(struct raft_reader *reader, enum raft_packet_kind kind, uint32_t fields)
 {
     if (kind == RAFT_PACKET_STATE) {
         return raft_cursor_array(reader, UINT32_MAX);
     }
-    raft_cursor_tuple(reader, fields);
-    return fields;
+    uint32_t count = raft_cursor_array(reader, fields);
+    raft_reader_require(
+        reader, count == fields || (kind == RAFT_PACKET_MESSAGE && count + STAMP_FIELDS == fields));
+    return count;
 }
 
 enum raft_error raft_body_packet(struct raft_span body, struct raft_packet *packet,
                                  struct raft_entry *entries, uint32_t entries_max)
 {
     struct raft_reader reader;
-    struct raft_body_schema schema = raft_body_schema(packet);
+    struct raft_body_schema schema = find_packet(packet);
     raft_reader_init(&reader, body);
+    packet->stamp = (struct raft_stamp){.folder = 0};
     if (packet->kind == RAFT_PACKET_MESSAGE) {
         packet->message.from = packet->from;
         packet->message.to = packet->to;
@@ -268,6 +294,9 @@ enum raft_error raft_body_packet(struct raft_span body, struct raft_packet *pack
     }
     if (count > schema.count) {
         raft_cursor_skip(&reader, count - schema.count);
+    }
+    if (packet->kind == RAFT_PACKET_MESSAGE && count == schema.count) {
+        raft_reader_require(&reader, packet->stamp.folder != 0);
     }
     return raft_reader_finish(&reader) && is_possible(packet) ? RAFT_OK : RAFT_MALFORMED;
 }

@@ -75,6 +75,9 @@ struct raft_digest {
 
 enum { RAFT_STATE_DIGESTS = 4 };
 
+/* What a node has in its log. */
+enum raft_extent { RAFT_EXTENT_NONE, RAFT_EXTENT_ENTRIES, RAFT_EXTENT_COMMITTED };
+
 /* What a node says of itself, and of the receiver. A later version may add fields at the end; they
  * are skipped, and missing ones are 0. */
 struct raft_state {
@@ -88,6 +91,18 @@ struct raft_state {
     raft_index former; /* the last entry that an earlier process of the receiver had; 0 = unknown */
     raft_index lost;   /* the sender has come back without its data, up to this entry; 0 = no */
     raft_index removed; /* the receiver is not in this committed configuration; 0 = it is */
+    enum raft_extent extent;
+    bool asks;      /* the sender wants an answer */
+    raft_id awaits; /* the sender is empty and waits for this only founder; 0 = it does not */
+};
+
+/* The data folder that a message or a state comes from. A message with a stamp has more fields, and
+ * versions before 0.3 drop it. */
+struct raft_stamp {
+    uint64_t folder;   /* the id of the sender's data folder; 0 = there is no stamp */
+    uint64_t founding; /* the id of its cluster's founding; 0 = it knows none */
+    bool is_settled;   /* this founding is committed */
+    uint64_t expects;  /* the folder that has the receiver's vote; 0 = none */
 };
 
 /* How a request reads. Reads may be repeated freely. */
@@ -150,6 +165,7 @@ struct raft_packet {
         struct raft_line line;
         struct raft_state state;
     };
+    struct raft_stamp stamp; /* of a message or a state */
 };
 
 /* A key and its value. */

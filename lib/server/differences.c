@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Reports nodes that need a person: the state of one differs from that of the others, or is lost
- * (node/compare.c), this node was removed from the cluster, or it has another key.
+ * (node/compare.c), this node was removed from the cluster, has another key or another founding, or
+ * waits for a founding (node/wait.h).
  *
  * After `poke` nothing is reported: a state that was changed by hand may differ, and so may those
  * of the nodes that it has led.
@@ -9,6 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/wait.h"
+#include "raft/config.h"
 #include "server/internal.h"
 
 enum { KEY_DROPS = 3 };
@@ -20,12 +23,28 @@ static bool is_edited(const struct raft_server *server)
            (raft_shm_cluster_read(server->options.shm, &cluster) && cluster.edited != 0);
 }
 
+static void publish(struct raft_server *server, const char *text)
+{
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
+    (void)snprintf(event.text, sizeof event.text, "n%u: %.*s", server->options.node.core.id,
+                   (int)strcspn(text, ":."), text); /* The first half says what has happened. */
+    (void)raft_server_publish_event(&server->publisher, &event);
+}
+
 static void note_differs(void *context, const struct raft_node_difference *difference)
 {
     struct raft_server *server = context;
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
     char text[RAFT_NODE_DIFFERENCE_TEXT];
     bool is_own_loss = difference->lost != 0 && difference->node == server->options.node.core.id;
+    raft_node_difference_text(difference, text, sizeof text);
+    if (difference->is_over) {
+        server->loss.last = 0;
+        server->loss.is_told = false;
+        raft_server_loss_forget(server);
+        raft_errors_say(server->errors, RAFT_LINE_NOTICE, "%s", text);
+        publish(server, text);
+        return;
+    }
     if (is_own_loss && difference->lost != server->loss.last) {
         server->loss.last = difference->lost;
         raft_server_loss_write(server, difference->lost);
@@ -34,13 +53,36 @@ static void note_differs(void *context, const struct raft_node_difference *diffe
         return;
     }
     server->loss.is_told = server->loss.is_told || is_own_loss;
-    raft_node_difference_text(difference, text, sizeof text);
     raft_errors_handled(server->errors,
                         difference->lost != 0 ? RAFT_TROUBLE_DATA_LOST : RAFT_TROUBLE_STATE_DIFFERS,
                         text);
-    (void)snprintf(event.text, sizeof event.text, "n%u: %.*s", server->options.node.core.id,
-                   (int)strcspn(text, ":."), text); /* The first half says what has happened. */
-    (void)raft_server_publish_event(&server->publisher, &event);
+    publish(server, text);
+}
+
+static void note_waits(void *context, const struct raft_node_wait *wait)
+{
+    struct raft_server *server = context;
+    char text[RAFT_NODE_WAIT_TEXT];
+    raft_node_wait_text(wait, text, sizeof text);
+    if (wait->kind == RAFT_WAIT_FOREIGN) {
+        raft_errors_handled(server->errors, RAFT_TROUBLE_OTHER_FOUNDING, text);
+        publish(server, text);
+    } else if (wait->kind != RAFT_WAIT_NOTHING && wait->kind != RAFT_WAIT_LISTENS) {
+        raft_errors_say(server->errors, RAFT_LINE_NOTICE, "%s", text);
+    }
+}
+
+static void note_failed(void *context, enum raft_error error, const char *why)
+{
+    struct raft_server *server = context;
+    bool is_commit = error == RAFT_CORRUPT;
+    if (server->stopping || (is_commit && is_edited(server))) {
+        return;
+    }
+    raft_errors_say(server->errors, RAFT_LINE_ERROR, "%s", why);
+    raft_server_end_unhandled(
+        server, is_commit ? RAFT_TROUBLE_COMMIT_LOST : RAFT_TROUBLE_LOG_FAILED, error, why);
+    raft_server_stop(server, is_commit ? RAFT_SHM_EXIT_CORRUPT : RAFT_SHM_EXIT_IO);
 }
 
 static void note_removed(void *context, raft_index index)
@@ -85,18 +127,49 @@ void raft_server_differences_init(struct raft_server *server)
     if (server->loss.last != 0) {
         raft_node_recall_loss(server->node, server->loss.last);
     }
-    server->differences = (struct raft_node_observer){
-        .context = server, .differs = note_differs, .removed = note_removed, .trace = note_trace};
+    server->differences = (struct raft_node_observer){.context = server,
+                                                      .differs = note_differs,
+                                                      .removed = note_removed,
+                                                      .trace = note_trace,
+                                                      .waits = note_waits,
+                                                      .failed = note_failed};
     raft_node_observe(server->node, &server->differences);
 }
 
-void raft_server_differences_start(struct raft_server *server)
+/* The first entry has the founders. If they were never changed, a longer list is a mistake: beside
+ * a single node, the others would be a majority of it, and found a second cluster. */
+static enum raft_error check_founders(struct raft_server *server, char *message,
+                                      size_t message_bytes)
+{
+    const struct raft_config *given = &server->options.node.config;
+    struct raft_node_status status;
+    raft_node_status(server->node, &status);
+    if (status.core.config_index != 1 || given->count == 0 ||
+        raft_config_equals(given, &status.core.config)) {
+        return RAFT_OK;
+    }
+    if (status.core.config.count == 1) {
+        return raft_errors_fail(
+            message, message_bytes, RAFT_INVALID,
+            "members: this data is of a cluster that n%u has founded alone. List only n%u, and add "
+            "new nodes to the running cluster, or begin with an empty folder",
+            status.core.id, status.core.id);
+    }
+    raft_errors_say(server->errors, RAFT_LINE_NOTICE,
+                    "the given members are not the stored ones, which count. Only a running "
+                    "cluster changes its members");
+    return RAFT_OK;
+}
+
+enum raft_error raft_server_differences_start(struct raft_server *server, char *message,
+                                              size_t message_bytes)
 {
     struct raft_node_difference list[RAFT_NODES_MAX];
     if (server->loss.last != 0 && raft_node_differences(server->node, list) == 0) {
         server->loss.last = 0; /* It was the loss of another log. */
         raft_server_loss_forget(server);
     }
+    return check_founders(server, message, message_bytes);
 }
 
 uint32_t raft_server_differences(const struct raft_server *server,

@@ -14,6 +14,7 @@
 #include "base/hash.h"
 #include "base/random.h"
 #include "comms/endpoint.h"
+#include "log/rules.h"
 #include "server/finder.h"
 #include "server/internal.h"
 #include "server/mailbox.h"
@@ -145,6 +146,10 @@ static const char *check_fields(const struct raft_server_config *config)
     if ((unsigned)config->transport >= RAFT_TRANSPORT_COUNT) {
         return "transport: expected RAFT_TRANSPORT_UDP or RAFT_TRANSPORT_TCP";
     }
+    if ((unsigned)config->founding >= RAFT_FOUNDING_COUNT) {
+        return "founding: expected RAFT_FOUNDING_MAJORITY, RAFT_FOUNDING_ALL or "
+               "RAFT_FOUNDING_NEVER";
+    }
     if (config->key != NULL && config->key_file != NULL) {
         return "key_file: expected NULL, because key is set";
     }
@@ -244,7 +249,10 @@ static void fill_options(const struct raft_server_config *config,
         .seed = raft_random_system(),
         .snapshot_every = config->snapshot_every,
         .check = true,
-        .forwards = config->forward};
+        .forwards = config->forward,
+        .folder =
+            config->log == NULL || !raft_log_is_memory(config->log) ? raft_random_system() | 1 : 0,
+        .founding = config->founding};
     for (uint32_t i = 0; !config->joins && i <= config->others_count; i++) {
         (void)raft_config_set(&options->node.config, find_place(config, i)->id,
                               RAFT_MEMBER_VOTER); /* They fit: the count was checked. */

@@ -67,6 +67,7 @@ struct raft_server_config {
     const char *key_file;
     struct raft_server_lines lines; /* for the program's own log; gets the events without `trace` */
     bool forward; /* a follower brings commands to the leader, and the results back */
+    enum raft_founding founding; /* when empty nodes begin a new cluster; 0 = by a majority */
 };
 
 /* The defaults suit a cluster in a local network: LMDB, UDP, msgpack, elections after 500 ms,
@@ -198,7 +199,9 @@ void raft_server_remove_monitor(struct raft_server *server, struct raft_server_m
     X(STATE_DIFFERS, "state_differs") /* handled: a node has another state than the others */      \
     X(DATA_LOST, "data_lost")         /* handled: a node came back without its data */             \
     X(REMOVED, "removed")             /* handled: this node was removed from the cluster */        \
-    X(OTHER_KEY, "other_key")         /* handled: there is no leader, and others have another key */
+    X(OTHER_KEY, "other_key") /* handled: there is no leader, and others have another key */       \
+    X(OTHER_FOUNDING, "other_founding") /* handled: a node has the data of another founding */     \
+    X(COMMIT_LOST, "commit_lost") /* unhandled: a leader lacks an entry that is committed here */
 
 enum raft_server_trouble {
 #define X(name, text) RAFT_TROUBLE_##name,

@@ -2,6 +2,7 @@
  *
  * The routes that every node serves, whatever its app and its role.
  */
+#include "node/wait.h"
 #include "server/finder.h"
 #include "server/http.h"
 
@@ -43,9 +44,11 @@ static void add_differences(struct raft_http_call *call, struct raft_json *json)
     raft_json_add(json, "data_lost", lost);
 }
 
-/* Says what a person must do something about although the node works; NULL = nothing. */
-static const char *find_doubt(const struct raft_server *server, raft_id leader)
+/* Says what a working node waits for, or what a person must do; NULL = nothing. */
+static const char *find_doubt(const struct raft_server *server, raft_id leader,
+                              char text[RAFT_NODE_WAIT_TEXT])
 {
+    const struct raft_node_wait wait = raft_node_wait(server->node);
     struct raft_node_difference list[RAFT_NODES_MAX];
     if (raft_node_is_removed(server->node)) {
         return "this node " RAFT_SERVER_REMOVED;
@@ -53,9 +56,16 @@ static const char *find_doubt(const struct raft_server *server, raft_id leader)
     if (server->keys.differ && leader == 0) {
         return "messages with another key are dropped";
     }
+    if (leader == 0 && raft_finder_cause(server->finder) != NULL) {
+        return raft_finder_cause(server->finder);
+    }
+    if (wait.kind != RAFT_WAIT_NOTHING) {
+        raft_node_wait_text(&wait, text, RAFT_NODE_WAIT_TEXT);
+        return text;
+    }
     if (raft_server_differences(server, list) == 0 ||
         list[0].node != server->options.node.core.id) {
-        return leader == 0 ? raft_finder_cause(server->finder) : NULL;
+        return NULL;
     }
     return list[0].lost != 0
                ? "its data was lost: let a new node take its place"
@@ -85,6 +95,7 @@ static void answer_status(struct raft_http_call *call)
     char leader[96];
     struct raft_node_status status;
     struct raft_shm_cause cause;
+    char words[RAFT_NODE_WAIT_TEXT];
     const char *text = find_cause(server, &cause);
     raft_node_status(server->node, &status);
     bool is_known = raft_http_find_peer(call, status.core.leader, leader, sizeof leader);
@@ -104,7 +115,7 @@ static void answer_status(struct raft_http_call *call)
     add_members(json, &status.core.config);
     add_differences(call, json);
     raft_json_add_string(json, "cause",
-                         text != NULL ? text : find_doubt(server, status.core.leader));
+                         text != NULL ? text : find_doubt(server, status.core.leader, words));
     raft_http_answer_json(call, 200, json);
 }
 
@@ -115,8 +126,9 @@ static void answer_health(struct raft_http_call *call)
     const struct raft_server *server = call->http->server;
     struct raft_node_status status;
     struct raft_shm_cause cause;
+    char words[RAFT_NODE_WAIT_TEXT];
     raft_node_status(server->node, &status);
-    const char *doubt = find_doubt(server, status.core.leader);
+    const char *doubt = find_doubt(server, status.core.leader, words);
     const char *text = find_cause(server, &cause);
     const char *reason = status.core.leader == 0                  ? "there is no leader"
                          : status.core.disk_full                  ? "no room on the disk"

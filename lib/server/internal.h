@@ -93,8 +93,8 @@ void raft_server_publish_init(struct raft_server_publisher *publisher, struct ra
 /* Right after raft_node_start: checks that the recovered state keeps what the former process of
  * this node promised, by the table. RAFT_CORRUPT: its data was lost or replaced, and it must not
  * vote. */
-enum raft_error raft_server_publish_check(const struct raft_server_publisher *publisher,
-                                          char *message, size_t message_bytes) RAFT_MUST_USE;
+enum raft_error raft_server_publish_check(struct raft_server_publisher *publisher, char *message,
+                                          size_t message_bytes) RAFT_MUST_USE;
 /* At the end of each turn: writes the record if something changed or the record is old. */
 void raft_server_publish(struct raft_server_publisher *publisher, raft_time now);
 void raft_server_publish_exit(struct raft_server_publisher *publisher, enum raft_shm_exit reason);
@@ -113,7 +113,12 @@ void raft_server_marks_init(struct raft_server *server);
 /* differences.c: observes the node, and reports states that differ. */
 void raft_server_differences_init(struct raft_server *server);
 /* Once the node has loaded its log. */
-void raft_server_differences_start(struct raft_server *server);
+/* Returns an error if the stored members contradict the given ones. */
+enum raft_error raft_server_differences_start(struct raft_server *server, char *message,
+                                              size_t message_bytes) RAFT_MUST_USE;
+/* server.c: reports the first unhandled error to the error file and the app. */
+void raft_server_end_unhandled(struct raft_server *server, enum raft_server_trouble trouble,
+                               enum raft_error error, const char *text);
 /* As raft_node_differences(), which is only right if nobody has edited a node by hand. */
 uint32_t raft_server_differences(const struct raft_server *server,
                                  struct raft_node_difference list[RAFT_NODES_MAX]);

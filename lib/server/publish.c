@@ -5,6 +5,7 @@
 
 #include "comms/datagram.h"
 #include "comms/endpoint.h"
+#include "node/wait.h"
 #include "server/internal.h"
 #include "shm/timers.h"
 
@@ -230,10 +231,10 @@ static bool is_only_voter(const struct raft_status *status)
            (raft_config_flags(&status->config, status->id) & voter) != 0;
 }
 
-enum raft_error raft_server_publish_check(const struct raft_server_publisher *publisher,
-                                          char *message, size_t message_bytes)
+enum raft_error raft_server_publish_check(struct raft_server_publisher *publisher, char *message,
+                                          size_t message_bytes)
 {
-    const struct raft_shm_node *promised = &publisher->record;
+    struct raft_shm_node *promised = &publisher->record;
     struct raft_node_status status;
     raft_node_status(publisher->node, &status);
     if (status.core.lost.index != 0 && is_only_voter(&status.core)) {
@@ -243,6 +244,11 @@ enum raft_error raft_server_publish_check(const struct raft_server_publisher *pu
                        promised->id, (unsigned long long)status.core.last + 1,
                        (unsigned long long)status.core.lost.index);
         return RAFT_CORRUPT;
+    }
+    if (status.core.term == 0 && raft_node_is_stranger(publisher->node)) {
+        promised->promised_term = 0; /* Those were the promises of another folder. */
+        promised->promised_vote = 0;
+        promised->promised_index = 0;
     }
     bool is_same_term = status.core.term == promised->promised_term;
     bool is_vote_kept = promised->promised_vote == 0 || status.core.vote == promised->promised_vote;

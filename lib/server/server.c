@@ -132,9 +132,8 @@ static void read_signals(void *context)
 
 /* -- what the log's thread finished -------------------------------------------------------------*/
 
-/* Reports the first unhandled error to the error file and the app. */
-static void end_unhandled(struct raft_server *server, enum raft_server_trouble trouble,
-                          enum raft_error error, const char *text)
+void raft_server_end_unhandled(struct raft_server *server, enum raft_server_trouble trouble,
+                               enum raft_error error, const char *text)
 {
     if (!server->is_lost) {
         server->is_lost = true;
@@ -155,7 +154,7 @@ static void note_failed(void *context, enum raft_error error)
     const char *why = raft_folder_explain(raft_log_folder(server->options.log), error);
     (void)snprintf(text, sizeof text, "the log failed: %s", why);
     raft_errors_say(server->errors, RAFT_LINE_ERROR, "%s", text);
-    end_unhandled(server, RAFT_TROUBLE_LOG_FAILED, error, text);
+    raft_server_end_unhandled(server, RAFT_TROUBLE_LOG_FAILED, error, text);
     raft_server_stop(server, error == RAFT_CORRUPT   ? RAFT_SHM_EXIT_CORRUPT
                              : error == RAFT_INVALID ? RAFT_SHM_EXIT_INVARIANT
                                                      : RAFT_SHM_EXIT_IO);
@@ -353,8 +352,10 @@ static enum raft_error start_server(struct raft_server *server, char *message, s
         return raft_errors_fail(message, message_bytes, error, "cannot start the node: %s", why);
     }
     raft_server_changes_start(server);
-    raft_server_differences_start(server);
-    error = raft_server_publish_check(&server->publisher, message, message_bytes);
+    error = raft_server_differences_start(server, message, message_bytes);
+    if (error == RAFT_OK) {
+        error = raft_server_publish_check(&server->publisher, message, message_bytes);
+    }
     if (error != RAFT_OK) {
         return error;
     }
@@ -385,7 +386,7 @@ enum raft_error raft_server_start(struct raft_server *server, char *message, siz
     server->started = true;
     enum raft_error error = start_server(server, message, message_bytes);
     if (error != RAFT_OK) {
-        end_unhandled(server, RAFT_TROUBLE_START_FAILED, error, message);
+        raft_server_end_unhandled(server, RAFT_TROUBLE_START_FAILED, error, message);
         server->stopping = true; /* There is nothing to run: raft_server_run returns at once. */
         server->exit_code = (int)raft_server_exit_code(error);
         raft_mailbox_close(server->mailbox);

@@ -3,7 +3,8 @@
  * The fault injector. Each kind of fault is injected again and again, with times and choices from a
  * stream of its own. All nodes may be down at once. But a disk is destroyed only if a quorum of
  * every configuration that may come into force keeps its disks, because lost entries never return.
- * A disk may lose a part of any log that still exists elsewhere.
+ * Where disks have ids, its node comes back empty. A disk may lose a part of any log that still
+ * exists elsewhere.
  *
  * Choice 0 is a calm one here too: the fault is left out, and the next one is far away.
  */
@@ -37,6 +38,7 @@ static void act_transfer(struct raft_sim *sim);
 static void act_campaign(struct raft_sim *sim);
 static void act_snapshot(struct raft_sim *sim);
 static void halt(struct raft_sim *sim, enum raft_sim_fault fault);
+static bool may_empty(struct raft_sim *sim, raft_id id);
 static bool may_lose(const struct raft_sim *sim, raft_id id);
 static void plan_next(struct raft_sim *sim, enum raft_sim_fault fault);
 static void plan_end(struct raft_sim *sim, enum raft_sim_fault fault, raft_id id, raft_time after);
@@ -321,9 +323,30 @@ static void act_rot(struct raft_sim *sim)
 static void act_wipe(struct raft_sim *sim)
 {
     raft_id id = raft_sim_inject_target(sim, RAFT_SIM_FAULT_WIPE);
-    if (may_lose(sim, id)) {
-        raft_sim_lose_disk(sim, id);
+    if (!raft_sim_is_founded(sim)) {
+        if (may_lose(sim, id)) {
+            raft_sim_lose_disk(sim, id);
+        }
+        return;
     }
+    /* Disks are lost together too, mostly those of founders. */
+    uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_WIPE);
+    for (uint64_t more = raft_sim_below(sim, stream, 3); id != 0; id = (raft_id)more--) {
+        if (id <= sim->started_max && may_empty(sim, id)) {
+            raft_sim_wipe(sim, id);
+            raft_sim_inject_crash(sim, id);
+        }
+    }
+}
+
+/* Empty founders that hear no other node found a cluster. That is what they are for. */
+static bool may_empty(struct raft_sim *sim, raft_id id)
+{
+    uint64_t bit = UINT64_C(1) << (id - 1);
+    uint64_t lost = raft_sim_gone(sim) | raft_sim_repairing(sim) | raft_sim_strangers(sim);
+    bool is_heard = sim->workload.is_connected && (raft_sim_members(sim) & bit) != 0;
+    return (raft_sim_gone(sim) & bit) == 0 && raft_audit_can_go_on(sim->audit, ~(lost | bit)) &&
+           (is_heard || !raft_sim_could_found(sim, id));
 }
 
 static void act_hang(struct raft_sim *sim)
@@ -342,7 +365,7 @@ static void act_decay(struct raft_sim *sim)
     raft_id id = raft_sim_inject_target(sim, RAFT_SIM_FAULT_DECAY);
     const struct raft_sim_process *process = raft_sim_process(sim, id);
     uint64_t count = 1 + raft_sim_below(sim, stream, UINT64_C(2) << raft_sim_below(sim, stream, 8));
-    uint64_t left = ~raft_sim_gone(sim);
+    uint64_t left = ~(raft_sim_gone(sim) | raft_sim_strangers(sim));
     if ((left >> (id - 1) & 1) == 0) {
         return;
     }
@@ -391,7 +414,7 @@ static void act_snapshot(struct raft_sim *sim)
 /* The nodes that have lost nothing must still be able to go on without this one. */
 static bool may_lose(const struct raft_sim *sim, raft_id id)
 {
-    uint64_t gone = raft_sim_gone(sim) | raft_sim_repairing(sim);
+    uint64_t gone = raft_sim_gone(sim) | raft_sim_repairing(sim) | raft_sim_strangers(sim);
     uint64_t bit = UINT64_C(1) << (id - 1);
     return (gone & bit) == 0 && raft_audit_can_go_on(sim->audit, ~(gone | bit));
 }

@@ -62,6 +62,7 @@ struct raft_sim {
     struct raft_sim_workload workload;
     bool healed;         /* no more faults are injected */
     raft_id started_max; /* the highest id that was ever started */
+    raft_index named;    /* the newest committed configuration that names disks; 0 = none */
     struct raft_audit *audit;
     struct raft_sim_counts counts;
     struct raft_breaks breaks;
@@ -139,6 +140,17 @@ void raft_sim_lose_disk(struct raft_sim *sim, raft_id id);
 void raft_sim_lose_entries(struct raft_sim *sim, raft_id id, raft_index first);
 /* Crashes the processes that died within the present step. */
 void raft_sim_remove_dead(struct raft_sim *sim);
+
+/* folders.c: sets the options about the founding for a node's next life. */
+void raft_sim_folders_fill(struct raft_sim_process *process, struct raft_node_options *options);
+/* Notes a configuration that a node has applied. */
+void raft_sim_folders_applied(struct raft_sim *sim, const struct raft_entry *entry);
+/* Whether a node whose disk is lost can come back. */
+bool raft_sim_is_founded(const struct raft_sim *sim);
+/* Returns the nodes whose disks have no vote yet, although they may be voters by their ids. */
+uint64_t raft_sim_strangers(const struct raft_sim *sim);
+/* Whether so many founders would be empty without this node's disk that they could found again. */
+bool raft_sim_could_found(const struct raft_sim *sim, raft_id id);
 
 /* app.c: wraps a node's own app (owned) and notes what it ran. */
 struct raft_app *raft_sim_app_create(const struct raft_sim_options *options, raft_id id,

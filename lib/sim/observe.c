@@ -3,6 +3,7 @@
  * Reports what a node does: as events to the checkers, as lines to the trace, and as numbers to the
  * hash of the run.
  */
+#include "node/wait.h"
 #include "sim/internal.h"
 
 typedef unsigned long long ull;
@@ -188,6 +189,7 @@ static void on_applied(void *context, const struct raft_entry *entry, uint64_t d
         .result = process->run.result,
     };
     raft_sim_report(process, &event);
+    raft_sim_folders_applied(process->sim, entry);
 }
 
 /* The checker of the state machine knows more, but a real cluster has only this. */
@@ -196,8 +198,32 @@ static void on_differs(void *context, const struct raft_node_difference *differe
     struct raft_sim *sim = ((struct raft_sim_process *)context)->sim;
     char text[RAFT_NODE_DIFFERENCE_TEXT];
     raft_node_difference_text(difference, text, sizeof text);
-    if (!sim->options.forged) {
+    if (difference->heals && raft_sim_process(sim, difference->node)->facts->wipes > 0) {
+        raft_sim_trace(sim, RAFT_SIM_WHY, 0, "%s", text);
+    } else if (!sim->options.forged) {
         raft_audit_fail(sim->audit, "%s", text);
+    }
+}
+
+static void on_failed(void *context, enum raft_error error, const char *why)
+{
+    const struct raft_sim_process *process = context;
+    (void)error;
+    if (!process->sim->options.forged && process->sim->audit->without != UINT32_MAX) {
+        raft_audit_fail(process->sim->audit, "n%u ends: %s", process->id, why);
+    }
+}
+
+static void on_waits(void *context, const struct raft_node_wait *wait)
+{
+    struct raft_sim_process *process = context;
+    char text[RAFT_NODE_WAIT_TEXT];
+    raft_node_wait_text(wait, text, sizeof text);
+    if (wait->kind == RAFT_WAIT_FOREIGN && process->sim->audit->without != UINT32_MAX) {
+        raft_audit_fail(process->sim->audit, "n%u has found a second cluster: %s", process->id,
+                        text);
+    } else if (wait->kind != RAFT_WAIT_NOTHING) {
+        raft_sim_trace(process->sim, RAFT_SIM_WHY, process->id, "%s", text);
     }
 }
 
@@ -229,6 +255,8 @@ void raft_sim_observe(struct raft_sim_process *process)
         .applied = on_applied,
         .differs = on_differs,
         .removed = on_removed,
+        .waits = on_waits,
+        .failed = on_failed,
     };
     raft_node_observe(process->node, &process->observer);
 }

@@ -112,21 +112,6 @@ const char *raft_sim_edit(struct raft_sim *sim, raft_id id, const struct raft_ed
     return refusal;
 }
 
-void raft_sim_wipe(struct raft_sim *sim, raft_id id)
-{
-    struct raft_sim_process *process = raft_sim_process(sim, id);
-    raft_sim_crash(sim, id, 0);
-    raft_sim_disk_finish(&process->disk);
-    process->disk = (struct raft_sim_disk){.log = NULL};
-    raft_sim_disk_init(&process->disk, sim, id);
-    raft_chain_truncate(&process->facts->disk.chain, 1);
-    process->facts->disk.term = 0;
-    process->facts->disk.vote = 0;
-    process->facts->disk.commit = 0;
-    sim->audit->without = UINT32_MAX; /* It has forgotten what it promised. */
-    raft_sim_trace(sim, RAFT_SIM_WORLD, id, "loses its store");
-}
-
 void raft_sim_settle(struct raft_sim *sim)
 {
     if (sim->has_dead) {

@@ -104,7 +104,7 @@ bool raft_sim_timer_pause(struct raft_sim *sim, raft_id id, const char *name);
 bool raft_sim_timer_resume(struct raft_sim *sim, raft_id id, const char *name);
 
 /* Ends a node and empties its disk. raft_sim_start() starts it again as a node without memory, and
- * the leader sends it the whole log. The checkers end. */
+ * the leader sends it the whole log. The checkers end, unless disks have ids (options.founding). */
 void raft_sim_wipe(struct raft_sim *sim, raft_id id);
 
 #endif

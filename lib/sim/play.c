@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "sim/internal.h"
 #include "sim/past.h"
 
 /* After so many election timeouts a leader whose disk hangs has left, and another one works. */
@@ -265,7 +266,7 @@ static uint64_t draw_quorum(struct raft_sim *sim, struct raft_sim_choices *choic
     uint32_t stream = raft_sim_stream(RAFT_SIM_STREAM_SWARM, 1);
     uint64_t left = find_all(sim);
     uint32_t nodes = raft_sim_nodes(sim);
-    uint64_t rest = last != 0 ? left & UINT64_C(1) << (last - 1) : 0;
+    uint64_t rest = (last != 0 ? UINT64_C(1) << (last - 1) : 0) | raft_sim_strangers(sim);
     raft_id ids[RAFT_NODES_MAX];
     uint32_t count = 0;
     uint64_t quorum = 0;

@@ -147,7 +147,6 @@ void raft_sim_remove_dead(struct raft_sim *sim)
     }
 }
 
-/* A node whose disk is lost must not come back under its id: it has forgotten its promises. */
 void raft_sim_lose_disk(struct raft_sim *sim, raft_id id)
 {
     raft_sim_crash(sim, id, 0);
@@ -402,6 +401,7 @@ static void build_node(struct raft_sim_process *process)
     if (process->id <= voters) {
         raft_config_voters(&options.config, voters);
     }
+    raft_sim_folders_fill(process, &options);
     process->wire = raft_comms_memory_create(process->id, raft_sim_network_send, process);
     const struct raft_comms_fault_options faults = {.self = process->id,
                                                     .faults = &process->sim->faults,

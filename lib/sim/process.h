@@ -57,6 +57,7 @@ struct raft_sim_process {
     bool dead;         /* it died within the present step: no effect leaves it any more */
     bool killed;       /* by a breakpoint: it does not restart by itself */
     bool gone;         /* its disk is lost: it never comes back */
+    uint64_t named;    /* the disk that has its vote, by the newest committed configuration */
     bool was_member;   /* by a committed configuration .. */
     raft_index joined; /* .. of which this is the first one */
     uint32_t seen;     /* substates since the story's last command, one bit each */

@@ -82,6 +82,7 @@ struct raft_sim_options {
     struct raft_app *(*app)(void *context, raft_id id); /* makes a node's app; NULL = kv */
     void *app_context;
     bool forwards; /* as in raft_node_options */
+    enum raft_sim_founding founding;
 };
 
 /* T 100 ms, heartbeats each 10 ms, pre-vote and check-quorum on, 1 ms network and disk. */

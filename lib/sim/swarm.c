@@ -9,6 +9,8 @@
 
 enum { MS = 1000, SECOND = 1000 * 1000, SLOW_PAUSE = 300 * 1000, SPARES = 6 };
 
+#define BIT(fault) (UINT64_C(1) << RAFT_SIM_FAULT_##fault)
+
 static uint64_t choose(struct raft_sim_swarm *swarm, uint64_t n);
 static uint64_t spread(struct raft_sim_swarm *swarm, uint64_t least, uint64_t doublings);
 static uint64_t spread_down(struct raft_sim_swarm *swarm, uint64_t least, uint64_t doublings);
@@ -22,6 +24,8 @@ static void draw_workload(struct raft_sim_swarm *swarm);
 static void rest_clients(struct raft_sim_swarm *swarm);
 static void draw_apart(struct raft_sim_swarm *swarm, enum raft_sim_fault fault, uint64_t faults);
 static void draw_figure8(struct raft_sim_swarm *swarm);
+static void draw_founding(struct raft_sim_swarm *swarm);
+static void keep_faults(struct raft_sim_swarm *swarm, uint64_t faults);
 static raft_time draw_start(struct raft_sim_swarm *swarm);
 static uint32_t draw_share(struct raft_sim_swarm *swarm, enum raft_sim_fault fault, uint32_t most);
 static bool has(const struct raft_sim_swarm *swarm, enum raft_sim_fault fault);
@@ -45,18 +49,20 @@ void raft_sim_swarm_draw(struct raft_sim_swarm *swarm, struct raft_sim_choices *
     draw_apart(swarm, RAFT_SIM_FAULT_HANG, faults);
     draw_figure8(swarm);
     swarm->options.compares = choose(swarm, 2) == 1;
+    draw_founding(swarm);
 }
 
 void raft_sim_swarm_text(const struct raft_sim_swarm *swarm, char *text, size_t bytes)
 {
     const struct raft_sim_options *options = &swarm->options;
-    int length = snprintf(text, bytes, "T %u ms, net %u..%u us, disk ..%u us, %u clients%s%s%s%s:",
-                          (unsigned)(options->election_timeout / MS), (unsigned)options->delay_min,
-                          (unsigned)options->delay_max, (unsigned)options->disk_max,
-                          swarm->workload.clients, options->pre_vote ? "" : ", no prevote",
-                          options->check_quorum ? "" : ", no checkquorum",
-                          options->lease_reads ? ", leases" : "",
-                          swarm->workload.bursts_permille > 0 ? ", bursts" : "");
+    int length = snprintf(
+        text, bytes, "T %u ms, net %u..%u us, disk ..%u us, %u clients%s%s%s%s, founding %s:",
+        (unsigned)(options->election_timeout / MS), (unsigned)options->delay_min,
+        (unsigned)options->delay_max, (unsigned)options->disk_max, swarm->workload.clients,
+        options->pre_vote ? "" : ", no prevote", options->check_quorum ? "" : ", no checkquorum",
+        options->lease_reads ? ", leases" : "",
+        swarm->workload.bursts_permille > 0 ? ", bursts" : "",
+        raft_sim_founding_name(options->founding));
     for (uint32_t fault = 0; fault < RAFT_SIM_FAULT_COUNT; fault++) {
         if (length >= 0 && (size_t)length < bytes && (swarm->faults >> fault & 1) != 0) {
             length += snprintf(text + length, bytes - (size_t)length, " %s",
@@ -259,8 +265,7 @@ static void draw_figure8(struct raft_sim_swarm *swarm)
         choose(swarm, 4) != 3) {
         return;
     }
-    swarm->faults &= UINT64_C(1) << RAFT_SIM_FAULT_LEADERS | UINT64_C(1)
-                                                                 << RAFT_SIM_FAULT_PARTITION;
+    keep_faults(swarm, BIT(LEADERS) | BIT(PARTITION));
     swarm->options.pre_vote = false;
     swarm->options.check_quorum = false;
     swarm->options.lease_reads = false;
@@ -268,12 +273,43 @@ static void draw_figure8(struct raft_sim_swarm *swarm)
     swarm->options.delay_max = spread(swarm, UINT64_C(5) * MS, 2);
     swarm->limits.batch_max = 1;
     rest_clients(swarm);
+    swarm->workload.short_leaders_permille = 800;
+}
+
+/* Founders that ask each other begin without a log. In some worlds with lost disks all
+ * nodes hear each other, and only there may most founders be empty at once. */
+static void draw_founding(struct raft_sim_swarm *swarm)
+{
+    struct raft_sim_options *options = &swarm->options;
+    options->founding = (enum raft_sim_founding)choose(swarm, RAFT_SIM_FOUNDING_COUNT);
+    bool asks = options->founding == RAFT_SIM_FOUNDING_MAJORITY ||
+                options->founding == RAFT_SIM_FOUNDING_ALL;
+    if (choose(swarm, 3) == 2 && asks && has(swarm, RAFT_SIM_FAULT_WIPE) &&
+        has(swarm, RAFT_SIM_FAULT_MEMBER)) {
+        keep_faults(swarm, BIT(WIPE) | BIT(MEMBER) | BIT(REORDER) | BIT(DUPLICATE) | BIT(TRANSFER) |
+                               BIT(CAMPAIGN) | BIT(SNAPSHOT) | BIT(CLIENT));
+        options->loss_permille = 0;
+        options->far_permille = 0;
+        options->corrupt_permille = 0;
+        options->stale_permille = 0;
+        options->mtu_permille = 0;
+        swarm->workload.short_leaders_permille = 0;
+        swarm->workload.splits_permille = 0;
+        swarm->workload.is_connected = true;
+    }
+    if (asks && has(swarm, RAFT_SIM_FAULT_START)) {
+        swarm->faults &= ~BIT(START);
+    }
+}
+
+static void keep_faults(struct raft_sim_swarm *swarm, uint64_t faults)
+{
+    swarm->faults &= faults;
     for (uint32_t fault = 0; fault < RAFT_SIM_FAULT_COUNT; fault++) {
         if (!has(swarm, (enum raft_sim_fault)fault)) {
             swarm->workload.periods[fault] = 0;
         }
     }
-    swarm->workload.short_leaders_permille = 800;
 }
 
 /* Returns 0 if the fault was not drawn, else 1 .. most per thousand. */

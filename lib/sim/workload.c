@@ -20,6 +20,14 @@ const char *raft_sim_fault_name(enum raft_sim_fault fault)
     return names[fault];
 }
 
+const char *raft_sim_founding_name(enum raft_sim_founding founding)
+{
+#define X(name, text) text,
+    static const char *const names[RAFT_SIM_FOUNDING_COUNT] = { RAFT_SIM_FOUNDINGS(X) };
+#undef X
+    return names[founding];
+}
+
 void raft_sim_faults_text(uint64_t mask, char *text, size_t bytes)
 {
     if ((mask & all_faults) == all_faults || (mask & all_faults) == 0) {

@@ -33,7 +33,7 @@
     X(FULL, "full", "a disk is full")                                                              \
     X(IO, "io", "a write fails, which ends the process")                                           \
     X(ROT, "rot", "a bit flips on a disk, which ends the process for good")                        \
-    X(WIPE, "wipe", "a disk is lost, and its node with it")                                        \
+    X(WIPE, "wipe", "a disk is lost; its node comes back empty, or never")                         \
     X(TRANSFER, "transfer", "leadership is handed over")                                           \
     X(CAMPAIGN, "campaign", "a node is told to time out now")                                      \
     X(SNAPSHOT, "snapshot", "snapshots are taken that keep few entries or many")                   \
@@ -60,6 +60,24 @@ void raft_sim_faults_text(uint64_t mask, char *text, size_t bytes);
  * with the reason in message, if it is no such list. */
 bool raft_sim_faults_parse(const char *text, uint64_t *mask, char *message, size_t message_bytes);
 
+/* How a world begins. In all but the first, a voter is a disk: a node whose disk is lost comes back
+ * empty, and gets its vote again. */
+#define RAFT_SIM_FOUNDINGS(X)                                                                      \
+    X(NONE, "none")         /* as before version 0.3: disks have no ids */                         \
+    X(GIVEN, "given")       /* as under raftctl up */                                              \
+    X(MAJORITY, "majority") /* these two: see enum raft_founding */                                \
+    X(ALL, "all")                                                                                  \
+    X(UPGRADE, "upgrade") /* as none; a node with entries gets an id when it restarts */
+
+enum raft_sim_founding {
+#define X(name, text) RAFT_SIM_FOUNDING_##name,
+    RAFT_SIM_FOUNDINGS(X)
+#undef X
+        RAFT_SIM_FOUNDING_COUNT
+};
+
+const char *raft_sim_founding_name(enum raft_sim_founding founding);
+
 struct raft_sim_workload {
     uint32_t clients;
     raft_time client_timeout;  /* then a command is sent again */
@@ -72,6 +90,7 @@ struct raft_sim_workload {
     raft_time periods[RAFT_SIM_FAULT_COUNT]; /* mean time between two injections; 0 = never */
     uint32_t short_leaders_permille;         /* leaders that crash soon after their election */
     uint32_t splits_permille; /* leaders that are cut off from some at their election */
+    bool is_connected;        /* no fault keeps running nodes from hearing each other in time */
 };
 
 #endif

@@ -188,7 +188,7 @@ static bool are_founders_fine(const struct raft_spec *spec)
 {
     raft_id former = 0;
     for (uint32_t i = 0; i < spec->founders_count; i++) {
-        if (spec->founders[i] <= former || spec->founders[i] >= spec->next_id) {
+        if (spec->founders[i] <= former) {
             return false;
         }
         former = spec->founders[i];
@@ -243,7 +243,7 @@ enum raft_error raft_spec_check(const struct raft_spec *spec, char *message, siz
         }
     }
     if (!are_founders_fine(spec)) {
-        snprintf(message, message_bytes, "founders: expected 1 to 63 ascending ids below next_id");
+        snprintf(message, message_bytes, "founders: expected 1 to 63 ascending ids");
         return RAFT_INVALID;
     }
     return RAFT_OK;

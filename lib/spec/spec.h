@@ -15,6 +15,7 @@
 #include "base/error.h"
 #include "comms/comms.h"
 #include "faults/link.h"
+#include "raft/config.h"
 #include "raft/raft.h"
 
 /* The part of a node in the newest committed configuration that the supervisor knows. */
@@ -88,6 +89,9 @@ struct raft_spec {
     raft_id next_id; /* ids are never reused */
     raft_id founders[RAFT_NODES_MAX]; /* the configuration at index 0; ascending */
     uint32_t founders_count;
+    enum raft_founding founding; /* of nodes without a supervisor */
+    uint64_t
+        founded; /* the id of the founding, if `up` has made the cluster; 0 = the nodes choose */
     raft_index members_index; /* index of the configuration in nodes[].member */
     uint32_t nodes_count;
     struct raft_spec_node nodes[RAFT_NODES_MAX];

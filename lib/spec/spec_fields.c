@@ -20,6 +20,12 @@ static const char *const transports[] = {
 #undef X
         NULL,
 };
+static const char *const foundings[] = {
+#define X(name, text) text,
+    RAFT_FOUNDINGS(X)
+#undef X
+        NULL,
+};
 static const char *const stored_restarts[] = {"no", "crash", NULL};
 
 static const struct raft_field id_rows[] = {{.kind = RAFT_FIELD_NUMBER,
@@ -84,6 +90,9 @@ static const struct raft_field rows[] = {
      .wanted = "a number"},
     {"founders", RAFT_FIELD_LIST, IN_STORE, 0, 0, LIST(founders), 1, RAFT_NODES_MAX, .rows = &ids,
      .wanted = "1 to 63 ids"},
+    {"founding", RAFT_FIELD_WORD, IN_BOTH, 0, RAFT_SPEC_GIVEN_FOUNDING, SPEC(founding),
+     .words = foundings, .wanted = "majority, all or never"},
+    {"founded", RAFT_FIELD_HEX, IN_STORE, 0, 0, SPEC(founded)},
     {"members_index", RAFT_FIELD_NUMBER, IN_STORE, 0, 0, SPEC(members_index), 0, INT64_MAX,
      .wanted = "a number"},
     {"nodes", RAFT_FIELD_LIST, IN_STORE, IN_STORE, 0, LIST(nodes), 1, RAFT_NODES_MAX,

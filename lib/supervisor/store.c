@@ -4,33 +4,51 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-static bool has_store(const struct raft_supervisor *supervisor)
+/* A node that has never run counts as one with a store. A program has any files in its folder. */
+static bool has_store(const struct raft_supervisor *supervisor, raft_id id)
 {
-    bool is_found = false;
-    for (uint32_t i = 0; !is_found && i < supervisor->children_count; i++) {
-        char path[PATH_MAX];
-        raft_paths_node_data(&supervisor->paths, supervisor->children[i].id, path, sizeof path);
-        is_found = access(path, F_OK) == 0;
+    char folder[PATH_MAX];
+    char path[PATH_MAX + 16];
+    struct stat about;
+    raft_paths_node_new(&supervisor->paths, id, path, sizeof path);
+    if (access(path, F_OK) == 0) {
+        return true;
     }
-    return is_found;
+    bool is_program = supervisor->spec.program[0] != '\0';
+    raft_paths_node_data(&supervisor->paths, id, folder, sizeof folder);
+    snprintf(path, sizeof path, "%s%s", folder, is_program ? "" : "/data.mdb");
+    return stat(path, &about) == 0 ? is_program || about.st_size > 0 : errno != ENOENT;
 }
 
-/* A node without its store has forgotten its votes: if it came back, it could vote twice in a term.
- */
+/* One of our nodes starts empty if a majority of the voters can send it the entries. A program has
+ * forgotten its votes, and could vote twice in a term. */
 bool raft_store_is_lost(const struct raft_supervisor *supervisor, struct raft_child *child)
 {
+    const struct raft_spec *spec = &supervisor->spec;
     char path[PATH_MAX];
-    raft_paths_node_new(&supervisor->paths, child->id, path, sizeof path);
-    if (access(path, F_OK) == 0) {
+    uint32_t voters = 0;
+    uint32_t kept = 0;
+    if (has_store(supervisor, child->id)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        if (spec->nodes[i].member == RAFT_SPEC_VOTER) {
+            voters++;
+            kept += has_store(supervisor, spec->nodes[i].id);
+        }
+    }
+    if (2 * kept > voters && spec->program[0] == '\0') {
         return false;
     }
     raft_paths_node_data(&supervisor->paths, child->id, path, sizeof path);
-    if (access(path, F_OK) == 0 || errno != ENOENT) {
-        return false;
-    }
-    if (has_store(supervisor)) {
+    if (kept > 0 && 2 * kept <= voters) {
+        snprintf(child->failure, sizeof child->failure,
+                 "its store is gone, and only %u of %u voters have theirs: put %.120s back", kept,
+                 voters, path);
+    } else if (kept > 0) {
         snprintf(child->failure, sizeof child->failure,
                  "its store is gone: put %.120s back, or let a new node take its place (raftctl "
                  "member replace n%u)",

@@ -113,6 +113,7 @@ static void take_node(struct raft_live *live, const struct raft_shm *shm, uint32
                                         .promised_vote = node.promised_vote,
                                         .promised_index = node.promised_index,
                                         .vote = node.vote,
+                                        .boots = node.boots,
                                         /* disk_full hides the substate. */
                                         .is_repairing = node.substate == RAFT_SUBSTATE_REPAIRING ||
                                                         node.disk_full != 0};

@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Keeps the label of this node's log, and the folders that the configurations name.
+ */
+#include <stdio.h>
+
+#include "base/hash.h"
+#include "node/internal.h"
+
+enum { TERM_MASK = 0xffff };
+
+static bool carries_stamps(const struct raft_serializer *serializer);
+static void take_configs(struct raft_node *node, const struct raft_config_at *committed,
+                         const struct raft_config_at *newest);
+static void find_named(const struct raft_node *node, const struct raft_config_at *at,
+                       struct raft_named *named);
+static bool names_other(const struct raft_node *node, const struct raft_named *named);
+static void name_all(struct raft_node *node, const struct raft_config *config,
+                     const struct raft_named *former);
+static void end_loss(struct raft_node *node, const struct raft_config_at *newest);
+static void fail(struct raft_node *node, enum raft_error error, const char *why);
+
+uint64_t raft_founding_make(uint64_t random, raft_term term)
+{
+    return (random | (TERM_MASK + 1)) / (TERM_MASK + 1) * (TERM_MASK + 1) +
+           (term == 0 ? 0 : 1 + term % TERM_MASK);
+}
+
+raft_term raft_founding_term(uint64_t founding)
+{
+    return founding & TERM_MASK;
+}
+
+uint64_t raft_folder_derive(uint64_t founding, raft_id id)
+{
+    return raft_hash_u64(founding, id) | 1;
+}
+
+enum raft_error raft_node_folders_open(struct raft_node *node)
+{
+    const struct raft_node_options *options = &node->options;
+    struct raft_log_label *label = &node->folders.label;
+    if (options->folder == 0 || !options->compares || !carries_stamps(node->ports.serializer)) {
+        return RAFT_OK;
+    }
+    label->founding = options->founded;
+    label->folder = options->founded != 0 ? raft_folder_derive(options->founded, options->core.id)
+                                          : options->folder;
+    return raft_log_label(node->ports.log, label);
+}
+
+void raft_node_folders_load(struct raft_node *node, const struct raft_event *start)
+{
+    const struct raft_config_at first = {start->start.config_index, *start->start.config};
+    const struct raft_config_at *committed = &first;
+    const struct raft_config_at *newest = &first;
+    node->folders.has_entries = start->start.last > 0 || start->start.lost.index > 0;
+    for (uint32_t i = 0; i < start->start.configs_count; i++) {
+        newest = &start->start.configs[i];
+        committed = newest->index <= start->start.commit ? newest : committed;
+    }
+    take_configs(node, committed, newest);
+    raft_node_founding_begin(node);
+}
+
+enum raft_standing raft_node_folders_begin_step(struct raft_node *node)
+{
+    struct raft_node_folders *folders = &node->folders;
+    enum raft_standing standing = RAFT_STANDING_NORMAL;
+    if (folders->abstains || folders->has_failed) {
+        standing = RAFT_STANDING_ABSTAINS;
+    } else if (node->founding.is_ordered) {
+        standing = RAFT_STANDING_FOUNDS;
+    } else if (folders->label.folder != 0 && !folders->has_entries &&
+               folders->named.founding == 0) {
+        standing = raft_node_founding_standing(node);
+    }
+    folders->is_naming = standing == RAFT_STANDING_FOUNDS;
+    return standing;
+}
+
+/* A founding that is not in the label, and a loss, end with a commit. */
+void raft_node_folders_update(struct raft_node *node)
+{
+    struct raft_node_folders *folders = &node->folders;
+    struct raft_config_at committed;
+    struct raft_config_at newest;
+    if (folders->label.folder == 0 ||
+        (!folders->is_stale && folders->named.founding == folders->label.founding &&
+         node->emptied.node == 0)) {
+        return;
+    }
+    folders->is_stale = false;
+    if (raft_config_at(node->core, node->commit, &committed) &&
+        raft_config_at(node->core, UINT64_MAX, &newest)) {
+        take_configs(node, &committed, &newest);
+        end_loss(node, &newest);
+    }
+}
+
+void raft_node_folders_name(struct raft_node *node, const struct raft_config *config,
+                            raft_index index)
+{
+    struct raft_node_folders *folders = &node->folders;
+    const struct raft_named former = folders->named;
+    if (folders->is_naming && former.founding == 0) {
+        uint64_t random = raft_hash_u64(node->options.folder, node->term);
+        folders->named.founding = raft_founding_make(random, index == 1 ? node->term : 0);
+    }
+    name_all(node, config, folders->is_naming ? NULL : &former);
+    node->founding.is_ordered = false;
+}
+
+/* A voter without a folder would count for nothing, and could keep its own entry from a commit. */
+void raft_node_folders_fit(struct raft_node *node, struct raft_config *target)
+{
+    const struct raft_named *named = &node->folders.named;
+    struct raft_config_at present;
+    if (named->founding == 0 || !raft_config_at(node->core, UINT64_MAX, &present)) {
+        return;
+    }
+    for (uint32_t i = 0; i < target->count && i < RAFT_NODES_MAX; i++) {
+        struct raft_member *member = &target->members[i];
+        if (member->id == node->options.core.id || raft_named_find(named, member->id) != NULL) {
+            continue;
+        }
+        struct raft_node_partner *partner = raft_node_partner(node, member->id);
+        if (raft_config_flags(&present.config, member->id) == 0) {
+            partner->counted = 0; /* of an earlier membership */
+        }
+        if (member->flags == RAFT_MEMBER_VOTER && partner->told == 0) {
+            member->flags = RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING;
+        }
+    }
+}
+
+bool raft_node_folders_settle(struct raft_node *node, uint64_t founding)
+{
+    struct raft_log_label label = {.founding = founding};
+    enum raft_error error =
+        node->folders.has_failed ? RAFT_IO : raft_log_label(node->ports.log, &label);
+    if (error == RAFT_OK) {
+        node->folders.label = label;
+        node->folders.is_stale = true;
+    } else if (error != RAFT_FULL) {
+        fail(node, RAFT_IO, "the log cannot store the id of the founding");
+    }
+    return error == RAFT_OK;
+}
+
+void raft_node_folders_contradicted(struct raft_node *node, raft_id leader, raft_index index)
+{
+    char why[RAFT_NODE_WAIT_TEXT];
+    (void)snprintf(why, sizeof why,
+                   "the leader n%u lacks entry %llu, which is committed here: the cluster has lost "
+                   "writes. Keep this data folder, and see raftctl-hosts(7)",
+                   leader, (unsigned long long)index);
+    if (node->folders.label.folder != 0) {
+        NOTIFY(node, failed, RAFT_CORRUPT, why);
+    }
+}
+
+bool raft_node_is_stranger(const struct raft_node *node)
+{
+    const struct raft_node_folders *folders = &node->folders;
+    const struct raft_named_voter *self = raft_named_find(&folders->named, node->options.core.id);
+    return folders->label.folder != 0 && (self == NULL || self->folder != folders->label.folder);
+}
+
+/* A program's own serializer may be older than stamps. */
+static bool carries_stamps(const struct raft_serializer *serializer)
+{
+    const struct raft_packet sent = {.message = {.type = RAFT_MESSAGE_TIMEOUT_NOW, .term = 1},
+                                     .stamp = {.folder = 1}};
+    struct raft_packet got = {.message.type = RAFT_MESSAGE_TIMEOUT_NOW};
+    struct raft_entry none;
+    uint8_t body[1024];
+    size_t bytes = serializer->ops->encode(serializer, &sent, body, sizeof body);
+    return bytes > 0 &&
+           serializer->ops->decode(serializer, (struct raft_span){body, bytes}, &got, &none, 1) ==
+               RAFT_OK &&
+           got.stamp.folder == sent.stamp.folder;
+}
+
+/* The new folder of a voter must not campaign before the former one has left for good: voters know
+ * a candidate by its id, and could vote for both. */
+static void take_configs(struct raft_node *node, const struct raft_config_at *committed,
+                         const struct raft_config_at *newest)
+{
+    struct raft_node_folders *folders = &node->folders;
+    struct raft_named before;
+    if (folders->label.folder == 0) {
+        return;
+    }
+    find_named(node, committed, &before);
+    if (folders->label.founding == 0 && before.founding != 0) {
+        (void)raft_node_folders_settle(node, before.founding); /* Else after the next step. */
+    }
+    find_named(node, newest, &folders->named);
+    if (node->founding.is_ordered) {
+        name_all(node, &newest->config, NULL);
+    }
+    bool is_voter = raft_named_find(&folders->named, node->options.core.id) != NULL;
+    folders->abstains = names_other(node, is_voter ? &folders->named : &before);
+}
+
+static void find_named(const struct raft_node *node, const struct raft_config_at *at,
+                       struct raft_named *named)
+{
+    uint64_t settled = node->folders.label.founding;
+    raft_notes_read_named(raft_notes_at(&node->notes, at->index), named);
+    bool is_derived = settled != 0 && named->founding == 0;
+    named->founding = settled != 0 ? settled : named->founding;
+    named->count = is_derived ? 0 : named->count;
+    for (uint32_t i = 0; is_derived && i < at->config.count; i++) {
+        const struct raft_member *member = &at->config.members[i];
+        if ((member->flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER)) != 0) {
+            named->voters[named->count++] =
+                (struct raft_named_voter){member->id, raft_folder_derive(settled, member->id)};
+        }
+    }
+}
+
+static bool names_other(const struct raft_node *node, const struct raft_named *named)
+{
+    const struct raft_named_voter *self = raft_named_find(named, node->options.core.id);
+    return self != NULL && self->folder != node->folders.label.folder;
+}
+
+/* A voter keeps its folder. A new one gets the folder whose progress the core has counted, if there
+ * is any. former NULL: all get the folders that they have told. */
+static void name_all(struct raft_node *node, const struct raft_config *config,
+                     const struct raft_named *former)
+{
+    struct raft_named *named = &node->folders.named;
+    named->count = 0;
+    for (uint32_t i = 0; named->founding != 0 && i < config->count; i++) {
+        raft_id id = config->members[i].id;
+        if ((config->members[i].flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER)) == 0) {
+            continue;
+        }
+        const struct raft_named_voter *kept = former != NULL ? raft_named_find(former, id) : NULL;
+        uint64_t folder = kept != NULL ? kept->folder : node->folders.label.folder;
+        if (kept == NULL && id != node->options.core.id) {
+            const struct raft_node_partner *partner = raft_node_partner(node, id);
+            folder = former != NULL && partner->counted != 0 ? partner->counted : partner->told;
+        }
+        named->voters[named->count++] = (struct raft_named_voter){id, folder};
+    }
+}
+
+/* The loss is over when this folder has the vote, or when the node is to have none. */
+static void end_loss(struct raft_node *node, const struct raft_config_at *newest)
+{
+    struct raft_node_difference *emptied = &node->emptied;
+    uint32_t flags = raft_config_flags(&newest->config, node->options.core.id);
+    emptied->heals = node->folders.label.founding != 0;
+    if (emptied->node != 0 && emptied->heals && node->commit >= emptied->lost &&
+        (!raft_node_is_stranger(node) || flags == RAFT_MEMBER_LEARNER)) {
+        emptied->is_over = true;
+        NOTIFY(node, differs, emptied);
+        *emptied = (struct raft_node_difference){.node = 0};
+        node->tells = RAFT_NODE_TELLS;
+    }
+}
+
+static void fail(struct raft_node *node, enum raft_error error, const char *why)
+{
+    if (!node->folders.has_failed) {
+        node->folders.has_failed = true;
+        NOTIFY(node, failed, error, why);
+    }
+}

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A voter is a data folder, and a cluster is founded once.
+ *
+ * Each log gets a random id when it is made, and each configuration names the folder of each voter.
+ * So for Raft a member is an id together with a folder. A node that comes back empty is a stranger
+ * under a known id: it grants no vote and its acknowledgements do not count. The leader takes the
+ * lost folder out of the voters, and the new one joins like a new member. These are ordinary
+ * changes of the members, so Raft's proofs hold. Nobody refuses a candidate or a leader for its
+ * folder.
+ *
+ * The first leader's first entry is the founding: it stores the founders, names the folders that
+ * this leader has heard, and has a random id. Once that id is committed, each node writes it into
+ * the label of its log, and takes nothing from nodes with another one.
+ *
+ * A configuration without names is from before the founding. With a founding in the label, it names
+ * the folders that raft_folder_derive() gives. A launcher that makes all logs gives them these ids,
+ * so it needs no entry. In any other cluster no folder has such an id, and so none has a vote
+ * there.
+ *
+ * A cluster of an earlier version has no founding. Its leader writes one when all members send
+ * stamps and have caught up.
+ *
+ * folders.c keeps the names, stamps.c checks packets against them, founding.c is the part of nodes
+ * without a leader. With options.folder 0, or a log or serializer that cannot do this, all of it is
+ * off, and the node acts as one of an earlier version.
+ */
+#ifndef RAFT_NODE_FOLDERS_H
+#define RAFT_NODE_FOLDERS_H
+
+#include "node/notes.h"
+#include "node/partner.h"
+#include "node/wait.h"
+
+struct raft_node_folders {
+    struct raft_log_label label; /* as stored; folder 0 = all of this is off */
+    struct raft_named named;     /* by the newest configuration; the label's founding comes first */
+    bool is_stale;               /* the configurations have changed in this step */
+    bool abstains;               /* another folder has this node's vote */
+    bool has_entries;            /* the log has, or had */
+    bool has_failed;
+    bool is_naming; /* a configuration of this step is a founding */
+};
+
+struct raft_node_founding {
+    raft_time listens_until; /* UINT64_MAX: another node has committed entries */
+    raft_time due;           /* of the next questions */
+    raft_id witness;         /* the last node that has shown entries; 0 = none */
+    raft_id foreigner;       /* the last one of another founding; 0 = none */
+    bool was_allowed;        /* at the last questions */
+    bool is_ordered; /* the next configuration is a founding, although the log has entries */
+    struct raft_node_wait reported;
+};
+
+/* Makes the id of a founding. Its low bits are the term of its entry if that is the first one of
+ * the log; term 0 = the cluster is older than its founding. */
+uint64_t raft_founding_make(uint64_t random, raft_term term);
+raft_term raft_founding_term(uint64_t founding);
+
+uint64_t raft_folder_derive(uint64_t founding, raft_id id);
+
+/* folders.c: before and after the log is loaded. */
+enum raft_error raft_node_folders_open(struct raft_node *node) RAFT_MUST_USE;
+void raft_node_folders_load(struct raft_node *node, const struct raft_event *start);
+/* Before and after each step. */
+enum raft_standing raft_node_folders_begin_step(struct raft_node *node);
+void raft_node_folders_update(struct raft_node *node);
+/* Sets folders.named for a configuration that this leader writes. */
+void raft_node_folders_name(struct raft_node *node, const struct raft_config *config,
+                            raft_index index);
+/* Lets the new voters of a requested change join first if their folders are not known. */
+void raft_node_folders_fit(struct raft_node *node, struct raft_config *target);
+/* Writes a founding into the label. Returns false if that has failed. */
+bool raft_node_folders_settle(struct raft_node *node, uint64_t founding);
+/* This leader lacks an entry that is committed here. */
+void raft_node_folders_contradicted(struct raft_node *node, raft_id leader, raft_index index);
+
+/* stamps.c */
+void raft_node_folders_stamp(struct raft_node *node, struct raft_packet *packet);
+/* Returns whether the node may take this message or state. */
+bool raft_node_folders_admit(struct raft_node *node, const struct raft_packet *packet);
+/* Whether the present process of a peer is known to send stamps, or to send none. */
+bool raft_partner_stamps(const struct raft_node_partner *partner);
+bool raft_partner_is_older(const struct raft_node_partner *partner);
+
+/* founding.c */
+void raft_node_founding_begin(struct raft_node *node);
+/* Notes what a message or a state shows of the sender's log. */
+void raft_node_founding_hear(struct raft_node *node, struct raft_node_partner *partner,
+                             const struct raft_packet *packet);
+void raft_node_founding_describe(const struct raft_node *node, struct raft_state *state);
+/* Whether this node is an empty founder that may take part in the first election. */
+bool raft_node_founding_is_allowed(struct raft_node *node);
+enum raft_standing raft_node_founding_standing(struct raft_node *node);
+raft_time raft_node_founding_due(const struct raft_node *node);
+void raft_node_founding_run(struct raft_node *node);
+
+#endif

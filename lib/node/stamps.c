@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Stamps packets with this node's folder and founding, and checks the stamps of others.
+ */
+#include "node/internal.h"
+
+static bool is_foreign(const struct raft_node *node, const struct raft_packet *packet);
+static bool adopt_founding(struct raft_node *node, const struct raft_packet *packet);
+static void refuse(struct raft_node *node, struct raft_node_partner *partner,
+                   enum raft_wait_kind kind);
+static bool admit_request(struct raft_node *node, const struct raft_packet *packet);
+static void note_loss(struct raft_node *node, const struct raft_packet *packet);
+static bool admit_reply(struct raft_node *node, struct raft_node_partner *partner, uint64_t folder);
+
+/* Older versions cannot read a message with a stamp. An empty node sends one unless it knows
+ * better, so that others can tell it from those versions. */
+void raft_node_folders_stamp(struct raft_node *node, struct raft_packet *packet)
+{
+    const struct raft_node_folders *folders = &node->folders;
+    bool is_message = packet->kind == RAFT_PACKET_MESSAGE;
+    if (folders->label.folder == 0 || (!is_message && packet->kind != RAFT_PACKET_STATE)) {
+        return;
+    }
+    if (is_message && folders->named.founding == 0) {
+        const struct raft_node_partner *partner = raft_node_partner(node, packet->to);
+        if (folders->has_entries ? !raft_partner_stamps(partner) : raft_partner_is_older(partner)) {
+            return;
+        }
+    }
+    const struct raft_named_voter *voter = raft_named_find(&folders->named, packet->to);
+    bool is_reply = !is_message || packet->message.type == RAFT_MESSAGE_APPEND_REPLY;
+    packet->stamp = (struct raft_stamp){.folder = folders->label.folder,
+                                        .founding = folders->named.founding,
+                                        .is_settled = folders->label.founding != 0,
+                                        .expects = voter != NULL && !is_reply ? voter->folder : 0};
+}
+
+bool raft_node_folders_admit(struct raft_node *node, const struct raft_packet *packet)
+{
+    const struct raft_stamp *stamp = &packet->stamp;
+    bool is_state = packet->kind == RAFT_PACKET_STATE;
+    if (node->folders.label.folder == 0) {
+        return is_state || stamp->folder == 0;
+    }
+    struct raft_node_partner *partner = raft_node_partner(node, packet->from);
+    partner->present = packet->incarnation;
+    if (stamp->folder != 0) {
+        partner->stamps = packet->incarnation;
+        partner->needs = partner->told != stamp->folder ? node->commit : partner->needs;
+        partner->told = stamp->folder;
+    } else if (is_state && node->folders.label.founding != 0) {
+        refuse(node, partner, RAFT_WAIT_OLDER);
+    }
+    raft_node_founding_hear(node, partner, packet);
+    if (is_foreign(node, packet)) {
+        bool has_entries = is_state ? packet->state.extent != RAFT_EXTENT_NONE
+                                    : packet->message.type == RAFT_MESSAGE_APPEND;
+        if (stamp->is_settled && has_entries && node->folders.has_entries) {
+            node->founding.foreigner = packet->from;
+            refuse(node, partner, RAFT_WAIT_FOREIGN);
+        }
+        return false;
+    }
+    if (node->folders.has_failed || !adopt_founding(node, packet)) {
+        return false;
+    }
+    if (is_state) {
+        return true;
+    }
+    switch (packet->message.type) {
+    case RAFT_MESSAGE_VOTE:
+    case RAFT_MESSAGE_APPEND:
+    case RAFT_MESSAGE_SNAPSHOT:
+    case RAFT_MESSAGE_TIMEOUT_NOW:
+        return admit_request(node, packet);
+    case RAFT_MESSAGE_APPEND_REPLY:
+        return packet->message.term != node->term || admit_reply(node, partner, stamp->folder);
+    case RAFT_MESSAGE_VOTE_REPLY:
+    case RAFT_MESSAGE_READ:
+    case RAFT_MESSAGE_READ_REPLY:
+        break;
+    }
+    return true;
+}
+
+bool raft_partner_stamps(const struct raft_node_partner *partner)
+{
+    return partner->stamps != 0 && partner->stamps == partner->present;
+}
+
+bool raft_partner_is_older(const struct raft_node_partner *partner)
+{
+    return partner->stamps != partner->present;
+}
+
+/* A founding that is not committed is an entry like any other, and a later leader replaces it. But
+ * Raft takes entries with equal index and term for equal, and committed ones for shared. An empty
+ * node has nothing to mix, so it follows the leader of any founding. */
+static bool is_foreign(const struct raft_node *node, const struct raft_packet *packet)
+{
+    const struct raft_node_folders *folders = &node->folders;
+    const struct raft_stamp *stamp = &packet->stamp;
+    if (stamp->founding == 0 || stamp->founding == folders->named.founding) {
+        return false;
+    }
+    if (folders->label.founding != 0) {
+        return folders->has_entries || node->pull.from != 0 || !stamp->is_settled ||
+               packet->kind == RAFT_PACKET_STATE;
+    }
+    raft_term term = raft_founding_term(stamp->founding);
+    return term != 0 && (node->commit > 0 || term == raft_founding_term(folders->named.founding));
+}
+
+/* The founding is in the label before the first entry is in the log. So an emptied node has no vote
+ * in the configurations of earlier versions, which it passes while it catches up. */
+static bool adopt_founding(struct raft_node *node, const struct raft_packet *packet)
+{
+    const struct raft_stamp *stamp = &packet->stamp;
+    if (!stamp->is_settled || stamp->founding == 0 ||
+        stamp->founding == node->folders.label.founding ||
+        (node->folders.has_entries && packet->kind == RAFT_PACKET_STATE)) {
+        return true;
+    }
+    bool is_settled = raft_node_folders_settle(node, stamp->founding);
+    raft_node_folders_update(node);
+    return is_settled || stamp->founding == node->folders.named.founding;
+}
+
+/* Reports a process once, and lets it know this node's stamp. */
+static void refuse(struct raft_node *node, struct raft_node_partner *partner,
+                   enum raft_wait_kind kind)
+{
+    const struct raft_node_wait wait = {kind, partner->peer};
+    if (partner->refused != partner->present) {
+        partner->refused = partner->present;
+        NOTIFY(node, waits, &wait);
+        raft_node_state_ask(node, partner->peer);
+    }
+}
+
+static bool admit_request(struct raft_node *node, const struct raft_packet *packet)
+{
+    const struct raft_node_folders *folders = &node->folders;
+    bool is_vote = packet->message.type == RAFT_MESSAGE_VOTE;
+    if (packet->stamp.founding == 0) { /* The sender takes any folder for the voter. */
+        return folders->label.founding == 0 &&
+               (!is_vote || folders->has_entries || node->options.config.count == 0 ||
+                raft_node_founding_is_allowed(node));
+    }
+    if (packet->stamp.expects == folders->label.folder) {
+        return true;
+    }
+    note_loss(node, packet);
+    return !is_vote;
+}
+
+static void note_loss(struct raft_node *node, const struct raft_packet *packet)
+{
+    const struct raft_message *message = &packet->message;
+    raft_index commit = message->type == RAFT_MESSAGE_APPEND ? message->append.commit : 0;
+    if (packet->stamp.expects == 0 || !packet->stamp.is_settled || node->emptied.node != 0 ||
+        !raft_node_is_stranger(node)) {
+        return;
+    }
+    node->emptied = (struct raft_node_difference){.node = node->options.core.id,
+                                                  .other = packet->from,
+                                                  .is_sure = true,
+                                                  .lost = commit > 0 ? commit : 1,
+                                                  .heals = true};
+    node->tells = RAFT_NODE_TELLS;
+    NOTIFY(node, differs, &node->emptied);
+}
+
+/* The core counts the replies of one folder of each member: the named one, if it is a voter. It
+ * counts none of another term. */
+static bool admit_reply(struct raft_node *node, struct raft_node_partner *partner, uint64_t folder)
+{
+    const struct raft_named_voter *voter = raft_named_find(&node->folders.named, partner->peer);
+    struct raft_event replaced = {.type = RAFT_EVENT_REPLACED, .replaced.peer = partner->peer};
+    if (folder == 0) {
+        return node->folders.named.founding == 0;
+    }
+    if (voter != NULL && folder != voter->folder) {
+        raft_node_step(node, &replaced);
+        return false;
+    }
+    if (voter == NULL && node->folders.named.founding != 0 && partner->counted != 0 &&
+        partner->counted != folder) {
+        raft_node_step(node, &replaced);
+    }
+    partner->counted = folder;
+    return true;
+}

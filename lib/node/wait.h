@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What a node waits for because of its data folder, or that of another node (folders.h).
+ */
+#ifndef RAFT_NODE_WAIT_H
+#define RAFT_NODE_WAIT_H
+
+#include "raft/types.h"
+
+struct raft_node;
+
+enum raft_wait_kind {
+    RAFT_WAIT_NOTHING,
+    RAFT_WAIT_LISTENS,  /* it is empty, and listens for a cluster that exists */
+    RAFT_WAIT_MAJORITY, /* it is empty; peer is a founder that has not said the same */
+    RAFT_WAIT_ALL,      /* the same, where all founders must */
+    RAFT_WAIT_LEADER,   /* its folder has no vote, and no leader is known */
+    RAFT_WAIT_VOTE,     /* its folder has no vote, and peer leads */
+    RAFT_WAIT_VOTERS,   /* no leader is known, and the folder of peer has no vote */
+    RAFT_WAIT_FOREIGN,  /* peer has the data of another founding */
+    RAFT_WAIT_OLDER,    /* peer sends no stamps, which this cluster needs */
+    RAFT_WAIT_RESTORES  /* it founds the cluster anew from its own data */
+};
+
+struct raft_node_wait {
+    enum raft_wait_kind kind;
+    raft_id peer;
+};
+
+struct raft_node_wait raft_node_wait(struct raft_node *node);
+
+/* Whether the node's data folder has an id, but no vote. */
+bool raft_node_is_stranger(const struct raft_node *node);
+
+enum { RAFT_NODE_WAIT_TEXT = 192 };
+void raft_node_wait_text(const struct raft_node_wait *wait, char *text, size_t bytes);
+
+#endif

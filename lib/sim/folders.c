@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Disks with ids (node/folders.h): what a node is told of the founding, the loss of a disk, and
+ * which disks the promise of Raft can count on.
+ */
+#include "node/folders.h"
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "sim/internal.h"
+
+enum { GIVEN_FOUNDING = 0x10001 };
+
+static uint32_t count_founders(const struct raft_sim *sim)
+{
+    return sim->options.voters == 0 ? sim->options.nodes : sim->options.voters;
+}
+
+static struct raft_log_label read_label(const struct raft_sim_process *process)
+{
+    struct raft_log_label label = {.folder = 0};
+    enum raft_error error = raft_log_label(process->disk.log, &label);
+    ASSERT(error == RAFT_OK); /* Nothing is written. */
+    return label;
+}
+
+void raft_sim_folders_fill(struct raft_sim_process *process, struct raft_node_options *options)
+{
+    const struct raft_sim *sim = process->sim;
+    enum raft_sim_founding founding = sim->options.founding;
+    bool is_first = process->id <= count_founders(sim) && process->facts->wipes == 0;
+    bool is_older = founding == RAFT_SIM_FOUNDING_UPGRADE && is_first &&
+                    read_label(process).folder == 0 &&
+                    (process->lives == 1 || process->facts->disk.chain.count == 0);
+    options->compares = options->compares || founding != RAFT_SIM_FOUNDING_NONE;
+    if (founding == RAFT_SIM_FOUNDING_NONE || is_older) {
+        return;
+    }
+    options->folder = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, process->id), process->lives) | 1;
+    options->fresh = options->fresh && process->lives == 1;
+    options->founding = founding == RAFT_SIM_FOUNDING_ALL     ? RAFT_FOUNDING_ALL
+                        : founding == RAFT_SIM_FOUNDING_GIVEN ? RAFT_FOUNDING_NEVER
+                                                              : RAFT_FOUNDING_MAJORITY;
+    options->founded = founding == RAFT_SIM_FOUNDING_GIVEN && is_first ? GIVEN_FOUNDING : 0;
+}
+
+void raft_sim_folders_applied(struct raft_sim *sim, const struct raft_entry *entry)
+{
+    struct raft_named named;
+    if (entry->type != RAFT_ENTRY_CONFIG || entry->index <= sim->named) {
+        return;
+    }
+    raft_notes_read_named(raft_config_notes((struct raft_span){entry->data, entry->bytes}), &named);
+    sim->named = named.founding != 0 ? entry->index : sim->named;
+    for (raft_id id = 1; id <= sim->options.nodes; id++) {
+        const struct raft_named_voter *voter = raft_named_find(&named, id);
+        raft_sim_process(sim, id)->named = voter != NULL ? voter->folder : 0;
+    }
+}
+
+bool raft_sim_is_founded(const struct raft_sim *sim)
+{
+    return sim->named != 0 || sim->options.founding == RAFT_SIM_FOUNDING_GIVEN;
+}
+
+/* Unless all founders are needed, one that has not heard of the founding is like an empty one. */
+uint64_t raft_sim_strangers(const struct raft_sim *sim)
+{
+    enum raft_sim_founding founding = sim->options.founding;
+    uint64_t set = 0;
+    if (founding == RAFT_SIM_FOUNDING_NONE ||
+        (founding == RAFT_SIM_FOUNDING_UPGRADE && !raft_sim_is_founded(sim))) {
+        return 0;
+    }
+    for (raft_id id = 1; id <= sim->started_max; id++) {
+        const struct raft_sim_process *process = &sim->processes[id - 1];
+        const struct raft_log_label label = read_label(process);
+        uint64_t named = sim->named != 0 ? process->named : raft_folder_derive(GIVEN_FOUNDING, id);
+        bool may_differ = id <= count_founders(sim) || process->facts->wipes > 0;
+        bool is_unaware = label.founding == 0 && founding != RAFT_SIM_FOUNDING_ALL;
+        set |= (uint64_t)(is_unaware || (may_differ && label.folder != named)) << (id - 1);
+    }
+    return set;
+}
+
+bool raft_sim_could_found(const struct raft_sim *sim, raft_id id)
+{
+    uint32_t founders = count_founders(sim);
+    uint32_t empty = 0;
+    if (id > founders || sim->options.founding == RAFT_SIM_FOUNDING_GIVEN) {
+        return false;
+    }
+    for (raft_id other = 1; other <= founders; other++) {
+        empty += other == id || read_label(&sim->processes[other - 1]).founding == 0;
+    }
+    return sim->options.founding == RAFT_SIM_FOUNDING_ALL ? empty == founders
+                                                          : 2 * empty > founders;
+}
+
+void raft_sim_wipe(struct raft_sim *sim, raft_id id)
+{
+    struct raft_sim_process *process = raft_sim_process(sim, id);
+    raft_sim_crash(sim, id, 0);
+    raft_sim_disk_finish(&process->disk);
+    process->disk = (struct raft_sim_disk){.log = NULL};
+    raft_sim_disk_init(&process->disk, sim, id);
+    raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_WIPE});
+    if (sim->options.founding == RAFT_SIM_FOUNDING_NONE) {
+        sim->audit->without = UINT32_MAX; /* It has forgotten what it promised. */
+    }
+    raft_sim_trace(sim, RAFT_SIM_WORLD, id, "loses its store");
+}
