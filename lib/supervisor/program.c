@@ -64,9 +64,10 @@ bool raft_program_fits(const struct raft_supervisor *supervisor, raft_id id, cha
         .program = supervisor->options->raftnode, .argv = argv, .log = log};
     struct raft_process process;
     struct raft_keys keys;
-    if (raft_program_is_missing(supervisor, why, why_bytes) ||
-        raft_paths_read_key(paths, &keys, why, why_bytes) != RAFT_OK ||
-        raft_spawn_child(&how, &process, why, why_bytes) != RAFT_OK) {
+    bool can_start = !raft_program_is_missing(supervisor, why, why_bytes) &&
+                     raft_paths_read_key(paths, &keys, why, why_bytes) == RAFT_OK;
+    explicit_bzero(&keys, sizeof keys);
+    if (!can_start || raft_spawn_child(&how, &process, why, why_bytes) != RAFT_OK) {
         return false;
     }
     char line[RAFT_CHILD_TEXT] = "";

@@ -287,11 +287,9 @@ static enum raft_error prepare_clients(const struct raft_supervisor *supervisor,
     raft_paths_clients(&supervisor->paths, path, sizeof path);
     (void)unlink(path); /* It may not be there. */
     enum raft_error error = raft_paths_read_key(&supervisor->paths, &keys, message, bytes);
-    if (error != RAFT_NOT_FOUND) {
-        return error;
-    }
+    explicit_bzero(&keys, sizeof keys);
     raft_paths_key(&supervisor->paths, path, sizeof path);
-    return raft_key_create(path, message, bytes);
+    return error == RAFT_NOT_FOUND ? raft_key_create(path, message, bytes) : error;
 }
 
 /* Opens the control socket in the data directory; if its file system has no sockets, in the run
