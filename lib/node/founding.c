@@ -126,8 +126,9 @@ struct raft_node_wait raft_node_wait(struct raft_node *node)
     struct raft_status status;
     raft_status(node->core, &status);
     bool has_no_vote = folders->abstains || (node->emptied.node != 0 && node->emptied.heals);
-    if (has_no_vote && status.leader != 0) {
-        return (struct raft_node_wait){RAFT_WAIT_VOTE, status.leader};
+    if (has_no_vote && status.leader != 0) { /* It does not campaign, so it keeps a dead leader. */
+        bool is_heard = node->now - status.heard < node->options.core.election_timeout;
+        return (struct raft_node_wait){is_heard ? RAFT_WAIT_VOTE : RAFT_WAIT_LEADER, status.leader};
     }
     if (folders->label.folder == 0 || status.leader != 0) {
         return (struct raft_node_wait){RAFT_WAIT_NOTHING, 0};

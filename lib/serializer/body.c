@@ -18,7 +18,7 @@
 #define ENTRIES(member)    FIELD(ENTRIES, member, 0)
 
 #define STAMP WORD(stamp.folder), WORD(stamp.founding), TRUTH(stamp.is_settled), WORD(stamp.expects)
-enum { STAMP_FIELDS = 4 };
+enum { STAMP_FIELDS = 4, STAMPED_STATE_FIELDS = 3 + STAMP_FIELDS };
 
 static const struct raft_body_field vote[] = {
     NUMBER(message.term),           TRUTH(message.vote.pre),
@@ -134,6 +134,8 @@ struct raft_body_schema raft_body_schema(const struct raft_packet *packet)
     struct raft_body_schema schema = find_packet(packet);
     if (packet->kind == RAFT_PACKET_MESSAGE && schema.count > 0 && packet->stamp.folder == 0) {
         schema.count -= STAMP_FIELDS;
+    } else if (packet->kind == RAFT_PACKET_STATE && packet->stamp.folder == 0) {
+        schema.count -= STAMPED_STATE_FIELDS;
     }
     return schema;
 }

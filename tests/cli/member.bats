@@ -179,16 +179,13 @@ n4"
   [[ $(raftctl get a) == 1 ]]
 }
 
-@test "a node whose store was emptied never votes again" {
+@test "a node whose store is damaged is replaced" {
   cluster_up 3 --timing fast
   must_put a 1
   raftctl down
-  rm "$CLUSTER_HOME/data/default/n2"/*
+  head -c 8192 /dev/zero > "$CLUSTER_HOME/data/default/n2/data.mdb"
   run -1 raftctl up -d
-  assert_output --partial "n2 did not start: n2 has run before"
   assert_output --partial "raftctl member replace n2"
-  run raftctl logs n2 -n 1
-  assert_output --partial "its store is gone"
   run -0 raftctl member replace n2 --wipe --yes
   wait_for converged
   [[ ! -e $CLUSTER_HOME/data/default/n2 && $(raftctl get a) == 1 ]]

@@ -73,6 +73,7 @@ static inline struct raft_packet make_sample(int kind)
     case 1:
         message->type = RAFT_MESSAGE_VOTE;
         message->vote = (struct raft_vote){false, true, 0, 0};
+        packet.stamp = (struct raft_stamp){1, ~0ULL, true, ~0ULL};
         break;
     case 2:
         message->type = RAFT_MESSAGE_VOTE_REPLY;
@@ -114,8 +115,18 @@ static inline struct raft_packet make_sample(int kind)
         break;
     case 18:
         packet.kind = RAFT_PACKET_STATE;
-        packet.state = (struct raft_state){
-            1, ~0ULL, 128, 64, {{1ULL << 62, ~0ULL}, {192, 7}, {128, 8}, {64, 9}}, 80, 90, 70};
+        packet.state = (struct raft_state){1,
+                                           ~0ULL,
+                                           128,
+                                           64,
+                                           {{1ULL << 62, ~0ULL}, {192, 7}, {128, 8}, {64, 9}},
+                                           80,
+                                           90,
+                                           70,
+                                           RAFT_EXTENT_COMMITTED,
+                                           true,
+                                           5};
+        packet.stamp = (struct raft_stamp){~0ULL, 3, true, 0};
         break;
     default:
         make_snapshot_sample(kind, &packet);

@@ -414,6 +414,30 @@ static void random_writes_agree_with_a_model(void **state)
     check_terms(fixture, model, last);
 }
 
+static void assert_label(struct fixture *fixture, struct raft_log_label label, uint64_t founding)
+{
+    assert_int_equal(raft_log_label(fixture->log, &label), RAFT_OK);
+    assert_int_equal(label.folder, 11);
+    assert_int_equal(label.founding, founding);
+}
+
+static void a_label_keeps_its_folder(void **state)
+{
+    struct fixture *fixture = *state;
+    struct raft_entry entry = make_entry(1, 2);
+    const struct raft_log_write write = {.term = 2, .entries = &entry, .count = 1};
+    assert_label(fixture, (struct raft_log_label){.folder = 11}, 0);
+    reopen(fixture);
+    assert_label(fixture, (struct raft_log_label){.folder = 12}, 0);
+    assert_int_equal(raft_log_write(fixture->log, &write, 1), RAFT_OK);
+    for (uint64_t founding = 21; founding <= 22; founding++) {
+        assert_label(fixture, (struct raft_log_label){.founding = founding}, founding);
+        reopen(fixture);
+        assert_label(fixture, (struct raft_log_label){.folder = 13}, founding);
+        assert_int_equal(fixture->state.last, 1);
+    }
+}
+
 static void a_log_may_be_closed_twice(void **state)
 {
     struct fixture *fixture = *state;
@@ -454,6 +478,7 @@ int main(void)
         BOTH(configs_are_found_among_the_rest),
         BOTH(payloads_are_opaque_bytes),
         BOTH(random_writes_agree_with_a_model),
+        BOTH(a_label_keeps_its_folder),
         BOTH(a_log_may_be_closed_twice),
         cmocka_unit_test_setup_teardown(a_memory_log_can_be_made_to_fail, setup_memory, teardown),
     };

@@ -172,6 +172,10 @@ static void messages_round_trip(void **state)
         assert_int_equal(decode_as(kind, body, bytes, &got), RAFT_OK);
         assert_int_equal(got.message.type, sent.message.type);
         check_message(&got.message, &sent.message);
+        assert_int_equal(got.stamp.folder, sent.stamp.folder);
+        assert_int_equal(got.stamp.founding, sent.stamp.founding);
+        assert_int_equal(got.stamp.is_settled, sent.stamp.is_settled);
+        assert_int_equal(got.stamp.expects, sent.stamp.expects);
     }
 }
 

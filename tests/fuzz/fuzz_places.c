@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads payloads of CONFIG entries with the places of members, writes what was understood, and
- * reads it again. Both readings must be equal.
+ * Reads payloads of CONFIG entries with the places and folders of members, writes what was
+ * understood, and reads it again. Both readings must be equal.
  */
 #include <stddef.h>
 #include <stdint.h>
@@ -19,15 +19,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     static uint8_t payloads[2][RAFT_CONFIG_PAYLOAD_MAX];
     struct raft_span payload = {data, bytes};
     struct raft_config config;
+    struct raft_named named;
     size_t sizes[2] = {0, 0};
     if (!raft_config_decode(data, bytes, &config)) {
         return 0;
     }
     uint32_t count = raft_notes_read(raft_config_notes(payload), places);
     for (int i = 0; i < 2; i++) {
+        raft_notes_read_named(raft_config_notes(payload), &named);
         sizes[i] = raft_config_encode(&config, payloads[i]);
-        sizes[i] +=
-            raft_notes_write(&config, raft_config_notes(payload), NULL, payloads[i] + sizes[i]);
+        sizes[i] += raft_notes_write(&config, raft_config_notes(payload), NULL, &named,
+                                     payloads[i] + sizes[i]);
         payload = (struct raft_span){payloads[i], sizes[i]};
         ASSERT(sizes[i] <= sizeof payloads[i] &&
                raft_config_decode(payloads[i], sizes[i], &config));

@@ -82,6 +82,14 @@ static inline bool has_only_its_descriptors(int ready, int udp, int sockets)
     return true;
 }
 
+static inline bool make_store(const char *data)
+{
+    char path[PATH_MAX + 16];
+    snprintf(path, sizeof path, "%s/data.mdb", data);
+    FILE *file = mkdir(data, 0700) == 0 ? fopen(path, "w") : NULL;
+    return file != NULL && fputs("store", file) >= 0 && fclose(file) == 0;
+}
+
 static inline void read_mode(const char *data, char *mode, size_t bytes)
 {
     char path[PATH_MAX];
@@ -141,7 +149,7 @@ static inline int run_node(int argc, char **argv)
         dprintf(STDERR_FILENO, "cannot continue\n");
         return RAFT_SHM_EXIT_TEMPORARY;
     }
-    if (stat(data, &about) != 0 && (!is_fresh || mkdir(data, 0700) != 0)) {
+    if (stat(data, &about) != 0 && (!is_fresh || !make_store(data))) {
         dprintf(ready, "error the store is missing\n");
         return RAFT_SHM_EXIT_CORRUPT;
     }

@@ -166,31 +166,55 @@ static void a_node_without_its_data_says_so(void **state)
     end_nodes(&cluster);
 }
 
-/* Nothing but its own disk can tell it after that. */
-static void a_loss_is_reported_after_a_restart_of_all_nodes(void **state)
+/* With a log on disk it needs no person, and nothing is left of the loss. */
+static void an_emptied_node_gets_its_vote_again(void **state)
 {
-    struct cluster cluster = {.expected = " came back without its data", .is_on_disk = true};
+    struct cluster cluster = {.expected = " has caught up after the loss", .is_on_disk = true};
     (void)state;
     start_nodes(&cluster);
-    raft_id leader = find_known_leader(&cluster);
-    end_loop(&cluster.servers[leader - 1], cluster.threads[leader - 1]);
-    remove_node(leader - 1);
-    start_node(&cluster, leader - 1);
-    while (count_trouble(cluster.servers[leader - 1], RAFT_TROUBLE_DATA_LOST) == 0) {
-        wait_for_report(&cluster);
+    for (int round = 0; round < 2; round++) {
+        raft_id leader = find_known_leader(&cluster);
+        end_loop(&cluster.servers[leader - 1], cluster.threads[leader - 1]);
+        remove_node(leader - 1);
+        start_node(&cluster, leader - 1);
+        wait_for_report(&cluster); /* the notice .. */
+        wait_for_report(&cluster); /* .. and the event */
+        assert_int_equal(count_trouble(cluster.servers[leader - 1], RAFT_TROUBLE_DATA_LOST), 1);
     }
-    (void)call_leader(cluster.servers, "abc"); /* It has a log again. */
     (void)find_known_leader(&cluster);
     for (uint32_t i = 0; i < NODES; i++) {
         end_loop(&cluster.servers[i], cluster.threads[i]);
     }
     for (uint32_t i = 0; i < NODES; i++) {
         start_node(&cluster, i);
-        assert_int_equal(count_trouble(cluster.servers[i], RAFT_TROUBLE_DATA_LOST),
-                         i + 1 == leader ? 1 : 0);
+        assert_int_equal(count_trouble(cluster.servers[i], RAFT_TROUBLE_DATA_LOST), 0);
     }
-    (void)call_leader(cluster.servers, "def"); /* A complete log can lead. */
+    (void)find_known_leader(&cluster);
     end_nodes(&cluster);
+}
+
+/* The longer list would let the two others found a cluster of their own. */
+static void the_only_founder_refuses_a_longer_list(void **state)
+{
+    const struct raft_server_place others[] = {{2, NULL, endpoints[1]}, {3, NULL, endpoints[2]}};
+    struct raft_server_config config = make_config(make_probe(), NULL);
+    struct raft_server *server = open_server(&config);
+    pthread_t thread = start_loop(server);
+    (void)state;
+    (void)call(server, "abc");
+    end_loop(&server, thread);
+    config = make_config(make_probe(), NULL);
+    config.others = others;
+    config.others_count = 2;
+    server = open_server(&config);
+    assert_int_equal(raft_server_start(server, message, sizeof message), RAFT_INVALID);
+    assert_non_null(strstr(message, "n1 has founded alone"));
+    raft_server_free(&server);
+    config = make_config(make_probe(), NULL);
+    server = open_server(&config);
+    thread = start_loop(server);
+    (void)call(server, "def");
+    end_loop(&server, thread);
 }
 
 static void remove_member(void *context, struct raft_node *node)
@@ -270,8 +294,10 @@ int main(void)
                                         remove_directory),
         cmocka_unit_test_setup_teardown(a_node_without_its_data_says_so, make_directory,
                                         remove_directory),
-        cmocka_unit_test_setup_teardown(a_loss_is_reported_after_a_restart_of_all_nodes,
-                                        make_directory, remove_directory),
+        cmocka_unit_test_setup_teardown(the_only_founder_refuses_a_longer_list, make_directory,
+                                        remove_directory),
+        cmocka_unit_test_setup_teardown(an_emptied_node_gets_its_vote_again, make_directory,
+                                        remove_directory),
         cmocka_unit_test_setup_teardown(a_removed_node_is_told_so, make_directory,
                                         remove_directory),
         cmocka_unit_test_setup_teardown(a_node_that_was_away_is_told_of_its_removal, make_directory,

@@ -156,8 +156,11 @@ static void *add_third(void *context)
 /* Returns when both nodes vote. The promotion is the entry after the one that adds the node. */
 static void grow_to_two(struct raftctl_node *nodes[2])
 {
-    (void)ask(nodes[0]);
-    uint64_t before = raftctl_status_number(nodes[0], "committed");
+    uint64_t before = 0;
+    while (before == 0) { /* The status follows the answer. */
+        (void)ask(nodes[0]);
+        before = raftctl_status_number(nodes[0], "committed");
+    }
     change(nodes[0], 2, endpoints[1]);
     while (raftctl_status_number(nodes[0], "committed") < before + 2) {
         (void)ask(nodes[1]);

@@ -287,7 +287,7 @@ static void a_store_of_another_format_is_refused(void **state)
     seal(&record, sizeof record);
     assert_int_equal(raft_record_check_identity(bytes, &identity, message, sizeof message),
                      RAFT_OK);
-    const uint64_t others[] = {RAFT_LOG_FORMAT - 1, RAFT_LOG_FORMAT_LOST + 1};
+    const uint64_t others[] = {RAFT_LOG_FORMAT - 1, RAFT_LOG_FORMAT_FOUNDED_LOST + 1};
     for (int i = 0; i < 2; i++) {
         record.format = others[i];
         assert_int_equal(raft_record_check_identity(bytes, &identity, message, sizeof message),

@@ -134,11 +134,11 @@ static void notes_follow_the_members(void **state)
     struct raft_span notes = raft_config_notes((struct raft_span){bytes, members + 6});
     assert_ptr_equal(notes.data, bytes + members);
     assert_int_equal(notes.bytes, 6);
-    for (uint8_t kind = 0; kind < 39; kind++) { /* 39 notes of 261 bytes are too many. */
+    for (uint8_t kind = 0; kind < 43; kind++) { /* 43 notes of 261 bytes are too many. */
         memcpy(bytes + members + 261 * (size_t)kind, (const uint8_t[]){1, 0, 0, 0, kind, 255}, 6);
     }
-    assert_true(raft_config_decode(bytes, members + 261 * (size_t)38, &read));
-    assert_false(raft_config_decode(bytes, members + 261 * (size_t)39, &read));
+    assert_true(raft_config_decode(bytes, members + 261 * (size_t)42, &read));
+    assert_false(raft_config_decode(bytes, members + 261 * (size_t)43, &read));
 }
 
 /* Configurations that a leader must not write are refused, whatever their source. */

@@ -86,10 +86,10 @@ static void an_offer_that_contradicts_is_dropped(void **state)
     (void)state;
     start_follower(&fx, 5);
     fx_offer(&fx, 1, 2, fx_snapshot(4, 1));
-    assert_true(fx_traced(&fx, RAFT_TRACE_MALFORMED_DROPPED));
+    assert_int_equal(fx_trace(&fx, RAFT_TRACE_MALFORMED_DROPPED)->trace.b, 4); /* the entry */
     assert_null(fx_sent_to(&fx, 1));
     fx_offer(&fx, 1, 2, fx_snapshot(20, 3)); /* of a term after its sender's term */
-    assert_true(fx_traced(&fx, RAFT_TRACE_MALFORMED_DROPPED));
+    assert_int_equal(fx_trace(&fx, RAFT_TRACE_MALFORMED_DROPPED)->trace.b, 0);
     fx_offer(&fx, 1, 2, fx_snapshot(0, 1));
     assert_true(fx_traced(&fx, RAFT_TRACE_MALFORMED_DROPPED));
     fx_offer(&fx, 1, 2, fx_snapshot(2, 2));

@@ -277,7 +277,7 @@ static const struct {
      ":2: anything: unknown field; there are name, app, timing, election_timeout_ms, "
      "heartbeat_ms, transport, seed, restart, pre_vote, check_quorum, lease_reads, "
      "snapshot_every, entries_per_append, http_token, http_open, program, "
-     "program_fields, program_folder, program_real_time, nodes, faults, addresses"},
+     "program_fields, program_folder, program_real_time, founding, nodes, faults, addresses"},
     {"heartbeat: 5", ":2: heartbeat: unknown field; did you mean heartbeat_ms?"},
     {"election: 5", ":2: election: unknown field; did you mean election_timeout_ms?"},
     {"adresses: []", ":2: adresses: unknown field; did you mean addresses?"},
@@ -302,7 +302,7 @@ static void every_error_names_position_and_cause(void **state)
         ":1: expected a map of name, app, timing, election_timeout_ms, heartbeat_ms, "
         "transport, seed, restart, pre_vote, check_quorum, lease_reads, snapshot_every, "
         "entries_per_append, http_token, http_open, program, program_fields, program_folder, "
-        "program_real_time, "
+        "program_real_time, founding, "
         "nodes, faults, addresses, got a list");
 }
 

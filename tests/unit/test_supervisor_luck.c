@@ -4,6 +4,15 @@
  */
 #include "unit/supervisor_fixture.h"
 
+static void remove_store(const struct place *place, raft_id id)
+{
+    char data[PATH_MAX];
+    char path[PATH_MAX + 16];
+    raft_paths_node_data(&place->paths, id, data, sizeof data);
+    snprintf(path, sizeof path, "%s/data.mdb", data);
+    assert_int_equal(unlink(path) | rmdir(data), 0);
+}
+
 /* A crashed node is not restarted: a user who kills the leader expects the cluster without it. */
 static void a_crashed_node_stays_down(void **state)
 {
@@ -47,9 +56,7 @@ static void with_restart_crash_a_crashed_node_starts_again(void **state)
     assert_int_equal(look(place, 2).process, RAFT_SHM_PROCESS_DOWN);
     assert_int_equal(look(place, 2).exit_code, RAFT_SHM_EXIT_CONFIG);
     /* Nor does one whose data is lost. */
-    char data[PATH_MAX];
-    raft_paths_node_data(&place->paths, 2, data, sizeof data);
-    assert_int_equal(rmdir(data), 0);
+    remove_store(place, 2);
     set_mode(place, 2, "");
     assert_int_equal(ask(place, "start", 1 << 2), 1);
     assert_int_equal(look(place, 2).process, RAFT_SHM_PROCESS_DOWN);
@@ -90,11 +97,10 @@ static void a_failed_start_is_explained(void **state)
     go_down(place);
 }
 
-/* A node that lost its store has lost its votes, so it must not start. */
+/* Without a majority of the stores, a node that has lost its own does not start. */
 static void a_node_creates_its_store_only_once(void **state)
 {
     struct place *place = *state;
-    char data[PATH_MAX];
     set_mode(place, 2, "refuse");
     begin(place, true);
     assert_int_equal(ask(place, "start", 0xe), 1);
@@ -104,8 +110,8 @@ static void a_node_creates_its_store_only_once(void **state)
     /* n2 was never ready, so it may still create its store. */
     assert_int_equal(ask(place, "start", 0xe), 0);
     assert_int_equal(ask(place, "stop", 1 << 1), 0);
-    raft_paths_node_data(&place->paths, 1, data, sizeof data);
-    assert_int_equal(rmdir(data), 0);
+    remove_store(place, 1);
+    remove_store(place, 2);
     assert_int_equal(ask(place, "start", 1 << 1), 1);
     assert_non_null(strstr(error_text(place), "its store is gone"));
     go_down(place);

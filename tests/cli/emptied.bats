@@ -1,0 +1,90 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# Nodes of raftctl up that lose their data folders.
+load cli.bash
+
+teardown() { cluster_down; }
+
+folder() { echo "$CLUSTER_HOME/data/default/$1"; }
+
+# await_vote NODE SEQ: it has caught up after this event, and the others know it.
+await_vote() {
+  raftctl wait event "$1 has caught up after the loss" --after "$2" > /dev/null
+  wait_for converged
+}
+
+@test "an emptied node gets its vote again, also the second time and after up" {
+  cluster_up 3 --timing fast --snapshot-every 8
+  for i in {1..20}; do must_put "k$i" "v$i"; done
+  for node in "$(leader)" n2 n2; do
+    seq=$(seq_of kill "$node")
+    rm -r "$(folder "$node")"
+    raftctl start "$node"
+    await_vote "$node" "$seq"
+  done
+  raftctl check
+  raftctl down
+  rm "$(folder n3)"/*
+  raftctl up -d
+  await_vote n3 1
+  raftctl kill n1 # n2 and n3 are a majority only with both new folders
+  must_put last 1
+  assert_equal "$(raftctl get k7)" v7
+  raftctl check
+}
+
+@test "an emptied node elects no leader that lacks a write" {
+  cluster_up 3 --timing fast
+  old=$(leader)
+  read -r emptied behind <<< "$(followers | xargs)"
+  raftctl kill "$behind"
+  must_put colour red
+  raftctl kill "$old" "$emptied"
+  rm -r "$(folder "$emptied")"
+  seq=$(seq_of start "$behind" "$emptied")
+  raftctl wait event "$emptied came back without its data" --after 0
+  run ! raftctl put colour green --timeout 1
+  raftctl start "$old"
+  await_vote "$emptied" "$seq"
+  [[ $(raftctl get colour) == red ]]
+}
+
+@test "a node does not start empty unless a majority has its data" {
+  cluster_up 3 --timing fast
+  must_put a 1
+  raftctl stop n1 n2
+  mv "$(folder n1)" "$(folder n1).away"
+  rm -r "$(folder n2)"
+  run -1 raftctl start n2
+  assert_output --partial "its store is gone, and only 1 of 3 voters have theirs"
+  mv "$(folder n1).away" "$(folder n1)"
+  seq=$(seq_of start n1 n2)
+  await_vote n2 1
+  assert_equal "$(raftctl get a)" 1
+}
+
+@test "a node ends when the leader lacks one of its committed entries" {
+  cluster_up 3 --timing fast
+  wait_for converged
+  raftctl down
+  for node in n1 n2; do cp -a "$(folder $node)" "$CLUSTER_HOME/$node.old"; done
+  raftctl up -d
+  for i in {1..5}; do must_put a "$i"; done
+  wait_for converged
+  raftctl down
+  cp -a "$(folder n3)" "$CLUSTER_HOME/n3.new"
+  # The copies go on without the writes, in later terms than n3 has seen.
+  for node in n1 n2 n3; do rm -r "$(folder $node)"; done
+  for node in n1 n2; do mv "$CLUSTER_HOME/$node.old" "$(folder $node)"; done
+  touch "$(folder n3)" # no folder: n3 does not start
+  run -1 raftctl up -d
+  for _ in {1..8}; do raftctl transfer; done
+  rm "$(folder n3)"
+  mv "$CLUSTER_HOME/n3.new" "$(folder n3)"
+  run raftctl start n3
+  wait_for down n3
+  run raftctl logs n3
+  assert_output --regexp "the leader n[12] lacks entry [0-9]+, which is committed here"
+  run raftctl --json status n3
+  assert_output --partial '"exit_code":65'
+}
