@@ -157,8 +157,8 @@ raft_program(raftnode raft_embed raft_supervisor)
 # raftadapter is raftnode with another node, in which a program of the user runs: its objects come
 # before those of the library with the same functions.
 file(GLOB adapter_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/cmd/raftadapter/*.c)
-add_executable(raftadapter ${adapter_sources} $<FILTER:$<TARGET_OBJECTS:raftnode_parts>,EXCLUDE,/store[.]c>
-    cmd/raftnode/main.c)
+add_executable(raftadapter ${adapter_sources} cmd/raftnode/main.c
+    "$<FILTER:$<TARGET_OBJECTS:raftnode_parts>,EXCLUDE,/(store|backup|copy)[.]c>")
 target_include_directories(raftadapter PRIVATE cmd/raftadapter cmd/raftnode)
 target_link_libraries(raftadapter PRIVATE raft_program raft_embed raft_supervisor raft_check)
 raft_program(raftctl raft_supervisor raft_program raft_http raft_recorder raft_client raft_player PkgConfig::NCURSES Threads::Threads)

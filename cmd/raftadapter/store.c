@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 
 #include "adapter.h"
+#include "backup.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/words.h"
@@ -174,4 +175,11 @@ enum raft_error open_store(const struct options *options, const struct raft_spec
     ASSERT(store->log != NULL);
     store->wrap_comms = adapter_wrap_comms;
     return RAFT_OK;
+}
+
+int copy_data(struct options *options)
+{
+    (void)options;
+    (void)fprintf(stderr, "raftadapter: --backup and --recover are for raftnode\n");
+    return RAFT_SHM_EXIT_CONFIG;
 }

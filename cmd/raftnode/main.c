@@ -11,6 +11,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "backup.h"
 #include "base/assert.h"
 #include "base/process.h"
 #include "dump.h"
@@ -216,6 +217,9 @@ int main(int argc, char **argv)
     }
     if (options.status) {
         return print_status(&options);
+    }
+    if (options.backup != NULL || options.recover != NULL) {
+        return copy_data(&options);
     }
     if (options.accept_loss) {
         return accept_loss(&options);

@@ -51,6 +51,10 @@ static const struct row rows[] = {
     {"--json", NULL, KIND_FLAG, AT(json), "with --dump: one JSON object a line"},
     {"--lost", NULL, KIND_FLAG, AT(lost),
      "with --dump: print only where the log ends, and where it had ended"},
+    {"--backup", "FILE", KIND_TEXT, AT(backup),
+     "copy the log of --data, also while its node runs, and end; - is stdout"},
+    {"--recover", "COPY", KIND_TEXT, AT(recover),
+     "found a cluster in --data from a backup or a data folder, and end; - is stdin"},
     {"--accept-loss", NULL, KIND_FLAG, AT(accept_loss),
      "go on without the entries that the disk has lost, and end"},
     {"--check", NULL, KIND_FLAG, AT(check),
@@ -152,8 +156,31 @@ static bool set_operand(const char *text, struct options *options, char *message
     return true;
 }
 
+static bool check_copy(const struct options *options, char *message, size_t bytes)
+{
+    const char *name = options->backup != NULL ? "--backup" : "--recover";
+    const char *other = options->backup != NULL && options->recover != NULL ? "--recover"
+                        : options->config != NULL                           ? "a config"
+                        : options->dump != NULL                             ? "--dump"
+                        : options->table != NULL                            ? "--table"
+                        : options->status                                   ? "--status"
+                        : options->check                                    ? "--check"
+                                                                            : NULL;
+    if (other != NULL) {
+        return refuse(message, bytes, "%s does not go with %s (see --help)", name, other);
+    }
+    if (options->data == NULL || (options->recover != NULL && options->id == 0)) {
+        return refuse(message, bytes, "%s needs %s (see --help)", name,
+                      options->data == NULL ? "--data" : "--id");
+    }
+    return true;
+}
+
 static bool check_options(const struct options *options, char *message, size_t bytes)
 {
+    if (options->backup != NULL || options->recover != NULL) {
+        return options->help || check_copy(options, message, bytes);
+    }
     if (options->help || options->version || options->dump != NULL) {
         return true;
     }
@@ -215,6 +242,8 @@ void print_help(void)
     puts("usage: raftnode --spec FILE --id ID --data DIR [OPTION]...\n"
          "       raftnode CONFIG INDEX [--data DIR] [OPTION]...\n"
          "       raftnode --dump DIR [--first A] [--last B] [--json]\n"
+         "       raftnode --data DIR --backup FILE\n"
+         "       raftnode [--spec FILE] --id ID --data DIR --recover COPY\n"
          "One node of a Raft cluster; raftctl starts it. CONFIG is a config.json of a replicated\n"
          "message queue, INDEX counts its addresses from 0; without --data it is in memory.\n");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

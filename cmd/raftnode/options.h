@@ -19,6 +19,8 @@ struct options {
     const char *start;    /* file of start states; NULL = none */
     const char *config;   /* config.json instead of spec and id; NULL = none */
     const char *dump;     /* directory to print instead of serving; NULL = serve */
+    const char *backup;   /* file to write instead of serving; NULL = serve */
+    const char *recover;  /* backup or folder to found a cluster from; NULL = serve */
     uint64_t incarnation; /* of this process; random if not given */
     int64_t first;        /* of a dump; negative: from the end, -1 is the last entry */
     int64_t last;

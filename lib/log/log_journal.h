@@ -40,6 +40,12 @@ struct raft_log_journal *raft_log_journal_make(struct raft_store *store,
                                                struct raft_journal *journal,
                                                const struct raft_log_lmdb_options *options);
 
+/* Opens any node's log for reading. It stays as it is now, also while the node truncates and
+ * compacts it; until it is closed, the node cannot reuse that room. Gives the owner. */
+enum raft_error raft_log_open_fixed(const char *directory, struct raft_log **log,
+                                    struct raft_log_identity *identity, char *message,
+                                    size_t message_bytes) RAFT_MUST_USE;
+
 /* Checks writes against the rules and moves the tip. */
 enum raft_error raft_log_journal_check(struct raft_log_journal *self,
                                        const struct raft_log_write *writes, uint32_t count,

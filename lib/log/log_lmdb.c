@@ -23,7 +23,9 @@ enum {
 
 struct raft_table {
     struct raft_environment *environment;
-    MDB_txn *txn; /* the open write transaction, or NULL */
+    MDB_txn *txn;   /* the open write transaction, or NULL */
+    MDB_txn *fixed; /* the read transaction of all views, or NULL */
+    size_t opened;  /* the id of the last transaction before the table was opened */
     struct raft_directory_space space;
     uint64_t new_bytes; /* disk space that the transaction needs at most */
     uint32_t commits;
@@ -264,13 +266,23 @@ void raft_table_abort(struct raft_table *table)
     (void)mdb_reader_check(table->environment->env, NULL);
 }
 
+enum raft_error raft_table_fix(struct raft_table *table)
+{
+    int code = mdb_txn_begin(table->environment->env, NULL, MDB_RDONLY, &table->fixed);
+    return code == 0 && mdb_txn_id(table->fixed) != table->opened ? RAFT_BUSY
+                                                                  : raft_environment_error(code);
+}
+
 enum raft_error raft_table_view_open(struct raft_table *table, struct raft_table_view **view)
 {
     struct raft_table_view *made = calloc(1, sizeof *made);
     ASSERT(made != NULL);
     made->table = table;
     raft_environment_enter(table->environment);
-    int code = mdb_txn_begin(table->environment->env, NULL, MDB_RDONLY, &made->txn);
+    made->txn = table->fixed;
+    int code = made->txn != NULL
+                   ? 0
+                   : mdb_txn_begin(table->environment->env, NULL, MDB_RDONLY, &made->txn);
     code =
         code == 0 ? mdb_cursor_open(made->txn, table->environment->numbered, &made->cursor) : code;
     *view = made;
@@ -288,7 +300,7 @@ void raft_table_view_close(struct raft_table_view **view)
     if ((*view)->cursor != NULL) {
         mdb_cursor_close((*view)->cursor);
     }
-    if ((*view)->txn != NULL) {
+    if ((*view)->txn != (*view)->table->fixed) {
         mdb_txn_abort((*view)->txn);
     }
     raft_environment_leave((*view)->table->environment);
@@ -384,6 +396,8 @@ enum raft_error raft_table_open(const struct raft_table_options *options, struct
     enum raft_error error =
         raft_environment_open(options, &self->environment, message, message_bytes);
     if (error == RAFT_OK) {
+        MDB_envinfo info;
+        self->opened = mdb_env_info(self->environment->env, &info) == 0 ? info.me_last_txnid : 0;
         self->space.bytes_max = self->environment->map_bytes;
         if (!self->environment->has_databases) {
             error = options->read_only ? RAFT_NOT_FOUND : create_databases(self);
@@ -405,6 +419,9 @@ void raft_table_close(struct raft_table **table)
     }
     if ((*table)->txn != NULL) {
         raft_table_abort(*table);
+    }
+    if ((*table)->fixed != NULL) {
+        mdb_txn_abort((*table)->fixed);
     }
     raft_environment_close(&(*table)->environment);
     free(*table);

@@ -168,6 +168,34 @@ enum raft_error raft_log_journal_open(const struct raft_log_lmdb_options *option
     return open_or_explain(options, true, log, message, message_bytes);
 }
 
+/* A journal that is written while it is read can seem damaged, so a loss must show twice. */
+enum raft_error raft_log_open_fixed(const char *directory, struct raft_log **log,
+                                    struct raft_log_identity *identity, char *message,
+                                    size_t message_bytes)
+{
+    const struct raft_log_lmdb_options options = {
+        .directory = directory, .read_only = true, .repairable = true};
+    raft_index lost = 0;
+    for (int i = 0; i < VIEWS_MAX; i++) {
+        enum raft_error error = raft_log_lmdb_open(&options, log, message, message_bytes);
+        if (error != RAFT_OK) {
+            return error;
+        }
+        struct raft_log_journal *journal =
+            (*log)->ops != &raft_store_ops ? (struct raft_log_journal *)*log : NULL;
+        struct raft_store *store = journal != NULL ? journal->store : (struct raft_store *)*log;
+        raft_index former = lost;
+        lost = (journal != NULL ? &journal->tip : &store->tip)->lost.index;
+        *identity = store->identity;
+        if (raft_table_fix(store->table) == RAFT_OK && (lost == 0 || lost == former)) {
+            return RAFT_OK;
+        }
+        raft_log_close(log);
+    }
+    (void)snprintf(message, message_bytes, "log: %s changes too fast: try again", directory);
+    return RAFT_BUSY;
+}
+
 enum raft_error raft_log_accept_loss(const struct raft_log_lmdb_options *options, char *message,
                                      size_t message_bytes)
 {

@@ -81,6 +81,10 @@ enum raft_error raft_table_drop_until(struct raft_table *table, uint64_t index,
 enum raft_error raft_table_commit(struct raft_table *table) RAFT_MUST_USE;
 void raft_table_abort(struct raft_table *table);
 
+/* From here on, all views show the table as it was when it was opened. RAFT_BUSY: another process
+ * has written since then. For a table that is only read, by one thread. */
+enum raft_error raft_table_fix(struct raft_table *table) RAFT_MUST_USE;
+
 enum raft_error raft_table_view_open(struct raft_table *table,
                                      struct raft_table_view **view) RAFT_MUST_USE;
 void raft_table_view_close(struct raft_table_view **view);

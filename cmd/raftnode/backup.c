@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: MIT */
+#include "backup.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/random.h"
+#include "copy.h"
+#include "log/directory.h"
+#include "node/folders.h"
+#include "parts.h"
+#include "server/errors.h"
+
+#define REFUSE(copy, ...) raft_errors_fail((copy)->message, COPY_MESSAGE_BYTES, __VA_ARGS__)
+
+static int finish(struct copy *copy, const char *name, enum raft_error error)
+{
+    if (error != RAFT_OK) {
+        (void)fprintf(stderr, "raftnode: %s: %s\n", name, copy->message);
+    }
+    copy_close(copy);
+    return (int)raft_server_exit_code(error);
+}
+
+static enum raft_error check_whole(const struct options *options, struct copy *copy)
+{
+    if (copy->state.lost.index == 0 || options->accept_loss) {
+        return RAFT_OK;
+    }
+    return REFUSE(copy, RAFT_CORRUPT,
+                  "the disk has lost the entries after %" PRIu64 ", up to %" PRIu64
+                  ": use another node's data, or go on without them with --accept-loss",
+                  copy->state.last, copy->state.lost.index);
+}
+
+static int back_up(const struct options *options)
+{
+    static struct copy copy;
+    char path[PATH_MAX];
+    struct stat about;
+    const char *file = options->backup;
+    bool is_output = strcmp(file, "-") == 0;
+    if (is_output ? isatty(STDOUT_FILENO) : lstat(file, &about) == 0 && !S_ISREG(about.st_mode)) {
+        return finish(&copy, "backup",
+                      REFUSE(&copy, RAFT_INVALID, "%s is %s: give a file, or - and a pipe", file,
+                             is_output ? "a terminal" : "no regular file"));
+    }
+    (void)snprintf(path, sizeof path, "%s", file);
+    enum raft_error error = copy_open_folder(&copy, options->data);
+    error = error == RAFT_OK ? check_whole(options, &copy) : error;
+    error = error == RAFT_OK ? copy_log(&copy, is_output ? options->data : dirname(path)) : error;
+    error = error == RAFT_OK ? copy_save(&copy, file, (uid_t)-1, (gid_t)-1) : error;
+    if (error == RAFT_OK) {
+        (void)fprintf(is_output ? stderr : stdout, "backup of n%u up to entry %" PRIu64 "\n",
+                      copy.identity.node, copy.state.last);
+    }
+    return finish(&copy, "backup", error);
+}
+
+/* Root makes the data for the user who owns the folder, its parent or the cluster's file. */
+static void find_owner(const struct options *options, uid_t *owner, gid_t *group)
+{
+    char parent[PATH_MAX];
+    struct stat about;
+    (void)snprintf(parent, sizeof parent, "%s", options->data);
+    const char *const paths[] = {options->data, dirname(parent), options->spec, NULL};
+    *owner = (uid_t)-1;
+    *group = (gid_t)-1;
+    for (const char *const *path = paths; geteuid() == 0 && *path != NULL; path++) {
+        if (stat(*path, &about) == 0 && about.st_uid != 0) {
+            *owner = about.st_uid;
+            *group = about.st_gid;
+            return;
+        }
+    }
+}
+
+/* A node that was started empty has a log without entries, which may be replaced. */
+static enum raft_error check_empty(struct copy *copy, const char *data)
+{
+    enum raft_error error = copy_open_folder(copy, data);
+    copy_close(copy);
+    if (error == RAFT_OK || error == RAFT_CORRUPT || error == RAFT_FOREIGN) {
+        return REFUSE(copy, RAFT_INVALID, "%s has data: stop its node, and move the folder away",
+                      data);
+    }
+    return error == RAFT_NOT_FOUND ? RAFT_OK : error;
+}
+
+/* A reader would make LMDB's lock file, and if that is root, the node could not open it. */
+static enum raft_error make_data(struct copy *copy, const char *data, uid_t owner, gid_t group)
+{
+    char path[PATH_MAX];
+    for (const char *at = strchr(data, '/'); at != NULL; at = strchr(at + 1, '/')) {
+        (void)snprintf(path, sizeof path, "%.*s", (int)(at - data), data);
+        if (at[strspn(at, "/")] != '\0' && mkdir(path, 0755) == 0) {
+            (void)chmod(path, 0755); /* The owner must pass it, whatever the umask is. */
+        }
+    }
+    (void)snprintf(path, sizeof path, "%s/lock.mdb", data);
+    int fd = mkdir(data, 0700) == 0 || errno == EEXIST
+                 ? open(path, O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)
+                 : -1;
+    bool is_made = fd >= 0 && ((fchown(fd, owner, group) == 0 && chown(data, owner, group) == 0) ||
+                               errno == EPERM);
+    enum raft_error error = is_made ? RAFT_OK : copy_fail(copy, "write in", data);
+    (void)close(fd); /* Nothing was written. */
+    (void)snprintf(path, sizeof path, "%s/data_lost", data);
+    (void)unlink(path); /* It is about the former cluster, if it is there. */
+    (void)snprintf(path, sizeof path, "%s/..", data);
+    return is_made ? REFUSE(copy, raft_directory_sync(path), "cannot sync %s", path) : error;
+}
+
+static enum raft_error open_source(const struct options *options, const struct raft_spec *spec,
+                                   struct copy *copy)
+{
+    struct stat about;
+    const char *source = options->recover;
+    bool is_folder =
+        strcmp(source, "-") != 0 && stat(source, &about) == 0 && S_ISDIR(about.st_mode);
+    enum raft_error error =
+        is_folder ? copy_open_folder(copy, source) : copy_open_file(copy, source, options->data);
+    if (error != RAFT_OK) {
+        return error;
+    }
+    if (options->spec != NULL && copy->identity.cluster != raft_spec_stores(spec)) {
+        return REFUSE(copy, RAFT_FOREIGN,
+                      "%s is of cluster %016" PRIx64 ", and %s of cluster %016" PRIx64
+                      ": use the cluster.json that the copy was made with",
+                      source, copy->identity.cluster, options->spec, raft_spec_stores(spec));
+    }
+    if (copy->identity.records != 0) {
+        return REFUSE(copy, RAFT_INVALID,
+                      "%s was written with a log_serializer, which raftnode does not have", source);
+    }
+    return check_whole(options, copy);
+}
+
+static enum raft_error write_founding(struct copy *copy, const struct raft_spec *spec)
+{
+    static struct raft_member_place list[RAFT_NODES_MAX];
+    static uint8_t payload[RAFT_CONFIG_PAYLOAD_MAX];
+    const struct raft_member_places places = {list, spec->nodes_count};
+    const struct raft_named named = {.founding = copy->label.founding,
+                                     .count = 1,
+                                     .voters = {{copy->identity.node, copy->label.folder}}};
+    struct raft_config config = {.count = 0};
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        const struct raft_spec_node *node = &spec->nodes[i];
+        uint32_t joining = node->member == RAFT_SPEC_LEARNER ? 0 : RAFT_MEMBER_JOINING;
+        list[i] = (struct raft_member_place){
+            .id = node->id, .endpoint = node->endpoint, .http = node->http};
+        if (node->member != RAFT_SPEC_GONE) { /* All nodes fit. */
+            (void)raft_config_set(&config, node->id, RAFT_MEMBER_LEARNER | joining);
+        }
+    }
+    (void)raft_config_set(&config, copy->identity.node, RAFT_MEMBER_VOTER);
+    size_t bytes = raft_config_encode(&config, payload);
+    bytes +=
+        raft_notes_write(&config, (struct raft_span){NULL, 0}, &places, &named, payload + bytes);
+    const struct raft_entry entry = {.index = copy->state.last + 1,
+                                     .term = copy->state.term + 1,
+                                     .type = RAFT_ENTRY_CONFIG,
+                                     .bytes = (uint32_t)bytes,
+                                     .data = payload};
+    const struct raft_log_write write = {
+        .term = entry.term, .commit = entry.index, .entries = &entry, .count = 1};
+    enum raft_error error = raft_log_write(copy->to, &write, 1);
+    return REFUSE(copy, error, "cannot write the new members: %s", raft_error_text(error));
+}
+
+static int recover(struct options *options)
+{
+    static struct parts parts; /* large */
+    static struct copy copy;
+    char file[PATH_MAX];
+    uid_t owner;
+    gid_t group;
+    enum raft_error error = options->spec != NULL ? open_table(options, &parts) : RAFT_OK;
+    close_parts(&parts);
+    find_owner(options, &owner, &group);
+    error = error == RAFT_OK ? check_empty(&copy, options->data)
+                             : REFUSE(&copy, error, "%s", parts.message);
+    error = error == RAFT_OK ? make_data(&copy, options->data, owner, group) : error;
+    error = error == RAFT_OK ? open_source(options, &parts.spec, &copy) : error;
+    raft_id source = copy.identity.node;
+    raft_index last = copy.state.last;
+    copy.identity.node = options->id;
+    copy.label.founding = raft_founding_make(raft_random_system(), 1);
+    error = error == RAFT_OK ? copy_log(&copy, options->data) : error;
+    error = error == RAFT_OK ? write_founding(&copy, &parts.spec) : error;
+    if (error == RAFT_OK) { /* An empty node may have got entries meanwhile. */
+        static struct copy present;
+        error = check_empty(&present, options->data);
+        memcpy(copy.message, present.message, sizeof copy.message);
+    }
+    (void)snprintf(file, sizeof file, "%s/data.mdb", options->data);
+    error = error == RAFT_OK ? copy_save(&copy, file, owner, group) : error;
+    if (error == RAFT_OK) {
+        (void)printf("%s has the data of n%u up to entry %" PRIu64
+                     ". Start n%u first, and then the other nodes without data\n",
+                     options->data, source, last, options->id);
+    }
+    return finish(&copy, "recover", error);
+}
+
+int copy_data(struct options *options)
+{
+    return options->backup != NULL ? back_up(options) : recover(options);
+}

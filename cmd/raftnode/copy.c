@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: MIT */
+#include "copy.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/random.h"
+#include "log/directory.h"
+#include "log/log_journal.h"
+#include "node/image.h"
+#include "serializer/serializer.h"
+#include "server/errors.h"
+
+enum { BATCH = 1024, BYTES = 2 * RAFT_RECORD_BYTES_MAX };
+
+static uint8_t buffer[BYTES];
+
+enum raft_error copy_fail(struct copy *copy, const char *verb, const char *path)
+{
+    int code = errno;
+    return raft_errors_fail(copy->message, sizeof copy->message, raft_error_of_errno(code),
+                            "cannot %s %s: %s", verb, path, strerror(code));
+}
+
+/* Copies up to the end of the input. Returns false with errno. */
+static bool pass_bytes(int from, int to)
+{
+    ssize_t got;
+    while ((got = read(from, buffer, sizeof buffer)) > 0) {
+        for (ssize_t done = 0, put; done < got; done += put) {
+            put = write(to, buffer + done, (size_t)(got - done));
+            if (put < 0) {
+                return false;
+            }
+        }
+    }
+    return got == 0;
+}
+
+/* LMDB opens only a folder. Makes one with an empty data.mdb, and returns that file, or -1. */
+static int make_folder(const char *place, char folder[PATH_MAX])
+{
+    char path[PATH_MAX + 16];
+    (void)snprintf(folder, PATH_MAX, "%s/.copy.XXXXXX", place);
+    if (mkdtemp(folder) == NULL) {
+        return -1;
+    }
+    (void)snprintf(path, sizeof path, "%s/data.mdb", folder);
+    return open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+}
+
+/* A log that is open stays usable. */
+static void remove_folder(const char *folder)
+{
+    static const char *const names[] = {"data.mdb", "lock.mdb", "owner.lock", ""};
+    char path[PATH_MAX + 16];
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        (void)snprintf(path, sizeof path, "%s/%s", folder, names[i]);
+        (void)remove(path); /* It may not be there. */
+    }
+}
+
+enum raft_error copy_open_folder(struct copy *copy, const char *folder)
+{
+    enum raft_error error = raft_log_open_fixed(folder, &copy->from, &copy->identity, copy->message,
+                                                sizeof copy->message);
+    if (error != RAFT_OK) {
+        return error;
+    }
+    copy->label = (struct raft_log_label){.folder = 0};
+    error = raft_log_label(copy->from, &copy->label);
+    error = error == RAFT_OK ? raft_log_load(copy->from, &copy->state) : error;
+    bool is_empty = error == RAFT_OK && copy->state.last == 0 && copy->state.lost.index == 0;
+    return raft_errors_fail(copy->message, sizeof copy->message, is_empty ? RAFT_NOT_FOUND : error,
+                            "%s: %s", folder,
+                            is_empty ? "the log has no entries" : raft_error_text(error));
+}
+
+enum raft_error copy_open_file(struct copy *copy, const char *file, const char *place)
+{
+    char folder[PATH_MAX];
+    int from = strcmp(file, "-") == 0 ? dup(STDIN_FILENO) : open(file, O_RDONLY | O_CLOEXEC);
+    if (from < 0) {
+        return copy_fail(copy, "read", file);
+    }
+    int to = make_folder(place, folder);
+    enum raft_error error = to >= 0 && pass_bytes(from, to)
+                                ? copy_open_folder(copy, folder)
+                                : copy_fail(copy, "copy the backup to", place);
+    bool is_empty = to >= 0 && lseek(to, 0, SEEK_CUR) == 0;
+    if (error != RAFT_OK && (is_empty || error == RAFT_CORRUPT || error == RAFT_NOT_FOUND)) {
+        error = raft_errors_fail(copy->message, sizeof copy->message, RAFT_CORRUPT,
+                                 "%s is no complete file of raftnode --backup. If it is an "
+                                 "archive, unpack it and give the folder",
+                                 file);
+    }
+    remove_folder(folder);
+    (void)close(from);
+    (void)close(to); /* The log has read what was written. */
+    return error;
+}
+
+static enum raft_error copy_snapshot(struct copy *copy)
+{
+    const struct raft_snapshot *snapshot = &copy->state.snapshot;
+    struct raft_image_buffer image;
+    enum raft_error error = RAFT_OK;
+    raft_image_buffer_init(&image);
+    while (error == RAFT_OK && image.bytes < snapshot->bytes) {
+        size_t bytes = snapshot->bytes - image.bytes;
+        bytes = bytes < sizeof buffer ? bytes : sizeof buffer;
+        error = raft_log_read_image(copy->from, snapshot->index, image.bytes, bytes, buffer);
+        raft_image_buffer_write(&image, (struct raft_span){buffer, bytes});
+    }
+    if (error == RAFT_OK && image.checksum != snapshot->checksum) {
+        error = RAFT_CORRUPT;
+    }
+    const struct raft_log_write write = {
+        .term = copy->state.term, .install = snapshot, .image = image.data};
+    error = error == RAFT_OK ? raft_log_write(copy->to, &write, 1) : error;
+    raft_image_buffer_finish(&image);
+    return error;
+}
+
+/* Also those after the commit index: a follower learns late that an entry is committed. */
+static enum raft_error copy_entries(struct copy *copy)
+{
+    static struct raft_entry entries[BATCH];
+    const struct raft_log_state *state = &copy->state;
+    struct raft_log_write write = {.term = state->term, .vote = state->vote, .entries = entries};
+    enum raft_error error = RAFT_OK;
+    for (raft_index next = state->snapshot.index + 1; error == RAFT_OK && next <= state->last;) {
+        write.count = BATCH;
+        error = raft_log_read(copy->from, next, state->last, BYTES, entries, &write.count, buffer);
+        next += write.count;
+        write.commit = next > state->commit ? state->commit : 0;
+        error = error == RAFT_OK ? raft_log_write(copy->to, &write, 1) : error;
+    }
+    return error;
+}
+
+enum raft_error copy_log(struct copy *copy, const char *place)
+{
+    char folder[PATH_MAX];
+    struct raft_log_state state;
+    const struct raft_log_lmdb_options options = {.directory = folder, .identity = copy->identity};
+    copy->fd = make_folder(place, folder);
+    enum raft_error error =
+        copy->fd < 0 ? copy_fail(copy, "write in", place)
+                     : raft_log_lmdb_open(&options, &copy->to, copy->message, sizeof copy->message);
+    remove_folder(folder);
+    if (error != RAFT_OK) {
+        return error;
+    }
+    copy->label.folder = raft_random_system() | 1;
+    error = raft_log_label(copy->to, &copy->label);
+    error = error == RAFT_OK ? raft_log_load(copy->to, &state) : error;
+    error = error == RAFT_OK && copy->state.snapshot.index > 0 ? copy_snapshot(copy) : error;
+    error = error == RAFT_OK ? copy_entries(copy) : error;
+    raft_log_close(&copy->from);
+    return raft_errors_fail(copy->message, sizeof copy->message, error,
+                            "cannot copy the log to %s: %s", place, raft_error_text(error));
+}
+
+/* Root in a container may lack the right to give files away, and then runs the node itself. */
+enum raft_error copy_save(struct copy *copy, const char *file, uid_t owner, gid_t group)
+{
+    char part[PATH_MAX + 8];
+    raft_log_close(&copy->to);
+    if (strcmp(file, "-") == 0) {
+        return pass_bytes(copy->fd, STDOUT_FILENO) ? RAFT_OK
+                                                   : copy_fail(copy, "write to", "the output");
+    }
+    (void)snprintf(part, sizeof part, "%s.part", file);
+    (void)unlink(part); /* of a killed process */
+    int fd = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    bool is_saved = fd >= 0 && (fchown(fd, owner, group) == 0 || errno == EPERM) &&
+                    pass_bytes(copy->fd, fd) && fsync(fd) == 0 && rename(part, file) == 0;
+    enum raft_error error = is_saved ? RAFT_OK : copy_fail(copy, "write", file);
+    (void)close(fd); /* It was synced. */
+    if (!is_saved) {
+        (void)unlink(part);
+        return error;
+    }
+    return raft_errors_fail(copy->message, sizeof copy->message, raft_directory_sync(dirname(part)),
+                            "cannot sync the folder of %s", file);
+}
+
+void copy_close(struct copy *copy)
+{
+    raft_log_close(&copy->from);
+    raft_log_close(&copy->to);
+    if (copy->fd > 0) {
+        (void)close(copy->fd); /* It was only read. */
+    }
+    copy->fd = 0;
+}

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Copies of a log, for --backup and --recover.
+ *
+ * A copy is a new store in a file without a name, so a killed process leaves nothing of it. It gets
+ * its name when it is complete and durable. A backup is such a file. It always has a new folder id:
+ * with the id of its source it would have that vote, although it lacks the newer entries.
+ */
+#ifndef RAFTNODE_COPY_H
+#define RAFTNODE_COPY_H
+
+#include <limits.h>
+#include <sys/types.h>
+
+#include "log/log.h"
+
+enum { COPY_MESSAGE_BYTES = PATH_MAX + 512 };
+
+struct copy {
+    struct raft_log *from;
+    struct raft_log_identity identity; /* of from; may be changed before copy_log() */
+    struct raft_log_label label;       /* the same */
+    struct raft_log_state state;       /* of from */
+    struct raft_log *to;
+    int fd; /* the file of to; 0 = none */
+    char message[COPY_MESSAGE_BYTES];
+};
+
+/* Sets the message: "cannot VERB PATH: REASON", from errno. */
+enum raft_error copy_fail(struct copy *copy, const char *verb, const char *path) RAFT_MUST_USE;
+
+/* Opens the log in a data folder as it is now, also while a node uses it. RAFT_NOT_FOUND: the
+ * folder has no entries. */
+enum raft_error copy_open_folder(struct copy *copy, const char *folder) RAFT_MUST_USE;
+
+/* Opens a backup; "-" is the standard input. It takes room in the folder `place`. */
+enum raft_error copy_open_file(struct copy *copy, const char *file,
+                               const char *place) RAFT_MUST_USE;
+
+/* Writes snapshot and entries into a new store, which takes room in the folder `place`. */
+enum raft_error copy_log(struct copy *copy, const char *place) RAFT_MUST_USE;
+
+/* Replaces the file by the new store; "-" is the standard output. -1 leaves owner or group. */
+enum raft_error copy_save(struct copy *copy, const char *file, uid_t owner,
+                          gid_t group) RAFT_MUST_USE;
+
+/* Also after an error. */
+void copy_close(struct copy *copy);
+
+#endif

@@ -1,0 +1,98 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# raftnode --backup and --recover, with one node. hosts.bats restores whole clusters.
+load cli.bash
+
+setup() {
+  cluster_home
+  cd "$RAFTCTL_HOME" || return
+  PATH=$(dirname "$(realpath "$RAFTCTL_BIN")"):$PATH
+  raftctl up 1 -d --timing fast --snapshot-every 64
+  must_put colour green
+  DATA=data/default/n1
+  SPEC=data/default/cluster.json
+}
+
+teardown() {
+  [[ -z ${LOAD-} ]] || slay "$LOAD" || true
+  cluster_down
+}
+
+recover() { raftnode --spec "$SPEC" --id 1 --data "$1" --recover "${@:2}"; }
+last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
+
+@test "backup: copies of a log that is written and compacted are complete, and found a cluster" {
+  "$RAFTCTL_BIN" load --for 170s > /dev/null 3>&- &
+  LOAD=$!
+  local made=0 former=0
+  while ((made < 5)); do
+    run -0 raftnode --data "$DATA" --backup file
+    ((${output##* } > former + 64)) || continue # A snapshot lies between two of them.
+    former=${output##* } made=$((made + 1))
+    recover "new$made" file
+    assert_equal "$(last_entry "new$made" '["index"]')" $((former + 1))
+  done
+  assert_equal "$(stat -c %a file new1 new1/data.mdb | xargs)" "600 700 600"
+  assert_equal "$(find . -name '.copy.*' -o -name '*.part')" ""
+}
+
+@test "backup: a file, a pipe and a data folder give the same entries, and one more in a higher term" {
+  raftctl down
+  raftnode --data "$DATA" --backup file
+  recover a file
+  raftnode --data "$DATA" --backup - | recover b -
+  recover c "$DATA"
+  raftnode --id 7 --data deep/er/log --recover a
+  for folder in a b c; do diff <(raftnode --dump "$DATA") <(raftnode --dump "$folder" --last -2); done
+  diff <(raftnode --dump a) <(raftnode --dump deep/er/log --last -2)
+  assert_equal "$(last_entry a '["term"]')" $(($(last_entry "$DATA" '["term"]') + 1))
+}
+
+@test "backup: a backup that is put in the place of the data has no vote" {
+  raftctl down
+  raftnode --data "$DATA" --backup file
+  mkdir copy
+  cp file copy/data.mdb
+  raftnode --spec "$SPEC" --id 1 --data copy 2> log 3>&- &
+  LOAD=$!
+  until raftnode --spec "$SPEC" --id 1 --status > status; do kill -0 "$LOAD"; done
+  grep -F "data folder has no vote" status
+}
+
+@test "backup: data is never overwritten, and a wrong copy is refused" {
+  raftnode --data "$DATA" --backup file
+  run -64 recover "$DATA" file
+  assert_output --partial "$DATA has data: stop its node, and move the folder away"
+  head -c 10000 file > short
+  tar -czf archive file
+  for copy in short archive /dev/null; do
+    run -65 recover new "$copy"
+    assert_output --partial "$copy is no complete file of raftnode --backup"
+  done
+  LC_ALL=C sed 's/green/great/g' file > changed
+  run -65 recover new changed
+  run -64 recover new missing
+  sed 's/"cluster": ".*"/"cluster": "00000000000000aa"/' "$SPEC" > other.json
+  SPEC=other.json run -65 recover new file
+  assert_output --partial "and other.json of cluster 00000000000000aa"
+  run -64 raftnode --spec "$SPEC" --id 2 --data new --recover file
+  assert_output --partial "has no node n2"
+  assert [ ! -e new/data.mdb ]
+  cp file kept
+  run -64 raftnode --data new --backup file
+  run -64 raftnode --data "$DATA" --backup new
+  assert_output --partial "new is no regular file"
+  run -74 bash -c "raftnode --data $DATA --backup - > /dev/full"
+  cmp file kept
+  echo half > new/data.mdb.part # as after kill -9
+  recover new file
+  assert_equal "$(ls -A new)" $'data.mdb\nlock.mdb'
+}
+
+@test "backup: root recovers for the owner of the folder above" {
+  mkdir theirs
+  chown 12345:54321 theirs || skip "this user may not give files away"
+  recover theirs/n1 "$DATA"
+  raftnode --data theirs/n1 --backup file
+  assert_equal "$(stat -c %u:%g theirs/n1 theirs/n1/* | sort -u)" 12345:54321
+}
