@@ -59,10 +59,37 @@ members() { engine client curl -s -f -m 2 -L --location-trusted -H "Authorizatio
 
 @test "engines: the pods of a StatefulSet, one replaced and all updated one by one, lose no acknowledged write" {
   begin kubernetes shop-{1,2,3}."$PODS"
+  sed -i 's/nodes: 3/nodes: 4/' "$ENGINE/shop.yaml"
+  raftctl export kubernetes -f "$ENGINE/shop.yaml" -o "$ENGINE/files" --update --image raftctl
   engine start 4
   until members -X PUT -d '{"members": [{"id": 3, "as": "none"}, {"id": 4, "as": "joining", "endpoint": "shop-4.'"$PODS"':9100"}]}'; do
     engine running 4
   done
   until members | grep -E '"n4", ?"as": ?"voter"'; do engine running 4; done
   update "shop-4.$PODS" 1 2 3 4
+}
+
+# type_line NUMBER: runs a line of the commands for Kubernetes in the manual.
+type_line() {
+  read_program raftctl-hosts.7 "IN CONTAINERS" 3 | sed -n "$1{s/^kubectl/& -n default/; s/ -i / /; p}" > "$ENGINE/line"
+  (cd "$ENGINE" && PATH=$ENGINE/mocks:$PATH bash -e line)
+}
+
+@test "engines: pods that have lost all volumes come back from a backup" {
+  begin kubernetes shop-{1,2,3}."$PODS"
+  touch "$ENGINE/stop"
+  wait "$WRITER"
+  engine client "$BATS_TEST_DIRNAME/writes" check "$ENGINE" "shop-2.$PODS"
+  type_line 1
+  for id in 1 2 3; do engine stop "$id"; done
+  rm -r "$ENGINE"/*.volume
+  engine start 1
+  until engine check 1; do engine running 1; done
+  type_line 2
+  engine stop 1
+  engine start 1
+  engine start 2
+  engine start 3
+  until members | grep -E '"n3", ?"as": ?"voter"'; do engine running 3; done
+  engine client "$BATS_TEST_DIRNAME/writes" check "$ENGINE" "shop-3.$PODS"
 }

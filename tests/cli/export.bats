@@ -167,6 +167,75 @@ PYTHON
   raftctl export kubernetes -f shop.yaml -o k --namespace "$(printf 'x%.0s' {1..32})"
 }
 
+@test "export kubernetes: a long name is shortened in the names of the pods only" {
+  local sets=()
+  for name in abcdefghijklmno{p,pq,pqrstuvwxyz-abcd1,pqrstuvwxyz-abcd2}; do
+    printf '%s\n' "name: $name" 'http_token: secret' 'nodes: 10' > shop.yaml
+    raftctl export kubernetes -f shop.yaml -o "$name"
+    host=$(json '["nodes"][9]["host"]' < "$name/cluster.json")
+    sets+=("${host%%-10.*}")
+    assert_equal "$host" "${sets[-1]}-10.${sets[-1]}.default.svc.cluster.local."
+    assert_equal "$(grep -oP '(pod|exec) "\K[^$]*' "$name/update" | sort -u)" "${sets[-1]}-"
+    read_yaml "$name/nodes.yaml" << PYTHON
+assert [x["metadata"]["name"] for x in d] == ["${sets[-1]}", "$name-http", "$name", "${sets[-1]}"]
+assert d[3]["spec"]["serviceName"] == "${sets[-1]}"
+PYTHON
+  done
+  assert_regex "${sets[*]}" '^abcdefghijklmnop( abcdefghijk-[0-9a-f]{4}){3}$'
+  assert [ "${sets[2]}" != "${sets[3]}" ]
+}
+
+founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
+
+@test "export: containers found a cluster with all founders, unless the file says otherwise" {
+  for format in systemd compose kubernetes; do raftctl export "$format" -f shop.yaml -o "$format"; done
+  assert_equal "$(founding systemd) $(founding compose) $(founding kubernetes)" "majority all all"
+  echo 'founding: majority' >> shop.yaml
+  raftctl export compose -f shop.yaml -o other
+  assert_equal "$(founding other)" majority
+}
+
+@test "export --update: the cluster keeps its identity, founders and key, and gets the nodes of the file" {
+  raftctl export systemd -f shop.yaml -o units
+  cp -r units first
+  echo '# mine' >> units/shop-n1.service
+  printf '%s\n' '  - {host: 10.9.0.3, port: 9100}' 'founding: never' >> shop.yaml
+  raftctl export systemd -f shop.yaml -o units --update
+  grep -qx '# mine' units/former/shop-n1.service
+  grep -q -- '--id 3 ' units/shop-n3.service
+  sed -i '/10.9.0.3/d; s/10.9.0.2/10.9.0.22/' shop.yaml
+  raftctl export systemd -f shop.yaml -o units --update
+  assert_equal "$(json '["next_id"], value["founding"], [n["host"] for n in value["nodes"]]' < units/cluster.json)" \
+    "(4, 'never', ['10.9.0.1', '10.9.0.22'])"
+  kept='["cluster"], value["seed"], value["founders"]'
+  diff <(json "$kept" < first/cluster.json) <(json "$kept" < units/cluster.json)
+  cmp first/key units/key
+}
+
+@test "export --update: what the nodes could not follow is refused, and nothing is written" {
+  run -4 raftctl export systemd -f shop.yaml -o units --update
+  assert_output --partial "--update needs the folder of an export"
+  raftctl export systemd -f shop.yaml -o units
+  raftctl export kubernetes -f shop.yaml -o pods --namespace mine
+  before=$(cksum units/* pods/*)
+  run -2 raftctl export systemd -o units --update
+  assert_output --partial "--update needs -f"
+  run -2 raftctl export kubernetes -f shop.yaml -o pods --update
+  assert_output --partial "--update needs --image"
+  run -5 raftctl export kubernetes -f shop.yaml -o pods --update --image raftctl
+  assert_output --partial "n1 is shop-1.shop.mine.svc.cluster.local. in pods, and would be shop-1.shop.default."
+  run -5 raftctl export compose -f shop.yaml -o units --update --image raftctl
+  run -5 raftctl export systemd -f shop.yaml -o pods --update
+  assert_output --partial "pods has cluster shop with app kv over udp, for kubernetes"
+  for edit in 's/shop/other/' '1a app: bank' '1a transport: tcp'; do
+    run -5 raftctl export systemd -f <(sed -e "$edit" -e 's/9100/&, http: 8100/' shop.yaml) -o units --update
+    assert_output --partial "an update changes none of these"
+  done
+  run -5 raftctl export systemd -f <(sed /10.9.0.1/d shop.yaml) -o units --update
+  assert_output --partial "the node at 10.9.0.2:9100 is n2, and would become n1"
+  assert_equal "$(cksum units/* pods/*)" "$before"
+}
+
 # The engine is a script here. A node has missed entries when it starts, and gets them during a sleep. n3 was removed from
 # the members, so it gets none.
 @test "export: an update begins with a node that is down, and ends with the leader" {
@@ -212,9 +281,6 @@ SH
   sed -i 's/name: a.b/name: 1e3/' shop.yaml
   run -2 raftctl export kubernetes -f shop.yaml -o c
   assert_output --partial "shop.yaml: Kubernetes does not accept the name 1e3: use a-z, 0-9 and -, and begin with a letter"
-  sed -i 's/name: 1e3/name: abcdefghijklmnopqrstuvwxyz-abcde/' shop.yaml
-  run -2 raftctl export kubernetes -f shop.yaml -o c
-  assert_output --partial "is too long for a host name"
   printf '%s\n' 'name: shop' 'http_token: secret' 'nodes: [{id: n1}, {id: n3}]' > shop.yaml
   run -2 raftctl export kubernetes -f shop.yaml -o c
   assert_output --partial "shop.yaml: the ids of the nodes have a gap"

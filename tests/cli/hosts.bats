@@ -22,6 +22,7 @@ type_on() {
 
 # Each host sees the same names, and so no name server is asked.
 name_hosts() {
+  local host
   echo 127.0.0.1 localhost > "$DIR/names"
   for host in "${!ADDRESS[@]}"; do echo "${ADDRESS[host]} db$host.example.org" >> "$DIR/names"; done
 }
@@ -53,7 +54,7 @@ setup() {
   unshare -n true 2> /dev/null || skip "this user may not make network namespaces"
   DIR=$(mktemp -d "$BATS_TEST_TMPDIR/hosts.XXXXXX")
   PROGRAMS=$(dirname "$(realpath "$RAFTCTL_BIN")")
-  NET=() ADDRESS=(10.9.0.100 10.9.0.1 10.9.0.2 10.9.0.3 10.9.0.4)
+  NET=() ADDRESS=(10.9.0.100 10.9.0.1 10.9.0.2 10.9.0.3 10.9.0.4 10.9.0.5)
   mkdir "$DIR/bin"
   cp "$BATS_TEST_DIRNAME/systemctl" "$DIR/bin"
   name_hosts
@@ -121,6 +122,7 @@ await_writes() {
 check_writes() {
   touch "$DIR/stop"
   wait "$WRITER"
+  local host
   for host in "$@"; do
     while read -r number; do echo "url = \"http://${ADDRESS[host]}:9100/kv/$number\""; done < "$DIR/acknowledged" > "$DIR/urls"
     run -0 on 0 curl -s -f -m 5 --retry 9 -H "$TOKEN" -w '\n' -K "$DIR/urls"
@@ -128,7 +130,7 @@ check_writes() {
   done
 }
 
-# install_node HOST: copies the files of the cluster to a host, and installs them there.
+# install_node HOST: copies the files of the cluster to a host, installs them there, and starts its node.
 install_node() {
   cp -r "$DIR/0/home/shop" "$DIR/$1/home"
   type_on "$1" "START A CLUSTER" 3 "s/n1/n$1/"
@@ -136,7 +138,8 @@ install_node() {
 
 # start_cluster [EDIT]: EDIT changes the description of the page.
 start_cluster() {
-  read_program "$PAGE" "START A CLUSTER" 1 | sed "${1-}" > "$DIR/0/home/shop.yaml"
+  FORM=${1-}
+  read_program "$PAGE" "START A CLUSTER" 1 | sed "$FORM" > "$DIR/0/home/shop.yaml"
   type_on 0 "START A CLUSTER" 2
   for host in 1 2 3; do
     [[ -z ${RAFTCTL_FORMER-} ]] || install_programs "$host" "$RAFTCTL_FORMER"
@@ -204,26 +207,51 @@ exchange_key() {
   type_on 0 "THE KEY" 3
 }
 
-is_voter() { ask 1 /members | grep -qE "\"n$1\", ?\"as\": ?\"voter\""; }
+is_voter() { ask "$1" /health && ask "$1" /members | grep -qE "\"committed\": ?true, ?\"joint\": ?false.*\"n$1\", ?\"as\": ?\"voter\""; }
 
 # knows_removal HOST: its node, which was away, says that it was removed.
 knows_removal() {
   on 0 curl -s -m 2 -H "$TOKEN" "http://${ADDRESS[$1]}:9100/health" | grep -F "this node was removed from the cluster"
 }
 
-# replace_host EDIT: n4 takes the place of n3, whose host is lost.
+# export_again EDIT: changes shop.yaml as a person would in an editor.
+export_again() {
+  sed -i "$1" "$DIR/0/home/shop.yaml"
+  type_on 0 "ADD OR REMOVE A HOST" 1
+}
+
+# add_node HOST [EDIT]: EDIT changes the request of the page.
+add_node() {
+  export_again "\$a\\$(sed "$FORM" <<< "  - {id: $1, host: 10.9.0.$1, port: 9100}")"
+  install_node "$1"
+  until_true type_on 0 "ADD OR REMOVE A HOST" 2 "s/curl/& -f/; s/\": 4/\": $1/; s/0\.4:/0.$1:/; ${2-}"
+  until_true is_voter "$1"
+}
+
+# remove_node HOST: it is away meanwhile.
+remove_node() {
+  on 0 ip link set "v$1" down
+  until_true type_on 0 "ADD OR REMOVE A HOST" 2 "s/curl/& -f/; s/{\"id\": 4[^}]*}/{\"id\": $1, \"as\": \"none\"}/"
+  export_again "/id: $1,/d"
+  await_writes
+  on 0 ip link set "v$1" up
+  until_true knows_removal "$1"
+  on "$1" systemctl restart "shop-n$1"
+  until_true knows_removal "$1"
+  on "$1" systemctl stop "shop-n$1"
+}
+
+# lose_host HOST: a new host has its address.
+lose_host() {
+  on "$1" systemctl stop "shop-n$1"
+  on "$1" rm -r /var/lib/raftctl /etc/raftctl
+}
+
+# replace_host HOST
 replace_host() {
-  on 0 ip link set v3 down
-  type_on 0 "REPLACE A HOST" 1 "$1"
-  install_node 4
-  until_true type_on 0 "REPLACE A HOST" 2 "s/curl/& -f/; $1"
-  until_true is_voter 4
-  run -0 ask 1 /members
-  refute_output --partial '"n3"'
-  on 0 ip link set v3 up
-  until_true knows_removal 3
-  on 3 systemctl restart shop-n3
-  until_true knows_removal 3
+  lose_host "$1"
+  install_node "$1"
+  until_true is_voter "$1"
 }
 
 # move HOST ADDRESS
@@ -234,47 +262,122 @@ move() {
   name_hosts
 }
 
-@test "hosts: a cluster outlives a cut host, an upgrade, a new key, a replaced host and a moved one" {
+# move_host HOST ADDRESS
+move_host() {
+  export_again "s/${ADDRESS[$1]},/$2,/"
+  move "$@"
+  install_node "$1"
+  until_true type_on 0 "MOVE A HOST" 1 "s/curl/& -f/; s/\": 2/\": $1/; s/10.9.0.22/$2/"
+  until_true is_voter "$1"
+}
+
+# back_up HOST: afterwards no client writes, and host 0 has the file.
+back_up() {
+  touch "$DIR/stop"
+  wait "$WRITER"
+  find_leader 1 2 3 4
+  await_copy "$1"
+  type_on "$1" "BACKUP AND RESTORE" 1 "s/n2/n$1/"
+  mv "$DIR/$1/home/shop.backup" "$DIR/0/home"
+}
+
+# restore HOST OTHER..: all are stopped, and the first one founds the cluster.
+restore() {
+  local host
+  cp "$DIR/0/home/shop.backup" "$DIR/$1/home"
+  type_on "$1" "BACKUP AND RESTORE" 3 "s/n1/n$1/; s/id 1/id $1/"
+  for host in "${@:2}"; do on "$host" systemctl start "shop-n$host"; done
+  for host in "$@"; do until_true is_voter "$host"; done
+  check_writes "$@"
+}
+
+@test "hosts: a cluster outlives a cut host, an upgrade, a new key, and hosts that are replaced, added, removed and moved" {
+  add_host 5
   start_cluster
   cut_leader
   upgrade
   exchange_key
-  replace_host
-  move 2 10.9.0.22
-  type_on 2 "MOVE A HOST" 1
-  until_true type_on 0 "MOVE A HOST" 2 "s/curl/& -f/"
+  replace_host 3
+  replace_host 3
+  add_node 4
+  remove_node 3
+  add_node 5
+  move_host 4 10.9.0.44
+  move_host 4 10.9.0.45
+  move_host 2 10.9.0.22
+  replace_host 4
   await_writes
-  check_writes 1 2 4
+  check_writes 1 2 4 5
 }
 
 @test "hosts: the same with host names and over tcp" {
   ! lacks_endpoints || skip "the former version knows no host names"
-  start_cluster 's/10.9.0.\([1-3]\), port: 9100/db\1.example.org, port: 9101, http: 9100/; s/^app/transport: tcp\n&/'
+  start_cluster 's/10.9.0.\([1-4]\), port: 9100/db\1.example.org, port: 9101, http: 9100/; s/^app/transport: tcp\n&/'
   cut_leader
   upgrade
   exchange_key
-  replace_host 's/10.9.0.4:9100/db4.example.org:9101/'
+  add_node 4 's/10.9.0.4:9100/db4.example.org:9101/'
+  remove_node 3
+  replace_host 2
   move 2 10.9.0.22
   await_writes
   check_writes 1 2 4
 }
 
-@test "hosts: a cluster that has lost all hosts comes back from a copy of one node" {
-  local page="BACKUP AND RESTORE"
-  start_cluster
+@test "hosts: a cluster comes back from the backup of an added node, and again on hosts with other addresses" {
+  start_cluster 's/^app/snapshot_every: 8\n&/'
+  [[ -z ${RAFTCTL_FORMER-} ]] || upgrade
+  add_node 4
+  back_up 4
+  for host in 1 2 3 4; do type_on "$host" "BACKUP AND RESTORE" 2 "s/n1/n$host/"; done
+  restore 4 1 2 3
+  back_up 2
+  export_again 's/10.9.0.\(.\),/10.9.0.1\1,/'
+  for host in 1 2 3 4; do
+    lose_host "$host"
+    move "$host" "10.9.0.1$host"
+    cp -r "$DIR/0/home/shop" "$DIR/$host/home"
+    type_on "$host" "START A CLUSTER" 3 "s/n1/n$host/; /restart/d"
+  done
+  restore 1 2 3 4
+}
+
+# Scripts may have the commands that the page had before it had --update and --recover.
+@test "hosts: edits of the exported files restore a cluster, and replace and move a host" {
+  local spec=/etc/raftctl/shop/cluster.json
+  start_cluster /founding/d
   touch "$DIR/stop"
   wait "$WRITER"
   find_leader 1 2 3
   await_copy 2
-  type_on 2 "$page" 1
-  for host in 1 2 3; do type_on "$host" "$page" 2 "s/n1/n$host/"; done
-  for host in 1 3; do type_on "$host" "$page" 3 "s/n1/n$host/"; done
-  type_on 2 "$page" 4
+  for host in 2 1 3; do on "$host" systemctl stop "shop-n$host"; done
+  on 2 tar -C /var/lib/raftctl/shop -czf n2.tgz n2
+  for host in 1 2 3; do on "$host" rm -rf "/var/lib/raftctl/shop/n$host"; done
+  for host in 1 3; do
+    on "$host" sed -i.whole '/"founders"/,/]/c "founders": [2],' "$spec"
+    on "$host" systemctl start "shop-n$host"
+  done
+  on 2 tar -C /var/lib/raftctl/shop -xzf n2.tgz
+  on 2 systemctl start shop-n2
   find_leader 2
   for host in 1 3; do
     await_copy "$host"
-    type_on "$host" "$page" 5 "s/n1/n$host/"
+    on "$host" mv "$spec.whole" "$spec"
+    on "$host" systemctl restart "shop-n$host"
+    find_leader 1 2 3
   done
   for host in 1 2 3; do until_true ask "$host" /health; done
-  check_writes 1 2 3
+  [[ -z ${RAFTCTL_FORMER-} ]] || upgrade
+  on 3 systemctl stop shop-n3
+  sed -e 's/n3/n4/g' -e 's/--id 3/--id 4 --endpoint 10.9.0.4:9100/' "$DIR/0/home/shop/shop-n3.service" > "$DIR/0/home/shop/shop-n4.service"
+  install_node 4
+  until_true ask 1 /members -L --location-trusted -X PUT \
+    -d '{"members": [{"id": 3, "as": "none"}, {"id": 4, "as": "joining", "endpoint": "10.9.0.4:9100"}]}'
+  until_true is_voter 4
+  move 2 10.9.0.22
+  on 2 sed -i 's/"10\.9\.0\.2"/"10.9.0.22"/' "$spec"
+  on 2 systemctl restart shop-n2
+  until_true ask 1 /members -L --location-trusted -X PUT -d '{"members": [{"id": 2, "endpoint": "10.9.0.22:9100"}]}'
+  until_true is_voter 2
+  check_writes 1 2 4
 }

@@ -19,6 +19,7 @@ static int run_export(struct call *call);
 static const struct option_row export_options[] = {
     FILE_OPTION("a cluster file (default: the current cluster)"),
     ONCE_OPTION('o', "output", "DIR", "files", "the folder for the files; made if missing"),
+    FLAG_OPTION(0, "update", "write the folder again for the same cluster, after a change of -f"),
     ONCE_OPTION(0, "image", "NAME", NULL, "the image of containers (default: raftctl)"),
     ONCE_OPTION(0, "namespace", "NAME", NULL, "the namespace in Kubernetes (default: default)"),
     ONCE_OPTION(0, "domain", "NAME", NULL, "its DNS domain (default: cluster.local)"),
@@ -109,13 +110,13 @@ static int write_all(const struct export_plan *plan, const struct export_format 
                         strerror(errno));
     }
     snprintf(path, sizeof path, "%s/cluster.json", plan->folder);
-    if (access(path, F_OK) == 0) {
+    if (!plan->is_update && access(path, F_OK) == 0) {
         return complain(call, EXIT_REFUSED,
-                        "%s exists, and its nodes would refuse a new description: choose another "
-                        "folder, or edit the file (raftctl-hosts(7))",
+                        "%s exists: choose another folder for a new cluster, or change this one "
+                        "with --update (raftctl-hosts(7))",
                         path);
     }
-    int code = write_key(plan, is_new);
+    int code = plan->is_update ? EXIT_DONE : write_key(plan, is_new);
     if (code != EXIT_DONE) {
         return code;
     }
@@ -136,6 +137,11 @@ static int print_done(const struct export_plan *plan, const struct export_format
         raft_json_add_string(json, "cluster", plan->spec.name);
         raft_json_add_string(json, "folder", plan->folder);
         print_object(json);
+    } else if (!call->quiet && plan->is_update) {
+        printf(
+            "%s: updated for cluster %s; the replaced files are in %s/former. The members change "
+            "by PUT /members (raftctl-hosts(7))\n",
+            plan->folder, plan->spec.name, plan->folder);
     } else if (!call->quiet) {
         printf("%s: cluster.json, key, %s of cluster %s (raftctl-hosts(7) tells how to use "
                "them)\n",
@@ -161,6 +167,13 @@ static int check_call(const struct export_plan *plan, const struct export_format
     }
     if (plan->folder == NULL) {
         return complain(call, EXIT_USAGE, "-o is missing: the folder for the files");
+    }
+    if (plan->is_update && plan->source == NULL) {
+        return complain(call, EXIT_USAGE, "--update needs -f: the changed cluster file");
+    }
+    if (plan->is_update && format != &export_systemd && !options_given(&call->options, "image")) {
+        return complain(call, EXIT_USAGE,
+                        "--update needs --image: the one that the nodes are to run");
     }
     const struct {
         const char *option;
@@ -197,7 +210,8 @@ static int make_plan(struct export_plan *plan, const struct export_format *forma
     if (is_new && format == &export_systemd) {
         code = export_check_hosts(plan);
     }
-    return code == EXIT_DONE ? format->place(plan) : code;
+    code = code == EXIT_DONE ? format->place(plan) : code;
+    return code == EXIT_DONE && plan->is_update ? export_continue(plan, format) : code;
 }
 
 static int run_export(struct call *call)
@@ -206,6 +220,7 @@ static int run_export(struct call *call)
     struct export_plan plan = {.call = call,
                                .folder = options_text(&call->options, "output", NULL),
                                .source = options_text(&call->options, "file", NULL),
+                               .is_update = options_given(&call->options, "update"),
                                .image = options_text(&call->options, "image", "raftctl")};
     bool is_new = plan.source != NULL;
     int code = check_call(&plan, format);

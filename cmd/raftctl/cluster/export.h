@@ -26,10 +26,13 @@ struct export_plan {
     const char *source;    /* the cluster file, or the name of the cluster, for messages */
     const char *image;     /* of containers */
     uint64_t without_http; /* bit i: spec.nodes[i] has no HTTP */
+    bool has_founding;     /* the cluster file chooses it */
+    bool is_update;        /* the folder has files of this cluster */
     struct raft_spec spec;
     char before[sizeof((struct raft_spec *)0)->name + 2]; /* the host of n1 in containers: */
     char after[256];                                      /* BEFORE 1 AFTER */
     const char *space;                                    /* the namespace in Kubernetes */
+    char set[sizeof((struct raft_spec *)0)->name];        /* the name of the StatefulSet */
     char program[PATH_MAX];                               /* raftnode, for systemd */
 };
 
@@ -53,7 +56,12 @@ bool export_is_local(const struct raft_spec *spec);
 /* Checks that nodes at the file's own hosts and ports can reach each other. */
 int export_check_hosts(struct export_plan *plan);
 
-/* Creates a file in the folder. NULL: complained. */
+/* For --update: reads the folder's cluster.json, and gives the plan the identity of that cluster.
+ * Refuses what its nodes could not follow. */
+int export_continue(struct export_plan *plan, const struct export_format *format);
+
+/* Creates a file in the folder; an update moves the one that is there to former/. NULL: complained.
+ */
 FILE *export_create(const struct export_plan *plan, const char *name);
 int export_finish(const struct export_plan *plan, FILE *file, const char *name);
 

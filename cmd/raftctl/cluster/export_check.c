@@ -58,6 +58,7 @@ int export_take_file(struct export_plan *plan, const struct raft_spec_file *file
         return complain(plan->call, EXIT_USAGE, "%s: %s", plan->source, message);
     }
     plan->without_http = file->without_http;
+    plan->has_founding = (file->given & RAFT_SPEC_GIVEN_FOUNDING) != 0;
     return check_token(plan);
 }
 

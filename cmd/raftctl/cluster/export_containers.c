@@ -15,6 +15,9 @@ int export_contain(struct export_plan *plan)
             "one, such as http_token: SECRET",
             plan->source);
     }
+    if (!plan->has_founding && spec->founding == RAFT_FOUNDING_MAJORITY) {
+        spec->founding = RAFT_FOUNDING_ALL; /* An engine starts all nodes anyway. */
+    }
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         struct raft_spec_node *node = &spec->nodes[i];
         char *host = node->endpoint.host;
@@ -22,9 +25,9 @@ int export_contain(struct export_plan *plan)
                              plan->after);
         if ((size_t)bytes >= sizeof node->endpoint.host) {
             return complain(plan->call, EXIT_USAGE,
-                            "%s: the name %s is too long for a host name: %s%u%s has more than 63 "
-                            "bytes; choose a shorter name",
-                            plan->source, spec->name, plan->before, node->id, plan->after);
+                            "%s: the host name %s%u%s has more than 63 bytes: choose a shorter "
+                            "namespace or domain",
+                            plan->source, plan->before, node->id, plan->after);
         }
         if ((plan->without_http >> i & 1) != 0) {
             return complain(plan->call, EXIT_USAGE,

@@ -9,10 +9,11 @@
  *
  * The hosts are absolute names, with the last dot. While a pod has no record, a resolver would ask
  * for shop-2.shop outside the cluster, and .shop is a public domain. So the files are for one
- * namespace.
+ * namespace. A host name has the name of the set twice, so a long name is shortened there.
  */
 #include <string.h>
 
+#include "base/hash.h"
 #include "cluster/export.h"
 #include "comms/endpoint.h"
 
@@ -20,8 +21,9 @@ enum { USER = 10000 }; /* of the nodes; any number but 0 */
 
 struct names {
     const char *name;
-    char label[96]; /* of the pods, as a map of YAML */
-    uint32_t first; /* id */
+    const char *set; /* also of the service that names the pods */
+    char label[96];  /* of the pods, as a map of YAML */
+    uint32_t first;  /* id */
     uint32_t count;
 };
 
@@ -50,6 +52,20 @@ static bool is_label(const char *name)
            name[bytes - 1] != '-';
 }
 
+/* Leaves room for ids of two digits. A hash keeps clusters with a common prefix apart. */
+static void name_set(struct export_plan *plan, size_t domain_bytes)
+{
+    enum { HOST_MAX = 63, HASH_BYTES = 5 };
+    const char *name = plan->spec.name;
+    size_t rest = strlen("-99...svc..") + strlen(plan->space) + domain_bytes;
+    int room = (HOST_MAX - (int)rest) / 2;
+    snprintf(plan->set, sizeof plan->set, "%s", name);
+    if ((int)strlen(name) > room && room > HASH_BYTES) {
+        unsigned hash = raft_hash_bytes(RAFT_HASH_SEED, name, strlen(name)) & 0xffff;
+        snprintf(plan->set, sizeof plan->set, "%.*s-%04x", room - HASH_BYTES, name, hash);
+    }
+}
+
 static int choose_names(struct export_plan *plan)
 {
     const char *domain = options_text(&plan->call->options, "domain", "cluster.local");
@@ -63,9 +79,11 @@ static int choose_names(struct export_plan *plan)
         return complain(plan->call, EXIT_USAGE,
                         "--domain: \"%s\" is no DNS domain, such as cluster.local", domain);
     }
-    snprintf(plan->before, sizeof plan->before, "%s-", plan->spec.name);
-    snprintf(plan->after, sizeof plan->after, ".%s.%s.svc.%s%s", plan->spec.name, plan->space,
-             domain, domain[strlen(domain) - 1] == '.' ? "" : ".");
+    size_t bytes = strlen(domain) - (domain[strlen(domain) - 1] == '.');
+    name_set(plan, bytes);
+    snprintf(plan->before, sizeof plan->before, "%s-", plan->set);
+    snprintf(plan->after, sizeof plan->after, ".%s.%s.svc.%.*s.", plan->set, plan->space,
+             (int)bytes, domain);
     return EXIT_DONE;
 }
 
@@ -118,8 +136,8 @@ static void write_services(FILE *file, const struct names *names, const char *pr
             "  maxUnavailable: 1\n"
             "  selector: {matchLabels: %s}\n"
             "---\n",
-            names->name, names->first, names->name, names->name, names->label, EXPORT_PORT,
-            protocol, EXPORT_HTTP_PORT, names->name, names->label, EXPORT_HTTP_PORT, names->name,
+            names->set, names->first, names->set, names->set, names->label, EXPORT_PORT, protocol,
+            EXPORT_HTTP_PORT, names->name, names->label, EXPORT_HTTP_PORT, names->name,
             names->label);
 }
 
@@ -143,7 +161,7 @@ static void write_set(FILE *file, const struct names *names)
             "        resources: {requests: {storage: 1Gi}}\n"
             "  template:\n"
             "    metadata: {labels: %s}\n",
-            names->name, names->name, names->count, names->first, names->label, names->label);
+            names->set, names->set, names->count, names->first, names->label, names->label);
 }
 
 static void write_pod(FILE *file, const struct names *names)
@@ -254,7 +272,7 @@ static int write_update(const struct export_plan *plan)
     snprintf(kubectl, sizeof kubectl, "kubectl -n %s", plan->space);
     snprintf(list, sizeof list, "%s get pods -l raft-cluster=%s -o name | sed 's/.*-//'", kubectl,
              name);
-    snprintf(run, sizeof run, "%s exec \"%s-$1\" --", kubectl, name);
+    snprintf(run, sizeof run, "%s exec \"%s-$1\" --", kubectl, plan->set);
     snprintf(restart, sizeof restart,
              "restart() {\n"
              "  %s delete pod \"%s-$1\"\n"
@@ -269,13 +287,13 @@ static int write_update(const struct export_plan *plan)
              "  address=$(%s get pod \"%s-$2\" -o 'jsonpath={.status.podIP}')\n"
              "  %s getent ahosts \"%s$2%s\" | grep -q \"^$address \"\n"
              "} 2>/dev/null\n",
-             kubectl, name, kubectl, name, run, plan->before, plan->after);
+             kubectl, plan->set, kubectl, plan->set, run, plan->before, plan->after);
     return export_update(plan, &engine);
 }
 
 static int write_files(const struct export_plan *plan)
 {
-    struct names names = {.name = plan->spec.name};
+    struct names names = {.name = plan->spec.name, .set = plan->set};
     (void)count_nodes(&plan->spec, &names); /* place() has checked them. */
     snprintf(names.label, sizeof names.label, "{raft-cluster: \"%s\"}", names.name);
     int code = write_nodes(plan, &names);
