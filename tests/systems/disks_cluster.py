@@ -247,7 +247,7 @@ class Cluster:
         status = node.look('/status')
         if status.get('applied', -1) < commit:
             return False
-        return self.is_former or (not status['data_lost'] and not status['state_differs'] and bool(node.look('/health'))
+        return self.is_former or (node.name not in status['data_lost'] and not status['state_differs'] and bool(node.look('/health'))
                                   and node.look('/members').get('index') == config['index'])
 
     def find_voters(self, numbers):
