@@ -42,16 +42,30 @@ static bool pass_bytes(int from, int to)
     return got == 0;
 }
 
-/* LMDB opens only a folder. Makes one with an empty data.mdb, and returns that file, or -1. */
-static int make_folder(const char *place, char folder[PATH_MAX])
+/* Returns a new file without a name, or -1. Not every file system has O_TMPFILE. */
+static int make_file(const char *place)
+{
+    char path[PATH_MAX];
+    (void)snprintf(path, sizeof path, "%s/.copy.XXXXXX", place);
+    int fd = mkostemp(path, O_CLOEXEC);
+    if (fd >= 0) {
+        (void)unlink(path); /* After an error the file keeps its name. */
+    }
+    return fd;
+}
+
+/* LMDB opens only a folder. Makes one whose data.mdb is this open file. */
+static bool make_folder(const char *place, int fd, char folder[PATH_MAX])
 {
     char path[PATH_MAX + 16];
+    char file[32];
     (void)snprintf(folder, PATH_MAX, "%s/.copy.XXXXXX", place);
-    if (mkdtemp(folder) == NULL) {
-        return -1;
+    if (fd < 0 || mkdtemp(folder) == NULL) {
+        return false;
     }
     (void)snprintf(path, sizeof path, "%s/data.mdb", folder);
-    return open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    (void)snprintf(file, sizeof file, "/proc/self/fd/%d", fd);
+    return symlink(file, path) == 0;
 }
 
 /* A log that is open stays usable. */
@@ -59,7 +73,7 @@ static void remove_folder(const char *folder)
 {
     static const char *const names[] = {"data.mdb", "lock.mdb", "owner.lock", ""};
     char path[PATH_MAX + 16];
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+    for (size_t i = 0; folder[0] != '\0' && i < sizeof names / sizeof names[0]; i++) {
         (void)snprintf(path, sizeof path, "%s/%s", folder, names[i]);
         (void)remove(path); /* It may not be there. */
     }
@@ -83,13 +97,13 @@ enum raft_error copy_open_folder(struct copy *copy, const char *folder)
 
 enum raft_error copy_open_file(struct copy *copy, const char *file, const char *place)
 {
-    char folder[PATH_MAX];
+    char folder[PATH_MAX] = "";
     int from = strcmp(file, "-") == 0 ? dup(STDIN_FILENO) : open(file, O_RDONLY | O_CLOEXEC);
     if (from < 0) {
         return copy_fail(copy, "read", file);
     }
-    int to = make_folder(place, folder);
-    enum raft_error error = to >= 0 && pass_bytes(from, to)
+    int to = make_file(place);
+    enum raft_error error = to >= 0 && pass_bytes(from, to) && make_folder(place, to, folder)
                                 ? copy_open_folder(copy, folder)
                                 : copy_fail(copy, "copy the backup to", place);
     bool is_empty = to >= 0 && lseek(to, 0, SEEK_CUR) == 0;
@@ -149,10 +163,11 @@ enum raft_error copy_log(struct copy *copy, const char *place)
     char folder[PATH_MAX];
     struct raft_log_state state;
     const struct raft_log_lmdb_options options = {.directory = folder, .identity = copy->identity};
-    copy->fd = make_folder(place, folder);
+    copy->fd = make_file(place);
     enum raft_error error =
-        copy->fd < 0 ? copy_fail(copy, "write in", place)
-                     : raft_log_lmdb_open(&options, &copy->to, copy->message, sizeof copy->message);
+        !make_folder(place, copy->fd, folder)
+            ? copy_fail(copy, "write in", place)
+            : raft_log_lmdb_open(&options, &copy->to, copy->message, sizeof copy->message);
     remove_folder(folder);
     if (error != RAFT_OK) {
         return error;

@@ -2,9 +2,10 @@
  *
  * Copies of a log, for --backup and --recover.
  *
- * A copy is a new store in a file without a name, so a killed process leaves nothing of it. It gets
- * its name when it is complete and durable. A backup is such a file. It always has a new folder id:
- * with the id of its source it would have that vote, although it lacks the newer entries.
+ * A copy is a new store in a file without a name, so a killed process leaves no data behind. It
+ * gets its name when it is complete and durable. A backup is such a file. It always has a new
+ * folder id: with the id of its source it would have that vote, although it lacks the newer
+ * entries.
  */
 #ifndef RAFTNODE_COPY_H
 #define RAFTNODE_COPY_H

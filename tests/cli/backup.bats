@@ -48,6 +48,15 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   assert_equal "$(last_entry a '["term"]')" $(($(last_entry "$DATA" '["term"]') + 1))
 }
 
+@test "backup: the data of each earlier version can be recovered" {
+  for archive in "$BATS_TEST_DIRNAME"/../compat/data/*/kv.tar.xz; do
+    rm -rf kv new
+    tar -xf "$archive"
+    raftnode --spec kv/cluster.json --id 2 --data new --recover kv/n5
+    assert_equal "$(raftnode --dump new --first -2 --last -2)" "$(raftnode --dump kv/n5 --first -1)"
+  done
+}
+
 @test "backup: a backup that is put in the place of the data has no vote" {
   raftctl down
   raftnode --data "$DATA" --backup file

@@ -75,6 +75,9 @@ say() {
   assert_output "ok: 1"
   run ./count "$RAFTCTL_HOME/count" "1=127.0.0.1:$((32000 - RANDOM % 10000))"
   assert_output "ok: 2"
+  "$build/bin/raftnode" --id 1 --data "$RAFTCTL_HOME/recovered/log" --recover "$RAFTCTL_HOME/count/log"
+  run ./count "$RAFTCTL_HOME/recovered" "1=127.0.0.1:$((32000 - RANDOM % 10000))"
+  assert_output "ok: 3"
 }
 
 @test "embed: each node of a counter takes commands, and kill -9 of a leader loses and repeats none" {

@@ -297,14 +297,12 @@ restore() {
   cut_leader
   upgrade
   exchange_key
-  replace_host 3
-  replace_host 3
   add_node 4
   remove_node 3
   add_node 5
   move_host 4 10.9.0.44
   move_host 4 10.9.0.45
-  move_host 2 10.9.0.22
+  replace_host 4
   replace_host 4
   await_writes
   check_writes 1 2 4 5

@@ -80,3 +80,19 @@ fill_journal() {
   wait_for leader=n1
   raftctl put key new
 }
+
+@test "a log whose end is lost is backed up or recovered only with --accept-loss" {
+  cluster_up 1
+  fill_journal n1
+  for value in a b c; do raftctl put key $value; done
+  raftctl kill n1
+  damage_journal n1
+  cd "$CLUSTER_HOME/data/default"
+  raftnode=$(dirname "$(realpath "$RAFTCTL_BIN")")/raftnode
+  run -65 "$raftnode" --data n1 --backup file
+  run -65 "$raftnode" --id 1 --data new --recover n1
+  assert_output --regexp "the disk has lost the entries after [0-9]+, up to [0-9]+"
+  "$raftnode" --id 1 --data new --recover n1 --accept-loss
+  run -0 "$raftnode" --dump new --lost
+  assert_equal "$(json '["lost"]' <<< "$output")" 0
+}

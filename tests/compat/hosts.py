@@ -167,8 +167,8 @@ class Cluster:
         former.start(former.program, *self.options)
         self.settle()
 
-    def replace_all(self, program):
-        rest = list(self.nodes)
+    def replace(self, program, nodes):
+        rest = list(nodes)
         while rest:
             leader = self.find_leader()
             node = next((node for node in rest if node is not leader), rest[0])

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <signal.h>
 
+#include "log/log_journal.h"
 #include "unit/log_steps.h"
 
 #include <lmdb.h>
@@ -109,6 +110,24 @@ static void a_log_can_be_read_in_the_process_that_writes_it(void **state)
     open_and_load(fixture);
 }
 
+static void a_fixed_log_keeps_what_its_node_truncates(void **state)
+{
+    struct fixture *fixture = *state;
+    const struct raft_log_write cut = {.term = 2, .truncate = 1};
+    struct raft_log_identity owner;
+    struct raft_log *fixed = NULL;
+    char message[256];
+    open_and_load(fixture);
+    assert_int_equal(append_one(fixture->log, 1, 1, 10), RAFT_OK);
+    assert_int_equal(
+        raft_log_open_fixed(fixture->directory, &fixed, &owner, message, sizeof message), RAFT_OK);
+    assert_int_equal(owner.node, fixture->options.identity.node);
+    assert_int_equal(raft_log_write(fixture->log, &cut, 1), RAFT_OK);
+    assert_int_equal(append_one(fixture->log, 1, 2, 20), RAFT_OK);
+    assert_int_equal(read_one(fixed, 1, 10), RAFT_OK);
+    raft_log_close(&fixed);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -118,6 +137,7 @@ int main(void)
                                         teardown),
         {"a_log_can_be_read_in_the_process_that_writes_it (journal)",
          a_log_can_be_read_in_the_process_that_writes_it, setup_journal, teardown, NULL},
+        cmocka_unit_test_setup_teardown(a_fixed_log_keeps_what_its_node_truncates, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
