@@ -30,7 +30,7 @@ void raft_sim_folders_fill(struct raft_sim_process *process, struct raft_node_op
     enum raft_sim_founding founding = sim->options.founding;
     bool is_first = process->id <= count_founders(sim) && process->facts->wipes == 0;
     bool is_older = founding == RAFT_SIM_FOUNDING_UPGRADE && is_first &&
-                    read_label(process).folder == 0 &&
+                    !raft_sim_is_founded(sim) && read_label(process).folder == 0 &&
                     (process->lives == 1 || process->facts->disk.chain.count == 0);
     options->compares = options->compares || founding != RAFT_SIM_FOUNDING_NONE;
     if (founding == RAFT_SIM_FOUNDING_NONE || is_older) {
@@ -63,6 +63,13 @@ bool raft_sim_is_founded(const struct raft_sim *sim)
     return sim->named != 0 || sim->options.founding == RAFT_SIM_FOUNDING_GIVEN;
 }
 
+void raft_sim_upgrade(struct raft_sim *sim, raft_id id)
+{
+    if (raft_sim_is_founded(sim) && read_label(raft_sim_process(sim, id)).folder == 0) {
+        raft_sim_crash(sim, id, UINT32_MAX);
+    }
+}
+
 /* Unless all founders are needed, one that has not heard of the founding is like an empty one. */
 uint64_t raft_sim_strangers(const struct raft_sim *sim)
 {
@@ -78,7 +85,8 @@ uint64_t raft_sim_strangers(const struct raft_sim *sim)
         uint64_t named = sim->named != 0 ? process->named : raft_folder_derive(GIVEN_FOUNDING, id);
         bool may_differ = id <= count_founders(sim) || process->facts->wipes > 0;
         bool is_unaware = label.founding == 0 && founding != RAFT_SIM_FOUNDING_ALL;
-        set |= (uint64_t)(is_unaware || (may_differ && label.folder != named)) << (id - 1);
+        set |= (uint64_t)(is_unaware || (may_differ && (named == 0 || label.folder != named)))
+               << (id - 1);
     }
     return set;
 }

@@ -92,6 +92,7 @@ static void heal_node(struct raft_sim *sim, raft_id id)
     if (process->clock.rate_permille != 1000) {
         raft_sim_clock(sim, id, 1000, 0);
     }
+    raft_sim_upgrade(sim, id);
     raft_sim_start(sim, id);
 }
 

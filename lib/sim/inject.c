@@ -334,7 +334,11 @@ static void act_wipe(struct raft_sim *sim)
     for (uint64_t more = raft_sim_below(sim, stream, 3); id != 0; id = (raft_id)more--) {
         if (id <= sim->started_max && may_empty(sim, id)) {
             raft_sim_wipe(sim, id);
-            raft_sim_inject_crash(sim, id);
+            if (raft_sim_could_found(sim, id)) {
+                raft_sim_start(sim, id); /* while it is a member, so that the others call it */
+            } else {
+                raft_sim_inject_crash(sim, id);
+            }
         }
     }
 }

@@ -147,6 +147,8 @@ void raft_sim_folders_fill(struct raft_sim_process *process, struct raft_node_op
 void raft_sim_folders_applied(struct raft_sim *sim, const struct raft_entry *entry);
 /* Whether a node whose disk is lost can come back. */
 bool raft_sim_is_founded(const struct raft_sim *sim);
+/* Stops a node of an older version that was no member at the founding: it can never join. */
+void raft_sim_upgrade(struct raft_sim *sim, raft_id id);
 /* Returns the nodes whose disks have no vote yet, although they may be voters by their ids. */
 uint64_t raft_sim_strangers(const struct raft_sim *sim);
 /* Whether so many founders would be empty without this node's disk that they could found again. */
