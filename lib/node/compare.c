@@ -20,6 +20,7 @@ struct votes {
     uint32_t heard;  /* can be compared with it */
 };
 
+static bool is_member(const struct raft_node *node, raft_id id);
 static void compare_one(struct raft_node *node, struct raft_node_partner *partner,
                         const struct raft_digest *digest);
 static void judge_one(struct raft_node *node, struct raft_node_partner *partner,
@@ -43,13 +44,19 @@ uint32_t raft_node_differences(const struct raft_node *node,
     }
     for (uint32_t i = 0; i < RAFT_NODES_MAX && count < RAFT_NODES_MAX; i++) {
         const struct raft_node_partner *partner = &node->partners[i];
-        if (partner->lost != 0) {
-            list[count++] = describe_lost(node, partner);
-        } else if (partner->is_judged) {
-            list[count++] = describe(node, partner);
+        if ((partner->lost == 0 && !partner->is_judged) || !is_member(node, partner->peer)) {
+            continue;
         }
+        list[count++] = partner->lost != 0 ? describe_lost(node, partner) : describe(node, partner);
     }
     return count;
+}
+
+static bool is_member(const struct raft_node *node, raft_id id)
+{
+    struct raft_config_at newest;
+    return raft_config_at(node->core, UINT64_MAX, &newest) &&
+           raft_config_flags(&newest.config, id) != 0;
 }
 
 void raft_node_compare_begin(struct raft_node *node)

@@ -111,12 +111,13 @@ void raft_node_folders_name(struct raft_node *node, const struct raft_config *co
     node->founding.is_ordered = false;
 }
 
-/* A voter without a folder would count for nothing, and could keep its own entry from a commit. */
+/* A voter without a folder would count for nothing, and could keep its own entry from a commit. So
+ * does an empty one in a cluster without a founding. */
 void raft_node_folders_fit(struct raft_node *node, struct raft_config *target)
 {
     const struct raft_named *named = &node->folders.named;
     struct raft_config_at present;
-    if (named->founding == 0 || !raft_config_at(node->core, UINT64_MAX, &present)) {
+    if (node->folders.label.folder == 0 || !raft_config_at(node->core, UINT64_MAX, &present)) {
         return;
     }
     for (uint32_t i = 0; i < target->count && i < RAFT_NODES_MAX; i++) {
@@ -125,10 +126,12 @@ void raft_node_folders_fit(struct raft_node *node, struct raft_config *target)
             continue;
         }
         struct raft_node_partner *partner = raft_node_partner(node, member->id);
-        if (raft_config_flags(&present.config, member->id) == 0) {
+        bool is_new = raft_config_flags(&present.config, member->id) == 0;
+        if (is_new) {
             partner->counted = 0; /* of an earlier membership */
         }
-        if (member->flags == RAFT_MEMBER_VOTER && partner->told == 0) {
+        if (member->flags == RAFT_MEMBER_VOTER &&
+            (named->founding != 0 ? partner->told == 0 : is_new)) {
             member->flags = RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING;
         }
     }

@@ -91,6 +91,9 @@ void raft_node_founding_hear(struct raft_node *node, struct raft_node_partner *p
 void raft_node_founding_describe(const struct raft_node *node, struct raft_state *state);
 /* Whether this node is an empty founder that may take part in the first election. */
 bool raft_node_founding_is_allowed(struct raft_node *node);
+/* Returns the only founder if this node is empty and has heard no other node with entries; else 0.
+ */
+raft_id raft_node_founding_awaits(const struct raft_node *node);
 enum raft_standing raft_node_founding_standing(struct raft_node *node);
 raft_time raft_node_founding_due(const struct raft_node *node);
 void raft_node_founding_run(struct raft_node *node);

@@ -72,10 +72,14 @@ void raft_node_founding_describe(const struct raft_node *node, struct raft_state
 {
     if (node->folders.has_entries) {
         state->extent = node->commit > 0 ? RAFT_EXTENT_COMMITTED : RAFT_EXTENT_ENTRIES;
-    } else if (node->now >= node->founding.listens_until &&
-               node->options.founding != RAFT_FOUNDING_NEVER) {
-        state->awaits = node->options.founder;
     }
+    state->awaits = raft_node_founding_awaits(node);
+}
+
+raft_id raft_node_founding_awaits(const struct raft_node *node)
+{
+    bool is_ready = !node->folders.has_entries && node->now >= node->founding.listens_until;
+    return is_ready && node->options.founding != RAFT_FOUNDING_NEVER ? node->options.founder : 0;
 }
 
 bool raft_node_founding_is_allowed(struct raft_node *node)
@@ -126,9 +130,15 @@ struct raft_node_wait raft_node_wait(struct raft_node *node)
     struct raft_status status;
     raft_status(node->core, &status);
     bool has_no_vote = folders->abstains || (node->emptied.node != 0 && node->emptied.heals);
-    if (has_no_vote && status.leader != 0) { /* It does not campaign, so it keeps a dead leader. */
-        bool is_heard = node->now - status.heard < node->options.core.election_timeout;
-        return (struct raft_node_wait){is_heard ? RAFT_WAIT_VOTE : RAFT_WAIT_LEADER, status.leader};
+    /* A node that does not campaign keeps a silent leader. */
+    bool is_silent = status.role == RAFT_ROLE_FOLLOWER &&
+                     node->now - status.heard >= 2 * node->options.core.election_timeout;
+    if (has_no_vote && status.leader != 0) {
+        return (struct raft_node_wait){is_silent ? RAFT_WAIT_LEADER : RAFT_WAIT_VOTE,
+                                       status.leader};
+    }
+    if (status.leader != 0 && is_silent && status.election_deadline == UINT64_MAX) {
+        return (struct raft_node_wait){RAFT_WAIT_SILENT, status.leader};
     }
     if (folders->label.folder == 0 || status.leader != 0) {
         return (struct raft_node_wait){RAFT_WAIT_NOTHING, 0};

@@ -144,8 +144,8 @@ static bool admit_request(struct raft_node *node, const struct raft_packet *pack
     bool is_vote = packet->message.type == RAFT_MESSAGE_VOTE;
     if (packet->stamp.founding == 0) { /* The sender takes any folder for the voter. */
         return folders->label.founding == 0 &&
-               (!is_vote || folders->has_entries || node->options.config.count == 0 ||
-                raft_node_founding_is_allowed(node));
+               (!is_vote || folders->has_entries || raft_node_founding_is_allowed(node) ||
+                raft_node_founding_awaits(node) == packet->from);
     }
     if (packet->stamp.expects == folders->label.folder) {
         return true;

@@ -29,8 +29,8 @@ void raft_sim_folders_fill(struct raft_sim_process *process, struct raft_node_op
     const struct raft_sim *sim = process->sim;
     enum raft_sim_founding founding = sim->options.founding;
     bool is_first = process->id <= count_founders(sim) && process->facts->wipes == 0;
-    bool is_older = founding == RAFT_SIM_FOUNDING_UPGRADE && is_first &&
-                    !raft_sim_is_founded(sim) && read_label(process).folder == 0 &&
+    bool is_older = founding == RAFT_SIM_FOUNDING_UPGRADE && !raft_sim_is_founded(sim) &&
+                    read_label(process).folder == 0 &&
                     (process->lives == 1 || process->facts->disk.chain.count == 0);
     options->compares = options->compares || founding != RAFT_SIM_FOUNDING_NONE;
     if (founding == RAFT_SIM_FOUNDING_NONE || is_older) {

@@ -301,6 +301,62 @@ static void an_older_cluster_is_founded_after_its_last_upgrade(void **state)
     lose_follower_and_restart_leader();
 }
 
+/* n3 has not seen the founding, and takes any folder for n4. */
+static void an_emptied_node_elects_no_node_from_before_the_founding(void **state)
+{
+    (void)state;
+    create(RAFT_SIM_FOUNDING_UPGRADE, 2);
+    start(1, 2);
+    run_for(SECOND);
+    grow(3, 4);
+    change(2, 0);
+    raft_sim_crash(sim, 3, UINT32_MAX);
+    change(3, 0);
+    for (raft_id id = 1; id <= 4; id += 3) {
+        raft_sim_crash(sim, id, UINT32_MAX);
+        raft_sim_start(sim, id);
+        run_for(SECOND);
+    }
+    assert_true(raft_sim_is_founded(sim));
+    raft_sim_crash(sim, 1, 0);
+    raft_sim_wipe(sim, 4);
+    start(3, 4);
+    run_for(3 * SECOND);
+    assert_int_equal(status_of(3).role, RAFT_ROLE_CANDIDATE);
+    assert_int_equal(status_of(4).term, 0);
+}
+
+static void a_node_that_is_removed_while_it_heals_is_no_loss(void **state)
+{
+    (void)state;
+    create(RAFT_SIM_FOUNDING_ALL, 3);
+    start(1, 3);
+    run_for(SECOND);
+    raft_sim_wipe(sim, 3);
+    start(3, 3);
+    while (count_losses(1) == 0) {
+        run_for(1000);
+    }
+    raft_sim_disk_hold(sim, 3, true);
+    run_for(SECOND);
+    assert_int_equal(wait_of(3), RAFT_WAIT_VOTE);
+    change(3, 0);
+    assert_int_equal(count_losses(1), 0);
+}
+
+static void a_learner_notices_that_its_leader_is_silent(void **state)
+{
+    (void)state;
+    create(RAFT_SIM_FOUNDING_ALL, 1);
+    start(1, 2);
+    run_for(SECOND);
+    change(2, RAFT_MEMBER_LEARNER);
+    assert_int_equal(wait_of(2), RAFT_WAIT_NOTHING);
+    raft_sim_partition(sim, 2);
+    run_for(SECOND);
+    assert_int_equal(wait_of(2), RAFT_WAIT_SILENT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -313,6 +369,9 @@ int main(void)
         cmocka_unit_test(a_removed_id_does_not_come_back),
         cmocka_unit_test(a_voter_that_was_never_heard_joins_first),
         cmocka_unit_test(an_older_cluster_is_founded_after_its_last_upgrade),
+        cmocka_unit_test(an_emptied_node_elects_no_node_from_before_the_founding),
+        cmocka_unit_test(a_node_that_is_removed_while_it_heals_is_no_loss),
+        cmocka_unit_test(a_learner_notices_that_its_leader_is_silent),
     };
     return cmocka_run_group_tests(tests, NULL, destroy);
 }
