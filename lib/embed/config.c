@@ -20,15 +20,31 @@ struct field {
 #name, kind, offsetof(struct raftctl_config, name)                                         \
     }
 
-static const struct field fields[] = {
-    FIELD(TEXT, cluster),       FIELD(TEXT, directory),      FIELD(TEXT, members),
-    FIELD(NUMBER, id),          FIELD(NUMBER, joins),        FIELD(TEXT, transport),
-    FIELD(TEXT, key_file),      FIELD(TEXT, http),           FIELD(TEXT, http_token),
-    FIELD(NUMBER, election_ms), FIELD(NUMBER, heartbeat_ms), FIELD(POINTER, context),
-    FIELD(POINTER, apply),      FIELD(POINTER, query),       FIELD(POINTER, snapshot),
-    FIELD(POINTER, restore),    FIELD(POINTER, applied),     FIELD(POINTER, recall),
-    FIELD(POINTER, stored),     FIELD(POINTER, failed),      FIELD(POINTER, log),
-    FIELD(TEXT, founding)};
+static const struct field fields[] = {FIELD(TEXT, cluster),
+                                      FIELD(TEXT, directory),
+                                      FIELD(TEXT, members),
+                                      FIELD(NUMBER, id),
+                                      FIELD(NUMBER, joins),
+                                      FIELD(TEXT, transport),
+                                      FIELD(TEXT, key_file),
+                                      FIELD(TEXT, http),
+                                      FIELD(TEXT, http_token),
+                                      FIELD(NUMBER, election_ms),
+                                      FIELD(NUMBER, heartbeat_ms),
+                                      FIELD(POINTER, context),
+                                      FIELD(POINTER, apply),
+                                      FIELD(POINTER, query),
+                                      FIELD(POINTER, snapshot),
+                                      FIELD(POINTER, restore),
+                                      FIELD(POINTER, applied),
+                                      FIELD(POINTER, recall),
+                                      FIELD(POINTER, stored),
+                                      FIELD(POINTER, failed),
+                                      FIELD(POINTER, log),
+                                      FIELD(TEXT, founding),
+                                      FIELD(POINTER, snapshot_piece),
+                                      FIELD(POINTER, freeze),
+                                      FIELD(POINTER, load_piece)};
 
 enum { FIELDS = sizeof fields / sizeof fields[0] };
 
@@ -111,14 +127,17 @@ bool raft_embed_take(const struct raftctl_config *given, struct raftctl_config *
                 "install a newer libraftctl-node";
     } else {
         memcpy(config, given, KNOWN_BYTES(given));
-        wrong = config->apply == NULL || config->query == NULL || config->snapshot == NULL ||
-                        config->restore == NULL
+        bool writes = config->snapshot != NULL || config->snapshot_piece != NULL;
+        wrong = config->apply == NULL || config->query == NULL || !writes || config->restore == NULL
                     ? "apply: expected functions for apply, query, snapshot and restore"
                     : NULL;
     }
     if (wrong == NULL &&
         (config->applied == NULL) != (config->recall == NULL || config->stored == NULL)) {
         wrong = "applied: expected applied, recall and stored, or none of them";
+    }
+    if (wrong == NULL && config->freeze != NULL && config->snapshot_piece == NULL) {
+        wrong = "freeze: expected snapshot_piece too";
     }
     if (wrong != NULL) {
         (void)snprintf(why, why_bytes, "%s", wrong);

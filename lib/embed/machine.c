@@ -4,6 +4,10 @@
  *
  * Its digest is one of all results so far, which are the same on every node. It begins each
  * snapshot. An app with its state on disk has none.
+ *
+ * The program writes and reads one small piece in each call. This file repeats the calls until the
+ * node's slice is full. An image has no marks between its pieces, so it is the same with and
+ * without them.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -13,12 +17,16 @@
 #include "base/hash.h"
 #include "embed/internal.h"
 
-enum { DIGEST_BYTES = 8 };
+enum { DIGEST_BYTES = 8, CALL_BYTES = 64 /* a call counts like so many bytes of a slice */ };
 
 struct machine {
-    struct raft_app app; /* first */
+    struct raft_app app;  /* first */
+    struct machine *self; /* for functions that get a const app */
     struct raftctl_config config;
     uint64_t digest;
+    uint64_t frozen;   /* the digest when the snapshot began */
+    bool is_beginning; /* the snapshot has no piece yet */
+    bool is_malformed; /* load_piece has refused the last image */
 };
 
 /* A result in the node's buffer, or a snapshot. */
@@ -32,6 +40,7 @@ enum raftctl_error raftctl_write(struct raftctl_output *to, const void *data, si
 {
     if (to->sink != NULL) {
         raft_app_put_span(to->sink, (struct raft_span){data, bytes});
+        to->bytes += bytes;
         return RAFTCTL_OK;
     }
     if (bytes > RAFT_APP_RESULT_BYTES_MAX - to->bytes) {
@@ -68,23 +77,70 @@ static uint64_t read_digest(const struct raft_app *app)
     return ((const struct machine *)app)->digest;
 }
 
+/* The node calls this before each snapshot. */
+static bool freeze(struct raft_app *app)
+{
+    struct machine *machine = (struct machine *)app;
+    machine->frozen = machine->digest;
+    machine->is_beginning = true;
+    if (machine->config.freeze != NULL) {
+        machine->config.freeze(machine->config.context);
+    }
+    return machine->config.freeze != NULL;
+}
+
 static bool write_snapshot(const struct raft_app *app, uint64_t *cursor, size_t bytes_max,
                            struct raft_app_sink *sink)
 {
-    const struct machine *machine = (const struct machine *)app;
+    struct machine *machine = ((const struct machine *)app)->self;
+    const struct raftctl_config *config = &machine->config;
     struct raftctl_output output = {.sink = sink};
-    (void)cursor;
-    (void)bytes_max;
-    raft_app_put_number(sink, machine->digest, DIGEST_BYTES);
-    machine->config.snapshot(machine->config.context, &output);
-    return false;
+    if (machine->is_beginning) {
+        machine->is_beginning = false;
+        raft_app_put_number(sink, machine->frozen, DIGEST_BYTES);
+    }
+    if (config->snapshot_piece == NULL) {
+        config->snapshot(config->context, &output);
+        return false;
+    }
+    for (size_t calls = 0; output.bytes + calls * CALL_BYTES < bytes_max; calls++) {
+        if (config->snapshot_piece(config->context, cursor, &output) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* *cursor is the offset in the program's part of the image. */
+static bool load(struct raft_app *app, struct raft_span image, uint64_t *cursor, size_t bytes_max)
+{
+    struct machine *machine = (struct machine *)app;
+    const struct raftctl_config *config = &machine->config;
+    if (config->load_piece == NULL) {
+        return false;
+    }
+    bool has_part = image.bytes > DIGEST_BYTES;
+    const char *part = has_part ? (const char *)image.data + DIGEST_BYTES : "";
+    size_t bytes = has_part ? image.bytes - DIGEST_BYTES : 0;
+    size_t work = 0;
+    do {
+        size_t rest = bytes - *cursor;
+        size_t read = config->load_piece(config->context, part + *cursor, rest, *cursor);
+        machine->is_malformed = has_part && (read == 0 || read > rest);
+        if (!has_part || machine->is_malformed) {
+            return false;
+        }
+        *cursor += read;
+        work += read + CALL_BYTES;
+    } while (*cursor < bytes && work < bytes_max);
+    return *cursor < bytes;
 }
 
 static bool restore(struct raft_app *app, struct raft_span image)
 {
     struct machine *machine = (struct machine *)app;
     const uint8_t *data = image.data;
-    if (image.bytes < DIGEST_BYTES ||
+    if (image.bytes < DIGEST_BYTES || machine->is_malformed ||
         machine->config.restore(machine->config.context, data + DIGEST_BYTES,
                                 image.bytes - DIGEST_BYTES) != 0) {
         return false;
@@ -131,7 +187,7 @@ static void note_stored(struct raft_app *app, raft_index index)
 #define MACHINE_OPS                                                                                \
     .version = RAFT_APP_VERSION, .apply = apply, .query = query, .digest = read_digest,            \
     .snapshot = write_snapshot, .restore = restore, .unrecoverable = report_failure,               \
-    .destroy = destroy
+    .destroy = destroy, .freeze = freeze, .load = load
 
 struct raft_app *raft_embed_machine(const struct raftctl_config *config)
 {
@@ -141,6 +197,7 @@ struct raft_app *raft_embed_machine(const struct raftctl_config *config)
     struct machine *machine = calloc(1, sizeof *machine);
     ASSERT(machine != NULL);
     machine->app.ops = config->applied != NULL ? &on_disk : &in_memory;
+    machine->self = machine;
     machine->config = *config;
     return &machine->app;
 }

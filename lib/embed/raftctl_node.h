@@ -89,6 +89,21 @@ struct raftctl_config {
     /* Empty nodes begin a new cluster if "all" members say that they are empty, a "majority" of
      * them (default), or "never". */
     const char *founding;
+
+    /* For a state of many megabytes; each is optional. A piece is small, such as one record. The
+     * node calls for some pieces in a row, and does its other work in between. */
+
+    /* Replaces snapshot: writes the next piece, and returns 1 if more follow, else 0. *cursor is
+     * yours, and is 0 when a snapshot begins. Without freeze, commands wait until the last piece.
+     */
+    int (*snapshot_piece)(void *context, uint64_t *cursor, struct raftctl_output *image);
+    /* A snapshot begins, and commands run between its pieces: keep the present state for
+     * snapshot_piece, until that returns 0 or freeze is called again. */
+    void (*freeze)(void *context);
+    /* Reads one piece into a second state, and returns its size; 0 = it is malformed. rest is the
+     * image from offset on. Offset 0: begin with an empty second state, also if bytes is 0. After
+     * the last piece restore is called, and only has to put the second state in place. */
+    size_t (*load_piece)(void *context, const void *rest, size_t bytes, uint64_t offset);
 };
 
 /* Adds bytes to a result, an answer or an image. Returns 0, or RAFTCTL_NO_ROOM: a result has at

@@ -80,6 +80,56 @@ say() {
   assert_output "ok: 3"
 }
 
+@test "embed: the functions of A LARGE STATE in raftctl-node(3) bring a state over a restart" {
+  read_program raftctl-node.3 "A LARGE STATE" > large.c
+  cat >> large.c << 'C'
+#include <stdio.h>
+static void query(void *context, const void *question, size_t bytes, struct raftctl_output *answer)
+{
+    (void)context, (void)question, (void)bytes;
+    raftctl_write(answer, &state.count, sizeof state.count);
+}
+static void apply(void *context, uint64_t index, const void *command, size_t bytes, struct raftctl_output *result)
+{
+    (void)index;
+    state.records = realloc(state.records, state.count * sizeof(struct record) + bytes);
+    memcpy(&state.records[state.count], command, bytes);
+    state.count += bytes / sizeof(struct record);
+    query(context, NULL, 0, result);
+}
+static int note_restore(void *context, const void *image, size_t bytes)
+{
+    printf("restored, ");
+    return restore(context, image, bytes);
+}
+int main(int argc, char **argv)
+{
+    static struct record many[1000];
+    char why[256];
+    size_t count = 0, bytes = sizeof count;
+    struct raftctl_config config = {.size = sizeof config, .cluster = "large", .id = 1, .directory = argv[1],
+        .members = argv[argc - 1], .apply = apply, .query = query, .snapshot_piece = snapshot_piece,
+        .load_piece = load_piece, .restore = note_restore};
+    struct raftctl_node *node = raftctl_open(&config, why, sizeof why);
+    if (node == NULL)
+        return puts(why), 1;
+    for (int i = 0; i < 20; i++) /* 16 MiB make a snapshot due */
+        raftctl_call(node, many, sizeof many, 60000, &count, &bytes);
+    raftctl_close(node);
+    printf("%zu\n", count);
+}
+C
+  # shellcheck disable=SC2046 # words are what pkg-config prints
+  "$compiler" -Wall -Wextra -Werror large.c -o large $(pkg-config --cflags --libs raftctl-node)
+  local count=0
+  for _ in {1..20}; do # A port may be in use, and a snapshot may not be stored before the end.
+    run ./large "$RAFTCTL_HOME/large" "1=127.0.0.1:$((32000 - RANDOM % 10000))"
+    [[ $output == *"in use"* ]] || count=$((count + 20000))
+    [[ $output != restored* ]] || break
+  done
+  assert_output "restored, $count"
+}
+
 @test "embed: each node of a counter takes commands, and kill -9 of a leader loses and repeats none" {
   local count leader
   compile counterd

@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The app that lib/embed makes of a program which writes and reads its state in pieces.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "embed/internal.h"
+#include "node/image.h"
+
+enum { RECORDS = 1000, SLICE = 4096 };
+
+/* A command changes all numbers. */
+struct program {
+    uint64_t state[RECORDS], frozen[RECORDS], second[RECORDS];
+    bool is_frozen;
+    unsigned restores, discards;
+};
+
+static void apply(void *context, uint64_t index, const void *command, size_t bytes,
+                  struct raftctl_output *result)
+{
+    struct program *program = context;
+    (void)command, (void)bytes;
+    for (size_t i = 0; i < RECORDS; i++) {
+        program->state[i] += i + 1;
+    }
+    assert_int_equal(raftctl_write(result, &index, sizeof index), RAFTCTL_OK);
+}
+
+static void snapshot(void *context, struct raftctl_output *image)
+{
+    const struct program *program = context;
+    assert_int_equal(raftctl_write(image, program->state, sizeof program->state), RAFTCTL_OK);
+}
+
+static void freeze(void *context)
+{
+    struct program *program = context;
+    memcpy(program->frozen, program->state, sizeof program->state);
+    program->is_frozen = true;
+}
+
+static int snapshot_piece(void *context, uint64_t *cursor, struct raftctl_output *image)
+{
+    const struct program *program = context;
+    const uint64_t *from = program->is_frozen ? program->frozen : program->state;
+    assert_int_equal(raftctl_write(image, &from[(*cursor)++], sizeof *from), RAFTCTL_OK);
+    return *cursor < RECORDS;
+}
+
+static size_t load_piece(void *context, const void *rest, size_t bytes, uint64_t offset)
+{
+    struct program *program = context;
+    program->discards += offset == 0;
+    if (bytes < sizeof(uint64_t)) {
+        return 0;
+    }
+    memcpy(&program->second[offset / sizeof(uint64_t)], rest, sizeof(uint64_t));
+    return sizeof(uint64_t);
+}
+
+static int restore(void *context, const void *image, size_t bytes)
+{
+    struct program *program = context;
+    (void)image, (void)bytes;
+    memcpy(program->state, program->second, sizeof program->state);
+    program->restores++;
+    return 0;
+}
+
+static struct raft_app *make_app(struct program *program, struct raftctl_config config)
+{
+    *program = (struct program){.restores = 0};
+    config.context = program;
+    config.apply = apply;
+    config.restore = restore;
+    return raft_embed_machine(&config);
+}
+
+static void run_command(struct raft_app *app, raft_index index)
+{
+    uint64_t result;
+    assert_int_equal(app->ops->apply(app, index, (struct raft_span){0}, &result), sizeof result);
+}
+
+/* Takes a snapshot after one command, as the node does. Returns the number of slices. */
+static unsigned take(struct raftctl_config config, struct raft_image_buffer *image)
+{
+    static struct program program;
+    struct raft_app *app = make_app(&program, config);
+    uint64_t cursor = 0;
+    unsigned slices = 1;
+    run_command(app, 1);
+    raft_image_buffer_init(image);
+    bool goes_on = raft_app_freeze(app);
+    assert_int_equal(goes_on, config.freeze != NULL);
+    if (goes_on) {
+        run_command(app, 2);
+    }
+    for (; app->ops->snapshot(app, &cursor, SLICE, &image->sink); slices++) {
+        if (goes_on) {
+            run_command(app, 2 + slices);
+        }
+    }
+    raft_app_destroy(&app);
+    return slices;
+}
+
+static void the_image_is_the_same_in_pieces_and_while_commands_run(void **state)
+{
+    const struct raftctl_config configs[] = {{.snapshot_piece = snapshot_piece},
+                                             {.snapshot_piece = snapshot_piece, .freeze = freeze}};
+    struct raft_image_buffer whole, pieces;
+    (void)state;
+    assert_int_equal(take((struct raftctl_config){.snapshot = snapshot}, &whole), 1);
+    for (size_t i = 0; i < 2; i++) {
+        assert_in_range(take(configs[i], &pieces), 2, RECORDS / 10);
+        assert_int_equal(pieces.bytes, whole.bytes);
+        assert_memory_equal(pieces.data, whole.data, whole.bytes);
+        raft_image_buffer_finish(&pieces);
+    }
+    raft_image_buffer_finish(&whole);
+}
+
+static unsigned load(struct raft_app *app, struct raft_span image)
+{
+    uint64_t cursor = 0;
+    unsigned slices = 1;
+    while (raft_app_load(app, image, &cursor, SLICE)) {
+        slices++;
+    }
+    return slices;
+}
+
+static void an_image_is_read_in_slices_and_a_malformed_one_changes_nothing(void **state)
+{
+    static struct program program;
+    struct raft_app *app = make_app(&program, (struct raftctl_config){.load_piece = load_piece});
+    struct raft_image_buffer buffer;
+    (void)state;
+    (void)take((struct raftctl_config){.snapshot = snapshot}, &buffer);
+    const struct raft_span image = {buffer.data, buffer.bytes};
+    const struct raft_span cut = {buffer.data, buffer.bytes - 1};
+    (void)load(app, cut);
+    assert_false(app->ops->restore(app, cut));
+    assert_int_equal(program.restores, 0);
+    assert_int_equal(load(app, (struct raft_span){0}), 1); /* The node gives up an image. */
+    assert_int_equal(program.discards, 2);
+
+    assert_in_range(load(app, image), 2, RECORDS / 10);
+    assert_int_equal(program.state[RECORDS - 1], 0);
+    assert_true(app->ops->restore(app, image));
+    assert_int_equal(program.state[RECORDS - 1], RECORDS);
+    assert_int_not_equal(app->ops->digest(app), 0);
+    raft_image_buffer_finish(&buffer);
+    raft_app_destroy(&app);
+}
+
+static void query(void *context, const void *question, size_t bytes, struct raftctl_output *answer)
+{
+    (void)context, (void)question, (void)bytes, (void)answer;
+}
+
+static void freeze_needs_pieces(void **state)
+{
+    struct raftctl_config taken;
+    struct raftctl_config config = {.size = sizeof config,
+                                    .apply = apply,
+                                    .query = query,
+                                    .snapshot = snapshot,
+                                    .restore = restore,
+                                    .freeze = freeze};
+    char why[128];
+    (void)state;
+    assert_false(raft_embed_take(&config, &taken, why, sizeof why));
+    assert_string_equal(why, "freeze: expected snapshot_piece too");
+    config.snapshot = NULL;
+    config.snapshot_piece = snapshot_piece;
+    assert_true(raft_embed_take(&config, &taken, why, sizeof why));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_image_is_the_same_in_pieces_and_while_commands_run),
+        cmocka_unit_test(an_image_is_read_in_slices_and_a_malformed_one_changes_nothing),
+        cmocka_unit_test(freeze_needs_pieces),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
