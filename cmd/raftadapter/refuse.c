@@ -8,9 +8,15 @@
 
 #include "adapter.h"
 #include "node/change.h"
+#include "node/partner.h"
 #include "node/wait.h"
 
 void raft_node_resume(struct raft_node *node)
+{
+    (void)node;
+}
+
+void raft_node_ignore_differences(struct raft_node *node)
 {
     (void)node;
 }

@@ -5,6 +5,9 @@
  * The leader compares the digests that its followers tell with its own. If one differs, the state
  * that most members have is right, so it waits for what the others tell, for a while. Without a
  * majority no state counts as right, and the leader only reports the difference.
+ *
+ * A node that differs from the majority still stores entries and votes. It does not lead, and gives
+ * neither clients nor other nodes anything of its state.
  */
 #include "node/internal.h"
 
@@ -80,6 +83,7 @@ void raft_node_compare_take(struct raft_node *node, struct raft_node_partner *pa
                             const struct raft_state *state)
 {
     if (!node->leading) {
+        raft_node_compare_apply(node); /* The leader may have told a verdict. */
         return;
     }
     for (uint32_t i = RAFT_STATE_DIGESTS; i > 0; i--) { /* from the oldest entry on */
@@ -123,6 +127,33 @@ void raft_node_compare_judge(struct raft_node *node)
         count_votes(node, NULL, node->odd.differs + 1, &votes);
         node->odd.node = 2 * votes.leader > votes.members ? 0 : node->odd.node;
     }
+    raft_node_compare_apply(node);
+}
+
+bool raft_node_is_odd(const struct raft_node *node)
+{
+    return node->odd.node != 0 && !node->verdicts.are_ignored;
+}
+
+void raft_node_ignore_differences(struct raft_node *node)
+{
+    node->verdicts.are_ignored = true;
+}
+
+void raft_node_compare_apply(struct raft_node *node)
+{
+    struct raft_peer_status peers[RAFT_NODES_MAX];
+    struct raft_event event = {.type = RAFT_EVENT_DIFFERS, .differs.self = raft_node_is_odd(node)};
+    uint32_t count = node->verdicts.are_ignored ? 0 : raft_status_peers(node->core, peers);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct raft_node_partner *partner = find_partner(node, peers[i].id);
+        event.differs.peers |= (uint64_t)(partner != NULL && partner->is_sure) << i;
+    }
+    bool had_any = node->verdicts.are_in_core;
+    node->verdicts.are_in_core = event.differs.self || event.differs.peers != 0;
+    if (had_any || node->verdicts.are_in_core) {
+        raft_node_step(node, &event);
+    }
 }
 
 static void judge_one(struct raft_node *node, struct raft_node_partner *partner,
@@ -165,10 +196,10 @@ void raft_node_compare_own(struct raft_node *node, const struct raft_node_differ
 {
     if (node->odd.node == 0) {
         node->odd = *odd;
-        if (!node->was_odd) {
+        if (!node->verdicts.was_odd) {
             NOTIFY(node, differs, odd);
         }
-        node->was_odd = true;
+        node->verdicts.was_odd = true;
     }
 }
 

@@ -179,6 +179,7 @@ static void note_restored(struct raft_node *node)
     node->take.bytes = 0;
     node->is_ahead = false;
     node->odd.node = 0;
+    raft_node_compare_apply(node);
 }
 
 /* The log has the snapshot, so an app that keeps its state on disk may go there too. */

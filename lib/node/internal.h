@@ -136,10 +136,10 @@ struct raft_node {
     struct raft_node_rtt rtts[RAFT_NODES_MAX];
     struct raft_node_partner partners[RAFT_NODES_MAX];
     struct raft_digest digests[RAFT_NODE_STEPS][RAFT_NODE_DIGESTS]; /* rings */
-    raft_index told;                     /* the newest applied entry that the leader was told of */
-    uint32_t tells;                      /* it is told so many more times */
-    struct raft_node_difference odd;     /* this node's state; node 0 = it does not differ */
-    bool was_odd;                        /* that was reported */
+    raft_index told;                 /* the newest applied entry that the leader was told of */
+    uint32_t tells;                  /* it is told so many more times */
+    struct raft_node_difference odd; /* this node's state; node 0 = it does not differ */
+    struct raft_node_verdicts verdicts;
     struct raft_node_difference emptied; /* it came back without its data; node 0 = no */
     bool began_empty;                    /* its log had nothing at the start */
     raft_time doubted;                   /* until then it waits for what the others know of it */

@@ -300,7 +300,8 @@ void raft_node_step(struct raft_node *node, struct raft_event *event)
     ASSERT(node->started);
     if (node->busy) {
         ASSERT(event->type == RAFT_EVENT_SENT || event->type == RAFT_EVENT_PERSISTED ||
-               event->type == RAFT_EVENT_READ || event->type == RAFT_EVENT_SNAPSHOT_RECEIVED);
+               event->type == RAFT_EVENT_DIFFERS || event->type == RAFT_EVENT_READ ||
+               event->type == RAFT_EVENT_SNAPSHOT_RECEIVED);
         if (node->queue_count == node->queue_room) {
             grow_queue(node);
         }

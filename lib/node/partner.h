@@ -51,6 +51,13 @@ struct raft_node_partner {
     bool was_sure;      /* .. with this certainty */
 };
 
+/* What follows from the states that differ. */
+struct raft_node_verdicts {
+    bool was_odd;     /* that this node differs was reported */
+    bool are_in_core; /* the core was told of a node that differs */
+    bool are_ignored; /* nothing follows */
+};
+
 enum { RAFT_NODE_TELLS = 3 }; /* times the same is told: packets get lost */
 
 /* Digests are kept in these steps, so that nodes with little and with much to do have some of the
@@ -84,6 +91,13 @@ void raft_node_compare_take(struct raft_node *node, struct raft_node_partner *pa
                             const struct raft_state *state);
 /* Judges the states that differ, as far as enough is known. */
 void raft_node_compare_judge(struct raft_node *node);
+/* Tells the core which nodes must not lead. */
+void raft_node_compare_apply(struct raft_node *node);
+/* Whether this node's state differs, so that it must show nothing of it. */
+bool raft_node_is_odd(const struct raft_node *node);
+/* For a cluster that was edited by hand: nodes that differ work like all others. An observer may
+ * call this. */
+void raft_node_ignore_differences(struct raft_node *node);
 /* A peer says that it came back without its data, which went up to this entry; 0 = it did not. */
 void raft_node_compare_lost(struct raft_node *node, struct raft_node_partner *partner,
                             raft_index last);

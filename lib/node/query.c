@@ -15,6 +15,7 @@ static void add_read(struct raft_node *node, const struct raft_waiting_read *rea
 static void request_index(struct raft_node *node);
 static bool waits_for_leader(struct raft_node *node, enum raft_refusal refusal);
 static void refuse_reads(struct raft_node *node, const struct raft_reply *reply);
+static void send_away(struct raft_node *node, const struct raft_waiting_read *read);
 static void answer(struct raft_node *node, const struct raft_waiting_read *read,
                    struct raft_span command);
 
@@ -148,6 +149,18 @@ static void refuse_reads(struct raft_node *node, const struct raft_reply *reply)
     }
 }
 
+/* Names the leader, or says that the next one comes. */
+static void send_away(struct raft_node *node, const struct raft_waiting_read *read)
+{
+    struct raft_status status;
+    raft_status(node->core, &status);
+    enum raft_refusal refusal = node->leading ? RAFT_REFUSAL_TRANSFERRING : RAFT_REFUSAL_NOT_LEADER;
+    const struct raft_reply reply = {.status = raft_node_translate(refusal, status.leader),
+                                     .leader = status.leader,
+                                     .index = node->commit};
+    raft_node_reply(node, &read->caller, &reply);
+}
+
 static void answer(struct raft_node *node, const struct raft_waiting_read *read,
                    struct raft_span command)
 {
@@ -158,6 +171,10 @@ static void answer(struct raft_node *node, const struct raft_waiting_read *read,
         .index = node->applied,
         .term = node->applied_term,
     };
+    if (raft_node_is_odd(node)) {
+        send_away(node, read);
+        return;
+    }
     reply.result.data = node->result;
     reply.result.bytes = app->ops->query(app, command, node->result);
     ASSERT(reply.result.bytes <= sizeof node->result);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Sends chunks of the stored snapshot to peers. A request for another snapshot gets an empty chunk,
- * so that the peer stops waiting. An answer has the id of its request.
+ * so that the peer stops waiting. So does each request to a node whose state differs. An answer has
+ * the id of its request.
  *
  * A limited number of chunks is read at a time, for one peer and for all. Further requests are
  * dropped, and the peer repeats them.
@@ -21,7 +22,7 @@ void raft_node_serve(struct raft_node *node, const struct raft_packet *packet)
     const struct raft_node_serve serve = {
         .peer = packet->from, .id = packet->id, .token = ++node->token, .fetch = *fetch};
     if (fetch->index != stored->index || fetch->checksum != stored->checksum ||
-        fetch->offset >= stored->bytes) {
+        fetch->offset >= stored->bytes || raft_node_is_odd(node)) {
         send_chunk(node, &serve, (struct raft_span){.data = NULL, .bytes = 0});
         return;
     }
@@ -46,7 +47,7 @@ void raft_node_image(struct raft_node *node, uint64_t token, enum raft_error err
             continue;
         }
         node->serves[i].peer = 0;
-        if (error != RAFT_OK) { /* The snapshot was replaced meanwhile. */
+        if (error != RAFT_OK || raft_node_is_odd(node)) { /* That was not so at the request. */
             data.bytes = 0;
         }
         send_chunk(node, &serve, data);

@@ -10,7 +10,8 @@ static void count_votes(struct raft *r);
 static void win_election(struct raft *r);
 
 /* Whether a campaign could succeed: the disk works and has room for the vote and the first entry,
- * no former vote or snapshot is still being written, and the disk has lost nothing. */
+ * no former vote or snapshot is still being written, and the disk has lost nothing. A node whose
+ * state differs would give wrong results. */
 bool raft_election_can_start(const struct raft *r)
 {
     if (!raft_members_may_campaign(r) || r->disk_full || !raft_persist_has_slot(r) ||
@@ -22,7 +23,7 @@ bool raft_election_can_start(const struct raft *r)
         (r->role == RAFT_ROLE_CANDIDATE && r->candidate.vote_seq != 0)) {
         return false;
     }
-    return r->term < RAFT_TERM_MAX && r->trail.last < RAFT_INDEX_MAX &&
+    return !r->differs && r->term < RAFT_TERM_MAX && r->trail.last < RAFT_INDEX_MAX &&
            raft_trail_has_room(&r->trail, r->commit);
 }
 

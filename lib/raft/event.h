@@ -57,7 +57,8 @@ struct raft_edit {
     X(SNAPSHOT_RECEIVED, "snapshot_received")                                                      \
     X(EDIT, "edit")                                                                                \
     X(TIMERS, "timers")                                                                            \
-    X(REPLACED, "replaced")
+    X(REPLACED, "replaced")                                                                        \
+    X(DIFFERS, "differs")
 
 enum raft_event_type {
 #define X(name, text) RAFT_EVENT_##name,
@@ -151,6 +152,10 @@ struct raft_event {
                     and a voter must join again */
             raft_id peer;
         } replaced;
+        struct { /* who has another state than the majority, and must not lead; all others may */
+            bool self;
+            uint64_t peers; /* leader: bit i = peer i of raft_status_peers() */
+        } differs;
     };
     enum raft_standing standing;
 };

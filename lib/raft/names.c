@@ -88,6 +88,8 @@ const char *raft_refusal_name(enum raft_refusal refusal)
         return "no_quorum";
     case RAFT_REFUSAL_NOT_HEARD_YET:
         return "not_heard_yet";
+    case RAFT_REFUSAL_DIFFERS:
+        return "differs";
     }
     return "unknown";
 }

@@ -63,7 +63,7 @@ static enum raft_refusal check_proposal(const struct raft *r, const struct raft_
     if (r->role != RAFT_ROLE_LEADER) {
         return r->leader != 0 ? RAFT_REFUSAL_NOT_LEADER : RAFT_REFUSAL_NO_LEADER;
     }
-    if (r->as_leader.transferee != 0) {
+    if (r->as_leader.transferee != 0 || r->differs) {
         return RAFT_REFUSAL_TRANSFERRING;
     }
     if (r->disk_full) {

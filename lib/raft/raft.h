@@ -81,6 +81,7 @@ struct raft_peer_status {
     raft_time heard; /* last reply of this term; 0 = never */
     uint32_t flags;  /* of its member; 0 = removed, but it may not know yet */
     bool caught_up;  /* joining: ready to become a voter */
+    bool differs;    /* its state is not that of the majority */
 };
 
 /* A copy of the state, for people and tests. */

@@ -69,7 +69,8 @@ struct raft_peer {
     uint32_t flight_head;       /* the oldest */
     uint32_t flight_count;
     uint64_t flight_bytes;
-    bool full; /* it reported a full disk */
+    bool full;    /* it reported a full disk */
+    bool differs; /* its state is not that of the majority */
 };
 
 struct raft_candidate {
@@ -118,6 +119,7 @@ struct raft {
     enum raft_substate substate;          /* of the role */
     enum raft_substate reported_substate; /* the one that people see */
     bool disk_full;
+    bool differs;        /* our state is not that of the majority */
     bool had_leader;     /* a leader was known since the start */
     bool vote_requested; /* by a candidate with a shorter log, since we heard a leader */
 
@@ -256,6 +258,8 @@ void raft_transfer_resign(struct raft *r);
 void raft_transfer_abort(struct raft *r);
 void raft_transfer_expire(struct raft *r);
 void raft_transfer_for_disk(struct raft *r);
+void raft_transfer_for_state(struct raft *r);
+void raft_transfer_differs(struct raft *r, const struct raft_event *event);
 
 /* timers.c */
 bool raft_timer_is_due(const struct raft *r, enum raft_timer timer);

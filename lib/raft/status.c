@@ -100,6 +100,7 @@ uint32_t raft_status_peers(const struct raft *r, struct raft_peer_status peers[R
             .heard = peer->replied ? peer->heard : 0,
             .flags = peer->flags,
             .caught_up = peer->caught_up,
+            .differs = peer->differs,
         };
     }
     return count;

@@ -94,6 +94,9 @@ static void dispatch(struct raft *r, const struct raft_event *event)
     case RAFT_EVENT_SNAPSHOT_RECEIVED:
         raft_snapshot_received(r, event);
         break;
+    case RAFT_EVENT_DIFFERS:
+        raft_transfer_differs(r, event);
+        break;
     case RAFT_EVENT_EDIT:
         raft_edit(r, event->edit);
         break;
@@ -138,6 +141,7 @@ static void pass_time(struct raft *r)
         }
         raft_replicate_tick(r);
         raft_transfer_for_disk(r);
+        raft_transfer_for_state(r);
         raft_transfer_proceed(r);
         break;
     }

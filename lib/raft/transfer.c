@@ -37,11 +37,41 @@ void raft_transfer_for_disk(struct raft *r)
     if (r->role != RAFT_ROLE_LEADER || r->as_leader.transferee != 0 || !is_disk_in_the_way(r)) {
         return;
     }
+    raft_id target = choose_target(r);
+    if (target == 0) {
+        return;
+    }
     if (!r->disk_full) {
         raft_effect_trace(r, RAFT_TRACE_DISK_HANGS, 0, (r->now - r->persists.moved) / 1000, 0);
     }
-    begin(r, choose_target(r));
+    begin(r, target);
     r->as_leader.for_disk = true;
+}
+
+/* A leader whose state differs accepts no proposals, and hands over when it hears a voter that may
+ * lead. Until then it stays, so that the members can be changed. */
+void raft_transfer_for_state(struct raft *r)
+{
+    if (r->role != RAFT_ROLE_LEADER || !r->differs || r->as_leader.transferee != 0) {
+        return;
+    }
+    const struct raft_peer *peer = raft_peer_find(r, choose_target(r));
+    if (peer != NULL && r->now - peer->heard < r->options.election_timeout) {
+        begin(r, peer->id);
+    }
+}
+
+/* A candidate goes on: if it wins, it hands over with its first heartbeat. */
+void raft_transfer_differs(struct raft *r, const struct raft_event *event)
+{
+    r->differs = event->differs.self;
+    for (uint32_t i = 0; r->role == RAFT_ROLE_LEADER && i < r->as_leader.peers_count; i++) {
+        r->peers[i].differs = (event->differs.peers >> i & 1) != 0;
+        if (r->peers[i].differs && r->peers[i].id == r->as_leader.transferee) {
+            raft_transfer_abort(r);
+        }
+    }
+    raft_transfer_for_state(r);
 }
 
 /* Without a disk that hangs, the others commit entries only until persists_max writes wait for it,
@@ -116,6 +146,9 @@ static enum raft_refusal check_transfer(struct raft *r, raft_id to)
     if (!is_voter(raft_peer_find(r, to))) {
         return RAFT_REFUSAL_NO_SUCH_PEER;
     }
+    if (raft_peer_find(r, to)->differs) {
+        return RAFT_REFUSAL_DIFFERS;
+    }
     if (r->as_leader.transferee != 0) {
         return RAFT_REFUSAL_TRANSFERRING;
     }
@@ -136,12 +169,14 @@ static bool is_voter(const struct raft_peer *peer)
     return peer != NULL && (peer->flags & RAFT_MEMBER_VOTER) != 0;
 }
 
-/* Returns the voter with the newest log; one that was heard recently and has space comes first. */
+/* Returns the voter with the newest log; one that was heard recently and has space comes first.
+ * It is none whose state differs. */
 static raft_id choose_target(const struct raft *r)
 {
     const struct raft_peer *best = NULL;
     for (uint32_t i = 0; i < r->as_leader.peers_count; i++) {
-        if (is_voter(&r->peers[i]) && (best == NULL || is_better(r, &r->peers[i], best))) {
+        if (is_voter(&r->peers[i]) && !r->peers[i].differs &&
+            (best == NULL || is_better(r, &r->peers[i], best))) {
             best = &r->peers[i];
         }
     }

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/partner.h"
 #include "node/wait.h"
 #include "raft/config.h"
 #include "server/internal.h"
@@ -48,6 +49,9 @@ static void note_differs(void *context, const struct raft_node_difference *diffe
     if (is_own_loss && difference->lost != server->loss.last) {
         server->loss.last = difference->lost;
         raft_server_loss_write(server, difference->lost);
+    }
+    if (is_edited(server)) {
+        raft_node_ignore_differences(server->node);
     }
     if (is_edited(server) || (is_own_loss && server->loss.is_told)) {
         return;

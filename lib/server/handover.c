@@ -34,8 +34,8 @@ static raft_id choose_next(const struct raft_server *server)
         bool is_fit =
             !peer->full && peer->heard + server->options.node.core.election_timeout > server->now;
         uint64_t rank = is_fit ? peer->match + 1 : 0;
-        if ((peer->flags & RAFT_MEMBER_VOTER) != 0 && (best == 0 || rank > best_rank) &&
-            is_staying(server, peer->id)) {
+        if ((peer->flags & RAFT_MEMBER_VOTER) != 0 && !peer->differs &&
+            (best == 0 || rank > best_rank) && is_staying(server, peer->id)) {
             best = peer->id;
             best_rank = rank;
         }

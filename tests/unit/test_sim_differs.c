@@ -18,6 +18,7 @@
 #include "app/kv.h"
 #include "base/random.h"
 #include "check/audit.h"
+#include "node/partner.h"
 #include "unit/seeds_fixture.h"
 
 enum { SEEDS_DEFAULT = 12, SECOND = 1000 * 1000, NODES = 3 };
@@ -115,11 +116,11 @@ static bool run_world(uint64_t seed, bool tell, bool *leads)
     }
     while (raft_sim_failure(sim) == NULL && raft_sim_now(sim) < 60 * (raft_time)SECOND) {
         if (raft_sim_leader(sim) != 0) {
+            *leads = raft_sim_leader(sim) == plan.node;
             raft_sim_propose(sim, raft_sim_leader(sim), "v");
         }
         raft_sim_run(sim, raft_sim_now(sim) + 5000);
     }
-    *leads = raft_sim_leader(sim) == plan.node;
     const char *failure = raft_sim_failure(sim);
     (void)snprintf(expected, sizeof expected, "n%u's state differs", plan.node);
     bool good = failure != NULL && strstr(failure, expected) != NULL;
@@ -143,9 +144,110 @@ static void the_node_that_differs_is_named(void **state)
     assert_true(seeds.one || (led > 0 && led < seeds.count));
 }
 
+/* -- what follows from it -----------------------------------------------------------------------*/
+
+static void run_for(struct raft_sim *sim, raft_time time)
+{
+    raft_sim_run(sim, raft_sim_now(sim) + time);
+    assert_null(raft_sim_failure(sim));
+}
+
+static void note_status(void *context, enum raft_reply_status status, raft_index index,
+                        struct raft_span result)
+{
+    (void)index, (void)result;
+    *(enum raft_reply_status *)context = status;
+}
+
+static enum raft_reply_status read_from(struct raft_sim *sim, raft_id id)
+{
+    enum raft_reply_status status = RAFT_REPLY_UNKNOWN;
+    raft_node_query(raft_sim_node(sim, id), (struct raft_span){"?", 1}, note_status, &status);
+    run_for(sim, SECOND);
+    return status;
+}
+
+static struct raft_node_status status_of(struct raft_sim *sim, raft_id id)
+{
+    struct raft_node_status status;
+    raft_node_status(raft_sim_node(sim, id), &status);
+    return status;
+}
+
+/* `first` leads when the state of n1 begins to differ. The world goes on after the report. */
+static struct raft_sim *make_odd_world(raft_id first)
+{
+    static struct plan plan = {.node = 1, .wrong = 5};
+    struct raft_sim_options options;
+    raft_sim_options_init(&options, NODES, 1);
+    options.compares = true;
+    options.forged = true;
+    options.app = create_app;
+    options.app_context = &plan;
+    struct raft_sim *sim = raft_sim_create(&options);
+    for (raft_id id = 1; id <= NODES; id++) {
+        raft_sim_start(sim, id);
+    }
+    run_for(sim, 5 * SECOND);
+    (void)raft_sim_transfer(sim, raft_sim_leader(sim), first); /* It may lead already. */
+    run_for(sim, SECOND);
+    assert_int_equal(raft_sim_leader(sim), first);
+    assert_int_equal(read_from(sim, 1), RAFT_REPLY_OK);
+    for (int i = 0; i < 5; i++) {
+        raft_sim_propose(sim, first, "v");
+    }
+    return sim;
+}
+
+static void a_follower_that_differs_neither_leads_nor_answers(void **state)
+{
+    struct raft_sim *sim = make_odd_world(2);
+    (void)state;
+    run_for(sim, 2 * SECOND);
+    assert_int_equal(read_from(sim, 1), RAFT_REPLY_NOT_LEADER);
+    assert_int_equal(read_from(sim, 3), RAFT_REPLY_OK);
+    assert_int_equal(raft_sim_transfer(sim, 2, 1), RAFT_REFUSAL_DIFFERS);
+    assert_int_equal(raft_sim_transfer(sim, 2, 0), RAFT_REFUSAL_NONE);
+    run_for(sim, SECOND);
+    assert_int_equal(raft_sim_leader(sim), 3); /* Of equal logs the first one is chosen: n1. */
+    raft_sim_crash(sim, 3, 0);
+    raft_sim_pause(sim, 2, false);
+    run_for(sim, 5 * SECOND);
+    assert_int_equal(status_of(sim, 1).core.role, RAFT_ROLE_FOLLOWER);
+    raft_sim_resume(sim, 2);
+    run_for(sim, 5 * SECOND);
+    assert_int_equal(raft_sim_leader(sim), 2); /* with the vote of n1 */
+    raft_sim_destroy(&sim);
+}
+
+static void a_leader_that_differs_hands_over(void **state)
+{
+    struct raft_sim *sim = make_odd_world(1);
+    (void)state;
+    run_for(sim, 2 * SECOND);
+    assert_in_range(raft_sim_leader(sim), 2, 3);
+    raft_sim_destroy(&sim);
+}
+
+static void after_an_edit_a_node_that_differs_works_as_before(void **state)
+{
+    struct raft_sim *sim = make_odd_world(1);
+    (void)state;
+    raft_node_ignore_differences(raft_sim_node(sim, 1));
+    run_for(sim, 2 * SECOND);
+    assert_int_equal(raft_sim_leader(sim), 1);
+    assert_int_equal(read_from(sim, 1), RAFT_REPLY_OK);
+    raft_sim_destroy(&sim);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_node_that_differs_is_named)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_node_that_differs_is_named),
+        cmocka_unit_test(a_follower_that_differs_neither_leads_nor_answers),
+        cmocka_unit_test(a_leader_that_differs_hands_over),
+        cmocka_unit_test(after_an_edit_a_node_that_differs_works_as_before),
+    };
     (void)raft_assert_set_hook(fail_assert);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
