@@ -36,8 +36,8 @@ const char *raft_folder_check(struct raft_folder *folder);
 const char *raft_folder_explain(const struct raft_folder *folder, enum raft_error error);
 
 /* Returns the folder of a writable log with a journal, also inside a codec log; else NULL. */
-struct raft_folder *raft_log_folder(const struct raft_log *log);
+struct raft_folder *raft_log_folder(struct raft_log *log);
 /* Returns the log inside a codec log, and any other log itself. */
-const struct raft_log *raft_log_codec_inner(const struct raft_log *log);
+struct raft_log *raft_log_codec_inner(struct raft_log *log);
 
 #endif

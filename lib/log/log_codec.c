@@ -208,9 +208,9 @@ struct raft_log *raft_log_codec_create(struct raft_log *inner,
     return &self->base;
 }
 
-const struct raft_log *raft_log_codec_inner(const struct raft_log *log)
+struct raft_log *raft_log_codec_inner(struct raft_log *log)
 {
-    return log->ops == &codec_ops ? ((const struct codec_log *)log)->inner : log;
+    return log->ops == &codec_ops ? cast_log(log)->inner : log;
 }
 
 uint32_t raft_log_codec_mark(const struct raft_serializer *serializer)

@@ -213,7 +213,8 @@ static size_t measure_writes(const struct raft_log_journal *self,
     size_t bytes = raft_frame_bytes(writes, count) + sizeof(struct raft_frame_end);
     bool fits = self->is_active && raft_journal_is_enough(self->journal, bytes);
     for (uint32_t i = 0; i < count && fits; i++) {
-        fits = writes[i].install == NULL || has_image(self, writes[i].install, writes[i].image);
+        fits = writes[i].install == NULL ||
+               (!self->stores_snapshots && has_image(self, writes[i].install, writes[i].image));
     }
     return fits ? bytes : 0;
 }
@@ -276,6 +277,10 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
         self->is_compacted = true;
         self->images += !raft_frame_has_image(snapshot, image);
     }
+    if (error == RAFT_OK && self->stores_snapshots) {
+        error = empty_journal(self);
+        error = error == RAFT_FULL ? RAFT_OK : error; /* It is written; a later copy takes it. */
+    }
     note_error(self, error);
     return error;
 }
@@ -287,10 +292,18 @@ bool raft_log_is_quick(const struct raft_log *log)
            raft_journal_has_room(self->journal, self->journal->bytes / ROOM_SHARE);
 }
 
-struct raft_folder *raft_log_folder(const struct raft_log *log)
+void raft_log_store_snapshots(struct raft_log *log, bool at_once)
 {
     log = raft_log_codec_inner(log);
-    return log->ops == &journal_ops ? ((const struct raft_log_journal *)log)->folder : NULL;
+    if (log->ops == &journal_ops) {
+        cast_log(log)->stores_snapshots = at_once;
+    }
+}
+
+struct raft_folder *raft_log_folder(struct raft_log *log)
+{
+    log = raft_log_codec_inner(log);
+    return log->ops == &journal_ops ? cast_log(log)->folder : NULL;
 }
 
 static enum raft_error compact_log(struct raft_log *log, const struct raft_snapshot *snapshot,

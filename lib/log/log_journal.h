@@ -29,9 +29,10 @@ struct raft_log_journal {
     bool is_making;  /* the worker's task is to make the file */
     bool is_copying; /* the worker's task is to copy up to copy_end */
     struct raft_journal_place copy_end;
-    raft_index copy_base; /* of the log at copy_end */
-    uint32_t images;      /* that a copy would make obsolete */
-    bool is_compacted;    /* by the last write */
+    raft_index copy_base;  /* of the log at copy_end */
+    uint32_t images;       /* that a copy would make obsolete */
+    bool is_compacted;     /* by the last write */
+    bool stores_snapshots; /* at once: see raft_log_store_snapshots() */
     enum raft_error task_error;
 };
 
@@ -55,6 +56,10 @@ enum raft_error raft_log_journal_check(struct raft_log_journal *self,
 enum raft_error raft_log_journal_compact(struct raft_log_journal *self,
                                          const struct raft_snapshot *snapshot, raft_index first,
                                          struct raft_log_tip *tip) RAFT_MUST_USE;
+
+/* With at_once, a snapshot is in the store when its write returns, so that a damaged journal cannot
+ * lose it. An app on disk needs this (node/kept.c). Any other log stays as it is. */
+void raft_log_store_snapshots(struct raft_log *log, bool at_once);
 
 /* Whether the next writes of a log need only one disk sync: it has a journal with room. False for
  * any other log. */

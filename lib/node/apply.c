@@ -96,6 +96,10 @@ static void apply_entry(struct raft_node *node, const struct raft_entry *entry)
     struct raft_session_answer answer = {.index = entry->index, .term = entry->term};
     enum raft_reply_status status = RAFT_REPLY_OK;
     ASSERT(entry->index == node->applied + 1);
+    if (entry->index <= node->kept) {
+        raft_node_kept_pass(node, entry);
+        return;
+    }
     if (entry->type == RAFT_ENTRY_COMMAND) {
         status = apply_command(node, entry, &answer);
     }

@@ -177,7 +177,7 @@ static void note_restored(struct raft_node *node)
     node->applied = node->install.snapshot.index;
     node->applied_term = node->install.snapshot.term;
     node->take.bytes = 0;
-    node->is_ahead = false;
+    node->is_ahead = node->applied < node->kept;
     node->odd.node = 0;
     raft_node_compare_apply(node);
 }

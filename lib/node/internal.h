@@ -111,7 +111,7 @@ struct raft_node {
     bool apply_waits;     /* until raft_node_resume() */
     bool apply_rests;     /* until the loop is free */
 
-    bool is_ahead;   /* it has the state of a leader's snapshot; `applied` comes next */
+    bool is_ahead;   /* the app's state is newer than `applied`: of a leader's snapshot, or kept */
     bool is_kept;    /* the app keeps its state on disk */
     raft_index kept; /* the last entry in it at the start */
 
@@ -191,8 +191,7 @@ bool raft_node_replicate_entries(struct raft_node *node, uint64_t token,
 
 /* apply.c: applies entries up to the commit index, as far as their bytes are available. */
 void raft_node_apply(struct raft_node *node);
-/* Applies the next slice of many entries. */
-void raft_node_apply_rest(struct raft_node *node);
+void raft_node_apply_rest(struct raft_node *node); /* the next slice of many entries */
 bool raft_node_apply_entries(struct raft_node *node, uint64_t token,
                              const struct raft_entry *entries, uint32_t count);
 /* Returns the digest of the app and the sessions. */
@@ -218,7 +217,7 @@ void raft_node_snapshot_found(struct raft_node *node, const struct raft_snapshot
 void raft_node_snapshot_stop(struct raft_node *node);
 
 /* kept.c: the state that an app keeps on disk. find() asks the app where it ends, and corrects the
- * commit index. Returns RAFT_NOT_FOUND if the log ends before it. */
+ * commit index. Returns RAFT_NOT_FOUND if the log ends before it, and has lost nothing. */
 enum raft_error raft_node_kept_find(struct raft_node *node,
                                     struct raft_log_state *state) RAFT_MUST_USE;
 /* Starts with this state, which is not older than the stored snapshot. */
@@ -226,6 +225,7 @@ enum raft_error raft_node_kept_load(struct raft_node *node, const struct raft_lo
                                     struct raft_event *start) RAFT_MUST_USE;
 /* Tells the app that node->stored is durable and contained in its state. */
 void raft_node_kept_stored(struct raft_node *node);
+void raft_node_kept_pass(struct raft_node *node, const struct raft_entry *entry); /* up to kept */
 
 /* serve.c: answers a request with a chunk of the stored snapshot. */
 void raft_node_serve(struct raft_node *node, const struct raft_packet *packet);

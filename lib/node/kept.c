@@ -7,8 +7,10 @@
  * from the entries between it and the state. The app does not run these again, but returns their
  * results once more. So the sessions are the same as on all other nodes.
  *
- * The state is never ahead of the log on disk: an entry is applied, and a leader's snapshot is
- * restored, after it was written to the log.
+ * An entry is applied, and a leader's snapshot is restored, after it was written to the log. So the
+ * state is ahead of the log only if the disk has lost entries (raft/repair.c). Then the node passes
+ * them when the leader has sent them again, and until then it has no digest and takes no snapshot.
+ * The disk must not lose a snapshot: the app keeps no results from before it.
  */
 #include "base/assert.h"
 #include "base/hash.h"
@@ -19,13 +21,15 @@ static enum raft_error check_image(struct raft_node *node, const struct raft_sna
 static enum raft_error load_head(struct raft_node *node, const struct raft_snapshot *snapshot,
                                  struct raft_event *start);
 static enum raft_error pass_entries(struct raft_node *node);
-static void pass_entry(struct raft_node *node, const struct raft_entry *entry);
 
 enum raft_error raft_node_kept_find(struct raft_node *node, struct raft_log_state *state)
 {
     raft_index index = 0;
     node->is_kept = raft_app_applied(node->ports.app, &index);
     node->kept = node->is_kept ? index : 0;
+    if (state->lost.index != 0) { /* Other entries may have replaced the last ones of this log. */
+        return node->kept <= state->lost.index ? RAFT_OK : RAFT_NOT_FOUND;
+    }
     if (node->kept > state->last) {
         return RAFT_NOT_FOUND;
     }
@@ -42,7 +46,9 @@ enum raft_error raft_node_kept_load(struct raft_node *node, const struct raft_lo
     if (state->snapshot.index > 0) {
         error = load_head(node, &state->snapshot, start);
     }
-    return error == RAFT_OK ? pass_entries(node) : error;
+    error = error == RAFT_OK ? pass_entries(node) : error;
+    node->is_ahead = node->applied < node->kept;
+    return error;
 }
 
 void raft_node_kept_stored(struct raft_node *node)
@@ -106,19 +112,20 @@ static enum raft_error check_image(struct raft_node *node, const struct raft_sna
     return is_fine ? RAFT_OK : RAFT_CORRUPT;
 }
 
-/* Passes the entries that the state contains. */
+/* Passes the entries that the state contains, as far as the log has them as committed ones. */
 static enum raft_error pass_entries(struct raft_node *node)
 {
-    while (node->applied < node->kept) {
+    raft_index last = node->kept < node->commit ? node->kept : node->commit;
+    while (node->applied < last) {
         uint32_t count = RAFT_PACKET_ENTRIES_MAX;
         enum raft_error error =
-            raft_log_read(node->ports.log, node->applied + 1, node->kept, sizeof node->payload,
+            raft_log_read(node->ports.log, node->applied + 1, last, sizeof node->payload,
                           node->outgoing, &count, node->payload);
         if (error != RAFT_OK) {
             return error;
         }
         for (uint32_t i = 0; i < count; i++) {
-            pass_entry(node, &node->outgoing[i]);
+            raft_node_kept_pass(node, &node->outgoing[i]);
         }
     }
     return RAFT_OK;
@@ -126,7 +133,7 @@ static enum raft_error pass_entries(struct raft_node *node)
 
 /* Like the apply of an entry, but the app only returns the result. The sessions need it if the
  * command has a client's name and ran. */
-static void pass_entry(struct raft_node *node, const struct raft_entry *entry)
+void raft_node_kept_pass(struct raft_node *node, const struct raft_entry *entry)
 {
     const struct raft_app *app = node->ports.app;
     struct raft_session_answer answer = {.index = entry->index, .term = entry->term};
@@ -143,4 +150,5 @@ static void pass_entry(struct raft_node *node, const struct raft_entry *entry)
     node->applied = entry->index;
     node->applied_term = entry->term;
     node->take.bytes += entry->bytes;
+    node->is_ahead = node->applied < node->kept;
 }

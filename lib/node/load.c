@@ -39,9 +39,11 @@ bool raft_node_load_take(struct raft_node *node, struct raft_node_load *load,
     if (!raft_sessions_load_is_good(load->sessions)) {
         return false;
     }
-    load->is_in_app = false;
-    if (!app->ops->restore(app, image->app)) {
-        return false;
+    if (image->index > node->kept) { /* Else the app's state on disk contains it. */
+        load->is_in_app = false;
+        if (!app->ops->restore(app, image->app)) {
+            return false;
+        }
     }
     raft_sessions_load_take(load->sessions, node->sessions);
     return true;

@@ -259,8 +259,8 @@ static bool begin_take(struct raft_node *node, uint64_t keep)
     struct raft_node_take *take = &node->take;
     struct raft_image head = {.index = node->applied, .term = node->applied_term};
     /* Not yet possible if the configuration at this entry is unknown. */
-    if (node->pull.storing || !raft_config_at(node->core, node->applied, &head.config) ||
-        head.config.config.count == 0) {
+    if (node->pull.storing || node->is_ahead ||
+        !raft_config_at(node->core, node->applied, &head.config) || head.config.config.count == 0) {
         return false;
     }
     head.notes = raft_notes_at(&node->notes, head.config.index);

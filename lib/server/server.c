@@ -23,8 +23,7 @@
 enum { DATAGRAMS_PER_ROUND = 64, BACKLOG_MAX = 16, WAKE_RETRY_NS = 1000000 };
 enum { LATE_NS = 10000000 }; /* after a record that was written too recently to be written again */
 
-/* Rounds in a row; then other callbacks of the loop have their turn. */
-enum { ROUNDS_MAX = 8 };
+enum { ROUNDS_MAX = 8 }; /* in a row; then other callbacks of the loop have their turn */
 
 /* -- the turn -----------------------------------------------------------------------------------*/
 
@@ -351,6 +350,7 @@ static enum raft_error start_server(struct raft_server *server, char *message, s
         raft_watchdog_explain(server->app, error, why, sizeof why);
         return raft_errors_fail(message, message_bytes, error, "cannot start the node: %s", why);
     }
+    raft_log_store_snapshots(server->options.log, raft_watchdog_is_kept(server->app));
     raft_server_changes_start(server);
     error = raft_server_differences_start(server, message, message_bytes);
     if (error == RAFT_OK) {

@@ -18,6 +18,7 @@ struct watched_app {
     struct raft_app *inner; /* borrowed */
     const struct raft_server_watchdog *watchdog;
     bool has_refused;   /* the last snapshot that it was to restore */
+    bool is_kept;       /* its state is on disk */
     raft_index applied; /* the last entry in its state on disk, at the start */
 };
 
@@ -196,9 +197,9 @@ static bool load_state(struct raft_app *app, struct raft_span image, uint64_t *c
 static bool find_applied(struct raft_app *app, raft_index *index)
 {
     struct watched_app *self = (struct watched_app *)app;
-    bool is_kept = raft_app_applied(self->inner, index);
-    self->applied = is_kept ? *index : 0;
-    return is_kept;
+    self->is_kept = raft_app_applied(self->inner, index);
+    self->applied = self->is_kept ? *index : 0;
+    return self->is_kept;
 }
 
 static size_t recall_result(const struct raft_app *app, raft_index index, void *result)
@@ -246,6 +247,11 @@ struct raft_app *raft_watchdog_app(const struct raft_server_watchdog *watchdog,
     app->inner = inner;
     app->watchdog = watchdog;
     return &app->base;
+}
+
+bool raft_watchdog_is_kept(const struct raft_app *app)
+{
+    return ((const struct watched_app *)app)->is_kept;
 }
 
 void raft_watchdog_explain(const struct raft_app *app, enum raft_error error, char *text,

@@ -36,4 +36,7 @@ struct raft_app *raft_watchdog_app(const struct raft_server_watchdog *watchdog,
 void raft_watchdog_explain(const struct raft_app *app, enum raft_error error, char *text,
                            size_t bytes);
 
+/* After the start of the node: whether the app has said that its state is on disk. */
+bool raft_watchdog_is_kept(const struct raft_app *app);
+
 #endif

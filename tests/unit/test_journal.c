@@ -8,7 +8,8 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include "log/store.h"
+#include "base/hash.h"
+#include "log/log_journal.h"
 #include "unit/lmdb_fixture.h"
 
 enum { ENTRIES = 9, BLOCK = RAFT_JOURNAL_BLOCK_BYTES };
@@ -422,6 +423,34 @@ static void a_small_image_survives_a_crash(void **state)
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup_journal, teardown)
 
+/* Returns the snapshot that the store has without the journal, after one more was written. */
+static raft_index compact_and_look(struct fixture *fixture, raft_index index)
+{
+    const struct raft_snapshot snapshot = {index, 4, 1, raft_hash_bytes(RAFT_HASH_SEED, "x", 1)};
+    const struct raft_log_write commit = {.term = 4, .vote = 2, .commit = index};
+    struct raft_log_lmdb_options options = fixture->options;
+    struct raft_store *store;
+    assert_int_equal(raft_log_write(fixture->log, &commit, 1), RAFT_OK);
+    assert_int_equal(raft_log_compact(fixture->log, &snapshot, "x", index + 1), RAFT_OK);
+    options.read_only = true;
+    assert_int_equal(raft_store_open(&options, &store, fixture->message, sizeof fixture->message),
+                     RAFT_OK);
+    raft_index found = store->tip.snapshot.index;
+    struct raft_log *log = &store->base;
+    raft_log_close(&log);
+    return found;
+}
+
+static void a_snapshot_for_an_app_on_disk_does_not_depend_on_the_journal(void **state)
+{
+    struct fixture *fixture = *state;
+    append_and_die(fixture, ENTRIES);
+    open_and_load(fixture);
+    assert_int_equal(compact_and_look(fixture, 2), 0);
+    raft_log_store_snapshots(fixture->log, true);
+    assert_int_equal(compact_and_look(fixture, 4), 4);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -439,6 +468,7 @@ int main(void)
         CASE(a_journal_in_use_can_be_read),
         CASE(an_empty_entry_is_read_from_the_journal),
         CASE(a_small_image_survives_a_crash),
+        CASE(a_snapshot_for_an_app_on_disk_does_not_depend_on_the_journal),
         cmocka_unit_test_setup_teardown(a_new_journal_has_whole_blocks, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

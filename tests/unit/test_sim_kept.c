@@ -12,6 +12,7 @@
 #include "kept_app.h"
 
 #include "base/random.h"
+#include "sim/internal.h"
 #include "unit/seeds_fixture.h"
 
 enum { SEEDS_DEFAULT = 3, SECOND = 1000 * 1000, NODES = 3, CRASHES = 60 };
@@ -110,10 +111,73 @@ static void a_state_on_disk_goes_on_after_any_crash(void **state)
     }
 }
 
+/* A follower's disk loses all entries after its snapshot. It is away for a short or a long time, so
+ * that it gets entries, or a snapshot that is older or newer than its state. */
+static void lose_entries(struct raft_sim *sim, struct raft_random *random, struct world *world,
+                         unsigned *ahead)
+{
+    raft_id id = (raft_sim_leader(sim) + (raft_id)raft_random_below(random, 2)) % NODES + 1;
+    raft_sim_crash(sim, id, 0);
+    raft_index snapshot = raft_sim_process(sim, id)->disk.snapshot;
+    if (world->disks[id - 1].applied > snapshot) {
+        raft_sim_lose_entries(sim, id, snapshot + 1);
+        ++*ahead;
+    }
+    raft_sim_run(sim, raft_sim_now(sim) + raft_random_below(random, 2) * SECOND / 2);
+    raft_sim_start(sim, id);
+    if (raft_random_below(random, 2) == 0) { /* during the repair */
+        raft_sim_run(sim, raft_sim_now(sim) + raft_random_below(random, SECOND / 10));
+        raft_sim_crash(sim, id, 0);
+        raft_sim_start(sim, id);
+    }
+    do {
+        raft_sim_run(sim, raft_sim_now(sim) + SECOND / 2);
+    } while (raft_sim_failure(sim) == NULL && raft_sim_repairing(sim) != 0);
+}
+
+/* The app asserts that no command runs twice, and that it has each result that the node wants. The
+ * nodes compare their digests. Two checkers are off: they take the index of the app for that of the
+ * node. */
+static void a_state_that_is_ahead_of_a_damaged_log_is_kept(void **state)
+{
+    struct seeds seeds = choose_seeds(SEEDS_DEFAULT);
+    unsigned ahead = 0;
+    char why[64];
+    (void)state;
+    for (uint64_t seed = seeds.first; seed < seeds.first + seeds.count; seed++) {
+        struct raft_random random;
+        struct raft_sim_options options;
+        struct raft_sim_workload workload = {.clients = 5, .client_timeout = 100 * 1000};
+        struct world world = {.disks = {{.every = 1}, {.every = 1}, {.every = 7}}};
+        raft_random_seed(&random, seed);
+        choose_options(&random, seed, &options);
+        options.app_context = &world;
+        assert_true(
+            raft_check_parse("state-machine-safety,monotone", &options.without, why, sizeof why));
+        begin_seed(seed, seeds.one, &options);
+        struct raft_sim *sim = raft_sim_create(&options);
+        for (raft_id id = 1; id <= NODES; id++) {
+            raft_sim_start(sim, id);
+        }
+        raft_sim_start_workload(sim, &workload);
+        raft_sim_run(sim, SECOND);
+        for (int i = 0; i < CRASHES / 2 && raft_sim_failure(sim) == NULL; i++) {
+            lose_entries(sim, &random, &world, &ahead);
+        }
+        assert_true(judge_seed(raft_sim_failure(sim)));
+        raft_sim_destroy(&sim);
+        for (int i = 0; i < NODES; i++) {
+            kept_erase(&world.disks[i]);
+        }
+    }
+    assert_true(ahead > 10 * seeds.count);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_state_on_disk_goes_on_after_any_crash),
+        cmocka_unit_test(a_state_that_is_ahead_of_a_damaged_log_is_kept),
     };
     (void)raft_assert_set_hook(fail_assert);
     return cmocka_run_group_tests(tests, NULL, NULL);
