@@ -12,6 +12,7 @@
 #include "raft/state.h"
 
 static void dispatch(struct raft *r, const struct raft_event *event);
+static void campaign(struct raft *r);
 static void pass_time(struct raft *r);
 static void complete_persist(struct raft *r, uint64_t seq);
 static void note_disk_full(struct raft *r);
@@ -72,9 +73,7 @@ static void dispatch(struct raft *r, const struct raft_event *event)
         raft_transfer_start(r, event->transfer.to);
         break;
     case RAFT_EVENT_CAMPAIGN:
-        if (r->role != RAFT_ROLE_LEADER) {
-            raft_election_timeout(r);
-        }
+        campaign(r);
         break;
     case RAFT_EVENT_SENT:
         raft_replicate_sent(r, event);
@@ -106,6 +105,13 @@ static void dispatch(struct raft *r, const struct raft_event *event)
     case RAFT_EVENT_REPLACED:
         raft_change_replaced(r, event->replaced.peer);
         break;
+    }
+}
+
+static void campaign(struct raft *r)
+{
+    if (r->role != RAFT_ROLE_LEADER) {
+        raft_election_timeout(r);
     }
 }
 

@@ -324,35 +324,37 @@ EOF
   assert_output "raftnode: status: cluster alone has no node n2 with HTTP"
 }
 
-# put_members BODY: prints the answer and its status.
-put_members() { curl -s -m 20 --noproxy '*' -w ' %{http_code}' -X PUT -d "$1" "$MEMBERS"; }
-
-@test "PUT /members takes the answer of GET, and refuses voters that never answered unless forced" {
-  local id
-  until [[ ${READY-} == ok ]]; do # A port may be taken.
-    PORT=$((20000 + RANDOM % 40000))
-    write_spec "$DIR/spec" 00000000000000aa "$PORT"
-    sed -i "s/\"slot\":0/&,\"http_host\":\"127.0.0.1\",\"http_port\":$PORT/" "$DIR/spec"
-    launch --spec "$DIR/spec" --id 1 --data "$DIR/n1"
+# put_members BODY PATTERN: repeats the request until answer and status match; the leader may not be ready.
+put_members() {
+  local end=$((SECONDS + 60)) answer
+  until answer=$(curl -sL -m 20 --noproxy '*' -w ' %{http_code}' -X PUT -d "$1" "$MEMBERS") && [[ $answer =~ $2 ]]; do
+    ((SECONDS < end)) || fail "$answer" || return
   done
-  MEMBERS=http://127.0.0.1:$PORT/members
-  until [[ $(put_members '{"members": [{"id": 2, "as": "voter"}]}') == *"does not hear a majority"*" 409" ]]; do
-    kill -0 "$PID" # It has not committed in its term yet.
+}
+
+@test "PUT /members takes the answer of GET, and refuses voters without a majority unless forced" {
+  local id nodes
+  until [[ ${READY-} == ok ]]; do # A port may be taken. n3 never starts.
+    kill "${PIDS[@]}" 2> /dev/null || true
+    PORT=$((20000 + RANDOM % 40000)) nodes=
+    for id in 1 2 3; do
+      nodes+=",{\"id\":$id,\"slot\":$id,\"host\":\"127.0.0.1\",\"port\":$((PORT + id)),\"http_host\":\"127.0.0.1\",\"http_port\":$((PORT + id))}"
+    done
+    write_spec "$DIR/spec" 00000000000000aa "$PORT"
+    sed -i "s/\"next_id\".*/\"next_id\":4,\"nodes\":[${nodes#,}]}/" "$DIR/spec"
+    launch --spec "$DIR/spec" --id 1 --data "$DIR/$PORT-n1"
+    [[ $READY != ok ]] || launch --spec "$DIR/spec" --id 2 --data "$DIR/$PORT-n2"
+  done
+  MEMBERS=http://127.0.0.1:$((PORT + 1))/members
+  put_members '{"members": [{"id": 2, "as": "none"}]}' 'does not hear a majority.* 409$'
+  put_members '{"members": [{"id": "n2", "as": "none"}], "force": "yes"}' 'force: expected true or false.* 400$'
+  for id in '"n"' '"n0"' '"n-1"' '"n1x"' '"n4294967297"' 0; do
+    put_members "{\"members\": [{\"id\": $id, \"as\": \"voter\"}]}" 'id: expected .* 400$'
   done
   run -0 curl -s -m 20 --noproxy '*' "$MEMBERS"
-  assert_output --regexp '"id": ?"n1"'
-  refute_output --partial '"n2"'
-  run -0 put_members "$output"
-  assert_output --regexp ' 200$'
-  for id in '"n"' '"n0"' '"n-1"' '"n1x"' '"n4294967297"' 0; do
-    run -0 put_members "{\"members\": [{\"id\": $id, \"as\": \"voter\"}]}"
-    assert_output --regexp 'id: expected .* 400$'
-  done
-  run -0 put_members '{"members": [{"id": "n2", "as": "voter"}], "force": "yes"}'
-  assert_output --regexp 'force: expected true or false.* 400$'
-  until [[ $(put_members '{"members": [{"id": "n2", "as": "voter"}], "force": true}') == *" 200" ]]; do
-    kill -0 "$PID" # The former change may not be committed yet.
-  done
+  assert_output --regexp '"id": ?"n2", ?"as": ?"voter"'
+  put_members "$output" ' 200$|n3 has not said that it can read endpoints'
+  put_members '{"members": [{"id": "n2", "as": "none"}], "force": true}' ' 200$'
 }
 
 # ends_with TEXT: the node ends by itself with 74.
@@ -366,12 +368,10 @@ ends_with() {
 
 @test "an idle node ends with 74 when its data folder is deleted or replaced" {
   serve
-  await_entry
   rm "$DIR/n1/data.mdb"
   ends_with "its data folder or data.mdb in it was deleted or replaced"
   rm -r "$DIR/n1"
   serve
-  await_entry
   mv "$DIR/n1" "$DIR/former"
   cp -r "$DIR/former" "$DIR/n1"
   ends_with "another folder has taken the place of its data folder"

@@ -5,7 +5,8 @@
  */
 #include <sys/resource.h>
 
-#include "embed/raftctl_node.h"
+#include "embed/internal.h"
+#include "server/users.h"
 #include "unit/embed_fixture.h"
 
 enum { WAIT_MS = 60000 };
@@ -153,18 +154,16 @@ static void *add_third(void *context)
     return NULL;
 }
 
-/* Returns when both nodes vote. The promotion is the entry after the one that adds the node. */
+/* Returns when both nodes vote, and this is committed. */
 static void grow_to_two(struct raftctl_node *nodes[2])
 {
-    uint64_t before = 0;
-    while (before == 0) { /* The status follows the answer. */
-        (void)ask(nodes[0]);
-        before = raftctl_status_number(nodes[0], "committed");
-    }
+    struct raft_shm_node record = {0};
     change(nodes[0], 2, endpoints[1]);
-    while (raftctl_status_number(nodes[0], "committed") < before + 2) {
+    while (raft_config_flags(&record.config, 2) != RAFT_MEMBER_VOTER) {
         (void)ask(nodes[1]);
+        raft_users_read_record(nodes[0]->server, &record);
     }
+    change(nodes[0], 2, endpoints[1]); /* It waits for the commit. */
 }
 
 /* Node 1 goes on as the leader for an election timeout, and cannot commit. */
