@@ -16,6 +16,7 @@ static void submit_write(struct raft_node *node, const struct raft_effect *effec
 static void execute_apply(struct raft_node *node, const struct raft_effect *effect);
 static void execute_role(struct raft_node *node, const struct raft_effect *effect);
 static void execute_leader(struct raft_node *node, const struct raft_effect *effect);
+static void execute_trace(struct raft_node *node, const struct raft_effect *effect);
 static void note_promise(struct raft_node *node, const struct raft_message *message);
 
 void raft_node_send(struct raft_node *node, struct raft_packet *packet,
@@ -98,11 +99,7 @@ void raft_node_execute(struct raft_node *node, const struct raft_effect *effect)
         node->edit_refusal = effect->edited.refusal;
         break;
     case RAFT_EFFECT_TRACE:
-        NOTIFY(node, trace, effect->trace.code, effect->trace.peer, effect->trace.a,
-               effect->trace.b);
-        if (effect->trace.code == RAFT_TRACE_MALFORMED_DROPPED && effect->trace.b != 0) {
-            raft_node_folders_contradicted(node, effect->trace.peer, effect->trace.b);
-        }
+        execute_trace(node, effect);
         break;
     }
 }
@@ -261,6 +258,14 @@ static void execute_leader(struct raft_node *node, const struct raft_effect *eff
         raft_node_removal_judge(node, 0);
     }
     NOTIFY(node, leader, effect->leader.leader, effect->leader.term);
+}
+
+static void execute_trace(struct raft_node *node, const struct raft_effect *effect)
+{
+    NOTIFY(node, trace, effect->trace.code, effect->trace.peer, effect->trace.a, effect->trace.b);
+    if (effect->trace.code == RAFT_TRACE_MALFORMED_DROPPED && effect->trace.b != 0) {
+        raft_node_folders_contradicted(node, effect->trace.peer, effect->trace.b);
+    }
 }
 
 /* A delayed reply of an older term promises nothing in the newest one. */

@@ -122,7 +122,8 @@ void raft_node_folders_fit(struct raft_node *node, struct raft_config *target)
     }
     for (uint32_t i = 0; i < target->count && i < RAFT_NODES_MAX; i++) {
         struct raft_member *member = &target->members[i];
-        if (member->id == node->options.core.id || raft_named_find(named, member->id) != NULL) {
+        if (member->id == node->options.core.id ||
+            raft_notes_find_voter(named, member->id) != NULL) {
             continue;
         }
         struct raft_node_partner *partner = raft_node_partner(node, member->id);
@@ -166,7 +167,8 @@ void raft_node_folders_contradicted(struct raft_node *node, raft_id leader, raft
 bool raft_node_is_stranger(const struct raft_node *node)
 {
     const struct raft_node_folders *folders = &node->folders;
-    const struct raft_named_voter *self = raft_named_find(&folders->named, node->options.core.id);
+    const struct raft_named_voter *self =
+        raft_notes_find_voter(&folders->named, node->options.core.id);
     return folders->label.folder != 0 && (self == NULL || self->folder != folders->label.folder);
 }
 
@@ -203,7 +205,7 @@ static void take_configs(struct raft_node *node, const struct raft_config_at *co
     if (node->founding.is_ordered) {
         name_all(node, &newest->config, NULL);
     }
-    bool is_voter = raft_named_find(&folders->named, node->options.core.id) != NULL;
+    bool is_voter = raft_notes_find_voter(&folders->named, node->options.core.id) != NULL;
     folders->abstains = names_other(node, is_voter ? &folders->named : &before);
 }
 
@@ -226,7 +228,7 @@ static void find_named(const struct raft_node *node, const struct raft_config_at
 
 static bool names_other(const struct raft_node *node, const struct raft_named *named)
 {
-    const struct raft_named_voter *self = raft_named_find(named, node->options.core.id);
+    const struct raft_named_voter *self = raft_notes_find_voter(named, node->options.core.id);
     return self != NULL && self->folder != node->folders.label.folder;
 }
 
@@ -242,7 +244,8 @@ static void name_all(struct raft_node *node, const struct raft_config *config,
         if ((config->members[i].flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER)) == 0) {
             continue;
         }
-        const struct raft_named_voter *kept = former != NULL ? raft_named_find(former, id) : NULL;
+        const struct raft_named_voter *kept =
+            former != NULL ? raft_notes_find_voter(former, id) : NULL;
         uint64_t folder = kept != NULL ? kept->folder : node->folders.label.folder;
         if (kept == NULL && id != node->options.core.id) {
             const struct raft_node_partner *partner = raft_node_partner(node, id);

@@ -238,7 +238,8 @@ static void consider_restore(struct raft_node *node)
     const struct raft_named *named = &node->folders.named;
     const struct raft_node_wait wait = {RAFT_WAIT_RESTORES, 0};
     raft_id self = node->options.core.id;
-    if (node->founding.is_ordered || named->count < 2 || raft_named_find(named, self) == NULL) {
+    if (node->founding.is_ordered || named->count < 2 ||
+        raft_notes_find_voter(named, self) == NULL) {
         return;
     }
     for (uint32_t i = 0; i < named->count; i++) {

@@ -130,7 +130,7 @@ void raft_notes_read_named(struct raft_span notes, struct raft_named *named)
     }
 }
 
-const struct raft_named_voter *raft_named_find(const struct raft_named *named, raft_id id)
+const struct raft_named_voter *raft_notes_find_voter(const struct raft_named *named, raft_id id)
 {
     for (uint32_t i = 0; i < named->count; i++) {
         if (named->voters[i].id == id) {
@@ -159,7 +159,7 @@ size_t raft_notes_write(const struct raft_config *config, struct raft_span forme
     for (uint32_t i = 0; i < config->count; i++) {
         raft_id id = config->members[i].id;
         const struct raft_member_place *place = find_place(places, &count, id);
-        const struct raft_named_voter *voter = raft_named_find(named, id);
+        const struct raft_named_voter *voter = raft_notes_find_voter(named, id);
         to = write_endpoint(to, id, ENDPOINT, &place->endpoint);
         to = write_endpoint(to, id, HTTP, &place->http);
         to = voter != NULL ? write_number(to, id, FOLDER, voter->folder) : to;

@@ -30,7 +30,7 @@ struct raft_named {
 };
 
 /* Returns NULL if this node is no voter. */
-const struct raft_named_voter *raft_named_find(const struct raft_named *named, raft_id id);
+const struct raft_named_voter *raft_notes_find_voter(const struct raft_named *named, raft_id id);
 
 /* The notes of the configurations that the core may need, oldest first. */
 struct raft_notes {

@@ -27,7 +27,7 @@ void raft_node_folders_stamp(struct raft_node *node, struct raft_packet *packet)
             return;
         }
     }
-    const struct raft_named_voter *voter = raft_named_find(&folders->named, packet->to);
+    const struct raft_named_voter *voter = raft_notes_find_voter(&folders->named, packet->to);
     bool is_reply = !is_message || packet->message.type == RAFT_MESSAGE_APPEND_REPLY;
     packet->stamp = (struct raft_stamp){.folder = folders->label.folder,
                                         .founding = folders->named.founding,
@@ -175,7 +175,8 @@ static void note_loss(struct raft_node *node, const struct raft_packet *packet)
  * counts none of another term. */
 static bool admit_reply(struct raft_node *node, struct raft_node_partner *partner, uint64_t folder)
 {
-    const struct raft_named_voter *voter = raft_named_find(&node->folders.named, partner->peer);
+    const struct raft_named_voter *voter =
+        raft_notes_find_voter(&node->folders.named, partner->peer);
     struct raft_event replaced = {.type = RAFT_EVENT_REPLACED, .replaced.peer = partner->peer};
     if (folder == 0) {
         return node->folders.named.founding == 0;

@@ -80,13 +80,10 @@ static void note_failed(void *context, enum raft_error error, const char *why)
 {
     struct raft_server *server = context;
     bool is_commit = error == RAFT_CORRUPT;
-    if (server->stopping || (is_commit && is_edited(server))) {
-        return;
+    if (!server->stopping && !(is_commit && is_edited(server))) {
+        raft_server_fail(server, is_commit ? RAFT_TROUBLE_COMMIT_LOST : RAFT_TROUBLE_LOG_FAILED,
+                         error, why);
     }
-    raft_errors_say(server->errors, RAFT_LINE_ERROR, "%s", why);
-    raft_server_end_unhandled(
-        server, is_commit ? RAFT_TROUBLE_COMMIT_LOST : RAFT_TROUBLE_LOG_FAILED, error, why);
-    raft_server_stop(server, is_commit ? RAFT_SHM_EXIT_CORRUPT : RAFT_SHM_EXIT_IO);
 }
 
 static void note_removed(void *context, raft_index index)

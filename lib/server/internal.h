@@ -14,6 +14,7 @@
 #define RAFT_SERVER_INTERNAL_H
 
 #include "gate/gate.h"
+#include "server/differences.h"
 #include "server/embed.h"
 #include "server/errors.h"
 #include "server/log_thread.h"
@@ -110,23 +111,12 @@ uint64_t raft_server_publish_command(struct raft_server_publisher *publisher, co
 /* marks.c: observes the node, and publishes marks of its log (shm.h). */
 void raft_server_marks_init(struct raft_server *server);
 
-/* differences.c: observes the node, and reports states that differ. */
-void raft_server_differences_init(struct raft_server *server);
-/* Once the node has loaded its log. */
-/* Returns an error if the stored members contradict the given ones. */
-enum raft_error raft_server_differences_start(struct raft_server *server, char *message,
-                                              size_t message_bytes) RAFT_MUST_USE;
-/* server.c: reports the first unhandled error to the error file and the app. */
+/* failure.c: reports the first unhandled error to the error file and the app. fail also says it,
+ * and stops the server. */
 void raft_server_end_unhandled(struct raft_server *server, enum raft_server_trouble trouble,
                                enum raft_error error, const char *text);
-/* As raft_node_differences(), which is only right if nobody has edited a node by hand. */
-uint32_t raft_server_differences(const struct raft_server *server,
-                                 struct raft_node_difference list[RAFT_NODES_MAX]);
-
-/* loss.c: up to which entry this node has lost its data; 0 = it has not. */
-raft_index raft_server_loss_read(const struct raft_server *server);
-void raft_server_loss_write(const struct raft_server *server, raft_index lost);
-void raft_server_loss_forget(const struct raft_server *server);
+void raft_server_fail(struct raft_server *server, enum raft_server_trouble trouble,
+                      enum raft_error error, const char *text);
 
 /* changes.c: observes the node, and publishes its messages and the changes of its log. */
 struct raft_server_changes {

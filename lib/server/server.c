@@ -131,18 +131,6 @@ static void read_signals(void *context)
 
 /* -- what the log's thread finished -------------------------------------------------------------*/
 
-void raft_server_end_unhandled(struct raft_server *server, enum raft_server_trouble trouble,
-                               enum raft_error error, const char *text)
-{
-    if (!server->is_lost) {
-        server->is_lost = true;
-        raft_errors_unhandled(server->errors, trouble, text);
-        (void)snprintf(server->publisher.record.exit_text,
-                       sizeof server->publisher.record.exit_text, "%.*s", RAFT_SHM_TEXT - 1, text);
-        server->app->ops->unrecoverable(server->app, error, text);
-    }
-}
-
 /* The outcome of a failed write is unknown, and data that cannot be read may be damaged. Only a new
  * process, which reads the log again, may take part in the cluster. The log refuses a write that
  * breaks a rule of Raft, such as a second vote in a term: this is an error of the node itself. */
@@ -152,11 +140,7 @@ static void note_failed(void *context, enum raft_error error)
     char text[RAFT_ERROR_TEXT];
     const char *why = raft_folder_explain(raft_log_folder(server->options.log), error);
     (void)snprintf(text, sizeof text, "the log failed: %s", why);
-    raft_errors_say(server->errors, RAFT_LINE_ERROR, "%s", text);
-    raft_server_end_unhandled(server, RAFT_TROUBLE_LOG_FAILED, error, text);
-    raft_server_stop(server, error == RAFT_CORRUPT   ? RAFT_SHM_EXIT_CORRUPT
-                             : error == RAFT_INVALID ? RAFT_SHM_EXIT_INVARIANT
-                                                     : RAFT_SHM_EXIT_IO);
+    raft_server_fail(server, RAFT_TROUBLE_LOG_FAILED, error, text);
 }
 
 /* Called on the thread that writes. */

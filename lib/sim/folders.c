@@ -32,6 +32,9 @@ void raft_sim_folders_fill(struct raft_sim_process *process, struct raft_node_op
     bool is_older = founding == RAFT_SIM_FOUNDING_UPGRADE && !raft_sim_is_founded(sim) &&
                     read_label(process).folder == 0 &&
                     (process->lives == 1 || process->facts->disk.chain.count == 0);
+    if (process->id <= count_founders(sim)) {
+        raft_config_voters(&options->config, count_founders(sim));
+    }
     options->compares = options->compares || founding != RAFT_SIM_FOUNDING_NONE;
     if (founding == RAFT_SIM_FOUNDING_NONE || is_older) {
         return;
@@ -53,7 +56,7 @@ void raft_sim_folders_applied(struct raft_sim *sim, const struct raft_entry *ent
     raft_notes_read_named(raft_config_notes((struct raft_span){entry->data, entry->bytes}), &named);
     sim->named = named.founding != 0 ? entry->index : sim->named;
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
-        const struct raft_named_voter *voter = raft_named_find(&named, id);
+        const struct raft_named_voter *voter = raft_notes_find_voter(&named, id);
         raft_sim_process(sim, id)->named = voter != NULL ? voter->folder : 0;
     }
 }

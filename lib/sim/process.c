@@ -397,10 +397,6 @@ static void build_node(struct raft_sim_process *process)
         .compares = from->compares || from->forwards,
         .forwards = from->forwards,
     };
-    uint32_t voters = from->voters == 0 ? from->nodes : from->voters;
-    if (process->id <= voters) {
-        raft_config_voters(&options.config, voters);
-    }
     raft_sim_folders_fill(process, &options);
     process->wire = raft_comms_memory_create(process->id, raft_sim_network_send, process);
     const struct raft_comms_fault_options faults = {.self = process->id,

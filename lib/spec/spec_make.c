@@ -141,5 +141,6 @@ enum raft_error raft_spec_make(const struct raft_spec_options *options, struct r
                                         options->file != NULL ? options->file->without_http : 0,
                                     .sockets = options->sockets};
     enum raft_error error = raft_spec_fill(options, spec, message, message_bytes);
+    spec->founded = raft_random_system() | 1;
     return error == RAFT_OK ? raft_spec_complete(spec, &ports, message, message_bytes) : error;
 }

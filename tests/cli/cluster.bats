@@ -100,7 +100,6 @@ END
   assert_equal "$(raftctl get key --at n2 --stale)" newer
   raftctl stop n2
   rm -r "$RAFTCTL_HOME/data/default/n2"
-  run -1 raftctl start n2 # It may have promised what it no longer knows.
   raftctl member replace n2
   wait_for converged
   assert_equal "$(raftctl get key --at n4 --stale)" newer

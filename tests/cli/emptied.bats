@@ -85,6 +85,6 @@ await_vote() {
   wait_for down n3
   run raftctl logs n3
   assert_output --regexp "the leader n[12] lacks entry [0-9]+, which is committed here"
-  run raftctl --json status n3
-  assert_output --partial '"exit_code":65'
+  run raftctl status n3
+  assert_output --partial "exit 65"
 }

@@ -59,6 +59,24 @@ static inline void make_reply_sample(int kind, struct raft_packet *packet)
     }
 }
 
+static inline void make_state_sample(struct raft_packet *packet)
+{
+    packet->kind = RAFT_PACKET_STATE;
+    packet->state =
+        (struct raft_state){.features = 1,
+                            .known = ~0ULL,
+                            .differs = 128,
+                            .equal = 64,
+                            .digests = {{1ULL << 62, ~0ULL}, {192, 7}, {128, 8}, {64, 9}},
+                            .former = 80,
+                            .lost = 90,
+                            .removed = 70,
+                            .extent = RAFT_EXTENT_COMMITTED,
+                            .asks = true,
+                            .awaits = 5};
+    packet->stamp = (struct raft_stamp){~0ULL, 3, true, 0};
+}
+
 /* One packet of each kind and shape. */
 static inline struct raft_packet make_sample(int kind)
 {
@@ -114,19 +132,7 @@ static inline struct raft_packet make_sample(int kind)
         make_read_sample(kind, message);
         break;
     case 18:
-        packet.kind = RAFT_PACKET_STATE;
-        packet.state = (struct raft_state){1,
-                                           ~0ULL,
-                                           128,
-                                           64,
-                                           {{1ULL << 62, ~0ULL}, {192, 7}, {128, 8}, {64, 9}},
-                                           80,
-                                           90,
-                                           70,
-                                           RAFT_EXTENT_COMMITTED,
-                                           true,
-                                           5};
-        packet.stamp = (struct raft_stamp){~0ULL, 3, true, 0};
+        make_state_sample(&packet);
         break;
     default:
         make_snapshot_sample(kind, &packet);

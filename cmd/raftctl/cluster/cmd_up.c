@@ -8,7 +8,6 @@
 
 #include "app/apps.h"
 #include "base/disk.h"
-#include "base/random.h"
 #include "base/text.h"
 #include "cluster/cluster_file.h"
 #include "cluster/clusters.h"
@@ -285,7 +284,6 @@ static int make_spec(struct call *call, const struct plan *plan, const char *pat
         .program_folder = plan->program.folder[0] != 0 ? plan->program.folder : NULL,
         .sockets = &reserved->sockets};
     enum raft_error error = raft_spec_make(&options, &spec, message, sizeof message);
-    spec.founded = raft_random_system() | 1;
     raft_paths_start(&call->paths, start, sizeof start);
     (void)unlink(start); /* Mostly there is none; one may be left of an `up` that was killed. */
     if (error == RAFT_OK && plan->file != NULL && plan->file->has_starts) {

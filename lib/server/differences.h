@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Reports nodes that wait, or need a person (differences.c), and remembers the loss of this node's
+ * data (loss.c).
+ */
+#ifndef RAFT_SERVER_DIFFERENCES_H
+#define RAFT_SERVER_DIFFERENCES_H
+
+#include "server/server.h"
+
+/* Begins to observe the node. */
+void raft_server_differences_init(struct raft_server *server);
+/* Once the node has loaded its log. Returns an error if the stored members contradict the given
+ * ones. */
+enum raft_error raft_server_differences_start(struct raft_server *server, char *message,
+                                              size_t message_bytes) RAFT_MUST_USE;
+/* As raft_node_differences(), which is only right if nobody has edited a node by hand. */
+uint32_t raft_server_differences(const struct raft_server *server,
+                                 struct raft_node_difference list[RAFT_NODES_MAX]);
+
+/* Up to which entry this node has lost its data; 0 = it has not. */
+raft_index raft_server_loss_read(const struct raft_server *server);
+void raft_server_loss_write(const struct raft_server *server, raft_index lost);
+void raft_server_loss_forget(const struct raft_server *server);
+
+#endif
