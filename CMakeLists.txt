@@ -23,7 +23,7 @@ endif()
 include(lib/dependencies.cmake)
 
 add_library(raft_flags INTERFACE)
-target_compile_definitions(raft_flags INTERFACE _GNU_SOURCE RAFTCTL_VERSION="${PROJECT_VERSION}")
+target_compile_definitions(raft_flags INTERFACE _GNU_SOURCE)
 target_include_directories(raft_flags INTERFACE ${PROJECT_SOURCE_DIR}/lib)
 target_compile_options(raft_flags INTERFACE
     -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes
@@ -176,6 +176,9 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/.git/logs/HEAD) # grows with each commit
 endif()
 set_source_files_properties(cmd/raftctl/cmd_version.c PROPERTIES
     COMPILE_DEFINITIONS "RAFTCTL_INTERFACE=${interface};RAFTCTL_COMMIT=\"${commit}\"")
+# Only these files print the version, so that a new one does not recompile all others.
+set_property(SOURCE cmd/raftctl/cmd_version.c cmd/raftctl/record/report.c cmd/raftnode/main.c
+    APPEND PROPERTY COMPILE_DEFINITIONS RAFTCTL_VERSION="${PROJECT_VERSION}")
 
 include(tests/variants.cmake)
 include(lib/install.cmake)
