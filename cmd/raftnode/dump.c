@@ -19,7 +19,7 @@ static void print_entry(const struct options *options, const struct raft_entry *
         raft_json_print(row, stdout, false);
     } else {
         (void)printf("%10" PRIu64 " %6" PRIu64 " %-8s %6u %s\n", entry->index, entry->term,
-                     raft_entry_type_name(entry->type), entry->bytes,
+                     raft_json_string(row, "type", ""), entry->bytes,
                      raft_json_string(row, "text", ""));
     }
     raft_json_free(&row);

@@ -225,7 +225,10 @@ struct raft_json *raft_server_entry_json(const struct raft_entry *entry)
     struct raft_app_words words;
     raft_json_add_count(row, "index", entry->index);
     raft_json_add_count(row, "term", entry->term);
-    raft_json_add_string(row, "type", raft_entry_type_name(entry->type));
+    /* The founding is the first leader's noop, with the founders in it: it changes no members. */
+    bool is_founding = entry->index == 1 && entry->type == RAFT_ENTRY_CONFIG;
+    raft_json_add_string(row, "type",
+                         raft_entry_type_name(is_founding ? RAFT_ENTRY_NOOP : entry->type));
     raft_json_add_count(row, "bytes", entry->bytes);
     if (raft_app_describe(raft_node_command(entry), &words)) {
         add_command(row, &words);

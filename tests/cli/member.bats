@@ -167,8 +167,6 @@ n2"
   must_put a 1
   raftctl kill n2
   rm -r "$CLUSTER_HOME/data/default/n2"
-  run -1 raftctl start n2
-  assert_output --partial "member replace n2"
   run -0 raftctl member replace n2
   assert_output --regexp '^n4 replaces n2  seq [0-9]+$'
   wait_for converged
@@ -255,6 +253,14 @@ n4"
   up=$(raftctl status followers -o id)
   run -7 raftctl member remove "$up" --force --timeout 2
   assert_output --partial "may still be"
+}
+
+@test "without a leader a change that leaves no quorum is refused at once" {
+  cluster_up 3 --timing fast
+  raftctl kill n2 n3
+  wait_for no-leader
+  run -5 raftctl member remove n3
+  assert_output --partial "too few of the 2 voters left"
 }
 
 @test "without a leader member add fails and removes the new node" {

@@ -73,15 +73,36 @@ static struct raft_json *make_request(const struct member_change *change)
     return request;
 }
 
+/* Sets the voters after the change. Returns whether they are others than before. */
+static bool find_voters(const struct member_change *change, struct raft_config *after)
+{
+    bool differs = false;
+    *after = change->call->view->config;
+    for (uint32_t i = 0; i < change->count; i++) {
+        uint32_t votes = strcmp(change->goals[i].as, "voter") == 0 ? RAFT_MEMBER_VOTER : 0U;
+        differs |= (raft_config_flags(after, change->goals[i].id) & RAFT_MEMBER_VOTER) != votes;
+        (void)raft_config_set(after, change->goals[i].id, votes); /* The leader judges what fits. */
+    }
+    return differs;
+}
+
+/* There may be no leader to refuse it. */
+static bool leaves_no_quorum(const struct member_change *change)
+{
+    struct raft_config after;
+    return !options_given(&change->call->options, "force") && find_voters(change, &after) &&
+           !raft_view_would_have_quorum(change->call->view, &after);
+}
+
 static int refuse_for_quorum(const struct member_change *change)
 {
-    struct raft_config after = change->call->view->config;
-    for (uint32_t i = 0; i < change->count; i++) {
-        bool votes = strcmp(change->goals[i].as, "voter") == 0;
-        /* The leader has found that it fits. */
-        (void)raft_config_set(&after, change->goals[i].id, votes ? RAFT_MEMBER_VOTER : 0U);
-    }
+    struct raft_config after;
+    (void)find_voters(change, &after);
     uint32_t voters = raft_config_count(&after, RAFT_MEMBER_VOTER);
+    if (voters == 0) {
+        return complain(change->call, EXIT_REFUSED, "n%u is the last voter of cluster %s",
+                        change->goals[0].id, change->call->paths.name);
+    }
     return complain(change->call, EXIT_REFUSED,
                     "too few of the %u voter%s left would be up for a quorum of %u (--force "
                     "does it all the same)",
@@ -92,12 +113,8 @@ static int refuse_for_quorum(const struct member_change *change)
 static enum outcome judge_refusal(struct member_change *change, const char *refusal, int *code)
 {
     struct call *call = change->call;
-    if (strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_NO_VOTER)) == 0) {
-        *code = complain(call, EXIT_REFUSED, "n%u is the last voter of cluster %s",
-                         change->goals[0].id, call->paths.name);
-        return OUTCOME_FAILED;
-    }
-    if (strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_NO_QUORUM)) == 0) {
+    if (strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_NO_VOTER)) == 0 ||
+        strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_NO_QUORUM)) == 0) {
         *code = refuse_for_quorum(change);
         return OUTCOME_FAILED;
     }
@@ -170,6 +187,9 @@ int member_change_run(struct member_change *change)
         }
         if (raft_clock_ns() >= change->deadline) {
             return give_up(change, why);
+        }
+        if (call->view->leader == 0 && !change->is_taken && leaves_no_quorum(change)) {
+            return refuse_for_quorum(change);
         }
         if (call->view->leader != 0 && !(in_force && change->is_taken)) {
             outcome = send_request(change, why, sizeof why, &code);
