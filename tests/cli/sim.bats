@@ -256,7 +256,9 @@ teardown() { cluster_down; }
   if [[ -x $buggy ]]; then
     run -0 "$buggy" sim --seed 4 --nodes 3 --time 12 --svg failed.svg -n 3
     assert_equal "$(grep -c 'class="arrow' failed.svg)" 3
-    grep -q "commitment: n3 commits" failed.svg
+    run -10 "$buggy" sim --seed 4 --nodes 3 --time 12
+    broken=$(sed -n 's/^  broken:  \[[^]]*\] \([a-z ]*: n[0-9]\).*/\1/p' <<<"$output")
+    grep -q "${broken:?}" failed.svg
   fi
 }
 
