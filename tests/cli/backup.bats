@@ -14,7 +14,7 @@ setup() {
 }
 
 teardown() {
-  [[ -z ${LOAD-} ]] || slay "$LOAD" || true
+  for pid in ${LOAD-} ${OTHER-}; do slay "$pid" || true; done
   cluster_down
 }
 
@@ -66,6 +66,25 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   LOAD=$!
   until raftnode --spec "$SPEC" --id 1 --status > status; do kill -0 "$LOAD"; done
   grep -F "data folder has no vote" status
+}
+
+@test "backup: a node that keeps its former data takes nothing from the recovered cluster" {
+  raftctl member add
+  wait_for converged
+  raftnode --data "$DATA" --backup file
+  must_put colour red
+  raftctl down
+  raftnode --dump data/default/n2 > before
+  recover new file
+  raftnode --spec "$SPEC" --id 1 --data new 2> log1 3>&- &
+  LOAD=$!
+  raftnode --spec "$SPEC" --id 2 --data data/default/n2 2> log2 3>&- &
+  OTHER=$!
+  until grep -qF "n1 has the data of another founding" log2; do
+    kill -0 "$OTHER"
+    diff before <(raftnode --dump data/default/n2)
+  done
+  diff before <(raftnode --dump data/default/n2)
 }
 
 @test "backup: data is never overwritten, and a wrong copy is refused" {

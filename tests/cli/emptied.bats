@@ -63,6 +63,15 @@ await_vote() {
   assert_equal "$(raftctl get a)" 1
 }
 
+@test "half of the voters are too few for a node to start empty, and a learner does not count" {
+  cluster_up 2 --timing fast
+  raftctl member add --learner
+  raftctl stop n2
+  rm -r "$(folder n2)"
+  run -1 raftctl start n2
+  assert_output --partial "its store is gone, and only 1 of 2 voters have theirs"
+}
+
 @test "a node ends when the leader lacks one of its committed entries" {
   cluster_up 3 --timing fast
   wait_for converged

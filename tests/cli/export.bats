@@ -212,6 +212,15 @@ founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
   cmp first/key units/key
 }
 
+@test "export --update: the same cluster file changes no field of the description" {
+  raftctl export systemd -f shop.yaml -o units
+  sed -Ei 's/("(stores|founded)":\s*"0+)00"/\1aa"/' units/cluster.json
+  before=$(python3 -m json.tool --sort-keys units/cluster.json)
+  assert_regex "$before" '"stores": "0+aa"'
+  raftctl export systemd -f shop.yaml -o units --update
+  assert_equal "$(python3 -m json.tool --sort-keys units/cluster.json)" "$before"
+}
+
 @test "export --update: what the nodes could not follow is refused, and nothing is written" {
   run -4 raftctl export systemd -f shop.yaml -o units --update
   assert_output --partial "--update needs the folder of an export"

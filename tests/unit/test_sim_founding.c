@@ -166,6 +166,34 @@ static void the_replies_of_an_emptied_node_commit_nothing(void **state)
     assert_int_equal(status_of(leader).commit, commit);
 }
 
+/* The voters know a candidate by its id, and could vote for both of its folders. */
+static void an_emptied_node_does_not_campaign_while_its_removal_is_open(void **state)
+{
+    (void)state;
+    create(RAFT_SIM_FOUNDING_GIVEN, 3);
+    start(1, 3);
+    run_for(SECOND);
+    raft_id leader = raft_sim_leader(sim);
+    raft_id emptied = leader % 3 + 1;
+    raft_index commit = write_one();
+    raft_sim_disk_hold(sim, emptied % 3 + 1, true);
+    raft_sim_wipe(sim, emptied);
+    raft_sim_start(sim, emptied);
+    for (int ms = 0; ms < 1000 && status_of(emptied).config_index <= commit; ms++) {
+        run_for(1000);
+    }
+    raft_sim_partition(sim, 1U << (emptied - 1));
+    for (int life = 0; life < 2; life++) {
+        run_for(SECOND);
+        const struct raft_status status = status_of(emptied);
+        assert_true(status.config_index > status.commit);
+        assert_int_equal(raft_config_flags(&status.config, emptied) & RAFT_MEMBER_VOTER, 0);
+        assert_int_equal(status.role, RAFT_ROLE_FOLLOWER);
+        raft_sim_crash(sim, emptied, UINT32_MAX);
+        raft_sim_start(sim, emptied);
+    }
+}
+
 static void empty_founders_begin_no_second_cluster(void **state)
 {
     static const struct {
@@ -301,6 +329,35 @@ static void an_older_cluster_is_founded_after_its_last_upgrade(void **state)
     lose_follower_and_restart_leader();
 }
 
+/* Its folder would get a vote without the entries that the node may have acknowledged. */
+static void an_older_cluster_is_not_founded_while_a_member_is_behind(void **state)
+{
+    (void)state;
+    create(RAFT_SIM_FOUNDING_UPGRADE, 3);
+    start(1, 3);
+    run_for(SECOND);
+    for (raft_id id = 1; id <= 2; id++) {
+        raft_sim_crash(sim, id, UINT32_MAX);
+        raft_sim_start(sim, id);
+        run_for(SECOND);
+    }
+    if (raft_sim_leader(sim) == 3) {
+        assert_int_equal(raft_sim_transfer(sim, 3, 1), RAFT_REFUSAL_NONE);
+        run_for(SECOND);
+    }
+    raft_sim_crash(sim, 3, UINT32_MAX);
+    raft_index written = write_one();
+    raft_sim_start(sim, 3);
+    raft_sim_disk_hold(sim, 3, true);
+    run_for(SECOND);
+    assert_int_equal(status_of(3).leader, raft_sim_leader(sim));
+    assert_int_equal(status_of(raft_sim_leader(sim)).last, written);
+    raft_sim_disk_hold(sim, 3, false);
+    run_for(SECOND);
+    assert_true(raft_sim_is_founded(sim));
+    assert_all_vote(3);
+}
+
 /* n3 has not seen the founding, and takes any folder for n4. */
 static void an_emptied_node_elects_no_node_from_before_the_founding(void **state)
 {
@@ -362,6 +419,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_emptied_node_elects_no_leader_and_heals),
         cmocka_unit_test(the_replies_of_an_emptied_node_commit_nothing),
+        cmocka_unit_test(an_emptied_node_does_not_campaign_while_its_removal_is_open),
         cmocka_unit_test(empty_founders_begin_no_second_cluster),
         cmocka_unit_test(the_strict_founding_waits_for_the_last_founder),
         cmocka_unit_test(a_late_founder_joins),
@@ -369,6 +427,7 @@ int main(void)
         cmocka_unit_test(a_removed_id_does_not_come_back),
         cmocka_unit_test(a_voter_that_was_never_heard_joins_first),
         cmocka_unit_test(an_older_cluster_is_founded_after_its_last_upgrade),
+        cmocka_unit_test(an_older_cluster_is_not_founded_while_a_member_is_behind),
         cmocka_unit_test(an_emptied_node_elects_no_node_from_before_the_founding),
         cmocka_unit_test(a_node_that_is_removed_while_it_heals_is_no_loss),
         cmocka_unit_test(a_learner_notices_that_its_leader_is_silent),
