@@ -39,6 +39,16 @@ static enum raft_error check_whole(const struct options *options, struct copy *c
                   copy->state.last, copy->state.lost.index);
 }
 
+/* A backup could replace a file of the log there. */
+static bool is_in_store(const char *file)
+{
+    char folder[PATH_MAX];
+    char lock[PATH_MAX + 16];
+    (void)snprintf(folder, sizeof folder, "%s", file);
+    (void)snprintf(lock, sizeof lock, "%s/owner.lock", dirname(folder));
+    return access(lock, F_OK) == 0;
+}
+
 static int back_up(const struct options *options)
 {
     static struct copy copy;
@@ -50,6 +60,11 @@ static int back_up(const struct options *options)
         return finish(&copy, "backup",
                       REFUSE(&copy, RAFT_INVALID, "%s is %s: give a file, or - and a pipe", file,
                              is_output ? "a terminal" : "no regular file"));
+    }
+    if (!is_output && is_in_store(file)) {
+        return finish(&copy, "backup",
+                      REFUSE(&copy, RAFT_INVALID,
+                             "%s is in the data folder of a node: give a file elsewhere", file));
     }
     (void)snprintf(path, sizeof path, "%s", file);
     enum raft_error error = copy_open_folder(&copy, options->data);

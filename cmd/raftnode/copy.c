@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include "base/random.h"
@@ -191,6 +192,10 @@ enum raft_error copy_save(struct copy *copy, const char *file, uid_t owner, gid_
         return pass_bytes(copy->fd, STDOUT_FILENO) ? RAFT_OK
                                                    : copy_fail(copy, "write to", "the output");
     }
+    /* Two processes may save one file. If the folder has no locks, they must not overlap. */
+    (void)snprintf(part, sizeof part, "%s", file);
+    int folder = open(dirname(part), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    (void)flock(folder, LOCK_EX);
     (void)snprintf(part, sizeof part, "%s.part", file);
     (void)unlink(part); /* of a killed process */
     int fd = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -200,6 +205,9 @@ enum raft_error copy_save(struct copy *copy, const char *file, uid_t owner, gid_
     (void)close(fd); /* It was synced. */
     if (!is_saved) {
         (void)unlink(part);
+    }
+    (void)close(folder); /* It was only locked. */
+    if (!is_saved) {
         return error;
     }
     return raft_errors_fail(copy->message, sizeof copy->message, raft_directory_sync(dirname(part)),

@@ -22,6 +22,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/lock.h"
 #include "base/random.h"
 #include "log/frame.h"
 #include "log/image.h"
@@ -173,7 +174,9 @@ static void prepare_start(struct raft_log_journal *self)
         .seq = self->journal->head.seq,
         .position = self->journal->head.position,
     };
+    raft_lock(&self->store->mutex); /* Another thread may write the label. */
     raft_store_set_mark(self->store, &mark);
+    raft_unlock(&self->store->mutex);
 }
 
 /* Takes over the state of the store after one of its functions has changed it. */

@@ -36,5 +36,8 @@ enum raft_error raft_store_label(struct raft_log *log, struct raft_log_label *la
         self->label = former;
     }
     raft_unlock(&self->mutex);
+    if (error == RAFT_FULL) {
+        raft_store_free_space(self);
+    }
     return error;
 }

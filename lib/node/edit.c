@@ -59,7 +59,7 @@ static void forget_past(struct raft_node *node, const struct raft_edit *edit)
     }
 }
 
-/* Besides the timers of the core, there is one for a founding, and one for snapshots. */
+/* Besides the timers of the core, there is one that asks other nodes, and one for snapshots. */
 const char *raft_node_timer_name(const struct raft_node *node, raft_time due)
 {
     struct raft_timers timers;
@@ -69,5 +69,5 @@ const char *raft_node_timer_name(const struct raft_node *node, raft_time due)
             return node->leading ? "heartbeat timer" : "election timer";
         }
     }
-    return raft_node_founding_due(node) <= due ? "founding timer" : "fetch timer";
+    return raft_node_founding_due(node) <= due ? "contact timer" : "fetch timer";
 }

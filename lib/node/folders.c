@@ -18,7 +18,6 @@ static bool names_other(const struct raft_node *node, const struct raft_named *n
 static void name_all(struct raft_node *node, const struct raft_config *config,
                      const struct raft_named *former);
 static void end_loss(struct raft_node *node, const struct raft_config_at *newest);
-static void fail(struct raft_node *node, enum raft_error error, const char *why);
 
 uint64_t raft_founding_make(uint64_t random, raft_term term)
 {
@@ -141,13 +140,18 @@ void raft_node_folders_fit(struct raft_node *node, struct raft_config *target)
 bool raft_node_folders_settle(struct raft_node *node, uint64_t founding)
 {
     struct raft_log_label label = {.founding = founding};
-    enum raft_error error =
-        node->folders.has_failed ? RAFT_IO : raft_log_label(node->ports.log, &label);
+    if (node->folders.has_failed || node->now < node->folders.retry) {
+        return false;
+    }
+    enum raft_error error = raft_log_label(node->ports.log, &label);
     if (error == RAFT_OK) {
         node->folders.label = label;
         node->folders.is_stale = true;
-    } else if (error != RAFT_FULL) {
-        fail(node, RAFT_IO, "the log cannot store the id of the founding");
+    } else if (error == RAFT_FULL) {
+        node->folders.retry = node->now + node->options.core.election_timeout;
+    } else {
+        node->folders.has_failed = true;
+        NOTIFY(node, failed, RAFT_IO, "the log cannot store the id of the founding");
     }
     return error == RAFT_OK;
 }
@@ -166,10 +170,7 @@ void raft_node_folders_contradicted(struct raft_node *node, raft_id leader, raft
 
 bool raft_node_is_stranger(const struct raft_node *node)
 {
-    const struct raft_node_folders *folders = &node->folders;
-    const struct raft_named_voter *self =
-        raft_notes_find_voter(&folders->named, node->options.core.id);
-    return folders->label.folder != 0 && (self == NULL || self->folder != folders->label.folder);
+    return node->folders.is_stranger;
 }
 
 /* A program's own serializer may be older than stamps. */
@@ -206,6 +207,7 @@ static void take_configs(struct raft_node *node, const struct raft_config_at *co
         name_all(node, &newest->config, NULL);
     }
     bool is_voter = raft_notes_find_voter(&folders->named, node->options.core.id) != NULL;
+    folders->is_stranger = !is_voter || names_other(node, &folders->named);
     folders->abstains = names_other(node, is_voter ? &folders->named : &before);
 }
 
@@ -267,13 +269,5 @@ static void end_loss(struct raft_node *node, const struct raft_config_at *newest
         NOTIFY(node, differs, emptied);
         *emptied = (struct raft_node_difference){.node = 0};
         node->tells = RAFT_NODE_TELLS;
-    }
-}
-
-static void fail(struct raft_node *node, enum raft_error error, const char *why)
-{
-    if (!node->folders.has_failed) {
-        node->folders.has_failed = true;
-        NOTIFY(node, failed, error, why);
     }
 }

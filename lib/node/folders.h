@@ -37,9 +37,11 @@ struct raft_node_folders {
     struct raft_named named;     /* by the newest configuration; the label's founding comes first */
     bool is_stale;               /* the configurations have changed in this step */
     bool abstains;               /* another folder has this node's vote */
+    bool is_stranger;            /* the newest configuration does not name this folder */
     bool has_entries;            /* the log has, or had */
     bool has_failed;
-    bool is_naming; /* a configuration of this step is a founding */
+    raft_time retry; /* after a full disk the label is not written before */
+    bool is_naming;  /* a configuration of this step is a founding */
 };
 
 struct raft_node_founding {
@@ -47,8 +49,9 @@ struct raft_node_founding {
     raft_time due;           /* of the next questions */
     raft_id witness;         /* the last node that has shown entries; 0 = none */
     raft_id foreigner;       /* the last one of another founding; 0 = none */
-    bool was_allowed;        /* at the last questions */
-    bool is_ordered; /* the next configuration is a founding, although the log has entries */
+    raft_time foreigner_heard;
+    bool was_allowed; /* at the last questions */
+    bool is_ordered;  /* the next configuration is a founding, although the log has entries */
     struct raft_node_wait reported;
 };
 

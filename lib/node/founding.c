@@ -3,12 +3,12 @@
  * When a cluster is founded.
  *
  * An empty founder cannot know whether the cluster is new or its own data is lost. So it asks the
- * other founders, and listens: a leader sends heartbeats, and members without one ask for votes
- * within two election timeouts. It takes part in the first election only if no node has shown
+ * nodes that it knows, and listens: a leader sends heartbeats, and a node without one calls the
+ * other members. It takes part in the first election only if no node has shown
  * entries meanwhile, and enough founders have said that they are empty.
  *
  * A node with entries founds in two cases. It leads a cluster of an earlier version, and all
- * members send stamps. Or it has a backup, and each other voter is empty and was told that this
+ * members send stamps. Or it has a backup, and each other member is empty and was told that this
  * node is the only founder.
  */
 #include "base/hash.h"
@@ -17,7 +17,9 @@
 
 enum {
     ASK_HEARTBEATS = 2,
-    LISTEN_US_MAX = 3 * 1000 * 1000 /* a single node with a long election timeout must start too */
+    SILENCE_US_MAX = 1000 * 1000, /* then a node calls the others, however long its timeout is */
+    LISTEN_US_MAX = 3 * SILENCE_US_MAX,
+    FOREIGN_TIMEOUTS = 8 /* so long a node of another founding is named after its last packet */
 };
 
 /* What the founders have said, this node included. */
@@ -29,8 +31,12 @@ struct answers {
 };
 
 static raft_time find_listening(const struct raft_node *node);
+static raft_time find_silence(const struct raft_node *node);
+static void ask_all(struct raft_node *node, const struct raft_config *nodes);
+static void call_members(struct raft_node *node);
 static enum raft_extent find_extent(const struct raft_packet *packet);
 static struct answers count_answers(struct raft_node *node);
+static bool is_founder_asking(const struct raft_node *node);
 static void ask_founders(struct raft_node *node);
 static void consider_restore(struct raft_node *node);
 static void consider_upgrade(struct raft_node *node);
@@ -39,7 +45,7 @@ static struct raft_node_wait find_founder_wait(struct raft_node *node);
 void raft_node_founding_begin(struct raft_node *node)
 {
     node->founding.listens_until = node->now + (node->options.fresh ? 0 : find_listening(node));
-    node->founding.due = node->now;
+    node->founding.due = node->now + (is_founder_asking(node) ? 0 : find_silence(node));
 }
 
 void raft_node_founding_hear(struct raft_node *node, struct raft_node_partner *partner,
@@ -49,14 +55,25 @@ void raft_node_founding_hear(struct raft_node *node, struct raft_node_partner *p
     bool is_state = packet->kind == RAFT_PACKET_STATE;
     bool is_answer =
         is_state && packet->stamp.folder != 0 && packet->state.known == node->options.incarnation;
+    bool is_leader = !is_state && (packet->message.type == RAFT_MESSAGE_APPEND ||
+                                   packet->message.type == RAFT_MESSAGE_SNAPSHOT);
+    if (is_leader && !is_founder_asking(node)) {
+        founding->due = node->now + find_silence(node);
+    }
     if (node->folders.has_entries) {
+        bool has_entries = is_state ? packet->state.extent != RAFT_EXTENT_NONE : is_leader;
+        if (has_entries && packet->stamp.founding == node->folders.named.founding) {
+            founding->witness = packet->from;
+        }
         if (is_state) {
             partner->awaits = is_answer ? packet->state.awaits : 0;
             consider_restore(node);
         }
         return;
     }
-    enum raft_extent extent = find_extent(packet);
+    /* A node that awaits a restore asks for entries; a founder stops at any founding. */
+    bool is_founded = packet->stamp.is_settled && node->options.founder == 0;
+    enum raft_extent extent = is_founded ? RAFT_EXTENT_COMMITTED : find_extent(packet);
     if (extent == RAFT_EXTENT_NONE) { /* Older versions say it only with a request for votes. */
         partner->is_empty |= is_answer || (!is_state && packet->message.type == RAFT_MESSAGE_VOTE &&
                                            node->options.founding != RAFT_FOUNDING_ALL);
@@ -103,15 +120,12 @@ enum raft_standing raft_node_founding_standing(struct raft_node *node)
                                                 : RAFT_STANDING_FOUNDS;
 }
 
+/* Where no node founds, a voter has nothing to do: its election timeout ends a silence. */
 raft_time raft_node_founding_due(const struct raft_node *node)
 {
-    const struct raft_node_folders *folders = &node->folders;
-    if (folders->has_entries || folders->label.folder == 0 ||
-        node->options.founding == RAFT_FOUNDING_NEVER) {
-        return UINT64_MAX;
-    }
-    bool may_found = node->options.config.count > 0 && folders->label.founding == 0;
-    return may_found || node->options.founder != 0 ? node->founding.due : UINT64_MAX;
+    bool is_idle = node->folders.label.folder == 0 || node->leading ||
+                   (node->options.founding == RAFT_FOUNDING_NEVER && !node->folders.is_stranger);
+    return is_idle ? UINT64_MAX : node->founding.due;
 }
 
 void raft_node_founding_run(struct raft_node *node)
@@ -119,8 +133,13 @@ void raft_node_founding_run(struct raft_node *node)
     if (node->leading && node->folders.label.folder != 0 && node->folders.named.founding == 0) {
         consider_upgrade(node);
     }
-    if (node->started && node->now >= raft_node_founding_due(node)) {
+    if (!node->started || node->now < raft_node_founding_due(node)) {
+        return;
+    }
+    if (is_founder_asking(node)) {
         ask_founders(node);
+    } else {
+        call_members(node);
     }
 }
 
@@ -130,21 +149,21 @@ struct raft_node_wait raft_node_wait(struct raft_node *node)
     struct raft_status status;
     raft_status(node->core, &status);
     bool has_no_vote = folders->abstains || (node->emptied.node != 0 && node->emptied.heals);
-    /* A node that does not campaign keeps a silent leader. */
-    bool is_silent = status.role == RAFT_ROLE_FOLLOWER &&
-                     node->now - status.heard >= 2 * node->options.core.election_timeout;
-    if (has_no_vote && status.leader != 0) {
-        return (struct raft_node_wait){is_silent ? RAFT_WAIT_LEADER : RAFT_WAIT_VOTE,
-                                       status.leader};
-    }
-    if (status.leader != 0 && is_silent && status.election_deadline == UINT64_MAX) {
-        return (struct raft_node_wait){RAFT_WAIT_SILENT, status.leader};
-    }
-    if (folders->label.folder == 0 || status.leader != 0) {
+    uint32_t flags = raft_config_flags(&status.config, status.id);
+    if (folders->label.folder == 0) {
         return (struct raft_node_wait){RAFT_WAIT_NOTHING, 0};
     }
-    if (node->founding.foreigner != 0) {
+    if (status.leader != 0 && (has_no_vote || flags == 0 || (flags & RAFT_MEMBER_JOINING) != 0)) {
+        return (struct raft_node_wait){has_no_vote ? RAFT_WAIT_VOTE : RAFT_WAIT_JOINS,
+                                       status.leader};
+    }
+    if (node->founding.foreigner != 0 &&
+        (status.leader == 0 || node->now - node->founding.foreigner_heard <
+                                   FOREIGN_TIMEOUTS * node->options.core.election_timeout)) {
         return (struct raft_node_wait){RAFT_WAIT_FOREIGN, node->founding.foreigner};
+    }
+    if (status.leader != 0) {
+        return (struct raft_node_wait){RAFT_WAIT_NOTHING, 0};
     }
     if (has_no_vote) {
         return (struct raft_node_wait){RAFT_WAIT_LEADER, 0};
@@ -166,13 +185,40 @@ static raft_time find_listening(const struct raft_node *node)
     return time < LISTEN_US_MAX ? time : LISTEN_US_MAX;
 }
 
+static raft_time find_silence(const struct raft_node *node)
+{
+    raft_time time = node->options.core.election_timeout;
+    return time < SILENCE_US_MAX ? time : SILENCE_US_MAX;
+}
+
+static void ask_all(struct raft_node *node, const struct raft_config *nodes)
+{
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        if (nodes->members[i].id != node->options.core.id) {
+            raft_node_state_ask(node, nodes->members[i].id);
+        }
+    }
+}
+
+/* The leader is silent, and may be back without its data. A node that is no voter has no election
+ * timeout, so it forgets that leader here. */
+static void call_members(struct raft_node *node)
+{
+    struct raft_status status;
+    raft_status(node->core, &status);
+    node->founding.due = node->now + find_silence(node) / 2;
+    if (node->folders.has_entries) {
+        ask_all(node, &status.config);
+    }
+    if (status.leader != 0 && status.election_deadline == UINT64_MAX) {
+        raft_node_campaign(node);
+    }
+}
+
 /* Older versions do not tell it, but digests of applied entries. */
 static enum raft_extent find_extent(const struct raft_packet *packet)
 {
     const struct raft_message *message = &packet->message;
-    if (packet->stamp.is_settled) {
-        return RAFT_EXTENT_COMMITTED;
-    }
     if (packet->kind == RAFT_PACKET_STATE) {
         return packet->state.digests[0].index > 0 ? RAFT_EXTENT_COMMITTED : packet->state.extent;
     }
@@ -203,6 +249,14 @@ static struct answers count_answers(struct raft_node *node)
     return answers;
 }
 
+static bool is_founder_asking(const struct raft_node *node)
+{
+    const struct raft_node_options *options = &node->options;
+    bool may_found = options->config.count > 0 && node->folders.label.founding == 0;
+    return !node->folders.has_entries && options->founding != RAFT_FOUNDING_NEVER &&
+           (may_found || options->founder != 0);
+}
+
 /* The founder with the lowest id does not wait for its election timeout. */
 static void ask_founders(struct raft_node *node)
 {
@@ -212,11 +266,8 @@ static void ask_founders(struct raft_node *node)
     if (node->now < founding->listens_until && founding->listens_until < founding->due) {
         founding->due = founding->listens_until;
     }
-    for (uint32_t i = 0; i < options->config.count; i++) {
-        if (options->config.members[i].id != options->core.id) {
-            raft_node_state_ask(node, options->config.members[i].id);
-        }
-    }
+    ask_all(node, &options->config);
+    ask_all(node, &options->others);
     if (options->founder != 0) {
         raft_node_state_ask(node, options->founder);
     }
@@ -232,21 +283,26 @@ static void ask_founders(struct raft_node *node)
     }
 }
 
-/* The new founding keeps out the nodes that have newer entries than the backup. */
+/* The new founding keeps out the nodes that have newer entries than the backup. If this node is the
+ * only founder by its own description too, nobody may have asked for a restore. */
 static void consider_restore(struct raft_node *node)
 {
     const struct raft_named *named = &node->folders.named;
     const struct raft_node_wait wait = {RAFT_WAIT_RESTORES, 0};
     raft_id self = node->options.core.id;
-    if (node->founding.is_ordered || named->count < 2 ||
-        raft_notes_find_voter(named, self) == NULL) {
+    struct raft_config_at newest;
+    if (node->founding.is_ordered || node->founding.witness != 0 || named->count < 2 ||
+        node->now < node->founding.listens_until || raft_notes_find_voter(named, self) == NULL ||
+        (node->options.config.count == 1 && node->options.founding != RAFT_FOUNDING_MAJORITY) ||
+        !raft_config_at(node->core, UINT64_MAX, &newest)) {
         return;
     }
-    for (uint32_t i = 0; i < named->count; i++) {
-        const struct raft_named_voter *voter = &named->voters[i];
-        const struct raft_node_partner *partner =
-            voter->id != self ? raft_node_partner(node, voter->id) : NULL;
-        if (partner != NULL && (partner->awaits != self || partner->told == voter->folder)) {
+    for (uint32_t i = 0; i < newest.config.count; i++) {
+        raft_id id = newest.config.members[i].id;
+        const struct raft_named_voter *voter = raft_notes_find_voter(named, id);
+        const struct raft_node_partner *partner = id != self ? raft_node_partner(node, id) : NULL;
+        if (partner != NULL &&
+            (partner->awaits != self || (voter != NULL && partner->told == voter->folder))) {
             return;
         }
     }

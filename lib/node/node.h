@@ -102,7 +102,8 @@ struct raft_node_options {
     uint64_t folder; /* random: the id for a log that has none. 0 = a lost log is not noticed */
     enum raft_founding founding;
     uint64_t founded; /* the launcher has founded the cluster with this id, and this log is new */
-    raft_id founder;  /* the only founder, if this node is none; 0 = not so */
+    struct raft_config others; /* nodes besides the founders that an empty node asks */
+    raft_id founder;           /* the only founder, if this node is none; 0 = not so */
 };
 
 /* Where a member is reached. A host is a numeric address or a name; port 0 = not known. */

@@ -57,6 +57,7 @@ bool raft_node_folders_admit(struct raft_node *node, const struct raft_packet *p
                                     : packet->message.type == RAFT_MESSAGE_APPEND;
         if (stamp->is_settled && has_entries && node->folders.has_entries) {
             node->founding.foreigner = packet->from;
+            node->founding.foreigner_heard = node->now;
             refuse(node, partner, RAFT_WAIT_FOREIGN);
         }
         return false;
@@ -158,8 +159,10 @@ static void note_loss(struct raft_node *node, const struct raft_packet *packet)
 {
     const struct raft_message *message = &packet->message;
     raft_index commit = message->type == RAFT_MESSAGE_APPEND ? message->append.commit : 0;
-    if (packet->stamp.expects == 0 || !packet->stamp.is_settled || node->emptied.node != 0 ||
-        !raft_node_is_stranger(node)) {
+    bool may_be_outdated = message->term < node->term ||
+                           (message->type == RAFT_MESSAGE_VOTE && node->folders.has_entries);
+    if (may_be_outdated || packet->stamp.expects == 0 || !packet->stamp.is_settled ||
+        node->emptied.node != 0 || !raft_node_is_stranger(node)) {
         return;
     }
     node->emptied = (struct raft_node_difference){.node = node->options.core.id,

@@ -17,7 +17,7 @@ enum raft_wait_kind {
     RAFT_WAIT_LEADER,   /* its folder has no vote, and no leader is known */
     RAFT_WAIT_VOTE,     /* its folder has no vote, and peer leads */
     RAFT_WAIT_VOTERS,   /* no leader is known, and the folder of peer has no vote */
-    RAFT_WAIT_SILENT,   /* it is no voter, and its leader, the peer, is silent */
+    RAFT_WAIT_JOINS,    /* it is a new member, and peer leads */
     RAFT_WAIT_FOREIGN,  /* peer has the data of another founding */
     RAFT_WAIT_OLDER,    /* peer sends no stamps, which this cluster needs */
     RAFT_WAIT_RESTORES  /* it founds the cluster anew from its own data */

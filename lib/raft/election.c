@@ -38,6 +38,10 @@ bool raft_election_is_alone(const struct raft *r)
  * candidate whose election failed starts another one. */
 void raft_election_timeout(struct raft *r)
 {
+    bool has_no_vote = r->standing == RAFT_STANDING_ABSTAINS || !raft_members_may_campaign(r);
+    if (has_no_vote && r->leader != 0 && !raft_quorum_leader_alive(r)) {
+        raft_role_follower(r, r->term); /* It cannot campaign, but it forgets a silent leader. */
+    }
     if (!raft_election_can_start(r) || raft_lease_is_granted(r)) {
         raft_members_reset_timer(r);
         return;

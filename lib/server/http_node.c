@@ -59,12 +59,13 @@ static const char *find_doubt(const struct raft_server *server, raft_id leader,
     if (leader == 0 && raft_finder_cause(server->finder) != NULL) {
         return raft_finder_cause(server->finder);
     }
-    if (wait.kind != RAFT_WAIT_NOTHING) {
+    bool is_own =
+        raft_server_differences(server, list) > 0 && list[0].node == server->options.node.core.id;
+    if (wait.kind != RAFT_WAIT_NOTHING && (!is_own || list[0].heals)) {
         raft_node_wait_text(&wait, text, RAFT_NODE_WAIT_TEXT);
         return text;
     }
-    if (raft_server_differences(server, list) == 0 ||
-        list[0].node != server->options.node.core.id) {
+    if (!is_own) {
         return NULL;
     }
     return list[0].lost != 0
@@ -135,7 +136,12 @@ static void answer_health(struct raft_http_call *call)
                          : cause.kind == RAFT_SHM_CAUSE_DISK_SLOW ? NULL
                                                                   : text;
     text = text == NULL && status.core.leader == 0 ? doubt : text;
-    reason = reason != NULL ? reason : doubt;
+    if (status.core.leader != 0 && doubt == words &&
+        raft_node_wait(server->node).kind == RAFT_WAIT_FOREIGN) {
+        text = text != NULL ? text : doubt; /* This node's own cluster works. */
+    } else if (reason == NULL) {
+        reason = doubt;
+    }
     if (reason != NULL) {
         raft_http_refuse_for(call, 503, reason, text);
         return;

@@ -94,6 +94,15 @@ uint64_t raft_sim_strangers(const struct raft_sim *sim)
     return set;
 }
 
+uint64_t raft_sim_unaware(const struct raft_sim *sim)
+{
+    uint64_t set = 0;
+    for (uint32_t i = 0; i < sim->started_max; i++) {
+        set |= (uint64_t)(read_label(&sim->processes[i]).founding == 0) << i;
+    }
+    return set;
+}
+
 bool raft_sim_could_found(const struct raft_sim *sim, raft_id id)
 {
     uint32_t founders = count_founders(sim);

@@ -3,6 +3,7 @@
  * Ends faults: all of them, or those of some nodes while the others keep theirs.
  */
 #include "base/assert.h"
+#include "node/wait.h"
 #include "sim/inject.h"
 
 /* How the nodes outside a healed set are cut off from it. */
@@ -61,6 +62,12 @@ void raft_sim_demand(struct raft_sim *sim, uint64_t set)
     if (!raft_sim_is_settled(sim, due.set)) {
         raft_audit_fail(sim->audit, "healed, but their data is not the same: %s",
                         raft_check_names(due.set).text);
+    }
+    for (raft_id id = 1; id <= sim->options.nodes; id++) {
+        struct raft_node *node = (due.set >> (id - 1) & 1) != 0 ? raft_sim_node(sim, id) : NULL;
+        if (node != NULL && raft_node_wait(node).kind == RAFT_WAIT_VOTE) {
+            raft_audit_fail(sim->audit, "n%u was healed, and its disk has no vote", id);
+        }
     }
     sim->audit->present = NULL;
 }

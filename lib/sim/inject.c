@@ -17,7 +17,6 @@ enum {
     LONG_T = 80,
     FUSE_MAX = 24,
     AT_ONCE_PERMILLE = 300,
-    UNPLANNED = 1,
     NO_ACT_ODDS = 256
 };
 
@@ -38,7 +37,6 @@ static void act_transfer(struct raft_sim *sim);
 static void act_campaign(struct raft_sim *sim);
 static void act_snapshot(struct raft_sim *sim);
 static void halt(struct raft_sim *sim, enum raft_sim_fault fault);
-static bool may_empty(struct raft_sim *sim, raft_id id);
 static bool may_lose(const struct raft_sim *sim, raft_id id);
 static void plan_next(struct raft_sim *sim, enum raft_sim_fault fault);
 static void plan_end(struct raft_sim *sim, enum raft_sim_fault fault, raft_id id, raft_time after);
@@ -99,7 +97,7 @@ void raft_sim_inject_act(struct raft_sim *sim, enum raft_sim_fault fault, uint64
     if (raft_sim_below(sim, raft_sim_inject_stream(fault), NO_ACT_ODDS) == 0) {
         return;
     }
-    if (epoch > UNPLANNED) {
+    if (epoch > RAFT_SIM_UNPLANNED) {
         steps[fault](sim, epoch);
         return;
     }
@@ -124,7 +122,7 @@ void raft_sim_inject_follow_up(struct raft_sim *sim)
         fault = (fault + 1) % RAFT_SIM_FAULT_COUNT;
     }
     raft_sim_schedule(sim, sim->now + raft_sim_draw(sim, stream, 0, most), RAFT_SIM_EVENT_FAULT,
-                      (uint32_t)fault, UNPLANNED);
+                      (uint32_t)fault, RAFT_SIM_UNPLANNED);
 }
 
 /* As in figure 8 of the Raft paper, a leader crashes before it has replicated more than an entry or
@@ -137,6 +135,7 @@ void raft_sim_inject_elected(struct raft_sim *sim, raft_id id)
                  raft_sim_draw(sim, stream, 1, 3 * sim->options.delay_max));
     }
     raft_sim_inject_split_elected(sim, id);
+    raft_sim_inject_empty_elected(sim, id);
     raft_sim_inject_follow_up(sim);
 }
 
@@ -329,28 +328,7 @@ static void act_wipe(struct raft_sim *sim)
         }
         return;
     }
-    /* Disks are lost together too, mostly those of founders. */
-    uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_WIPE);
-    for (uint64_t more = raft_sim_below(sim, stream, 3); id != 0; id = (raft_id)more--) {
-        if (id <= sim->started_max && may_empty(sim, id)) {
-            raft_sim_wipe(sim, id);
-            if (raft_sim_could_found(sim, id)) {
-                raft_sim_start(sim, id); /* while it is a member, so that the others call it */
-            } else {
-                raft_sim_inject_crash(sim, id);
-            }
-        }
-    }
-}
-
-/* Empty founders that hear no other node found a cluster. That is what they are for. */
-static bool may_empty(struct raft_sim *sim, raft_id id)
-{
-    uint64_t bit = UINT64_C(1) << (id - 1);
-    uint64_t lost = raft_sim_gone(sim) | raft_sim_repairing(sim) | raft_sim_strangers(sim);
-    bool is_heard = sim->workload.is_connected && (raft_sim_members(sim) & bit) != 0;
-    return (raft_sim_gone(sim) & bit) == 0 && raft_audit_can_go_on(sim->audit, ~(lost | bit)) &&
-           (is_heard || !raft_sim_could_found(sim, id));
+    raft_sim_inject_empty(sim, id);
 }
 
 static void act_hang(struct raft_sim *sim)

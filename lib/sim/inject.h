@@ -9,6 +9,8 @@
 
 #include "sim/internal.h"
 
+enum { RAFT_SIM_UNPLANNED = 1 }; /* the epoch of a fault that plans no next one */
+
 /* Returns the stream of choices of a kind of fault. */
 uint32_t raft_sim_inject_stream(enum raft_sim_fault fault);
 /* Draws how long a fault lasts. */
@@ -27,6 +29,7 @@ void raft_sim_inject_split(struct raft_sim *sim);
 void raft_sim_inject_split_step(struct raft_sim *sim, uint64_t epoch);
 void raft_sim_inject_split_elected(struct raft_sim *sim, raft_id id);
 void raft_sim_inject_member(struct raft_sim *sim);
+void raft_sim_inject_growth(struct raft_sim *sim); /* adds a joining member */
 /* Asks a leader for a configuration, unless it could not go on without the lost disks. */
 void raft_sim_inject_change(struct raft_sim *sim, raft_id leader, const struct raft_config *target);
 /* Separates the nodes in set from all others for some time. */
@@ -35,5 +38,9 @@ void raft_sim_inject_clog(struct raft_sim *sim);
 void raft_sim_inject_tail(struct raft_sim *sim);
 void raft_sim_inject_partition(struct raft_sim *sim);
 void raft_sim_inject_repair_disk(struct raft_sim *sim, raft_id id);
+
+/* inject_empty.c */
+void raft_sim_inject_empty(struct raft_sim *sim, raft_id id);
+void raft_sim_inject_empty_elected(struct raft_sim *sim, raft_id leader);
 
 #endif

@@ -22,11 +22,10 @@ static uint32_t member_stream(void)
     return raft_sim_inject_stream(RAFT_SIM_FAULT_MEMBER);
 }
 
-void raft_sim_inject_member(struct raft_sim *sim)
+static void inject_act(struct raft_sim *sim, enum act act)
 {
     struct raft_node_status status;
     raft_id leader = raft_sim_leader(sim);
-    enum act act = (enum act)raft_sim_below(sim, member_stream(), ACTS);
     if (leader == 0 || raft_sim_awake(sim, leader) == NULL) {
         return;
     }
@@ -37,6 +36,16 @@ void raft_sim_inject_member(struct raft_sim *sim)
     if (!raft_config_equals(&target, &status.core.config)) {
         raft_sim_inject_change(sim, leader, &target);
     }
+}
+
+void raft_sim_inject_member(struct raft_sim *sim)
+{
+    inject_act(sim, (enum act)raft_sim_below(sim, member_stream(), ACTS));
+}
+
+void raft_sim_inject_growth(struct raft_sim *sim)
+{
+    inject_act(sim, ADD_JOINING);
 }
 
 void raft_sim_inject_change(struct raft_sim *sim, raft_id leader, const struct raft_config *target)

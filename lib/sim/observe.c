@@ -198,7 +198,7 @@ static void on_differs(void *context, const struct raft_node_difference *differe
     struct raft_sim *sim = ((struct raft_sim_process *)context)->sim;
     char text[RAFT_NODE_DIFFERENCE_TEXT];
     raft_node_difference_text(difference, text, sizeof text);
-    if (difference->heals && raft_sim_process(sim, difference->node)->facts->wipes > 0) {
+    if (difference->lost != 0 && raft_sim_process(sim, difference->node)->facts->wipes > 0) {
         raft_sim_trace(sim, RAFT_SIM_WHY, 0, "%s", text);
     } else if (!sim->options.forged) {
         raft_audit_fail(sim->audit, "%s", text);

@@ -110,6 +110,8 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   run -64 raftnode --data new --backup file
   run -64 raftnode --data "$DATA" --backup new
   assert_output --partial "new is no regular file"
+  run -64 raftnode --data "$DATA" --backup "$DATA/data.mdb"
+  assert_output --partial "is in the data folder of a node"
   run -74 bash -c "raftnode --data $DATA --backup - > /dev/full"
   cmp file kept
   echo half > new/data.mdb.part # as after kill -9

@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "node/internal.h"
 #include "node/wait.h"
 #include "sim/internal.h"
 
@@ -123,6 +124,7 @@ static void lose_follower_and_restart_leader(void)
     assert_int_equal(raft_sim_leader(sim), 0);
     assert_int_equal(status_of(emptied).vote, 0);
     assert_int_equal(wait_of(emptied), RAFT_WAIT_LEADER);
+    assert_int_equal(status_of(emptied).leader, 0);
     assert_int_equal(wait_of(behind), RAFT_WAIT_VOTERS);
     raft_sim_crash(sim, emptied, 0); /* A restart gives it no vote. */
     raft_sim_start(sim, emptied);
@@ -411,7 +413,79 @@ static void a_learner_notices_that_its_leader_is_silent(void **state)
     assert_int_equal(wait_of(2), RAFT_WAIT_NOTHING);
     raft_sim_partition(sim, 2);
     run_for(SECOND);
-    assert_int_equal(wait_of(2), RAFT_WAIT_SILENT);
+    assert_int_equal(status_of(2).leader, 0);
+}
+
+/* As raftnode starts a node whose description has this only founder. */
+static void start_awaiting(raft_id id, raft_id founder)
+{
+    raft_sim_start(sim, id);
+    raft_sim_node(sim, id)->options.founder = founder;
+}
+
+/* n1 has missed that n3 votes again, so n2 is the only other voter that it knows. */
+static void a_founder_that_is_behind_restores_nothing(void **state)
+{
+    (void)state;
+    create(RAFT_SIM_FOUNDING_MAJORITY, 1);
+    start(1, 1);
+    run_for(SECOND);
+    grow(2, 3);
+    assert_int_equal(raft_sim_transfer(sim, 1, 2), RAFT_REFUSAL_NONE);
+    run_for(SECOND);
+    raft_sim_wipe(sim, 3);
+    start_awaiting(3, 1);
+    while (raft_sim_node(sim, 1)->folders.named.count != 2 ||
+           status_of(2).commit != status_of(1).last) {
+        run_for(50);
+    }
+    raft_sim_crash(sim, 1, UINT32_MAX);
+    run_for(SECOND);
+    raft_index written = write_one();
+    raft_sim_wipe(sim, 2);
+    raft_sim_crash(sim, 3, UINT32_MAX);
+    start_awaiting(2, 1);
+    start(1, 1);
+    run_for(3 * SECOND);
+    assert_int_equal(raft_node_founding_awaits(raft_sim_node(sim, 2)), 1);
+    assert_int_equal(raft_sim_leader(sim), 0);
+    start_awaiting(3, 1);
+    run_for(3 * SECOND);
+    assert_all_vote(3);
+    assert_true(status_of(1).commit > written);
+}
+
+/* No voter is left that could call it, or it calls late. */
+static void a_follower_calls_its_silent_leader(void **state)
+{
+    (void)state;
+    create(RAFT_SIM_FOUNDING_ALL, 1);
+    start(1, 2);
+    run_for(SECOND);
+    change(2, RAFT_MEMBER_LEARNER);
+    raft_sim_wipe(sim, 1);
+    start(1, 1);
+    run_for(3 * SECOND);
+    assert_int_equal(raft_sim_leader(sim), 0);
+    assert_int_equal(wait_of(1), RAFT_WAIT_LEADER);
+}
+
+static void a_removed_founder_asks_the_other_nodes_of_its_file(void **state)
+{
+    (void)state;
+    create(RAFT_SIM_FOUNDING_ALL, 1);
+    start(1, 1);
+    run_for(SECOND);
+    grow(2, 2);
+    change(1, 0);
+    raft_sim_wipe(sim, 1);
+    start(1, 1);
+    assert_true(raft_config_set(&raft_sim_node(sim, 1)->options.others, 2, RAFT_MEMBER_LEARNER));
+    assert_true(
+        raft_sim_addresses_hear(raft_sim_process(sim, 1), 2)); /* The file has the address. */
+    run_for(3 * SECOND);
+    assert_int_equal(status_of(1).term, 0);
+    assert_true(raft_node_is_removed(raft_sim_node(sim, 1)));
 }
 
 int main(void)
@@ -427,6 +501,9 @@ int main(void)
         cmocka_unit_test(a_removed_id_does_not_come_back),
         cmocka_unit_test(a_voter_that_was_never_heard_joins_first),
         cmocka_unit_test(an_older_cluster_is_founded_after_its_last_upgrade),
+        cmocka_unit_test(a_founder_that_is_behind_restores_nothing),
+        cmocka_unit_test(a_follower_calls_its_silent_leader),
+        cmocka_unit_test(a_removed_founder_asks_the_other_nodes_of_its_file),
         cmocka_unit_test(an_older_cluster_is_not_founded_while_a_member_is_behind),
         cmocka_unit_test(an_emptied_node_elects_no_node_from_before_the_founding),
         cmocka_unit_test(a_node_that_is_removed_while_it_heals_is_no_loss),

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Nodes lose their disks and come back empty. Founders are hit most, and often together. The
+ * cluster grows until it can do without them, and they meet nodes that know no founding.
+ */
+#include "sim/inject.h"
+
+static uint32_t empty_stream(void)
+{
+    return raft_sim_inject_stream(RAFT_SIM_FAULT_WIPE);
+}
+
+static bool may_cut(struct raft_sim *sim)
+{
+    return sim->workload.periods[RAFT_SIM_FAULT_WIPE] > 0 &&
+           sim->workload.periods[RAFT_SIM_FAULT_PARTITION] > 0 &&
+           raft_sim_chance(sim, empty_stream(), 700);
+}
+
+/* Empty founders that hear no other node found a cluster. That is what they are for. */
+static bool may_empty(struct raft_sim *sim, raft_id id)
+{
+    uint64_t bit = UINT64_C(1) << (id - 1);
+    uint64_t lost = raft_sim_gone(sim) | raft_sim_repairing(sim) | raft_sim_strangers(sim);
+    bool is_heard = sim->workload.is_connected && (raft_sim_members(sim) & bit) != 0;
+    return (raft_sim_gone(sim) & bit) == 0 && raft_audit_can_go_on(sim->audit, ~(lost | bit)) &&
+           (is_heard || !raft_sim_could_found(sim, id));
+}
+
+void raft_sim_inject_empty(struct raft_sim *sim, raft_id id)
+{
+    bool is_cut = may_cut(sim);
+    bool is_blocked = false;
+    for (uint64_t more = raft_sim_below(sim, empty_stream(), 4); id != 0; id = (raft_id)more--) {
+        if (id > sim->started_max || !may_empty(sim, id)) {
+            is_blocked = true;
+            continue;
+        }
+        raft_sim_wipe(sim, id);
+        if (is_cut || raft_sim_could_found(sim, id)) {
+            raft_sim_start(sim, id); /* while it is cut off, or a member that the others call */
+        } else {
+            raft_sim_inject_crash(sim, id);
+        }
+    }
+    if (is_cut) {
+        raft_sim_partition(sim, raft_sim_unaware(sim));
+    }
+    if (is_blocked && sim->workload.periods[RAFT_SIM_FAULT_MEMBER] > 0) {
+        raft_sim_inject_growth(sim);
+    }
+}
+
+/* A minority of the founders does not hear of the founding, and soon a disk is lost. */
+void raft_sim_inject_empty_elected(struct raft_sim *sim, raft_id leader)
+{
+    uint64_t side = 0;
+    if (sim->options.founding != RAFT_SIM_FOUNDING_ALL || raft_sim_is_founded(sim) ||
+        !may_cut(sim)) {
+        return;
+    }
+    for (uint32_t i = 0; i < (sim->started_max - 1) / 2; i++) {
+        side |= UINT64_C(1) << (leader + i) % sim->started_max;
+    }
+    raft_sim_partition(sim, side);
+    raft_sim_schedule(sim, sim->now + sim->options.election_timeout, RAFT_SIM_EVENT_FAULT,
+                      RAFT_SIM_FAULT_WIPE, RAFT_SIM_UNPLANNED);
+}
