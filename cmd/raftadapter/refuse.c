@@ -27,6 +27,17 @@ void raft_node_recall_loss(struct raft_node *node, raft_index lost)
     (void)lost;
 }
 
+void raft_node_recall_difference(struct raft_node *node, raft_index differs)
+{
+    (void)node;
+    (void)differs;
+}
+
+void raft_node_abandon(struct raft_node *node)
+{
+    (void)node;
+}
+
 bool raft_node_is_removed(const struct raft_node *node)
 {
     (void)node;

@@ -128,6 +128,8 @@ static enum raft_error make_data(struct copy *copy, const char *data, uid_t owne
     (void)close(fd); /* Nothing was written. */
     (void)snprintf(path, sizeof path, "%s/data_lost", data);
     (void)unlink(path); /* It is about the former cluster, if it is there. */
+    (void)snprintf(path, sizeof path, "%s/state_differs", data);
+    (void)unlink(path); /* The same. */
     (void)snprintf(path, sizeof path, "%s/..", data);
     return is_made ? REFUSE(copy, raft_directory_sync(path), "cannot sync %s", path) : error;
 }

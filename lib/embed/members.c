@@ -85,8 +85,12 @@ struct change {
     bool has_stepped;
     struct raft_member_place place; /* without a port: remove it */
     uint64_t began;                 /* raft_clock_ms() */
-    bool is_taken;                  /* it is in the log .. */
-    raft_index index;               /* .. here; 0 = by an earlier call */
+    struct raft_server *server;
+    uint32_t election_ms;
+    bool has_looked;  /* at the member that has the same address .. */
+    raft_time heard;  /* .. and this was its last reply */
+    bool is_taken;    /* it is in the log .. */
+    raft_index index; /* .. here; 0 = by an earlier call */
     raft_term term;
     bool is_open;             /* another step is needed */
     enum raftctl_error error; /* the answer, if no other step follows */
@@ -132,6 +136,44 @@ static bool is_reached(const struct raft_node *node, const struct raft_status *s
     return place->endpoint.port == 0 ? !is_member : is_member && is_known(node, place);
 }
 
+/* Returns another member with the address of the change; 0 = none. */
+static raft_id find_owner(const struct change *change, const struct raft_config *config)
+{
+    char wanted[80], address[80];
+    raft_endpoint_text(&change->place.endpoint, wanted, sizeof wanted);
+    for (uint32_t i = 0; i < config->count; i++) {
+        raft_id id = config->members[i].id;
+        raft_mailbox_find_endpoint(change->server, id, address);
+        if (id != change->place.id && strcmp(address, wanted) == 0) {
+            return id;
+        }
+    }
+    return 0;
+}
+
+/* The address of another member is free once that has been silent for an election timeout. */
+static bool await_address(struct change *change, const struct raft_node *node,
+                          const struct raft_status *status)
+{
+    struct raft_peer_status peers[RAFT_NODES_MAX];
+    raft_id owner = status->role == RAFT_ROLE_LEADER ? find_owner(change, &status->config) : 0;
+    if (owner == 0) {
+        return true;
+    }
+    bool answers = owner == status->id;
+    uint32_t count = raft_node_peers(node, peers);
+    for (uint32_t i = 0; i < count; i++) {
+        if (peers[i].id == owner) {
+            answers = change->has_looked && peers[i].heard > change->heard;
+            change->heard = peers[i].heard;
+            change->has_looked = true;
+        }
+    }
+    change->error = answers ? RAFTCTL_INVALID : RAFTCTL_BUSY;
+    change->is_open = !answers && raft_clock_ms() - change->began < change->election_ms;
+    return !answers && !change->is_open;
+}
+
 /* Adds a member, changes its address in the log, or removes it. */
 static void request_change(struct change *change, struct raft_node *node,
                            const struct raft_status *status)
@@ -148,6 +190,9 @@ static void request_change(struct change *change, struct raft_node *node,
     flags = flags != 0 ? flags : RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING;
     if (adds && is_reached(node, status, place)) {
         change->is_taken = true;
+        return;
+    }
+    if (adds && !await_address(change, node, status)) {
         return;
     }
     if (!raft_config_set(&target, place->id, adds ? flags : 0)) {
@@ -184,7 +229,8 @@ static void step_change(void *context, struct raft_node *node)
         if (!change->is_taken) {
             request_change(change, node, &status.core);
         }
-        if (change->is_taken) { /* The status from before the request shows no commit of it. */
+        if (change->is_taken) {
+            raft_node_status(node, &status); /* The request has changed it. */
             change->is_open = !is_committed(change, node, &status.core);
             change->error = change->is_open ? RAFTCTL_UNKNOWN : RAFTCTL_OK;
         }
@@ -221,8 +267,14 @@ static enum raftctl_error change_and_wait(struct raftctl_node *node,
                                           const struct raft_member_place *place)
 {
     struct raft_server *server = node->server; /* raftctl_close clears it, and waits for users */
-    struct change change = {
-        .lock = PTHREAD_MUTEX_INITIALIZER, .place = *place, .began = raft_clock_ms()};
+    struct change change = {.lock = PTHREAD_MUTEX_INITIALIZER,
+                            .place = *place,
+                            .began = raft_clock_ms(),
+                            .server = server,
+                            .election_ms = node->config.election_ms};
+    if (change.election_ms == 0) {
+        change.election_ms = (uint32_t)(raft_server_defaults().election_timeout / 1000);
+    }
     uint64_t patience_ms = (uint64_t)ELECTIONS * node->config.election_ms;
     patience_ms = patience_ms > PATIENCE_MS ? patience_ms : PATIENCE_MS;
     if (pthread_equal(node->thread, pthread_self()) != 0) {

@@ -7,7 +7,9 @@
  * majority no state counts as right, and the leader only reports the difference.
  *
  * A node that differs from the majority still stores entries and votes. It does not lead, and gives
- * neither clients nor other nodes anything of its state.
+ * neither clients nor other nodes anything of its state. That lasts, also after a restart, until a
+ * leader finds the states equal or a snapshot of another node replaces the state. The observers
+ * learn of the end too, with is_over.
  */
 #include "node/internal.h"
 
@@ -149,6 +151,12 @@ void raft_node_compare_apply(struct raft_node *node)
         const struct raft_node_partner *partner = find_partner(node, peers[i].id);
         event.differs.peers |= (uint64_t)(partner != NULL && partner->is_sure) << i;
     }
+    /* Until the new snapshot is stored, a restart brings the wrong state back. */
+    if (node->verdicts.was_odd && node->odd.node == 0 && node->install.seq == 0) {
+        const struct raft_node_difference over = {.node = node->options.core.id, .is_over = true};
+        node->verdicts.was_odd = false;
+        NOTIFY(node, differs, &over);
+    }
     bool had_any = node->verdicts.are_in_core;
     node->verdicts.are_in_core = event.differs.self || event.differs.peers != 0;
     if (had_any || node->verdicts.are_in_core) {
@@ -196,11 +204,19 @@ void raft_node_compare_own(struct raft_node *node, const struct raft_node_differ
 {
     if (node->odd.node == 0) {
         node->odd = *odd;
+        node->verdicts.is_recalled = false;
         if (!node->verdicts.was_odd) {
             NOTIFY(node, differs, odd);
         }
         node->verdicts.was_odd = true;
     }
+}
+
+void raft_node_recall_difference(struct raft_node *node, raft_index differs)
+{
+    node->odd = (struct raft_node_difference){
+        .node = node->options.core.id, .differs = differs, .is_sure = true};
+    node->verdicts.is_recalled = true;
 }
 
 /* Counts who has the leader's state after entry `since`, and who that of `odd`. */

@@ -169,6 +169,7 @@ void raft_node_fetch_persisted(struct raft_node *node, uint64_t seq)
         restore_late(node);
     }
     raft_node_image_discard(node, &node->install.buffer);
+    raft_node_compare_apply(node);
 }
 
 /* The state is that of the snapshot. */

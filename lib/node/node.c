@@ -266,9 +266,7 @@ void raft_node_destroy(struct raft_node **node)
     }
     ASSERT(!old->busy);
     if (old->started) {
-        raft_node_refuse_gathered(old);
-        raft_node_answer_unknown(old, 0);
-        raft_node_read_stop(old);
+        raft_node_abandon(old);
         raft_comms_stop(old->ports.comms);
     }
     raft_sessions_thaw(&old->take.sessions);

@@ -53,7 +53,8 @@ struct raft_node_partner {
 
 /* What follows from the states that differ. */
 struct raft_node_verdicts {
-    bool was_odd;     /* that this node differs was reported */
+    bool was_odd;     /* that this node differs was reported, and the end of it was not */
+    bool is_recalled; /* a former process has found that */
     bool are_in_core; /* the core was told of a node that differs */
     bool are_ignored; /* nothing follows */
 };
@@ -103,5 +104,8 @@ void raft_node_compare_lost(struct raft_node *node, struct raft_node_partner *pa
                             raft_index last);
 /* This node is told, or finds, that its own state is the one that differs. */
 void raft_node_compare_own(struct raft_node *node, const struct raft_node_difference *odd);
+/* Before the start: a former process has found that its state differed after this entry. It counts
+ * unless the log is empty. */
+void raft_node_recall_difference(struct raft_node *node, raft_index differs);
 
 #endif

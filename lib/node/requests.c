@@ -163,6 +163,13 @@ void raft_node_answer_unknown(struct raft_node *node, raft_index first)
     }
 }
 
+void raft_node_abandon(struct raft_node *node)
+{
+    raft_node_refuse_gathered(node);
+    raft_node_answer_unknown(node, 0);
+    raft_node_read_stop(node);
+}
+
 /* Answers a client that does not know an index yet with the present one, and with the leader. */
 static void answer_hello(struct raft_node *node, const struct raft_caller *caller)
 {

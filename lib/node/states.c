@@ -63,6 +63,13 @@ void raft_node_state_begin(struct raft_node *node)
     } else if (node->emptied.node != 0) {
         NOTIFY(node, differs, &node->emptied);
     }
+    if (node->verdicts.is_recalled && node->began_empty) {
+        node->odd.node = 0;
+    } else if (node->verdicts.is_recalled) {
+        node->verdicts.was_odd = true;
+        NOTIFY(node, differs, &node->odd);
+        raft_node_compare_apply(node);
+    }
 }
 
 bool raft_node_state_hear(struct raft_node *node, const struct raft_packet *packet)
@@ -207,12 +214,13 @@ void raft_node_state_offer(struct raft_node *node, raft_id leader)
         node->told = node->applied;
         node->tells = RAFT_NODE_TELLS;
     }
-    if (node->now < partner->next || (is_known(partner) && node->tells == 0)) {
+    bool asks = raft_node_is_odd(node); /* This leader may not know that it waits for a verdict. */
+    if (node->now < partner->next || (is_known(partner) && node->tells == 0 && !asks)) {
         return;
     }
     tell_later(node, partner);
     node->tells -= node->tells > 0 ? 1 : 0;
-    tell(node, partner);
+    send_state(node, partner, asks);
 }
 
 /* Takes what another node has said of this process. */
@@ -232,8 +240,9 @@ static void take_own(struct raft_node *node, raft_id from, const struct raft_sta
                                                  .equal = state->equal,
                                                  .is_sure = true};
         raft_node_compare_own(node, &odd);
-    } else if (state->equal > node->odd.differs) {
-        node->odd.node = 0;
+    } else if (state->equal > node->odd.differs ||
+               (state->equal == node->odd.differs && node->verdicts.is_recalled)) {
+        node->odd.node = 0; /* A new process may have got another state from the same entries. */
     }
 }
 

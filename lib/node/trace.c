@@ -138,6 +138,15 @@ void raft_node_difference_text(const struct raft_node_difference *difference, ch
                        difference->node, (unsigned long long)difference->lost);
         return;
     }
+    if (difference->other == 0) { /* The end of it, or what a former process has found. */
+        (void)snprintf(text, bytes,
+                       difference->is_over
+                           ? "n%u's state is no longer known to differ"
+                           : "n%u's state differed from that of the majority before this start. It "
+                             "does not lead or answer reads until a leader finds the states equal",
+                       difference->node);
+        return;
+    }
     if (difference->equal != 0) {
         (void)snprintf(equal, sizeof equal, " (equal after entry %llu)",
                        (unsigned long long)difference->equal);
@@ -148,7 +157,8 @@ void raft_node_difference_text(const struct raft_node_difference *difference, ch
                         difference->node, difference->other,
                         (unsigned long long)difference->differs, equal);
     if (difference->is_sure && used > 0 && (size_t)used < bytes) {
-        (void)snprintf(text + used, bytes - (size_t)used, ". Replace n%u", difference->node);
+        (void)snprintf(text + used, bytes - (size_t)used,
+                       ". Replace n%u, unless the others copied a wrong state", difference->node);
     }
 }
 

@@ -36,4 +36,7 @@ bool raft_node_is_stranger(const struct raft_node *node);
 enum { RAFT_NODE_WAIT_TEXT = 192 };
 void raft_node_wait_text(const struct raft_node_wait *wait, char *text, size_t bytes);
 
+/* Answers all requests that wait, when a node that was started will not run again. */
+void raft_node_abandon(struct raft_node *node);
+
 #endif

@@ -17,6 +17,9 @@
 
 enum { KEY_DROPS = 3 };
 
+static const char lost_file[] = "data_lost";
+static const char differs_file[] = "state_differs";
+
 static bool is_edited(const struct raft_server *server)
 {
     struct raft_shm_cluster cluster;
@@ -36,22 +39,29 @@ static void note_differs(void *context, const struct raft_node_difference *diffe
 {
     struct raft_server *server = context;
     char text[RAFT_NODE_DIFFERENCE_TEXT];
-    bool is_own_loss = difference->lost != 0 && difference->node == server->options.node.core.id;
+    bool is_own = difference->node == server->options.node.core.id;
+    bool is_own_loss = is_own && difference->lost != 0;
     raft_node_difference_text(difference, text, sizeof text);
-    if (difference->is_over) {
+    if (difference->is_over && difference->lost != 0) {
         server->loss.last = 0;
         server->loss.is_told = false;
-        raft_server_loss_forget(server);
-        raft_errors_say(server->errors, RAFT_LINE_NOTICE, "%s", text);
-        publish(server, text);
+    }
+    if (difference->is_over) {
+        raft_server_loss_forget(server, difference->lost != 0 ? lost_file : differs_file);
+        if (difference->lost != 0 || !is_edited(server)) {
+            raft_errors_say(server->errors, RAFT_LINE_NOTICE, "%s", text);
+            publish(server, text);
+        }
         return;
     }
     if (is_own_loss && difference->lost != server->loss.last) {
         server->loss.last = difference->lost;
-        raft_server_loss_write(server, difference->lost);
+        raft_server_loss_write(server, lost_file, difference->lost);
     }
     if (is_edited(server)) {
         raft_node_ignore_differences(server->node);
+    } else if (is_own && !is_own_loss && difference->other != 0) { /* 0: it is from the file */
+        raft_server_loss_write(server, differs_file, difference->differs);
     }
     if (is_edited(server) || (is_own_loss && server->loss.is_told)) {
         return;
@@ -124,7 +134,11 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
 
 void raft_server_differences_init(struct raft_server *server)
 {
-    server->loss.last = raft_server_loss_read(server);
+    raft_index differs = raft_server_loss_read(server, differs_file);
+    if (differs != 0) {
+        raft_node_recall_difference(server->node, differs);
+    }
+    server->loss.last = raft_server_loss_read(server, lost_file);
     if (server->loss.last != 0) {
         raft_node_recall_loss(server->node, server->loss.last);
     }
@@ -166,9 +180,13 @@ enum raft_error raft_server_differences_start(struct raft_server *server, char *
                                               size_t message_bytes)
 {
     struct raft_node_difference list[RAFT_NODES_MAX];
-    if (server->loss.last != 0 && raft_node_differences(server->node, list) == 0) {
+    uint32_t count = raft_node_differences(server->node, list);
+    if (server->loss.last != 0 && count == 0) {
         server->loss.last = 0; /* It was the loss of another log. */
-        raft_server_loss_forget(server);
+        raft_server_loss_forget(server, lost_file);
+    }
+    if (count == 0) {
+        raft_server_loss_forget(server, differs_file);
     }
     return check_founders(server, message, message_bytes);
 }

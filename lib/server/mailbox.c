@@ -13,6 +13,7 @@
 #include "base/hash.h"
 #include "base/lock.h"
 #include "comms/endpoint.h"
+#include "node/wait.h"
 #include "server/internal.h"
 #include "server/users.h"
 
@@ -349,6 +350,9 @@ void raft_mailbox_drop(struct raft_server *server)
     struct message *left;
     while ((left = take_message(server->mailbox)) != NULL) {
         handle_message(left, NULL);
+    }
+    if (server->node != NULL && server->exit_code != 0) { /* The program may free it much later. */
+        raft_node_abandon(server->node);
     }
 }
 

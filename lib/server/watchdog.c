@@ -263,8 +263,9 @@ void raft_watchdog_explain(const struct raft_app *app, enum raft_error error, ch
                        "the app has refused its stored snapshot (app.restore returned false)");
     } else if (error == RAFT_NOT_FOUND && self->applied > 0) {
         (void)snprintf(text, bytes,
-                       "the app's state on disk contains entry %llu, but the log ends before it: "
-                       "one of them is of another time or node (see RAFT_NOT_FOUND in raftctl(3))",
+                       "the app's state on disk contains entry %llu, but the log ends before it. "
+                       "If the directory was lost, move that state away too (see RAFT_NOT_FOUND in "
+                       "raftctl(3))",
                        (unsigned long long)self->applied);
     } else {
         (void)snprintf(text, bytes, "%s", raft_error_text(error));

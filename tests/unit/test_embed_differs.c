@@ -151,6 +151,44 @@ static raft_id find_known_leader(struct cluster *cluster)
     return leader;
 }
 
+static bool has_verdict_file(void)
+{
+    char path[128];
+    (void)snprintf(path, sizeof path, "%s/n3/state_differs", directory);
+    return access(path, F_OK) == 0;
+}
+
+static void restart_third(struct cluster *cluster, const char *expected)
+{
+    end_loop(&cluster->servers[2], cluster->threads[2]);
+    while (sem_trywait(&cluster->found) == 0) {
+    }
+    cluster->expected = expected;
+    start_node(cluster, 2);
+    wait_for_report(cluster);
+}
+
+/* The last process computes the right state from the same entries. */
+static void a_difference_lasts_until_the_states_are_equal(void **state)
+{
+    struct cluster cluster = {.odd = 3, .sum = 100, .expected = ". Replace n3", .is_on_disk = true};
+    (void)state;
+    start_nodes(&cluster);
+    (void)call_leader(cluster.servers, "abc");
+    wait_for_report(&cluster);
+    assert_true(has_verdict_file());
+    restart_third(&cluster, "before this start");
+    assert_int_not_equal(find_leader(cluster.servers[2]), 3);
+    assert_false(can_read(cluster.servers[2]));
+    assert_true(has_verdict_file());
+    cluster.sum = 0;
+    restart_third(&cluster, "no longer known to differ");
+    assert_false(has_verdict_file());
+    while (!can_read(cluster.servers[2])) {
+    }
+    end_nodes(&cluster);
+}
+
 /* It led, so no other node has an acknowledgement of it. Its log is in memory. */
 static void a_node_without_its_data_says_so(void **state)
 {
@@ -290,6 +328,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_node_that_differs_knows_it, make_directory,
                                         remove_directory),
+        cmocka_unit_test_setup_teardown(a_difference_lasts_until_the_states_are_equal,
+                                        make_directory, remove_directory),
         cmocka_unit_test_setup_teardown(a_node_with_another_key_says_so, make_directory,
                                         remove_directory),
         cmocka_unit_test_setup_teardown(a_node_without_its_data_says_so, make_directory,

@@ -188,6 +188,61 @@ static void a_change_without_a_commit_is_not_ok(void **state)
     election_ms = 0;
 }
 
+static void *move_second(void *context)
+{
+    struct adding *adding = context;
+    adding->error = raftctl_add(adding->node, 2, endpoints[2]);
+    return NULL;
+}
+
+static void a_move_without_a_commit_is_not_ok(void **state)
+{
+    char members[256];
+    (void)state;
+    election_ms = 60000;
+    struct raftctl_node *nodes[] = {open_node(1), open_node(2)};
+    grow_to_two(nodes);
+    assert_int_equal(raftctl_add(nodes[0], 3, endpoints[0]), RAFTCTL_INVALID); /* Both answer. */
+    assert_int_equal(raftctl_add(nodes[0], 3, endpoints[1]), RAFTCTL_INVALID);
+    raftctl_close(nodes[1]);
+    pthread_t thread;
+    struct adding move = {.node = nodes[0]};
+    assert_int_equal(pthread_create(&thread, NULL, move_second, &move), 0);
+    do {
+        assert_true(raftctl_members(nodes[0], members, sizeof members) < sizeof members);
+    } while (strstr(members, endpoints[2]) == NULL);
+    raftctl_close(nodes[0]);
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_int_equal(move.error, RAFTCTL_UNKNOWN);
+    election_ms = 0;
+}
+
+static void a_new_id_takes_the_address_of_a_silent_member(void **state)
+{
+    struct raftctl_node *node = open_node(1);
+    (void)state;
+    change(node, 2, endpoints[1]);
+    change(node, 3, endpoints[1]);
+    raftctl_close(node);
+}
+
+/* Without an answer this call would wait for 49 days. */
+static void a_call_ends_when_the_node_fails(void **state)
+{
+    char folder[128];
+    struct raftctl_node *node = open_node(1);
+    enum raftctl_error error = RAFTCTL_NO_ROOM;
+    (void)state;
+    (void)ask(node);
+    (void)snprintf(folder, sizeof folder, "%s/n1", directory);
+    remove_files(folder);
+    while (error == RAFTCTL_NO_ROOM) {
+        error = raftctl_call(node, "x", 1, UINT32_MAX, NULL, NULL);
+    }
+    assert_true(error == RAFTCTL_UNKNOWN || error == RAFTCTL_CLOSED || error == RAFTCTL_BUSY);
+    raftctl_close(node);
+}
+
 /* It was heard within the election timeout, but not since the call began. */
 static void a_voter_that_has_just_ended_does_not_count(void **state)
 {
@@ -306,6 +361,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_change_without_a_commit_is_not_ok, make_directory,
                                         remove_nodes),
         cmocka_unit_test_setup_teardown(a_voter_that_has_just_ended_does_not_count, make_directory,
+                                        remove_nodes),
+        cmocka_unit_test_setup_teardown(a_move_without_a_commit_is_not_ok, make_directory,
+                                        remove_nodes),
+        cmocka_unit_test_setup_teardown(a_new_id_takes_the_address_of_a_silent_member,
+                                        make_directory, remove_nodes),
+        cmocka_unit_test_setup_teardown(a_call_ends_when_the_node_fails, make_directory,
                                         remove_nodes),
         cmocka_unit_test(errors_name_the_fields_of_the_program),
         cmocka_unit_test_setup_teardown(a_callback_of_close_may_use_the_node, make_directory,

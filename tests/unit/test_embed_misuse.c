@@ -315,6 +315,7 @@ static void test_a_state_on_disk_that_is_newer_than_the_log_is_refused(void **st
     struct raft_server *server = open_server(&config);
     assert_int_equal(raft_server_start(server, message, sizeof message), RAFT_NOT_FOUND);
     assert_non_null(strstr(message, "contains entry 1000, but the log ends before it"));
+    assert_non_null(strstr(message, "move that state away"));
     raft_server_free(&server);
 }
 
