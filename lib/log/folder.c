@@ -146,12 +146,10 @@ static bool is_gone(const struct raft_folder *folder, const char *name, const st
 const char *raft_folder_check_files(struct raft_folder *folder)
 {
     if (folder != NULL && is_gone(folder, "data.mdb", &folder->data)) {
-        return note_fault(folder, "its data folder or data.mdb in it was deleted or replaced while "
-                                  "the node ran");
+        return note_fault(folder, "its data folder or data.mdb in it was deleted or replaced");
     }
     if (folder != NULL && folder->has_journal && is_gone(folder, "journal", &folder->journal)) {
-        return note_fault(folder, "its data folder or the journal in it was deleted or replaced "
-                                  "while the node ran");
+        return note_fault(folder, "its data folder or the journal in it was deleted or replaced");
     }
     return find_fault(folder);
 }
@@ -168,8 +166,7 @@ const char *raft_folder_check(struct raft_folder *folder)
         return note_fault(folder, "its data folder was unmounted while the node ran");
     }
     if (likeness == OTHER) {
-        return note_fault(folder, "another folder has taken the place of its data folder while the "
-                                  "node ran");
+        return note_fault(folder, "another folder has taken the place of its data folder");
     }
     return NULL;
 }

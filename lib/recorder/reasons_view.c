@@ -8,12 +8,12 @@
 
 /* Each one writes the reason, or returns false if it does not apply. */
 typedef bool explain_function(const struct raft_view *view, struct raft_reason *reason);
-static explain_function explain_down, explain_nodes, explain_cut, explain_node;
+static explain_function explain_emptied, explain_down, explain_nodes, explain_cut, explain_node;
 
 bool raft_reasons_view(const struct raft_view *view, struct raft_reason *reason)
 {
-    static explain_function *const explain[] = {explain_down, explain_nodes, explain_cut,
-                                                explain_node};
+    static explain_function *const explain[] = {explain_emptied, explain_down, explain_nodes,
+                                                explain_cut, explain_node};
     *reason = (struct raft_reason){.kind = RAFT_REASON_NONE};
     for (size_t i = 0; i < sizeof explain / sizeof explain[0] && view->nodes_count > 0; i++) {
         if (explain[i](view, reason)) {
@@ -70,6 +70,30 @@ static bool is_up(const struct raft_view_node *node)
     return node->process == RAFT_SHM_PROCESS_UP;
 }
 
+/* Names a voter that is up but has no vote, if the quorum is missing. */
+static bool explain_emptied(const struct raft_view *view, struct raft_reason *reason)
+{
+    raft_id emptied = 0;
+    uint32_t able = 0;
+    bool can_return = false;
+    for (uint32_t i = 0; i < view->nodes_count && !view->has_quorum; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (raft_view_is_voter(node)) {
+            emptied = emptied == 0 && raft_view_lacks_vote(node) ? node->id : emptied;
+            able += is_up(node) && !raft_view_lacks_vote(node) ? 1 : 0;
+            can_return |= !is_up(node) && node->service.exit_code != RAFT_SHM_EXIT_CORRUPT;
+        }
+    }
+    if (emptied == 0) {
+        return false;
+    }
+    advise(reason, can_return ? "The other voters must elect a leader: bring them back."
+                              : "Put the lost folders back, or see raftctl-troubleshooting(7).");
+    return tell(reason, RAFT_REASON_DOWN,
+                "n%u lost its data and has no vote: %u can vote, %u needed.", emptied, able,
+                view->quorum);
+}
+
 /* Names why a voter did not start or ended. */
 static bool explain_down(const struct raft_view *view, struct raft_reason *reason)
 {
@@ -82,6 +106,10 @@ static bool explain_down(const struct raft_view *view, struct raft_reason *reaso
             (void)snprintf(reason->more, sizeof reason->more, "n%u: %s", node->id,
                            node->service.failure);
         }
+    }
+    if (view->nodes_count != view->voters) {
+        return tell(reason, RAFT_REASON_DOWN, "%u of %u voters are up, a quorum is %u.",
+                    view->voters_up, view->voters, view->quorum);
     }
     reason->kind = RAFT_REASON_DOWN;
     raft_reasons_tell_down(view->voters_up, view->voters, view->quorum, false, reason->text);
@@ -98,6 +126,7 @@ static bool is_unable(const struct raft_view *view, const struct raft_view_node 
     case RAFT_SHM_CAUSE_DISK_HANGS:
     case RAFT_SHM_CAUSE_DISK_FULL:
     case RAFT_SHM_CAUSE_NETWORK:
+    case RAFT_SHM_CAUSE_NO_VOTE:
         return true;
     case RAFT_SHM_CAUSE_DISK_SLOW:
         return view->leader == 0;
@@ -178,7 +207,8 @@ uint32_t raft_reasons_reached(const struct raft_view *view, const struct raft_vi
     uint32_t count = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *other = &view->nodes[i];
-        count += (other->member & half) != 0 && is_linked(view, node, other) ? 1 : 0;
+        bool votes = (other->member & half) != 0 && !raft_view_lacks_vote(other);
+        count += votes && is_linked(view, node, other) ? 1 : 0;
     }
     return count;
 }

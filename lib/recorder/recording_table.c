@@ -33,10 +33,33 @@ void raft_recording_table_free(struct raft_recording_table *table)
     *table = (struct raft_recording_table){.shm = NULL};
 }
 
+/* Finds the members before a change that is not committed: no event has told that one. */
+static void find_told(const struct raft_view *view, struct raft_config *config)
+{
+    const struct raft_shm_node *best = NULL;
+    for (uint32_t i = 0; i < view->nodes_count && !view->config_committed; i++) {
+        const struct raft_shm_node *record = &view->nodes[i].node;
+        if (view->nodes[i].has_record && record->config_committed != 0 &&
+            raft_config_is_valid(&record->config) &&
+            (best == NULL || record->config_index > best->config_index)) {
+            best = record;
+        }
+    }
+    *config = best != NULL ? best->config : view->config;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (node->has_record && node->node.waiting == RAFT_SHM_WAITS_FOR_VOTE &&
+            (raft_config_flags(config, node->id) & RAFT_MEMBER_JOINING) != 0) {
+            (void)raft_config_set(config, node->id, RAFT_MEMBER_VOTER); /* It was emptied. */
+        }
+    }
+}
+
 /* Finds who voted at the beginning: takes back the changes that are recorded. */
 static void find_founders(struct raft_recording_table *table, const struct raft_view *view)
 {
-    struct raft_config config = view->config;
+    struct raft_config config;
+    find_told(view, &config);
     for (size_t i = table->events_count; i > 0; i--) {
         const struct raft_shm_event *event = &table->events[i - 1];
         const char *was = event->type == RAFT_SHM_EVENT_CLUSTER && event->node != 0

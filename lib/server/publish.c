@@ -345,14 +345,26 @@ static void note_refusals(struct raft_server_publisher *publisher,
     publisher->refused = counters->refused;
 }
 
-/* Notes since when the oldest uncommitted entry of a leader waits for the others. */
+static bool lacks_vote(struct raft_node *node)
+{
+    if (!raft_node_is_stranger(node)) {
+        return false;
+    }
+    enum raft_wait_kind kind = raft_node_wait(node).kind;
+    return kind == RAFT_WAIT_LEADER || kind == RAFT_WAIT_VOTE;
+}
+
+/* Notes since when the oldest uncommitted entry of a leader waits for the others, or that an
+ * emptied node waits for its vote. */
 static void note_waiting(struct raft_server_publisher *publisher, const struct raft_status *core,
                          raft_time now)
 {
     uint64_t *waiting = &publisher->record.waiting;
     bool has_open = core->role == RAFT_ROLE_LEADER && core->last > core->commit;
-    bool has_moved = *waiting == 0 || publisher->waiting != core->commit;
-    *waiting = !has_open ? 0 : has_moved ? now : *waiting;
+    bool has_moved = *waiting == 0 || *waiting > now || publisher->waiting != core->commit;
+    *waiting = has_open                      ? (has_moved ? now : *waiting)
+               : lacks_vote(publisher->node) ? RAFT_SHM_WAITS_FOR_VOTE
+                                             : 0;
     publisher->waiting = core->commit;
 }
 

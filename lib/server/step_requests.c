@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "control/control.h"
+#include "node/wait.h"
 #include "server/mailbox.h"
 #include "server/step.h"
 
@@ -239,7 +240,7 @@ struct raft_json *raft_server_answer_pass(struct raft_server *server,
 /* -- campaign -----------------------------------------------------------------------------------*/
 
 /* Says why a node has not begun an election. */
-static struct raft_json *refuse_campaign(const struct raft_status *status)
+static struct raft_json *refuse_campaign(struct raft_node *node, const struct raft_status *status)
 {
     const char *why = "it is still writing, or has promised its leader to wait (lease reads)";
     if (status->disk_full) {
@@ -248,6 +249,8 @@ static struct raft_json *refuse_campaign(const struct raft_status *status)
         why = "its disk has lost entries, which the leader must send first";
     } else if ((raft_config_flags(&status->config, status->id) & RAFT_MEMBER_VOTER) == 0) {
         why = "it is no voter";
+    } else if (raft_node_is_stranger(node)) {
+        why = "its data folder is new, and has no vote until a leader has sent it all entries";
     }
     return raft_control_error(EXIT_FALSE, "campaign: n%u cannot begin an election: %s", status->id,
                               why);
@@ -265,7 +268,7 @@ struct raft_json *raft_server_answer_campaign(struct raft_server *server, uint64
     bool is_voting = now.core.role == RAFT_ROLE_CANDIDATE && now.core.vote == now.core.id;
     if (!step->has_campaigned && !leads && (!is_voting || now.core.disk_full)) {
         raft_step_cancel(step);
-        return refuse_campaign(&now.core);
+        return refuse_campaign(server->node, &now.core);
     }
     if (!is_parked) {
         raft_step_cancel(step);

@@ -18,7 +18,8 @@
     X(NETWORK, "network")     /* the kernel refuses to send */                                     \
     X(WAITS, "waits")         /* it leads, and has committed nothing for long */                   \
     X(REPAIRS, "repairs")     /* it has lost entries, and waits for them */                        \
-    X(DISK_SLOW, "disk_slow") /* each write takes so long that elections may fail */
+    X(DISK_SLOW, "disk_slow") /* each write takes so long that elections may fail */               \
+    X(NO_VOTE, "no_vote")     /* it came back without its data */
 
 enum raft_shm_cause_kind {
     RAFT_SHM_CAUSE_NONE,
@@ -27,6 +28,10 @@ enum raft_shm_cause_kind {
 #undef X
         RAFT_SHM_CAUSE_COUNT
 };
+
+/* `waiting` of a node whose new data folder has no vote yet. For readers of earlier versions it is
+ * a time that never comes. */
+#define RAFT_SHM_WAITS_FOR_VOTE (UINT64_C(1) << 62)
 
 enum { RAFT_SHM_CAUSE_TEXT = 64 };
 

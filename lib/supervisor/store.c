@@ -7,6 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "shm/cause.h"
+
 /* A node that has never run counts as one with a store. A program has any files in its folder. */
 static bool has_store(const struct raft_supervisor *supervisor, raft_id id)
 {
@@ -23,6 +25,27 @@ static bool has_store(const struct raft_supervisor *supervisor, raft_id id)
     return stat(path, &about) == 0 ? is_program || about.st_size > 0 : errno != ENOENT;
 }
 
+/* Did the node start empty, and has it no vote yet? The record of a process that has ended is about
+ * another folder if the present one was put there afterwards. */
+static bool lacks_vote(const struct raft_supervisor *supervisor, const struct raft_spec_node *node)
+{
+    char folder[PATH_MAX];
+    struct stat about;
+    struct raft_shm_node record;
+    struct raft_shm_service service;
+    if (!raft_shm_node_read(supervisor->shm, node->slot, &record) || record.id != node->id ||
+        record.waiting != RAFT_SHM_WAITS_FOR_VOTE ||
+        !raft_shm_service_read(supervisor->shm, node->slot, &service) ||
+        service.incarnation != record.incarnation) {
+        return false;
+    }
+    raft_paths_node_data(&supervisor->paths, node->id, folder, sizeof folder);
+    return service.pid != 0 ||
+           (stat(folder, &about) == 0 &&
+            (uint64_t)about.st_ctim.tv_sec * 1000000000 + (uint64_t)about.st_ctim.tv_nsec <=
+                service.ended);
+}
+
 /* One of our nodes starts empty if a majority of the voters can send it the entries. A program has
  * forgotten its votes, and could vote twice in a term. */
 bool raft_store_is_lost(const struct raft_supervisor *supervisor, struct raft_child *child)
@@ -31,28 +54,38 @@ bool raft_store_is_lost(const struct raft_supervisor *supervisor, struct raft_ch
     char path[PATH_MAX];
     uint32_t voters = 0;
     uint32_t kept = 0;
+    raft_id other = 0; /* a node with a store, voter or not */
     if (has_store(supervisor, child->id)) {
         return false;
     }
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        if (spec->nodes[i].member == RAFT_SPEC_VOTER) {
-            voters++;
-            kept += has_store(supervisor, spec->nodes[i].id);
-        }
+        const struct raft_spec_node *node = &spec->nodes[i];
+        bool is_there = has_store(supervisor, node->id);
+        bool is_kept = is_there && !lacks_vote(supervisor, node);
+        other = is_kept || (is_there && other == 0) ? node->id : other;
+        voters += node->member == RAFT_SPEC_VOTER;
+        kept += node->member == RAFT_SPEC_VOTER && is_kept;
     }
-    if (2 * kept > voters && spec->program[0] == '\0') {
+    bool is_program = spec->program[0] != '\0';
+    if (2 * kept > voters && !is_program) {
         return false;
     }
+    const char *recover = is_program ? "" : ", or recover: see raftctl-troubleshooting(7)";
     raft_paths_node_data(&supervisor->paths, child->id, path, sizeof path);
-    if (kept > 0 && 2 * kept <= voters) {
-        snprintf(child->failure, sizeof child->failure,
-                 "its store is gone, and only %u of %u voters have theirs: put %.120s back", kept,
-                 voters, path);
-    } else if (kept > 0) {
+    if (2 * kept > voters) {
         snprintf(child->failure, sizeof child->failure,
                  "its store is gone: put %.120s back, or let a new node take its place (raftctl "
                  "member replace n%u)",
                  path, child->id);
+    } else if (kept > 0) {
+        snprintf(child->failure, sizeof child->failure,
+                 "its store is gone, and only %u of %u voters have theirs: put %.120s back%s", kept,
+                 voters, path, recover);
+    } else if (other != 0) {
+        snprintf(child->failure, sizeof child->failure,
+                 "the data of all voters is gone, but n%u has a store: keep it. Put %.90s and the "
+                 "others back%s",
+                 other, path, recover);
     } else {
         snprintf(child->failure, sizeof child->failure,
                  "the stores of all nodes are gone: put %.90s and the others back (is their disk "

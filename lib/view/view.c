@@ -111,6 +111,12 @@ bool raft_view_is_voter(const struct raft_view_node *node)
     return (node->member & (RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER)) != 0;
 }
 
+bool raft_view_lacks_vote(const struct raft_view_node *node)
+{
+    return node->process == RAFT_SHM_PROCESS_UP && raft_view_is_current(node) &&
+           node->node.waiting == RAFT_SHM_WAITS_FOR_VOTE;
+}
+
 /* Is a majority of the voters in one half up? True for an empty half. */
 static bool has_majority_up(const struct raft_view *view, const struct raft_config *config,
                             uint32_t half)
@@ -119,7 +125,8 @@ static bool has_majority_up(const struct raft_view *view, const struct raft_conf
     uint32_t up = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        bool votes = (raft_config_flags(config, node->id) & half) != 0;
+        bool votes =
+            (raft_config_flags(config, node->id) & half) != 0 && !raft_view_lacks_vote(node);
         up += votes && node->process == RAFT_SHM_PROCESS_UP ? 1 : 0;
     }
     return voters == 0 || up > voters / 2;

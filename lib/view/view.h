@@ -100,6 +100,9 @@ const char *raft_view_member_name(uint32_t flags);
 /* Is this node a voter, in either half? */
 bool raft_view_is_voter(const struct raft_view_node *node);
 
+/* Does this node run with a new data folder that has no vote yet? It counts for no quorum. */
+bool raft_view_lacks_vote(const struct raft_view_node *node);
+
 /* Would enough voters of this configuration be up, in both halves? */
 bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft_config *config);
 

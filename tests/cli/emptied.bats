@@ -97,3 +97,71 @@ await_vote() {
   run raftctl status n3
   assert_output --partial "exit 65"
 }
+
+@test "the last store is named, and the manual's commands recover from it" {
+  cluster_up 3 --timing fast
+  raftctl member add --learner
+  must_put a precious
+  wait_for converged
+  raftctl stop n1 n2 n3
+  for node in n1 n2 n3; do rm -r "$(folder $node)"; done
+  run -1 raftctl start n1
+  assert_output --partial "the data of all voters is gone, but n4 has a store"
+  refute_output --partial fresh
+  run -1 raftctl status
+  assert_output --partial "0 of 3 voters are up"
+  raftctl down
+  cd "$(folder .)"
+  mkdir kept
+  mv n*/ kept
+  "$(dirname "$(realpath "$RAFTCTL_BIN")")/raftnode" --spec cluster.json --id 1 --data n1 \
+    --recover kept/n4
+  run -1 raftctl up -d
+  raftctl start all
+  wait_for converged
+  assert_equal "$(raftctl get a --stale --at n4)" precious
+}
+
+@test "commands name an emptied node that has no vote" {
+  cluster_up 3 --timing fast
+  must_put a 1
+  raftctl kill all
+  rm -r "$(folder n2)"
+  raftctl start n2 n3
+  wait_for "not quorum"
+  run -1 raftctl campaign n2
+  assert_output --partial "its data folder is new, and has no vote"
+  run -1 raftctl status
+  assert_output --partial "no quorum"
+  assert_output --partial "n2 lost its data and has no vote: 1 can vote, 2 needed."
+  run raftctl member ls
+  assert_line --regexp '^n2 +voter, no vote'
+  run -6 raftctl get a --timeout 0.5
+  assert_output --partial "n2 lost its data"
+  run -6 raftctl get a --stale --at n2 --timeout 0.5
+  assert_output --partial busy
+  run ! raftctl chaos --for 1
+  assert_output --partial "n2 has lost its data"
+  # Its store does not count, also after its end, until the former one is back.
+  raftctl stop n2
+  mv "$(folder n1)" "$CLUSTER_HOME/n1"
+  run -1 raftctl start n1
+  assert_output --partial "only 1 of 3 voters have theirs"
+  rm -r "$(folder n2)"
+  cp -a "$(folder n3)" "$(folder n2)" # The supervisor does not look into a store.
+  raftctl start n1
+}
+
+@test "report has the former voters while the change for an emptied node is not committed" {
+  cluster_up 3 --timing fast --paper # The leader stays.
+  must_put a 1
+  wait_for converged
+  read -r emptied other <<< "$(followers | xargs)"
+  raftctl kill "$emptied" "$other"
+  rm -r "$(folder "$emptied")"
+  raftctl start "$emptied"
+  wait_for "last $emptied>=3"
+  raftctl report "$CLUSTER_HOME/report.html"
+  run cat "$CLUSTER_HOME/report.html"
+  [[ $output == *"needs 2 of 3 votes"* && $output != *"2 of 2 votes"* ]]
+}

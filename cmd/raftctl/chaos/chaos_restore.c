@@ -47,7 +47,18 @@ int chaos_command(struct call *call, struct script_child *child, const char *tex
     if (code == EXIT_DONE || child->signal != 0) {
         return EXIT_DONE; /* The caller looks at the signal. */
     }
-    return complain(call, EXIT_FALSE, "%s failed: %s", text, code < 0 ? message : child->output);
+    const char *line = code < 0 ? message : child->output;
+    int bytes = (int)strcspn(line, "\n");
+    complain(call, EXIT_FALSE, "%s failed: %.*s", text, bytes, line);
+    while (line[bytes] != 0 && line[bytes + 1] != 0) {
+        char rest[512];
+        line += bytes + 1;
+        bytes = (int)strcspn(line, "\n");
+        (void)snprintf(rest, sizeof rest, "  %.*s", bytes, line);
+        raft_text_print(stderr, rest);
+        fputc('\n', stderr);
+    }
+    return EXIT_FALSE;
 }
 
 /* Writes the nodes of before that are in this state: "n1,n3". */

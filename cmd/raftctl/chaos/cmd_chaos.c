@@ -297,6 +297,14 @@ static int note_before(struct chaos *chaos)
     if (nodes->count == 0) {
         return complain(call, EXIT_FALSE, "no node is up (raftctl start all starts them)");
     }
+    for (uint32_t i = 0; i < call->view->nodes_count && !call->view->has_quorum; i++) {
+        if (raft_view_lacks_vote(&call->view->nodes[i])) {
+            return complain(
+                call, EXIT_NOT_LIVE,
+                "there is no quorum, and n%u has lost its data (raftctl status says more)",
+                call->view->nodes[i].id);
+        }
+    }
     return EXIT_DONE;
 }
 

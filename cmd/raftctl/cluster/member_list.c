@@ -86,8 +86,13 @@ static void add_row(struct table *table, const struct call *call, const struct r
     if (named) {
         table_add(table, PLAIN, "%s", node->name[0] != 0 ? node->name : "-");
     }
+    const struct raft_view_node *seen =
+        call->view != NULL ? raft_view_find(call->view, node->id) : NULL;
+    bool is_emptied = seen != NULL && raft_view_is_voter(seen) && raft_view_lacks_vote(seen);
     table_add(table, leads ? GREEN : PLAIN, "%s%s", name_member(call, node),
-              leads ? ", leader" : "");
+              leads        ? ", leader"
+              : is_emptied ? ", no vote"
+                           : "");
     table_add(table, PLAIN, "%s", name_process(call, node->id));
     table_add(table, PLAIN, "%u", node->slot);
     raft_endpoint_text(&node->endpoint, endpoint, sizeof endpoint);

@@ -162,14 +162,16 @@ static void explain_no_leader(const struct call *call, raft_id only)
 int ask_explain(struct call *call, raft_id only, const struct raft_client_answer *answer)
 {
     bool is_unknown = answer->outcome == RAFT_CLIENT_UNKNOWN;
+    call_look(call);
+    /* A node that does not campaign keeps its former leader, and is busy waiting for it. */
     bool is_leaderless = answer->outcome == RAFT_CLIENT_NO_LEADER ||
+                         (answer->status == RAFT_REPLY_BUSY && call->view->leader == 0) ||
                          answer->status == RAFT_REPLY_NOT_LEADER ||
                          answer->status == RAFT_REPLY_NO_LEADER;
     int code = is_unknown ? EXIT_UNKNOWN : is_leaderless ? EXIT_NO_LEADER : EXIT_FALSE;
     complain(call, code, "%s: %s",
              is_unknown ? "outcome unknown, it may or may not have been applied" : "not done",
              answer->why);
-    call_look(call);
     if (is_unknown || is_leaderless) {
         explain_no_leader(call, only);
     }
@@ -200,7 +202,11 @@ int ask(struct call *call, struct asking *asking, struct raft_span command,
     }
     history_end(call, &record, answer);
     if (answer->outcome != RAFT_CLIENT_OK) {
-        return ask_explain(call, asking->only, answer);
+        code = ask_explain(call, asking->only, answer);
+        /* A busy node was asked until the timeout. For a read, 1 means that there is no such key.
+         */
+        bool is_late = asking->kind != ASKING_CHANGE && answer->status == RAFT_REPLY_BUSY;
+        return code == EXIT_FALSE && is_late ? EXIT_TIMEOUT : code;
     }
     return answer->result.bytes > 0
                ? EXIT_DONE
