@@ -207,8 +207,7 @@ static void tell_changes(struct raft_supervisor *supervisor, const struct raft_s
     }
 }
 
-/* Copies the committed membership into cluster.json. If that fails, the next look tries again. */
-static void copy_members(struct raft_supervisor *supervisor)
+void raft_members_copy(struct raft_supervisor *supervisor)
 {
     struct raft_spec former = supervisor->spec;
     struct raft_config config;
@@ -266,7 +265,7 @@ void raft_members_look(struct raft_supervisor *supervisor, uint64_t now)
     }
     if (now >= supervisor->members_look || is_awaited(supervisor)) {
         supervisor->members_look = now + REST_MS;
-        copy_members(supervisor);
+        raft_members_copy(supervisor);
     }
     remove_gone(supervisor);
 }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "shm/cause.h"
+#include "supervisor/members.h"
 
 /* A node that has never run counts as one with a store. A program has any files in its folder. */
 static bool has_store(const struct raft_supervisor *supervisor, raft_id id)
@@ -48,7 +49,7 @@ static bool lacks_vote(const struct raft_supervisor *supervisor, const struct ra
 
 /* One of our nodes starts empty if a majority of the voters can send it the entries. A program has
  * forgotten its votes, and could vote twice in a term. */
-bool raft_store_is_lost(const struct raft_supervisor *supervisor, struct raft_child *child)
+bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *child)
 {
     const struct raft_spec *spec = &supervisor->spec;
     char path[PATH_MAX];
@@ -58,6 +59,7 @@ bool raft_store_is_lost(const struct raft_supervisor *supervisor, struct raft_ch
     if (has_store(supervisor, child->id)) {
         return false;
     }
+    raft_members_copy(supervisor); /* A recovery or a loss changes the voters without a command. */
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         const struct raft_spec_node *node = &spec->nodes[i];
         bool is_there = has_store(supervisor, node->id);

@@ -9,7 +9,7 @@
 #include "supervisor/supervisor_state.h"
 
 /* Did the node run before, and is its store gone? */
-bool raft_store_is_lost(const struct raft_supervisor *supervisor, struct raft_child *child);
+bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *child);
 
 /* Is there a store that this user cannot use? */
 bool raft_store_is_closed(const struct raft_supervisor *supervisor, struct raft_child *child);

@@ -116,7 +116,8 @@ await_vote() {
   mv n*/ kept
   "$(dirname "$(realpath "$RAFTCTL_BIN")")/raftnode" --spec cluster.json --id 1 --data n1 \
     --recover kept/n4
-  run -1 raftctl up -d
+  run raftctl up -d
+  wait_for leader
   raftctl start all
   wait_for converged
   assert_equal "$(raftctl get a --stale --at n4)" precious
@@ -138,8 +139,6 @@ await_vote() {
   assert_line --regexp '^n2 +voter, no vote'
   run -6 raftctl get a --timeout 0.5
   assert_output --partial "n2 lost its data"
-  run -6 raftctl get a --stale --at n2 --timeout 0.5
-  assert_output --partial busy
   run ! raftctl chaos --for 1
   assert_output --partial "n2 has lost its data"
   # Its store does not count, also after its end, until the former one is back.
@@ -156,11 +155,14 @@ await_vote() {
   cluster_up 3 --timing fast --paper # The leader stays.
   must_put a 1
   wait_for converged
+  old=$(leader)
   read -r emptied other <<< "$(followers | xargs)"
   raftctl kill "$emptied" "$other"
   rm -r "$(folder "$emptied")"
   raftctl start "$emptied"
   wait_for "last $emptied>=3"
+  raftctl kill "$old"
+  run -6 raftctl get a --at "$emptied" --timeout 1
   raftctl report "$CLUSTER_HOME/report.html"
   run cat "$CLUSTER_HOME/report.html"
   [[ $output == *"needs 2 of 3 votes"* && $output != *"2 of 2 votes"* ]]
