@@ -56,6 +56,19 @@ bool raft_node_is_stranger(const struct raft_node *node)
     return false;
 }
 
+/* Only the program knows whether it keeps up, and a probe must not add an entry to its log. */
+void raft_node_probe(struct raft_node *node, raft_node_done done, void *context)
+{
+    (void)node;
+    done(context, RAFT_REPLY_OK, 0, (struct raft_span){NULL, 0});
+}
+
+bool raft_node_is_behind(const struct raft_node *node)
+{
+    (void)node;
+    return false;
+}
+
 void raft_node_gather(struct raft_node *node)
 {
     (void)node;

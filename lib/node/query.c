@@ -9,12 +9,16 @@
 
 #include "base/assert.h"
 #include "node/internal.h"
+#include "node/wait.h"
+
+/* So that a lost datagram or a change of the leader need not fail a probe. */
+enum { PROBE_REPEATS = 2 };
 
 static void add_read(struct raft_node *node, const struct raft_waiting_read *read,
                      struct raft_span command);
 static void request_index(struct raft_node *node);
 static bool waits_for_leader(struct raft_node *node, enum raft_refusal refusal);
-static void refuse_reads(struct raft_node *node, const struct raft_reply *reply);
+static void refuse_reads(struct raft_node *node, const struct raft_reply *reply, bool is_final);
 static void send_away(struct raft_node *node, const struct raft_waiting_read *read);
 static void answer(struct raft_node *node, const struct raft_waiting_read *read,
                    struct raft_span command);
@@ -43,6 +47,19 @@ void raft_node_query(struct raft_node *node, struct raft_span command, raft_node
     add_read(node, &read, command);
 }
 
+void raft_node_probe(struct raft_node *node, raft_node_done done, void *context)
+{
+    struct raft_waiting_read read = {
+        .caller = {.done = done, .context = context}, .is_probe = true, .repeats = PROBE_REPEATS};
+    ASSERT(!node->busy && done != NULL);
+    add_read(node, &read, (struct raft_span){NULL, 0});
+}
+
+bool raft_node_is_behind(const struct raft_node *node)
+{
+    return node->reads.known > 0;
+}
+
 /* The core's answer to the question that is out. */
 void raft_node_read_known(struct raft_node *node, const struct raft_effect *effect)
 {
@@ -61,7 +78,7 @@ void raft_node_read_known(struct raft_node *node, const struct raft_effect *effe
             .leader = leader,
             .index = node->commit,
         };
-        refuse_reads(node, &reply);
+        refuse_reads(node, &reply, false);
     }
     raft_node_read_serve(node);
     request_index(node);
@@ -113,7 +130,7 @@ void raft_node_read_stop(struct raft_node *node)
     struct raft_reply reply = {.status = RAFT_REPLY_NO_LEADER};
     node->reads.asked = node->reads.count;
     node->reads.known = 0;
-    refuse_reads(node, &reply);
+    refuse_reads(node, &reply, true);
 }
 
 static void add_read(struct raft_node *node, const struct raft_waiting_read *read,
@@ -140,11 +157,14 @@ static void request_index(struct raft_node *node)
     }
 }
 
-static void refuse_reads(struct raft_node *node, const struct raft_reply *reply)
+static void refuse_reads(struct raft_node *node, const struct raft_reply *reply, bool is_final)
 {
     struct raft_waiting_read read;
     while (raft_reads_refuse(&node->reads, &read)) {
-        raft_node_reply(node, &read.caller, reply);
+        const struct raft_span command = {read.command, read.command_bytes};
+        if (is_final || read.repeats-- == 0 || !raft_reads_add(&node->reads, &read, command)) {
+            raft_node_reply(node, &read.caller, reply);
+        }
         free(read.command);
     }
 }
@@ -176,7 +196,7 @@ static void answer(struct raft_node *node, const struct raft_waiting_read *read,
         return;
     }
     reply.result.data = node->result;
-    reply.result.bytes = app->ops->query(app, command, node->result);
+    reply.result.bytes = read->is_probe ? 0 : app->ops->query(app, command, node->result);
     ASSERT(reply.result.bytes <= sizeof node->result);
     raft_node_reply(node, &read->caller, &reply);
 }

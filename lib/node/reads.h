@@ -16,6 +16,8 @@ struct raft_waiting_read {
     uint8_t *command; /* owned */
     uint32_t command_bytes;
     raft_index index; /* the app must have applied it; 0 = not known yet */
+    bool is_probe;    /* the app is not asked */
+    uint8_t repeats;  /* how often its index is requested again after a refusal */
 };
 
 struct raft_waiting_reads {

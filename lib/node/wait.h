@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * What a node waits for because of its data folder, or that of another node (folders.h).
+ * What a node waits for because of its data folder, or that of another node (folders.h), and
+ * whether it keeps up with the leader.
  */
 #ifndef RAFT_NODE_WAIT_H
 #define RAFT_NODE_WAIT_H
 
-#include "raft/types.h"
-
-struct raft_node;
+#include "node/node.h"
 
 enum raft_wait_kind {
     RAFT_WAIT_NOTHING,
@@ -35,6 +34,12 @@ bool raft_node_is_stranger(const struct raft_node *node);
 
 enum { RAFT_NODE_WAIT_TEXT = 192 };
 void raft_node_wait_text(const struct raft_node_wait *wait, char *text, size_t bytes);
+
+/* As raft_node_query(), but the app is not asked, and the result is empty. */
+void raft_node_probe(struct raft_node *node, raft_node_done done, void *context);
+
+/* Whether a read waits for entries that the leader has committed and this node has not applied. */
+bool raft_node_is_behind(const struct raft_node *node);
 
 /* Answers all requests that wait, when a node that was started will not run again. */
 void raft_node_abandon(struct raft_node *node);

@@ -97,6 +97,7 @@ struct raft_http_call {
     struct evbuffer *out;          /* its body so far */
     bool is_last;                  /* the connection ends after the answer */
     void (*then)(struct raft_http_call *call, struct raft_span result);
+    void (*probed)(struct raft_http_call *call, bool can_read); /* NULL = it is no probe */
     bool (*pull)(struct raft_http_call *call, void *context);
     void *context;                 /* of pull; freed with the call */
     struct raft_session_name name; /* of the client, for its command; seq 0 = none */
@@ -150,6 +151,10 @@ void raft_http_submit(struct raft_http_call *call, struct raft_span command,
                       void (*then)(struct raft_http_call *call, struct raft_span result));
 void raft_http_query(struct raft_http_call *call, struct raft_span command,
                      void (*then)(struct raft_http_call *call, struct raft_span result));
+/* Tries whether a linearizable read completes in time; probed() answers the call. A frozen node is
+ * not tried. */
+void raft_http_probe(struct raft_http_call *call,
+                     void (*probed)(struct raft_http_call *call, bool can_read));
 
 /* -- http_session.c -----------------------------------------------------------------------------*/
 

@@ -10,6 +10,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "node/wait.h"
 #include "server/http.h"
 
 static void begin_waiting(struct raft_http_call *call);
@@ -40,6 +41,24 @@ void raft_http_submit(struct raft_http_call *call, struct raft_span command,
     raft_server_turn_end(server);
 }
 
+/* A probe does not pass the gate: a monitor must not hit a breakpoint for requests. */
+void raft_http_probe(struct raft_http_call *call,
+                     void (*probed)(struct raft_http_call *call, bool can_read))
+{
+    struct raft_server *server = call->http->server;
+    raft_server_turn_begin(server);
+    if (raft_gate_is_closed(server->gate)) {
+        probed(call, true);
+    } else {
+        call->probed = probed;
+        call->is_read = true;
+        call->is_pending = true;
+        begin_waiting(call);
+        raft_node_probe(server->node, raft_http_outcome, call);
+    }
+    raft_server_turn_end(server);
+}
+
 void raft_http_outcome(void *context, enum raft_reply_status status, raft_index index,
                        struct raft_span result)
 {
@@ -50,6 +69,10 @@ void raft_http_outcome(void *context, enum raft_reply_status status, raft_index 
         return;
     }
     raft_http_end_waiting(call);
+    if (call->probed != NULL && status != RAFT_REPLY_BUSY) {
+        call->probed(call, status == RAFT_REPLY_OK);
+        return;
+    }
     if (status != RAFT_REPLY_OK) {
         raft_http_refuse_status(call, status);
         return;
@@ -227,6 +250,10 @@ static void answer_unknown(struct raft_http *http, uint64_t until, const char *r
     char text[64];
     while (http->first_waiting != NULL && http->first_waiting->deadline <= until) {
         struct raft_http_call *call = take_first(http);
+        if (call->probed != NULL && until != UINT64_MAX) {
+            call->probed(call, false);
+            continue;
+        }
         bool is_known = call->is_read || call->is_held; /* A held command has no effect. */
         (void)snprintf(text, sizeof text, "%s%s", is_known ? "" : "outcome unknown: ", reason);
         raft_http_refuse(call, 503, text);

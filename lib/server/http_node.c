@@ -121,36 +121,66 @@ static void answer_status(struct raft_http_call *call)
     raft_http_answer_json(call, 200, json);
 }
 
-/* A node is healthy if it knows a leader and its disk and network work: it can serve clients or
- * redirect them. */
-static void answer_health(struct raft_http_call *call)
-{
-    const struct raft_server *server = call->http->server;
-    struct raft_node_status status;
+/* What a node knows about itself. The texts may point into the structure. */
+struct health {
+    const char *reason; /* why it cannot serve clients; NULL = none is known */
+    const char *text;   /* the cause, which a healthy node can have too; NULL = none */
     struct raft_shm_cause cause;
     char words[RAFT_NODE_WAIT_TEXT];
+};
+
+static void find_health(const struct raft_server *server, struct health *health)
+{
+    struct raft_node_status status;
     raft_node_status(server->node, &status);
-    const char *doubt = find_doubt(server, status.core.leader, words);
-    const char *text = find_cause(server, &cause);
-    const char *reason = status.core.leader == 0                  ? "there is no leader"
-                         : status.core.disk_full                  ? "no room on the disk"
-                         : cause.kind == RAFT_SHM_CAUSE_DISK_SLOW ? NULL
-                                                                  : text;
+    const char *doubt = find_doubt(server, status.core.leader, health->words);
+    const char *text = find_cause(server, &health->cause);
+    const char *reason = status.core.leader == 0                          ? "there is no leader"
+                         : status.core.disk_full                          ? "no room on the disk"
+                         : health->cause.kind == RAFT_SHM_CAUSE_DISK_SLOW ? NULL
+                                                                          : text;
     text = text == NULL && status.core.leader == 0 ? doubt : text;
-    if (status.core.leader != 0 && doubt == words &&
+    if (status.core.leader != 0 && doubt == health->words &&
         raft_node_wait(server->node).kind == RAFT_WAIT_FOREIGN) {
         text = text != NULL ? text : doubt; /* This node's own cluster works. */
     } else if (reason == NULL) {
         reason = doubt;
     }
-    if (reason != NULL) {
-        raft_http_refuse_for(call, 503, reason, text);
+    health->reason = reason;
+    health->text = text;
+}
+
+/* The state is looked up again, because it may have changed during the probe. */
+static void finish_health(struct raft_http_call *call, bool can_read)
+{
+    const struct raft_server *server = call->http->server;
+    struct health health;
+    find_health(server, &health);
+    if (health.reason == NULL && !can_read) {
+        health.reason = raft_node_is_behind(server->node)
+                            ? "this node has not applied all committed entries"
+                            : "no leader with a majority has answered this node in time";
+    }
+    if (health.reason != NULL) {
+        raft_http_refuse_for(call, 503, health.reason, health.text);
         return;
     }
     struct raft_json *json = raft_json_object();
     raft_json_add_bool(json, "healthy", true);
-    if (text != NULL) {
-        raft_json_add_string(json, "cause", text);
+    if (health.text != NULL) {
+        raft_json_add_string(json, "cause", health.text);
     }
     raft_http_answer_json(call, 200, json);
+}
+
+/* A node that hears the leader may still be far behind, or not be heard. Only a read shows that. */
+static void answer_health(struct raft_http_call *call)
+{
+    struct health health;
+    find_health(call->http->server, &health);
+    if (health.reason != NULL) {
+        raft_http_refuse_for(call, 503, health.reason, health.text);
+    } else {
+        raft_http_probe(call, finish_health);
+    }
 }

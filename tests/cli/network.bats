@@ -81,6 +81,33 @@ put() {
   assert [ "$dropped" -gt 0 ]
 }
 
+health() { ask "$1" /health -w '%{http_code}' | tr -d '\n'; }
+
+@test "network: /health is 503 on a follower that is behind, or that nobody hears" {
+  add_host 2
+  add_host 3
+  describe "host: 10.9.0.1" "host: 10.9.0.2" "host: 10.9.0.3"
+  LEADER=1
+  start 1
+  start 2
+  start 3
+  until [[ $(health 3) == *200 ]]; do :; done
+  kill -9 "${PIDS[2]}"
+  await_exit "${PIDS[2]}"
+  for key in 1 2 3 4 5 6 7 8; do put "$key" 1000000; done
+  goal=$(field "$LEADER" commit)
+  start 3
+  until [[ $(health 3) == *200 ]]; do :; done
+  assert [ "$(field 3 applied)" -ge "$goal" ]
+  # What n3 sends goes to a hardware address that nobody has, so it sees no error.
+  for host in 1 2; do on 3 ip neigh replace "10.9.0.$host" lladdr 02:00:00:00:00:99 dev br0; done
+  until answer=$(health 3) && [[ $answer == *"has answered this node in time"*503 ]]; do
+    refute_regex "$answer" '200$'
+  done
+  for host in 1 2; do on 3 ip neigh del "10.9.0.$host" dev br0; done
+  until [[ $(health 3) == *200 ]]; do :; done
+}
+
 @test "network: a node without a leader names the host name that has no address" {
   describe "host: db1.test" "host: db2.test"
   start 1

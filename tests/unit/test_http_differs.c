@@ -41,6 +41,7 @@ static void after_an_edit_nothing_is_said(void **state)
     (void)state;
     world.server->node->odd = (struct raft_node_difference){.node = ID, .other = 1, .differs = 9};
     world.server->publisher.record.edited = 1;
+    raft_node_ignore_differences(world.server->node); /* as when the server learns of it */
     start_server();
     (void)wait_for(is_leading);
     check_call("GET", "/health", "", 200, "{\"healthy\":true}\n");
