@@ -267,7 +267,7 @@ move_host() {
   export_again "s/${ADDRESS[$1]},/$2,/"
   move "$@"
   install_node "$1"
-  until_true type_on 0 "MOVE A HOST" 1 "s/curl/& -f/; s/\": 2/\": $1/; s/10.9.0.22/$2/"
+  until_true type_on 0 "MOVE A HOST" 1 "s/curl/& -f/; s/\": 2/\": $1/; s/10.9.0.22/$2/g"
   until_true is_voter "$1"
 }
 
