@@ -6,8 +6,8 @@
  * So for Raft a member is an id together with a folder. A node that comes back empty is a stranger
  * under a known id: it grants no vote and its acknowledgements do not count. The leader takes the
  * lost folder out of the voters, and the new one joins like a new member. These are ordinary
- * changes of the members, so Raft's proofs hold. Nobody refuses a candidate or a leader for its
- * folder.
+ * changes of the members, so Raft's proofs hold. No node refuses a candidate or a leader because
+ * of its folder.
  *
  * The first leader's first entry is the founding: it stores the founders, names the folders that
  * this leader has heard, and has a random id. Once that id is committed, each node writes it into

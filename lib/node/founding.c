@@ -284,7 +284,7 @@ static void ask_founders(struct raft_node *node)
 }
 
 /* The new founding keeps out the nodes that have newer entries than the backup. If this node is the
- * only founder by its own description too, nobody may have asked for a restore. */
+ * only founder by its own description too, the restore may not be intended. */
 static void consider_restore(struct raft_node *node)
 {
     const struct raft_named *named = &node->folders.named;

@@ -103,7 +103,7 @@ struct raft_node_options {
     enum raft_founding founding;
     uint64_t founded; /* the launcher has founded the cluster with this id, and this log is new */
     struct raft_config others; /* nodes besides the founders that an empty node asks */
-    raft_id founder;           /* the only founder, if this node is none; 0 = not so */
+    raft_id founder;           /* the only founder, if that is another node; else 0 */
 };
 
 /* Where a member is reached. A host is a numeric address or a name; port 0 = not known. */

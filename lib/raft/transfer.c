@@ -170,7 +170,7 @@ static bool is_voter(const struct raft_peer *peer)
 }
 
 /* Returns the voter with the newest log; one that was heard recently and has space comes first.
- * It is none whose state differs. */
+ * A voter whose state differs is left out. */
 static raft_id choose_target(const struct raft *r)
 {
     const struct raft_peer *best = NULL;
