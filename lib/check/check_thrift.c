@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * Thrift: a leader repeats entries when the peer refuses an append, or when they seem lost, which
- * cannot be known before the next heartbeat. So within one heartbeat interval a peer gets the same
- * entries only a few times without a refusal: else each stale answer of a bad network would start a
- * storm. After a first answer, a heartbeat refers only to entries that the peer was sent: else the
- * peer would refuse every one. And after a refusal the leader goes back in the log instead of
- * repeating the same request.
+ * Thrift: a leader repeats entries when the peer refuses an append or stores only a part of it, or
+ * when they seem lost, which cannot be known before the next heartbeat. So within one heartbeat
+ * interval a peer gets the same entries only a few times without a refusal: else each stale answer
+ * of a bad network would start a storm. After a first answer, a heartbeat refers only to entries
+ * that the peer was sent: else the peer would refuse every one. And after a refusal the leader goes
+ * back in the log instead of repeating the same request.
  */
 #include "check/check.h"
 
@@ -13,11 +13,12 @@ enum { AGAIN_MAX = 4, RETRIES_MAX = 8 };
 
 struct link {
     raft_index acked;   /* the peer has the leader's log up to there */
-    raft_index sent;    /* the last entry of the newest append */
+    raft_index prev;    /* the newest append has the entries after this one .. */
+    raft_index sent;    /* .. up to this one */
     raft_index most;    /* the highest entry of all appends */
     raft_time since;    /* when the counted repetitions began */
     uint32_t again;     /* without a refusal */
-    bool asked;         /* the peer has refused an append */
+    bool asked;         /* the peer has refused an append, or its rest */
     raft_index refused; /* the newest refused index, until the leader went back; 0 = none */
     raft_time retries_since;
     uint32_t retries; /* how often that or more was requested again */
@@ -86,7 +87,9 @@ static void on_sent(struct raft_audit *audit, const struct raft_check_event *eve
         note_retry(link, audit, event);
     }
     if (event->count == 0) {
-        if (link->acked > 0 && event->index > known) {
+        /* A leader that finds a new disk begins again at the end of its log. */
+        if (link->acked > 0 && event->index > known &&
+            raft_audit_node(audit, event->peer)->wipes == 0) {
             raft_audit_fail(audit, "n%u asks n%u for %llu, and has sent it only %llu", event->id,
                             event->peer, (ull)event->index, (ull)known);
         }
@@ -95,6 +98,7 @@ static void on_sent(struct raft_audit *audit, const struct raft_check_event *eve
     if (event->index < link->sent) {
         note_again(link, audit, event);
     }
+    link->prev = event->index;
     link->sent = event->index + event->count;
     link->most = link->sent > link->most ? link->sent : link->most;
 }
@@ -111,7 +115,10 @@ static void on_answered(struct raft_audit *audit, const struct raft_check_event 
         link->refused = event->index > link->acked ? event->index : link->refused;
         return;
     }
-    link->acked = event->index > link->acked ? event->index : link->acked;
+    if (event->index > link->acked) {
+        link->acked = event->index;
+        link->asked = link->asked || (link->prev < link->acked && link->acked < link->sent);
+    }
 }
 
 static void on_role(struct raft_audit *audit, const struct raft_check_event *event)

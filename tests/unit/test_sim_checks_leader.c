@@ -147,6 +147,39 @@ static void a_heartbeat_that_refers_to_entries_never_sent(void **state)
     end(&f);
 }
 
+static void the_rest_of_an_append_may_be_sent_again(void **state)
+{
+    struct fixture f;
+    (void)state;
+    begin_ahead(&f);
+    for (raft_index index = 4; index <= 12; index++) {
+        append(&f, 1, make_entry(index, 1, "c"));
+    }
+    for (uint32_t stored = 1; stored < 12; stored++) {
+        answer(&f, 2, true, stored);
+        send(&f, stored, 12 - stored);
+    }
+    expect_fine(&f);
+    for (int i = 0; i < 9; i++) {
+        answer(&f, 2, true, 11);
+        send(&f, 11, 1);
+    }
+    expect_broken(&f, "thrift");
+    end(&f);
+}
+
+static void a_new_disk_may_be_asked_for_the_last_entry(void **state)
+{
+    struct fixture f;
+    (void)state;
+    begin_ahead(&f);
+    see(&f, (struct raft_check_event){.kind = RAFT_ON_WIPE, .id = 2});
+    answer(&f, 2, true, 1);
+    send(&f, 3, 0);
+    expect_fine(&f);
+    end(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -158,6 +191,8 @@ int main(void)
         cmocka_unit_test(a_leader_that_repeats_a_refused_heartbeat),
         cmocka_unit_test(repetition_after_stale_refusals_is_an_error),
         cmocka_unit_test(a_heartbeat_that_refers_to_entries_never_sent),
+        cmocka_unit_test(the_rest_of_an_append_may_be_sent_again),
+        cmocka_unit_test(a_new_disk_may_be_asked_for_the_last_entry),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
