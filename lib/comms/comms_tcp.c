@@ -167,7 +167,7 @@ static bool verify_datagram(struct tcp_comms *self, const struct raft_tcp_inboun
 {
     enum raft_drop drop = raft_peers_verify(&self->net.peers, datagram, header);
     if (one != NULL && drop == RAFT_DROP_COUNT) {
-        (void)raft_peers_follow(&self->net.peers, header->from, &one->source); /* It has no link. */
+        (void)raft_peers_follow(&self->net.peers, header, &one->source); /* It has no link. */
     }
     size_t bytes = raft_peers_answer(&self->net.peers, header, self->outgoing);
     if (bytes > 0) {

@@ -358,7 +358,7 @@ static void receive_datagram(struct udp_comms *self, uint32_t slot)
     }
     enum raft_drop drop = raft_peers_verify(&self->net.peers, datagram, &header);
     raft_id replaced =
-        drop == RAFT_DROP_COUNT ? raft_peers_follow(&self->net.peers, header.from, source) : 0;
+        drop == RAFT_DROP_COUNT ? raft_peers_follow(&self->net.peers, &header, source) : 0;
     if (replaced != 0) {
         forget_node(&self->net.base, replaced);
     }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "comms/family.h"
 
 const struct raft_place *raft_peers_find(const struct raft_peers *peers, raft_id id)
@@ -77,6 +78,7 @@ static enum raft_error take_endpoints(struct raft_peers *peers,
             return RAFT_INVALID;
         }
         node->id = endpoint->id;
+        peers->homes[i].address = node->address;
         peers->count++;
     }
     return RAFT_OK;
@@ -131,10 +133,17 @@ enum raft_error raft_peers_introduce(struct raft_peers *peers, const struct raft
         (known.address.any.sa_family != own->any.sa_family && !raft_family_is_both(own))) {
         return RAFT_INVALID;
     }
+    const struct raft_place *former = raft_peers_find(peers, endpoint->id);
+    struct raft_peers_home home = {.address = known.address};
+    if (former != NULL &&
+        raft_endpoint_equals(&peers->homes[former - peers->nodes].address, &home.address)) {
+        home = peers->homes[former - peers->nodes];
+    }
     raft_peers_forget(peers, endpoint->id);
     if (peers->count == RAFT_NODES_MAX) {
         return RAFT_LIMIT;
     }
+    peers->homes[peers->count] = home;
     peers->nodes[peers->count++] = known;
     return RAFT_OK;
 }
@@ -148,6 +157,7 @@ void raft_peers_forget(struct raft_peers *peers, raft_id id)
     for (uint32_t i = 0; i < peers->count; i++) {
         if (peers->nodes[i].id == id && id != peers->self) {
             peers->nodes[i] = peers->nodes[--peers->count];
+            peers->homes[i] = peers->homes[peers->count];
             return;
         }
     }
@@ -220,6 +230,13 @@ size_t raft_peers_greet(struct raft_peers *peers, const struct raft_place *to, u
     return raft_sealed_finish(peers->seal, &party, buffer, RAFT_HEADER_BYTES);
 }
 
+static bool is_at(const struct raft_peers *peers, const union raft_socket_address *address,
+                  const union raft_socket_address *source)
+{
+    return peers->any_port ? raft_endpoint_has_host(address, source)
+                           : raft_endpoint_equals(address, source);
+}
+
 /* A client must be on this machine, and hears only the nodes that it has asked. A node that was
  * introduced must send from that address; with a key, its seal says who it is. */
 bool raft_peers_admits(const struct raft_peers *peers, raft_id from,
@@ -232,10 +249,21 @@ bool raft_peers_admits(const struct raft_peers *peers, raft_id from,
     if (node == NULL) {
         return peers->self != 0;
     }
-    return node->id != peers->self &&
-           (peers->seal != NULL ||
-            (peers->any_port ? raft_endpoint_has_host(&node->address, source)
-                             : raft_endpoint_equals(&node->address, source)));
+    if (peers->seal != NULL || peers->is_searching || is_at(peers, &node->address, source) ||
+        is_at(peers, &peers->homes[node - peers->nodes].address, source)) {
+        return node->id != peers->self;
+    }
+    const struct raft_place *sender = raft_peers_find_sender(peers, from);
+    return sender != NULL && is_at(peers, &sender->address, source);
+}
+
+/* This comes before the seal is checked, which has only one pairing for each node. */
+static bool is_second_process(const struct raft_peers *peers, const struct raft_place *node,
+                              uint64_t incarnation, const union raft_socket_address *source)
+{
+    const struct raft_peers_home *home = &peers->homes[node - peers->nodes];
+    return home->until_ms != 0 && incarnation != home->incarnation &&
+           !is_at(peers, &home->address, source) && raft_clock_ms() < home->until_ms;
 }
 
 /* Clients send requests and get replies. Nodes send each other all types: they forward requests. */
@@ -286,7 +314,8 @@ static enum raft_drop find_fault(struct raft_peers *peers, struct raft_span *dat
     if (node != NULL && !raft_endpoint_has_host(&node->address, source)) {
         peers->counters.moved = node->id;
     }
-    if (!raft_peers_admits(peers, header->from, source)) {
+    if (!raft_peers_admits(peers, header->from, source) ||
+        (node != NULL && is_second_process(peers, node, header->incarnation, source))) {
         return RAFT_DROP_SENDER;
     }
     return is_type_fine(peers, header) ? RAFT_DROP_COUNT : RAFT_DROP_TYPE;
@@ -332,20 +361,24 @@ static raft_id note_sender(struct raft_peers *peers, const struct raft_place *se
     return replaced;
 }
 
-raft_id raft_peers_follow(struct raft_peers *peers, raft_id from,
+raft_id raft_peers_follow(struct raft_peers *peers, const struct raft_datagram_header *header,
                           const union raft_socket_address *source)
 {
+    raft_id from = header->from;
     if (from == 0 || (peers->seal != NULL && !peers->verdict.is_newest)) {
         return 0;
     }
     const struct raft_place *node = raft_peers_find(peers, from);
+    struct raft_peers_home *home = node != NULL ? &peers->homes[node - peers->nodes] : NULL;
+    if (home != NULL && header->incarnation != 0 && is_at(peers, &home->address, source)) {
+        home->incarnation = header->incarnation;
+        home->until_ms = raft_clock_ms() + RAFT_PEERS_HOME_MS;
+    }
     /* The source of a connection does not tell at which port a node listens. */
-    if (node == NULL || (peers->any_port && !raft_endpoint_has_host(&node->address, source))) {
+    if (node == NULL || peers->any_port) {
         return note_sender(peers, &(struct raft_place){.id = from, .address = *source});
     }
-    if (!peers->any_port) {
-        peers->nodes[node - peers->nodes].address = *source;
-    }
+    peers->nodes[node - peers->nodes].address = *source;
     return 0;
 }
 

@@ -15,6 +15,10 @@
  * address of a new leader is in entries that only this leader can send (thesis 4.1). Such senders
  * have a small table of their own, so that they never replace a node that was introduced. The
  * simulator uses the same tables and rules.
+ *
+ * A node may move: with a key always, else while the receiver searches for a leader. But a host
+ * that was replaced may start again, and then two processes have one id. So another process is
+ * ignored while one at the introduced address is heard.
  */
 #ifndef RAFT_COMMS_PEERS_H
 #define RAFT_COMMS_PEERS_H
@@ -25,7 +29,16 @@
 #include "comms/sealed.h"
 #include "raft/config.h"
 
-enum { RAFT_PEERS_SENDERS_MAX = 16 };
+enum {
+    RAFT_PEERS_SENDERS_MAX = 16,
+    RAFT_PEERS_HOME_MS = 2000 /* of silence at the introduced address, before a node may move */
+};
+
+struct raft_peers_home {
+    union raft_socket_address address; /* as it was introduced */
+    uint64_t incarnation;              /* of the process that was heard there last .. */
+    uint64_t until_ms;                 /* .. and until when no other one counts */
+};
 
 struct raft_peers {
     uint64_t cluster;
@@ -33,11 +46,13 @@ struct raft_peers {
     uint64_t incarnation;
     const struct raft_serializer *serializer;
     struct raft_comms_counters counters;
-    struct raft_place nodes[RAFT_NODES_MAX]; /* self included */
+    struct raft_place nodes[RAFT_NODES_MAX];      /* self included */
+    struct raft_peers_home homes[RAFT_NODES_MAX]; /* of the same nodes */
     uint32_t count;
     struct raft_place senders[RAFT_PEERS_SENDERS_MAX]; /* heard last comes first; id 0 = free */
     union raft_socket_address sources[2]; /* to send from, for IPv4 and IPv6; family 0 = any */
-    bool any_port;                        /* nodes connect from other ports than their own */
+    bool is_searching; /* the host knows no leader, so the addresses may be outdated */
+    bool any_port;     /* nodes connect from other ports than their own */
     uint8_t places[RAFT_PLACES_BYTES_MAX];
     struct raft_entry entries[RAFT_PACKET_ENTRIES_MAX]; /* of the packet decoded last */
     struct raft_seal *seal;                             /* NULL = no key */
@@ -116,9 +131,10 @@ enum raft_drop raft_peers_check(struct raft_peers *peers, struct raft_span *data
 enum raft_drop raft_peers_verify(struct raft_peers *peers, struct raft_span datagram,
                                  const struct raft_datagram_header *header);
 
-/* Notes the source of a valid datagram, if its node was not introduced or has moved. With a key
- * only the newest datagram counts. Returns the sender that had to make room; 0 = none. */
-raft_id raft_peers_follow(struct raft_peers *peers, raft_id from,
+/* Notes the source of a valid datagram, for the case that its node was not introduced or has
+ * moved. With a key only the newest datagram counts. Returns the sender that had to make room; 0 =
+ * none. */
+raft_id raft_peers_follow(struct raft_peers *peers, const struct raft_datagram_header *header,
                           const union raft_socket_address *source);
 
 /* Makes the datagram that must be sent back now, also if the verified one was dropped. buffer is

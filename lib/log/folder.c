@@ -26,7 +26,6 @@ struct raft_folder {
     char path[PATH_MAX]; /* as it was given */
     char sibling[NAME_MAX + 4]; /* "../NAME" replaces the path; "" = it does not */
     bool had_root;              /* it was below the root directory */
-    struct identity self;
     struct identity data;
     struct identity journal;
     atomic_bool has_journal;
@@ -34,6 +33,8 @@ struct raft_folder {
 };
 
 enum likeness { SAME, OTHER, MISSING, BROKEN, UNKNOWN };
+
+static const char unmounted[] = "its data folder was unmounted while the node ran";
 
 /* Returns 0 or errno; "" is fd itself. It does not ask for times, as stat() does: since Linux 6.13
  * that makes the next write change the inode. */
@@ -90,8 +91,7 @@ enum raft_error raft_folder_open(const char *path, struct raft_folder **folder)
     (void)snprintf(self->path, sizeof self->path, "%s", path);
     self->base_fd = path[0] == '/' ? AT_FDCWD : open(".", O_PATH | O_CLOEXEC);
     self->fd = self->base_fd == -1 ? -1 : open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
-    int number = self->fd < 0 ? errno : identify(self->fd, "", &self->self);
-    number = number == 0 ? identify(self->fd, "data.mdb", &self->data) : number;
+    int number = self->fd < 0 ? errno : identify(self->fd, "data.mdb", &self->data);
     if (number != 0) {
         raft_folder_close(folder);
         return raft_error_of_errno(number);
@@ -120,9 +120,11 @@ void raft_folder_add_journal(struct raft_folder *folder, int fd)
 
 void raft_folder_follow_parent(struct raft_folder *folder)
 {
-    const char *slash = strrchr(folder->path, '/');
-    (void)snprintf(folder->sibling, sizeof folder->sibling, "../%.*s", NAME_MAX,
-                   slash != NULL ? slash + 1 : folder->path);
+    char real[PATH_MAX]; /* The path may end in a link. */
+    if (realpath(folder->path, real) != NULL) {
+        (void)snprintf(folder->sibling, sizeof folder->sibling, "..%.*s", NAME_MAX + 1,
+                       strrchr(real, '/'));
+    }
 }
 
 static const char *note_fault(struct raft_folder *folder, const char *fault)
@@ -137,21 +139,49 @@ static const char *find_fault(const struct raft_folder *folder)
     return folder != NULL ? folder->fault : NULL;
 }
 
-static bool is_gone(const struct raft_folder *folder, const char *name, const struct identity *file)
+static bool is_gone(int fd, const char *name, const struct identity *file)
 {
-    enum likeness likeness = compare(folder->fd, name, file);
+    enum likeness likeness = compare(fd, name, file);
     return likeness != SAME && likeness != UNKNOWN;
+}
+
+static bool is_unmounted(const struct raft_folder *folder)
+{
+    return folder->had_root && compare_top(folder->fd) == OTHER;
+}
+
+/* Looks for a file as the next start would. Returns why it is not there; NULL = it is. */
+static const char *check_file(const struct raft_folder *folder, const char *name,
+                              const struct identity *file, const char *deleted)
+{
+    char path[PATH_MAX + NAME_MAX];
+    bool is_sibling = folder->sibling[0] != '\0';
+    (void)snprintf(path, sizeof path, "%s/%s", is_sibling ? folder->sibling : folder->path, name);
+    enum likeness likeness = compare(is_sibling ? folder->fd : folder->base_fd, path, file);
+    if (likeness == SAME) {
+        return NULL;
+    }
+    if (is_gone(folder->fd, name, file)) {
+        return deleted;
+    }
+    if (likeness == UNKNOWN) {
+        return NULL;
+    }
+    return is_unmounted(folder) ? unmounted : "its data folder was moved away while the node ran";
 }
 
 const char *raft_folder_check_files(struct raft_folder *folder)
 {
-    if (folder != NULL && is_gone(folder, "data.mdb", &folder->data)) {
-        return note_fault(folder, "its data folder or data.mdb in it was deleted or replaced");
+    if (folder == NULL) {
+        return NULL;
     }
-    if (folder != NULL && folder->has_journal && is_gone(folder, "journal", &folder->journal)) {
-        return note_fault(folder, "its data folder or the journal in it was deleted or replaced");
+    const char *fault = check_file(folder, "data.mdb", &folder->data,
+                                   "its data folder or data.mdb in it was deleted or replaced");
+    if (fault == NULL && folder->has_journal) {
+        fault = check_file(folder, "journal", &folder->journal,
+                           "its data folder or the journal in it was deleted or replaced");
     }
-    return find_fault(folder);
+    return fault != NULL ? note_fault(folder, fault) : find_fault(folder);
 }
 
 const char *raft_folder_check(struct raft_folder *folder)
@@ -159,16 +189,7 @@ const char *raft_folder_check(struct raft_folder *folder)
     if (folder == NULL || raft_folder_check_files(folder) != NULL) {
         return find_fault(folder);
     }
-    enum likeness likeness = folder->sibling[0] != '\0'
-                                 ? compare(folder->fd, folder->sibling, &folder->self)
-                                 : compare(folder->base_fd, folder->path, &folder->self);
-    if (folder->had_root && compare_top(folder->fd) == OTHER) {
-        return note_fault(folder, "its data folder was unmounted while the node ran");
-    }
-    if (likeness == OTHER) {
-        return note_fault(folder, "another folder has taken the place of its data folder");
-    }
-    return NULL;
+    return is_unmounted(folder) ? note_fault(folder, unmounted) : NULL;
 }
 
 const char *raft_folder_explain(const struct raft_folder *folder, enum raft_error error)

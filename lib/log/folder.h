@@ -3,9 +3,8 @@
  * Checks that the open files of a store are still the ones that the next start will find.
  *
  * A write to a deleted file succeeds, and so does its sync. So the log compares its files with
- * their names with each write, before it is acknowledged. The folder itself is compared with
- * its path less often, by the host. A folder that was only renamed is fine, as long as no other one
- * has taken its path.
+ * their paths with each write, before it is acknowledged. The host also checks while nothing is
+ * written.
  *
  * The first fault stays: all later checks fail too. Any thread may check.
  */
@@ -24,7 +23,7 @@ void raft_folder_close(struct raft_folder **folder); /* NULL is allowed */
 void raft_folder_add_journal(struct raft_folder *folder, int fd);
 
 /* For a host that finds the folder again after a folder above it was renamed: then only its name in
- * its parent counts, not the whole path. Call it before the first check. */
+ * its parent counts, not the whole path. Call it right after the store is opened. */
 void raft_folder_follow_parent(struct raft_folder *folder);
 
 /* Both return NULL, or a sentence that says what has happened. The first one checks only the files,

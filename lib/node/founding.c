@@ -120,11 +120,13 @@ enum raft_standing raft_node_founding_standing(struct raft_node *node)
                                                 : RAFT_STANDING_FOUNDS;
 }
 
-/* Where no node founds, a voter has nothing to do: its election timeout ends a silence. */
+/* Where no node founds, a voter that knows no other nodes leaves a silence to its election
+ * timeout. */
 raft_time raft_node_founding_due(const struct raft_node *node)
 {
     bool is_idle = node->folders.label.folder == 0 || node->leading ||
-                   (node->options.founding == RAFT_FOUNDING_NEVER && !node->folders.is_stranger);
+                   (node->options.founding == RAFT_FOUNDING_NEVER && !node->folders.is_stranger &&
+                    node->options.others.count == 0);
     return is_idle ? UINT64_MAX : node->founding.due;
 }
 
@@ -207,9 +209,8 @@ static void call_members(struct raft_node *node)
     struct raft_status status;
     raft_status(node->core, &status);
     node->founding.due = node->now + find_silence(node) / 2;
-    if (node->folders.has_entries) {
-        ask_all(node, &status.config);
-    }
+    ask_all(node, &status.config);
+    ask_all(node, &node->options.others);
     if (status.leader != 0 && status.election_deadline == UINT64_MAX) {
         raft_node_campaign(node);
     }

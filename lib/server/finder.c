@@ -40,7 +40,8 @@ struct raft_finder {
     struct raft_random random;
     int family;                 /* of all addresses; AF_UNSPEC (0) = any */
     uint64_t since;             /* when the search began; 0 = there is none */
-    struct raft_peers *keyless; /* of comms without a key, on all addresses; else NULL */
+    struct raft_peers *peers;   /* of comms; NULL = it is a program's own */
+    struct raft_peers *keyless; /* the same without a key, on all addresses; else NULL */
     struct sought nodes[RAFT_NODES_MAX];
     char cause[128];
 };
@@ -243,6 +244,9 @@ uint64_t raft_finder_turn(struct raft_finder *finder, uint64_t sleep)
     while (finder->resolver != NULL && raft_resolver_take(finder->resolver, &answer)) {
         take_answer(finder, &answer);
     }
+    if (finder->peers != NULL) {
+        finder->peers->is_searching = record->leader == 0;
+    }
     bool is_following = record->role != RAFT_ROLE_LEADER && record->leader != 0;
     if (is_following && finder->keyless == NULL) {
         finder->since = 0;
@@ -282,6 +286,7 @@ void raft_finder_begin(struct raft_server *server, const struct raft_known_endpo
     if (raft_endpoint_parse(&known->numeric[0], &address) == RAFT_OK) {
         struct raft_peers *peers = raft_network_peers(server->options.udp);
         bool is_keyless = peers != NULL && peers->seal == NULL;
+        finder->peers = peers;
         finder->family = raft_family_is_both(&address) ? AF_UNSPEC : address.any.sa_family;
         finder->keyless = is_keyless && raft_family_is_any(&address) ? peers : NULL;
     }

@@ -80,6 +80,7 @@ bool raft_sim_addresses_hear(struct raft_sim_process *process, raft_id from)
     if (from != 0 && !raft_peers_admits(peers, from, &source)) {
         return false;
     }
-    (void)raft_peers_follow(peers, from, &source); /* Nothing else is kept of a sender. */
+    const struct raft_datagram_header header = {.from = from};
+    (void)raft_peers_follow(peers, &header, &source); /* Nothing else is kept of a sender. */
     return true;
 }

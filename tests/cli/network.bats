@@ -56,6 +56,11 @@ ask() { on "$1" curl -s -m 2 --noproxy '*' -H "Authorization: Bearer SECRET" "ht
 
 field() { ask "$1" /status | grep -oP "\"$2\": ?\"?\K\w+"; }
 
+# change HOST MEMBER: the time limit of the test ends it.
+change() {
+  until [[ $(ask "$1" /members -X PUT -d "{\"members\": [$2]}" -w '%{http_code}') == *200 ]]; do :; done
+}
+
 # put KEY BYTES: the time limit of the test ends it.
 put() {
   head -c "$2" /dev/urandom > value
@@ -106,6 +111,34 @@ health() { ask "$1" /health -w '%{http_code}' | tr -d '\n'; }
   done
   for host in 1 2; do on 3 ip neigh del "10.9.0.$host" dev br0; done
   until [[ $(health 3) == *200 ]]; do :; done
+}
+
+@test "network: over TCP a node that has moved finds members that only its file names" {
+  add_host 2
+  add_host 3
+  printf 'name: shop\nhttp_token: SECRET\ntransport: tcp\nnodes:\n  - {id: 1, host: 10.9.0.1, port: 9200, http: 9100}\n' > shop.yaml
+  "$RAFTCTL_BIN" export systemd -f shop.yaml -o shop -q
+  start 1
+  for id in 2 3; do echo "  - {id: $id, host: 10.9.0.$id, port: 9200, http: 9100}"; done >> shop.yaml
+  "$RAFTCTL_BIN" export systemd -f shop.yaml -o shop -q --update
+  start 2
+  change 1 '{"id": 2, "as": "learner", "endpoint": "10.9.0.2:9200"}'
+  until [[ $(ask 2 /members) == *'"committed":true'*'"n2"'* ]]; do :; done
+  kill -9 "${PIDS[1]}"
+  await_exit "${PIDS[1]}"
+  start 3
+  change 1 '{"id": 3, "as": "joining", "endpoint": "10.9.0.3:9200"}'
+  until [[ $(ask 3 /members) == *'"committed":true'*'"n3","as":"voter"'* ]]; do :; done
+  change 1 '{"id": 1, "as": "none"}'
+  until [[ $(field 3 role) == Leader ]]; do :; done
+  kill -9 "${PIDS[0]}" 2> /dev/null || true
+  on 2 ip addr flush dev br0
+  on 2 ip addr add 10.9.0.22/24 dev br0
+  sed -i 's/10.9.0.2,/10.9.0.22,/' shop.yaml
+  "$RAFTCTL_BIN" export systemd -f shop.yaml -o shop -q --update
+  start 2
+  NET[22]=${NET[2]}
+  until [[ $(field 22 leader) == n3 ]]; do :; done
 }
 
 @test "network: a node without a leader names the host name that has no address" {

@@ -374,7 +374,7 @@ ends_with() {
   serve
   mv "$DIR/n1" "$DIR/former"
   cp -r "$DIR/former" "$DIR/n1"
-  ends_with "another folder has taken the place of its data folder"
+  ends_with "its data folder was moved away"
 }
 
 @test "a node ends with 74 when its data folder is unmounted" {

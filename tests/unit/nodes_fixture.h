@@ -30,6 +30,7 @@ struct node {
 struct network {
     bool is_tcp;
     const uint8_t *key;
+    uint64_t starts;
     raft_term term;               /* of the next append */
     struct node nodes[NODES_MAX]; /* by id */
 };
@@ -60,7 +61,7 @@ static inline void open_node(struct network *network, raft_id id, const char *ho
     struct node *node = &network->nodes[id];
     const struct raft_comms_udp_options options = {.cluster = 5,
                                                    .self = id,
-                                                   .incarnation = id,
+                                                   .incarnation = ++network->starts,
                                                    .endpoints = &node->endpoint,
                                                    .endpoints_count = 1,
                                                    .serializer = raft_serializer_msgpack(),

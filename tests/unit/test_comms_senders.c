@@ -3,7 +3,7 @@
  * Packets from a node that was not introduced, or that has moved, over UDP and TCP, with and
  * without a key. Node 1 has the address of node 2 only; all others know node 1.
  */
-#include "comms/peers.h"
+#include "comms/network.h"
 #include "unit/nodes_fixture.h"
 
 enum { MEMBER = 2, ADDED = 3, LARGE_BYTES = 200 * 1000 };
@@ -69,6 +69,53 @@ static void a_node_with_the_key_is_answered_where_it_has_moved(void **state)
     deliver(network, 1, MEMBER, 0);
 }
 
+/* Node 2 starts at another address, and sends until node 1 drops that. */
+static struct raft_peers *move_and_be_dropped(struct network *network)
+{
+    raft_comms_destroy(&network->nodes[MEMBER].comms);
+    open_node(network, MEMBER, "127.0.0.3");
+    introduce(network, MEMBER, 1);
+    while (count_drops(network, 1, RAFT_DROP_SENDER) == 0) {
+        send_packet(network, MEMBER, 1, 0);
+        run_network(network);
+    }
+    return raft_network_peers(network->nodes[1].comms);
+}
+
+static void without_a_key_only_a_search_finds_a_node_that_has_moved(void **state)
+{
+    struct network *network = *state;
+    open_node(network, 1, "127.0.0.1");
+    open_node(network, MEMBER, "127.0.0.2");
+    introduce(network, 1, MEMBER);
+    struct raft_peers *peers = move_and_be_dropped(network);
+    peers->is_searching = true;
+    deliver(network, MEMBER, 1, 0);
+    peers->is_searching = false;
+    deliver(network, 1, MEMBER, 0);
+    deliver(network, MEMBER, 1, 0);
+}
+
+static void a_second_process_is_ignored_while_the_first_is_heard(void **state)
+{
+    struct network *network = *state;
+    open_member_and_added(network);
+    struct raft_peers *peers = raft_network_peers(network->nodes[1].comms);
+    struct raft_peers_home *home = &peers->homes[raft_peers_find(peers, MEMBER) - peers->nodes];
+    raft_comms_destroy(&network->nodes[MEMBER].comms);
+    open_node(network, MEMBER, "127.0.0.2");
+    introduce(network, 1, MEMBER);
+    introduce(network, MEMBER, 1);
+    peers->is_searching = true;
+    assert_int_equal(home->until_ms, 0);
+    deliver(network, MEMBER, 1, 0);
+    assert_int_not_equal(home->until_ms, 0);
+    home->until_ms = UINT64_MAX;
+    (void)move_and_be_dropped(network);
+    home->until_ms = 1;
+    deliver(network, MEMBER, 1, 0);
+}
+
 static void an_unknown_node_with_another_key_gets_no_answer(void **state)
 {
     struct network *network = *state;
@@ -94,6 +141,11 @@ int main(void)
         WITHOUT_KEY(many_unknown_nodes_replace_only_each_other),
         WITH_KEY(many_unknown_nodes_replace_only_each_other),
         WITH_KEY(a_node_with_the_key_is_answered_where_it_has_moved),
+        WITHOUT_KEY(without_a_key_only_a_search_finds_a_node_that_has_moved),
+        WITHOUT_KEY(a_second_process_is_ignored_while_the_first_is_heard),
+        /* With a key, all connections on the loopback come from 127.0.0.1. */
+        cmocka_unit_test_setup_teardown(a_second_process_is_ignored_while_the_first_is_heard,
+                                        udp_key, tear_down),
         WITH_KEY(an_unknown_node_with_another_key_gets_no_answer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -217,6 +217,18 @@ static void a_move_without_a_commit_is_not_ok(void **state)
     election_ms = 0;
 }
 
+static void an_empty_node_follows_a_leader_that_has_moved(void **state)
+{
+    struct raftctl_node *nodes[] = {open_node(1), NULL};
+    (void)state;
+    memcpy(endpoints[0], endpoints[2], sizeof endpoints[0]); /* No node listens there. */
+    nodes[1] = open_node(2);
+    change(nodes[0], 2, endpoints[1]);
+    (void)ask(nodes[1]); /* This fails unless the leader gets its request. */
+    raftctl_close(nodes[1]);
+    raftctl_close(nodes[0]);
+}
+
 static void a_new_id_takes_the_address_of_a_silent_member(void **state)
 {
     struct raftctl_node *node = open_node(1);
@@ -364,6 +376,8 @@ int main(void)
                                         remove_nodes),
         cmocka_unit_test_setup_teardown(a_move_without_a_commit_is_not_ok, make_directory,
                                         remove_nodes),
+        cmocka_unit_test_setup_teardown(an_empty_node_follows_a_leader_that_has_moved,
+                                        make_directory, remove_nodes),
         cmocka_unit_test_setup_teardown(a_new_id_takes_the_address_of_a_silent_member,
                                         make_directory, remove_nodes),
         cmocka_unit_test_setup_teardown(a_call_ends_when_the_node_fails, make_directory,

@@ -98,17 +98,12 @@ static void a_write_to_a_replaced_journal_fails_for_good(void **state)
     expect_fault("journal");
 }
 
-static void a_renamed_folder_works_until_another_one_has_its_path(void **state)
+static void a_write_to_a_folder_that_was_moved_away_fails(void **state)
 {
     (void)state;
     use_journal();
     assert_int_equal(rename("home", "moved"), 0);
-    assert_int_equal(mkdir("home", 0700), 0);
-    assert_null(raft_folder_check(raft_log_folder(opened)));
-    assert_int_equal(write_once(), RAFT_OK);
-    assert_int_equal(mkdir("home/n1", 0700), 0);
-    assert_non_null(raft_folder_check(raft_log_folder(opened)));
-    expect_fault("another folder");
+    expect_fault("moved away");
 }
 
 static void a_host_that_follows_the_parent_needs_only_the_name(void **state)
@@ -120,7 +115,6 @@ static void a_host_that_follows_the_parent_needs_only_the_name(void **state)
     assert_int_equal(mkdir("home/n1", 0700), 0);
     assert_null(raft_folder_check(raft_log_folder(opened)));
     assert_int_equal(rename("moved/n1", "moved/former"), 0);
-    assert_int_equal(mkdir("moved/n1", 0700), 0);
     assert_non_null(raft_folder_check(raft_log_folder(opened)));
 }
 
@@ -132,7 +126,7 @@ int main(void)
         TEST(a_write_to_a_deleted_store_fails),
         TEST(the_journal_needs_its_store),
         TEST(a_write_to_a_replaced_journal_fails_for_good),
-        TEST(a_renamed_folder_works_until_another_one_has_its_path),
+        TEST(a_write_to_a_folder_that_was_moved_away_fails),
         TEST(a_host_that_follows_the_parent_needs_only_the_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
