@@ -130,7 +130,7 @@ static void choose_founding(const struct options *options, const struct raft_spe
     node->founding = is_given ? RAFT_FOUNDING_NEVER : spec->founding;
     node->founded = is_given && options->fresh && is_founder ? spec->founded : 0;
     for (uint32_t i = 0; !is_given && i < spec->nodes_count; i++) {
-        if (!raft_spec_is_founder(spec, spec->nodes[i].id)) {
+        if (!is_founder || !raft_spec_is_founder(spec, spec->nodes[i].id)) {
             (void)raft_config_set(&node->others, spec->nodes[i].id,
                                   RAFT_MEMBER_LEARNER); /* They fit. */
         }

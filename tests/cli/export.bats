@@ -242,6 +242,7 @@ founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
   done
   run -5 raftctl export systemd -f <(sed /10.9.0.1/d shop.yaml) -o units --update
   assert_output --partial "the node at 10.9.0.2:9100 is n2, and would become n1"
+  assert_output --partial "first export a file in which no node has this address"
   assert_equal "$(cksum units/* pods/*)" "$before"
 }
 

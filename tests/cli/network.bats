@@ -139,6 +139,12 @@ health() { ask "$1" /health -w '%{http_code}' | tr -d '\n'; }
   start 2
   NET[22]=${NET[2]}
   until [[ $(field 22 leader) == n3 ]]; do :; done
+  # An added node that is replaced at another address has no log that names the others.
+  kill -9 "${PIDS[3]}"
+  await_exit "${PIDS[3]}"
+  rm -r n2
+  start 2
+  until [[ $(field 22 leader) == n3 ]]; do :; done
 }
 
 @test "network: a node without a leader names the host name that has no address" {

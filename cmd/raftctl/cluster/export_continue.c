@@ -37,7 +37,8 @@ static int check_node(const struct export_plan *plan, const struct raft_spec *fo
         if (other != before && raft_endpoint_is_same(&other->endpoint, &node->endpoint)) {
             return complain(plan->call, EXIT_REFUSED,
                             "%s: the node at %s:%u is n%u, and would become n%u: give each node "
-                            "its id, such as {id: %u, host: ..}",
+                            "its id, such as {id: %u, host: ..}. If you mean that, first export "
+                            "a file in which no node has this address",
                             plan->source, node->endpoint.host, node->endpoint.port, other->id,
                             node->id, other->id);
         }
