@@ -26,15 +26,16 @@ act() {
   curl -s -H "Authorization: Bearer $key" -d "$body" "$@" "${url}act"
 }
 
-# Reads the recording until a line has this text, and prints the line.
+# Reads the recording until a line has this text, and prints the line. $2 such lines are skipped.
 wait_for_line() {
   python3 -c '
 import sys, urllib.request
 request = urllib.request.Request(sys.argv[1] + "recording", headers={"Authorization": "Bearer " + sys.argv[2]})
+skipped = int(sys.argv[4])
 for line in urllib.request.urlopen(request, timeout=60):
-    if sys.argv[3] in line.decode():
+    if sys.argv[3] in line.decode() and (skipped := skipped - 1) < 0:
         print(line.decode().strip())
-        break' "$url" "$key" "$1"
+        break' "$url" "$key" "$1" "${2:-0}"
 }
 
 @test "the page commands the cluster and tells what happens" {
@@ -60,9 +61,12 @@ for line in urllib.request.urlopen(request, timeout=60):
   raftctl wait "frozen" > /dev/null
   until raftctl held | grep -q "put written"; do :; done
   until raftctl held | grep -q "append from"; do raftctl step > /dev/null; done
-  run -0 wait_for_line '"held"'
-  number=$(python3 -c 'import json,sys; print(json.loads(sys.argv[1])[2])' "$output")
-  run -0 act "{\"word\": \"drop\", \"message\": $number}"
+  for ((delivered = 0; ; delivered++)); do # The steps may have delivered the first ones.
+    run -0 wait_for_line '"held"' "$delivered"
+    number=$(python3 -c 'import json,sys; print(json.loads(sys.argv[1])[2])' "$output")
+    run -0 act "{\"word\": \"drop\", \"message\": $number}"
+    [[ $output == *"does not wait any more"* ]] || break
+  done
   assert_output --regexp 'raftctl held drop n[1-3]\.[0-9]+: '
   run -0 act '{"word": "thaw"}'
   wait $!
