@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: MIT
 load cli.bash
 
-setup() { cluster_home; }
+# fish leaves a folder in TMPDIR.
+setup() { cluster_home && export TMPDIR=$BATS_TEST_TMPDIR; }
 teardown() { cluster_down; }
 
 @test "completion bash offers commands, options, nodes, clusters and faults" {

@@ -64,7 +64,7 @@ n5"
     (
       cd "$RAFTCTL_HOME/empty"
       # shellcheck disable=SC2086
-      run -0 env HOME="$RAFTCTL_HOME" $shell -c "$(realpath "$RAFTCTL_BIN") partition one-way n1:n3"
+      run -0 env HOME="$RAFTCTL_HOME" TMPDIR="$BATS_TEST_TMPDIR" $shell -c "$(realpath "$RAFTCTL_BIN") partition one-way n1:n3"
       assert_output --partial " one-way: n1>n3  seq "
     )
   done
