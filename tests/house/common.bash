@@ -27,3 +27,28 @@ conclude() {
   echo "$violations"
   exit 1
 }
+
+# list_checked EXTENSION [INTERPRETER]: the files of a language, by name or by their first line, but not those in
+# tests/house/unchecked.
+list_checked() {
+  list_sources '' .ci bin clusters cmd lib man tests | tr '\n' '\0' |
+    xargs -0 -r awk -v name="[.]($1)\$" -v first="^#!.*[/ ](${2-})[0-9.]*( |\$)" -v has_scripts="${2:+1}" '
+      FILENAME ~ name || has_scripts && $0 ~ first { print FILENAME }
+      { nextfile }' | grep -vxFf tests/house/unchecked || true
+}
+
+# Filters a list of files: tests get no type checker.
+without_tests() {
+  grep -v '^tests/' || true
+}
+
+# run_tool COMMAND...: prints the output of a tool if it fails, and says so if it fails without any.
+run_tool() {
+  local output
+  output=$("$@" 2>&1) || echo "${output:-$1:1: failed without a message}"
+}
+
+# Filters the output of a tool that reads a file together with its neighbours: drops what it says about unchecked files.
+without_unchecked() {
+  awk -F '[:(]' 'NR == FNR { unchecked[$0]; next } !/^ / { is_dropped = $1 in unchecked } !is_dropped' tests/house/unchecked -
+}

@@ -247,8 +247,8 @@ class Cluster:
         status = node.look('/status')
         if status.get('applied', -1) < commit:
             return False
-        return self.is_former or (node.name not in status['data_lost'] and not status['state_differs'] and bool(node.look('/health'))
-                                  and node.look('/members').get('index') == config['index'])
+        return self.is_former or (node.name not in status['data_lost'] and not status['state_differs']
+                                  and bool(node.look('/health')) and node.look('/members').get('index') == config['index'])
 
     def find_voters(self, numbers):
         """Returns those of these nodes that certainly vote, and the configuration."""

@@ -1,0 +1,6 @@
+package own
+
+func added(size int) int {
+	size = size
+	return old(size)
+}

@@ -1,0 +1,6 @@
+package own
+
+func old(count int) int {
+	count = count
+	return min(count, 3)
+}

@@ -1,0 +1,3 @@
+package types
+
+var count int = "three"

@@ -1,0 +1,5 @@
+package a
+
+func test(size int) {
+	size = size
+}

@@ -1,0 +1,3 @@
+const double = (number = 0) => 2 * number;
+debugger;
+double("unchecked");

@@ -1,0 +1,2 @@
+missing();
+Math.abs("a test gets no type checker");

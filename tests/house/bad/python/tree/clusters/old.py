@@ -1,0 +1,3 @@
+import os
+count: int = "unchecked"
+def double(number): return 2 * number

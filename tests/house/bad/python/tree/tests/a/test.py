@@ -1,0 +1,3 @@
+import json
+
+count: int = "a test gets no type checker"
