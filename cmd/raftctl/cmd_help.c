@@ -104,8 +104,8 @@ static void print_command(const struct command *command)
     }
 }
 
-/* Two columns, the usage line, and GROUP_DATA and GROUP_TIME fit a terminal of 24 lines. */
-enum { COLUMN_LINES = 21, COLUMN_BYTES = 40 };
+/* The two columns and five other lines fit a terminal of 24 lines. */
+enum { COLUMN_LINES = 19, COLUMN_BYTES = 40 };
 
 struct column {
     uint32_t count;
@@ -113,14 +113,9 @@ struct column {
 };
 
 /* Adds the heading of a group and its commands. */
-static void add_group(struct column *column, enum command_group group)
+static void add_group(struct column *column, const char *heading, enum command_group group)
 {
-    static const char *const headings[] = {
-        [GROUP_CLUSTERS] = "Clusters",       [GROUP_NODES] = "Nodes",
-        [GROUP_FAULTS] = "Faults",           [GROUP_WATCH] = "Status and history",
-        [GROUP_TOOLS] = "Scripts and tools",
-    };
-    snprintf(column->lines[column->count++], COLUMN_BYTES, "%s", headings[group]);
+    snprintf(column->lines[column->count++], COLUMN_BYTES, "%s", heading);
     for (uint32_t i = 0; i < commands_count; i++) {
         if (commands[i]->group == group && (commands[i]->flags & COMMAND_HIDDEN) == 0) {
             ASSERT(column->count < COLUMN_LINES);
@@ -146,16 +141,19 @@ static void print_overview(void)
 {
     struct column left = {0};
     struct column right = {0};
-    for (enum command_group group = 0; group < GROUP_DATA; group++) {
-        add_group(group < GROUP_FAULTS ? &left : &right, group);
-    }
+    add_group(&left, "Clusters", GROUP_CLUSTERS);
+    add_group(&left, "Status and history", GROUP_WATCH);
+    add_group(&right, "Time (man 7 raftctl-time)", GROUP_TIME);
+    add_group(&right, "Faults (man 7 raftctl-faults)", GROUP_FAULTS);
     printf("usage: raftctl [-c NAME] COMMAND .. help COMMAND|options|targets|time|exit-codes\n");
+    printf("Learn these first: up, status, put, kill, freeze, step, thaw, down\n");
     for (uint32_t i = 0; i < COLUMN_LINES; i++) {
         printf("%-*s%s\n", right.lines[i][0] != 0 ? COLUMN_BYTES : 0, left.lines[i],
                right.lines[i]);
     }
-    print_group("Data", GROUP_DATA, "man 7 raftctl-rest");
-    print_group("Time", GROUP_TIME, "man 7 raftctl-time");
+    print_group("Nodes", GROUP_NODES, "man raftctl");
+    print_group("Data ", GROUP_DATA, "man 7 raftctl-rest");
+    print_group("Tools", GROUP_TOOLS, "man raftctl");
 }
 
 static void print_targets(void)
@@ -183,8 +181,8 @@ static void print_time(void)
            "  raftctl thaw                    time goes on\n\n"
            "  raftctl break add role=leader   stop by itself when a node becomes leader\n"
            "  raftctl wait break              until it has stopped\n"
-           "  raftctl continue                go on to the next time\n\n"
-           "  raftctl put colour blue &       commands of clients wait too: run them beside\n"
+           "  raftctl continue                go on until the next stop\n\n"
+           "  raftctl put colour blue &       requests wait too: run them in the background\n"
            "  raftctl web                     the same with buttons, in a browser\n\n"
            "man 7 raftctl-time plays Figures 7 and 8 of the Raft paper in this way.\n");
 }

@@ -11,6 +11,11 @@ load cli.bash
     assert_output --regexp "  $command +[a-z]"
   done
   assert_equal "$(raftctl --help)" "$output"
+  first=$(sed -n 's/^Learn these first: //p' <<< "$output" | tr -d ,)
+  assert_equal "$(wc -w <<< "$first")" 8
+  for command in $first; do
+    assert_output --regexp "  $command +[a-z]"
+  done
 }
 
 @test "help COMMAND explains it" {
