@@ -19,6 +19,7 @@ play() {
   line=${line%%  #*}
   line=${line//bin\/raftctl/raftctl}
   line=${line//--wipe/--wipe --yes}
+  line=${line// \~\// $BATS_TEST_TMPDIR/}
   local status=0
   eval "${line/#curl/curl -sSf}" < /dev/null > "$BATS_TEST_TMPDIR/out" 2>&1 || status=$?
   [[ $status -eq $expected ]] || {
@@ -42,6 +43,7 @@ play() {
     case $line in
     *"get colour"*) assert_equal "$answer" green ;;
     *'$url/message/inbox '*) assert_equal "$answer" '{"success": true, "message": "hello"}' ;;
+    *"chaos --for"*) raftctl assert "up all" ;; # The demo has started each node that it killed.
     *"--at n1"*) [[ $answer == *"n1 reaches no majority (2 of 5"* ]] ;;
     esac
   done 8< "$BATS_TEST_TMPDIR/demo"
