@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Queues results for a program that has its own event loop (raftctl_fd, raftctl_dispatch).
+ *
+ * A thread's commands must run in order. While the refusal of one waits here, the thread does not
+ * know of it, so its later commands are refused too until the refusal is dispatched.
+ */
 #include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -15,19 +21,19 @@ struct answer {
     struct answer *next;
     struct raft_embed_request request;
     enum raftctl_error error;
-    bool closes_lane; /* until it is dispatched */
+    bool blocks_thread; /* the first refusal in the queue for its thread slot */
     size_t bytes;
     uint8_t result[];
 };
 
 struct raft_embed_answers {
     pthread_mutex_t lock; /* guards the fields below */
-    int fd;               /* -1 = the program has no loop for them */
+    int fd;               /* eventfd; -1 = nothing is queued, done is called at once */
     struct answer *first;
     struct answer **last;
-    uint32_t closed; /* lanes, as bits: the first refusal among these answers closes its lane */
+    uint32_t blocked; /* one bit for each thread slot that a queued answer blocks */
 };
-_Static_assert(RAFT_MAILBOX_LANES == 32, "one bit each");
+_Static_assert(RAFT_MAILBOX_THREAD_SLOTS == 32, "one bit each");
 
 struct raft_embed_answers *raft_embed_answers_create(void)
 {
@@ -62,16 +68,16 @@ void raft_embed_answers_give(const struct raft_embed_request *request, enum raft
     const uint64_t one = 1;
     struct raft_embed_answers *answers = request->node->answers;
     raft_lock(&answers->lock);
-    bool waits = answers->fd >= 0;
-    if (waits) {
+    bool is_queued = answers->fd >= 0;
+    if (is_queued) {
         struct answer *answer = malloc(sizeof *answer + result.bytes);
         ASSERT(answer != NULL);
         *answer = (struct answer){.request = *request, .error = error, .bytes = result.bytes};
-        answer->closes_lane =
-            request->is_command && is_refusal(error) && (answers->closed >> request->lane & 1) == 0;
-        if (answer->closes_lane) {
-            answers->closed |= 1U << request->lane;
-            raft_mailbox_close_lane(request->node->server, request->lane);
+        uint32_t bit = 1U << request->thread_slot;
+        if (request->is_command && is_refusal(error) && (answers->blocked & bit) == 0) {
+            answer->blocks_thread = true;
+            answers->blocked |= bit;
+            raft_mailbox_block_thread(request->node->server, request->thread_slot);
         }
         if (result.bytes > 0) {
             memcpy(answer->result, result.data, result.bytes);
@@ -79,10 +85,10 @@ void raft_embed_answers_give(const struct raft_embed_request *request, enum raft
         *answers->last = answer;
         answers->last = &answer->next;
         ssize_t written = write(answers->fd, &one, sizeof one);
-        ASSERT(written == (ssize_t)sizeof one || errno == EAGAIN); /* A full one is readable too. */
+        ASSERT(written == (ssize_t)sizeof one || errno == EAGAIN); /* EAGAIN: already readable */
     }
     raft_unlock(&answers->lock);
-    if (!waits) {
+    if (!is_queued) {
         request->done(request->context, error, result.data, result.bytes);
     }
 }
@@ -94,7 +100,7 @@ void raft_embed_answers_dispatch(struct raft_embed_answers *answers)
     struct answer *next = answers->first;
     answers->first = NULL;
     answers->last = &answers->first;
-    answers->closed = 0;
+    answers->blocked = 0;
     if (answers->fd >= 0) {
         (void)!read(answers->fd, &ignored, sizeof ignored);
     }
@@ -103,8 +109,8 @@ void raft_embed_answers_dispatch(struct raft_embed_answers *answers)
         struct answer *answer = next;
         next = answer->next;
         const struct raft_embed_request *request = &answer->request;
-        if (answer->closes_lane) {
-            raft_mailbox_open_lane(request->node->server, request->lane);
+        if (answer->blocks_thread) {
+            raft_mailbox_unblock_thread(request->node->server, request->thread_slot);
         }
         request->done(request->context, answer->error, answer->result, answer->bytes);
         free(answer);

@@ -4,7 +4,7 @@
  *
  * config.c reads and makes configurations, machine.c makes an app of the program's functions,
  * answers.c brings results to the program's own loop, open.c connects them with a server, node.c
- * sends it commands, and members.c tells and changes its members.
+ * sends it commands, and members.c lists and changes its members.
  */
 #ifndef RAFT_EMBED_INTERNAL_H
 #define RAFT_EMBED_INTERNAL_H
@@ -43,7 +43,7 @@ struct raft_app *raft_embed_machine(const struct raftctl_config *config);
 struct raft_embed_answers;
 
 struct raft_embed_answers *raft_embed_answers_create(void);
-/* The descriptor; from the first call on, answers wait for dispatch. */
+/* Returns the eventfd. From the first call on, answers are queued for dispatch. */
 int raft_embed_answers_fd(struct raft_embed_answers *answers);
 /* A command or a question that waits for its result. */
 struct raft_embed_request {
@@ -51,10 +51,10 @@ struct raft_embed_request {
     raftctl_done done;
     void *context;
     bool is_command;
-    uint32_t lane; /* of the thread that sent it (server/mailbox.h) */
+    uint32_t thread_slot; /* of the thread that sent it (server/mailbox.h) */
 };
 
-/* Calls done now, or lets a copy of the result wait. */
+/* Calls done now, or queues a copy of the result for dispatch. */
 void raft_embed_answers_give(const struct raft_embed_request *request, enum raftctl_error error,
                              struct raft_span result);
 void raft_embed_answers_dispatch(struct raft_embed_answers *answers);

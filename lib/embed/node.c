@@ -144,7 +144,7 @@ static enum raftctl_error send(struct raftctl_node *node, send_function send_it,
                                                .done = done,
                                                .context = context,
                                                .is_command = send_it == raft_server_submit,
-                                               .lane = raft_mailbox_lane()};
+                                               .thread_slot = raft_mailbox_thread_slot()};
     }
     enum raft_error error =
         send_it(node->server, command, request != NULL ? give_answer : NULL, request);

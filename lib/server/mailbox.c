@@ -28,7 +28,7 @@ struct message {
     struct raft_server_mailbox *mailbox;
     enum kind kind;
     uint64_t number; /* in the order in which they came */
-    uint32_t lane;   /* of the thread that sent it */
+    uint32_t slot;   /* of the thread that sent it */
     bool is_refused;
     raft_server_done done;
     raft_server_task task;
@@ -38,10 +38,10 @@ struct message {
 };
 
 /* The commands of one thread keep their order: between the refusal of one and the moment when the
- * program knows it, all others are refused too. Threads may share a lane. */
-struct lane {
+ * program knows it, all others are refused too. Two threads may share a slot. */
+struct thread_slot {
     uint64_t refused; /* commands up to this number. Only the loop's thread uses it */
-    uint32_t closed;  /* new commands are refused if above 0. Guarded by the lock */
+    uint32_t blocks;  /* new commands are refused if above 0. Guarded by the lock */
 };
 
 struct raft_server_mailbox {
@@ -56,7 +56,7 @@ struct raft_server_mailbox {
     struct message *first;
     struct message **last;
     uint64_t newest; /* the number of the newest message */
-    struct lane lanes[RAFT_MAILBOX_LANES];
+    struct thread_slot slots[RAFT_MAILBOX_THREAD_SLOTS];
     bool is_awake;    /* fd is readable */
     bool is_attended; /* the loop will look for messages */
     bool is_closed;
@@ -185,21 +185,21 @@ static void reply_to(struct message *message, enum raft_reply_status status, raf
     free(message);
 }
 
-void raft_mailbox_close_lane(struct raft_server *server, uint32_t lane)
+void raft_mailbox_block_thread(struct raft_server *server, uint32_t slot)
 {
     if (server != NULL) {
         raft_lock(&server->mailbox->lock);
-        server->mailbox->lanes[lane].closed++;
-        server->mailbox->lanes[lane].refused = server->mailbox->newest;
+        server->mailbox->slots[slot].blocks++;
+        server->mailbox->slots[slot].refused = server->mailbox->newest;
         raft_unlock(&server->mailbox->lock);
     }
 }
 
-void raft_mailbox_open_lane(struct raft_server *server, uint32_t lane)
+void raft_mailbox_unblock_thread(struct raft_server *server, uint32_t slot)
 {
     if (server != NULL) {
         raft_lock(&server->mailbox->lock);
-        server->mailbox->lanes[lane].closed--;
+        server->mailbox->slots[slot].blocks--;
         raft_unlock(&server->mailbox->lock);
     }
 }
@@ -219,14 +219,14 @@ static void answer_message(void *context, enum raft_reply_status status, raft_in
 {
     struct message *message = context;
     struct raft_server *server = message->mailbox->server;
-    uint32_t lane = message->lane;
+    uint32_t slot = message->slot;
     bool is_refused = is_refusal(message, status);
     if (is_refused) {
-        raft_mailbox_close_lane(server, lane);
+        raft_mailbox_block_thread(server, slot);
     }
     reply_to(message, status, index, result);
     if (is_refused) {
-        raft_mailbox_open_lane(server, lane);
+        raft_mailbox_unblock_thread(server, slot);
     }
 }
 
@@ -240,7 +240,7 @@ static void handle_message(struct message *message, struct raft_node *node)
     case QUERY:
         if (node == NULL || message->is_refused ||
             (message->kind == SUBMIT &&
-             message->number <= message->mailbox->lanes[message->lane].refused)) {
+             message->number <= message->mailbox->slots[message->slot].refused)) {
             reply_to(message, RAFT_REPLY_BUSY, 0, (struct raft_span){0});
         } else if (message->kind == SUBMIT) {
             raft_node_submit(node, command, answer_message, message);
@@ -381,9 +381,9 @@ void raft_mailbox_find_endpoint(struct raft_server *server, raft_id id, char tex
     raft_unlock(&server->mailbox->lock);
 }
 
-uint32_t raft_mailbox_lane(void)
+uint32_t raft_mailbox_thread_slot(void)
 {
-    return raft_hash_word(RAFT_HASH_SEED, (uintptr_t)pthread_self()) % RAFT_MAILBOX_LANES;
+    return raft_hash_word(RAFT_HASH_SEED, (uintptr_t)pthread_self()) % RAFT_MAILBOX_THREAD_SLOTS;
 }
 
 static enum raft_error post_message(struct raft_server *server, const struct message *what,
@@ -405,7 +405,7 @@ static enum raft_error post_message(struct raft_server *server, const struct mes
     }
     *message = *what;
     message->mailbox = mailbox;
-    message->lane = raft_mailbox_lane();
+    message->slot = raft_mailbox_thread_slot();
     message->bytes = command.bytes;
     if (command.bytes > 0) {
         memcpy(message->command, command.data, command.bytes);
@@ -414,7 +414,7 @@ static enum raft_error post_message(struct raft_server *server, const struct mes
     bool is_closed = mailbox->is_closed;
     if (!is_closed) {
         message->number = ++mailbox->newest;
-        message->is_refused = what->kind == SUBMIT && mailbox->lanes[message->lane].closed > 0 &&
+        message->is_refused = what->kind == SUBMIT && mailbox->slots[message->slot].blocks > 0 &&
                               !is_loop(mailbox); /* Its done knows of the refusal. */
         *mailbox->last = message;
         mailbox->last = &message->next;

@@ -13,7 +13,7 @@
 
 struct raft_server_mailbox;
 
-enum { RAFT_MAILBOX_LANES = 32 };
+enum { RAFT_MAILBOX_THREAD_SLOTS = 32 };
 
 struct raft_server_mailbox *raft_mailbox_create(struct raft_server *server);
 
@@ -40,13 +40,12 @@ void raft_mailbox_introduce(struct raft_server_mailbox *mailbox,
 /* From any thread: the address of a node, "" if it is not known. */
 void raft_mailbox_find_endpoint(struct raft_server *server, raft_id id, char text[80]);
 
-/* The lane of the calling thread. */
-uint32_t raft_mailbox_lane(void);
-/* Refuses all commands of a lane as busy until it is opened as often as it was closed: for a
- * program that learns of a refusal later than its done is called. Close it on the loop's thread.
- * NULL is fine. */
-void raft_mailbox_close_lane(struct raft_server *server, uint32_t lane);
-void raft_mailbox_open_lane(struct raft_server *server, uint32_t lane);
+/* A hash of the calling thread, below RAFT_MAILBOX_THREAD_SLOTS. Two threads may share a slot. */
+uint32_t raft_mailbox_thread_slot(void);
+/* Refuses all commands of a thread slot as busy until each block has had its unblock. Call block on
+ * the loop's thread. server may be NULL. */
+void raft_mailbox_block_thread(struct raft_server *server, uint32_t slot);
+void raft_mailbox_unblock_thread(struct raft_server *server, uint32_t slot);
 
 /* Refuses further messages. */
 void raft_mailbox_close(struct raft_server_mailbox *mailbox);

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Detects a copied data folder and separates it from its original. place.h explains how.
+ */
 #include "spec/place.h"
 
 #include <dirent.h>
@@ -16,42 +19,41 @@
 
 enum { PIECE_BYTES = 1 << 30 }; /* sendfile(2) copies at most 2 GiB at a time */
 
-static void name_record(const struct raft_paths *paths, char *path, size_t bytes)
+static void format_record_path(const struct raft_paths *paths, char *path, size_t bytes)
 {
     snprintf(path, bytes, "%.*s/place", PATH_MAX - 16, paths->data);
 }
 
-/* Reads the recorded path, which may have line ends in it; false if there is none. */
+/* Reads the path in data/place, which may contain newlines. False if there is none. */
 static bool read_record(const struct raft_paths *paths, char place[PATH_MAX])
 {
     char path[PATH_MAX];
-    name_record(paths, path, sizeof path);
+    format_record_path(paths, path, sizeof path);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     ssize_t bytes = fd >= 0 ? read(fd, place, PATH_MAX - 1) : -1;
     if (fd >= 0) {
         close(fd);
     }
-    place[bytes > 0 ? bytes - 1 : 0] = 0; /* without the line end after it */
+    place[bytes > 0 ? bytes - 1 : 0] = 0; /* removes the final newline */
     return place[0] == '/';
 }
 
 void raft_place_write(const struct raft_paths *paths)
 {
     char path[PATH_MAX];
-    char fresh[PATH_MAX + 8];
+    char temporary[PATH_MAX + 8];
     char place[PATH_MAX];
     if (read_record(paths, place) && strcmp(place, paths->data) == 0) {
         return;
     }
-    name_record(paths, path, sizeof path);
-    snprintf(fresh, sizeof fresh, "%s.new", path);
-    FILE *file = fopen(fresh, "we");
+    format_record_path(paths, path, sizeof path);
+    snprintf(temporary, sizeof temporary, "%s.new", path);
+    FILE *file = fopen(temporary, "we");
     bool is_written = file != NULL && fprintf(file, "%s\n", paths->data) > 0;
     is_written = file != NULL && fclose(file) == 0 && is_written;
-    if (!is_written ||
-        rename(fresh, path) != 0) { /* The disk may be full. The next start retries. */
+    if (!is_written || rename(temporary, path) != 0) { /* The next start retries. */
         fprintf(stderr, "cannot write %s: %s\n", path, strerror(errno));
-        (void)unlink(fresh); /* it may not be there */
+        (void)unlink(temporary); /* it may not be there */
     }
 }
 
@@ -63,8 +65,8 @@ static bool is_same_folder(const char *one, const char *other)
            first.st_ino == second.st_ino;
 }
 
-/* Does another folder at the recorded path have this cluster? One that this user cannot look into
- * belongs to somebody else, who still has it. */
+/* Is place another folder with the same cluster id? An unreadable folder counts as one: it is
+ * probably the original, owned by another user. */
 static bool is_original_there(const struct raft_paths *paths, uint64_t cluster, const char *place)
 {
     char path[PATH_MAX + 16];
@@ -88,15 +90,15 @@ bool raft_place_is_copy(const struct raft_paths *paths, char original[PATH_MAX])
         original[0] = 0;
         return false;
     }
-    if (!read_record(paths,
-                     original)) { /* Version 0.2 wrote none: the folder had the stored name. */
+    if (!read_record(paths, original)) {
+        /* Version 0.2 wrote no data/place. Its folders are named after their cluster. */
         snprintf(original, PATH_MAX, "%.*s/%s", PATH_MAX - 72, paths->datas, spec.name);
     }
     return is_original_there(paths, spec.cluster, original) ||
            raft_processes_find_twin(paths, spec.cluster, original);
 }
 
-/* Returns the last two names of a path: those of the cluster, and of the folder of all clusters. */
+/* Returns the last two components of a data path, "/CLUSTERS/NAME". */
 static const char *find_tail(const char *path)
 {
     const char *last = strrchr(path, '/');
@@ -104,67 +106,62 @@ static const char *find_tail(const char *path)
     return tail != NULL ? tail : path;
 }
 
-/* The paths of one folder can differ in what is above the folder of all clusters: /home can be a
- * link. That is no other way to the data. */
+/* The recorded path and ours lead to one folder. That counts as a link only if the link is in the
+ * last two components. A link higher up, such as /home to /usr/home, names the same cluster. */
 bool raft_place_is_link(const struct raft_paths *paths, char original[PATH_MAX])
 {
-    char ours[PATH_MAX];
-    char theirs[PATH_MAX];
+    char our_head[PATH_MAX];
+    char its_head[PATH_MAX];
     if (!read_record(paths, original) || !is_same_folder(original, paths->data)) {
         return false;
     }
-    const char *tail = find_tail(paths->data);
-    const char *other = find_tail(original);
-    snprintf(ours, sizeof ours, "%.*s/", (int)(tail - paths->data), paths->data);
-    snprintf(theirs, sizeof theirs, "%.*s/", (int)(other - original), original);
-    return strcmp(tail, other) != 0 || !is_same_folder(ours, theirs);
+    const char *our_tail = find_tail(paths->data);
+    const char *its_tail = find_tail(original);
+    snprintf(our_head, sizeof our_head, "%.*s/", (int)(our_tail - paths->data), paths->data);
+    snprintf(its_head, sizeof its_head, "%.*s/", (int)(its_tail - original), original);
+    return strcmp(our_tail, its_tail) != 0 || !is_same_folder(our_head, its_head);
 }
 
-/* -- leaving the original ------------------------------------------------------------------------
- */
-
-static bool is_node(const char *name)
+/* The folder and the socket of a node begin with its name: n1, n2, .. */
+static bool is_node_file(const char *name)
 {
     return name[0] == 'n' && name[1] >= '0' && name[1] <= '9';
 }
 
-enum raft_error raft_place_leave(const struct raft_paths *paths, struct raft_spec *spec,
-                                 char *message, size_t message_bytes)
+enum raft_error raft_place_detach_copy(const struct raft_paths *paths, struct raft_spec *spec,
+                                       char *message, size_t message_bytes)
 {
-    static const char *const theirs[] = {"running", "ctl", "clients", "key"};
-    DIR *files = opendir(paths->data);
+    static const char *const stale[] = {"running", "ctl", "clients", "key"};
+    DIR *folder = opendir(paths->data);
     const struct dirent *entry;
-    while (files != NULL && (entry = readdir(files)) != NULL) {
-        struct stat about;
-        if (!is_node(entry->d_name) ||
-            fstatat(dirfd(files), entry->d_name, &about, AT_SYMLINK_NOFOLLOW) != 0) {
+    while (folder != NULL && (entry = readdir(folder)) != NULL) {
+        struct stat info;
+        if (!is_node_file(entry->d_name) ||
+            fstatat(dirfd(folder), entry->d_name, &info, AT_SYMLINK_NOFOLLOW) != 0) {
             continue;
         }
-        if (S_ISLNK(about.st_mode)) {
+        if (S_ISLNK(info.st_mode)) {
             snprintf(message, message_bytes,
                      "%s/%.64s is a link to data of the original: copy the folder again with cp "
                      "-rL, which copies what links lead to",
                      paths->data, entry->d_name);
-            closedir(files);
+            closedir(folder);
             return RAFT_BUSY;
         }
-        if (S_ISSOCK(about.st_mode)) {
-            (void)unlinkat(dirfd(files), entry->d_name, 0); /* The node replaces it otherwise. */
+        if (S_ISSOCK(info.st_mode)) {
+            (void)unlinkat(dirfd(folder), entry->d_name, 0); /* The node does this too. */
         }
     }
-    for (size_t i = 0; files != NULL && i < sizeof theirs / sizeof theirs[0]; i++) {
-        (void)unlinkat(dirfd(files), theirs[i], 0); /* It may not be there. */
+    for (size_t i = 0; folder != NULL && i < sizeof stale / sizeof stale[0]; i++) {
+        (void)unlinkat(dirfd(folder), stale[i], 0); /* It may not be there. */
     }
-    if (files != NULL) {
-        closedir(files);
+    if (folder != NULL) {
+        closedir(folder);
     }
     spec->stores = raft_spec_stores(spec);
     spec->cluster = raft_random_system();
     return RAFT_OK;
 }
-
-/* -- hard links ----------------------------------------------------------------------------------
- */
 
 static bool copy_bytes(int from, int to)
 {
@@ -175,20 +172,20 @@ static bool copy_bytes(int from, int to)
     return got == 0 && fsync(to) == 0;
 }
 
-/* Replaces a file by a copy of it. */
-static bool separate_file(const char *path)
+/* Replaces a file by a copy of it. Sets errno on failure. */
+static bool replace_by_copy(const char *path)
 {
-    char fresh[PATH_MAX + 8];
-    struct stat about;
-    snprintf(fresh, sizeof fresh, "%s.new", path);
-    (void)unlink(fresh); /* of an attempt that was interrupted */
+    char temporary[PATH_MAX + 8];
+    struct stat info;
+    snprintf(temporary, sizeof temporary, "%s.new", path);
+    (void)unlink(temporary); /* An interrupted attempt may have left it. */
     int from = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    int to = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
-    bool is_copied = from >= 0 && to >= 0 && fstat(from, &about) == 0 &&
-                     fchown(to, about.st_uid, about.st_gid) == 0 &&
-                     fchmod(to, about.st_mode & 0777) == 0 && copy_bytes(from, to) &&
-                     rename(fresh, path) == 0;
-    int cause = errno;
+    int to = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+    bool is_copied = from >= 0 && to >= 0 && fstat(from, &info) == 0 &&
+                     fchown(to, info.st_uid, info.st_gid) == 0 &&
+                     fchmod(to, info.st_mode & 0777) == 0 && copy_bytes(from, to) &&
+                     rename(temporary, path) == 0;
+    int saved_errno = errno;
     if (from >= 0) {
         close(from);
     }
@@ -196,27 +193,27 @@ static bool separate_file(const char *path)
         close(to);
     }
     if (!is_copied) {
-        (void)unlink(fresh); /* it may not be there */
+        (void)unlink(temporary); /* it may not be there */
     }
-    errno = cause;
+    errno = saved_errno;
     return is_copied;
 }
 
-enum raft_error raft_place_separate(const struct raft_paths *paths, char *message,
-                                    size_t message_bytes)
+enum raft_error raft_place_copy_hard_links(const struct raft_paths *paths, char *message,
+                                           size_t message_bytes)
 {
     char root[PATH_MAX + 2];
-    snprintf(root, sizeof root, "%s/", paths->data); /* It may be a link itself. */
+    snprintf(root, sizeof root, "%s/", paths->data); /* The slash follows a symbolic link. */
     char *roots[] = {root, NULL};
     FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
     enum raft_error error = RAFT_OK;
     for (FTSENT *entry = walk != NULL ? fts_read(walk) : NULL; entry != NULL && error == RAFT_OK;
          entry = fts_read(walk)) {
-        if (entry->fts_info == FTS_D && entry->fts_level == 1 && !is_node(entry->fts_name)) {
-            (void)fts_set(walk, entry, FTS_SKIP); /* The user's own folder. */
+        if (entry->fts_info == FTS_D && entry->fts_level == 1 && !is_node_file(entry->fts_name)) {
+            (void)fts_set(walk, entry, FTS_SKIP); /* raftctl did not make this folder. */
         }
         if (entry->fts_info == FTS_F && entry->fts_statp->st_nlink > 1 &&
-            !separate_file(entry->fts_path)) {
+            !replace_by_copy(entry->fts_path)) {
             error = raft_error_of_errno(errno);
             snprintf(message, message_bytes, "cannot copy %s, which is a hard link: %s",
                      entry->fts_path, strerror(errno));

@@ -160,14 +160,15 @@ static void test_a_copy_gets_another_identity(void **state)
     uint64_t former = spec.cluster;
     for (int i = 0; i < 2; i++) { /* also a copy of a copy */
         uint64_t cluster = spec.cluster;
-        assert_int_equal(raft_place_leave(&paths, &spec, fixture->message, 256), RAFT_OK);
+        assert_int_equal(raft_place_detach_copy(&paths, &spec, fixture->message, 256), RAFT_OK);
         assert_true(spec.cluster != cluster && spec.cluster != former);
         assert_true(raft_spec_stores(&spec) == former);
     }
     run("cd %s/one/data && test ! -e copy/key && test -e course/key", fixture->root);
     run("cd %s/one/data && rm -r copy/n1 && ln -s ../course/n1 copy/n1", fixture->root);
-    assert_int_equal(raft_place_leave(&paths, &spec, fixture->message, sizeof fixture->message),
-                     RAFT_BUSY);
+    assert_int_equal(
+        raft_place_detach_copy(&paths, &spec, fixture->message, sizeof fixture->message),
+        RAFT_BUSY);
     assert_non_null(strstr(fixture->message, "cp -rL"));
 }
 
@@ -177,7 +178,7 @@ static void test_hard_links_are_separated(void **state)
     run("cd %s/one/data && cp -al course copy && mkdir copy/photos && ln copy/key copy/photos/mine",
         fixture->root);
     const struct raft_paths paths = find("copy");
-    assert_int_equal(raft_place_separate(&paths, fixture->message, sizeof fixture->message),
+    assert_int_equal(raft_place_copy_hard_links(&paths, fixture->message, sizeof fixture->message),
                      RAFT_OK);
     run("cd %s/one/data && echo new > copy/n1/data.mdb && grep -qx data course/n1/data.mdb",
         fixture->root);

@@ -36,12 +36,12 @@ static enum raft_error settle(const struct call *call, struct raft_spec *spec, u
                               bool is_copy, struct raft_spec_sockets *sockets, char *message,
                               size_t message_bytes)
 {
-    enum raft_error error = raft_place_separate(&call->paths, message, message_bytes);
+    enum raft_error error = raft_place_copy_hard_links(&call->paths, message, message_bytes);
     if (error == RAFT_OK && (is_copy || (port != 0 && port != raft_spec_base_port(spec)))) {
         error = raft_ports_move(spec, port, sockets, message, message_bytes);
     }
     if (error == RAFT_OK && is_copy) {
-        error = raft_place_leave(&call->paths, spec, message, message_bytes);
+        error = raft_place_detach_copy(&call->paths, spec, message, message_bytes);
     }
     snprintf(spec->name, sizeof spec->name, "%s", call->paths.name);
     return error;
