@@ -16,8 +16,8 @@ const struct command *command_find(const char *name)
     return NULL;
 }
 
-/* Words of docker, docker compose, kubectl, systemctl, redis-cli and etcdctl, and what people call
- * our commands in their own words. */
+/* Synonyms of our commands, also those of docker, docker compose, kubectl, systemctl, redis-cli and
+ * etcdctl. */
 static const struct {
     const char *word;
     const char *command;
@@ -146,7 +146,7 @@ static const char *find_beginning(const char *name)
 static const char *find_nearest(const char *name)
 {
     const char *nearest = NULL;
-    size_t best = strlen(name) > 3 ? 3 : 2; /* at least this many mistakes are too many */
+    size_t best = strlen(name) > 3 ? 3 : 2; /* the least edit distance that is too large */
     for (uint32_t i = 0; i < commands_count; i++) {
         const struct command *command = commands[i];
         if ((command->flags & COMMAND_HIDDEN) != 0) {

@@ -159,7 +159,7 @@ static int choose_default(struct call *call)
     return EXIT_USAGE;
 }
 
-/* docker compose has the options of its commands in front of them; ours stand behind. */
+/* docker compose takes a command's options before the command; raftctl takes them after it. */
 static int explain_global(const struct call *call, int argc, char **argv, const char *message)
 {
     const struct command *command = NULL;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Files that a command typed in the dashboard creates. No shell has read this line, so a path that
- * begins with ~/ is still to be found in the home folder.
+ * Creates files for commands that are typed in the dashboard. No shell has expanded that line, so
+ * ~/ at the beginning of a path is replaced here.
  */
 #ifndef RAFTCTL_NEW_FILE_H
 #define RAFTCTL_NEW_FILE_H

@@ -10,7 +10,7 @@
 #include "base/assert.h"
 #include "base/text.h"
 
-/* What getopt_long is given, made of the rows. */
+/* The tables for getopt_long, built from the option rows. */
 struct getopt_tables {
     char letters[2 * OPTIONS_MAX + 4];
     struct option longs[2 * OPTIONS_MAX + 1];
@@ -155,7 +155,7 @@ bool options_duration(const char *text, uint64_t unit_ms, uint64_t *ms)
         uint64_t ms;
     } units[] = {{"ms", 1}, {"s", 1000}, {"m", 60 * 1000}, {"h", 60 * 60 * 1000}};
     char *end = NULL;
-    /* strtod knows more than we promise: 0x10, 1e3, infinity. */
+    /* strtod also accepts 0x10, 1e3 and infinity, which are refused here. */
     const char *unit = text + strspn(text, "0123456789.");
     if (text[0] < '0' || text[0] > '9') {
         return false;
@@ -318,7 +318,7 @@ static const char *find_nearest(const struct options *options, const char *word)
 {
     char name[32];
     const char *nearest = NULL;
-    size_t best = 3; /* at least this many mistakes are too many */
+    size_t best = 3; /* the least edit distance that is too large */
     snprintf(name, sizeof name, "%.*s", (int)strcspn(word, "="), word);
     for (uint32_t i = 0; i < options->count && strlen(name) > 5; i++) {
         char known[32];

@@ -14,7 +14,7 @@
 
 enum { PROCESSES_MAX = RAFT_NODES_MAX + 1 };
 
-/* Places in the polled list; processes follow. */
+/* Indexes in the poll list; processes follow. */
 enum { WAKE, READER, FIRST_PROCESS };
 
 /* How often to check the reader of standard output where there is no thread. */
@@ -167,7 +167,7 @@ static void close_all(struct watched *watched)
     watched->count = FIRST_PROCESS;
 }
 
-/* Rings for sure: a ring that came too soon after another is tried again a moment later. */
+/* Wakes the waiters. Retries if the table's rate limit has dropped the wake-up. */
 static void ring(struct raft_shm *shm)
 {
     while (!raft_shm_ring(shm)) {

@@ -16,7 +16,7 @@ struct wait_run {
     uint64_t true_since;           /* monotonic ns, 0 = not true now */
     uint64_t died;                 /* by slot: nodes that died unexpectedly */
     raft_id dead;                  /* one that died unexpectedly; 0 = none */
-    uint32_t pids[RAFT_NODES_MAX]; /* by place in the view: live ones of the last look */
+    uint32_t pids[RAFT_NODES_MAX]; /* by index in the view: alive at the last check */
 };
 
 static void follow_events(struct wait_run *run);

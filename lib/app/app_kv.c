@@ -276,7 +276,7 @@ static void start_loading(struct kv *kv, struct raft_span image)
     raft_reader_init(&loading->reader, image);
     raft_app_mark_take(&loading->mark, &loading->reader);
     loading->count = raft_reader_number(&loading->reader, 8);
-    size_t most = loading->reader.left / (LENGTHS_BYTES + 1); /* The count may be a lie. */
+    size_t most = loading->reader.left / (LENGTHS_BYTES + 1); /* The count is untrusted. */
     raft_kv_map_reserve(&loading->map, loading->count < most ? loading->count : most);
     kv->loading = loading;
 }

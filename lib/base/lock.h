@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Locks and unlocks a mutex. Neither fails for one that was made, unless the program has a bug.
+ * Locks and unlocks an initialized mutex. A failure is a bug, and is asserted.
  */
 #ifndef RAFT_BASE_LOCK_H
 #define RAFT_BASE_LOCK_H

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * How long to wait for a reply before a message counts as lost: the usual round trip, and four
- * times what it varies by, as TCP does (RFC 6298). After silence the wait doubles, until the next
- * round trip is known.
+ * The retransmission timeout: the smoothed round trip plus four times its variation, as in TCP (RFC
+ * 6298). It doubles after each timeout, until the next round trip is measured.
  */
 #ifndef RAFT_BASE_PACE_H
 #define RAFT_BASE_PACE_H
@@ -11,8 +10,8 @@
 
 enum {
     RAFT_PACE_FIRST_US = 100 * 1000,          /* while no round trip is known */
-    RAFT_PACE_MIN_US = 20 * 1000,             /* a busy machine needs so long now and then */
-    RAFT_PACE_SILENT_US = 8 * 1000 * 1000,    /* the longest wait after silence */
+    RAFT_PACE_MIN_US = 20 * 1000,             /* a busy machine can delay an answer so long */
+    RAFT_PACE_SILENT_US = 8 * 1000 * 1000,    /* the limit of the doubling */
     RAFT_PACE_TRIP_MAX_US = 120 * 1000 * 1000 /* a longer round trip counts as this one */
 };
 
@@ -24,14 +23,14 @@ struct raft_pace {
 
 void raft_pace_init(struct raft_pace *pace);
 
-/* Takes a round trip, in microseconds. It must be certain which message was answered: one that was
- * sent once, or that the reply names. */
+/* Adds a measured round trip, in microseconds. It must be certain which message was answered: one
+ * that was sent once, or that the reply names. */
 void raft_pace_note(struct raft_pace *pace, uint64_t round_trip);
 
-/* Returns how long an answer takes at most, as a rule, without a lower limit; 0 = unknown. */
+/* Returns the timeout without its lower limit; 0 = unknown. */
 uint32_t raft_pace_longest(const struct raft_pace *pace);
 
-/* Nothing was answered in time. */
+/* Notes a timeout. */
 void raft_pace_slow_down(struct raft_pace *pace);
 
 #endif

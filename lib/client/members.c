@@ -82,8 +82,8 @@ static bool is_listed(const struct raft_place *list, uint32_t count, raft_id id)
     return count > 0;
 }
 
-/* Returns a place for a new node: a free one, or that of a node that is not in the list. The sender
- * keeps its place. RAFT_NODES_MAX: there is none. */
+/* Returns a slot for a new node: a free one, or that of a node that is not in the list, but never
+ * the sender's. RAFT_NODES_MAX: there is none. */
 static uint32_t find_room(const struct raft_client_members *members, uint32_t sender,
                           const struct raft_place *list, uint32_t count)
 {

@@ -65,7 +65,7 @@ static void send_part(void *context, const struct raft_place *to,
     struct raft_datagram_header stamped = *header;
     uint32_t place = raft_client_members_find(&wire->members, to->id);
     if (place == wire->members.count) {
-        return; /* Another node has taken its place. */
+        return; /* The slot belongs to another node now. */
     }
     stamped.cluster = wire->cluster;
     stamped.to = to->id;
@@ -107,7 +107,7 @@ static bool send_bulk(struct raft_client_wire *wire, uint32_t place,
         ASSERT(drop == RAFT_DROP_COUNT); /* The client has checked the size of the command. */
         large.body = raft_datagram_body(datagram);
         wire->is_refused = false;
-        raft_bulk_forget(wire->bulk, to.id); /* An earlier request is no longer of use. */
+        raft_bulk_forget(wire->bulk, to.id); /* Drops what is left of an earlier request. */
         is_sent = raft_bulk_put(wire->bulk, &to, &large) && !wire->is_refused;
     }
     free(buffer);

@@ -29,7 +29,7 @@ struct raft_client_wire {
 
 void raft_client_wire_close(struct raft_client_wire *wire);
 
-/* Sends a packet to the member at this place. Returns false if it certainly did not get it. */
+/* Sends a packet to the member with this index. Returns false if it certainly did not get it. */
 bool raft_client_wire_send(struct raft_client_wire *wire, uint32_t place,
                            const struct raft_packet *packet);
 
@@ -39,7 +39,7 @@ bool raft_client_wire_is_sending(const struct raft_client_wire *wire, uint32_t p
 /* Stops sending large packets. The last reply stays valid. */
 void raft_client_wire_stop_sending(struct raft_client_wire *wire);
 
-/* Reads the next reply of the member at this place; it is valid until the next call. */
+/* Reads the next reply of the member with this index; it is valid until the next call. */
 enum raft_client_received raft_client_wire_read(struct raft_client_wire *wire, uint32_t place,
                                                 struct raft_packet *packet);
 

@@ -8,8 +8,8 @@
  *
  * A client has a number below RAFT_CONTROL_CLIENTS_MAX and one request at a time: its next line is
  * read after the answer was sent. A client that closes its connection does not cancel its request.
- * When all places are taken, a new client gets the place of the one that has been silent longest;
- * a client whose request is being worked on keeps its place.
+ * When all slots are taken, a new client replaces the longest idle one, but never one whose request
+ * is being handled.
  */
 #ifndef RAFT_CONTROL_SERVER_H
 #define RAFT_CONTROL_SERVER_H

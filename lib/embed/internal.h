@@ -21,7 +21,7 @@ struct raftctl_node {
     pthread_t thread;
 };
 
-/* The size of a struct that a program gave, if the program is older; else that of this library. */
+/* The size of a struct from a program: the smaller of the program's and this library's. */
 #define KNOWN_BYTES(given) ((given)->size < sizeof *(given) ? (given)->size : sizeof *(given))
 
 enum raftctl_error raft_embed_translate(enum raft_error error); /* node.c */

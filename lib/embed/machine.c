@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * The app of a program, made of the functions in its configuration.
+ * Adapts the callbacks of struct raftctl_config to the app port (app/app.h).
  *
- * Its digest is one of all results so far, which are the same on every node. It begins each
- * snapshot. An app with its state on disk has none.
+ * The digest is a hash of all results so far, which are the same on every node. It is stored at the
+ * start of each snapshot. An app with its state on disk has no digest.
  *
- * The program writes and reads one small piece in each call. This file repeats the calls until the
- * node's slice is full. An image has no marks between its pieces, so it is the same with and
- * without them.
+ * A callback writes or reads one small piece of a snapshot. This file repeats the call until
+ * bytes_max is reached. Pieces have no separators, so the image is the same without pieces.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -17,19 +16,19 @@
 #include "base/hash.h"
 #include "embed/internal.h"
 
-enum { DIGEST_BYTES = 8, CALL_BYTES = 64 /* a call counts like so many bytes of a slice */ };
+enum { DIGEST_BYTES = 8, CALL_BYTES = 64 /* added to the work for each call */ };
 
 struct machine {
     struct raft_app app;  /* first */
     struct machine *self; /* for functions that get a const app */
     struct raftctl_config config;
     uint64_t digest;
-    uint64_t frozen;   /* the digest when the snapshot began */
-    bool is_beginning; /* the snapshot has no piece yet */
-    bool is_malformed; /* load_piece has refused the last image */
+    uint64_t frozen;     /* the digest when the snapshot began */
+    bool is_first_piece; /* the snapshot has no piece yet */
+    bool is_malformed;   /* load_piece has refused the last image */
 };
 
-/* A result in the node's buffer, or a snapshot. */
+/* The target of raftctl_write: a result buffer or a snapshot. */
 struct raftctl_output {
     uint8_t *buffer;
     size_t bytes;
@@ -82,7 +81,7 @@ static bool freeze(struct raft_app *app)
 {
     struct machine *machine = (struct machine *)app;
     machine->frozen = machine->digest;
-    machine->is_beginning = true;
+    machine->is_first_piece = true;
     if (machine->config.freeze != NULL) {
         machine->config.freeze(machine->config.context);
     }
@@ -95,8 +94,8 @@ static bool write_snapshot(const struct raft_app *app, uint64_t *cursor, size_t 
     struct machine *machine = ((const struct machine *)app)->self;
     const struct raftctl_config *config = &machine->config;
     struct raftctl_output output = {.sink = sink};
-    if (machine->is_beginning) {
-        machine->is_beginning = false;
+    if (machine->is_first_piece) {
+        machine->is_first_piece = false;
         raft_app_put_number(sink, machine->frozen, DIGEST_BYTES);
     }
     if (config->snapshot_piece == NULL) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * What a node knows of itself and of the members, and changes of the members.
+ * The status of an embedded node, its list of members, and raftctl_add and raftctl_remove.
  */
 #include <stdio.h>
 #include <string.h>
@@ -13,7 +13,7 @@
 #include "server/mailbox.h"
 #include "server/users.h"
 
-/* Callbacks that raftctl_close calls find no server: then all is 0. */
+/* The server is NULL in callbacks that raftctl_close calls: then all fields are 0. */
 static struct raft_shm_node read_record(const struct raftctl_node *node)
 {
     struct raft_shm_node record = {0};
@@ -75,10 +75,10 @@ size_t raftctl_members(struct raftctl_node *node, char *text, size_t bytes)
     return length;
 }
 
-/* A change waits for its commit for ELECTIONS election timeouts, and at least PATIENCE_MS. */
-enum { ELECTIONS = 10, PATIENCE_MS = 5000, PAUSE_MS = 5 };
+/* A change waits for its commit for ELECTIONS election timeouts, and at least WAIT_MS_MIN. */
+enum { ELECTIONS = 10, WAIT_MS_MIN = 5000, PAUSE_MS = 5 };
 
-/* A change, for which the loop does one step at a time. */
+/* A change of the members. The calling thread posts one step at a time to the node's loop. */
 struct change {
     pthread_mutex_t lock;
     pthread_cond_t stepped;
@@ -87,10 +87,10 @@ struct change {
     uint64_t began;                 /* raft_clock_ms() */
     struct raft_server *server;
     uint32_t election_ms;
-    bool has_looked;  /* at the member that has the same address .. */
-    raft_time heard;  /* .. and this was its last reply */
-    bool is_taken;    /* it is in the log .. */
-    raft_index index; /* .. here; 0 = by an earlier call */
+    bool has_heard;   /* heard is valid */
+    raft_time heard;  /* the last reply of another member with the same address */
+    bool is_appended; /* the change is in the log */
+    raft_index index; /* of its entry; 0 = an earlier call appended it */
     raft_term term;
     bool is_open;             /* another step is needed */
     enum raftctl_error error; /* the answer, if no other step follows */
@@ -128,7 +128,7 @@ static bool is_known(const struct raft_node *node, const struct raft_member_plac
     return false;
 }
 
-/* Whether the configuration in force is as the change wants it. */
+/* Whether the current configuration already contains the change. */
 static bool is_reached(const struct raft_node *node, const struct raft_status *status,
                        const struct raft_member_place *place)
 {
@@ -151,7 +151,7 @@ static raft_id find_owner(const struct change *change, const struct raft_config 
     return 0;
 }
 
-/* The address of another member is free once that has been silent for an election timeout. */
+/* Whether the address is free. It is if its owner has been silent for an election timeout. */
 static bool await_address(struct change *change, const struct raft_node *node,
                           const struct raft_status *status)
 {
@@ -164,9 +164,9 @@ static bool await_address(struct change *change, const struct raft_node *node,
     uint32_t count = raft_node_peers(node, peers);
     for (uint32_t i = 0; i < count; i++) {
         if (peers[i].id == owner) {
-            answers = change->has_looked && peers[i].heard > change->heard;
+            answers = change->has_heard && peers[i].heard > change->heard;
             change->heard = peers[i].heard;
-            change->has_looked = true;
+            change->has_heard = true;
         }
     }
     change->error = answers ? RAFTCTL_INVALID : RAFTCTL_BUSY;
@@ -189,7 +189,7 @@ static void request_change(struct change *change, struct raft_node *node,
     uint32_t flags = raft_config_flags(&target, place->id);
     flags = flags != 0 ? flags : RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING;
     if (adds && is_reached(node, status, place)) {
-        change->is_taken = true;
+        change->is_appended = true;
         return;
     }
     if (adds && !await_address(change, node, status)) {
@@ -201,9 +201,9 @@ static void request_change(struct change *change, struct raft_node *node,
     }
     enum raft_refusal refusal = raft_node_request_change(node, &request, &change->index);
     change->term = status->term;
-    change->is_taken = refusal == RAFT_REFUSAL_NONE;
+    change->is_appended = refusal == RAFT_REFUSAL_NONE;
     change->is_open = refusal == RAFT_REFUSAL_NOT_HEARD_YET;
-    /* The last voter can go when a node that joins has got all data. */
+    /* The last voter can be removed later, when a joining node has caught up. */
     bool is_early = refusal == RAFT_REFUSAL_NO_VOTER && target.count > 0;
     change->error = is_early ? RAFTCTL_BUSY : translate_refusal(refusal);
 }
@@ -223,13 +223,13 @@ static void step_change(void *context, struct raft_node *node)
     struct raft_node_status status;
     change->is_open = false;
     if (node == NULL) { /* The loop has ended. */
-        change->error = change->is_taken ? RAFTCTL_UNKNOWN : RAFTCTL_CLOSED;
+        change->error = change->is_appended ? RAFTCTL_UNKNOWN : RAFTCTL_CLOSED;
     } else {
         raft_node_status(node, &status);
-        if (!change->is_taken) {
+        if (!change->is_appended) {
             request_change(change, node, &status.core);
         }
-        if (change->is_taken) {
+        if (change->is_appended) {
             raft_node_status(node, &status); /* The request has changed it. */
             change->is_open = !is_committed(change, node, &status.core);
             change->error = change->is_open ? RAFTCTL_UNKNOWN : RAFTCTL_OK;
@@ -241,14 +241,14 @@ static void step_change(void *context, struct raft_node *node)
     ASSERT(failed == 0);
 }
 
-/* Waits for one step, and pauses if another one is needed: a reply of a peer wakes no caller. */
+/* Runs one step on the loop. Pauses if another one is needed: the caller polls for progress. */
 static void await_step(struct raft_server *server, struct change *change)
 {
     change->has_stepped = false;
     enum raft_error error = raft_server_post(server, step_change, change);
     if (error != RAFT_OK) {
         change->is_open = false;
-        change->error = change->is_taken ? RAFTCTL_UNKNOWN : raft_embed_translate(error);
+        change->error = change->is_appended ? RAFTCTL_UNKNOWN : raft_embed_translate(error);
         return;
     }
     int failed = pthread_mutex_lock(&change->lock);
@@ -275,8 +275,8 @@ static enum raftctl_error change_and_wait(struct raftctl_node *node,
     if (change.election_ms == 0) {
         change.election_ms = (uint32_t)(raft_server_defaults().election_timeout / 1000);
     }
-    uint64_t patience_ms = (uint64_t)ELECTIONS * node->config.election_ms;
-    patience_ms = patience_ms > PATIENCE_MS ? patience_ms : PATIENCE_MS;
+    uint64_t limit_ms = (uint64_t)ELECTIONS * node->config.election_ms;
+    limit_ms = limit_ms > WAIT_MS_MIN ? limit_ms : WAIT_MS_MIN;
     if (pthread_equal(node->thread, pthread_self()) != 0) {
         return RAFTCTL_INVALID;
     }
@@ -284,7 +284,7 @@ static enum raftctl_error change_and_wait(struct raftctl_node *node,
     raft_users_begin(server);
     do {
         await_step(server, &change);
-    } while (change.is_open && raft_clock_ms() - change.began < patience_ms);
+    } while (change.is_open && raft_clock_ms() - change.began < limit_ms);
     raft_users_end(server);
     int failed = pthread_cond_destroy(&change.stepped);
     ASSERT(failed == 0);

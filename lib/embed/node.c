@@ -68,7 +68,7 @@ typedef enum raft_error (*call_function)(struct raft_server *server, struct raft
                                          const struct raft_server_wait *wait,
                                          struct raft_server_reply *reply);
 
-/* What did not run for want of a leader is sent again when there is one. */
+/* Retries a command that was refused because there was no leader. */
 static enum raftctl_error call_again(struct raft_server *server, call_function send,
                                      struct raft_span command, struct raft_server_wait *wait,
                                      size_t *bytes)

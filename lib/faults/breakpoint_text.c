@@ -276,12 +276,9 @@ static bool read_value(enum kind kind, const char *word, uint64_t *value,
     return false;
 }
 
-/* -- words ---------------------------------------------------------------------------------------
- */
+/* -- words --------------------------------------------------------------------------------------*/
 
-/* Moves *at to one of `ends` and copies the text before it. A word that is cut is none that we
- * know.
- */
+/* Moves *at to one of `ends` and copies the text before it. A truncated word matches no name. */
 static void take_word(const char **at, const char *ends, char word[WORD_BYTES])
 {
     size_t bytes = strcspn(*at, ends);
@@ -305,7 +302,7 @@ static bool refuse_word(const struct words *words, const char *word,
     char all[320] = "";
     const char *nearest = NULL;
     const char *lookalike = raft_text_find_lookalike(word);
-    size_t best = strlen(word) > 3 ? 3 : 2; /* So many mistakes are too many. */
+    size_t best = strlen(word) > 3 ? 3 : 2; /* the least edit distance that is too large */
     size_t used = 0;
     for (uint32_t value = 0; value < words->end; value++) {
         const char *name = words->name(value);

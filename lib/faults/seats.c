@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * What a fault means for the nodes of the moment: they get slots and leave them while it lasts.
+ * Applies a fault to the current nodes: nodes can be added and removed while it lasts.
  */
 #include <stdio.h>
 #include <string.h>
@@ -75,7 +75,7 @@ void raft_fault_sides(const struct raft_fault *fault, const raft_id ids[RAFT_NOD
     }
 }
 
-/* Does the place of a node among the others decide its links? */
+/* Do a node's links depend on its position among the others? */
 static bool is_order(const struct raft_fault *fault, enum raft_partition *kind)
 {
     return raft_partition_parse(fault->kind, kind) &&
@@ -115,7 +115,7 @@ static void take_seat(struct raft_fault *fault, uint32_t slot, bool is_taken)
     fault->row[slot] = is_taken ? fault->row[RAFT_FAULT_LATER] & ~BIT(slot) : 0;
 }
 
-/* Writes the target anew: it named the nodes of the former moment. */
+/* Rewrites the target text, which named the former nodes. */
 static void renew_target(struct raft_fault *fault, bool names_sides, const raft_id *ids)
 {
     char begin[RAFT_FAULT_KIND + sizeof "partition  "];

@@ -65,13 +65,13 @@ static void load(struct filter *filter, size_t field)
     add(filter, BPF_LD | BPF_W | BPF_ABS, (uint32_t)field, 0, 0);
 }
 
-/* Loads the lower half of an argument. */
+/* Loads the lower 32 bits of an argument. */
 static void load_argument(struct filter *filter, int argument)
 {
     load(filter, offsetof(struct seccomp_data, args) + sizeof(uint64_t) * (size_t)argument);
 }
 
-static void answer(struct filter *filter, uint32_t action)
+static void add_return(struct filter *filter, uint32_t action)
 {
     add(filter, BPF_RET | BPF_K, action, 0, 0);
 }
@@ -79,10 +79,10 @@ static void answer(struct filter *filter, uint32_t action)
 static void allow_if(struct filter *filter, int condition, uint32_t value)
 {
     add(filter, BPF_JMP | condition | BPF_K, value, 0, 1);
-    answer(filter, SECCOMP_RET_ALLOW);
+    add_return(filter, SECCOMP_RET_ALLOW);
 }
 
-/* Lets calls pass that need no answer of the tracer. */
+/* Allows the uses of a call that need no tracer, such as waits without a timeout. */
 static void add_exceptions(struct filter *filter, const struct raft_calls *call)
 {
     static const int waits[] = {FUTEX_WAIT, FUTEX_WAIT_BITSET, FUTEX_WAIT_REQUEUE_PI, FUTEX_LOCK_PI,
@@ -102,14 +102,14 @@ static void add_exceptions(struct filter *filter, const struct raft_calls *call)
         for (int i = 0; i < WAITS; i++) {
             add(filter, BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)waits[i], WAITS - i, 0);
         }
-        answer(filter, SECCOMP_RET_ALLOW);
+        add_return(filter, SECCOMP_RET_ALLOW);
     }
     if (call->kind != RAFT_CALLS_READ) {
         load_argument(filter, call->timeout);
-        allow_if(filter, BPF_JEQ, 0); /* No pointer has 32 zero bits at its end in practice. */
+        allow_if(filter, BPF_JEQ, 0); /* NULL; other pointers rarely end in 32 zero bits */
     }
     if (call->kind == RAFT_CALLS_MS) {
-        allow_if(filter, BPF_JSET, UINT32_C(1) << 31); /* It waits without a timeout. */
+        allow_if(filter, BPF_JSET, UINT32_C(1) << 31); /* negative: no timeout */
     }
 }
 
@@ -118,19 +118,19 @@ bool raft_calls_filter(void)
     struct filter filter = {.count = 0};
     load(&filter, offsetof(struct seccomp_data, arch));
     add(&filter, BPF_JMP | BPF_JEQ | BPF_K, AUDIT_ARCH_X86_64, 1, 0);
-    answer(&filter, SECCOMP_RET_ALLOW);
+    add_return(&filter, SECCOMP_RET_ALLOW);
     load(&filter, offsetof(struct seccomp_data, nr));
-    /* Its timeouts would pass by the tracer. Programs have another way if it does not exist. */
+    /* Timeouts of io_uring would bypass the tracer. On ENOSYS programs use other calls. */
     add(&filter, BPF_JMP | BPF_JEQ | BPF_K, SYS_io_uring_setup, 0, 1);
-    answer(&filter, SECCOMP_RET_ERRNO | ENOSYS);
+    add_return(&filter, SECCOMP_RET_ERRNO | ENOSYS);
     for (int i = 0; i < CALLS; i++) {
         unsigned short test = filter.count;
         add(&filter, BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)calls[i].number, 0, 0);
         add_exceptions(&filter, &calls[i]);
-        answer(&filter, SECCOMP_RET_TRACE);
+        add_return(&filter, SECCOMP_RET_TRACE);
         filter.lines[test].jf = (uint8_t)(filter.count - test - 1);
     }
-    answer(&filter, SECCOMP_RET_ALLOW);
+    add_return(&filter, SECCOMP_RET_ALLOW);
     struct sock_fprog program = {.len = filter.count, .filter = filter.lines};
     return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
            syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, 0, &program) == 0;

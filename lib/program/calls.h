@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The system calls that read a clock or wait with a timeout, and the seccomp filter that makes the
- * kernel ask the tracer about them.
+ * The system calls that read a clock or wait with a timeout, and the seccomp filter that stops a
+ * traced program at them.
  */
 #ifndef RAFT_PROGRAM_CALLS_H
 #define RAFT_PROGRAM_CALLS_H

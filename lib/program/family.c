@@ -23,7 +23,7 @@ bool raft_family_read(const char *path, char *text, size_t bytes)
     return got > 0;
 }
 
-/* Takes a pid from a list in which each ends with a space; 0: there is no other one. */
+/* Takes the next pid from a list in which a space follows each; 0 = the end. */
 static pid_t next_pid(char **list)
 {
     pid_t pid = (pid_t)strtol(*list, list, 10);
@@ -51,7 +51,7 @@ void raft_family_kill(pid_t leader)
     }
 }
 
-/* The processes that are still to be looked at. */
+/* The processes that are still to be visited. */
 struct search {
     pid_t pids[PROCESSES_MAX];
     int count;
@@ -65,7 +65,7 @@ static uint64_t read_field(const char *status, const char *name)
     return line == NULL ? 0 : strtoull(line + strlen(name), NULL, 10);
 }
 
-static bool look_at_thread(struct search *search, pid_t pid, const char *thread)
+static bool visit_thread(struct search *search, pid_t pid, const char *thread)
 {
     char path[300];
     char text[STATUS_BYTES];
@@ -100,7 +100,7 @@ bool raft_family_sleeps(pid_t pid, uint64_t *work)
         snprintf(path, sizeof path, "/proc/%d/task", pid);
         DIR *threads = opendir(path);
         while (sleeps && threads != NULL && (thread = readdir(threads)) != NULL) {
-            sleeps = thread->d_name[0] == '.' || look_at_thread(&search, pid, thread->d_name);
+            sleeps = thread->d_name[0] == '.' || visit_thread(&search, pid, thread->d_name);
         }
         if (threads != NULL) {
             closedir(threads);

@@ -20,8 +20,8 @@ static uint64_t read_word(const struct raft_tracee *thread, uintptr_t from)
     return word;
 }
 
-/* Finds the address of the vDSO on the stack of a new program: the number of arguments, these, the
- * environment, and pairs of words. Returns where its pair is, or 0. */
+/* Finds the vDSO in the auxiliary vector, which follows argc, argv and the environment on the stack
+ * of a new program. Returns the address of its entry, or 0. */
 static uintptr_t find_vdso(struct raft_tracee *thread, uintptr_t stack)
 {
     uintptr_t at = stack + WORD * (read_word(thread, stack) + 2);
@@ -38,8 +38,8 @@ static uintptr_t find_vdso(struct raft_tracee *thread, uintptr_t stack)
     return 0;
 }
 
-/* Has the program make room for us: code, and after it data that it may write. */
-static uintptr_t make_room(struct raft_tracee *thread, uintptr_t entry, size_t bytes)
+/* Makes the traced program map memory for our code and, behind it, writable data. */
+static uintptr_t map_memory(struct raft_tracee *thread, uintptr_t entry, size_t bytes)
 {
     const unsigned long long map[] = {
         0, bytes, PROT_READ | PROT_EXEC, MAP_PRIVATE | MAP_ANONYMOUS, (unsigned long long)-1, 0};
@@ -47,9 +47,9 @@ static uintptr_t make_room(struct raft_tracee *thread, uintptr_t entry, size_t b
     if (!raft_tracee_read(thread, entry, &first, sizeof first)) {
         return 0;
     }
-    uint64_t lent = first; /* For one call its first instruction is ours. */
-    memcpy(&lent, call_instruction, sizeof call_instruction);
-    raft_tracee_force(thread, entry, &lent, sizeof lent);
+    uint64_t patched = first; /* The entry point is a syscall instruction during one call. */
+    memcpy(&patched, call_instruction, sizeof call_instruction);
+    raft_tracee_force(thread, entry, &patched, sizeof patched);
     long page = raft_tracee_call(thread, entry, SYS_mmap, map);
     raft_tracee_force(thread, entry, &first, sizeof first);
     if (page >= -ERRNO_MAX && page <= 0) {
@@ -64,7 +64,7 @@ static uintptr_t make_room(struct raft_tracee *thread, uintptr_t entry, size_t b
                                                                                    : 0;
 }
 
-/* The table of symbols of the vDSO. Ours is the same as that of the program. */
+/* The symbol table of the vDSO. The traced program has the same vDSO as this process. */
 struct symbols {
     const char *image;
     const Elf64_Sym *first;
@@ -94,9 +94,9 @@ static bool find_symbols(struct symbols *symbols)
     return symbols->first != NULL && symbols->names != NULL;
 }
 
-/* Turns a symbol to our code. Returns false if it cannot be changed. */
-static bool turn(const struct raft_tracee *thread, const struct symbols *symbols,
-                 const Elf64_Sym *symbol, size_t function)
+/* Redirects a symbol to our code. Returns false if it cannot be changed. */
+static bool redirect(const struct raft_tracee *thread, const struct symbols *symbols,
+                     const Elf64_Sym *symbol, size_t function)
 {
     uintptr_t code = thread->page + RAFT_INSIDE_CODE + function;
     uint64_t value = code - thread->vdso;
@@ -104,26 +104,26 @@ static bool turn(const struct raft_tracee *thread, const struct symbols *symbols
     return raft_tracee_force(thread, at, &value, sizeof value) && read_word(thread, at) == value;
 }
 
-/* Turns all functions that read a clock to our code. *kernel gets the original one. */
-static bool turn_all(const struct raft_tracee *thread, const struct raft_inside_code *code,
-                     uint64_t *kernel)
+/* Redirects all functions that read a clock. *kernel gets the original clock_gettime. */
+static bool redirect_all(const struct raft_tracee *thread, const struct raft_inside_code *code,
+                         uint64_t *kernel)
 {
     struct symbols symbols = {.first = NULL};
-    bool is_turned = thread->vdso != 0 && find_symbols(&symbols);
+    bool is_redirected = thread->vdso != 0 && find_symbols(&symbols);
     for (const Elf64_Sym *symbol = symbols.first;
-         is_turned && (const char *)(symbol + 1) <= symbols.names; symbol++) {
+         is_redirected && (const char *)(symbol + 1) <= symbols.names; symbol++) {
         const char *name = symbols.names + symbol->st_name;
         name += strncmp(name, "__vdso_", 7) == 0 ? 7 : 0;
         if (strcmp(name, "clock_gettime") == 0) {
             *kernel = thread->vdso + symbol->st_value;
-            is_turned = turn(thread, &symbols, symbol, code->clock_gettime);
+            is_redirected = redirect(thread, &symbols, symbol, code->clock_gettime);
         } else if (strcmp(name, "gettimeofday") == 0) {
-            is_turned = turn(thread, &symbols, symbol, code->gettimeofday);
+            is_redirected = redirect(thread, &symbols, symbol, code->gettimeofday);
         } else if (strcmp(name, "time") == 0) {
-            is_turned = turn(thread, &symbols, symbol, code->time);
+            is_redirected = redirect(thread, &symbols, symbol, code->time);
         }
     }
-    return is_turned && *kernel != 0;
+    return is_redirected && *kernel != 0;
 }
 
 void raft_inject(struct raft_tracee *thread, const struct raft_inside *clock, size_t timeouts)
@@ -142,15 +142,15 @@ void raft_inject(struct raft_tracee *thread, const struct raft_inside *clock, si
         return;
     }
     uintptr_t vdso = find_vdso(thread, registers.rsp);
-    thread->page = make_room(thread, registers.rip,
-                             RAFT_INSIDE_TIMEOUTS + timeouts * RAFT_INSIDE_TIMEOUT_BYTES);
+    thread->page = map_memory(thread, registers.rip,
+                              RAFT_INSIDE_TIMEOUTS + timeouts * RAFT_INSIDE_TIMEOUT_BYTES);
     if (thread->page == 0) {
         return;
     }
     raft_tracee_force(thread, thread->page + RAFT_INSIDE_CODE, code.bytes, code.size);
     own.kernel = 0;
-    if (!turn_all(thread, &code, &own.kernel) && vdso != 0) {
-        /* Without a vDSO the program makes a system call for each look at the clock. */
+    if (!redirect_all(thread, &code, &own.kernel) && vdso != 0) {
+        /* Hides the vDSO: the program then reads the clock with system calls, which are traced. */
         raft_tracee_write(thread, vdso, &ignore, sizeof ignore);
     }
     raft_tracee_write(thread, thread->page + RAFT_INSIDE_CLOCK, &own, sizeof own);

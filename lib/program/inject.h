@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Puts our code and the clock into a program that has just been loaded, and turns the functions of
- * its vDSO to them.
+ * Copies our clock code into a program that has just been loaded, and redirects its vDSO there.
  */
 #ifndef RAFT_PROGRAM_INJECT_H
 #define RAFT_PROGRAM_INJECT_H
@@ -11,7 +10,7 @@
 
 #ifdef __x86_64__
 
-/* thread stands in execve(). A program of another kind, such as a 32-bit one, keeps real time. */
+/* thread is stopped in execve(). Other kinds of program, such as 32-bit ones, keep real time. */
 void raft_inject(struct raft_tracee *thread, const struct raft_inside *clock, size_t timeouts);
 
 #endif

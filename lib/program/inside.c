@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The functions of the section `inside` are copied into another program. They call nothing, have no
- * data, and are compiled without sanitizers and the like: see CMakeLists.txt.
+ * The clock functions that replace those of the vDSO in a traced program (inject.c copies them).
+ * They call nothing, have no data, and are compiled without sanitizers: see CMakeLists.txt.
  */
 #include "program/inside.h"
 
@@ -21,12 +21,12 @@ extern const char __stop_inside[] __attribute__((visibility("hidden")));
 
 typedef long clock_function(int id, struct timespec *time);
 
-PART long ask_kernel(long id, struct timespec *time)
+PART long call_kernel(long id, struct timespec *time)
 {
     long result;
     long mark = RAFT_INSIDE_MARK;
     *time = (struct timespec){.tv_sec = 0};      /* if it fails */
-    __asm__ volatile("syscall; xor %%edx, %%edx" /* leaves no mark in the register */
+    __asm__ volatile("syscall; xor %%edx, %%edx" /* clears the mark for later calls */
                      : "=a"(result), "+d"(mark)
                      : "0"(SYS_clock_gettime), "D"(id), "S"(time)
                      : "rcx", "r11", "memory");
@@ -36,7 +36,7 @@ PART long ask_kernel(long id, struct timespec *time)
 PART long read_real(const struct raft_inside *clock, int id, struct timespec *time)
 {
     clock_function *kernel = (clock_function *)(uintptr_t)clock->kernel;
-    return kernel != NULL ? kernel(id, time) : ask_kernel(id, time);
+    return kernel != NULL ? kernel(id, time) : call_kernel(id, time);
 }
 
 PART long read_clock(int id, struct timespec *time)

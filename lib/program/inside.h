@@ -25,8 +25,8 @@ enum {
     RAFT_INSIDE_MARK = 0x52414654
 };
 
-/* The tracer writes from begin to end, and the program reads end first and begin last: so it sees
- * whether both had the same clock. */
+/* A sequence lock: the tracer writes from begin to end, and the program reads end first and begin
+ * last. If both are equal, it has read one consistent clock. */
 struct raft_inside {
     uint64_t begin;
     uint64_t real; /* as in struct raft_program_time */
@@ -41,8 +41,7 @@ struct raft_inside {
 /* Q32.32 times nanoseconds needs more than 64 bits within minutes. */
 __extension__ typedef unsigned __int128 raft_inside_wide;
 
-/* CLOCK_MONOTONIC begins with a day: programs subtract from it, as a machine has run for some time.
- */
+/* CLOCK_MONOTONIC starts at one day, because programs subtract from it. */
 #define RAFT_INSIDE_UPTIME UINT64_C(86400000000000)
 
 /* What the program's clock shows at a real time. */
@@ -53,8 +52,8 @@ static inline uint64_t raft_inside_shown(const struct raft_inside *clock, uint64
     return shown > clock->least ? shown : clock->least;
 }
 
-/* What one of the kernel's clocks is ahead of the program's clock. False: it counts processor time
- * or is unknown, so it is left alone. */
+/* Gives the offset of one of the kernel's clocks from the program's clock. False: that clock counts
+ * processor time or is unknown, so it is not controlled. */
 static inline bool raft_inside_ahead(const struct raft_inside *clock, int id, uint64_t *ahead)
 {
     bool is_date = id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE ||

@@ -20,7 +20,7 @@
 enum { FAILURE_FD = 3, FIRST_FREE_FD = 10 };
 
 enum {
-    EVENTS_MAX = 64, /* then a request gets its turn */
+    EVENTS_MAX = 64, /* then pending requests are handled */
     STOP_MS = 1000,  /* A thread at a slow disk stops later, and gets the clock then. */
     STOP_STEP_NS = 10000000
 };
@@ -29,11 +29,11 @@ struct keeper {
     int socket;
     pid_t program;
     struct raft_tracer *tracer; /* NULL: the program has real time */
-    sigset_t signals;           /* SIGCHLD and SIGIO, which tells of a request */
+    sigset_t signals;           /* SIGCHLD, and SIGIO for a request */
 };
 
 /* In the child: reports why the program cannot run. */
-_Noreturn static void give_up(int failure, enum raft_keeper_step step)
+_Noreturn static void exit_with_failure(int failure, enum raft_keeper_step step)
 {
     struct raft_keeper_failure why = {.step = step, .number = errno};
     ssize_t written = write(failure, &why, sizeof why);
@@ -48,12 +48,12 @@ static void place_descriptors(const struct raft_program_options *options, int fa
     for (int i = 0; i < 4; i++) {
         moved[i] = fcntl(given[i], F_DUPFD, FIRST_FREE_FD);
         if (moved[i] < 0) {
-            give_up(failure, RAFT_KEEPER_SETUP);
+            exit_with_failure(failure, RAFT_KEEPER_SETUP);
         }
     }
     for (int i = 0; i < 4; i++) {
         if (dup3(moved[i], i, i == FAILURE_FD ? O_CLOEXEC : 0) < 0) {
-            give_up(moved[FAILURE_FD], RAFT_KEEPER_SETUP);
+            exit_with_failure(moved[FAILURE_FD], RAFT_KEEPER_SETUP);
         }
     }
     raft_process_close(FAILURE_FD + 1, INT_MAX);
@@ -69,9 +69,9 @@ static void reset_signals(void)
     sigprocmask(SIG_SETMASK, &none, NULL);
 }
 
-/* go: can be read when the program is traced. */
-_Noreturn static void become(const struct raft_program_options *options, int failure, int go,
-                             pid_t keeper)
+/* In the child: runs the program. go becomes readable when the tracer is attached. */
+_Noreturn static void exec_program(const struct raft_program_options *options, int failure, int go,
+                                   pid_t keeper)
 {
     char c;
     setsid();
@@ -81,14 +81,14 @@ _Noreturn static void become(const struct raft_program_options *options, int fai
     }
     place_descriptors(options, failure);
     if (chdir(options->folder) != 0) {
-        give_up(FAILURE_FD, RAFT_KEEPER_FOLDER);
+        exit_with_failure(FAILURE_FD, RAFT_KEEPER_FOLDER);
     }
     reset_signals();
     if (options->has_clock && !raft_calls_filter()) {
-        give_up(FAILURE_FD, RAFT_KEEPER_FILTER);
+        exit_with_failure(FAILURE_FD, RAFT_KEEPER_FILTER);
     }
     execvpe(options->argv[0], options->argv, options->environment);
-    give_up(FAILURE_FD, RAFT_KEEPER_EXEC);
+    exit_with_failure(FAILURE_FD, RAFT_KEEPER_EXEC);
 }
 
 /* Starts the program. In case of a failure, nothing is left of it. */
@@ -97,32 +97,32 @@ static void start(struct keeper *keeper, const struct raft_program_options *opti
     int go[2];
     pid_t self = getpid();
     if (pipe2(go, O_CLOEXEC) != 0 || (keeper->program = fork()) < 0) {
-        give_up(failure, RAFT_KEEPER_SETUP);
+        exit_with_failure(failure, RAFT_KEEPER_SETUP);
     }
     if (keeper->program == 0) {
         close(go[1]);
-        become(options, failure, go[0], self);
+        exec_program(options, failure, go[0], self);
     }
     if (options->has_clock) {
         keeper->tracer = raft_tracer_begin(keeper->program, &options->time, options->date);
         if (keeper->tracer == NULL) {
-            give_up(failure, RAFT_KEEPER_TRACE);
+            exit_with_failure(failure, RAFT_KEEPER_TRACE);
         }
     }
     if (write(go[1], "", 1) != 1) {
-        give_up(failure, RAFT_KEEPER_SETUP);
+        exit_with_failure(failure, RAFT_KEEPER_SETUP);
     }
 }
 
-static void say(const struct keeper *keeper, enum raft_keeper_event event, int value)
+static void send_event(const struct keeper *keeper, enum raft_keeper_event event, int value)
 {
-    struct raft_keeper_word word = {.event = event, .value = value};
-    (void)send(keeper->socket, &word, sizeof word, MSG_NOSIGNAL); /* There may be no reader. */
+    struct raft_keeper_word message = {.event = event, .value = value};
+    (void)send(keeper->socket, &message, sizeof message, MSG_NOSIGNAL); /* It may be closed. */
 }
 
-/* Looks at what has happened to the program's processes. Returns how much it was; -1: the program
- * has ended. */
-static int look(const struct keeper *keeper, int *ended)
+/* Handles the wait statuses of the program's processes. Returns their number; -1: the program has
+ * ended. */
+static int reap_events(const struct keeper *keeper, int *ended)
 {
     int events = 0;
     int status;
@@ -147,7 +147,7 @@ static bool set_time(const struct keeper *keeper, const struct raft_program_time
     uint64_t end = raft_clock_ms() + STOP_MS;
     raft_tracer_stop(keeper->tracer);
     while (!raft_tracer_has_stopped(keeper->tracer) && raft_clock_ms() < end) {
-        int events = look(keeper, ended);
+        int events = reap_events(keeper, ended);
         if (events < 0) {
             return false;
         }
@@ -159,7 +159,7 @@ static bool set_time(const struct keeper *keeper, const struct raft_program_time
     return true;
 }
 
-/* Returns false if nobody has the other end of the socket, or the program has ended. */
+/* Returns false if the other end of the socket is closed, or the program has ended. */
 static bool take_requests(const struct keeper *keeper, int *ended)
 {
     struct raft_program_time time;
@@ -168,12 +168,12 @@ static bool take_requests(const struct keeper *keeper, int *ended)
         if (keeper->tracer != NULL && !set_time(keeper, &time, ended)) {
             return false;
         }
-        say(keeper, RAFT_KEEPER_READY, 0);
+        send_event(keeper, RAFT_KEEPER_READY, 0);
     }
     return got < 0 && (errno == EAGAIN || errno == EINTR);
 }
 
-_Noreturn static void keep(struct keeper *keeper)
+_Noreturn static void serve(struct keeper *keeper)
 {
     int ended = SIGKILL;
     int events;
@@ -182,13 +182,13 @@ _Noreturn static void keep(struct keeper *keeper)
     sigaddset(&keeper->signals, SIGIO);
     fcntl(keeper->socket, F_SETOWN, getpid());
     fcntl(keeper->socket, F_SETFL, O_ASYNC);
-    while ((events = look(keeper, &ended)) >= 0 && take_requests(keeper, &ended)) {
+    while ((events = reap_events(keeper, &ended)) >= 0 && take_requests(keeper, &ended)) {
         if (events < EVENTS_MAX) {
             sigwaitinfo(&keeper->signals, NULL);
         }
     }
     raft_family_kill(keeper->program);
-    say(keeper, RAFT_KEEPER_ENDED, ended);
+    send_event(keeper, RAFT_KEEPER_ENDED, ended);
     _exit(0);
 }
 
@@ -208,8 +208,8 @@ _Noreturn static void run(const struct raft_program_options *options, int socket
     }
     close(STDOUT_FILENO);
     raft_process_close(STDERR_FILENO + 1, INT_MAX);
-    say(&keeper, RAFT_KEEPER_STARTED, keeper.program);
-    keep(&keeper);
+    send_event(&keeper, RAFT_KEEPER_STARTED, keeper.program);
+    serve(&keeper);
 }
 
 pid_t raft_keeper_start(const struct raft_program_options *options, int *socket, int *failure)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The keeper: a child of ours that starts a user's program and controls its clock. It is the parent
- * of all processes that the program leaves behind. When the program has ended, or nobody has the
- * other end of the socket, the keeper kills what is left of them and ends.
+ * The keeper: a child process that starts a user's program and controls its clock. It is the
+ * subreaper of all processes that the program leaves behind. When the program has ended, or the
+ * other end of the socket is closed, the keeper kills the remaining ones and exits.
  *
  * It is a fork of a process that may have threads. So it allocates no memory and uses no streams.
  */
@@ -13,8 +13,7 @@
 
 #include "program/process.h"
 
-/* What the keeper says. It reads the new time of the program, and says READY when all threads have
- * it. */
+/* The keeper's messages. It receives a new time, and sends READY when all threads have it. */
 enum raft_keeper_event {
     RAFT_KEEPER_STARTED, /* value: the program's pid */
     RAFT_KEEPER_READY,
@@ -40,9 +39,9 @@ struct raft_keeper_failure {
     int number; /* errno */
 };
 
-/* Starts the keeper, which starts the program. *socket, of type SOCK_SEQPACKET, leads to it.
- * *failure is a pipe: it has a struct raft_keeper_failure, or its end when the program runs.
- * Returns the keeper's pid; -1: errno says why there is none. */
+/* Starts the keeper, which starts the program. *socket (SOCK_SEQPACKET) is connected to it.
+ * *failure is a pipe: it gives a struct raft_keeper_failure, or end of file when the program runs.
+ * Returns the keeper's pid; -1: see errno. */
 pid_t raft_keeper_start(const struct raft_program_options *options, int *socket, int *failure);
 
 #endif

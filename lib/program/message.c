@@ -116,7 +116,7 @@ static raft_id read_id(const char *name)
     return is_node && id <= UINT32_MAX ? (raft_id)id : 0;
 }
 
-/* Returns -1 if there is none. A negative one is none. */
+/* Returns -1 if it is missing or negative. */
 static int64_t read_number(const struct raft_json *body, const char *key)
 {
     int64_t number = raft_json_integer(body, key, -1);

@@ -18,8 +18,8 @@
 #include "program/keeper.h"
 
 enum {
-    REST_MS = 2,    /* Threads that sleep for so long rest. */
-    TEST_MS = 10000 /* A machine that does not answer for so long has no clock to stop. */
+    REST_MS = 2,    /* Threads that sleep so long count as idle. */
+    TEST_MS = 10000 /* The self-test fails after this time. */
 };
 
 struct raft_program {
@@ -29,19 +29,20 @@ struct raft_program {
     bool has_clock;
 };
 
-/* Reads the next word of the keeper. Returns false if the program has ended; then the word stays
- * for raft_program_has_ended(). */
-static bool hear(const struct raft_program *program, int *value)
+/* Receives the keeper's next message. Returns false if the program has ended; that message stays in
+ * the socket for raft_program_has_ended(). */
+static bool receive(const struct raft_program *program, int *value)
 {
-    struct raft_keeper_word word;
+    struct raft_keeper_word message;
     ssize_t got;
-    while ((got = recv(program->socket, &word, sizeof word, MSG_PEEK)) < 0 && errno == EINTR) {
+    while ((got = recv(program->socket, &message, sizeof message, MSG_PEEK)) < 0 &&
+           errno == EINTR) {
     }
-    if (got != (ssize_t)sizeof word || word.event == RAFT_KEEPER_ENDED) {
+    if (got != (ssize_t)sizeof message || message.event == RAFT_KEEPER_ENDED) {
         return false;
     }
-    *value = word.value;
-    return recv(program->socket, &word, sizeof word, MSG_DONTWAIT) == (ssize_t)sizeof word;
+    *value = message.value;
+    return recv(program->socket, &message, sizeof message, MSG_DONTWAIT) == (ssize_t)sizeof message;
 }
 
 /* Describes why the program did not start. */
@@ -90,7 +91,7 @@ static struct raft_program *try_to_start(const struct raft_program_options *opti
     while ((got = read(failure, why, sizeof *why)) < 0 && errno == EINTR) {
     }
     close(failure);
-    if (got == 0 && !hear(program, &program->pid)) {
+    if (got == 0 && !receive(program, &program->pid)) {
         *why = (struct raft_keeper_failure){.step = RAFT_KEEPER_SETUP, .number = ECHILD};
         got = -1; /* The keeper was killed. */
     }
@@ -128,13 +129,13 @@ bool raft_program_set_time(struct raft_program *program, const struct raft_progr
 {
     int none;
     return send(program->socket, time, sizeof *time, MSG_NOSIGNAL) == (ssize_t)sizeof *time &&
-           hear(program, &none);
+           receive(program, &none);
 }
 
 bool raft_program_rest(struct raft_program *program, uint32_t ms)
 {
     uint64_t end = raft_clock_ms() + ms;
-    uint64_t before = 0; /* Each thread has worked once at least. */
+    uint64_t before = 0; /* 0 never matches: each thread counts at least 1. */
     uint64_t work;
     for (;;) {
         bool sleeps = raft_family_sleeps(program->pid, &work);
@@ -156,17 +157,17 @@ int raft_program_fd(const struct raft_program *program)
 
 bool raft_program_has_ended(const struct raft_program *program, int *code, int *signal)
 {
-    struct raft_keeper_word word = {.event = RAFT_KEEPER_ENDED, .value = SIGKILL};
+    struct raft_keeper_word message = {.event = RAFT_KEEPER_ENDED, .value = SIGKILL};
     ssize_t got;
-    do { /* The keeper may end without reading our last request: one ECONNRESET tells that. */
-        got = recv(program->socket, &word, sizeof word, MSG_PEEK | MSG_DONTWAIT);
+    do { /* One ECONNRESET comes if the keeper ended without reading our last request. */
+        got = recv(program->socket, &message, sizeof message, MSG_PEEK | MSG_DONTWAIT);
     } while (got < 0 && (errno == EINTR || errno == ECONNRESET));
     if (got < 0) {
         return false;
     }
-    /* If the keeper was killed, it says nothing. */
-    *code = WIFEXITED(word.value) ? WEXITSTATUS(word.value) : -1;
-    *signal = WIFEXITED(word.value) ? 0 : WTERMSIG(word.value);
+    /* A killed keeper sends no message: the default above is used. */
+    *code = WIFEXITED(message.value) ? WEXITSTATUS(message.value) : -1;
+    *signal = WIFEXITED(message.value) ? 0 : WTERMSIG(message.value);
     return true;
 }
 
@@ -217,7 +218,7 @@ static void explain_refusal(const struct raft_keeper_failure *why, char *text, s
     }
 }
 
-/* A program sleeps for an hour on a clock that stands. The clock moves by an hour: it must end. */
+/* Self-test: a program sleeps for an hour on a stopped clock. It must end when the clock jumps. */
 bool raft_program_test(char *why, size_t why_bytes)
 {
     char *argv[] = {"sleep", "3600", NULL};

@@ -37,7 +37,7 @@ uint64_t raft_timers_left(const struct raft_inside *clock, uint64_t real, uint64
     if (clock->rate == 0) {
         return RAFT_TIMERS_NEVER;
     }
-    /* Rounded up, so that the clock shows it at the end. */
+    /* Rounded up, so that the timer never fires early. */
     raft_inside_wide passed =
         (((raft_inside_wide)(shown - clock->shown) << RATE_SHIFT) + clock->rate - 1) / clock->rate;
     raft_inside_wide left = passed + clock->real - real;
@@ -51,7 +51,7 @@ static uint64_t read_real(void)
     return ns_of(&now);
 }
 
-/* What the kernel must get for a timer, in real time. */
+/* Converts a timer to real time, for the kernel. */
 static struct itimerspec convert(const struct raft_timer *timer, const struct raft_inside *clock)
 {
     uint64_t left = raft_timers_left(clock, read_real(), timer->next);
@@ -67,7 +67,7 @@ static struct itimerspec convert(const struct raft_timer *timer, const struct ra
 void raft_timers_set(struct raft_timers *timers, const struct raft_timer *timer,
                      const struct raft_inside *clock, struct itimerspec *value)
 {
-    struct raft_timer *place = &timers->all[0]; /* the oldest one, if there are too many */
+    struct raft_timer *place = &timers->all[0]; /* replaced if the table is full */
     for (int i = RAFT_TIMERS_MAX - 1; i >= 0; i--) {
         place = timers->all[i].pid == 0 ? &timers->all[i] : place;
     }
@@ -92,8 +92,8 @@ void raft_timers_forget(struct raft_timers *timers, pid_t pid)
     }
 }
 
-/* Reads how much real time is left of a timer, and how often it has fired since it was read. One
- * that repeats stands after it has fired, until it is read. Returns false if it is off. */
+/* Reads a timerfd's remaining real time and its unread expirations. A periodic timer shows no
+ * remaining time from an expiration until it is read. Returns false if the timer is off. */
 static bool read_timer(const struct raft_timer *timer, uint64_t *left, uint64_t *ticks)
 {
     static const char ticks_name[] = "ticks: ";
@@ -114,14 +114,14 @@ static bool read_timer(const struct raft_timer *timer, uint64_t *left, uint64_t 
     return *left > 0 || *ticks > 0;
 }
 
-/* When a timer fires next by the former clock. */
+/* Returns the next expiration of a timer on the former clock. */
 static uint64_t find_next(const struct raft_timer *timer, const struct raft_inside *former,
                           uint64_t left)
 {
     if (timer->interval == 0 || (former->rate == 0 && left > 0)) {
         return timer->next;
     }
-    /* What is left is a little less than what was read: the nearest multiple is right. */
+    /* Some time has passed since `left` was read, so it rounds to the nearest interval. */
     uint64_t shown = raft_inside_shown(former, read_real() + left);
     uint64_t passed = shown > timer->next ? shown - timer->next : 0;
     uint64_t times =
@@ -129,9 +129,10 @@ static uint64_t find_next(const struct raft_timer *timer, const struct raft_insi
     return timer->next + times * timer->interval;
 }
 
-/* The timer counts on until it is set again, and the new clock may have moved. So what it has done
- * is made to fit what the new clock shows. Returns false if it does not fire again. */
-static bool fit(struct raft_timer *timer, uint64_t shown, uint64_t left, uint64_t *ticks)
+/* Corrects the next expiration and the ticks for the new clock: the timer kept running during the
+ * change, and the clock may have jumped. Returns false if it does not fire again. */
+static bool adjust_to_clock(struct raft_timer *timer, uint64_t shown, uint64_t left,
+                            uint64_t *ticks)
 {
     if (timer->interval == 0) {
         *ticks = 0;
@@ -141,7 +142,7 @@ static bool fit(struct raft_timer *timer, uint64_t shown, uint64_t left, uint64_
         uint64_t times = (shown - timer->next) / timer->interval + 1;
         timer->next += times * timer->interval;
         *ticks += times;
-    } else if (left == 0 && timer->next > shown + timer->interval) { /* It was too early. */
+    } else if (left == 0 && timer->next > shown + timer->interval) { /* It fired too early. */
         timer->next -= timer->interval;
         --*ticks;
     }
@@ -160,14 +161,14 @@ void raft_timers_change(struct raft_timers *timers, int number, struct raft_trac
     uint64_t ticks;
     bool is_on = read_timer(timer, &left, &ticks);
     timer->next = is_on ? find_next(timer, former, left) : 0;
-    if (!is_on || !fit(timer, raft_inside_shown(clock, read_real()), left, &ticks)) {
+    if (!is_on || !adjust_to_clock(timer, raft_inside_shown(clock, read_real()), left, &ticks)) {
         timer->pid = 0;
         return;
     }
     struct itimerspec value = convert(timer, clock);
     raft_tracee_write(thread, data, &value, sizeof value);
     raft_tracee_call(thread, thread->page, SYS_timerfd_settime, set);
-    if (ticks > 0) { /* It has fired and was not read: setting it has cleared that. */
+    if (ticks > 0) { /* timerfd_settime() has cleared the unread expirations: restores them. */
         raft_tracee_write(thread, data, &ticks, sizeof ticks);
         raft_tracee_call(thread, thread->page, SYS_ioctl, put);
     }

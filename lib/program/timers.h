@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Timers behind descriptors (timerfd). The kernel counts them in real time. So they are set again
- * when the program's clock changes.
+ * Timers with descriptors (timerfd). The kernel runs them in real time, so they are set again when
+ * the program's clock changes.
  */
 #ifndef RAFT_PROGRAM_TIMERS_H
 #define RAFT_PROGRAM_TIMERS_H
@@ -28,7 +28,7 @@ struct raft_timers {
     struct raft_timer all[RAFT_TIMERS_MAX];
 };
 
-/* In how many ns of real time the program's clock shows this. RAFT_TIMERS_NEVER: it stands. */
+/* Returns the real ns until the program's clock shows this. RAFT_TIMERS_NEVER: it is stopped. */
 uint64_t raft_timers_left(const struct raft_inside *clock, uint64_t real, uint64_t shown);
 
 /* Remembers a timer that a program sets. *value becomes what the kernel must get for it. */

@@ -47,7 +47,7 @@ bool raft_tracee_force(const struct raft_tracee *thread, uintptr_t to, const voi
 void raft_tracee_get(const struct raft_tracee *thread, raft_tracee_registers *registers)
 {
     memset(registers, 0, sizeof *registers);
-    registers->orig_rax = (unsigned long long)-1; /* if it has died */
+    registers->orig_rax = (unsigned long long)-1; /* stays if the thread has died */
     ptrace(PTRACE_GETREGS, thread->tid, NULL, registers);
 }
 
@@ -71,7 +71,7 @@ bool raft_tracee_step(struct raft_tracee *thread)
         if (ptrace(PTRACE_SYSCALL, thread->tid, NULL, NULL) != 0) {
             return false;
         }
-        /* Its death is left for the others to see. */
+        /* WNOWAIT leaves an exit status for the keeper's waitpid(). */
         while (waitid(P_PID, (id_t)thread->tid, &info, WEXITED | WSTOPPED | WNOWAIT | __WALL) !=
                0) {
             if (errno != EINTR) {
@@ -99,7 +99,7 @@ void raft_tracee_resume(struct raft_tracee *thread, int how, int signal)
         }
     }
     thread->has_stopped = false;
-    if (thread->is_wanted) { /* Each stop takes back the order to stop. */
+    if (thread->is_wanted) { /* Any stop cancels a pending PTRACE_INTERRUPT. */
         ptrace(PTRACE_INTERRUPT, thread->tid, NULL, NULL);
     }
     ptrace((enum __ptrace_request)how, thread->tid, NULL, signal);
@@ -119,7 +119,7 @@ long raft_tracee_call(struct raft_tracee *thread, uintptr_t instruction, long nu
         *raft_tracee_argument(&changed, i) = arguments[i];
     }
     raft_tracee_set(thread, &changed);
-    for (int i = 0; i < 2; i++) { /* to its beginning and to its end */
+    for (int i = 0; i < 2; i++) { /* syscall entry and syscall exit */
         if (!raft_tracee_step(thread)) {
             return -ESRCH;
         }

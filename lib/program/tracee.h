@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * One thread of a user's program under ptrace: its memory, its registers, and system calls that we
- * have it make. The functions ignore that a thread may have died: its end is told by waitpid().
+ * One thread of a user's program under ptrace: its memory, its registers, and injected system
+ * calls. The functions ignore that a thread may have died: waitpid() reports that.
  */
 #ifndef RAFT_PROGRAM_TRACEE_H
 #define RAFT_PROGRAM_TRACEE_H
@@ -17,7 +17,7 @@
 
 typedef struct user_regs_struct raft_tracee_registers;
 
-/* A system call that was cut short. */
+/* A system call that was interrupted. */
 struct raft_tracee_cut {
     unsigned long long where; /* address of its instruction */
     long number;
@@ -62,8 +62,8 @@ void raft_tracee_resume(struct raft_tracee *thread, int how, int signal);
  * died. */
 bool raft_tracee_step(struct raft_tracee *thread);
 
-/* Has a stopped thread, which is in no system call, make one. instruction is the address of one for
- * system calls. */
+/* Makes a stopped thread, which is in no system call, run one. instruction is the address of a
+ * syscall instruction. */
 long raft_tracee_call(struct raft_tracee *thread, uintptr_t instruction, long number,
                       const unsigned long long arguments[6]);
 

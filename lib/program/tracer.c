@@ -59,7 +59,7 @@ static struct raft_tracee *find_or_add(struct raft_tracer *tracer, pid_t tid)
     return thread;
 }
 
-static size_t place_of(const struct raft_tracer *tracer, const struct raft_tracee *thread)
+static size_t index_of(const struct raft_tracer *tracer, const struct raft_tracee *thread)
 {
     return (size_t)(thread - tracer->threads);
 }
@@ -85,8 +85,8 @@ struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_tim
     return tracer;
 }
 
-/* Lets a thread go on from the stop that is told by PTRACE_EVENT_STOP. */
-static void go_on(struct raft_tracee *thread)
+/* Resumes a thread after a PTRACE_EVENT_STOP. */
+static void resume(struct raft_tracee *thread)
 {
     if (!thread->is_paused) {
         raft_waits_cut(thread);
@@ -94,19 +94,19 @@ static void go_on(struct raft_tracee *thread)
     raft_tracee_resume(thread, thread->is_paused ? PTRACE_LISTEN : PTRACE_CONT, 0);
 }
 
-/* A thread has stopped as it was told to, or it is new, or its user has stopped the program. */
+/* Handles PTRACE_EVENT_STOP: after PTRACE_INTERRUPT, in a new thread, or after a stop signal. */
 static void note_stop(const struct raft_tracer *tracer, struct raft_tracee *thread, int signal)
 {
     thread->is_wanted = false;
     thread->has_stopped = true;
     thread->is_paused = signal != SIGTRAP;
     if (!tracer->is_stopping && thread->is_known) {
-        go_on(thread);
+        resume(thread);
     }
 }
 
-/* A thread has started another one, or a process. */
-static void adopt(struct raft_tracer *tracer, struct raft_tracee *parent, int event)
+/* Handles clone, fork and vfork. */
+static void note_child(struct raft_tracer *tracer, struct raft_tracee *parent, int event)
 {
     unsigned long tid = 0;
     ptrace(PTRACE_GETEVENTMSG, parent->tid, NULL, &tid);
@@ -120,12 +120,12 @@ static void adopt(struct raft_tracer *tracer, struct raft_tracee *parent, int ev
     child->vdso = parent->vdso;
     child->pid = event == PTRACE_EVENT_CLONE ? parent->pid : child->tid;
     if (child->has_stopped && !tracer->is_stopping) {
-        go_on(child);
+        resume(child);
     }
 }
 
-/* A thread runs another program. It has the number of the process; its other threads are dead. */
-static void load(struct raft_tracer *tracer, struct raft_tracee *thread)
+/* Handles execve(). The thread now has the id of its process, and the other threads are dead. */
+static void note_exec(struct raft_tracer *tracer, struct raft_tracee *thread)
 {
     unsigned long former = 0;
     ptrace(PTRACE_GETEVENTMSG, thread->tid, NULL, &former);
@@ -153,7 +153,7 @@ void raft_tracer_look(struct raft_tracer *tracer, pid_t tid, int status)
         return;
     }
     struct raft_tracee *thread = find_or_add(tracer, tid);
-    if (thread == NULL) { /* It has real time. */
+    if (thread == NULL) { /* The table is full: this thread runs in real time. */
         ptrace(PTRACE_CONT, tid, NULL, event == 0 ? WSTOPSIG(status) & ~0x80 : 0);
         return;
     }
@@ -162,15 +162,15 @@ void raft_tracer_look(struct raft_tracer *tracer, pid_t tid, int status)
         note_stop(tracer, thread, WSTOPSIG(status));
         return;
     case PTRACE_EVENT_SECCOMP:
-        raft_waits_enter(thread, &tracer->clock, &tracer->timers, place_of(tracer, thread));
+        raft_waits_enter(thread, &tracer->clock, &tracer->timers, index_of(tracer, thread));
         return;
     case PTRACE_EVENT_EXEC:
-        load(tracer, thread);
+        note_exec(tracer, thread);
         break;
     case PTRACE_EVENT_CLONE:
     case PTRACE_EVENT_FORK:
     case PTRACE_EVENT_VFORK:
-        adopt(tracer, thread, event);
+        note_child(tracer, thread, event);
         break;
     case PTRACE_EVENT_VFORK_DONE:
         thread->is_forking = false;
@@ -250,7 +250,7 @@ void raft_tracer_set(struct raft_tracer *tracer, const struct raft_program_time 
     for (int i = 0; i < tracer->count; i++) {
         struct raft_tracee *thread = &tracer->threads[i];
         if (thread->tid != 0 && thread->has_stopped && thread->is_known) {
-            go_on(thread);
+            resume(thread);
         }
     }
 }

@@ -3,8 +3,8 @@
  * Controls the clock of a user's program and of all that it starts, with ptrace. All functions are
  * called by one thread, the parent of the program.
  *
- * The clock changes in three steps: all threads stop, they get the new clock, and each wait that
- * was cut short is entered again with the time that is left to it. The program notices nothing.
+ * The clock changes in three steps: all threads stop, they get the new clock, and each interrupted
+ * wait is restarted with its remaining time. The program notices nothing.
  */
 #ifndef RAFT_PROGRAM_TRACER_H
 #define RAFT_PROGRAM_TRACER_H
@@ -17,15 +17,14 @@
 
 struct raft_tracer;
 
-/* Takes control of a child that has not run its program yet. It ends with us. NULL: errno says what
- * forbids it. */
+/* Attaches to a child before its execve(). It is killed when this process ends. NULL: see errno. */
 struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_time *time,
                                       uint64_t date);
 
-/* waitpid() has told the status of a thread. The tracer lets it go on. */
+/* Handles a thread's status from waitpid(), and resumes the thread. */
 void raft_tracer_look(struct raft_tracer *tracer, pid_t thread, int status);
 
-/* Orders all threads to stop. They do when their stops have been looked at. */
+/* Interrupts all threads. Each counts as stopped once raft_tracer_look() has got its status. */
 void raft_tracer_stop(struct raft_tracer *tracer);
 bool raft_tracer_has_stopped(const struct raft_tracer *tracer);
 

@@ -35,7 +35,7 @@ enum {
 /* Longer timeouts are cut to this, 300 years. */
 #define LONGEST (SECOND * 10000000000)
 
-/* A wait as the program asks for it. */
+/* A timeout as the program passed it. */
 struct wait {
     uint64_t ns;
     uint64_t interval; /* of a timer */
@@ -50,8 +50,9 @@ static uint64_t read_clock(int id)
     return (uint64_t)now.tv_sec * SECOND + (uint64_t)now.tv_nsec;
 }
 
-/* Returns false if it is no time: the kernel will say so. */
-static bool add_up(int64_t seconds, int64_t parts, uint64_t part_ns, uint64_t *ns)
+/* Converts seconds and their fraction to ns. False: they are invalid, and the kernel refuses
+ * them. */
+static bool convert_to_ns(int64_t seconds, int64_t parts, uint64_t part_ns, uint64_t *ns)
 {
     bool is_time = seconds >= 0 && parts >= 0 && (uint64_t)parts * part_ns < SECOND;
     *ns = seconds < (int64_t)(LONGEST / SECOND)
@@ -60,7 +61,7 @@ static bool add_up(int64_t seconds, int64_t parts, uint64_t part_ns, uint64_t *n
     return is_time;
 }
 
-/* The clock of a timer is told when it is created. */
+/* Reads the clock that timerfd_create() gave a timer. */
 static int read_timer_clock(pid_t pid, int fd)
 {
     char path[64];
@@ -71,7 +72,7 @@ static int read_timer_clock(pid_t pid, int fd)
     return clock == NULL ? CLOCK_MONOTONIC : (int)strtol(clock + strlen("clockid: "), NULL, 10);
 }
 
-/* Which clock a call uses, and whether it names a moment of this clock. */
+/* Reads which clock a call uses, and whether its timeout is absolute. */
 static void read_kind(const struct raft_tracee *thread, const struct raft_calls *call,
                       const raft_tracee_registers *registers, struct wait *wait)
 {
@@ -92,7 +93,7 @@ static void read_kind(const struct raft_tracee *thread, const struct raft_calls 
     }
 }
 
-/* Returns false if the call has no timeout, or one that is none of ours. */
+/* Returns false if the call has no valid timeout. */
 static bool read_wait(const struct raft_tracee *thread, const struct raft_calls *call,
                       raft_tracee_registers *registers, struct wait *wait)
 {
@@ -105,14 +106,15 @@ static bool read_wait(const struct raft_tracee *thread, const struct raft_calls 
     }
     if (call->kind == RAFT_CALLS_TIMER) { /* The interval comes first. */
         return raft_tracee_read(thread, timeout, times, sizeof times) &&
-               add_up(times[0], times[1], 1, &wait->interval) &&
-               add_up(times[2], times[3], 1, &wait->ns) && wait->ns > 0;
+               convert_to_ns(times[0], times[1], 1, &wait->interval) &&
+               convert_to_ns(times[2], times[3], 1, &wait->ns) && wait->ns > 0;
     }
     return timeout != 0 && raft_tracee_read(thread, timeout, times, 2 * sizeof times[0]) &&
-           add_up(times[0], times[1], call->kind == RAFT_CALLS_TIMEVAL ? NS_PER_US : 1, &wait->ns);
+           convert_to_ns(times[0], times[1], call->kind == RAFT_CALLS_TIMEVAL ? NS_PER_US : 1,
+                         &wait->ns);
 }
 
-/* Writes a time rounded up, as the kernel reads it. */
+/* Writes a timespec or timeval, rounded up. */
 static void write_time(const struct raft_tracee *thread, const struct raft_calls *call,
                        uintptr_t to, uint64_t ns)
 {
@@ -122,7 +124,7 @@ static void write_time(const struct raft_tracee *thread, const struct raft_calls
     raft_tracee_write(thread, to, times, sizeof times);
 }
 
-/* Gives the kernel another argument than the program has given. */
+/* Replaces an argument of the call. raft_waits_leave() restores it. */
 static void change_argument(struct raft_tracee *thread, int argument, unsigned long long value)
 {
     raft_tracee_registers registers;
@@ -133,7 +135,7 @@ static void change_argument(struct raft_tracee *thread, int argument, unsigned l
     raft_tracee_set(thread, &registers);
 }
 
-/* Lets the wait last for so many ns of real time. data: where there is place for a timeout. */
+/* Sets the timeout to `left` ns of real time. data: scratch memory in the traced program. */
 static void change_timeout(struct raft_tracee *thread, const struct raft_calls *call,
                            const struct wait *wait, uint64_t left, uintptr_t data)
 {
@@ -164,9 +166,9 @@ static void set_timer(struct raft_tracee *thread, const struct raft_inside *cloc
     change_argument(thread, TIMER_VALUE, data);
 }
 
-/* Answers a program that asks the kernel itself for the time. */
-static void answer_read(struct raft_tracee *thread, const struct raft_inside *clock,
-                        raft_tracee_registers *registers)
+/* Emulates a system call that reads the time. */
+static void emulate_clock_read(struct raft_tracee *thread, const struct raft_inside *clock,
+                               raft_tracee_registers *registers)
 {
     const uint64_t none = 0;
     bool is_gettime = registers->orig_rax == SYS_clock_gettime;
@@ -174,7 +176,7 @@ static void answer_read(struct raft_tracee *thread, const struct raft_inside *cl
     uintptr_t to = is_gettime ? registers->rsi : registers->rdi;
     uint64_t ahead;
     if (thread->vdso != 0 && registers->rip - thread->vdso < VDSO_BYTES) {
-        /* Our code has called the vDSO, which cannot read the clock of this machine. */
+        /* The vDSO fell back to a system call on this machine: our code stops using it. */
         raft_tracee_write(thread,
                           thread->page + RAFT_INSIDE_CLOCK + offsetof(struct raft_inside, kernel),
                           &none, sizeof none);
@@ -219,7 +221,7 @@ void raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *cloc
     const struct raft_calls *call = raft_calls_find((long)registers.orig_rax);
     if (thread->page == 0 || call == NULL || call->kind == RAFT_CALLS_READ) {
         if (thread->page != 0 && call != NULL) {
-            answer_read(thread, clock, &registers);
+            emulate_clock_read(thread, clock, &registers);
         }
         raft_tracee_resume(thread, PTRACE_CONT, 0);
         return;
@@ -253,8 +255,8 @@ static bool is_interrupted(const raft_tracee_registers *registers)
            (error == EINTR || (error >= RESTART_FIRST && error <= RESTART_LAST));
 }
 
-/* The argument in which the kernel returns what was left of a relative wait; -1: in none. */
-static int find_rest(const raft_tracee_registers *registers)
+/* Returns the argument that receives the remaining time of a relative wait; -1 = none. */
+static int find_remainder(const raft_tracee_registers *registers)
 {
     switch (registers->orig_rax) {
     case SYS_select:
@@ -282,7 +284,7 @@ void raft_waits_leave(struct raft_tracee *thread, const struct raft_inside *cloc
     thread->changed = -1;
     raft_tracee_set(thread, &registers);
     const struct raft_calls *call = raft_calls_find((long)registers.orig_rax);
-    int rest = find_rest(&registers);
+    int rest = find_remainder(&registers);
     if (call != NULL && rest >= 0 && *raft_tracee_argument(&registers, rest) != 0) {
         uint64_t shown = raft_inside_shown(clock, read_clock(CLOCK_BOOTTIME));
         write_time(thread, call, *raft_tracee_argument(&registers, rest),
@@ -290,8 +292,8 @@ void raft_waits_leave(struct raft_tracee *thread, const struct raft_inside *cloc
     }
 }
 
-/* The kernel can continue an interrupted wait by another call, which keeps the old deadline.
- * Returns the call that the program has made. */
+/* Returns the number of the interrupted call. The kernel may have replaced it by restart_syscall,
+ * which would keep the old deadline. */
 static long find_number(const struct raft_tracee *thread, const raft_tracee_registers *now)
 {
     const raft_tracee_registers *wait = &thread->wait;
@@ -311,7 +313,7 @@ void raft_waits_cut(struct raft_tracee *thread)
     }
     long number = find_number(thread, &registers);
     const struct raft_calls *call = raft_calls_find(number);
-    if (number == SYS_close) { /* It has closed the descriptor. */
+    if (number == SYS_close) { /* close() must not be repeated: the descriptor is gone. */
         return;
     }
     thread->is_again = call != NULL && read_wait(thread, call, &registers, &wait);
@@ -346,7 +348,7 @@ void raft_waits_signal(struct raft_tracee *thread, int signal)
     }
     if (!has_handler(thread, signal)) {
         raft_waits_cut(thread);
-    } else if (was_cut) { /* It has not entered the call again yet. */
+    } else if (was_cut) { /* Undoes the restart, so that the handler interrupts the call. */
         registers.rip += CALL_BYTES;
         registers.orig_rax = (unsigned long long)cut->number;
         registers.rax = (unsigned long long)cut->error;

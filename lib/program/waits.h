@@ -12,15 +12,15 @@
 
 #ifdef __x86_64__
 
-/* The thread is at the beginning of a call that the filter has found; it goes on. place: its number
- * among the timeouts of inside.h. */
+/* Handles the entry of a call that the filter has stopped, and resumes the thread. place: the index
+ * of its timeout in inside.h. */
 void raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *clock,
                       struct raft_timers *timers, size_t place);
 
-/* The call has ended: the program's registers and its remaining time are as they should be. */
+/* Handles the exit of a call: restores its argument and corrects the remaining time. */
 void raft_waits_leave(struct raft_tracee *thread, const struct raft_inside *clock);
 
-/* Our stop may have cut a call short: the thread will enter it again. */
+/* Restarts a call that the tracer's stop has interrupted. */
 void raft_waits_cut(struct raft_tracee *thread);
 
 /* The thread is about to get a signal. If the program has a handler for it, the call ends with

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Commands that a test submits and waits for, and what it reads of a node.
+ * Submits a test's commands, waits for their results, and reads the state of a node.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * Clients that write and read without end, one operation at a time each. They send a command again
- * and again, to any node, until it is answered. Unruly ones send it to two nodes at once, miss an
- * answer, pause for a long time, or give up: then its outcome is unknown and they go on with the
- * next number.
+ * Clients that write and read without end, one operation at a time each. They retry a command at
+ * any node until it is answered. Faulty ones send it to two nodes at once, miss an answer, pause
+ * for a long time, or give up: then its outcome is unknown and they use the next number.
  *
- * Choice 0 is a calm one here too: the client rests, or takes its time.
+ * Choice 0 is the harmless one (for the minimiser): the client is idle or slow.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Packets on their way, one by one.
+ * Access to single packets in flight.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -93,7 +93,7 @@ static void describe(const struct raft_sim_datagram *datagram, raft_time at,
     }
 }
 
-/* Returns its place in the queue of events; SIZE_MAX = it is not there. */
+/* Returns its index in the event queue; SIZE_MAX = it is not there. */
 static size_t find_event(const struct raft_sim *sim, uint64_t number)
 {
     const struct raft_sim_event *event = raft_sim_queue_at(&sim->queue, 0);
@@ -106,7 +106,7 @@ static size_t find_event(const struct raft_sim *sim, uint64_t number)
     return SIZE_MAX;
 }
 
-/* Takes the datagram off its way; NULL = there is none. */
+/* Removes the datagram from the network; NULL = there is none. */
 static struct raft_sim_datagram *take(struct raft_sim *sim, uint64_t number)
 {
     size_t place = find_event(sim, number);

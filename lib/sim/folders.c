@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Disks with ids (node/folders.h): what a node is told of the founding, the loss of a disk, and
- * which disks the promise of Raft can count on.
+ * Simulates data folders with ids (node/folders.h): the founding options of each node, the loss of
+ * a disk, and which disks still count as voters.
  */
 #include "node/folders.h"
 
@@ -73,7 +73,8 @@ void raft_sim_upgrade(struct raft_sim *sim, raft_id id)
     }
 }
 
-/* Unless all founders are needed, one that has not heard of the founding is like an empty one. */
+/* Returns the nodes whose disks do not count as voters. A node that has not stored the founding
+ * counts as empty, unless a founding needs all founders. */
 uint64_t raft_sim_strangers(const struct raft_sim *sim)
 {
     enum raft_sim_founding founding = sim->options.founding;
@@ -126,7 +127,7 @@ void raft_sim_wipe(struct raft_sim *sim, raft_id id)
     raft_sim_disk_init(&process->disk, sim, id);
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_WIPE});
     if (sim->options.founding == RAFT_SIM_FOUNDING_NONE) {
-        sim->audit->without = UINT32_MAX; /* It has forgotten what it promised. */
+        sim->audit->without = UINT32_MAX; /* Its votes and acknowledgements are lost. */
     }
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "loses its store");
 }

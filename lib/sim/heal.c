@@ -104,8 +104,8 @@ static void heal_node(struct raft_sim *sim, raft_id id)
 }
 
 /* Heals the links inside set and cuts off all other nodes, in one direction or both. Without
- * pre-vote and check-quorum (thesis 6.2, 9.6) a node that receives nothing may depose leaders
- * without end, so there they must not be deaf. */
+ * pre-vote and check-quorum (thesis 6.2, 9.6) a node that can send but not receive deposes leaders
+ * without end, so that case is left out then. */
 static void cut_off_others(struct raft_sim *sim, uint64_t set)
 {
     bool may_be_deaf = sim->options.pre_vote && sim->options.check_quorum;

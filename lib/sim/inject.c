@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * The fault injector. Each kind of fault is injected again and again, with times and choices from a
- * stream of its own. All nodes may be down at once. But a disk is destroyed only if a quorum of
+ * The fault injector. Each kind of fault is injected again and again, with times and choices from
+ * its own random stream. All nodes may be down at once. But a disk is destroyed only if a quorum of
  * every configuration that may come into force keeps its disks, because lost entries never return.
- * Where disks have ids, its node comes back empty. A disk may lose a part of any log that still
+ * Where disks have ids, its node restarts empty. A disk may lose a part of any log that still
  * exists elsewhere.
  *
- * Choice 0 is a calm one here too: the fault is left out, and the next one is far away.
+ * Choice 0 is the harmless one (for the minimiser): no fault, and the next one is far away.
  */
 #include "sim/inject.h"
 #include "base/assert.h"
@@ -87,7 +87,7 @@ void raft_sim_inject_act(struct raft_sim *sim, enum raft_sim_fault fault, uint64
     if (epoch == 0) {
         plan_next(sim, fault);
     }
-    if (sim->is_frozen) { /* What has begun goes on later. */
+    if (sim->is_frozen) { /* A fault in progress continues later. */
         if (epoch != 0) {
             raft_sim_schedule(sim, sim->now + sim->options.election_timeout, RAFT_SIM_EVENT_FAULT,
                               (uint32_t)fault, epoch);
@@ -339,8 +339,8 @@ static void act_hang(struct raft_sim *sim)
     plan_end(sim, RAFT_SIM_FAULT_HANG, id, raft_sim_inject_duration(sim, RAFT_SIM_FAULT_HANG));
 }
 
-/* The node crashes, and then has lost a few entries or many, unless no other node could be elected
- * then: if nobody has the entries any more, the cluster rightly waits for ever. */
+/* Crashes the node and drops a few or many of its entries. Skips that if no other node could be
+ * elected then: without any copy of the entries, the cluster rightly waits for ever. */
 static void act_decay(struct raft_sim *sim)
 {
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_DECAY);

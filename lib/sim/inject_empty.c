@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Nodes lose their disks and come back empty. Founders are hit most, and often together. The
- * cluster grows until it can do without them, and they meet nodes that know no founding.
+ * The fault "wipe": nodes lose their disks and restart empty. It prefers founders, often several at
+ * once, and partitions them with nodes that have not stored the founding (node/folders.h).
  */
 #include "sim/inject.h"
 
@@ -17,7 +17,7 @@ static bool may_cut(struct raft_sim *sim)
            raft_sim_chance(sim, empty_stream(), 700);
 }
 
-/* Empty founders that hear no other node found a cluster. That is what they are for. */
+/* Refuses a wipe that leaves no quorum, or lets isolated empty founders start a second cluster. */
 static bool may_empty(struct raft_sim *sim, raft_id id)
 {
     uint64_t bit = UINT64_C(1) << (id - 1);
@@ -38,7 +38,7 @@ void raft_sim_inject_empty(struct raft_sim *sim, raft_id id)
         }
         raft_sim_wipe(sim, id);
         if (is_cut || raft_sim_could_found(sim, id)) {
-            raft_sim_start(sim, id); /* while it is cut off, or a member that the others call */
+            raft_sim_start(sim, id); /* at once: it is cut off, or must hear the others */
         } else {
             raft_sim_inject_crash(sim, id);
         }
@@ -51,7 +51,7 @@ void raft_sim_inject_empty(struct raft_sim *sim, raft_id id)
     }
 }
 
-/* A minority of the founders does not hear of the founding, and soon a disk is lost. */
+/* Cuts a minority off from the first leader, so that it misses the founding. Then wipes a disk. */
 void raft_sim_inject_empty_elected(struct raft_sim *sim, raft_id leader)
 {
     uint64_t side = 0;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * Split: a leader, mostly a new one, reaches only some of the others and is asked to add or remove
- * one voter. The others elect a leader of their own, which may meet the same. So several leaders
- * change the same configuration by one step each. Any one of these changes is safe, but two of them
- * together are not.
+ * The fault "split": a leader, usually a new one, reaches only some nodes and is asked to add or
+ * remove one voter. The others elect their own leader, which may get the same fault. So several
+ * leaders each change the same configuration by one step. One such change is safe; two together are
+ * not.
  */
 #include <string.h>
 

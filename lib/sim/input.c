@@ -72,8 +72,8 @@ static bool is_writing(const struct raft_sim_process *process)
            !disk->held && !disk->full;
 }
 
-/* Finds the node that goes first, by its next input of these kinds; RAFT_SIM_ALL: of all nodes.
- * Returns 0 if there is none. `due` of a timer becomes the time until then: the clocks differ. */
+/* Finds the node whose next input of these kinds comes first; 0 = none. RAFT_SIM_ALL searches all
+ * nodes. The `due` of a timer is made relative, because the nodes' clocks differ. */
 static raft_id choose(struct raft_sim *sim, raft_id id, uint32_t kinds,
                       struct raft_gate_message *first)
 {
@@ -97,8 +97,7 @@ static raft_id choose(struct raft_sim *sim, raft_id id, uint32_t kinds,
     return chosen;
 }
 
-/* The clocks of all nodes stand still here, so they move together. As much time passes in the
- * world. */
+/* All clocks are stopped here, so they advance together, and the world's time with them. */
 static void set_clocks_forward(struct raft_sim *sim, raft_time wait)
 {
     raft_time until = sim->now + wait;

@@ -117,7 +117,7 @@ static bool keeps_failing(struct work *work)
     raft_sim_recording_copy(work->best, &work->used);
     work->size = size;
     if (work->stop > 2 * result.at) {
-        work->stop = 2 * result.at; /* What breaks much later is another bug. */
+        work->stop = 2 * result.at; /* A much later failure is another bug. */
     }
     return true;
 }
@@ -188,8 +188,8 @@ static size_t longest_track(const struct work *work)
     return longest;
 }
 
-/* Returns false also if nothing changed, or if the run used as many choices as before: then zeros
- * took the place of what was cut. */
+/* Also returns false if nothing changed, or if the run used as many choices as before: then zeros
+ * replaced the removed ones. */
 static bool try_edit(struct work *work, uint32_t stream, enum edit edit, size_t first, size_t count)
 {
     size_t before = work->best->tracks[stream].count;

@@ -103,8 +103,7 @@ void raft_sim_network_arrive(struct raft_sim *sim, struct raft_sim_datagram *dat
     bool good = raft_sim_datagram_unpack(datagram, &packet, entries);
     raft_sim_hash_add(sim, datagram->header.id);
     if (!good && sim->options.forged) {
-        raft_sim_hash_add(sim,
-                          0); /* A lie that no encoder could mean is dropped like any damage. */
+        raft_sim_hash_add(sim, 0); /* A forged packet that cannot be decoded is dropped. */
     } else if (!good) {
         raft_audit_fail(sim->audit, "wire: a packet of n%u does not decode", packet.from);
     } else if (packet.to == 0) {
@@ -264,8 +263,8 @@ static void trace_datagram(struct raft_sim *sim, raft_id id, const char *verb,
     }
 }
 
-/* Large packets may be lost, and old ones may come again, also from before a restart. comms_fault,
- * which knows neither sizes nor earlier lives, does everything else. */
+/* Loses large packets and replays old ones, also from before a restart. comms_fault, which knows
+ * neither sizes nor restarts, causes all other faults. */
 static void carry(struct raft_sim *sim, struct raft_sim_datagram *datagram, raft_time late)
 {
     const struct raft_sim_options *options = &sim->options;

@@ -35,7 +35,7 @@ void raft_sim_past_draw(struct raft_sim *sim)
     free(states);
 }
 
-/* Every log is a first part of the same one. */
+/* All logs are prefixes of one log. */
 static void draw_log(struct raft_sim *sim, struct raft_start_state *state)
 {
     static const raft_term terms[ENTRIES_MAX] = {1, 1, 1, 2, 2, 4, 4, 4};

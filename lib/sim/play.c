@@ -7,10 +7,10 @@
 #include "sim/internal.h"
 #include "sim/past.h"
 
-/* After so many election timeouts a leader whose disk hangs has left, and another one works. */
+/* Election timeouts until a leader with a hanging disk has been replaced. */
 enum { HANG_TIMEOUTS = 20 };
 
-/* One part of a trial after the other; the last three happen for a quorum, then for all nodes. */
+/* The phases of a trial. The last three run for a quorum, then for all nodes. */
 enum phase {
     PHASE_FAULTS, /* everything may go wrong */
     PHASE_WORK,   /* healed; clients work */
@@ -193,7 +193,7 @@ static void heal(struct raft_sim_play *play, uint64_t set, raft_time end)
     raft_sim_heal(play->sim, set);
 }
 
-/* Looks again later if there is time left; else judges the healed nodes. */
+/* Checks again later if there is time left; else checks the healed nodes now. */
 static bool settle(struct raft_sim_play *play)
 {
     struct raft_sim *sim = play->sim;
@@ -241,9 +241,8 @@ static uint64_t find_all(const struct raft_sim *sim)
     return ((UINT64_C(1) << raft_sim_nodes(sim)) - 1) & ~raft_sim_gone(sim);
 }
 
-/* In some worlds the healed nodes must do without the disks of the others, but not without their
- * messages. Then the leader is one of the others, if possible, and must hand over. That takes time.
- */
+/* In some worlds the other nodes still send messages, but their disks hang. If possible one of them
+ * is the leader, and must hand over. That takes time. */
 static void heal_quorum(struct raft_sim_play *play, raft_time end)
 {
     const struct raft_sim_swarm *swarm = &play->swarm;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The details of a fault are drawn even if the fault is left out. So the minimiser can remove a
- * fault without changing the rest of the world.
+ * Draws the settings of a random world. A fault's details are drawn even if it is left out, so the
+ * minimiser can remove a fault without changing the rest of the world.
  */
 #include "sim/swarm.h"
 
@@ -94,7 +94,7 @@ static uint64_t spread(struct raft_sim_swarm *swarm, uint64_t least, uint64_t do
     return scale + choose(swarm, scale);
 }
 
-/* The same for values where more is calmer: choice 0 gives the largest. */
+/* The same for values where larger is more harmless: choice 0 gives the largest. */
 static uint64_t spread_down(struct raft_sim_swarm *swarm, uint64_t least, uint64_t doublings)
 {
     uint64_t scale = least << (doublings - 1 - choose(swarm, doublings));

@@ -201,7 +201,7 @@ enum raft_error raft_running_exclude(const struct raft_paths *paths, int *lock, 
     struct raft_cluster_process list[RAFT_PROCESSES_MAX];
     raft_paths_lock(paths, path, sizeof path);
     if (is_of_original(paths, path)) {
-        (void)unlink(path); /* only our name of it */
+        (void)unlink(path); /* removes only this folder's hard link */
     }
     enum raft_error error = raft_lock_take(path, lock, message, message_bytes);
     while (error == RAFT_BUSY && raft_running_await(paths)) { /* one that could not start ends */
@@ -313,7 +313,7 @@ static bool read_record(const struct raft_paths *paths, struct raft_running *run
     }
     while (fgets(line, sizeof line, file) != NULL) {
         line[strcspn(line, "\n")] = 0;
-        (void)(read_numbers(line, "data ", &device, &inode) || /* unknown lines are for others */
+        (void)(read_numbers(line, "data ", &device, &inode) || /* Unknown lines are ignored. */
                read_numbers(line, "supervisor ", &pid, &running->start_ticks) ||
                read_numbers(line, "table ", &running->device, &running->inode));
         read_path(line, "run ", running->run);

@@ -42,7 +42,7 @@ static void check_timing(struct raft_fields *fields, const struct raft_tree *roo
     }
 }
 
-/* Sees the program and its folder from the folder of the file. */
+/* Resolves the program and its folder relative to the cluster file. */
 static void settle_program(struct raft_fields *fields, const struct raft_tree *root)
 {
     struct raft_spec *spec = fields->into;

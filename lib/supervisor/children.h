@@ -8,7 +8,7 @@
 
 #include "supervisor/supervisor_state.h"
 
-enum { RAFT_CHILD_LOOK_MS = 2 }; /* between two looks at a process that gets a stop or continue */
+enum { RAFT_CHILD_LOOK_MS = 2 }; /* poll interval after SIGSTOP or SIGCONT */
 
 /* Adds a child for this node, without a process. */
 struct raft_child *raft_child_make(struct raft_supervisor *supervisor,

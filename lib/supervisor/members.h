@@ -20,14 +20,14 @@ enum raft_error raft_members_add(struct raft_supervisor *supervisor, raft_id *id
 enum raft_error raft_members_remove(struct raft_supervisor *supervisor, raft_id id, char *message,
                                     size_t message_bytes) RAFT_MUST_USE;
 
-/* Looks for changes regularly for a while, because one may come. */
+/* Polls for changes for a while, because one is expected. */
 void raft_members_expect(struct raft_supervisor *supervisor);
 
 /* Copies a change that the nodes have committed, stops nodes that are GONE and removes those that
  * have ended. It moves children: call it between two turns of the loop only. */
 void raft_members_look(struct raft_supervisor *supervisor, uint64_t now);
 
-/* Returns when to look again; 0 = no need. */
+/* Returns the time of the next poll; 0 = none. */
 uint64_t raft_members_next(const struct raft_supervisor *supervisor, uint64_t now);
 
 /* Makes all running nodes read the endpoints of the others from the table. */

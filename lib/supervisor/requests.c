@@ -82,8 +82,7 @@ struct raft_json *raft_request_start(void *context, uint32_t client, const struc
     return answer;
 }
 
-/* -- verbs ---------------------------------------------------------------------------------------
- */
+/* -- verbs --------------------------------------------------------------------------------------*/
 
 static void refuse(struct raft_client_request *request, const struct raft_child *child,
                    const char *why)
@@ -302,8 +301,7 @@ static struct raft_json *begin_down(struct raft_supervisor *supervisor,
     return NULL;
 }
 
-/* -- answers -------------------------------------------------------------------------------------
- */
+/* -- answers ------------------------------------------------------------------------------------*/
 
 static bool is_reached(const struct raft_supervisor *supervisor,
                        const struct raft_client_request *request, const struct raft_child *child)

@@ -215,7 +215,7 @@ _Noreturn static void serve_as_init(pid_t program, const sigset_t *signals)
             }
         }
         if (signal > 0 && signal != SIGCHLD && info.si_code != SI_KERNEL) {
-            kill(program, signal); /* The program gets those of the terminal itself. */
+            kill(program, signal); /* The terminal signals the program directly. */
         }
     }
 }

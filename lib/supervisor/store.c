@@ -10,7 +10,7 @@
 #include "shm/cause.h"
 #include "supervisor/members.h"
 
-/* A node that has never run counts as one with a store. A program has any files in its folder. */
+/* A node that has never run counts as having a store. For a user's program any file counts. */
 static bool has_store(const struct raft_supervisor *supervisor, raft_id id)
 {
     char folder[PATH_MAX];
@@ -26,8 +26,8 @@ static bool has_store(const struct raft_supervisor *supervisor, raft_id id)
     return stat(path, &about) == 0 ? is_program || about.st_size > 0 : errno != ENOENT;
 }
 
-/* Did the node start empty, and has it no vote yet? The record of a process that has ended is about
- * another folder if the present one was put there afterwards. */
+/* Did the node start empty, and has it no vote yet? An ended process's record is ignored if the
+ * folder is newer than it. */
 static bool lacks_vote(const struct raft_supervisor *supervisor, const struct raft_spec_node *node)
 {
     char folder[PATH_MAX];
@@ -47,8 +47,8 @@ static bool lacks_vote(const struct raft_supervisor *supervisor, const struct ra
                 service.ended);
 }
 
-/* One of our nodes starts empty if a majority of the voters can send it the entries. A program has
- * forgotten its votes, and could vote twice in a term. */
+/* Our own node may start empty if a majority of the voters can send it the entries. A user's
+ * program may not: it has forgotten its votes, and could vote twice in a term. */
 bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *child)
 {
     const struct raft_spec *spec = &supervisor->spec;

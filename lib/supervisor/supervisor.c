@@ -113,8 +113,7 @@ static void answer_down(struct raft_supervisor *supervisor)
     raft_control_server_free(&supervisor->server, ANSWER_MS);
 }
 
-/* -- events --------------------------------------------------------------------------------------
- */
+/* -- events -------------------------------------------------------------------------------------*/
 
 static void stop_all(struct raft_supervisor *supervisor, const char *why)
 {
@@ -179,8 +178,7 @@ static void take_clients(struct raft_supervisor *supervisor)
     }
 }
 
-/* -- the loop ------------------------------------------------------------------------------------
- */
+/* -- the loop -----------------------------------------------------------------------------------*/
 
 /* The descriptors that the loop waits for, and the child that each one belongs to. */
 struct waiting {
@@ -225,8 +223,7 @@ static void take_descriptor(struct raft_supervisor *supervisor, int fd, struct r
     }
 }
 
-/* Looks soon at processes that a client wants to be paused or resumed: adopted ones send no
- * SIGCHLD. */
+/* Polls processes that a client wants paused or resumed: adopted ones send no SIGCHLD. */
 static void arm_looks(struct raft_supervisor *supervisor, uint64_t now)
 {
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {

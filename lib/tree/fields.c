@@ -278,7 +278,7 @@ static const char *find_nearest(const struct raft_fields *fields, struct raft_fi
                                 const char *name)
 {
     const char *nearest = NULL;
-    size_t best = strlen(name) > 3 ? 3 : 2; /* So many mistakes are too many. */
+    size_t best = strlen(name) > 3 ? 3 : 2; /* the least edit distance that is too large */
     for (size_t i = 0; i < rows.count; i++) {
         const char *known = rows.rows[i].name;
         size_t mistakes = is_beginning(name, known) ? 0 : raft_text_mistakes(name, known);

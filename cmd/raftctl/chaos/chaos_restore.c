@@ -61,7 +61,7 @@ int chaos_command(struct call *call, struct script_child *child, const char *tex
     return EXIT_FALSE;
 }
 
-/* Writes the nodes of before that are in this state: "n1,n3". */
+/* Writes the nodes that ran at the start and are in this state now: "n1,n3". */
 static bool find_nodes(const struct call *call, const struct chaos_before *before,
                        enum raft_shm_process process, char *text, size_t bytes)
 {

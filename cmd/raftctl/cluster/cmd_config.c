@@ -187,7 +187,7 @@ static void print_text(const struct call *call, const char *path, const struct r
     }
 }
 
-/* Checks a file as the command does that can use it: up, or for other hosts export systemd. */
+/* Runs the checks of `up`, or for a file with other hosts those of `export systemd`. */
 static int fill_plan(struct export_plan *plan, const struct raft_spec_file *file)
 {
     char message[256] = "";

@@ -22,7 +22,7 @@ static int place(struct export_plan *plan)
     return export_contain(plan);
 }
 
-/* Quotes keep a name such as "yes" or "1e3" a text. */
+/* Without quotes, YAML reads a name such as "yes" or "1e3" as a boolean or a number. */
 static void write_head(FILE *file, const struct export_plan *plan)
 {
     fprintf(file,

@@ -62,8 +62,7 @@ void export_status(const struct export_plan *plan, FILE *file, const char *id)
     fprintf(file, "--status");
 }
 
-/* A node is taken from those that are left: one that does not answer, else a follower, else the
- * leader. */
+/* Picks the next node to update: one that does not answer, else a follower, else the leader. */
 static const char update[] =
     "# field NAME: a field of the status on stdin\n"
     "field() { tr -d '\"' | sed -nE \"s/.*[{,]$1:(\\[[^]]*\\]|[^],}]*).*/\\1/p\"; }\n"
@@ -131,6 +130,6 @@ int export_update(const struct export_plan *plan, const struct export_engine *en
         plan->spec.name, engine->list, engine->run);
     export_status(plan, file, "$1");
     fprintf(file, " 2>/dev/null || true; }\n%s\n%s", engine->restart, update);
-    (void)fchmod(fileno(file), 0700); /* sh update works without it. */
+    (void)fchmod(fileno(file), 0700); /* `sh update` needs no execute bit. */
     return export_finish(plan, file, "update");
 }

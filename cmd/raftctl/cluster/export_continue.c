@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * export --update: a changed cluster file describes the cluster whose files are in the folder.
+ * export --update: checks a changed cluster file against the files that were exported before.
  */
 #include <string.h>
 #include <unistd.h>
@@ -15,9 +15,9 @@ static bool has_file(const struct export_plan *plan, const char *name)
     return access(path, F_OK) == 0;
 }
 
-/* Nodes without an id are numbered by their position, so a deleted line changes the ids after it.
- * A container under another name would get an empty volume; earlier versions wrote relative names.
- */
+/* Refuses a new host name, since a renamed container would get an empty volume (earlier versions
+ * wrote a prefix of it). Refuses a new id too: deleting a line of the file renumbers later
+ * nodes. */
 static int check_node(const struct export_plan *plan, const struct raft_spec *former,
                       const struct raft_spec_node *node)
 {

@@ -3,13 +3,13 @@
  * Manifests for Kubernetes: a StatefulSet whose pod NAME-1 is node n1.
  *
  * kustomization.yaml makes the secret from cluster.json and the key, so the other files can be
- * shown to everybody. No check of a pod needs a majority: a node that waits for one is ready, and
- * others find it by name even before. The pods are updated by a script only (OnDelete), since a
- * StatefulSet itself would not leave the leader to the end.
+ * public. No probe needs a majority: a node that waits for one is ready, and its name resolves even
+ * before that. Only a script updates the pods (OnDelete), because a StatefulSet would not update
+ * the leader last.
  *
- * The hosts are absolute names, with the last dot. While a pod has no record, a resolver would ask
- * for shop-2.shop outside the cluster, and .shop is a public domain. So the files are for one
- * namespace. A host name has the name of the set twice, so a long name is shortened there.
+ * Host names are absolute, with a final dot: else a resolver would look up a missing pod
+ * shop-2.shop in the public domain .shop. So the files are for one namespace. A host name contains
+ * the name of the set twice, so a long name is shortened there.
  */
 #include <string.h>
 

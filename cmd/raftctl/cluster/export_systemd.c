@@ -48,8 +48,8 @@ static void write_program(FILE *file, const char *path)
     }
 }
 
-/* Exit codes that need a person are not followed by a new start (raftnode(8)). The shell has its
- * own kill; /bin/kill is not installed everywhere. */
+/* The unit does not restart after exit codes that need an operator (raftnode(8)). It uses the
+ * shell's kill, because /bin/kill is not installed everywhere. */
 static int write_unit(const struct export_plan *plan, const struct raft_spec_node *node)
 {
     char unit[sizeof plan->spec.name + 32];

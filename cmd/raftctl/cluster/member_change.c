@@ -9,7 +9,8 @@
 #include "control/control.h"
 #include "raft/config.h"
 
-/* A refusal is no event: request it again after this. And how long one node may take to answer. */
+/* A refusal causes no event, so the request is repeated after a pause. And the timeout of one
+ * node. */
 enum { RETRY_MS = 100, ANSWER_MS = 2000 };
 
 /* The result of a request. */
@@ -73,7 +74,7 @@ static struct raft_json *make_request(const struct member_change *change)
     return request;
 }
 
-/* Sets the voters after the change. Returns whether they are others than before. */
+/* Sets the voters after the change. Returns whether they differ from the current ones. */
 static bool find_voters(const struct member_change *change, struct raft_config *after)
 {
     bool differs = false;

@@ -80,7 +80,8 @@ static int remove_tree(const struct call *call, const char *path)
     return code;
 }
 
-/* The data directory may be a symbolic link to a larger disk: then what it leads to goes too. */
+/* If the data directory is a symbolic link, for example to a larger disk, its target is removed
+ * too. */
 static int remove_data(const struct call *call)
 {
     char real[PATH_MAX];
@@ -145,7 +146,7 @@ int remove_cluster(const struct call *call)
     }
     raft_running_find(&call->paths, &running);
     bool has_run_files = running.table[0] != 0 || raft_running_is_left(&call->paths);
-    /* First: if this is interrupted, the rest is no cluster any more. */
+    /* This comes first: after an interruption the remaining files are no cluster. */
     raft_paths_spec(&call->paths, spec, sizeof spec);
     (void)unlink(spec); /* remove_data() complains if it stays */
     code = has_run_files ? remove_tree(call, running.run) : EXIT_DONE;

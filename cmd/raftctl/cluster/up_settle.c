@@ -21,7 +21,7 @@ static const char *find_name(const char *folder)
     return slash != NULL ? slash + 1 : folder;
 }
 
-/* Scripts rely on ports that a person chose, so a copy gets others only on request. */
+/* Scripts rely on ports that the user chose, so a copy gets new ones only on request. */
 static int refuse_copy(const struct call *call, const struct raft_spec *spec, const char *original)
 {
     return complain(call, EXIT_REFUSED,

@@ -10,24 +10,24 @@
 #include "base/hash.h"
 #include "base/random.h"
 
-enum { PLACES = 64 };
+enum { SLOTS = 64 };
 
-/* So many numbers for each raftctl: `load` and `bench` use one for each request. */
+/* Sequence numbers reserved for each raftctl: `load` and `bench` use one for each request. */
 #define NUMBERS (UINT64_C(1) << 40)
 
-/* A place of the file; an unused one is all zeros. */
-struct place {
+/* A slot of the file; an unused one is all zeros. */
+struct slot {
     uint64_t hash; /* over the rest */
     uint8_t client[16];
     uint64_t seq; /* the last number that was given out */
 };
 
-_Static_assert(sizeof(struct place) == 32, "no padding");
+_Static_assert(sizeof(struct slot) == 32, "no padding");
 
-static uint64_t hash_place(const struct place *place)
+static uint64_t hash_slot(const struct slot *slot)
 {
-    uint64_t hash = raft_hash_bytes(RAFT_HASH_SEED, place->client, sizeof place->client);
-    return raft_hash_u64(hash, place->seq);
+    uint64_t hash = raft_hash_bytes(RAFT_HASH_SEED, slot->client, sizeof slot->client);
+    return raft_hash_u64(hash, slot->seq);
 }
 
 static void make_client(uint8_t client[16])
@@ -38,27 +38,27 @@ static void make_client(uint8_t client[16])
     memcpy(client + sizeof a, &b, sizeof b);
 }
 
-/* Locks a free place. Returns its number, or PLACES if there is none. */
-static unsigned lock_place(int fd)
+/* Locks a free slot. Returns its index, or SLOTS if there is none. */
+static unsigned lock_slot(int fd)
 {
     unsigned number = 0;
-    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_len = sizeof(struct place)};
-    while (number < PLACES && fcntl(fd, F_SETLK, &lock) != 0) {
+    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_len = sizeof(struct slot)};
+    while (number < SLOTS && fcntl(fd, F_SETLK, &lock) != 0) {
         number++;
-        lock.l_start = (off_t)(number * sizeof(struct place));
+        lock.l_start = (off_t)(number * sizeof(struct slot));
     }
     return number;
 }
 
-/* Reads a place; false if it is unused or damaged. Warns if it is damaged. */
-static bool read_place(const struct call *call, int fd, const char *path, unsigned number,
-                       struct place *place)
+/* Reads a slot; false if it is unused or damaged. Warns if it is damaged. */
+static bool read_slot(const struct call *call, int fd, const char *path, unsigned number,
+                      struct slot *slot)
 {
-    static const struct place unused;
-    ssize_t bytes = pread(fd, place, sizeof *place, (off_t)(number * sizeof *place));
-    bool is_good = bytes == (ssize_t)sizeof *place && place->hash == hash_place(place);
-    bool is_unused = bytes == 0 || (bytes == (ssize_t)sizeof *place &&
-                                    memcmp(place, &unused, sizeof unused) == 0);
+    static const struct slot unused;
+    ssize_t bytes = pread(fd, slot, sizeof *slot, (off_t)(number * sizeof *slot));
+    bool is_good = bytes == (ssize_t)sizeof *slot && slot->hash == hash_slot(slot);
+    bool is_unused =
+        bytes == 0 || (bytes == (ssize_t)sizeof *slot && memcmp(slot, &unused, sizeof unused) == 0);
     if (!is_good && !is_unused) {
         (void)complain(call, EXIT_DONE, "%s is damaged at place %u: going on as a new client", path,
                        number);
@@ -66,13 +66,13 @@ static bool read_place(const struct call *call, int fd, const char *path, unsign
     return is_good;
 }
 
-/* Gives out the next numbers of a place, for the present command. */
-static bool advance_place(int fd, unsigned number, struct place *place)
+/* Reserves the next sequence numbers of a slot for this command. */
+static bool advance_slot(int fd, unsigned number, struct slot *slot)
 {
-    place->seq += NUMBERS;
-    place->hash = hash_place(place);
-    off_t at = (off_t)(number * sizeof *place);
-    return pwrite(fd, place, sizeof *place, at) == (ssize_t)sizeof *place && fdatasync(fd) == 0;
+    slot->seq += NUMBERS;
+    slot->hash = hash_slot(slot);
+    off_t at = (off_t)(number * sizeof *slot);
+    return pwrite(fd, slot, sizeof *slot, at) == (ssize_t)sizeof *slot && fdatasync(fd) == 0;
 }
 
 void client_id_make(struct client_id *id)
@@ -96,32 +96,32 @@ static void give_to_owner(int fd, const char *folder)
 void client_id_take(const struct call *call, struct client_id *id)
 {
     char path[PATH_MAX + 16];
-    struct place place;
-    memset(&place, 0, sizeof place);
+    struct slot slot;
+    memset(&slot, 0, sizeof slot);
     raft_paths_clients(&call->paths, path, sizeof path);
     id->fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (id->fd >= 0) {
         give_to_owner(id->fd, call->paths.data);
     }
-    unsigned number = id->fd >= 0 ? lock_place(id->fd) : 0;
-    bool is_kept = id->fd >= 0 && number < PLACES;
-    if (is_kept && (!read_place(call, id->fd, path, number, &place) ||
-                    place.seq > INT64_MAX - NUMBERS)) { /* or it has no more numbers */
-        memset(&place, 0, sizeof place);
-        make_client(place.client);
+    unsigned number = id->fd >= 0 ? lock_slot(id->fd) : 0;
+    bool is_kept = id->fd >= 0 && number < SLOTS;
+    if (is_kept && (!read_slot(call, id->fd, path, number, &slot) ||
+                    slot.seq > INT64_MAX - NUMBERS)) { /* or it has no more numbers */
+        memset(&slot, 0, sizeof slot);
+        make_client(slot.client);
     }
-    is_kept = is_kept && advance_place(id->fd, number, &place);
+    is_kept = is_kept && advance_slot(id->fd, number, &slot);
     if (!is_kept) {
-        if (number < PLACES) {
+        if (number < SLOTS) {
             (void)complain(call, EXIT_DONE, "cannot keep a client id in %s: %s; using one once",
                            path, strerror(errno));
         }
-        make_client(place.client);
-        place.seq = NUMBERS;
+        make_client(slot.client);
+        slot.seq = NUMBERS;
         client_id_release(id);
     }
-    memcpy(id->client, place.client, sizeof id->client);
-    id->seq = place.seq - NUMBERS + 1;
+    memcpy(id->client, slot.client, sizeof id->client);
+    id->seq = slot.seq - NUMBERS + 1;
 }
 
 void client_id_release(struct client_id *id)

@@ -4,11 +4,11 @@
  * repeats.
  *
  * The cluster remembers the newest command of each client, and a client sends one command at a
- * time. So the file `clients` in the data folder has places for several clients. Each raftctl locks
- * the first free place while its command runs. It writes the numbers that it takes to disk before
+ * time. So the file `clients` in the data folder has slots for several clients. Each raftctl locks
+ * the first free slot while its command runs. It writes the numbers that it takes to disk before
  * it uses them, so none is used twice after a power failure. The file lasts until the cluster is
  * started again: of data that was copied or put back it may be older than the cluster's sessions.
- * If a place is damaged or cannot be written, a warning is printed and the command runs with a new
+ * If a slot is damaged or cannot be written, a warning is printed and the command runs with a new
  * identity.
  */
 #ifndef RAFTCTL_CLIENT_ID_H

@@ -115,7 +115,7 @@ static int open_web(struct web *web)
     return EXIT_DONE;
 }
 
-/* Waits for requests, at most until the next look at the cluster. False: a signal ends it. */
+/* Waits for requests, at most until the next poll of the cluster. False: a signal came. */
 static bool serve(struct web *web, int signals)
 {
     struct pollfd fds[WEB_CONNECTIONS_MAX + OWN_FDS] = {{.fd = signals, .events = POLLIN},
@@ -130,7 +130,7 @@ static bool serve(struct web *web, int signals)
             fds[count++] = (struct pollfd){.fd = one->fd, .events = web_events(web, one)};
         }
     }
-    (void)poll(fds, count, LOOK_MS); /* An interrupted one looks again. */
+    (void)poll(fds, count, LOOK_MS); /* The loop retries after EINTR. */
     for (nfds_t i = OWN_FDS; i < count; i++) {
         if (fds[i].revents != 0 && owners[i - OWN_FDS]->phase != WEB_FREE) {
             web_serve(web, owners[i - OWN_FDS], fds[i].revents);

@@ -24,7 +24,7 @@ void web_close(struct web *web, struct web_connection *connection)
     *connection = (struct web_connection){.phase = WEB_FREE};
 }
 
-/* Returns a free place, or that of the client that has been silent longest. */
+/* Returns a free slot, or that of the longest idle client. */
 static struct web_connection *find_place(struct web *web)
 {
     struct web_connection *oldest = NULL;

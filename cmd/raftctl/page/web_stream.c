@@ -6,10 +6,10 @@
 #include "base/clock.h"
 #include "page/web.h"
 
-/* An empty line finds clients that have left. */
+/* Sending an empty line detects closed connections. */
 enum { BEAT_MS = 10000 };
 
-/* The page of a browser can hold no more. Then the recording stays as it is. */
+/* The most that a browser's page can hold. The recording stops growing there. */
 #define STREAM_BYTES_MAX ((size_t)64 << 20)
 
 void web_stream_open(struct web_stream *stream, const struct call *call)

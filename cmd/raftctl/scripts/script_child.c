@@ -80,7 +80,7 @@ static void hand_on_signals(struct script_child *child, int pidfd)
     }
 }
 
-/* Until it has ended; what a grandchild may still write then is not waited for. */
+/* Reads until the child has ended. Does not wait for later output of its own children. */
 static int watch(struct script_child *child, const struct raft_process *process)
 {
     int code = 0;
@@ -91,7 +91,7 @@ static int watch(struct script_child *child, const struct raft_process *process)
         {.fd = process->ready, .events = POLLIN},
     };
     do {
-        (void)poll(watched, sizeof watched / sizeof watched[0], -1); /* An interrupted one looks. */
+        (void)poll(watched, sizeof watched / sizeof watched[0], -1); /* The loop retries. */
         hand_on_signals(child, process->pidfd);
         if (!read_output(child, process->ready)) {
             watched[2].fd = -1;

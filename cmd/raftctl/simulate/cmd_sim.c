@@ -363,7 +363,7 @@ static int shrink(struct call *call, const struct raft_sim_trial *trial,
     const char *target = options_text(&call->options, "minimise", NULL);
     (void)snprintf(minimise.checker, sizeof minimise.checker, "%s", result->checker);
     if (result->verdict == RAFT_SIM_UNSAFE) {
-        minimise.trial.stop = 2 * result->at; /* What breaks much later is another bug. */
+        minimise.trial.stop = 2 * result->at; /* A much later failure is another bug. */
     }
     say(call, "minimising: at most %d runs", SHRINK_RUNS);
     raft_sim_minimise_run(&minimise, recording);

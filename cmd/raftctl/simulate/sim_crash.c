@@ -68,7 +68,7 @@ static void copy_output(int descriptor, FILE *out)
     char bytes[4096];
     for (;;) {
         struct pollfd more = {.fd = descriptor, .events = POLLIN};
-        (void)poll(&more, 1, -1); /* An interrupted one looks again. */
+        (void)poll(&more, 1, -1); /* The loop retries after EINTR. */
         ssize_t count = read(descriptor, bytes, sizeof bytes);
         if (count == 0) {
             return;

@@ -77,7 +77,7 @@ static int open_story(const struct call *call, const char *story, const char *na
         return complain(call, EXIT_FALSE, "%s:%s", name, message);
     }
     if (message[0] != '\0') {
-        say(call, "%s:%s", name, message); /* One may look at what led to it. */
+        say(call, "%s:%s", name, message); /* The user can still inspect the run. */
     }
     present = player;
     int code = EXIT_DONE;

@@ -26,8 +26,8 @@ struct sim_top {
     bool has_changed;
     uint64_t life; /* of the status table */
     struct raft_shm_cursor cursor;
-    uint64_t clock_ms; /* real time up to which the cluster's time has gone on .. */
-    double time;       /* .. to this, in microseconds */
+    uint64_t clock_ms; /* real time of the last advance */
+    double time;       /* simulated time at that moment, in microseconds */
 };
 
 static void read_world(void *context, const struct top_needs *needs, struct top_model *model);
@@ -174,7 +174,7 @@ static bool work(void *context, struct top_outcome *outcome)
     top->line.out = open_memstream(&top->output, &top->output_bytes);
     if (top->line.out != NULL) {
         top->exit_code = sim_line_run(&top->line, top->command);
-        (void)fclose(top->line.out); /* Memory that is missing shows as missing text. */
+        (void)fclose(top->line.out); /* A failed allocation only loses text. */
     }
     top->has_started = false;
     top->has_changed = true;

@@ -105,8 +105,8 @@ static int pass_client(struct call *call, const struct choice *choice, struct pa
     return code;
 }
 
-/* Goes on to the next input that no client has sent. If only timers are left behind those of
- * clients, they wait. */
+/* Advances to the next input that is not from a client. Does not fire timers while inputs of
+ * clients are left. */
 static int step_message(struct call *call, const struct raft_target *nodes, uint64_t *idle)
 {
     struct choice choice = {.id = 0};
@@ -199,8 +199,8 @@ static bool holds(struct call *call, struct raft_condition *condition,
     return raft_condition_holds(condition, call->view);
 }
 
-/* Heartbeats alone go on for ever. Some things happen only after an election timeout, which is ten
- * or twenty of them. */
+/* Limits the idle steps, since heartbeats never end. The limit must allow for an election timeout,
+ * which is ten or twenty heartbeats. */
 static uint64_t idle_limit(const struct call *call)
 {
     return options_given(&call->options, "count") ? UINT64_MAX

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * What the logs say while time stands still: which entries are committed, and which will be
- * overwritten. While time goes on, the terms of the nodes come from different moments.
+ * Shows which entries are committed and which will be overwritten. Works only while time is
+ * stopped: otherwise the terms of the nodes come from different moments.
  */
 #ifndef RAFTCTL_TOP_LOGS_H
 #define RAFTCTL_TOP_LOGS_H

@@ -6,7 +6,7 @@
 
 #include "control/exits.h"
 
-/* A client says first that the cluster is frozen, which the dashboard shows anyway. */
+/* Skips a client's notice that the cluster is frozen: the dashboard shows that anyway. */
 static const char *skip_frozen(const char *output)
 {
     size_t length = strcspn(output, "\n");

@@ -51,8 +51,8 @@ static void add_steps(struct top_session *session, const char *line, bool has_fa
     append(session, "\n");
 }
 
-/* The id of a fault is another one when the script runs. The newest fault, which u undoes, has a
- * name that lasts. */
+/* A fault gets another id when the script runs. So the newest fault, which u undoes, is written
+ * with a stable name. */
 static const char *rename_fault(const char *line, const struct raft_view *view)
 {
     static const char verb[] = "heal f";

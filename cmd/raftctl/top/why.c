@@ -9,7 +9,7 @@ static void advise_start(const struct top_model *model, struct top_why *why);
 static void advise_cut(const struct raft_view *view, struct top_why *why);
 static void advise(struct top_why *why, const char *keys, const char *does);
 
-/* Names the keys that help against this reason. */
+/* Lists the keyboard keys that remove this cause. */
 static void choose_keys(const struct top_model *model, struct top_why *why)
 {
     const struct raft_view *view = &model->view;
@@ -40,7 +40,7 @@ bool top_why_find(const struct top_model *model, struct top_why *why)
 {
     const struct raft_view *view = &model->view;
     *why = (struct top_why){.keys = ""};
-    bool is_stopped = view->frozen && !model->simulated; /* Simulated time stands between keys. */
+    bool is_stopped = view->frozen && !model->simulated; /* Only keys advance simulated time. */
     bool is_found = !model->gone && raft_reasons_find(view, &model->elections, &why->reason);
     bool has_trouble = is_found && why->reason.kind != RAFT_REASON_FROZEN;
     if (!has_trouble && !top_logs_explain(model, &why->reason) && !(is_found && is_stopped)) {
