@@ -153,14 +153,8 @@ function(raft_program name)
     target_link_libraries(${name} PRIVATE ${name}_parts)
 endfunction()
 
-raft_program(raftnode raft_embed raft_supervisor)
-# raftadapter is raftnode with another node, in which a program of the user runs: its objects come
-# before those of the library with the same functions.
-file(GLOB adapter_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/cmd/raftadapter/*.c)
-add_executable(raftadapter ${adapter_sources} cmd/raftnode/main.c
-    "$<FILTER:$<TARGET_OBJECTS:raftnode_parts>,EXCLUDE,/(store|backup|copy)[.]c>")
-target_include_directories(raftadapter PRIVATE cmd/raftadapter cmd/raftnode)
-target_link_libraries(raftadapter PRIVATE raft_program raft_embed raft_supervisor raft_check)
+raft_program(raftnode raft_server raft_supervisor)
+raft_program(raftadapter raftnode_parts raft_program raft_check)
 raft_program(raftctl raft_supervisor raft_program raft_http raft_recorder raft_client raft_player PkgConfig::NCURSES Threads::Threads)
 
 # The pages for the browser, as arrays of C.
@@ -177,7 +171,7 @@ endif()
 set_source_files_properties(cmd/raftctl/cmd_version.c PROPERTIES
     COMPILE_DEFINITIONS "RAFTCTL_INTERFACE=${interface};RAFTCTL_COMMIT=\"${commit}\"")
 # Only these files print the version, so that a new one does not recompile all others.
-set_property(SOURCE cmd/raftctl/cmd_version.c cmd/raftctl/record/report.c cmd/raftnode/main.c
+set_property(SOURCE cmd/raftctl/cmd_version.c cmd/raftctl/record/report.c cmd/raftnode/process.c
     APPEND PROPERTY COMPILE_DEFINITIONS RAFTCTL_VERSION="${PROJECT_VERSION}")
 
 include(tests/variants.cmake)

@@ -2,64 +2,48 @@
  *
  * raftadapter: a node whose Raft runs in a user's own program.
  *
- * It is raftnode with another node behind node/node.h: node.c passes the messages between the
- * server and the program, and lib/program reads the node's state from them. So the gate, the status
- * table, the control socket and HTTP are those of raftnode. The program keeps its own log; that of
- * the server stays empty.
+ * It is raftnode with another kind of node (node/kind.h). node.c passes the messages between the
+ * server and the program, and lib/program reads the node's state from them. The gate, the status
+ * table, the control socket and HTTP are those of raftnode. The program keeps its own log.
  *
- * lines.c speaks with the program, comms.c brings its output into the loop of the server,
- * requests.c translates the commands of clients, refuse.c has what such a node cannot do, and
- * probe.c asks for a forgotten vote. There is one node in a process.
+ * start.c starts the program, lines.c speaks with it, requests.c translates the commands of
+ * clients, and probe.c tests whether a restart has lost a vote. A process has one node: `adapter`.
  */
 #ifndef RAFTADAPTER_ADAPTER_H
 #define RAFTADAPTER_ADAPTER_H
 
-#include <limits.h>
-
 #include "lines.h"
-#include "node/node.h"
+#include "node/kind.h"
+#include "parts.h"
 #include "program/facts.h"
-#include "program/process.h"
 #include "requests.h"
-#include "shm/shm.h"
 
-/* The program runs before the node is made: store.c starts it. */
 struct adapter {
-    struct raft_node *node; /* NULL = not made yet */
+    struct raft_node base;
+    /* Set by start_program(), before the server makes the node: */
     raft_id id;
     uint32_t slot;
-    struct raft_shm *shm; /* the adapter's own mapping; NULL: a private table */
+    struct raft_shm *shm; /* borrowed */
+    const char *folder;   /* of the node */
     struct lines lines;
     struct raft_program_time time; /* of the program */
-    uint64_t epoch;                /* of the gate, when the time was set */
     struct raft_program_names names;
-    char folder[PATH_MAX]; /* of the node */
-};
-extern struct adapter adapter;
-
-struct raft_node {
+    /* Set when the node is made: */
     struct raft_node_options options;
-    struct raft_node_ports ports;
-    struct raft_node_observer observers; /* the head of the list; it has no function itself */
+    struct raft_comms *comms;
     struct raft_facts *facts;
-    struct raft_node_observer promises; /* for probe.h */
-    struct requests requests;
     raft_time now;
 };
+extern struct adapter adapter;
+extern const struct raft_node_kind adapter_kind;
 
-/* Reads what the program has written, and sends it on. */
-void adapter_read_output(struct raft_node *node);
-
-/* comms.c: puts the program's output beside the datagrams. It owns `inner`. */
-struct raft_comms *adapter_wrap_comms(struct raft_comms *inner);
+/* start.c: a prepare_node function. Starts the program and waits until it answers `init`. */
+enum raft_error start_program(const struct options *options, struct parts *parts) RAFT_MUST_USE;
 
 /* clock.c: gives the program the time of the cluster, if that has changed. */
 void adapter_follow_clock(void);
 /* Does the program's clock stand still? */
 bool adapter_is_frozen(void);
-
-/* Finds what a message between programs means. meaning->type 0: nothing for Raft. */
-void adapter_find_meaning(struct raft_span text, struct raft_message *meaning);
 
 /* Sends a message of the client of this node to the program, and frees the body. Returns false if
  * the program does not read. */
@@ -69,7 +53,7 @@ bool adapter_send(struct raft_json **body);
 
 /* Reports what the program does wrong, once for each sentence. */
 void adapter_tell(const char *text);
-/* The same for a broken rule of Raft; context is the node. */
+/* The same for a broken rule of Raft; context is not used. */
 void adapter_tell_broken(void *context, enum raft_program_rule rule, const char *text);
 /* Call it before the program starts. */
 void adapter_note_start(void);

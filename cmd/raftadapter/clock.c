@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The program's clock follows the clock of the cluster. While the node is frozen it stands.
+ * The program's clock follows the clock of the cluster. It stops while the node is frozen.
  */
 #include "adapter.h"
 #include "shm/gate.h"
@@ -28,9 +28,6 @@ void adapter_follow_clock(void)
 {
     struct raft_program_time time;
     const struct raft_program_time *old = &adapter.time;
-    if (adapter.shm == NULL) {
-        return;
-    }
     find_time(&time);
     if (time.rate == old->rate && time.shown == old->shown && time.real == old->real) {
         return;

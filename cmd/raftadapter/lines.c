@@ -3,10 +3,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/ioctl.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -26,8 +26,8 @@ static void close_end(int *fd)
 }
 
 /* Starts the program with pipes as stdin and stdout. */
-static enum raft_error start_program(struct lines *lines, const struct lines_options *options,
-                                     char *const *argv, char *message, size_t message_bytes)
+static enum raft_error spawn(struct lines *lines, const struct lines_options *options,
+                             char *const *argv, char *message, size_t message_bytes)
 {
     int input[2] = {-1, -1};
     int output[2] = {-1, -1};
@@ -57,27 +57,37 @@ static enum raft_error start_program(struct lines *lines, const struct lines_opt
     return error;
 }
 
+static void watch(const struct lines *lines, int fd)
+{
+    int failed =
+        epoll_ctl(lines->ready, EPOLL_CTL_ADD, fd, &(struct epoll_event){.events = EPOLLIN});
+    ASSERT(failed == 0);
+}
+
 enum raft_error lines_start(struct lines *lines, const struct lines_options *options, char *message,
                             size_t message_bytes)
 {
     const struct raft_words_rules rules = {.value = NULL};
     struct raft_words words;
     enum raft_error error = RAFT_INVALID;
-    *lines = (struct lines){.input = -1, .output = -1, .timer = -1};
+    *lines = (struct lines){.input = -1, .output = -1, .timer = -1, .ready = -1};
     if (raft_words_split(options->command, &rules, &words, message, message_bytes)) {
         char *argv[RAFT_WORDS_MAX + 1] = {NULL};
         memcpy(argv, words.words, words.count * sizeof *argv);
-        error = start_program(lines, options, argv, message, message_bytes);
+        error = spawn(lines, options, argv, message, message_bytes);
     }
     raft_words_finish(&words);
     if (error == RAFT_OK) {
         lines->timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
-        ASSERT(lines->timer >= 0);
+        lines->ready = epoll_create1(EPOLL_CLOEXEC);
+        ASSERT(lines->timer >= 0 && lines->ready >= 0);
+        watch(lines, lines->output);
+        watch(lines, lines->timer);
+        watch(lines, raft_program_fd(lines->program));
     }
     return error;
 }
 
-/* Looks again soon, or never. */
 static void set_timer(const struct lines *lines, bool is_on)
 {
     const struct itimerspec soon = {.it_value.tv_nsec = is_on ? LOOK_NS : 0};
@@ -89,7 +99,6 @@ bool lines_write(struct lines *lines, struct raft_span line)
 {
     size_t used = lines->waiting_bytes - lines->waiting_from;
     if (line.bytes + 1 > LINES_WAITING_MAX - used) {
-        lines->lost++;
         return false;
     }
     if (lines->waiting_from > 0) {
@@ -173,9 +182,8 @@ bool lines_read(struct lines *lines, struct raft_span *line)
 
 bool lines_wait(struct lines *lines, int ms)
 {
-    struct pollfd watched[] = {{.fd = lines->output, .events = POLLIN},
-                               {.fd = raft_program_fd(lines->program), .events = POLLIN}};
-    return poll(watched, 2, ms) > 0;
+    struct epoll_event event;
+    return epoll_wait(lines->ready, &event, 1, ms) > 0;
 }
 
 void lines_end(struct lines *lines)
@@ -184,7 +192,8 @@ void lines_end(struct lines *lines)
     close_end(&lines->input);
     close_end(&lines->output);
     close_end(&lines->timer);
+    close_end(&lines->ready);
     free(lines->waiting);
     free(lines->read);
-    *lines = (struct lines){.input = -1, .output = -1, .timer = -1};
+    *lines = (struct lines){.input = -1, .output = -1, .timer = -1, .ready = -1};
 }

@@ -3,8 +3,8 @@
  * The stdin and stdout of the program, line by line.
  *
  * The next line is written when the program has read the one before: programs that mix select()
- * with buffered reading would see the second line only with the third. A timer of 0.2 ms looks
- * whether the pipe is empty; nothing tells when it is.
+ * with buffered reading would see the second line only with the third. A timer checks every
+ * 0.2 ms whether the pipe is empty, because the kernel has no event for that.
  */
 #ifndef RAFTADAPTER_LINES_H
 #define RAFTADAPTER_LINES_H
@@ -24,6 +24,7 @@ struct lines {
     int input;  /* the program's stdin */
     int output; /* and its stdout */
     int timer;
+    int ready;     /* readable when there is output, the timer is due, or the program has ended */
     char *waiting; /* complete lines for its stdin */
     size_t waiting_bytes;
     size_t waiting_from; /* where the next one begins */
@@ -31,7 +32,6 @@ struct lines {
     char *read;          /* of its stdout; the last line may be incomplete */
     size_t read_bytes;
     size_t read_from;
-    uint64_t lost; /* messages for a program that reads nothing */
 };
 
 struct lines_options {
@@ -56,6 +56,7 @@ bool lines_read(struct lines *lines, struct raft_span *line);
 /* Waits until the program has written something, or has ended. */
 bool lines_wait(struct lines *lines, int ms);
 
+/* Call it also after lines_start() has failed. */
 void lines_end(struct lines *lines);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * A node as in node/node.h: it passes messages between the server and the program.
+ * The kind of node that is a program: it passes messages between the server and the program.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,11 +12,13 @@
 #include "base/text.h"
 #include "probe.h"
 
-enum { STEP_MS = 200 }; /* in which a frozen program answers what a person lets it read */
+enum { STEP_MS = 200 }; /* the time in which a frozen program must answer one message */
 
-static void read_clock(struct raft_node *node);
-static void take_line(struct raft_node *node, struct raft_span line);
-static void end_with_program(struct raft_node *node);
+struct adapter adapter;
+
+static void read_output(struct raft_node *node);
+
+/* -- start and end ----------------------------------------------------------------------------- */
 
 static void note_promise(void *context, raft_term term, raft_id vote, raft_index acked)
 {
@@ -25,201 +27,191 @@ static void note_promise(void *context, raft_term term, raft_id vote, raft_index
     probe_keep(term, vote);
 }
 
-struct raft_node *raft_node_create(const struct raft_node_options *options,
-                                   const struct raft_node_ports *ports)
+static struct raft_node *create(void *context, const struct raft_node_options *options,
+                                const struct raft_node_ports *ports)
 {
-    struct raft_node *node = calloc(1, sizeof *node);
-    ASSERT(node != NULL);
-    node->options = *options;
-    node->ports = *ports;
+    static struct raft_node_observer first = {.promise = note_promise};
     const struct raft_facts_options facts = {.self = options->core.id,
                                              .config = options->config,
                                              .election_timeout = options->core.election_timeout,
-                                             .observer = &node->observers,
-                                             .context = node,
+                                             .observer = &first,
                                              .broken = adapter_tell_broken};
-    node->facts = raft_facts_create(&facts);
-    ASSERT(node->facts != NULL);
-    node->promises = (struct raft_node_observer){.promise = note_promise};
-    raft_node_observe(node, &node->promises);
-    return node;
+    (void)context;
+    adapter.base.observers = &first;
+    adapter.options = *options;
+    adapter.comms = ports->comms;
+    adapter.facts = raft_facts_create(&facts);
+    ASSERT(adapter.facts != NULL);
+    return &adapter.base;
 }
 
 /* A node without others sends no message, and leads from the start. Its term is not known. */
-static bool is_alone(const struct raft_node *node)
+static bool is_alone(void)
 {
-    return node->options.config.count == 1;
+    return adapter.options.config.count == 1;
 }
 
-static void tell_alone(const struct raft_node *node)
+static enum raft_error start(struct raft_node *node, raft_time now)
 {
-    for (struct raft_node_observer *o = node->observers.next; o != NULL; o = o->next) {
+    struct raft_shm_node record = {0};
+    (void)raft_shm_node_read(adapter.shm, adapter.slot, &record); /* Else nothing is promised. */
+    const struct raft_program_promise promised = {
+        .term = record.promised_term, .vote = record.promised_vote, .last = record.promised_index};
+    adapter.now = now;
+    raft_facts_restart(adapter.facts, &promised, now);
+    enum raft_error error = raft_comms_start(adapter.comms, raft_node_receive, node);
+    probe_begin(record.promised_term, record.promised_vote);
+    for (struct raft_node_observer *o = node->observers; o != NULL && is_alone(); o = o->next) {
         if (o->role != NULL) {
             o->role(o->context, RAFT_ROLE_FOLLOWER, RAFT_ROLE_LEADER, 1);
         }
     }
-}
-
-enum raft_error raft_node_start(struct raft_node *node, raft_time now)
-{
-    struct raft_shm_node record = {0};
-    if (adapter.shm != NULL) {
-        (void)raft_shm_node_read(adapter.shm, adapter.slot,
-                                 &record); /* Else nothing is promised. */
-    }
-    const struct raft_program_promise promised = {
-        .term = record.promised_term, .vote = record.promised_vote, .last = record.promised_index};
-    node->now = now;
-    raft_facts_restart(node->facts, &promised, now);
-    enum raft_error error = raft_comms_start(node->ports.comms, raft_node_receive, node);
-    adapter.node = node;
-    probe_begin(record.promised_term, record.promised_vote);
-    if (is_alone(node)) {
-        tell_alone(node);
-    }
     return error;
 }
 
-void raft_node_destroy(struct raft_node **node)
+static void destroy(struct raft_node *node)
 {
-    if (*node == NULL) {
-        return;
-    }
-    adapter.node = NULL;
-    requests_end(*node);
-    raft_comms_stop((*node)->ports.comms);
+    (void)node;
+    requests_end();
+    raft_comms_stop(adapter.comms);
     lines_end(&adapter.lines);
-    raft_facts_destroy(&(*node)->facts);
-    free(*node);
-    *node = NULL;
+    raft_facts_destroy(&adapter.facts);
 }
 
-void raft_node_observe(struct raft_node *node, struct raft_node_observer *observer)
-{
-    struct raft_node_observer *last = &node->observers;
-    while (last->next != NULL) {
-        last = last->next;
-    }
-    observer->next = NULL;
-    last->next = observer;
-}
+/* -- time -------------------------------------------------------------------------------------- */
 
-void raft_node_unobserve(struct raft_node *node, struct raft_node_observer *observer)
+static void advance(struct raft_node *node, raft_time now)
 {
-    struct raft_node_observer **link = &node->observers.next;
-    while (*link != NULL && *link != observer) {
-        link = &(*link)->next;
-    }
-    if (*link != NULL) {
-        *link = observer->next;
-    }
-}
-
-void raft_node_advance(struct raft_node *node, raft_time now)
-{
-    node->now = now;
+    (void)node;
+    adapter.now = now;
     adapter_follow_clock();
 }
 
-static void read_clock(struct raft_node *node)
+static void read_clock(void)
 {
-    if (node->options.clock != NULL) {
-        raft_time now = node->options.clock(node->options.clock_context);
-        node->now = now > node->now ? now : node->now;
-    }
+    raft_time now = raft_shm_now(adapter.shm);
+    adapter.now = now > adapter.now ? now : adapter.now;
 }
 
-/* -- messages ---------------------------------------------------------------------------------- */
-
-void adapter_find_meaning(struct raft_span text, struct raft_message *meaning)
+/* The timers of the program are not known. So one step of a frozen cluster moves the clock by a
+ * fifth of the time between two heartbeats. */
+static raft_time find_timer(const struct raft_node *node)
 {
-    struct raft_program_message message;
-    char why[200];
-    *meaning = (struct raft_message){.id = 0};
-    if (raft_program_read(text.data, text.bytes, &adapter.names, &message, why, sizeof why) ==
-        RAFT_OK) {
-        *meaning = message.meaning;
-        if (meaning->type == RAFT_MESSAGE_APPEND) {
-            meaning->append.entries = NULL; /* They end with the message; the number stays. */
-        }
-    }
-    raft_program_message_finish(&message);
+    (void)node;
+    return adapter_is_frozen() ? adapter.now + adapter.options.core.heartbeat_interval / 5
+                               : UINT64_MAX;
 }
 
-/* Passes a message on to the program. While its clock stands, it answers at once: somebody wants to
- * see what this message causes. */
-static bool pass_line(struct raft_node *node, struct raft_span line)
+static const char *name_timer(const struct raft_node *node, raft_time due)
+{
+    static char text[40];
+    (void)node;
+    (void)due;
+    (void)snprintf(text, sizeof text, "clock for %.3g ms",
+                   (double)adapter.options.core.heartbeat_interval / 5000);
+    return text;
+}
+
+/* Waits until the frozen program is idle, and sends what it has written. */
+static void run(struct raft_node *node)
+{
+    (void)raft_program_rest(adapter.lines.program, STEP_MS); /* Later output is read later. */
+    read_output(node);
+}
+
+/* -- to the program ---------------------------------------------------------------------------- */
+
+/* For a frozen program it also waits for the answers, so that a step can show them. */
+static bool pass_line(struct raft_span line)
 {
     if (!lines_write(&adapter.lines, line)) {
         adapter_tell("the program does not read its stdin: messages for it are lost");
         return false;
     }
-    if (!adapter_is_frozen()) {
+    if (!adapter_is_frozen() || adapter.facts == NULL) { /* start.c reads the answer to init. */
         return true;
     }
     uint64_t end = raft_clock_ms() + STEP_MS;
-    bool is_read = lines_flush(&adapter.lines);
-    while (!is_read && raft_clock_ms() < end) {
+    while (!lines_flush(&adapter.lines) && raft_clock_ms() < end) {
         (void)raft_program_rest(adapter.lines.program, 1);
-        is_read = lines_flush(&adapter.lines);
     }
-    (void)raft_program_rest(adapter.lines.program, STEP_MS); /* It may need more time. */
-    adapter_read_output(node);
+    run(&adapter.base);
     return true;
 }
 
 bool adapter_send(struct raft_json **body)
 {
     struct raft_json *message = raft_json_object();
-    char name[16];
-    (void)snprintf(name, sizeof name, "c%u", adapter.id);
-    raft_json_add_string(message, "src", name);
-    name[0] = 'n';
-    raft_json_add_string(message, "dest", name);
+    raft_json_add_id(message, "src", 'c', adapter.id);
+    raft_json_add_id(message, "dest", 'n', adapter.id);
     raft_json_add(message, "body", *body);
     *body = NULL;
     char *text = raft_json_text(message);
     raft_json_free(&message);
-    const struct raft_span line = {text, strlen(text)};
-    bool is_written =
-        adapter.node != NULL ? pass_line(adapter.node, line) : lines_write(&adapter.lines, line);
+    bool is_written = pass_line((struct raft_span){text, strlen(text)});
     free(text);
     return is_written;
 }
 
-static void receive_line(struct raft_node *node, const struct raft_packet *packet)
+static void submit(struct raft_node *node, const struct raft_session_name *name,
+                   struct raft_span command, raft_node_done done, void *context)
+{
+    (void)node;
+    (void)name; /* Programs have no sessions. */
+    requests_submit(command, done, context);
+}
+
+/* Returns false for a line that is not valid; the adapter of its sender has reported that. */
+static bool parse_packet(const struct raft_packet *packet, struct raft_program_message *message)
+{
+    char why[200];
+    return raft_program_read(packet->line.text.data, packet->line.text.bytes, &adapter.names,
+                             message, why, sizeof why) == RAFT_OK;
+}
+
+static void explain(const struct raft_node *node, struct raft_packet *packet)
 {
     struct raft_program_message message;
-    char why[200];
-    struct raft_span text = packet->line.text;
-    enum raft_error error =
-        raft_program_read(text.data, text.bytes, &adapter.names, &message, why, sizeof why);
-    if (error != RAFT_OK) { /* The adapter of the sender has reported it. */
-        raft_program_message_finish(&message);
+    (void)node;
+    if (packet->kind != RAFT_PACKET_LINE) {
         return;
     }
-    adapter.names.counts_from_zero |= message.counts_from_zero;
-    if (message.to == 0) { /* the answer to a command that another node has passed on */
-        requests_answer(node, &message);
-    } else {
-        probe_note(&message);
-        raft_facts_received(node->facts, &message, node->now);
-        (void)pass_line(node, text); /* It has reported a loss. */
+    packet->line.meaning =
+        parse_packet(packet, &message) ? message.meaning : (struct raft_message){.id = 0};
+    if (packet->line.meaning.type == RAFT_MESSAGE_APPEND) {
+        packet->line.meaning.append.entries = NULL; /* They are freed now; their count stays. */
     }
     raft_program_message_finish(&message);
 }
 
-void raft_node_receive(void *context, const struct raft_packet *packet,
-                       const struct raft_address *from)
+static void receive_line(const struct raft_packet *packet)
 {
-    struct raft_node *node = context;
-    read_clock(node);
+    struct raft_program_message message;
+    if (parse_packet(packet, &message)) {
+        adapter.names.counts_from_zero |= message.counts_from_zero;
+        if (message.to == 0) { /* the answer to a command that another node has passed on */
+            requests_answer(&message);
+        } else {
+            probe_note(&message);
+            raft_facts_received(adapter.facts, &message, adapter.now);
+            (void)pass_line(packet->line.text); /* It reports a loss itself. */
+        }
+    }
+    raft_program_message_finish(&message);
+}
+
+static void receive(void *node, const struct raft_packet *packet, const struct raft_address *from)
+{
+    (void)node;
+    read_clock();
     if (packet->kind == RAFT_PACKET_LINE) {
-        receive_line(node, packet);
+        receive_line(packet);
     } else if (packet->kind == RAFT_PACKET_REQUEST) {
-        requests_take(node, packet, from);
+        requests_take(packet, from);
     }
 }
+
+/* -- from the program -------------------------------------------------------------------------- */
 
 /* The adapter of node n2 is the client c2. */
 static raft_id find_client(const char *name)
@@ -228,14 +220,12 @@ static raft_id find_client(const char *name)
     return name[0] == 'c' && raft_text_number(name + 1, &id) && id <= UINT32_MAX ? (raft_id)id : 0;
 }
 
-static void send_line(struct raft_node *node, struct raft_program_message *message,
-                      struct raft_span line)
+static void send_line(struct raft_program_message *message, struct raft_span line)
 {
     static const struct raft_address none;
-    raft_id self = node->options.core.id;
     raft_id to = message->to != 0 ? message->to : find_client(message->dest);
-    if (message->to == 0 && to == self) {
-        requests_answer(node, message);
+    if (message->to == 0 && to == adapter.id) {
+        requests_answer(message);
         return;
     }
     if (probe_take(message)) {
@@ -243,9 +233,9 @@ static void send_line(struct raft_node *node, struct raft_program_message *messa
     }
     if (message->to != 0) {
         probe_note(message);
-        raft_facts_sent(node->facts, message, node->now);
+        raft_facts_sent(adapter.facts, message, adapter.now);
     }
-    if (to == self) { /* Some programs send to themselves. */
+    if (to == adapter.id) { /* Some programs send to themselves. */
         (void)lines_write(&adapter.lines, line);
         return;
     }
@@ -254,23 +244,11 @@ static void send_line(struct raft_node *node, struct raft_program_message *messa
                                  .id = (uint64_t)message->id,
                                  .line = {.meaning = message->meaning, .text = line}};
     if (to != 0) {
-        raft_comms_send(node->ports.comms, &packet, &none);
+        raft_comms_send(adapter.comms, &packet, &none);
     }
 }
 
-void adapter_read_output(struct raft_node *node)
-{
-    struct raft_span line;
-    read_clock(node);
-    while (lines_read(&adapter.lines, &line)) {
-        take_line(node, line);
-    }
-    (void)lines_flush(&adapter.lines);
-    requests_expire(node);
-    end_with_program(node);
-}
-
-static void take_line(struct raft_node *node, struct raft_span line)
+static void take_line(struct raft_span line)
 {
     struct raft_program_message message;
     char why[RAFT_SHM_TEXT];
@@ -281,94 +259,73 @@ static void take_line(struct raft_node *node, struct raft_span line)
     }
     if (error == RAFT_OK && message.type[0] != 0) {
         adapter.names.counts_from_zero |= message.counts_from_zero;
-        send_line(node, &message, line);
+        send_line(&message, line);
     }
     raft_program_message_finish(&message);
 }
 
-/* Ends the node when its program has ended. */
-static void end_with_program(struct raft_node *node)
+/* Sends what the program has written. Ends the process if the program has ended. */
+static void read_output(struct raft_node *node)
 {
+    struct raft_span line;
     char text[RAFT_SHM_TEXT];
     int code = 0;
     int signal = 0;
-    if (!raft_program_has_ended(adapter.lines.program, &code, &signal)) {
-        return;
+    (void)node;
+    read_clock();
+    while (lines_read(&adapter.lines, &line)) {
+        take_line(line);
     }
-    requests_end(node);
-    adapter_explain_end(code, signal, text, sizeof text);
-    adapter_end(text);
+    (void)lines_flush(&adapter.lines);
+    requests_expire();
+    if (raft_program_has_ended(adapter.lines.program, &code, &signal)) {
+        requests_end();
+        adapter_explain_end(code, signal, text, sizeof text);
+        adapter_end(text);
+    }
 }
 
-/* -- time -------------------------------------------------------------------------------------- */
-
-/* The timers of the program are not known. While its clock stands, a step lets a moment pass in all
- * nodes: a fifth of the time between two heartbeats. */
-raft_time raft_node_timer(const struct raft_node *node)
+static int get_fd(const struct raft_node *node)
 {
-    return adapter_is_frozen() ? node->now + node->options.core.heartbeat_interval / 5 : UINT64_MAX;
-}
-
-raft_time raft_node_deadline(const struct raft_node *node)
-{
-    return raft_node_timer(node);
-}
-
-const char *raft_node_timer_name(const struct raft_node *node, raft_time due)
-{
-    static char text[40];
-    (void)due;
-    (void)snprintf(text, sizeof text, "clock for %.3g ms",
-                   (double)node->options.core.heartbeat_interval / 5000);
-    return text;
-}
-
-/* The clock has gone on. */
-void raft_node_run(struct raft_node *node)
-{
-    (void)raft_program_rest(adapter.lines.program, STEP_MS); /* It may need more time. */
-    adapter_read_output(node);
+    (void)node;
+    return adapter.lines.ready;
 }
 
 /* -- facts ------------------------------------------------------------------------------------- */
 
-void raft_node_status(const struct raft_node *node, struct raft_node_status *status)
+static void copy_status(const struct raft_node *node, struct raft_node_status *status)
 {
-    *status = (struct raft_node_status){.core = {.id = node->options.core.id}};
-    raft_facts_status(node->facts, status);
+    (void)node;
+    *status = (struct raft_node_status){.core = {.id = adapter.id}};
+    raft_facts_status(adapter.facts, status);
     status->digest = 0; /* After a restart only the newest entries are known. */
-    if (is_alone(node)) {
+    if (is_alone()) {
         status->core.role = RAFT_ROLE_LEADER;
         status->core.leader = status->core.id;
         status->core.term = 1;
     }
 }
 
-uint32_t raft_node_peers(const struct raft_node *node,
-                         struct raft_peer_status peers[RAFT_NODES_MAX])
-{
-    struct raft_node_status status;
-    raft_node_status(node, &status);
-    memcpy(peers, status.core.peers, sizeof status.core.peers);
-    return status.core.peers_count;
-}
-
-/* The state is that of the program, which has no digest. */
-uint32_t raft_node_differences(const struct raft_node *node,
-                               struct raft_node_difference list[RAFT_NODES_MAX])
+static uint32_t copy_tail(const struct raft_node *node, raft_index first, raft_index last,
+                          struct raft_entry *entries, uint32_t entries_max)
 {
     (void)node;
-    (void)list;
-    return 0;
+    return raft_facts_entries(adapter.facts, first, last, entries, entries_max);
 }
 
-uint32_t raft_node_tail(const struct raft_node *node, raft_index first, raft_index last,
-                        struct raft_entry *entries, uint32_t entries_max)
-{
-    return raft_facts_entries(node->facts, first, last, entries, entries_max);
-}
-
-struct raft_span raft_node_command(const struct raft_entry *entry)
-{
-    return (struct raft_span){entry->data, entry->bytes};
-}
+const struct raft_node_kind adapter_kind = {
+    .create = create,
+    .start = start,
+    .destroy = destroy,
+    .advance = advance,
+    .timer = find_timer,
+    .run = run,
+    .receive = receive,
+    .submit = submit,
+    .status = copy_status,
+    .tail = copy_tail,
+    .timer_name = name_timer,
+    .fd = get_fd,
+    .poll = read_output,
+    .explain = explain,
+};

@@ -18,7 +18,7 @@ static struct {
     raft_id voted;   /* whom the program had promised its vote */
 } probe;
 
-/* The file stands in the node's folder, so it ends with the cluster. */
+/* The file is in the node's folder, so it is removed with the cluster. */
 static void name_file(char *path, size_t bytes)
 {
     (void)snprintf(path, bytes, "%s/.raftctl-vote", adapter.folder);
@@ -75,7 +75,7 @@ static struct raft_json *read_file(void)
 /* A member that is neither this node nor the candidate; 0 = none. */
 static raft_id find_other(raft_id candidate)
 {
-    const struct raft_config *config = &adapter.node->options.config;
+    const struct raft_config *config = &adapter.options.config;
     for (uint32_t i = 0; i < config->count; i++) {
         raft_id id = config->members[i].id;
         if (id != adapter.id && id != candidate) {
@@ -175,7 +175,7 @@ bool probe_take(const struct raft_program_message *message)
             "n%u forgot its vote for n%u in term %llu when it was restarted: write it to "
             "a file first",
             adapter.id, probe.voted, (unsigned long long)probe.asked);
-        adapter_tell_broken(adapter.node, RAFT_PROGRAM_RULE_VOTE_KEPT, text);
+        adapter_tell_broken(NULL, RAFT_PROGRAM_RULE_VOTE_KEPT, text);
     }
     probe.asked = 0;
     return true;

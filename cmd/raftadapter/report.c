@@ -43,9 +43,7 @@ static void write_event(uint64_t check, const char *text)
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROGRAM, .node = adapter.id, .a = check};
     (void)snprintf(event.text, sizeof event.text, "%s", text); /* A long one is cut. */
     (void)fprintf(stderr, "%s\n", text);
-    if (adapter.shm != NULL) {
-        (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
-    }
+    (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
 }
 
 void adapter_tell(const char *text)
@@ -137,7 +135,7 @@ _Noreturn void adapter_end(const char *text)
 {
     struct raft_shm_node record;
     (void)fprintf(stderr, "n%u: %s\n", adapter.id, text);
-    if (adapter.shm != NULL && raft_shm_node_read(adapter.shm, adapter.slot, &record)) {
+    if (raft_shm_node_read(adapter.shm, adapter.slot, &record)) {
         record.exit_reason = RAFT_SHM_EXIT_PROGRAM;
         (void)snprintf(record.exit_text, sizeof record.exit_text, "%s", text);
         raft_shm_node_write(adapter.shm, adapter.slot, &record);

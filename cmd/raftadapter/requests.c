@@ -11,7 +11,32 @@
 #include "base/clock.h"
 #include "base/text.h"
 
-enum { ANSWER_MS = 10000 }; /* then the outcome is unknown */
+enum { REQUESTS_MAX = 1024, ANSWER_MS = 10000 }; /* after this time the outcome is unknown */
+
+struct request {
+    int64_t id; /* msg_id; 0 = this place is free */
+    enum raft_reply_status status;
+    bool is_read;
+    bool is_answered; /* kept for copies */
+    uint8_t op;       /* enum raft_kv_op */
+    uint64_t begun;   /* raft_clock_ms() */
+    /* A client over UDP: */
+    uint8_t client[16];
+    uint64_t seq; /* 0 = none */
+    uint64_t packet_id;
+    struct raft_address address;
+    /* HTTP: */
+    raft_node_done done; /* NULL = none */
+    void *context;
+    void *result; /* of the app; owned */
+    size_t result_bytes;
+};
+
+static struct {
+    struct request list[REQUESTS_MAX];
+    uint32_t next; /* the place that is used next */
+    int64_t id;    /* the last one */
+} requests;
 
 /* The protocol's error codes. All others leave it open whether the command runs. */
 enum code {
@@ -26,33 +51,27 @@ enum code {
     CODE_CONFLICT = 30
 };
 
-static struct request *find_copy(struct requests *requests, const struct raft_request *wanted);
-static struct request *make_request(struct raft_node *node);
-static void send_command(struct raft_node *node, struct request *request, struct raft_span command);
-static void finish(struct raft_node *node, struct request *request, enum raft_reply_status status,
-                   struct raft_span result);
-static void finish_refused(struct raft_node *node, struct request *request);
+static struct request *find_copy(const struct raft_request *wanted);
+static struct request *make_request(void);
+static void send_command(struct request *request, struct raft_span command);
+static void finish(struct request *request, enum raft_reply_status status, struct raft_span result);
 
 /* -- from clients ------------------------------------------------------------------------------ */
 
-/* A client asks for the leader first. Without a known one, the program itself may tell. */
-static void answer_hello(struct raft_node *node, struct request *hello)
+static bool has_other_leader(void)
 {
     struct raft_node_status status;
-    raft_node_status(node, &status);
-    bool is_elsewhere = status.core.leader != 0 && status.core.leader != status.core.id;
-    finish(node, hello, is_elsewhere ? RAFT_REPLY_NOT_LEADER : RAFT_REPLY_OK,
-           (struct raft_span){0});
+    raft_node_status(&adapter.base, &status);
+    return status.core.leader != 0 && status.core.leader != status.core.id;
 }
 
-void requests_take(struct raft_node *node, const struct raft_packet *packet,
-                   const struct raft_address *from)
+void requests_take(const struct raft_packet *packet, const struct raft_address *from)
 {
     const struct raft_request *wanted = &packet->request;
-    struct request *request = find_copy(&node->requests, wanted);
+    struct request *request = find_copy(wanted);
     bool is_copy = request != NULL;
     if (!is_copy) {
-        request = make_request(node);
+        request = make_request();
         memcpy(request->client, wanted->client, sizeof request->client);
         request->seq = wanted->seq;
         request->is_read = wanted->read != RAFT_READ_NOT;
@@ -60,28 +79,29 @@ void requests_take(struct raft_node *node, const struct raft_packet *packet,
     request->address = *from;
     request->packet_id = packet->id;
     if (is_copy && request->is_answered) {
-        finish(node, request, request->status,
+        finish(request, request->status,
                (struct raft_span){request->result, request->result_bytes});
     } else if (!is_copy && wanted->seq == 0 && wanted->read == RAFT_READ_NOT) {
-        answer_hello(node, request);
+        /* A hello. If no leader is known, the program decides about the client's command. */
+        finish(request, has_other_leader() ? RAFT_REPLY_NOT_LEADER : RAFT_REPLY_OK,
+               (struct raft_span){0});
     } else if (!is_copy) {
-        send_command(node, request, wanted->command);
+        send_command(request, wanted->command);
     }
 }
 
-void requests_submit(struct raft_node *node, struct raft_span command, raft_node_done done,
-                     void *context)
+void requests_submit(struct raft_span command, raft_node_done done, void *context)
 {
-    struct request *request = make_request(node);
+    struct request *request = make_request();
     request->done = done;
     request->context = context;
-    send_command(node, request, command);
+    send_command(request, command);
 }
 
-static struct request *find_copy(struct requests *requests, const struct raft_request *wanted)
+static struct request *find_copy(const struct raft_request *wanted)
 {
     for (uint32_t i = 0; wanted->seq != 0 && i < REQUESTS_MAX; i++) {
-        struct request *request = &requests->list[i];
+        struct request *request = &requests.list[i];
         if (request->id != 0 && request->seq == wanted->seq &&
             memcmp(request->client, wanted->client, sizeof request->client) == 0) {
             return request;
@@ -90,19 +110,18 @@ static struct request *find_copy(struct requests *requests, const struct raft_re
     return NULL;
 }
 
-/* The oldest one gives its place. */
-static struct request *make_request(struct raft_node *node)
+/* Replaces the oldest request. */
+static struct request *make_request(void)
 {
-    struct requests *requests = &node->requests;
-    struct request *request = &requests->list[requests->next++ % REQUESTS_MAX];
+    struct request *request = &requests.list[requests.next++ % REQUESTS_MAX];
     if (request->id != 0 && !request->is_answered) {
-        finish(node, request, RAFT_REPLY_UNKNOWN, (struct raft_span){0});
+        finish(request, RAFT_REPLY_UNKNOWN, (struct raft_span){0});
     }
     free(request->result);
-    if (requests->id == 0) { /* No late answer to a former process has such a number. */
-        requests->id = (int64_t)(raft_clock_ms() / 1000 % 1000000) * 1000;
+    if (requests.id == 0) { /* Differs from the ids of former processes. */
+        requests.id = (int64_t)(raft_clock_ms() / 1000 % 1000000) * 1000;
     }
-    *request = (struct request){.id = ++requests->id, .begun = raft_clock_ms()};
+    *request = (struct request){.id = ++requests.id, .begun = raft_clock_ms()};
     return request;
 }
 
@@ -157,19 +176,19 @@ static struct raft_json *make_body(const struct raft_kv_command *command)
     return body;
 }
 
-static void send_command(struct raft_node *node, struct request *request, struct raft_span command)
+static void send_command(struct request *request, struct raft_span command)
 {
     struct raft_kv_command decoded;
     struct raft_json *body = raft_kv_decode(command, &decoded) ? make_body(&decoded) : NULL;
     if (body == NULL) {
         const uint8_t bad = RAFT_KV_BAD;
-        finish(node, request, RAFT_REPLY_OK, (struct raft_span){&bad, 1});
+        finish(request, RAFT_REPLY_OK, (struct raft_span){&bad, 1});
         return;
     }
     request->op = (uint8_t)decoded.op;
     raft_json_add_integer(body, "msg_id", request->id);
     if (!adapter_send(&body)) {
-        finish(node, request, RAFT_REPLY_BUSY, (struct raft_span){0});
+        finish(request, RAFT_REPLY_BUSY, (struct raft_span){0});
     }
 }
 
@@ -187,8 +206,7 @@ static char *read_value(const struct raft_json *body)
     return text != NULL ? strdup(text) : raft_json_text(value);
 }
 
-static void finish_done(struct raft_node *node, struct request *request,
-                        const struct raft_json *body)
+static void finish_done(struct request *request, const struct raft_json *body)
 {
     char *value = request->op == RAFT_KV_GET ? read_value(body) : NULL;
     size_t bytes = value != NULL ? strlen(value) : 0;
@@ -196,22 +214,20 @@ static void finish_done(struct raft_node *node, struct request *request,
     ASSERT(result != NULL);
     result[0] = request->op == RAFT_KV_GET && value == NULL ? RAFT_KV_NOT_FOUND : RAFT_KV_OK;
     (void)snprintf(result + 1, bytes + 1, "%s", value != NULL ? value : "");
-    finish(node, request, RAFT_REPLY_OK, (struct raft_span){result, bytes + 1});
+    finish(request, RAFT_REPLY_OK, (struct raft_span){result, bytes + 1});
     free(result);
     free(value);
 }
 
-/* The status, then what the program says. */
-static void finish_told(struct raft_node *node, struct request *request, uint8_t status,
-                        const struct raft_json *body)
+/* The result is the status byte and the text of the program's error. */
+static void finish_told(struct request *request, uint8_t status, const struct raft_json *body)
 {
     char result[256] = {(char)status};
     (void)snprintf(result + 1, sizeof result - 1, "%s", raft_json_string(body, "text", ""));
-    finish(node, request, RAFT_REPLY_OK, (struct raft_span){result, strlen(result + 1) + 1});
+    finish(request, RAFT_REPLY_OK, (struct raft_span){result, strlen(result + 1) + 1});
 }
 
-static void finish_error(struct raft_node *node, struct request *request,
-                         const struct raft_json *body)
+static void finish_error(struct request *request, const struct raft_json *body)
 {
     uint8_t result = RAFT_KV_BAD;
     switch (raft_json_integer(body, "code", 0)) {
@@ -228,41 +244,32 @@ static void finish_error(struct raft_node *node, struct request *request,
     case CODE_NO_NODE:
     case CODE_UNAVAILABLE:
     case CODE_ABORT:
-    case CODE_CONFLICT:
-        finish_refused(node, request);
+    case CODE_CONFLICT: /* The command has not run, so the client may try another node. */
+        finish(request, has_other_leader() ? RAFT_REPLY_NOT_LEADER : RAFT_REPLY_NO_LEADER,
+               (struct raft_span){0});
         return;
     default:
-        finish(node, request, RAFT_REPLY_UNKNOWN, (struct raft_span){0});
+        finish(request, RAFT_REPLY_UNKNOWN, (struct raft_span){0});
         return;
     }
-    finish_told(node, request, result, body);
+    finish_told(request, result, body);
 }
 
-void requests_answer(struct raft_node *node, const struct raft_program_message *message)
+void requests_answer(const struct raft_program_message *message)
 {
     const struct raft_json *body = raft_json_get(message->json, "body");
     for (uint32_t i = 0; i < REQUESTS_MAX; i++) {
-        struct request *request = &node->requests.list[i];
+        struct request *request = &requests.list[i];
         if (request->id == 0 || request->id != message->reply_to || request->is_answered) {
             continue;
         }
         if (strcmp(message->type, "error") == 0) {
-            finish_error(node, request, body);
+            finish_error(request, body);
         } else {
-            finish_done(node, request, body);
+            finish_done(request, body);
         }
         return;
     }
-}
-
-/* It has not run, and may be sent to another node. */
-static void finish_refused(struct raft_node *node, struct request *request)
-{
-    struct raft_node_status status;
-    raft_node_status(node, &status);
-    bool is_elsewhere = status.core.leader != 0 && status.core.leader != status.core.id;
-    finish(node, request, is_elsewhere ? RAFT_REPLY_NOT_LEADER : RAFT_REPLY_NO_LEADER,
-           (struct raft_span){0});
 }
 
 static void keep_answer(struct request *request, enum raft_reply_status status,
@@ -279,11 +286,10 @@ static void keep_answer(struct request *request, enum raft_reply_status status,
     }
 }
 
-static void finish(struct raft_node *node, struct request *request, enum raft_reply_status status,
-                   struct raft_span result)
+static void finish(struct request *request, enum raft_reply_status status, struct raft_span result)
 {
     struct raft_node_status now;
-    raft_node_status(node, &now);
+    raft_node_status(&adapter.base, &now);
     keep_answer(request, status, result);
     if (request->done != NULL) {
         raft_node_done done = request->done;
@@ -301,29 +307,29 @@ static void finish(struct raft_node *node, struct request *request, enum raft_re
                   .term = now.core.term,
                   .result = result}};
     memcpy(packet.reply.client, request->client, sizeof packet.reply.client);
-    raft_comms_send(node->ports.comms, &packet, &request->address);
+    raft_comms_send(adapter.comms, &packet, &request->address);
     if (status != RAFT_REPLY_OK && status != RAFT_REPLY_UNKNOWN) {
         request->id = 0; /* The same command may come again. */
     }
 }
 
-void requests_expire(struct raft_node *node)
+void requests_expire(void)
 {
     uint64_t now = raft_clock_ms();
     for (uint32_t i = 0; i < REQUESTS_MAX && !adapter_is_frozen(); i++) {
-        struct request *request = &node->requests.list[i];
+        struct request *request = &requests.list[i];
         if (request->id != 0 && !request->is_answered && now - request->begun > ANSWER_MS) {
-            finish(node, request, RAFT_REPLY_UNKNOWN, (struct raft_span){0});
+            finish(request, RAFT_REPLY_UNKNOWN, (struct raft_span){0});
         }
     }
 }
 
-void requests_end(struct raft_node *node)
+void requests_end(void)
 {
     for (uint32_t i = 0; i < REQUESTS_MAX; i++) {
-        struct request *request = &node->requests.list[i];
+        struct request *request = &requests.list[i];
         if (request->id != 0 && !request->is_answered) {
-            finish(node, request, RAFT_REPLY_UNKNOWN, (struct raft_span){0});
+            finish(request, RAFT_REPLY_UNKNOWN, (struct raft_span){0});
         }
         free(request->result);
         *request = (struct request){.id = 0};

@@ -13,44 +13,15 @@
 #include "node/node.h"
 #include "program/message.h"
 
-enum { REQUESTS_MAX = 1024 };
-
-struct request {
-    int64_t id; /* msg_id; 0 = this place is free */
-    enum raft_reply_status status;
-    bool is_read;
-    bool is_answered; /* kept for copies */
-    uint8_t op;       /* enum raft_kv_op */
-    uint64_t begun;   /* raft_clock_ms() */
-    /* A client over UDP: */
-    uint8_t client[16];
-    uint64_t seq; /* 0 = none */
-    uint64_t packet_id;
-    struct raft_address address;
-    /* HTTP: */
-    raft_node_done done; /* NULL = none */
-    void *context;
-    void *result; /* of the app; owned */
-    size_t result_bytes;
-};
-
-struct requests {
-    struct request list[REQUESTS_MAX];
-    uint32_t next; /* the place that is used next */
-    int64_t id;    /* the last one */
-};
-
 /* Takes a packet of a client. */
-void requests_take(struct raft_node *node, const struct raft_packet *packet,
-                   const struct raft_address *from);
+void requests_take(const struct raft_packet *packet, const struct raft_address *from);
 /* Takes a command of HTTP. */
-void requests_submit(struct raft_node *node, struct raft_span command, raft_node_done done,
-                     void *context);
+void requests_submit(struct raft_span command, raft_node_done done, void *context);
 /* The program has answered the adapter. */
-void requests_answer(struct raft_node *node, const struct raft_program_message *message);
+void requests_answer(const struct raft_program_message *message);
 /* Gives up requests without an answer. */
-void requests_expire(struct raft_node *node);
+void requests_expire(void);
 /* Answers all, because the node ends. */
-void requests_end(struct raft_node *node);
+void requests_end(void);
 
 #endif

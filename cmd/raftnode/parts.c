@@ -2,19 +2,16 @@
 #include "parts.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "app/apps.h"
 #include "base/hash.h"
 #include "base/random.h"
-#include "comms/endpoint.h"
 #include "config_file.h"
-#include "embed/process.h"
 #include "own_endpoint.h"
 
 /* With leases: how far the clocks of two nodes may drift apart in an election timeout. */
 enum { CLOCK_DRIFT_PERMILLE = 200, SNAPSHOT_KEEP_DEFAULT = 1024 };
-
-enum { MEMBER_TEXT_MAX = 96 }; /* " 4294967295=[HOST]:65535" */
 
 static enum raft_error read_spec(struct options *options, struct parts *parts)
 {
@@ -60,29 +57,11 @@ enum raft_error open_table(struct options *options, struct parts *parts)
     return raft_shm_open(options->table, true, &parts->shm, parts->message, sizeof parts->message);
 }
 
-static enum raft_error open_app(struct parts *parts)
-{
-    parts->open.options.app = raft_app_make(parts->spec.app);
-    if (parts->open.options.app != NULL) {
-        return RAFT_OK;
-    }
-    (void)snprintf(parts->message, sizeof parts->message,
-                   "there is no app \"%s\" (there is: " RAFT_APP_NAMES ")", parts->spec.app);
-    return RAFT_INVALID;
-}
-
-static uint64_t make_seed(const struct options *options, const struct parts *parts)
-{
-    uint64_t seed = raft_hash_u64(RAFT_HASH_SEED, parts->spec.seed);
-    seed = raft_hash_u64(seed, options->id);
-    return raft_hash_u64(seed, options->incarnation);
-}
-
-/* Gives the node the role and peers of its start state, if that was written to the store now. */
+/* Gives the node the role and peers of its start state, if this process has written it. */
 static void force_role(struct parts *parts, struct raft_node_options *node)
 {
     const struct raft_start_state *start = &parts->start;
-    if (!parts->store.seeded) {
+    if (!parts->is_seeded) {
         return;
     }
     node->role = start->role == RAFT_START_LEADER      ? RAFT_ROLE_LEADER
@@ -115,27 +94,69 @@ static void choose_snapshots(const struct options *options, const struct raft_sp
     }
 }
 
-/* Gives the data folder an id, and says who founds the cluster. Nodes in memory have none. Nor do
- * start states, which stand for a cluster that exists, unless the supervisor has founded it. */
+/* Gives the data folder a random id, and says who founds the cluster (node/folders.h). These nodes
+ * get no id: one with a course's config.json, a program, and one with a start state, unless the
+ * supervisor has founded the cluster. */
 static void choose_founding(const struct options *options, const struct raft_spec *spec,
                             struct raft_node_options *node)
 {
     bool is_founder = raft_spec_is_founder(spec, options->id);
-    bool is_given = options->table != NULL && spec->founded != 0;
+    bool by_supervisor = options->table != NULL && spec->founded != 0;
     if (options->config != NULL || spec->program[0] != '\0' ||
-        (options->start != NULL && !is_given)) {
+        (options->start != NULL && !by_supervisor)) {
         return;
     }
     node->folder = raft_random_system() | 1;
-    node->founding = is_given ? RAFT_FOUNDING_NEVER : spec->founding;
-    node->founded = is_given && options->fresh && is_founder ? spec->founded : 0;
-    for (uint32_t i = 0; !is_given && i < spec->nodes_count; i++) {
+    node->founding = by_supervisor ? RAFT_FOUNDING_NEVER : spec->founding;
+    node->founded = by_supervisor && options->fresh && is_founder ? spec->founded : 0;
+    for (uint32_t i = 0; !by_supervisor && i < spec->nodes_count; i++) {
         if (!is_founder || !raft_spec_is_founder(spec, spec->nodes[i].id)) {
             (void)raft_config_set(&node->others, spec->nodes[i].id,
                                   RAFT_MEMBER_LEARNER); /* They fit. */
         }
     }
     node->founder = spec->founders_count == 1 && !is_founder ? spec->founders[0] : 0;
+}
+
+static struct raft_node_options describe_node(const struct options *options, struct parts *parts)
+{
+    const struct raft_spec *spec = &parts->spec;
+    bool is_founder = raft_spec_is_founder(spec, options->id);
+    uint64_t seed = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, spec->seed), options->id);
+    struct raft_node_options node = {
+        .core = {.id = options->id,
+                 .election_timeout = spec->election_timeout,
+                 .heartbeat_interval = spec->heartbeat_interval,
+                 .pre_vote = spec->pre_vote,
+                 .check_quorum = spec->check_quorum,
+                 .lease_reads = options->lease_reads || spec->lease_reads,
+                 .clock_drift_permille = CLOCK_DRIFT_PERMILLE},
+        .limits = raft_limits_default(),
+        .incarnation = options->incarnation,
+        .seed = raft_hash_u64(seed, options->incarnation),
+        .fresh = options->fresh && options->start == NULL && is_founder,
+        .check = true};
+    if (spec->append_max != 0) {
+        node.limits.batch_max = spec->append_max;
+    }
+    /* A node that was added later learns the members from the log or a snapshot. */
+    for (uint32_t i = 0; is_founder && i < spec->founders_count; i++) {
+        (void)raft_config_set(&node.config, spec->founders[i], RAFT_MEMBER_VOTER); /* They fit. */
+    }
+    choose_snapshots(options, spec, &node);
+    choose_founding(options, spec, &node);
+    force_role(parts, &node);
+    return node;
+}
+
+/* "localhost" always means 127.0.0.1, whatever the resolver says. */
+static struct raft_endpoint make_endpoint(raft_id id, struct raft_endpoint endpoint)
+{
+    endpoint.id = id;
+    if (strcmp(endpoint.host, "localhost") == 0) {
+        (void)snprintf(endpoint.host, sizeof endpoint.host, "127.0.0.1");
+    }
+    return endpoint;
 }
 
 /* Returns NULL for a node in memory: it reports errors on stderr only. */
@@ -147,104 +168,58 @@ static const char *name_error_file(const struct options *options, struct parts *
     return bytes > 0 && (size_t)bytes < sizeof parts->error_file ? parts->error_file : NULL;
 }
 
-/* What the configuration below does not say. */
-static void fill_parts(const struct options *options, struct parts *parts)
+static void describe_server(const struct options *options, struct parts *parts)
 {
     const struct raft_spec *spec = &parts->spec;
-    bool is_founder = raft_spec_is_founder(spec, options->id);
-    struct raft_node_options node = {
-        .core = {.pre_vote = spec->pre_vote,
-                 .check_quorum = spec->check_quorum,
-                 .lease_reads = options->lease_reads || spec->lease_reads,
-                 .clock_drift_permille = CLOCK_DRIFT_PERMILLE},
-        .limits = raft_limits_default(),
-        .incarnation = options->incarnation,
-        .seed = make_seed(options, parts),
-        .fresh = options->fresh && options->start == NULL && is_founder,
-        .check = true};
-    if (spec->append_max != 0) {
-        node.limits.batch_max = spec->append_max;
-    }
+    struct raft_server_parts *open = &parts->open;
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        open->nodes.list[i] = make_endpoint(spec->nodes[i].id, spec->nodes[i].endpoint);
         parts->http[i] = spec->nodes[i].http;
         parts->http[i].id = spec->nodes[i].id;
     }
-    /* A node that was added later learns the members from the log or a snapshot. */
-    for (uint32_t i = 0; is_founder && i < spec->founders_count; i++) {
-        (void)raft_config_set(&node.config, spec->founders[i], RAFT_MEMBER_VOTER); /* They fit. */
-    }
-    choose_snapshots(options, spec, &node);
-    choose_founding(options, spec, &node);
-    force_role(parts, &node);
-    parts->open.cluster = spec->cluster;
-    parts->open.socket = options->udp_fd;
-    parts->open.wrap_comms = parts->store.wrap_comms;
-    parts->open.options =
-        (struct raft_server_options){.node = node,
-                                     .slot = parts->self->slot,
-                                     .shm = parts->shm,
-                                     .log = parts->store.log,
-                                     .app = parts->open.options.app,
-                                     .serializer = raft_serializer_msgpack(),
-                                     .socket = options->socket,
-                                     .http = {.open = spec->http_open,
-                                              .app = spec->app,
-                                              .peers = parts->http,
-                                              .peers_count = spec->nodes_count},
-                                     .error_file = name_error_file(options, parts),
-                                     .key_file = options->key};
-    parts->store.log = NULL;
+    open->nodes.count = spec->nodes_count;
+    open->cluster = spec->cluster;
+    open->transport = spec->transport;
+    open->socket = options->udp_fd;
+    open->key_file = options->key;
+    open->options.node = describe_node(options, parts);
+    open->options.slot = parts->self->slot;
+    open->options.shm = parts->shm;
+    open->options.serializer = raft_serializer_msgpack();
+    open->options.socket = options->socket;
+    open->options.error_file = name_error_file(options, parts);
+    open->options.key_file = options->key;
+    open->options.http = (struct raft_http_options){.endpoint = make_endpoint(0, parts->self->http),
+                                                    .token = spec->http_token,
+                                                    .open = spec->http_open,
+                                                    .app = spec->app,
+                                                    .peers = parts->http,
+                                                    .peers_count = spec->nodes_count};
 }
 
-/* Starts with the configuration of every program that has a node inside. */
-static enum raft_error open_server(const struct options *options, struct parts *parts)
-{
-    const struct raft_spec *spec = &parts->spec;
-    char members[RAFT_NODES_MAX * MEMBER_TEXT_MAX];
-    char http[MEMBER_TEXT_MAX];
-    struct raftctl_config config = {.size = sizeof config,
-                                    .cluster = spec->name,
-                                    .members = members,
-                                    .id = options->id,
-                                    .transport = raft_transport_name(spec->transport),
-                                    .key_file = options->key,
-                                    .http = parts->self->http.port != 0 ? http : NULL,
-                                    .http_token = spec->http_token,
-                                    .election_ms = (uint32_t)(spec->election_timeout / 1000),
-                                    .heartbeat_ms = (uint32_t)(spec->heartbeat_interval / 1000)};
-    size_t used = 0;
-    for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        char endpoint[MEMBER_TEXT_MAX - 16];
-        raft_endpoint_text(&spec->nodes[i].endpoint, endpoint, sizeof endpoint);
-        used += (size_t)snprintf(members + used, MEMBER_TEXT_MAX, " %u=%s", spec->nodes[i].id,
-                                 endpoint);
-    }
-    raft_endpoint_text(&parts->self->http, http, sizeof http);
-    enum raft_error error = raft_embed_open(&config, &parts->open, &parts->server, parts->message,
-                                            sizeof parts->message);
-    if (error == RAFT_OK) {
-        parts->open = (struct raft_server_parts){.socket = 0}; /* The server has them. */
-    }
-    return error;
-}
-
-enum raft_error open_parts(struct options *options, struct parts *parts)
+enum raft_error open_parts(struct options *options, prepare_node prepare, struct parts *parts)
 {
     enum raft_error error = open_table(options, parts);
     if (error != RAFT_OK) {
         return error;
     }
-    error = open_app(parts);
+    parts->open.options.app = raft_app_make(parts->spec.app);
+    if (parts->open.options.app == NULL) {
+        (void)snprintf(parts->message, sizeof parts->message,
+                       "there is no app \"%s\" (there is: " RAFT_APP_NAMES ")", parts->spec.app);
+        return RAFT_INVALID;
+    }
+    error = prepare(options, parts);
     if (error != RAFT_OK) {
         return error;
     }
-    error = open_store(options, &parts->spec, &parts->start, &parts->store, parts->message,
-                       sizeof parts->message);
-    if (error != RAFT_OK) {
-        return error;
+    describe_server(options, parts);
+    error =
+        raft_server_open_with(&parts->open, &parts->server, parts->message, sizeof parts->message);
+    if (error == RAFT_OK) { /* The server owns log, udp and app. */
+        parts->open.options = (struct raft_server_options){.log = NULL};
     }
-    fill_parts(options, parts);
-    return open_server(options, parts);
+    return error;
 }
 
 void close_parts(struct parts *parts)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Opens what the options choose: the cluster's description and table, an app, a store, and a server
- * with them.
+ * The parts of a node's process: the cluster's description, the status table, an app, a log, and a
+ * server with all of them. raftnode and raftadapter differ only in their prepare_node function.
  */
 #ifndef RAFTNODE_PARTS_H
 #define RAFTNODE_PARTS_H
@@ -12,30 +12,38 @@
 #include "server/open.h"
 #include "spec/spec.h"
 #include "spec/start_state.h"
-#include "store.h"
 
-/* What the node has open. The server takes over the log, udp and app of `open`. */
 struct parts {
     struct raft_spec spec;
     const struct raft_spec_node *self;
     struct raft_endpoint http[RAFT_NODES_MAX];    /* of all nodes */
-    struct raft_start_state start;                /* as requested */
+    struct raft_start_state start;                /* as requested; may be empty */
+    bool is_seeded;                               /* this process has written it to the log */
     struct raft_known_peer known[RAFT_NODES_MAX]; /* the peers of the start state */
     struct raft_shm *shm;
-    struct store store;
-    struct raft_server_parts open;
+    struct raft_server_parts open; /* the server takes its log, udp and app */
     struct raft_server *server;
-    char error_file[PATH_MAX]; /* "" = none */
-    char message[640];
+    char error_file[PATH_MAX];
+    char message[640]; /* describes an error */
 };
+
+/* Opens what one kind of node needs. Sets parts->open.options.log and parts->open.maker. */
+typedef enum raft_error (*prepare_node)(const struct options *options, struct parts *parts);
+
+/* store.c: prepares a node of our Raft. */
+enum raft_error open_store(const struct options *options, struct parts *parts) RAFT_MUST_USE;
+
+/* process.c: does what the command line says, and returns the exit code. */
+int run_process(int argc, char **argv, prepare_node prepare);
 
 /* Reads the description, and opens the table. */
 enum raft_error open_table(struct options *options, struct parts *parts) RAFT_MUST_USE;
 
-/* Opens everything, and makes the server. The first error is the most useful one for the user. */
-enum raft_error open_parts(struct options *options, struct parts *parts) RAFT_MUST_USE;
+/* Opens all parts, and makes the server. */
+enum raft_error open_parts(struct options *options, prepare_node prepare,
+                           struct parts *parts) RAFT_MUST_USE;
 
-/* Also after an error. */
+/* Call it also after an error. */
 void close_parts(struct parts *parts);
 
 #endif

@@ -1,8 +1,12 @@
-/* SPDX-License-Identifier: MIT */
-#include "store.h"
-
+/* SPDX-License-Identifier: MIT
+ *
+ * Opens the node's log, on disk or in memory, and writes a start state into a new one.
+ *
+ * A start state is the content that the log would have if the cluster had reached this point by
+ * itself. It is written in the transaction that makes the log, so a crash leaves both or neither.
+ * An existing log keeps its content, and a notice on stderr says so.
+ */
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,33 +15,34 @@
 #include "base/assert.h"
 #include "log/folder.h"
 #include "node/sessions.h"
+#include "parts.h"
 
 static enum raft_error open_durable(const struct options *options,
-                                    const struct raft_log_lmdb_options *lmdb, struct store *store,
-                                    char *message, size_t message_bytes)
+                                    const struct raft_log_lmdb_options *lmdb, struct parts *parts)
 {
+    struct raft_log **log = &parts->open.options.log;
     if (mkdir(options->data, 0700) != 0 && errno != EEXIST) {
         int code = errno;
-        (void)snprintf(message, message_bytes, "cannot make %s: %s", options->data, strerror(code));
+        (void)snprintf(parts->message, sizeof parts->message, "cannot make %s: %s", options->data,
+                       strerror(code));
         return code == ENOSPC || code == EDQUOT ? RAFT_FULL : RAFT_PERMISSION;
     }
-    enum raft_error error = raft_log_journal_open(lmdb, &store->log, message, message_bytes);
+    enum raft_error error = raft_log_journal_open(lmdb, log, parts->message, sizeof parts->message);
     if (error == RAFT_OK && options->table != NULL) { /* The supervisor follows a renamed home. */
-        raft_folder_follow_parent(raft_log_folder(store->log));
+        raft_folder_follow_parent(raft_log_folder(*log));
     }
     return error;
 }
 
-static enum raft_error open_memory(const struct raft_log_identity *identity,
-                                   struct raft_log_seed *seed, struct store *store)
+static enum raft_error open_memory(const struct raft_log_lmdb_options *lmdb, struct raft_log **log)
 {
-    store->log = raft_log_memory_open(identity);
-    ASSERT(store->log != NULL);
-    if (seed == NULL) {
+    *log = raft_log_memory_open(&lmdb->identity);
+    ASSERT(*log != NULL);
+    if (lmdb->seed == NULL) {
         return RAFT_OK;
     }
-    seed->written = true;
-    return raft_log_write(store->log, &seed->write, 1);
+    lmdb->seed->written = true;
+    return raft_log_write(*log, &lmdb->seed->write, 1);
 }
 
 /* Writes an entry of the start state. Its command belongs to no client session. */
@@ -91,10 +96,9 @@ static void tell_seed(const struct options *options, const struct raft_start_sta
     }
 }
 
-enum raft_error open_store(const struct options *options, const struct raft_spec *spec,
-                           const struct raft_start_state *start, struct store *store, char *message,
-                           size_t message_bytes)
+enum raft_error open_store(const struct options *options, struct parts *parts)
 {
+    const struct raft_start_state *start = &parts->start;
     bool is_given = raft_start_is_given(start);
     struct raft_log_seed seed = {.written = false};
     struct raft_entry *entries = NULL;
@@ -104,19 +108,16 @@ enum raft_error open_store(const struct options *options, const struct raft_spec
     }
     const struct raft_log_lmdb_options lmdb = {
         .directory = options->data,
-        .identity = {.cluster = raft_spec_stores(spec), .node = options->id},
+        .identity = {.cluster = raft_spec_stores(&parts->spec), .node = options->id},
         .seed = is_given ? &seed : NULL,
-        .repairable = spec->nodes_count > 1,
+        .repairable = parts->spec.nodes_count > 1,
     };
-    enum raft_error error = options->data == NULL
-                                ? open_memory(&lmdb.identity, lmdb.seed, store)
-                                : open_durable(options, &lmdb, store, message, message_bytes);
+    enum raft_error error = options->data == NULL ? open_memory(&lmdb, &parts->open.options.log)
+                                                  : open_durable(options, &lmdb, parts);
     free(bytes);
     free(entries);
-    if (error != RAFT_OK) {
-        raft_log_close(&store->log);
-    } else if (is_given) {
-        store->seeded = seed.written;
+    if (error == RAFT_OK && is_given) {
+        parts->is_seeded = seed.written;
         tell_seed(options, start, seed.written);
     }
     return error;

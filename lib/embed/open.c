@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * raftctl_open and raftctl_close, and how raftnode opens its node.
+ * raftctl_open and raftctl_close.
  */
 #include <pthread.h>
 #include <signal.h>
@@ -13,7 +13,6 @@
 #include "base/text.h"
 #include "comms/endpoint.h"
 #include "embed/internal.h"
-#include "embed/process.h"
 #include "server/mailbox.h"
 
 /* The members of a configuration as the server takes them. */
@@ -204,23 +203,6 @@ struct raftctl_node *raftctl_open(const struct raftctl_config *config, char *why
         free_node(&node);
     }
     return node;
-}
-
-enum raft_error raft_embed_open(const struct raftctl_config *config,
-                                struct raft_server_parts *parts, struct raft_server **server,
-                                char *why, size_t why_bytes)
-{
-    struct raft_server_config options = raft_server_defaults();
-    struct places *places = calloc(1, sizeof *places);
-    enum raft_error error = RAFT_INVALID;
-    ASSERT(places != NULL);
-    if (read_members(config, places, why, why_bytes) &&
-        fill_options(config, places, &options, why, why_bytes)) {
-        error = raft_server_open_with(&options, parts, server, why, why_bytes);
-    }
-    free(places->text);
-    free(places);
-    return error;
 }
 
 void raftctl_close(struct raftctl_node *node)

@@ -3,6 +3,7 @@
  * The messages that pass a gate: wraps comms.
  */
 #include "gate/internal.h"
+#include "node/kind.h"
 
 static bool is_outgoing(const struct raft_gate_item *item);
 static void judge_before(struct raft_gate *gate, struct raft_gate_item *item,
@@ -116,6 +117,7 @@ static void receive_packet(void *context, const struct raft_packet *packet,
     }
     struct raft_gate_item item = {
         .input.kind = RAFT_GATE_MESSAGE, .packet = *packet, .address = *from};
+    raft_node_explain(gate->node, &item.packet);
     if (gate->is_closed || gate->queues[RAFT_GATE_MESSAGE].ready > 0) { /* Keeps the order. */
         raft_gate_hold(gate, &item);
         return;

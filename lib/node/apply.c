@@ -15,13 +15,14 @@ enum {
     ENTRY_BYTES = 1024             /* a small entry takes as long as so many bytes of a large one */
 };
 
-static raft_index find_end(const struct raft_node *node);
-static bool may_apply(struct raft_node *node, const struct raft_entry *entry);
-static void apply_entry(struct raft_node *node, const struct raft_entry *entry);
-static enum raft_reply_status apply_command(struct raft_node *node, const struct raft_entry *entry,
+static raft_index find_end(const struct raft_native *node);
+static bool may_apply(struct raft_native *node, const struct raft_entry *entry);
+static void apply_entry(struct raft_native *node, const struct raft_entry *entry);
+static enum raft_reply_status apply_command(struct raft_native *node,
+                                            const struct raft_entry *entry,
                                             struct raft_session_answer *answer);
 
-void raft_node_apply(struct raft_node *node)
+void raft_node_apply(struct raft_native *node)
 {
     size_t bytes = 0;
     while (!node->apply_rests && node->applied < find_end(node) && node->apply_token == 0 &&
@@ -43,7 +44,7 @@ void raft_node_apply(struct raft_node *node)
     raft_node_read_serve(node);
 }
 
-void raft_node_apply_rest(struct raft_node *node)
+void raft_node_apply_rest(struct raft_native *node)
 {
     if (node->apply_rests) {
         node->apply_rests = false;
@@ -51,7 +52,7 @@ void raft_node_apply_rest(struct raft_node *node)
     }
 }
 
-bool raft_node_apply_entries(struct raft_node *node, uint64_t token,
+bool raft_node_apply_entries(struct raft_native *node, uint64_t token,
                              const struct raft_entry *entries, uint32_t count)
 {
     if (token == 0 || token != node->apply_token) {
@@ -69,29 +70,23 @@ bool raft_node_apply_entries(struct raft_node *node, uint64_t token,
     return true;
 }
 
-void raft_node_resume(struct raft_node *node)
-{
-    node->apply_waits = false;
-    raft_node_apply(node);
-}
-
 /* Returns the last entry that may be applied now. A state on disk must not be ahead of the log
  * there: after a crash the log would not have its last entries. */
-static raft_index find_end(const struct raft_node *node)
+static raft_index find_end(const struct raft_native *node)
 {
     raft_index durable = node->is_kept ? raft_durable(node->core) : node->commit;
     return durable < node->commit ? durable : node->commit;
 }
 
-static bool may_apply(struct raft_node *node, const struct raft_entry *entry)
+static bool may_apply(struct raft_native *node, const struct raft_entry *entry)
 {
-    for (struct raft_node_observer *o = node->observers; o != NULL; o = o->next) {
+    for (struct raft_node_observer *o = node->base.observers; o != NULL; o = o->next) {
         node->apply_waits = node->apply_waits || (o->apply != NULL && !o->apply(o->context, entry));
     }
     return !node->apply_waits;
 }
 
-static void apply_entry(struct raft_node *node, const struct raft_entry *entry)
+static void apply_entry(struct raft_native *node, const struct raft_entry *entry)
 {
     struct raft_session_answer answer = {.index = entry->index, .term = entry->term};
     enum raft_reply_status status = RAFT_REPLY_OK;
@@ -112,7 +107,8 @@ static void apply_entry(struct raft_node *node, const struct raft_entry *entry)
 }
 
 /* An entry without a client's name changes nothing. */
-static enum raft_reply_status apply_command(struct raft_node *node, const struct raft_entry *entry,
+static enum raft_reply_status apply_command(struct raft_native *node,
+                                            const struct raft_entry *entry,
                                             struct raft_session_answer *answer)
 {
     struct raft_app *app = node->ports.app;
@@ -136,7 +132,7 @@ static enum raft_reply_status apply_command(struct raft_node *node, const struct
     return RAFT_REPLY_OK;
 }
 
-uint64_t raft_node_digest(const struct raft_node *node)
+uint64_t raft_node_digest(const struct raft_native *node)
 {
     uint64_t app = node->ports.app->ops->digest(node->ports.app);
     return raft_hash_word(raft_hash_word(RAFT_HASH_SEED, app),

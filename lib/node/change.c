@@ -4,10 +4,11 @@
 #include "base/assert.h"
 #include "node/internal.h"
 
-enum raft_refusal raft_node_request_change(struct raft_node *node,
-                                           const struct raft_change_request *request,
-                                           raft_index *index)
+enum raft_refusal raft_native_request_change(struct raft_node *base,
+                                             const struct raft_change_request *request,
+                                             raft_index *index)
 {
+    struct raft_native *node = raft_native_of(base);
     struct raft_config target = *request->target;
     struct raft_event event = {.type = RAFT_EVENT_CHANGE,
                                .change = {.target = &target,
@@ -16,7 +17,7 @@ enum raft_refusal raft_node_request_change(struct raft_node *node,
                                           .heard_within_ms = request->heard_within_ms}};
     ASSERT(!node->busy);
     if (request->places != NULL && node->leading &&
-        raft_node_find_old(node, request->target) != 0) {
+        raft_node_find_old(&node->base, request->target) != 0) {
         return RAFT_REFUSAL_OLD_MEMBER;
     }
     raft_node_folders_fit(node, &target);
@@ -27,19 +28,4 @@ enum raft_refusal raft_node_request_change(struct raft_node *node,
         *index = node->change.index;
     }
     return node->change.refusal;
-}
-
-enum raft_refusal raft_node_change(struct raft_node *node, const struct raft_config *target,
-                                   raft_index base, raft_index *index)
-{
-    const struct raft_change_request request = {.target = target, .base = base};
-    return raft_node_request_change(node, &request, index);
-}
-
-enum raft_refusal raft_node_change_places(struct raft_node *node, const struct raft_config *target,
-                                          const struct raft_member_places *places,
-                                          raft_index *index)
-{
-    const struct raft_change_request request = {.target = target, .places = places};
-    return raft_node_request_change(node, &request, index);
 }

@@ -25,24 +25,25 @@ struct votes {
     uint32_t heard;  /* can be compared with it */
 };
 
-static bool is_member(const struct raft_node *node, raft_id id);
-static void compare_one(struct raft_node *node, struct raft_node_partner *partner,
+static bool is_member(const struct raft_native *node, raft_id id);
+static void compare_one(struct raft_native *node, struct raft_node_partner *partner,
                         const struct raft_digest *digest);
-static void judge_one(struct raft_node *node, struct raft_node_partner *partner,
+static void judge_one(struct raft_native *node, struct raft_node_partner *partner,
                       const struct votes *votes);
-static void count_votes(const struct raft_node *node, const struct raft_node_partner *odd,
+static void count_votes(const struct raft_native *node, const struct raft_node_partner *odd,
                         raft_index since, struct votes *votes);
-static const struct raft_node_partner *find_partner(const struct raft_node *node, raft_id peer);
+static const struct raft_node_partner *find_partner(const struct raft_native *node, raft_id peer);
 static enum likeness compare_two(const struct raft_node_partner *one,
                                  const struct raft_node_partner *other);
-static struct raft_node_difference describe(const struct raft_node *node,
+static struct raft_node_difference describe(const struct raft_native *node,
                                             const struct raft_node_partner *partner);
-static struct raft_node_difference describe_lost(const struct raft_node *node,
+static struct raft_node_difference describe_lost(const struct raft_native *node,
                                                  const struct raft_node_partner *partner);
 
-uint32_t raft_node_differences(const struct raft_node *node,
-                               struct raft_node_difference list[RAFT_NODES_MAX])
+uint32_t raft_native_differences(const struct raft_node *base,
+                                 struct raft_node_difference list[RAFT_NODES_MAX])
 {
+    const struct raft_native *node = raft_native_of(base);
     uint32_t count = 0;
     if (node->emptied.node != 0 || node->odd.node != 0) {
         list[count++] = node->emptied.node != 0 ? node->emptied : node->odd;
@@ -57,14 +58,14 @@ uint32_t raft_node_differences(const struct raft_node *node,
     return count;
 }
 
-static bool is_member(const struct raft_node *node, raft_id id)
+static bool is_member(const struct raft_native *node, raft_id id)
 {
     struct raft_config_at newest;
     return raft_config_at(node->core, UINT64_MAX, &newest) &&
            raft_config_flags(&newest.config, id) != 0;
 }
 
-void raft_node_compare_begin(struct raft_node *node)
+void raft_node_compare_begin(struct raft_native *node)
 {
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         raft_node_compare_forget(&node->partners[i]);
@@ -81,7 +82,7 @@ void raft_node_compare_forget(struct raft_node_partner *partner)
     partner->lost = 0;
 }
 
-void raft_node_compare_take(struct raft_node *node, struct raft_node_partner *partner,
+void raft_node_compare_take(struct raft_native *node, struct raft_node_partner *partner,
                             const struct raft_state *state)
 {
     if (!node->leading) {
@@ -95,7 +96,7 @@ void raft_node_compare_take(struct raft_node *node, struct raft_node_partner *pa
     raft_node_compare_judge(node);
 }
 
-static void compare_one(struct raft_node *node, struct raft_node_partner *partner,
+static void compare_one(struct raft_native *node, struct raft_node_partner *partner,
                         const struct raft_digest *digest)
 {
     struct raft_digest own;
@@ -115,7 +116,7 @@ static void compare_one(struct raft_node *node, struct raft_node_partner *partne
     }
 }
 
-void raft_node_compare_judge(struct raft_node *node)
+void raft_node_compare_judge(struct raft_native *node)
 {
     struct votes votes;
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
@@ -132,17 +133,12 @@ void raft_node_compare_judge(struct raft_node *node)
     raft_node_compare_apply(node);
 }
 
-bool raft_node_is_odd(const struct raft_node *node)
+bool raft_node_is_odd(const struct raft_native *node)
 {
     return node->odd.node != 0 && !node->verdicts.are_ignored;
 }
 
-void raft_node_ignore_differences(struct raft_node *node)
-{
-    node->verdicts.are_ignored = true;
-}
-
-void raft_node_compare_apply(struct raft_node *node)
+void raft_node_compare_apply(struct raft_native *node)
 {
     struct raft_peer_status peers[RAFT_NODES_MAX];
     struct raft_event event = {.type = RAFT_EVENT_DIFFERS, .differs.self = raft_node_is_odd(node)};
@@ -164,7 +160,7 @@ void raft_node_compare_apply(struct raft_node *node)
     }
 }
 
-static void judge_one(struct raft_node *node, struct raft_node_partner *partner,
+static void judge_one(struct raft_native *node, struct raft_node_partner *partner,
                       const struct votes *votes)
 {
     if (2 * votes->other > votes->members) {
@@ -189,7 +185,7 @@ static void judge_one(struct raft_node *node, struct raft_node_partner *partner,
     }
 }
 
-void raft_node_compare_lost(struct raft_node *node, struct raft_node_partner *partner,
+void raft_node_compare_lost(struct raft_native *node, struct raft_node_partner *partner,
                             raft_index last)
 {
     partner->lost = node->leading ? last : 0;
@@ -200,7 +196,7 @@ void raft_node_compare_lost(struct raft_node *node, struct raft_node_partner *pa
     }
 }
 
-void raft_node_compare_own(struct raft_node *node, const struct raft_node_difference *odd)
+void raft_node_compare_own(struct raft_native *node, const struct raft_node_difference *odd)
 {
     if (node->odd.node == 0) {
         node->odd = *odd;
@@ -212,15 +208,8 @@ void raft_node_compare_own(struct raft_node *node, const struct raft_node_differ
     }
 }
 
-void raft_node_recall_difference(struct raft_node *node, raft_index differs)
-{
-    node->odd = (struct raft_node_difference){
-        .node = node->options.core.id, .differs = differs, .is_sure = true};
-    node->verdicts.is_recalled = true;
-}
-
 /* Counts who has the leader's state after entry `since`, and who that of `odd`. */
-static void count_votes(const struct raft_node *node, const struct raft_node_partner *odd,
+static void count_votes(const struct raft_native *node, const struct raft_node_partner *odd,
                         raft_index since, struct votes *votes)
 {
     struct raft_peer_status peers[RAFT_NODES_MAX];
@@ -243,7 +232,7 @@ static void count_votes(const struct raft_node *node, const struct raft_node_par
     }
 }
 
-static const struct raft_node_partner *find_partner(const struct raft_node *node, raft_id peer)
+static const struct raft_node_partner *find_partner(const struct raft_native *node, raft_id peer)
 {
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         if (node->partners[i].peer == peer) {
@@ -272,7 +261,7 @@ static enum likeness compare_two(const struct raft_node_partner *one,
     return UNKNOWN;
 }
 
-static struct raft_node_difference describe(const struct raft_node *node,
+static struct raft_node_difference describe(const struct raft_native *node,
                                             const struct raft_node_partner *partner)
 {
     return (struct raft_node_difference){.node = partner->peer,
@@ -282,7 +271,7 @@ static struct raft_node_difference describe(const struct raft_node *node,
                                          .is_sure = partner->is_sure};
 }
 
-static struct raft_node_difference describe_lost(const struct raft_node *node,
+static struct raft_node_difference describe_lost(const struct raft_native *node,
                                                  const struct raft_node_partner *partner)
 {
     return (struct raft_node_difference){.node = partner->peer,

@@ -8,10 +8,10 @@
 #include "base/assert.h"
 #include "node/internal.h"
 
-static enum raft_error read_config(struct raft_node *node, raft_index index,
+static enum raft_error read_config(struct raft_native *node, raft_index index,
                                    struct raft_config_at *config);
 
-enum raft_error raft_node_configs_load(struct raft_node *node, const struct raft_log_state *state,
+enum raft_error raft_node_configs_load(struct raft_native *node, const struct raft_log_state *state,
                                        struct raft_config_at **configs, uint32_t *count)
 {
     uint32_t max = node->options.limits.configs_max;
@@ -28,13 +28,7 @@ enum raft_error raft_node_configs_load(struct raft_node *node, const struct raft
     return error;
 }
 
-uint32_t raft_node_places(const struct raft_node *node,
-                          struct raft_member_place places[RAFT_NODES_MAX])
-{
-    return raft_notes_read(raft_notes_at(&node->notes, UINT64_MAX), places);
-}
-
-static enum raft_error read_config(struct raft_node *node, raft_index index,
+static enum raft_error read_config(struct raft_native *node, raft_index index,
                                    struct raft_config_at *config)
 {
     uint8_t bytes[RAFT_CONFIG_PAYLOAD_MAX];
@@ -55,8 +49,9 @@ static enum raft_error read_config(struct raft_node *node, raft_index index,
 }
 
 /* A member that leaves need not read the entry, as long as the others are a majority without it. */
-raft_id raft_node_find_old(const struct raft_node *node, const struct raft_config *target)
+raft_id raft_native_find_old(const struct raft_node *base, const struct raft_config *target)
 {
+    const struct raft_native *node = raft_native_of(base);
     struct raft_status status;
     uint32_t readers = 0;
     raft_id old = 0;
@@ -68,7 +63,7 @@ raft_id raft_node_find_old(const struct raft_node *node, const struct raft_confi
     for (uint32_t i = 0; i < status.config.count; i++) {
         const struct raft_member *member = &status.config.members[i];
         if (member->id == node->options.core.id ||
-            (raft_node_features(node, member->id) & RAFT_FEATURE_ADDRESSES) != 0) {
+            (raft_node_features(&node->base, member->id) & RAFT_FEATURE_ADDRESSES) != 0) {
             readers += (member->flags & RAFT_MEMBER_VOTER) != 0;
         } else if (raft_config_flags(target, member->id) != 0) {
             return member->id;

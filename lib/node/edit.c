@@ -5,11 +5,13 @@
 #include "base/assert.h"
 #include "node/internal.h"
 
-static struct raft_entry *make_entries(const struct raft_node *node, const struct raft_edit *edit);
-static void forget_past(struct raft_node *node, const struct raft_edit *edit);
+static struct raft_entry *make_entries(const struct raft_native *node,
+                                       const struct raft_edit *edit);
+static void forget_past(struct raft_native *node, const struct raft_edit *edit);
 
-const char *raft_node_edit(struct raft_node *node, const struct raft_edit *edit)
+const char *raft_native_edit(struct raft_node *base, const struct raft_edit *edit)
 {
+    struct raft_native *node = raft_native_of(base);
     struct raft_event event = {.type = RAFT_EVENT_EDIT, .edit = edit};
     ASSERT(!node->busy);
     struct raft_entry *entries = make_entries(node, edit);
@@ -24,18 +26,7 @@ const char *raft_node_edit(struct raft_node *node, const struct raft_edit *edit)
     return node->edit_refusal;
 }
 
-void raft_node_timers(const struct raft_node *node, struct raft_timers *timers)
-{
-    raft_timers(node->core, timers);
-}
-
-void raft_node_pause_timers(struct raft_node *node, uint32_t paused)
-{
-    struct raft_event event = {.type = RAFT_EVENT_TIMERS, .timers = {.paused = paused}};
-    raft_node_step(node, &event);
-}
-
-static struct raft_entry *make_entries(const struct raft_node *node, const struct raft_edit *edit)
+static struct raft_entry *make_entries(const struct raft_native *node, const struct raft_edit *edit)
 {
     raft_index first = edit->truncate != 0 ? edit->truncate : raft_tail_next(&node->tail);
     struct raft_entry *entries = calloc((size_t)edit->append_count + 1, sizeof *entries);
@@ -48,7 +39,7 @@ static struct raft_entry *make_entries(const struct raft_node *node, const struc
 }
 
 /* What waits was made from the former log: batches for peers, and clients of removed entries. */
-static void forget_past(struct raft_node *node, const struct raft_edit *edit)
+static void forget_past(struct raft_native *node, const struct raft_edit *edit)
 {
     memset(&node->promised, 0, sizeof node->promised);
     if (edit->truncate != 0 || edit->append_count > 0) {
@@ -60,10 +51,11 @@ static void forget_past(struct raft_node *node, const struct raft_edit *edit)
 }
 
 /* Besides the timers of the core, there is one that asks other nodes, and one for snapshots. */
-const char *raft_node_timer_name(const struct raft_node *node, raft_time due)
+const char *raft_native_timer_name(const struct raft_node *base, raft_time due)
 {
+    const struct raft_native *node = raft_native_of(base);
     struct raft_timers timers;
-    raft_node_timers(node, &timers);
+    raft_node_timers(&node->base, &timers);
     for (int i = 0; i < RAFT_TIMER_COUNT; i++) {
         if (timers.at[i] <= due) {
             return node->leading ? "heartbeat timer" : "election timer";

@@ -7,19 +7,19 @@
 
 enum { FEW_ENTRIES = 8 }; /* so many of one write need no allocation */
 
-static void execute_send(struct raft_node *node, const struct raft_effect *effect);
-static void execute_persist(struct raft_node *node, const struct raft_effect *effect);
-static struct raft_entry find_source(struct raft_node *node, const struct raft_effect *effect,
+static void execute_send(struct raft_native *node, const struct raft_effect *effect);
+static void execute_persist(struct raft_native *node, const struct raft_effect *effect);
+static struct raft_entry find_source(struct raft_native *node, const struct raft_effect *effect,
                                      raft_index index);
-static void append_entries(struct raft_node *node, const struct raft_effect *effect);
-static void submit_write(struct raft_node *node, const struct raft_effect *effect);
-static void execute_apply(struct raft_node *node, const struct raft_effect *effect);
-static void execute_role(struct raft_node *node, const struct raft_effect *effect);
-static void execute_leader(struct raft_node *node, const struct raft_effect *effect);
-static void execute_trace(struct raft_node *node, const struct raft_effect *effect);
-static void note_promise(struct raft_node *node, const struct raft_message *message);
+static void append_entries(struct raft_native *node, const struct raft_effect *effect);
+static void submit_write(struct raft_native *node, const struct raft_effect *effect);
+static void execute_apply(struct raft_native *node, const struct raft_effect *effect);
+static void execute_role(struct raft_native *node, const struct raft_effect *effect);
+static void execute_leader(struct raft_native *node, const struct raft_effect *effect);
+static void execute_trace(struct raft_native *node, const struct raft_effect *effect);
+static void note_promise(struct raft_native *node, const struct raft_message *message);
 
-void raft_node_send(struct raft_node *node, struct raft_packet *packet,
+void raft_node_send(struct raft_native *node, struct raft_packet *packet,
                     const struct raft_address *address)
 {
     const struct raft_address peer = {.bytes = 0};
@@ -31,7 +31,7 @@ void raft_node_send(struct raft_node *node, struct raft_packet *packet,
 
 void raft_node_post(void *context, const struct raft_message *message)
 {
-    struct raft_node *node = context;
+    struct raft_native *node = context;
     struct raft_packet packet = {
         .kind = RAFT_PACKET_MESSAGE, .to = message->to, .id = message->id, .message = *message};
     note_promise(node, message);
@@ -43,7 +43,7 @@ void raft_node_post(void *context, const struct raft_message *message)
     }
 }
 
-void raft_node_execute(struct raft_node *node, const struct raft_effect *effect)
+void raft_node_execute(struct raft_native *node, const struct raft_effect *effect)
 {
     switch (effect->type) {
     case RAFT_EFFECT_PERSIST:
@@ -104,7 +104,7 @@ void raft_node_execute(struct raft_node *node, const struct raft_effect *effect)
     }
 }
 
-static void execute_send(struct raft_node *node, const struct raft_effect *effect)
+static void execute_send(struct raft_native *node, const struct raft_effect *effect)
 {
     if (effect->send.after <= node->durable) {
         raft_node_post(node, &effect->send.message);
@@ -114,7 +114,7 @@ static void execute_send(struct raft_node *node, const struct raft_effect *effec
     }
 }
 
-static void execute_persist(struct raft_node *node, const struct raft_effect *effect)
+static void execute_persist(struct raft_native *node, const struct raft_effect *effect)
 {
     ASSERT(effect->persist.seq == node->issued + 1);
     node->issued = effect->persist.seq;
@@ -144,7 +144,7 @@ static void execute_persist(struct raft_node *node, const struct raft_effect *ef
 }
 
 /* Finds the entry of this index in the present event, or makes one that no event contains. */
-static struct raft_entry find_source(struct raft_node *node, const struct raft_effect *effect,
+static struct raft_entry find_source(struct raft_native *node, const struct raft_effect *effect,
                                      raft_index index)
 {
     struct raft_entry entry = {
@@ -176,7 +176,7 @@ static struct raft_entry find_source(struct raft_node *node, const struct raft_e
     return entry;
 }
 
-static void append_entries(struct raft_node *node, const struct raft_effect *effect)
+static void append_entries(struct raft_native *node, const struct raft_effect *effect)
 {
     for (raft_index i = effect->persist.append_first; i <= effect->persist.append_last; i++) {
         struct raft_entry entry = find_source(node, effect, i);
@@ -190,7 +190,7 @@ static void append_entries(struct raft_node *node, const struct raft_effect *eff
     }
 }
 
-static void submit_write(struct raft_node *node, const struct raft_effect *effect)
+static void submit_write(struct raft_native *node, const struct raft_effect *effect)
 {
     struct raft_log_write write = {
         .term = effect->persist.term,
@@ -223,7 +223,7 @@ static void submit_write(struct raft_node *node, const struct raft_effect *effec
     }
 }
 
-static void execute_apply(struct raft_node *node, const struct raft_effect *effect)
+static void execute_apply(struct raft_native *node, const struct raft_effect *effect)
 {
     ASSERT(effect->apply.last >= node->commit);
     NOTIFY(node, committed, node->commit, effect->apply.last);
@@ -235,7 +235,7 @@ static void execute_apply(struct raft_node *node, const struct raft_effect *effe
     raft_node_apply(node);
 }
 
-static void execute_role(struct raft_node *node, const struct raft_effect *effect)
+static void execute_role(struct raft_native *node, const struct raft_effect *effect)
 {
     node->leading = effect->role.to == RAFT_ROLE_LEADER;
     NOTIFY(node, role, effect->role.from, effect->role.to, effect->role.term);
@@ -246,7 +246,7 @@ static void execute_role(struct raft_node *node, const struct raft_effect *effec
     }
 }
 
-static void execute_leader(struct raft_node *node, const struct raft_effect *effect)
+static void execute_leader(struct raft_native *node, const struct raft_effect *effect)
 {
     struct raft_app *app = node->ports.app;
     if (app->ops->leadership != NULL) {
@@ -260,7 +260,7 @@ static void execute_leader(struct raft_node *node, const struct raft_effect *eff
     NOTIFY(node, leader, effect->leader.leader, effect->leader.term);
 }
 
-static void execute_trace(struct raft_node *node, const struct raft_effect *effect)
+static void execute_trace(struct raft_native *node, const struct raft_effect *effect)
 {
     NOTIFY(node, trace, effect->trace.code, effect->trace.peer, effect->trace.a, effect->trace.b);
     if (effect->trace.code == RAFT_TRACE_MALFORMED_DROPPED && effect->trace.b != 0) {
@@ -269,7 +269,7 @@ static void execute_trace(struct raft_node *node, const struct raft_effect *effe
 }
 
 /* A delayed reply of an older term promises nothing in the newest one. */
-static void note_promise(struct raft_node *node, const struct raft_message *message)
+static void note_promise(struct raft_native *node, const struct raft_message *message)
 {
     bool vote = message->type == RAFT_MESSAGE_VOTE_REPLY && message->vote_reply.granted &&
                 !message->vote_reply.pre;

@@ -13,14 +13,14 @@
 
 static bool is_ready(const struct raft_node_pull *pull);
 static bool is_same(const struct raft_snapshot *one, const struct raft_snapshot *other);
-static bool must_go_on(const struct raft_node *node, const struct raft_effect *effect);
-static void drop_pull(struct raft_node *node);
-static void finish_pull(struct raft_node *node);
-static void deliver(struct raft_node *node);
-static void note_restored(struct raft_node *node);
-static void restore_late(struct raft_node *node);
+static bool must_go_on(const struct raft_native *node, const struct raft_effect *effect);
+static void drop_pull(struct raft_native *node);
+static void finish_pull(struct raft_native *node);
+static void deliver(struct raft_native *node);
+static void note_restored(struct raft_native *node);
+static void restore_late(struct raft_native *node);
 
-void raft_node_fetch(struct raft_node *node, const struct raft_effect *effect)
+void raft_node_fetch(struct raft_native *node, const struct raft_effect *effect)
 {
     struct raft_node_pull *pull = &node->pull;
     const struct raft_snapshot *offer = &effect->fetch.snapshot;
@@ -46,7 +46,7 @@ void raft_node_fetch(struct raft_node *node, const struct raft_effect *effect)
     }
 }
 
-void raft_node_chunk(struct raft_node *node, const struct raft_packet *packet)
+void raft_node_chunk(struct raft_native *node, const struct raft_packet *packet)
 {
     struct raft_node_pull *pull = &node->pull;
     const struct raft_chunk *chunk = &packet->chunk;
@@ -62,7 +62,7 @@ void raft_node_chunk(struct raft_node *node, const struct raft_packet *packet)
     }
 }
 
-void raft_node_fetch_run(struct raft_node *node)
+void raft_node_fetch_run(struct raft_native *node)
 {
     struct raft_node_pull *pull = &node->pull;
     if (raft_node_pull_has_rest(node) && raft_node_pull_join(node)) {
@@ -85,7 +85,7 @@ void raft_node_fetch_run(struct raft_node *node)
     }
 }
 
-void raft_node_fetch_stored(struct raft_node *node, enum raft_error error)
+void raft_node_fetch_stored(struct raft_native *node, enum raft_error error)
 {
     struct raft_node_pull *pull = &node->pull;
     pull->storing = false;
@@ -97,7 +97,7 @@ void raft_node_fetch_stored(struct raft_node *node, enum raft_error error)
     }
 }
 
-void raft_node_fetch_tidy(struct raft_node *node)
+void raft_node_fetch_tidy(struct raft_native *node)
 {
     const struct raft_node_pull *pull = &node->pull;
     if (pull->from != 0 && pull->snapshot.index <= node->commit && !pull->storing) {
@@ -105,7 +105,7 @@ void raft_node_fetch_tidy(struct raft_node *node)
     }
 }
 
-bool raft_node_fetch_accept(struct raft_node *node, const struct raft_event *event)
+bool raft_node_fetch_accept(struct raft_native *node, const struct raft_event *event)
 {
     struct raft_node_pull *pull = &node->pull;
     if (!is_ready(pull) || !is_same(&pull->snapshot, &event->received.snapshot) ||
@@ -125,7 +125,7 @@ bool raft_node_fetch_accept(struct raft_node *node, const struct raft_event *eve
     return true;
 }
 
-void raft_node_fetch_install(struct raft_node *node, const struct raft_effect *effect)
+void raft_node_fetch_install(struct raft_native *node, const struct raft_effect *effect)
 {
     struct raft_node_pull *pull = &node->pull;
     ASSERT(pull->whole && pull->snapshot.index == effect->persist.install);
@@ -147,7 +147,7 @@ void raft_node_fetch_install(struct raft_node *node, const struct raft_effect *e
     raft_notes_add(&node->notes, node->install.image.config.index, node->install.image.notes);
 }
 
-void raft_node_fetch_restored(struct raft_node *node, const struct raft_effect *effect)
+void raft_node_fetch_restored(struct raft_native *node, const struct raft_effect *effect)
 {
     node->commit = effect->restore.index;
     node->apply_token = 0; /* Entries that are being read are older. */
@@ -158,7 +158,7 @@ void raft_node_fetch_restored(struct raft_node *node, const struct raft_effect *
     raft_node_apply(node);
 }
 
-void raft_node_fetch_persisted(struct raft_node *node, uint64_t seq)
+void raft_node_fetch_persisted(struct raft_native *node, uint64_t seq)
 {
     if (node->install.seq == 0 || node->install.seq > seq) {
         return;
@@ -173,7 +173,7 @@ void raft_node_fetch_persisted(struct raft_node *node, uint64_t seq)
 }
 
 /* The state is that of the snapshot. */
-static void note_restored(struct raft_node *node)
+static void note_restored(struct raft_native *node)
 {
     node->applied = node->install.snapshot.index;
     node->applied_term = node->install.snapshot.term;
@@ -184,7 +184,7 @@ static void note_restored(struct raft_node *node)
 }
 
 /* The log has the snapshot, so an app that keeps its state on disk may go there too. */
-static void restore_late(struct raft_node *node)
+static void restore_late(struct raft_native *node)
 {
     struct raft_node_install *install = &node->install;
     if (!raft_node_load_take(node, &install->load, &install->image)) {
@@ -210,7 +210,7 @@ static bool is_same(const struct raft_snapshot *one, const struct raft_snapshot 
 
 /* Whether a fetch that makes progress is worth more than another snapshot. An older offer is a late
  * one. Another leader's newer one does not end the fetch from the former leader. */
-static bool must_go_on(const struct raft_node *node, const struct raft_effect *effect)
+static bool must_go_on(const struct raft_native *node, const struct raft_effect *effect)
 {
     const struct raft_node_pull *pull = &node->pull;
     bool is_replaced =
@@ -218,7 +218,7 @@ static bool must_go_on(const struct raft_node *node, const struct raft_effect *e
     return pull->from != 0 && !is_replaced && !raft_node_pull_is_stuck(node);
 }
 
-static void drop_pull(struct raft_node *node)
+static void drop_pull(struct raft_native *node)
 {
     raft_node_load_end(node, &node->pull.load);
     raft_node_image_discard(node, &node->pull.buffer);
@@ -226,7 +226,7 @@ static void drop_pull(struct raft_node *node)
     node->pull = (struct raft_node_pull){.from = 0};
 }
 
-static void finish_pull(struct raft_node *node)
+static void finish_pull(struct raft_native *node)
 {
     struct raft_node_pull *pull = &node->pull;
     struct raft_span bytes = {pull->buffer.data, pull->buffer.bytes};
@@ -242,7 +242,7 @@ static void finish_pull(struct raft_node *node)
 }
 
 /* If the core cannot accept it now, the next offer delivers it again. */
-static void deliver(struct raft_node *node)
+static void deliver(struct raft_native *node)
 {
     struct raft_event event = {
         .type = RAFT_EVENT_SNAPSHOT_RECEIVED,

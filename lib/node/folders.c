@@ -10,14 +10,14 @@
 enum { TERM_MASK = 0xffff };
 
 static bool carries_stamps(const struct raft_serializer *serializer);
-static void take_configs(struct raft_node *node, const struct raft_config_at *committed,
+static void take_configs(struct raft_native *node, const struct raft_config_at *committed,
                          const struct raft_config_at *newest);
-static void find_named(const struct raft_node *node, const struct raft_config_at *at,
+static void find_named(const struct raft_native *node, const struct raft_config_at *at,
                        struct raft_named *named);
-static bool names_other(const struct raft_node *node, const struct raft_named *named);
-static void name_all(struct raft_node *node, const struct raft_config *config,
+static bool names_other(const struct raft_native *node, const struct raft_named *named);
+static void name_all(struct raft_native *node, const struct raft_config *config,
                      const struct raft_named *former);
-static void end_loss(struct raft_node *node, const struct raft_config_at *newest);
+static void end_loss(struct raft_native *node, const struct raft_config_at *newest);
 
 uint64_t raft_founding_make(uint64_t random, raft_term term)
 {
@@ -35,7 +35,7 @@ uint64_t raft_folder_derive(uint64_t founding, raft_id id)
     return raft_hash_u64(founding, id) | 1;
 }
 
-enum raft_error raft_node_folders_open(struct raft_node *node)
+enum raft_error raft_node_folders_open(struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
     struct raft_log_label *label = &node->folders.label;
@@ -48,7 +48,7 @@ enum raft_error raft_node_folders_open(struct raft_node *node)
     return raft_log_label(node->ports.log, label);
 }
 
-void raft_node_folders_load(struct raft_node *node, const struct raft_event *start)
+void raft_node_folders_load(struct raft_native *node, const struct raft_event *start)
 {
     const struct raft_config_at first = {start->start.config_index, *start->start.config};
     const struct raft_config_at *committed = &first;
@@ -62,7 +62,7 @@ void raft_node_folders_load(struct raft_node *node, const struct raft_event *sta
     raft_node_founding_begin(node);
 }
 
-enum raft_standing raft_node_folders_begin_step(struct raft_node *node)
+enum raft_standing raft_node_folders_begin_step(struct raft_native *node)
 {
     struct raft_node_folders *folders = &node->folders;
     enum raft_standing standing = RAFT_STANDING_NORMAL;
@@ -79,7 +79,7 @@ enum raft_standing raft_node_folders_begin_step(struct raft_node *node)
 }
 
 /* A founding that is not in the label, and a loss, end with a commit. */
-void raft_node_folders_update(struct raft_node *node)
+void raft_node_folders_update(struct raft_native *node)
 {
     struct raft_node_folders *folders = &node->folders;
     struct raft_config_at committed;
@@ -97,7 +97,7 @@ void raft_node_folders_update(struct raft_node *node)
     }
 }
 
-void raft_node_folders_name(struct raft_node *node, const struct raft_config *config,
+void raft_node_folders_name(struct raft_native *node, const struct raft_config *config,
                             raft_index index)
 {
     struct raft_node_folders *folders = &node->folders;
@@ -112,7 +112,7 @@ void raft_node_folders_name(struct raft_node *node, const struct raft_config *co
 
 /* A voter without a folder would count for nothing, and could keep its own entry from a commit. So
  * does an empty one in a cluster without a founding. */
-void raft_node_folders_fit(struct raft_node *node, struct raft_config *target)
+void raft_node_folders_fit(struct raft_native *node, struct raft_config *target)
 {
     const struct raft_named *named = &node->folders.named;
     struct raft_config_at present;
@@ -137,7 +137,7 @@ void raft_node_folders_fit(struct raft_node *node, struct raft_config *target)
     }
 }
 
-bool raft_node_folders_settle(struct raft_node *node, uint64_t founding)
+bool raft_node_folders_settle(struct raft_native *node, uint64_t founding)
 {
     struct raft_log_label label = {.founding = founding};
     if (node->folders.has_failed || node->now < node->folders.retry) {
@@ -156,7 +156,7 @@ bool raft_node_folders_settle(struct raft_node *node, uint64_t founding)
     return error == RAFT_OK;
 }
 
-void raft_node_folders_contradicted(struct raft_node *node, raft_id leader, raft_index index)
+void raft_node_folders_contradicted(struct raft_native *node, raft_id leader, raft_index index)
 {
     char why[RAFT_NODE_WAIT_TEXT];
     (void)snprintf(why, sizeof why,
@@ -166,11 +166,6 @@ void raft_node_folders_contradicted(struct raft_node *node, raft_id leader, raft
     if (node->folders.label.folder != 0) {
         NOTIFY(node, failed, RAFT_CORRUPT, why);
     }
-}
-
-bool raft_node_is_stranger(const struct raft_node *node)
-{
-    return node->folders.is_stranger;
 }
 
 /* A program's own serializer may be older than stamps. */
@@ -190,7 +185,7 @@ static bool carries_stamps(const struct raft_serializer *serializer)
 
 /* The new folder of a voter must not campaign before the former one has left for good: voters know
  * a candidate by its id, and could vote for both. */
-static void take_configs(struct raft_node *node, const struct raft_config_at *committed,
+static void take_configs(struct raft_native *node, const struct raft_config_at *committed,
                          const struct raft_config_at *newest)
 {
     struct raft_node_folders *folders = &node->folders;
@@ -211,7 +206,7 @@ static void take_configs(struct raft_node *node, const struct raft_config_at *co
     folders->abstains = names_other(node, is_voter ? &folders->named : &before);
 }
 
-static void find_named(const struct raft_node *node, const struct raft_config_at *at,
+static void find_named(const struct raft_native *node, const struct raft_config_at *at,
                        struct raft_named *named)
 {
     uint64_t settled = node->folders.label.founding;
@@ -228,7 +223,7 @@ static void find_named(const struct raft_node *node, const struct raft_config_at
     }
 }
 
-static bool names_other(const struct raft_node *node, const struct raft_named *named)
+static bool names_other(const struct raft_native *node, const struct raft_named *named)
 {
     const struct raft_named_voter *self = raft_notes_find_voter(named, node->options.core.id);
     return self != NULL && self->folder != node->folders.label.folder;
@@ -236,7 +231,7 @@ static bool names_other(const struct raft_node *node, const struct raft_named *n
 
 /* A voter keeps its folder. A new one gets the folder whose progress the core has counted, if there
  * is any. former NULL: all get the folders that they have told. */
-static void name_all(struct raft_node *node, const struct raft_config *config,
+static void name_all(struct raft_native *node, const struct raft_config *config,
                      const struct raft_named *former)
 {
     struct raft_named *named = &node->folders.named;
@@ -258,13 +253,13 @@ static void name_all(struct raft_node *node, const struct raft_config *config,
 }
 
 /* The loss is over when this folder has the vote, or when the node is to have none. */
-static void end_loss(struct raft_node *node, const struct raft_config_at *newest)
+static void end_loss(struct raft_native *node, const struct raft_config_at *newest)
 {
     struct raft_node_difference *emptied = &node->emptied;
     uint32_t flags = raft_config_flags(&newest->config, node->options.core.id);
     emptied->heals = node->folders.label.founding != 0;
     if (emptied->node != 0 && emptied->heals && node->commit >= emptied->lost &&
-        (!raft_node_is_stranger(node) || flags == RAFT_MEMBER_LEARNER)) {
+        (!node->folders.is_stranger || flags == RAFT_MEMBER_LEARNER)) {
         emptied->is_over = true;
         NOTIFY(node, differs, emptied);
         *emptied = (struct raft_node_difference){.node = 0};

@@ -63,42 +63,42 @@ raft_term raft_founding_term(uint64_t founding);
 uint64_t raft_folder_derive(uint64_t founding, raft_id id);
 
 /* folders.c: before and after the log is loaded. */
-enum raft_error raft_node_folders_open(struct raft_node *node) RAFT_MUST_USE;
-void raft_node_folders_load(struct raft_node *node, const struct raft_event *start);
+enum raft_error raft_node_folders_open(struct raft_native *node) RAFT_MUST_USE;
+void raft_node_folders_load(struct raft_native *node, const struct raft_event *start);
 /* Before and after each step. */
-enum raft_standing raft_node_folders_begin_step(struct raft_node *node);
-void raft_node_folders_update(struct raft_node *node);
+enum raft_standing raft_node_folders_begin_step(struct raft_native *node);
+void raft_node_folders_update(struct raft_native *node);
 /* Sets folders.named for a configuration that this leader writes. */
-void raft_node_folders_name(struct raft_node *node, const struct raft_config *config,
+void raft_node_folders_name(struct raft_native *node, const struct raft_config *config,
                             raft_index index);
 /* Lets the new voters of a requested change join first if their folders are not known. */
-void raft_node_folders_fit(struct raft_node *node, struct raft_config *target);
+void raft_node_folders_fit(struct raft_native *node, struct raft_config *target);
 /* Writes a founding into the label. Returns false if that has failed. */
-bool raft_node_folders_settle(struct raft_node *node, uint64_t founding);
+bool raft_node_folders_settle(struct raft_native *node, uint64_t founding);
 /* This leader lacks an entry that is committed here. */
-void raft_node_folders_contradicted(struct raft_node *node, raft_id leader, raft_index index);
+void raft_node_folders_contradicted(struct raft_native *node, raft_id leader, raft_index index);
 
 /* stamps.c */
-void raft_node_folders_stamp(struct raft_node *node, struct raft_packet *packet);
+void raft_node_folders_stamp(struct raft_native *node, struct raft_packet *packet);
 /* Returns whether the node may take this message or state. */
-bool raft_node_folders_admit(struct raft_node *node, const struct raft_packet *packet);
+bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet *packet);
 /* Whether the present process of a peer is known to send stamps, or to send none. */
 bool raft_partner_stamps(const struct raft_node_partner *partner);
 bool raft_partner_is_older(const struct raft_node_partner *partner);
 
 /* founding.c */
-void raft_node_founding_begin(struct raft_node *node);
+void raft_node_founding_begin(struct raft_native *node);
 /* Notes what a message or a state shows of the sender's log. */
-void raft_node_founding_hear(struct raft_node *node, struct raft_node_partner *partner,
+void raft_node_founding_hear(struct raft_native *node, struct raft_node_partner *partner,
                              const struct raft_packet *packet);
-void raft_node_founding_describe(const struct raft_node *node, struct raft_state *state);
+void raft_node_founding_describe(const struct raft_native *node, struct raft_state *state);
 /* Whether this node is an empty founder that may take part in the first election. */
-bool raft_node_founding_is_allowed(struct raft_node *node);
+bool raft_node_founding_is_allowed(struct raft_native *node);
 /* Returns the only founder if this node is empty and has heard no other node with entries; else 0.
  */
-raft_id raft_node_founding_awaits(const struct raft_node *node);
-enum raft_standing raft_node_founding_standing(struct raft_node *node);
-raft_time raft_node_founding_due(const struct raft_node *node);
-void raft_node_founding_run(struct raft_node *node);
+raft_id raft_node_founding_awaits(const struct raft_native *node);
+enum raft_standing raft_node_founding_standing(struct raft_native *node);
+raft_time raft_node_founding_due(const struct raft_native *node);
+void raft_node_founding_run(struct raft_native *node);
 
 #endif

@@ -20,16 +20,16 @@ enum {
     SILENCE_US = 1000000 /* then a leader is one of an older version */
 };
 
-static void begin_batch(struct raft_node *node);
-static void close_batch(struct raft_node *node);
-static bool find_leader(struct raft_node *node);
-static void send_batch(struct raft_node *node);
-static void end_one(struct raft_node *node, struct raft_forward *forward,
+static void begin_batch(struct raft_native *node);
+static void close_batch(struct raft_native *node);
+static bool find_leader(struct raft_native *node);
+static void send_batch(struct raft_native *node);
+static void end_one(struct raft_native *node, struct raft_forward *forward,
                     enum raft_reply_status status, const struct raft_reply *reply);
-static void note_refusal(struct raft_node *node, const struct raft_packet *packet, bool is_first);
+static void note_refusal(struct raft_native *node, const struct raft_packet *packet, bool is_first);
 static bool take_part(struct raft_span *parts, uint8_t *place, struct raft_span *command);
 
-bool raft_node_forward(struct raft_node *node, const struct raft_caller *caller,
+bool raft_node_forward(struct raft_native *node, const struct raft_caller *caller,
                        struct raft_span command)
 {
     struct raft_forwards *forwards = &node->forwards;
@@ -53,7 +53,7 @@ bool raft_node_forward(struct raft_node *node, const struct raft_caller *caller,
     return true;
 }
 
-raft_index raft_node_forward_keep(struct raft_node *node)
+raft_index raft_node_forward_keep(struct raft_native *node)
 {
     if (!node->options.forwards) {
         return 0;
@@ -62,7 +62,7 @@ raft_index raft_node_forward_keep(struct raft_node *node)
     return UINT64_MAX;
 }
 
-raft_time raft_node_forward_due(const struct raft_node *node)
+raft_time raft_node_forward_due(const struct raft_native *node)
 {
     const struct raft_forwards *forwards = &node->forwards;
     raft_time due = forwards->count > 0 ? forwards->due : UINT64_MAX;
@@ -70,17 +70,17 @@ raft_time raft_node_forward_due(const struct raft_node *node)
     return forwards->own_end != 0 && forwards->own_end < due ? forwards->own_end : due;
 }
 
-raft_time raft_node_forward_patience(const struct raft_node *node)
+raft_time raft_node_forward_patience(const struct raft_native *node)
 {
     return PATIENCE * node->options.core.election_timeout;
 }
 
-void raft_node_forward_soon(struct raft_node *node)
+void raft_node_forward_soon(struct raft_native *node)
 {
     node->forwards.due = node->now;
 }
 
-void raft_node_forward_run(struct raft_node *node)
+void raft_node_forward_run(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
     if (forwards->reads_end != 0 && node->now >= forwards->reads_end) {
@@ -104,7 +104,7 @@ void raft_node_forward_run(struct raft_node *node)
     } else if (!find_leader(node)) {
         forwards->due = end;
     } else if (forwards->leader == node->options.core.id ||
-               (raft_node_features(node, forwards->leader) & RAFT_FEATURE_FORWARDS) != 0) {
+               (raft_node_features(&node->base, forwards->leader) & RAFT_FEATURE_FORWARDS) != 0) {
         send_batch(node);
     } else if (node->now - forwards->since >= SILENCE_US) {
         raft_node_forward_stop(node, RAFT_REPLY_NOT_LEADER);
@@ -114,7 +114,7 @@ void raft_node_forward_run(struct raft_node *node)
 }
 
 /* Commands that may have run are answered with "unknown". The callbacks may add new ones. */
-void raft_node_forward_stop(struct raft_node *node, enum raft_reply_status status)
+void raft_node_forward_stop(struct raft_native *node, enum raft_reply_status status)
 {
     struct raft_forwards *forwards = &node->forwards;
     struct raft_forward *next = forwards->first;
@@ -136,7 +136,7 @@ void raft_node_forward_stop(struct raft_node *node, enum raft_reply_status statu
     }
 }
 
-static void begin_batch(struct raft_node *node)
+static void begin_batch(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
     size_t bytes = 0;
@@ -162,7 +162,7 @@ static void begin_batch(struct raft_node *node)
 
 /* Ends the batch if none of its commands can run any more. Those that have expired stay in the
  * queue. */
-static void close_batch(struct raft_node *node)
+static void close_batch(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
     struct raft_forward **link = &forwards->first;
@@ -187,7 +187,7 @@ static void close_batch(struct raft_node *node)
 }
 
 /* Returns false if there is no leader. */
-static bool find_leader(struct raft_node *node)
+static bool find_leader(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
     struct raft_status status;
@@ -200,7 +200,7 @@ static bool find_leader(struct raft_node *node)
     return status.leader != 0;
 }
 
-static void send_batch(struct raft_node *node)
+static void send_batch(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
     struct raft_forward *forward = forwards->first;
@@ -239,7 +239,7 @@ static void send_batch(struct raft_node *node)
     free(parts);
 }
 
-void raft_node_forward_reply(struct raft_node *node, const struct raft_packet *packet)
+void raft_node_forward_reply(struct raft_native *node, const struct raft_packet *packet)
 {
     struct raft_forwards *forwards = &node->forwards;
     const struct raft_reply *reply = &packet->reply;
@@ -273,7 +273,7 @@ void raft_node_forward_reply(struct raft_node *node, const struct raft_packet *p
     }
 }
 
-static void end_one(struct raft_node *node, struct raft_forward *forward,
+static void end_one(struct raft_native *node, struct raft_forward *forward,
                     enum raft_reply_status status, const struct raft_reply *reply)
 {
     struct raft_forwards *forwards = &node->forwards;
@@ -288,7 +288,7 @@ static void end_one(struct raft_node *node, struct raft_forward *forward,
 
 /* The leader has not accepted this copy from here on, or has lost its office: another copy follows.
  */
-static void note_refusal(struct raft_node *node, const struct raft_packet *packet, bool is_first)
+static void note_refusal(struct raft_native *node, const struct raft_packet *packet, bool is_first)
 {
     struct raft_forwards *forwards = &node->forwards;
     enum raft_reply_status status = packet->reply.status;
@@ -309,7 +309,7 @@ static void note_refusal(struct raft_node *node, const struct raft_packet *packe
 /* The network may deliver a packet twice. The second time, the outcome may be forgotten here, and
  * the sender would take the answer for that of its only copy. A newer copy has all that has no
  * answer yet. */
-static bool is_old(struct raft_node *node, const struct raft_packet *packet)
+static bool is_old(struct raft_native *node, const struct raft_packet *packet)
 {
     if (packet->from == node->options.core.id) {
         return false;
@@ -323,7 +323,7 @@ static bool is_old(struct raft_node *node, const struct raft_packet *packet)
     return false;
 }
 
-void raft_node_take_forwarded(struct raft_node *node, const struct raft_packet *packet)
+void raft_node_take_forwarded(struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_address nowhere = {.bytes = 0};
     struct raft_packet one = *packet;

@@ -22,6 +22,7 @@
 #define RAFT_NODE_FORWARDS_H
 
 #include "node/clients.h"
+#include "node/native.h"
 
 struct raft_forward {
     struct raft_forward *next;
@@ -68,25 +69,25 @@ struct raft_forwards {
 };
 
 /* Queues a command. Returns false if there are too many. */
-bool raft_node_forward(struct raft_node *node, const struct raft_caller *caller,
+bool raft_node_forward(struct raft_native *node, const struct raft_caller *caller,
                        struct raft_span command);
 /* For a former leader: the next leader may have its commands, and then this node learns their
  * results. Returns the index up to which they wait for that. */
-raft_index raft_node_forward_keep(struct raft_node *node);
+raft_index raft_node_forward_keep(struct raft_native *node);
 /* When to run next; UINT64_MAX = never. */
-raft_time raft_node_forward_due(const struct raft_node *node);
-void raft_node_forward_soon(struct raft_node *node);
+raft_time raft_node_forward_due(const struct raft_native *node);
+void raft_node_forward_soon(struct raft_native *node);
 /* How long commands and reads wait for a leader. */
-raft_time raft_node_forward_patience(const struct raft_node *node);
-void raft_node_forward_run(struct raft_node *node);
-void raft_node_forward_reply(struct raft_node *node, const struct raft_packet *packet);
+raft_time raft_node_forward_patience(const struct raft_native *node);
+void raft_node_forward_run(struct raft_native *node);
+void raft_node_forward_reply(struct raft_native *node, const struct raft_packet *packet);
 /* Answers all commands: with this status, if they cannot have run. */
-void raft_node_forward_stop(struct raft_node *node, enum raft_reply_status status);
+void raft_node_forward_stop(struct raft_native *node, enum raft_reply_status status);
 /* In query.c, for reads that wait for a leader: there is one, or they have waited long enough. */
-void raft_node_read_again(struct raft_node *node);
-void raft_node_read_end(struct raft_node *node);
+void raft_node_read_again(struct raft_native *node);
+void raft_node_read_end(struct raft_native *node);
 
 /* Takes the commands that another node has forwarded. */
-void raft_node_take_forwarded(struct raft_node *node, const struct raft_packet *packet);
+void raft_node_take_forwarded(struct raft_native *node, const struct raft_packet *packet);
 
 #endif

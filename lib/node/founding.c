@@ -12,7 +12,6 @@
  * node is the only founder.
  */
 #include "base/hash.h"
-#include "node/change.h"
 #include "node/internal.h"
 
 enum {
@@ -30,25 +29,25 @@ struct answers {
     bool has_older;
 };
 
-static raft_time find_listening(const struct raft_node *node);
-static raft_time find_silence(const struct raft_node *node);
-static void ask_all(struct raft_node *node, const struct raft_config *nodes);
-static void call_members(struct raft_node *node);
+static raft_time find_listening(const struct raft_native *node);
+static raft_time find_silence(const struct raft_native *node);
+static void ask_all(struct raft_native *node, const struct raft_config *nodes);
+static void call_members(struct raft_native *node);
 static enum raft_extent find_extent(const struct raft_packet *packet);
-static struct answers count_answers(struct raft_node *node);
-static bool is_founder_asking(const struct raft_node *node);
-static void ask_founders(struct raft_node *node);
-static void consider_restore(struct raft_node *node);
-static void consider_upgrade(struct raft_node *node);
-static struct raft_node_wait find_founder_wait(struct raft_node *node);
+static struct answers count_answers(struct raft_native *node);
+static bool is_founder_asking(const struct raft_native *node);
+static void ask_founders(struct raft_native *node);
+static void consider_restore(struct raft_native *node);
+static void consider_upgrade(struct raft_native *node);
+static struct raft_node_wait find_founder_wait(struct raft_native *node);
 
-void raft_node_founding_begin(struct raft_node *node)
+void raft_node_founding_begin(struct raft_native *node)
 {
     node->founding.listens_until = node->now + (node->options.fresh ? 0 : find_listening(node));
     node->founding.due = node->now + (is_founder_asking(node) ? 0 : find_silence(node));
 }
 
-void raft_node_founding_hear(struct raft_node *node, struct raft_node_partner *partner,
+void raft_node_founding_hear(struct raft_native *node, struct raft_node_partner *partner,
                              const struct raft_packet *packet)
 {
     struct raft_node_founding *founding = &node->founding;
@@ -85,7 +84,7 @@ void raft_node_founding_hear(struct raft_node *node, struct raft_node_partner *p
     }
 }
 
-void raft_node_founding_describe(const struct raft_node *node, struct raft_state *state)
+void raft_node_founding_describe(const struct raft_native *node, struct raft_state *state)
 {
     if (node->folders.has_entries) {
         state->extent = node->commit > 0 ? RAFT_EXTENT_COMMITTED : RAFT_EXTENT_ENTRIES;
@@ -93,13 +92,13 @@ void raft_node_founding_describe(const struct raft_node *node, struct raft_state
     state->awaits = raft_node_founding_awaits(node);
 }
 
-raft_id raft_node_founding_awaits(const struct raft_node *node)
+raft_id raft_node_founding_awaits(const struct raft_native *node)
 {
     bool is_ready = !node->folders.has_entries && node->now >= node->founding.listens_until;
     return is_ready && node->options.founding != RAFT_FOUNDING_NEVER ? node->options.founder : 0;
 }
 
-bool raft_node_founding_is_allowed(struct raft_node *node)
+bool raft_node_founding_is_allowed(struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
     if (node->folders.label.folder == 0 || node->folders.label.founding != 0 ||
@@ -113,7 +112,7 @@ bool raft_node_founding_is_allowed(struct raft_node *node)
 }
 
 /* With a founder of an older version, the cluster begins as that version does. */
-enum raft_standing raft_node_founding_standing(struct raft_node *node)
+enum raft_standing raft_node_founding_standing(struct raft_native *node)
 {
     return !raft_node_founding_is_allowed(node) ? RAFT_STANDING_ABSTAINS
            : count_answers(node).has_older      ? RAFT_STANDING_NORMAL
@@ -122,7 +121,7 @@ enum raft_standing raft_node_founding_standing(struct raft_node *node)
 
 /* Where no node founds, a voter that knows no other nodes leaves a silence to its election
  * timeout. */
-raft_time raft_node_founding_due(const struct raft_node *node)
+raft_time raft_node_founding_due(const struct raft_native *node)
 {
     bool is_idle = node->folders.label.folder == 0 || node->leading ||
                    (node->options.founding == RAFT_FOUNDING_NEVER && !node->folders.is_stranger &&
@@ -130,7 +129,7 @@ raft_time raft_node_founding_due(const struct raft_node *node)
     return is_idle ? UINT64_MAX : node->founding.due;
 }
 
-void raft_node_founding_run(struct raft_node *node)
+void raft_node_founding_run(struct raft_native *node)
 {
     if (node->leading && node->folders.label.folder != 0 && node->folders.named.founding == 0) {
         consider_upgrade(node);
@@ -145,8 +144,9 @@ void raft_node_founding_run(struct raft_node *node)
     }
 }
 
-struct raft_node_wait raft_node_wait(struct raft_node *node)
+struct raft_node_wait raft_native_wait(struct raft_node *base)
 {
+    struct raft_native *node = raft_native_of(base);
     const struct raft_node_folders *folders = &node->folders;
     struct raft_status status;
     raft_status(node->core, &status);
@@ -180,20 +180,20 @@ struct raft_node_wait raft_node_wait(struct raft_node *node)
     return find_founder_wait(node);
 }
 
-static raft_time find_listening(const struct raft_node *node)
+static raft_time find_listening(const struct raft_native *node)
 {
     const struct raft_options *core = &node->options.core;
     raft_time time = 2 * core->election_timeout + core->heartbeat_interval;
     return time < LISTEN_US_MAX ? time : LISTEN_US_MAX;
 }
 
-static raft_time find_silence(const struct raft_node *node)
+static raft_time find_silence(const struct raft_native *node)
 {
     raft_time time = node->options.core.election_timeout;
     return time < SILENCE_US_MAX ? time : SILENCE_US_MAX;
 }
 
-static void ask_all(struct raft_node *node, const struct raft_config *nodes)
+static void ask_all(struct raft_native *node, const struct raft_config *nodes)
 {
     for (uint32_t i = 0; i < nodes->count; i++) {
         if (nodes->members[i].id != node->options.core.id) {
@@ -204,7 +204,7 @@ static void ask_all(struct raft_node *node, const struct raft_config *nodes)
 
 /* The leader is silent, and may be back without its data. A node that is no voter has no election
  * timeout, so it forgets that leader here. */
-static void call_members(struct raft_node *node)
+static void call_members(struct raft_native *node)
 {
     struct raft_status status;
     raft_status(node->core, &status);
@@ -212,7 +212,7 @@ static void call_members(struct raft_node *node)
     ask_all(node, &status.config);
     ask_all(node, &node->options.others);
     if (status.leader != 0 && status.election_deadline == UINT64_MAX) {
-        raft_node_campaign(node);
+        raft_node_campaign(&node->base);
     }
 }
 
@@ -232,7 +232,7 @@ static enum raft_extent find_extent(const struct raft_packet *packet)
     return message->type == RAFT_MESSAGE_SNAPSHOT ? RAFT_EXTENT_COMMITTED : RAFT_EXTENT_NONE;
 }
 
-static struct answers count_answers(struct raft_node *node)
+static struct answers count_answers(struct raft_native *node)
 {
     const struct raft_config *founders = &node->options.config;
     struct answers answers = {.empty = 0};
@@ -250,7 +250,7 @@ static struct answers count_answers(struct raft_node *node)
     return answers;
 }
 
-static bool is_founder_asking(const struct raft_node *node)
+static bool is_founder_asking(const struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
     bool may_found = options->config.count > 0 && node->folders.label.founding == 0;
@@ -259,7 +259,7 @@ static bool is_founder_asking(const struct raft_node *node)
 }
 
 /* The founder with the lowest id does not wait for its election timeout. */
-static void ask_founders(struct raft_node *node)
+static void ask_founders(struct raft_native *node)
 {
     struct raft_node_founding *founding = &node->founding;
     const struct raft_node_options *options = &node->options;
@@ -272,7 +272,7 @@ static void ask_founders(struct raft_node *node)
     if (options->founder != 0) {
         raft_node_state_ask(node, options->founder);
     }
-    const struct raft_node_wait wait = raft_node_wait(node);
+    const struct raft_node_wait wait = raft_node_wait(&node->base);
     if (wait.kind != founding->reported.kind || wait.peer != founding->reported.peer) {
         founding->reported = wait;
         NOTIFY(node, waits, &wait);
@@ -280,13 +280,13 @@ static void ask_founders(struct raft_node *node)
     bool was_allowed = founding->was_allowed;
     founding->was_allowed = raft_node_founding_is_allowed(node);
     if (founding->was_allowed && !was_allowed && count_answers(node).first == options->core.id) {
-        raft_node_campaign(node);
+        raft_node_campaign(&node->base);
     }
 }
 
 /* The new founding keeps out the nodes that have newer entries than the backup. If this node is the
  * only founder by its own description too, the restore may not be intended. */
-static void consider_restore(struct raft_node *node)
+static void consider_restore(struct raft_native *node)
 {
     const struct raft_named *named = &node->folders.named;
     const struct raft_node_wait wait = {RAFT_WAIT_RESTORES, 0};
@@ -316,7 +316,7 @@ static void consider_restore(struct raft_node *node)
 }
 
 /* A member that has lost its data must have it again before its folder is named. */
-static void consider_upgrade(struct raft_node *node)
+static void consider_upgrade(struct raft_native *node)
 {
     struct raft_status status;
     const struct raft_member_places none = {NULL, 0};
@@ -332,11 +332,11 @@ static void consider_upgrade(struct raft_node *node)
     }
     const struct raft_change_request request = {.target = &status.config, .places = &none};
     node->founding.is_ordered = true;
-    (void)raft_node_request_change(node, &request, NULL); /* Else with the next heartbeat. */
+    (void)raft_node_request_change(&node->base, &request, NULL); /* Else at the next heartbeat. */
     node->founding.is_ordered = false;
 }
 
-static struct raft_node_wait find_founder_wait(struct raft_node *node)
+static struct raft_node_wait find_founder_wait(struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
     struct raft_node_wait wait = {RAFT_WAIT_NOTHING, 0};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The inside of a node, for the files of lib/node only.
+ * The inside of a native node (native.h), for the files of lib/node only.
  *
  * node.c takes one event at a time and steps the core; effects.c executes the effects in order.
  * replicate.c sends entries, apply.c passes committed entries to the app, requests.c and query.c
@@ -14,7 +14,7 @@
 #include "base/random.h"
 #include "node/folders.h"
 #include "node/forwards.h"
-#include "node/node.h"
+#include "node/native.h"
 #include "node/notes.h"
 #include "node/outbox.h"
 #include "node/partner.h"
@@ -48,12 +48,12 @@ struct raft_node_rtt {
     uint32_t newest_us;
 };
 
-struct raft_node {
+struct raft_native {
+    struct raft_node base;
     struct raft_node_options options;
     struct raft_node_ports ports;
     struct raft *core;
     struct raft_random random;
-    struct raft_node_observer *observers;
     raft_time now;
     raft_time deadline;
     bool started;
@@ -155,117 +155,118 @@ struct raft_node {
 };
 
 /* node.c: steps the core with an event, or queues it during a step. */
-void raft_node_step(struct raft_node *node, struct raft_event *event);
+void raft_node_step(struct raft_native *node, struct raft_event *event);
 
 /* effects.c */
-void raft_node_execute(struct raft_node *node, const struct raft_effect *effect);
+void raft_node_execute(struct raft_native *node, const struct raft_effect *effect);
 /* Sends a message of the protocol. Observers get its promise first. */
 void raft_node_post(void *node, const struct raft_message *message);
 /* Sends any packet; fills in the sender. address NULL: to the node packet->to. */
-void raft_node_send(struct raft_node *node, struct raft_packet *packet,
+void raft_node_send(struct raft_native *node, struct raft_packet *packet,
                     const struct raft_address *address);
 
 /* configs.c: reads the configurations after the snapshot; the caller frees *configs. */
-enum raft_error raft_node_configs_load(struct raft_node *node, const struct raft_log_state *state,
+enum raft_error raft_node_configs_load(struct raft_native *node, const struct raft_log_state *state,
                                        struct raft_config_at **configs,
                                        uint32_t *count) RAFT_MUST_USE;
 
 /* removal.c */
-void raft_node_removal_load(struct raft_node *node, const struct raft_event *start);
+void raft_node_removal_load(struct raft_native *node, const struct raft_event *start);
 /* Notes the newest configuration of the log. */
-void raft_node_removal_note(struct raft_node *node, raft_index index,
+void raft_node_removal_note(struct raft_native *node, raft_index index,
                             const struct raft_config *config);
 /* Returns the committed configuration that does not contain this peer; 0 = it is a member, or this
  * node does not know. */
-raft_index raft_node_removal_find(const struct raft_node *node, raft_id peer);
+raft_index raft_node_removal_find(const struct raft_native *node, raft_id peer);
 /* Finds out whether this node was removed, also by the configuration that another node has told. */
-void raft_node_removal_judge(struct raft_node *node, raft_index told);
+void raft_node_removal_judge(struct raft_native *node, raft_index told);
 
 /* replicate.c */
-void raft_node_replicate(struct raft_node *node, const struct raft_effect *effect);
+void raft_node_replicate(struct raft_native *node, const struct raft_effect *effect);
 /* Tries the waiting batches again after a write has completed. */
-void raft_node_replicate_retry(struct raft_node *node);
+void raft_node_replicate_retry(struct raft_native *node);
 /* Takes the entries of a read. Returns false if the read is not of this file. */
-bool raft_node_replicate_entries(struct raft_node *node, uint64_t token,
+bool raft_node_replicate_entries(struct raft_native *node, uint64_t token,
                                  const struct raft_entry *entries, uint32_t count);
 
 /* apply.c: applies entries up to the commit index, as far as their bytes are available. */
-void raft_node_apply(struct raft_node *node);
-void raft_node_apply_rest(struct raft_node *node); /* the next slice of many entries */
-bool raft_node_apply_entries(struct raft_node *node, uint64_t token,
+void raft_node_apply(struct raft_native *node);
+void raft_node_apply_rest(struct raft_native *node); /* the next slice of many entries */
+bool raft_node_apply_entries(struct raft_native *node, uint64_t token,
                              const struct raft_entry *entries, uint32_t count);
 /* Returns the digest of the app and the sessions. */
-uint64_t raft_node_digest(const struct raft_node *node);
+uint64_t raft_node_digest(const struct raft_native *node);
 
 /* snapshot.c */
 /* Starts a snapshot if one is due. */
-void raft_node_snapshot_consider(struct raft_node *node);
+void raft_node_snapshot_consider(struct raft_native *node);
 /* Continues the snapshot that is being taken. */
-void raft_node_snapshot_run(struct raft_node *node);
+void raft_node_snapshot_run(struct raft_native *node);
 /* Checks the stored snapshot for the start event, and begins to load it. */
-enum raft_error raft_node_snapshot_load(struct raft_node *node, const struct raft_log_state *state,
+enum raft_error raft_node_snapshot_load(struct raft_native *node,
+                                        const struct raft_log_state *state,
                                         struct raft_event *start) RAFT_MUST_USE;
 /* Returns whether the state of the stored snapshot is still being loaded. */
-bool raft_node_is_recovering(const struct raft_node *node);
+bool raft_node_is_recovering(const struct raft_native *node);
 /* Returns whether the app has the state that belongs to the log. Else nothing is applied: the state
  * of a snapshot is still being loaded, or the snapshot being written. */
-bool raft_node_has_state(const struct raft_node *node);
+bool raft_node_has_state(const struct raft_native *node);
 /* Notes the snapshot of an image for the start event. */
-void raft_node_snapshot_found(struct raft_node *node, const struct raft_snapshot *snapshot,
+void raft_node_snapshot_found(struct raft_native *node, const struct raft_snapshot *snapshot,
                               const struct raft_image *image, struct raft_event *start);
 /* Gives up the snapshot that is being collected, if there is one. */
-void raft_node_snapshot_stop(struct raft_node *node);
+void raft_node_snapshot_stop(struct raft_native *node);
 
 /* kept.c: the state that an app keeps on disk. find() asks the app where it ends, and corrects the
  * commit index. Returns RAFT_NOT_FOUND if the log ends before it, and has lost nothing. */
-enum raft_error raft_node_kept_find(struct raft_node *node,
+enum raft_error raft_node_kept_find(struct raft_native *node,
                                     struct raft_log_state *state) RAFT_MUST_USE;
 /* Starts with this state, which is not older than the stored snapshot. */
-enum raft_error raft_node_kept_load(struct raft_node *node, const struct raft_log_state *state,
+enum raft_error raft_node_kept_load(struct raft_native *node, const struct raft_log_state *state,
                                     struct raft_event *start) RAFT_MUST_USE;
 /* Tells the app that node->stored is durable and contained in its state. */
-void raft_node_kept_stored(struct raft_node *node);
-void raft_node_kept_pass(struct raft_node *node, const struct raft_entry *entry); /* up to kept */
+void raft_node_kept_stored(struct raft_native *node);
+void raft_node_kept_pass(struct raft_native *node, const struct raft_entry *entry); /* up to kept */
 
 /* serve.c: answers a request with a chunk of the stored snapshot. */
-void raft_node_serve(struct raft_node *node, const struct raft_packet *packet);
+void raft_node_serve(struct raft_native *node, const struct raft_packet *packet);
 
 /* requests.c */
 /* Returns whether the command was accepted, or its outcome is known. */
-bool raft_node_request(struct raft_node *node, const struct raft_packet *packet,
+bool raft_node_request(struct raft_native *node, const struct raft_packet *packet,
                        const struct raft_address *from);
 /* The core's answer to the present proposal. */
-void raft_node_proposed(struct raft_node *node, const struct raft_effect *effect);
+void raft_node_proposed(struct raft_native *node, const struct raft_effect *effect);
 /* Proposes the gathered commands. */
-void raft_node_propose(struct raft_node *node);
+void raft_node_propose(struct raft_native *node);
 /* Answers them, and the forwarded ones, with "busy". */
-void raft_node_refuse_gathered(struct raft_node *node);
+void raft_node_refuse_gathered(struct raft_native *node);
 /* Answers the client of an applied entry, if there is one. */
-void raft_node_answer(struct raft_node *node, const struct raft_entry *entry,
+void raft_node_answer(struct raft_native *node, const struct raft_entry *entry,
                       enum raft_reply_status status, const struct raft_session_answer *answer);
 /* Answers waiting clients with "unknown": all but this program's own commands below an index. */
-void raft_node_answer_unknown(struct raft_node *node, raft_index first);
-void raft_node_reply(struct raft_node *node, const struct raft_caller *caller,
+void raft_node_answer_unknown(struct raft_native *node, raft_index first);
+void raft_node_reply(struct raft_native *node, const struct raft_caller *caller,
                      const struct raft_reply *reply);
 enum raft_reply_status raft_node_translate(enum raft_refusal refusal, raft_id leader);
 
 /* query.c: reads */
-void raft_node_read_request(struct raft_node *node, const struct raft_packet *packet,
+void raft_node_read_request(struct raft_native *node, const struct raft_packet *packet,
                             const struct raft_address *from);
-void raft_node_read_known(struct raft_node *node, const struct raft_effect *effect);
+void raft_node_read_known(struct raft_native *node, const struct raft_effect *effect);
 /* Answers the reads that waited for applied entries. */
-void raft_node_read_serve(struct raft_node *node);
-void raft_node_read_stop(struct raft_node *node);
+void raft_node_read_serve(struct raft_native *node);
+void raft_node_read_stop(struct raft_native *node);
 
 /* Calls one callback of each observer that has it. */
 #define NOTIFY(node, callback, ...)                                                                \
-    for (struct raft_node_observer *o = (node)->observers; o != NULL; o = o->next) {               \
+    for (struct raft_node_observer *o = (node)->base.observers; o != NULL; o = o->next) {          \
         o->callback != NULL ? o->callback(o->context, __VA_ARGS__) : (void)0;                      \
     }
 
 /* rtt.c: times requests and their replies. */
-void raft_node_rtt_sent(struct raft_node *node, const struct raft_message *message);
-void raft_node_rtt_received(struct raft_node *node, const struct raft_message *message);
-uint32_t raft_node_rtt_of(const struct raft_node *node, raft_id peer);
+void raft_node_rtt_sent(struct raft_native *node, const struct raft_message *message);
+void raft_node_rtt_received(struct raft_native *node, const struct raft_message *message);
+uint32_t raft_node_rtt_of(const struct raft_native *node, raft_id peer);
 
 #endif

@@ -16,13 +16,13 @@
 #include "base/hash.h"
 #include "node/internal.h"
 
-static enum raft_error check_image(struct raft_node *node, const struct raft_snapshot *snapshot,
+static enum raft_error check_image(struct raft_native *node, const struct raft_snapshot *snapshot,
                                    uint64_t *head_bytes);
-static enum raft_error load_head(struct raft_node *node, const struct raft_snapshot *snapshot,
+static enum raft_error load_head(struct raft_native *node, const struct raft_snapshot *snapshot,
                                  struct raft_event *start);
-static enum raft_error pass_entries(struct raft_node *node);
+static enum raft_error pass_entries(struct raft_native *node);
 
-enum raft_error raft_node_kept_find(struct raft_node *node, struct raft_log_state *state)
+enum raft_error raft_node_kept_find(struct raft_native *node, struct raft_log_state *state)
 {
     raft_index index = 0;
     node->is_kept = raft_app_applied(node->ports.app, &index);
@@ -39,7 +39,7 @@ enum raft_error raft_node_kept_find(struct raft_node *node, struct raft_log_stat
     return RAFT_OK;
 }
 
-enum raft_error raft_node_kept_load(struct raft_node *node, const struct raft_log_state *state,
+enum raft_error raft_node_kept_load(struct raft_native *node, const struct raft_log_state *state,
                                     struct raft_event *start)
 {
     enum raft_error error = RAFT_OK;
@@ -51,7 +51,7 @@ enum raft_error raft_node_kept_load(struct raft_node *node, const struct raft_lo
     return error;
 }
 
-void raft_node_kept_stored(struct raft_node *node)
+void raft_node_kept_stored(struct raft_native *node)
 {
     if (node->is_kept) {
         node->ports.app->ops->stored(node->ports.app, node->stored.index);
@@ -59,7 +59,7 @@ void raft_node_kept_stored(struct raft_node *node)
 }
 
 /* Takes the configuration and the sessions from the stored snapshot. */
-static enum raft_error load_head(struct raft_node *node, const struct raft_snapshot *snapshot,
+static enum raft_error load_head(struct raft_native *node, const struct raft_snapshot *snapshot,
                                  struct raft_event *start)
 {
     struct raft_image_buffer buffer;
@@ -89,7 +89,7 @@ static enum raft_error load_head(struct raft_node *node, const struct raft_snaps
 
 /* Checks the stored image in pieces, because it can be large. Gives the size of all that comes
  * before the app's part. */
-static enum raft_error check_image(struct raft_node *node, const struct raft_snapshot *snapshot,
+static enum raft_error check_image(struct raft_native *node, const struct raft_snapshot *snapshot,
                                    uint64_t *head_bytes)
 {
     uint64_t checksum = RAFT_HASH_SEED;
@@ -113,7 +113,7 @@ static enum raft_error check_image(struct raft_node *node, const struct raft_sna
 }
 
 /* Passes the entries that the state contains, as far as the log has them as committed ones. */
-static enum raft_error pass_entries(struct raft_node *node)
+static enum raft_error pass_entries(struct raft_native *node)
 {
     raft_index last = node->kept < node->commit ? node->kept : node->commit;
     while (node->applied < last) {
@@ -133,7 +133,7 @@ static enum raft_error pass_entries(struct raft_node *node)
 
 /* Like the apply of an entry, but the app only returns the result. The sessions need it if the
  * command has a client's name and ran. */
-void raft_node_kept_pass(struct raft_node *node, const struct raft_entry *entry)
+void raft_node_kept_pass(struct raft_native *node, const struct raft_entry *entry)
 {
     const struct raft_app *app = node->ports.app;
     struct raft_session_answer answer = {.index = entry->index, .term = entry->term};

@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "node/internal.h"
 
-void raft_node_load_begin(struct raft_node *node, struct raft_node_load *load,
+void raft_node_load_begin(struct raft_native *node, struct raft_node_load *load,
                           const struct raft_image *image)
 {
     *load = (struct raft_node_load){
@@ -14,7 +14,7 @@ void raft_node_load_begin(struct raft_node *node, struct raft_node_load *load,
     };
 }
 
-void raft_node_load_run(struct raft_node *node, struct raft_node_load *load,
+void raft_node_load_run(struct raft_native *node, struct raft_node_load *load,
                         const struct raft_image *image)
 {
     if (!load->is_active) {
@@ -31,7 +31,7 @@ void raft_node_load_run(struct raft_node *node, struct raft_node_load *load,
         raft_app_load(node->ports.app, image->app, &load->cursor, RAFT_NODE_SLICE_BYTES);
 }
 
-bool raft_node_load_take(struct raft_node *node, struct raft_node_load *load,
+bool raft_node_load_take(struct raft_native *node, struct raft_node_load *load,
                          const struct raft_image *image)
 {
     struct raft_app *app = node->ports.app;
@@ -49,7 +49,7 @@ bool raft_node_load_take(struct raft_node *node, struct raft_node_load *load,
     return true;
 }
 
-void raft_node_load_end(struct raft_node *node, struct raft_node_load *load)
+void raft_node_load_end(struct raft_native *node, struct raft_node_load *load)
 {
     const struct raft_span nothing = {.data = NULL, .bytes = 0};
     uint64_t cursor = 0;

@@ -1,6 +1,7 @@
-/* SPDX-License-Identifier: MIT */
-#include "node/node.h"
-
+/* SPDX-License-Identifier: MIT
+ *
+ * The life of a native node, and its loop: takes one event at a time and steps the core.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,22 +18,23 @@ enum {
     EVENTS_MAX = 1024
 };
 
-static enum raft_error load_log(struct raft_node *node, struct raft_event *start,
+static enum raft_error load_log(struct raft_native *node, struct raft_event *start,
                                 struct raft_run *runs, struct raft_config_at **configs);
-static enum raft_error force_role(const struct raft_node *node, struct raft_event *start);
-static void grow_queue(struct raft_node *node);
-static void run_event(struct raft_node *node, struct raft_event *event);
-static uint64_t draw_entropy(struct raft_node *node);
-static void read_clock(struct raft_node *node);
-static void note_source(struct raft_node *node, const struct raft_event *event);
-static void complete_persists(struct raft_node *node, uint64_t seq);
+static enum raft_error force_role(const struct raft_native *node, struct raft_event *start);
+static void grow_queue(struct raft_native *node);
+static void run_event(struct raft_native *node, struct raft_event *event);
+static uint64_t draw_entropy(struct raft_native *node);
+static void read_clock(struct raft_native *node);
+static void note_source(struct raft_native *node, const struct raft_event *event);
+static void complete_persists(struct raft_native *node, uint64_t seq);
 
-struct raft_node *raft_node_create(const struct raft_node_options *options,
-                                   const struct raft_node_ports *ports)
+struct raft_node *raft_native_create(void *context, const struct raft_node_options *options,
+                                     const struct raft_node_ports *ports)
 {
-    struct raft_node *node = malloc(sizeof *node);
+    (void)context;
+    struct raft_native *node = malloc(sizeof *node);
     ASSERT(node != NULL);
-    memset(node, 0, offsetof(struct raft_node, outgoing));
+    memset(node, 0, offsetof(struct raft_native, outgoing));
     node->options = *options;
     node->ports = *ports;
     node->deadline = UINT64_MAX;
@@ -54,11 +56,12 @@ struct raft_node *raft_node_create(const struct raft_node_options *options,
     raft_clients_init(&node->clients, node->options.clients_max);
     raft_reads_init(&node->reads, node->options.clients_max);
     node->sessions = raft_sessions_create(node->options.sessions_max, RAFT_SESSIONS_BYTES_MAX);
-    return node;
+    return &node->base;
 }
 
-enum raft_error raft_node_start(struct raft_node *node, raft_time now)
+enum raft_error raft_native_start(struct raft_node *base, raft_time now)
 {
+    struct raft_native *node = raft_native_of(base);
     if (node->started) {
         return RAFT_EXISTS;
     }
@@ -68,7 +71,8 @@ enum raft_error raft_node_start(struct raft_node *node, raft_time now)
     ASSERT(runs != NULL);
     struct raft_config_at *configs = NULL;
     enum raft_error error = load_log(node, &start, runs, &configs);
-    error = error == RAFT_OK ? raft_comms_start(node->ports.comms, raft_node_receive, node) : error;
+    error =
+        error == RAFT_OK ? raft_comms_start(node->ports.comms, raft_native_receive, node) : error;
     if (error == RAFT_OK) {
         node->started = true;
         raft_node_step(node, &start);
@@ -80,56 +84,10 @@ enum raft_error raft_node_start(struct raft_node *node, raft_time now)
     return error;
 }
 
-void raft_node_advance(struct raft_node *node, raft_time now)
+void raft_native_receive(void *context, const struct raft_packet *packet,
+                         const struct raft_address *from)
 {
-    if (now > node->now) {
-        node->now = now;
-    }
-}
-
-void raft_node_run(struct raft_node *node)
-{
-    struct raft_event event = {.type = RAFT_EVENT_TIME};
-    if (node->started && node->now >= node->deadline) {
-        raft_node_step(node, &event);
-    }
-    raft_node_pull_run(node);
-    raft_node_forward_run(node);
-    raft_node_founding_run(node);
-    raft_node_work(node);
-}
-
-bool raft_node_is_busy(const struct raft_node *node)
-{
-    return node->apply_rests || raft_node_is_recovering(node) || node->take.collecting ||
-           node->pull.load.is_active || raft_node_pull_has_rest(node) || node->discarded.room > 0;
-}
-
-raft_time raft_node_deadline(const struct raft_node *node)
-{
-    return raft_node_is_busy(node) ? node->now : raft_node_timer(node);
-}
-
-raft_time raft_node_timer(const struct raft_node *node)
-{
-    raft_time due = raft_node_pull_due(node);
-    raft_time forward = raft_node_forward_due(node);
-    raft_time founding = raft_node_founding_due(node);
-    due = due < forward ? due : forward;
-    due = due < founding ? due : founding;
-    return due < node->deadline ? due : node->deadline;
-}
-
-void raft_node_work(struct raft_node *node)
-{
-    raft_node_apply_rest(node);
-    raft_node_snapshot_run(node);
-}
-
-void raft_node_receive(void *context, const struct raft_packet *packet,
-                       const struct raft_address *from)
-{
-    struct raft_node *node = context;
+    struct raft_native *node = context;
     raft_id self = node->options.core.id;
     ASSERT(!node->busy);
     if (!node->started) {
@@ -173,100 +131,12 @@ void raft_node_receive(void *context, const struct raft_packet *packet,
     }
 }
 
-void raft_node_persisted(struct raft_node *node, uint64_t seq)
+void raft_native_destroy(struct raft_node *base)
 {
-    struct raft_event event = {.type = RAFT_EVENT_PERSISTED, .persisted = {.seq = seq}};
-    raft_node_step(node, &event);
-}
-
-void raft_node_entries(struct raft_node *node, uint64_t token, enum raft_error error,
-                       const struct raft_entry *entries, uint32_t count)
-{
-    ASSERT(!node->busy);
-    /* The range was removed meanwhile. The writer ends the process after any other error. */
-    if (error != RAFT_OK) {
-        count = 0;
-    }
-    if (!raft_node_apply_entries(node, token, entries, count)) {
-        (void)raft_node_replicate_entries(node, token, entries,
-                                          count); /* Else the read is outdated. */
-    }
-    raft_tail_trim(&node->tail, node->applied, node->options.tail_bytes_max);
-}
-
-void raft_node_space(struct raft_node *node, bool gone)
-{
-    struct raft_event event = {.type = gone ? RAFT_EVENT_SPACE_GONE : RAFT_EVENT_SPACE_BACK};
-    raft_node_step(node, &event);
-}
-
-void raft_node_campaign(struct raft_node *node)
-{
-    struct raft_event event = {.type = RAFT_EVENT_CAMPAIGN};
-    raft_node_step(node, &event);
-}
-
-enum raft_refusal raft_node_transfer(struct raft_node *node, raft_id to, raft_id *chosen)
-{
-    struct raft_event event = {.type = RAFT_EVENT_TRANSFER, .transfer = {.to = to}};
-    ASSERT(!node->busy);
-    raft_node_step(node, &event);
-    if (chosen != NULL) {
-        *chosen = node->transfer.to;
-    }
-    return node->transfer.refusal;
-}
-
-uint32_t raft_node_tail(const struct raft_node *node, raft_index first, raft_index last,
-                        struct raft_entry *entries, uint32_t entries_max)
-{
-    uint32_t count = 0;
-    while (count < entries_max && first + count <= last) {
-        const struct raft_entry *entry = raft_tail_at(&node->tail, first + count);
-        if (entry == NULL) {
-            break;
-        }
-        entries[count++] = *entry;
-    }
-    return count;
-}
-
-void raft_node_status(const struct raft_node *node, struct raft_node_status *status)
-{
-    *status = (struct raft_node_status){0};
-    raft_status(node->core, &status->core);
-    status->first = status->core.last > 0 ? node->first : 0;
-    status->applied = node->applied;
-    status->applied_term = node->applied_term;
-    status->digest = raft_node_digest(node);
-    status->boots = node->boots;
-    status->events = node->events;
-    status->clients = node->clients.pending_count;
-    status->tail_bytes = node->tail.bytes;
-    status->persists_pending = node->persists.count;
-    status->taking_snapshot = node->take.collecting || node->take.storing;
-    status->fetched_bytes = node->pull.buffer.bytes;
-    for (uint32_t i = 0; i < status->core.peers_count; i++) {
-        status->rtt_us[i] = raft_node_rtt_of(node, status->core.peers[i].id);
-    }
-}
-
-uint32_t raft_node_peers(const struct raft_node *node,
-                         struct raft_peer_status peers[RAFT_NODES_MAX])
-{
-    return raft_status_peers(node->core, peers);
-}
-
-void raft_node_destroy(struct raft_node **node)
-{
-    struct raft_node *old = *node;
-    *node = NULL;
-    if (old == NULL) {
-        return;
-    }
+    struct raft_native *old = raft_native_of(base);
     ASSERT(!old->busy);
     if (old->started) {
-        raft_node_abandon(old);
+        raft_node_abandon(base);
         raft_comms_stop(old->ports.comms);
     }
     raft_sessions_thaw(&old->take.sessions);
@@ -293,7 +163,7 @@ void raft_node_destroy(struct raft_node **node)
     free(old);
 }
 
-void raft_node_step(struct raft_node *node, struct raft_event *event)
+void raft_node_step(struct raft_native *node, struct raft_event *event)
 {
     ASSERT(node->started);
     if (node->busy) {
@@ -320,7 +190,7 @@ void raft_node_step(struct raft_node *node, struct raft_event *event)
     raft_tail_trim(&node->tail, node->applied, node->options.tail_bytes_max);
 }
 
-static void grow_queue(struct raft_node *node)
+static void grow_queue(struct raft_native *node)
 {
     uint32_t room = node->queue_room == 0 ? EVENTS_AT_FIRST : 2 * node->queue_room;
     struct raft_event *queue = calloc(room, sizeof *queue);
@@ -334,7 +204,7 @@ static void grow_queue(struct raft_node *node)
     node->queue_head = 0;
 }
 
-static enum raft_error load_log(struct raft_node *node, struct raft_event *start,
+static enum raft_error load_log(struct raft_native *node, struct raft_event *start,
                                 struct raft_run *runs, struct raft_config_at **configs)
 {
     struct raft_log_state state = {.term = 0}; /* Older adapters do not set all fields. */
@@ -385,7 +255,7 @@ static enum raft_error load_log(struct raft_node *node, struct raft_event *start
 }
 
 /* A start state comes from a person and may be impossible. */
-static enum raft_error force_role(const struct raft_node *node, struct raft_event *start)
+static enum raft_error force_role(const struct raft_native *node, struct raft_event *start)
 {
     const struct raft_node_options *options = &node->options;
     raft_id self = options->core.id;
@@ -408,7 +278,7 @@ static enum raft_error force_role(const struct raft_node *node, struct raft_even
     return good ? RAFT_OK : RAFT_INVALID;
 }
 
-static void run_event(struct raft_node *node, struct raft_event *event)
+static void run_event(struct raft_native *node, struct raft_event *event)
 {
     struct raft_effects effects;
     node->events++;
@@ -446,7 +316,7 @@ static void run_event(struct raft_node *node, struct raft_event *event)
 
 /* With pre-vote, election timeouts lie in [T, 1.5 T) instead of [T, 2 T): a dead leader is replaced
  * sooner, and split votes stay rare (tests/bench/README.md). Without it, as in the Raft paper. */
-static uint64_t draw_entropy(struct raft_node *node)
+static uint64_t draw_entropy(struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
     if (options->entropy != NULL) {
@@ -460,14 +330,15 @@ static uint64_t draw_entropy(struct raft_node *node)
 /* Reads the clock after an input was taken. The process may have stood still since the host set the
  * time, and a lease must not begin before its message arrived (raft/lease.c). Timers use the host's
  * time, so that messages that already wait in the socket come first. */
-static void read_clock(struct raft_node *node)
+static void read_clock(struct raft_native *node)
 {
     if (node->options.clock != NULL) {
-        raft_node_advance(node, node->options.clock(node->options.clock_context));
+        raft_time now = node->options.clock(node->options.clock_context);
+        node->now = now > node->now ? now : node->now;
     }
 }
 
-static void note_source(struct raft_node *node, const struct raft_event *event)
+static void note_source(struct raft_native *node, const struct raft_event *event)
 {
     if (event->type == RAFT_EVENT_PROPOSE) {
         node->source = event->propose.entries;
@@ -481,7 +352,7 @@ static void note_source(struct raft_node *node, const struct raft_event *event)
 }
 
 /* Sends the messages that waited for this persist before the core's new ones. */
-static void complete_persists(struct raft_node *node, uint64_t seq)
+static void complete_persists(struct raft_native *node, uint64_t seq)
 {
     ASSERT(seq <= node->issued);
     if (seq <= node->durable) {

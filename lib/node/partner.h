@@ -5,7 +5,7 @@
 #ifndef RAFT_NODE_PARTNER_H
 #define RAFT_NODE_PARTNER_H
 
-#include "node/node.h"
+#include "node/native.h"
 
 /* A process has shown that its log has this entry. */
 struct raft_node_proof {
@@ -66,46 +66,40 @@ enum { RAFT_NODE_TELLS = 3 }; /* times the same is told: packets get lost */
 enum { RAFT_NODE_STEPS = 3, RAFT_NODE_DIGESTS = 64 };
 
 /* states.c: finds what another node has said, or makes a place for it. */
-struct raft_node_partner *raft_node_partner(struct raft_node *node, raft_id peer);
+struct raft_node_partner *raft_node_partner(struct raft_native *node, raft_id peer);
 /* Asks the others what they know of this node, and reports a loss that a former process has found.
  */
-void raft_node_state_begin(struct raft_node *node);
+void raft_node_state_begin(struct raft_native *node);
 /* Tells a node what this one knows, and wants an answer. */
-void raft_node_state_ask(struct raft_node *node, raft_id peer);
+void raft_node_state_ask(struct raft_native *node, raft_id peer);
 /* Notes the process that a message is from, and what the message proves. False: ignore it. */
-bool raft_node_state_hear(struct raft_node *node, const struct raft_packet *packet);
+bool raft_node_state_hear(struct raft_native *node, const struct raft_packet *packet);
 /* Keeps the digest of the present state if it is the turn of this entry. */
-void raft_node_state_keep(struct raft_node *node);
+void raft_node_state_keep(struct raft_native *node);
 /* Finds the digest after this entry. Returns false if it is not known. */
-bool raft_node_state_find(const struct raft_node *node, raft_index index,
+bool raft_node_state_find(const struct raft_native *node, raft_index index,
                           struct raft_digest *digest);
 /* Tells the leader, after a reply to it, what it does not know. */
-void raft_node_state_offer(struct raft_node *node, raft_id leader);
-void raft_node_state_take(struct raft_node *node, const struct raft_packet *packet);
+void raft_node_state_offer(struct raft_native *node, raft_id leader);
+void raft_node_state_take(struct raft_native *node, const struct raft_packet *packet);
 
 /* compare.c: forgets what an earlier leadership has found. */
-void raft_node_compare_begin(struct raft_node *node);
+void raft_node_compare_begin(struct raft_native *node);
 /* Forgets the state of a former process. */
 void raft_node_compare_forget(struct raft_node_partner *partner);
 /* Compares what a node has told with the own state. */
-void raft_node_compare_take(struct raft_node *node, struct raft_node_partner *partner,
+void raft_node_compare_take(struct raft_native *node, struct raft_node_partner *partner,
                             const struct raft_state *state);
 /* Judges the states that differ, as far as enough is known. */
-void raft_node_compare_judge(struct raft_node *node);
+void raft_node_compare_judge(struct raft_native *node);
 /* Tells the core which nodes must not lead. */
-void raft_node_compare_apply(struct raft_node *node);
+void raft_node_compare_apply(struct raft_native *node);
 /* Whether this node's state differs, so that it must show nothing of it. */
-bool raft_node_is_odd(const struct raft_node *node);
-/* For a cluster that was edited by hand: nodes that differ work like all others. An observer may
- * call this. */
-void raft_node_ignore_differences(struct raft_node *node);
+bool raft_node_is_odd(const struct raft_native *node);
 /* A peer says that it came back without its data, which went up to this entry; 0 = it did not. */
-void raft_node_compare_lost(struct raft_node *node, struct raft_node_partner *partner,
+void raft_node_compare_lost(struct raft_native *node, struct raft_node_partner *partner,
                             raft_index last);
 /* This node is told, or finds, that its own state is the one that differs. */
-void raft_node_compare_own(struct raft_node *node, const struct raft_node_difference *odd);
-/* Before the start: a former process has found that its state differed after this entry. It counts
- * unless the log is empty. */
-void raft_node_recall_difference(struct raft_node *node, raft_index differs);
+void raft_node_compare_own(struct raft_native *node, const struct raft_node_difference *odd);
 
 #endif

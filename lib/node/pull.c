@@ -28,14 +28,14 @@ enum {
 #define SENT_MARK (UINT64_C(1) << 63)
 
 static raft_time choose_wait(const struct raft_node_pull *pull);
-static void note_answer(struct raft_node *node, uint64_t id, uint32_t bytes);
-static void note_old_answer(struct raft_node *node);
-static void give_up_late(struct raft_node *node);
-static void request_more(struct raft_node *node);
-static void request_chunk(struct raft_node *node, uint64_t offset, uint32_t bytes);
+static void note_answer(struct raft_native *node, uint64_t id, uint32_t bytes);
+static void note_old_answer(struct raft_native *node);
+static void give_up_late(struct raft_native *node);
+static void request_more(struct raft_native *node);
+static void request_chunk(struct raft_native *node, uint64_t offset, uint32_t bytes);
 static uint32_t store_units(struct raft_node_pull *pull, const struct raft_chunk *chunk);
 
-void raft_node_pull_begin(struct raft_node *node, const struct raft_snapshot *snapshot)
+void raft_node_pull_begin(struct raft_native *node, const struct raft_snapshot *snapshot)
 {
     struct raft_node_pull *pull = &node->pull;
     ASSERT(pull->from == 0);
@@ -45,7 +45,7 @@ void raft_node_pull_begin(struct raft_node *node, const struct raft_snapshot *sn
     raft_image_buffer_init(&pull->buffer);
 }
 
-void raft_node_pull_from(struct raft_node *node, raft_id from)
+void raft_node_pull_from(struct raft_native *node, raft_id from)
 {
     struct raft_node_pull *pull = &node->pull;
     if (pull->from != from) { /* The new link may be a different one. */
@@ -65,19 +65,19 @@ void raft_node_pull_from(struct raft_node *node, raft_id from)
     raft_node_pull_run(node);
 }
 
-bool raft_node_pull_is_stuck(const struct raft_node *node)
+bool raft_node_pull_is_stuck(const struct raft_native *node)
 {
     return node->now - node->pull.moved >= TIMEOUTS_MAX * node->options.core.election_timeout;
 }
 
-raft_time raft_node_pull_due(const struct raft_node *node)
+raft_time raft_node_pull_due(const struct raft_native *node)
 {
     const struct raft_node_pull *pull = &node->pull;
     raft_time oldest = pull->from != 0 ? raft_pieces_oldest(&pull->pieces) : UINT64_MAX;
     return oldest != UINT64_MAX ? oldest + choose_wait(pull) : UINT64_MAX;
 }
 
-void raft_node_pull_run(struct raft_node *node)
+void raft_node_pull_run(struct raft_native *node)
 {
     if (node->pull.from == 0 || node->pull.whole) {
         return;
@@ -88,7 +88,7 @@ void raft_node_pull_run(struct raft_node *node)
     request_more(node);
 }
 
-bool raft_node_pull_take(struct raft_node *node, uint64_t id, const struct raft_chunk *chunk)
+bool raft_node_pull_take(struct raft_native *node, uint64_t id, const struct raft_chunk *chunk)
 {
     struct raft_node_pull *pull = &node->pull;
     if (chunk->data_checksum !=
@@ -103,13 +103,13 @@ bool raft_node_pull_take(struct raft_node *node, uint64_t id, const struct raft_
     return bytes > 0;
 }
 
-bool raft_node_pull_has_rest(const struct raft_node *node)
+bool raft_node_pull_has_rest(const struct raft_native *node)
 {
     const struct raft_node_pull *pull = &node->pull;
     return pull->from != 0 && !pull->whole && pull->buffer.bytes < raft_pieces_done(&pull->pieces);
 }
 
-bool raft_node_pull_join(struct raft_node *node)
+bool raft_node_pull_join(struct raft_native *node)
 {
     struct raft_node_pull *pull = &node->pull;
     uint64_t rest = raft_pieces_done(&pull->pieces) - pull->buffer.bytes;
@@ -125,7 +125,7 @@ static raft_time choose_wait(const struct raft_node_pull *pull)
     return pull->pace.wait_us > twice ? pull->pace.wait_us : twice;
 }
 
-static void note_answer(struct raft_node *node, uint64_t id, uint32_t bytes)
+static void note_answer(struct raft_native *node, uint64_t id, uint32_t bytes)
 {
     struct raft_node_pull *pull = &node->pull;
     raft_time sent = id & ~SENT_MARK;
@@ -146,7 +146,7 @@ static void note_answer(struct raft_node *node, uint64_t id, uint32_t bytes)
 
 /* It is not known which request was answered. The other open ones were dropped. The round trip is
  * that of the last request if none was lost. */
-static void note_old_answer(struct raft_node *node)
+static void note_old_answer(struct raft_native *node)
 {
     struct raft_node_pull *pull = &node->pull;
     if (pull->is_slow_version && pull->lost == 0) {
@@ -158,7 +158,7 @@ static void note_old_answer(struct raft_node *node)
     (void)raft_pieces_expire(&pull->pieces, node->now, pull->answered);
 }
 
-static void give_up_late(struct raft_node *node)
+static void give_up_late(struct raft_native *node)
 {
     struct raft_node_pull *pull = &node->pull;
     pull->lost += raft_pieces_expire(&pull->pieces, node->now - choose_wait(pull), pull->answered);
@@ -170,7 +170,7 @@ static void give_up_late(struct raft_node *node)
     }
 }
 
-static void request_more(struct raft_node *node)
+static void request_more(struct raft_native *node)
 {
     struct raft_node_pull *pull = &node->pull;
     uint32_t piece = raft_flow_piece(&pull->flow);
@@ -189,7 +189,7 @@ static void request_more(struct raft_node *node)
     }
 }
 
-static void request_chunk(struct raft_node *node, uint64_t offset, uint32_t bytes)
+static void request_chunk(struct raft_native *node, uint64_t offset, uint32_t bytes)
 {
     struct raft_node_pull *pull = &node->pull;
     struct raft_packet packet = {

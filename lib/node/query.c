@@ -14,16 +14,16 @@
 /* So that a lost datagram or a change of the leader need not fail a probe. */
 enum { PROBE_REPEATS = 2 };
 
-static void add_read(struct raft_node *node, const struct raft_waiting_read *read,
+static void add_read(struct raft_native *node, const struct raft_waiting_read *read,
                      struct raft_span command);
-static void request_index(struct raft_node *node);
-static bool waits_for_leader(struct raft_node *node, enum raft_refusal refusal);
-static void refuse_reads(struct raft_node *node, const struct raft_reply *reply, bool is_final);
-static void send_away(struct raft_node *node, const struct raft_waiting_read *read);
-static void answer(struct raft_node *node, const struct raft_waiting_read *read,
+static void request_index(struct raft_native *node);
+static bool waits_for_leader(struct raft_native *node, enum raft_refusal refusal);
+static void refuse_reads(struct raft_native *node, const struct raft_reply *reply, bool is_final);
+static void send_away(struct raft_native *node, const struct raft_waiting_read *read);
+static void answer(struct raft_native *node, const struct raft_waiting_read *read,
                    struct raft_span command);
 
-void raft_node_read_request(struct raft_node *node, const struct raft_packet *packet,
+void raft_node_read_request(struct raft_native *node, const struct raft_packet *packet,
                             const struct raft_address *from)
 {
     const struct raft_request *request = &packet->request;
@@ -39,29 +39,26 @@ void raft_node_read_request(struct raft_node *node, const struct raft_packet *pa
     }
 }
 
-void raft_node_query(struct raft_node *node, struct raft_span command, raft_node_done done,
-                     void *context)
+void raft_native_query(struct raft_node *base, struct raft_span command, raft_node_done done,
+                       void *context)
 {
+    struct raft_native *node = raft_native_of(base);
     struct raft_waiting_read read = {.caller = {.done = done, .context = context}};
     ASSERT(!node->busy && done != NULL);
     add_read(node, &read, command);
 }
 
-void raft_node_probe(struct raft_node *node, raft_node_done done, void *context)
+void raft_native_probe(struct raft_node *base, raft_node_done done, void *context)
 {
+    struct raft_native *node = raft_native_of(base);
     struct raft_waiting_read read = {
         .caller = {.done = done, .context = context}, .is_probe = true, .repeats = PROBE_REPEATS};
     ASSERT(!node->busy && done != NULL);
     add_read(node, &read, (struct raft_span){NULL, 0});
 }
 
-bool raft_node_is_behind(const struct raft_node *node)
-{
-    return node->reads.known > 0;
-}
-
 /* The core's answer to the question that is out. */
-void raft_node_read_known(struct raft_node *node, const struct raft_effect *effect)
+void raft_node_read_known(struct raft_native *node, const struct raft_effect *effect)
 {
     raft_id leader = effect->read.leader;
     ASSERT(node->reads.asked > 0 && effect->read.id == node->reads.id);
@@ -85,7 +82,7 @@ void raft_node_read_known(struct raft_node *node, const struct raft_effect *effe
 }
 
 /* As long as commands are kept for the next leader. */
-static bool waits_for_leader(struct raft_node *node, enum raft_refusal refusal)
+static bool waits_for_leader(struct raft_native *node, enum raft_refusal refusal)
 {
     raft_time *end = &node->forwards.reads_end;
     if (!node->options.forwards ||
@@ -98,14 +95,14 @@ static bool waits_for_leader(struct raft_node *node, enum raft_refusal refusal)
     return node->now < *end;
 }
 
-void raft_node_read_again(struct raft_node *node)
+void raft_node_read_again(struct raft_native *node)
 {
     if (node->forwards.reads_end != 0) {
         request_index(node);
     }
 }
 
-void raft_node_read_end(struct raft_node *node)
+void raft_node_read_end(struct raft_native *node)
 {
     if (node->reads.asked > 0) { /* There is a leader, whose answer comes. */
         node->forwards.reads_end = 0;
@@ -115,7 +112,7 @@ void raft_node_read_end(struct raft_node *node)
 }
 
 /* The answer shows at least what the read must see: all that is applied now. */
-void raft_node_read_serve(struct raft_node *node)
+void raft_node_read_serve(struct raft_native *node)
 {
     struct raft_waiting_read read;
     while (raft_reads_take(&node->reads, node->applied, &read)) {
@@ -125,7 +122,7 @@ void raft_node_read_serve(struct raft_node *node)
 }
 
 /* Every client that is still connected gets an answer. */
-void raft_node_read_stop(struct raft_node *node)
+void raft_node_read_stop(struct raft_native *node)
 {
     struct raft_reply reply = {.status = RAFT_REPLY_NO_LEADER};
     node->reads.asked = node->reads.count;
@@ -133,7 +130,7 @@ void raft_node_read_stop(struct raft_node *node)
     refuse_reads(node, &reply, true);
 }
 
-static void add_read(struct raft_node *node, const struct raft_waiting_read *read,
+static void add_read(struct raft_native *node, const struct raft_waiting_read *read,
                      struct raft_span command)
 {
     struct raft_reply busy = {.status = RAFT_REPLY_BUSY};
@@ -149,7 +146,7 @@ static void add_read(struct raft_node *node, const struct raft_waiting_read *rea
     request_index(node);
 }
 
-static void request_index(struct raft_node *node)
+static void request_index(struct raft_native *node)
 {
     struct raft_event event = {.type = RAFT_EVENT_READ};
     if (raft_reads_ask(&node->reads, &event.read.id)) {
@@ -157,7 +154,7 @@ static void request_index(struct raft_node *node)
     }
 }
 
-static void refuse_reads(struct raft_node *node, const struct raft_reply *reply, bool is_final)
+static void refuse_reads(struct raft_native *node, const struct raft_reply *reply, bool is_final)
 {
     struct raft_waiting_read read;
     while (raft_reads_refuse(&node->reads, &read)) {
@@ -170,7 +167,7 @@ static void refuse_reads(struct raft_node *node, const struct raft_reply *reply,
 }
 
 /* Names the leader, or says that the next one comes. */
-static void send_away(struct raft_node *node, const struct raft_waiting_read *read)
+static void send_away(struct raft_native *node, const struct raft_waiting_read *read)
 {
     struct raft_status status;
     raft_status(node->core, &status);
@@ -181,7 +178,7 @@ static void send_away(struct raft_node *node, const struct raft_waiting_read *re
     raft_node_reply(node, &read->caller, &reply);
 }
 
-static void answer(struct raft_node *node, const struct raft_waiting_read *read,
+static void answer(struct raft_native *node, const struct raft_waiting_read *read,
                    struct raft_span command)
 {
     struct raft_app *app = node->ports.app;

@@ -9,7 +9,8 @@
 #include "node/internal.h"
 
 /* Notes from which entry on the configurations are without this node. */
-static void note_config(struct raft_node *node, raft_index index, const struct raft_config *config)
+static void note_config(struct raft_native *node, raft_index index,
+                        const struct raft_config *config)
 {
     if (raft_config_flags(config, node->options.core.id) != 0) {
         node->left = 0;
@@ -18,7 +19,7 @@ static void note_config(struct raft_node *node, raft_index index, const struct r
     }
 }
 
-void raft_node_removal_load(struct raft_node *node, const struct raft_event *start)
+void raft_node_removal_load(struct raft_native *node, const struct raft_event *start)
 {
     raft_id self = node->options.core.id;
     node->was_member = raft_config_flags(&node->options.config, self) != 0 ||
@@ -32,14 +33,14 @@ void raft_node_removal_load(struct raft_node *node, const struct raft_event *sta
     }
 }
 
-void raft_node_removal_note(struct raft_node *node, raft_index index,
+void raft_node_removal_note(struct raft_native *node, raft_index index,
                             const struct raft_config *config)
 {
     note_config(node, index, config);
     raft_node_removal_judge(node, 0);
 }
 
-raft_index raft_node_removal_find(const struct raft_node *node, raft_id peer)
+raft_index raft_node_removal_find(const struct raft_native *node, raft_id peer)
 {
     struct raft_status status;
     raft_status(node->core, &status);
@@ -47,7 +48,7 @@ raft_index raft_node_removal_find(const struct raft_node *node, raft_id peer)
     return is_known && raft_config_flags(&status.config, peer) == 0 ? status.config_index : 0;
 }
 
-void raft_node_removal_judge(struct raft_node *node, raft_index told)
+void raft_node_removal_judge(struct raft_native *node, raft_index told)
 {
     struct raft_status status;
     raft_status(node->core, &status);
@@ -62,9 +63,4 @@ void raft_node_removal_judge(struct raft_node *node, raft_index told)
     if (node->is_removed && !was_removed) {
         NOTIFY(node, removed, told != 0 ? told : status.config_index);
     }
-}
-
-bool raft_node_is_removed(const struct raft_node *node)
-{
-    return node->is_removed;
 }

@@ -18,28 +18,28 @@ struct source {
     uint32_t count;
 };
 
-static bool send_batch(struct raft_node *node, const struct raft_effect *batch,
+static bool send_batch(struct raft_native *node, const struct raft_effect *batch,
                        const struct source *source);
-static bool serve_waiting(struct raft_node *node, struct raft_node_batch *batch,
+static bool serve_waiting(struct raft_native *node, struct raft_node_batch *batch,
                           const struct source *source);
-static const struct raft_entry *find_entry(const struct raft_node *node,
+static const struct raft_entry *find_entry(const struct raft_native *node,
                                            const struct source *source, raft_index index);
 static const struct raft_entry *find_read(const struct source *source, raft_index index);
 static void keep_prev_term(struct raft_node_batch *batch, const struct source *read);
-static uint32_t gather_entries(struct raft_node *node, const struct raft_effect *batch,
+static uint32_t gather_entries(struct raft_native *node, const struct raft_effect *batch,
                                const struct source *source);
-static void send_append(struct raft_node *node, const struct raft_effect *batch,
+static void send_append(struct raft_native *node, const struct raft_effect *batch,
                         raft_term prev_term, uint32_t count);
-static void tell_sent(struct raft_node *node, const struct raft_effect *batch, uint32_t count);
-static struct raft_node_batch *find_batch(struct raft_node *node, raft_id peer);
-static void start_read(struct raft_node *node, struct raft_node_batch *batch);
+static void tell_sent(struct raft_native *node, const struct raft_effect *batch, uint32_t count);
+static struct raft_node_batch *find_batch(struct raft_native *node, raft_id peer);
+static void start_read(struct raft_native *node, struct raft_node_batch *batch);
 
 static bool is_heartbeat(const struct raft_effect *batch)
 {
     return batch->replicate.last_max == batch->replicate.prev_index;
 }
 
-void raft_node_replicate(struct raft_node *node, const struct raft_effect *effect)
+void raft_node_replicate(struct raft_native *node, const struct raft_effect *effect)
 {
     struct source tail = {0};
     struct raft_node_batch *batch = find_batch(node, effect->replicate.peer);
@@ -62,14 +62,10 @@ void raft_node_replicate(struct raft_node *node, const struct raft_effect *effec
     }
 }
 
-void raft_node_gather(struct raft_node *node)
-{
-    node->gathers = true;
-}
-
 /* Adds what was appended and committed since the core asked for these batches. */
-void raft_node_release(struct raft_node *node)
+void raft_native_release(struct raft_node *base)
 {
+    struct raft_native *node = raft_native_of(base);
     raft_node_propose(node);
     node->gathers = false;
     raft_index last = raft_tail_next(&node->tail) - 1;
@@ -84,7 +80,7 @@ void raft_node_release(struct raft_node *node)
     raft_node_replicate_retry(node);
 }
 
-void raft_node_replicate_retry(struct raft_node *node)
+void raft_node_replicate_retry(struct raft_native *node)
 {
     struct source tail = {0};
     for (uint32_t i = 0; i < RAFT_NODE_BATCHES_MAX && node->batches[i].peer != 0; i++) {
@@ -96,7 +92,7 @@ void raft_node_replicate_retry(struct raft_node *node)
     }
 }
 
-bool raft_node_replicate_entries(struct raft_node *node, uint64_t token,
+bool raft_node_replicate_entries(struct raft_native *node, uint64_t token,
                                  const struct raft_entry *entries, uint32_t count)
 {
     struct source read = {entries, count};
@@ -142,7 +138,7 @@ static void keep_prev_term(struct raft_node_batch *batch, const struct source *r
 }
 
 /* Frees the place first: the core may request the next batch at once. */
-static bool serve_waiting(struct raft_node *node, struct raft_node_batch *batch,
+static bool serve_waiting(struct raft_native *node, struct raft_node_batch *batch,
                           const struct source *source)
 {
     struct raft_effect effect = batch->effect;
@@ -155,7 +151,7 @@ static bool serve_waiting(struct raft_node *node, struct raft_node_batch *batch,
 }
 
 /* Returns false if the source lacks an entry. */
-static bool send_batch(struct raft_node *node, const struct raft_effect *batch,
+static bool send_batch(struct raft_native *node, const struct raft_effect *batch,
                        const struct source *source)
 {
     raft_term prev_term = batch->replicate.prev_term;
@@ -176,7 +172,7 @@ static bool send_batch(struct raft_node *node, const struct raft_effect *batch,
     return true;
 }
 
-static const struct raft_entry *find_entry(const struct raft_node *node,
+static const struct raft_entry *find_entry(const struct raft_native *node,
                                            const struct source *source, raft_index index)
 {
     return source->entries == NULL ? raft_tail_at(&node->tail, index) : find_read(source, index);
@@ -192,7 +188,7 @@ static const struct raft_entry *find_read(const struct source *source, raft_inde
 }
 
 /* Collects the entries of the batch that the source has and one datagram can hold. */
-static uint32_t gather_entries(struct raft_node *node, const struct raft_effect *batch,
+static uint32_t gather_entries(struct raft_native *node, const struct raft_effect *batch,
                                const struct source *source)
 {
     const struct raft_serializer *serializer = node->ports.serializer;
@@ -219,7 +215,7 @@ static uint32_t gather_entries(struct raft_node *node, const struct raft_effect 
     return count;
 }
 
-static void send_append(struct raft_node *node, const struct raft_effect *batch,
+static void send_append(struct raft_native *node, const struct raft_effect *batch,
                         raft_term prev_term, uint32_t count)
 {
     struct raft_message message = {
@@ -240,7 +236,7 @@ static void send_append(struct raft_node *node, const struct raft_effect *batch,
     raft_node_post(node, &message);
 }
 
-static void tell_sent(struct raft_node *node, const struct raft_effect *batch, uint32_t count)
+static void tell_sent(struct raft_native *node, const struct raft_effect *batch, uint32_t count)
 {
     raft_index last = batch->replicate.prev_index + count;
     struct raft_event event = {
@@ -253,7 +249,7 @@ static void tell_sent(struct raft_node *node, const struct raft_effect *batch, u
     raft_node_step(node, &event);
 }
 
-static struct raft_node_batch *find_batch(struct raft_node *node, raft_id peer)
+static struct raft_node_batch *find_batch(struct raft_native *node, raft_id peer)
 {
     struct raft_node_batch *unused = NULL;
     for (uint32_t i = 0; i < RAFT_NODE_BATCHES_MAX; i++) {
@@ -269,7 +265,7 @@ static struct raft_node_batch *find_batch(struct raft_node *node, raft_id peer)
     return unused;
 }
 
-static void start_read(struct raft_node *node, struct raft_node_batch *batch)
+static void start_read(struct raft_native *node, struct raft_node_batch *batch)
 {
     const struct raft_effect *effect = &batch->effect;
     raft_index first = effect->replicate.prev_index;

@@ -8,21 +8,21 @@
 #include "base/assert.h"
 #include "node/internal.h"
 
-static void answer_hello(struct raft_node *node, const struct raft_caller *caller);
-static bool answer_copy(struct raft_node *node, const struct raft_caller *caller);
-static bool is_known(struct raft_node *node, const struct raft_session_name *name);
-static bool can_forward(const struct raft_node *node, const struct raft_pending *pending,
+static void answer_hello(struct raft_native *node, const struct raft_caller *caller);
+static bool answer_copy(struct raft_native *node, const struct raft_caller *caller);
+static bool is_known(struct raft_native *node, const struct raft_session_name *name);
+static bool can_forward(const struct raft_native *node, const struct raft_pending *pending,
                         enum raft_refusal refusal);
-static void propose_command(struct raft_node *node, struct raft_pending *pending,
+static void propose_command(struct raft_native *node, struct raft_pending *pending,
                             struct raft_span command);
-static void propose_entries(struct raft_node *node, struct raft_pending *pending,
+static void propose_entries(struct raft_native *node, struct raft_pending *pending,
                             const struct raft_entry *entries, uint32_t count);
-static void finish(struct raft_node *node, const struct raft_pending *pending,
+static void finish(struct raft_native *node, const struct raft_pending *pending,
                    enum raft_reply_status status, const struct raft_session_answer *answer);
-static void reply_status(struct raft_node *node, const struct raft_caller *caller,
+static void reply_status(struct raft_native *node, const struct raft_caller *caller,
                          enum raft_reply_status status, raft_id leader);
 
-bool raft_node_request(struct raft_node *node, const struct raft_packet *packet,
+bool raft_node_request(struct raft_native *node, const struct raft_packet *packet,
                        const struct raft_address *from)
 {
     const struct raft_request *request = &packet->request;
@@ -50,22 +50,20 @@ bool raft_node_request(struct raft_node *node, const struct raft_packet *packet,
     return packet->from == 0 || is_known(node, &pending.caller.name);
 }
 
-void raft_node_submit(struct raft_node *node, struct raft_span command, raft_node_done done,
-                      void *context)
+void raft_native_submit(struct raft_node *base, const struct raft_session_name *name,
+                        struct raft_span command, raft_node_done done, void *context)
 {
+    struct raft_native *node = raft_native_of(base);
     struct raft_pending pending = {.caller = {.done = done, .context = context}};
-    ASSERT(!node->busy && done != NULL);
-    memcpy(pending.caller.name.client, &node->options.core.id, sizeof node->options.core.id);
-    memcpy(pending.caller.name.client + 8, &node->options.incarnation,
-           sizeof node->options.incarnation);
-    propose_command(node, &pending, command);
-}
-
-void raft_node_submit_as(struct raft_node *node, const struct raft_session_name *name,
-                         struct raft_span command, raft_node_done done, void *context)
-{
-    struct raft_pending pending = {.caller = {.name = *name, .done = done, .context = context}};
-    ASSERT(!node->busy && done != NULL && name->seq != 0);
+    ASSERT(!node->busy && done != NULL && (name == NULL || name->seq != 0));
+    if (name == NULL) {
+        memcpy(pending.caller.name.client, &node->options.core.id, sizeof node->options.core.id);
+        memcpy(pending.caller.name.client + 8, &node->options.incarnation,
+               sizeof node->options.incarnation);
+        propose_command(node, &pending, command);
+        return;
+    }
+    pending.caller.name = *name;
     if (answer_copy(node, &pending.caller)) {
         return;
     }
@@ -76,7 +74,7 @@ void raft_node_submit_as(struct raft_node *node, const struct raft_session_name 
     }
 }
 
-void raft_node_proposed(struct raft_node *node, const struct raft_effect *effect)
+void raft_node_proposed(struct raft_native *node, const struct raft_effect *effect)
 {
     struct raft_pending *pending = node->proposed;
     ASSERT(pending != NULL);
@@ -104,7 +102,7 @@ void raft_node_proposed(struct raft_node *node, const struct raft_effect *effect
 
 /* Some of the commands may be accepted even if there is no room for all of them, but none after the
  * first one without room: they keep their order. */
-void raft_node_propose(struct raft_node *node)
+void raft_node_propose(struct raft_native *node)
 {
     struct raft_proposals *gathered = &node->gathered;
     if (gathered->count == 0) {
@@ -124,7 +122,7 @@ void raft_node_propose(struct raft_node *node)
     gathered->bytes = 0;
 }
 
-void raft_node_refuse_gathered(struct raft_node *node)
+void raft_node_refuse_gathered(struct raft_native *node)
 {
     for (uint32_t i = 0; i < node->gathered.count; i++) {
         reply_status(node, &node->gathered.pending[i].caller, RAFT_REPLY_BUSY, 0);
@@ -133,7 +131,7 @@ void raft_node_refuse_gathered(struct raft_node *node)
     raft_node_forward_stop(node, RAFT_REPLY_BUSY);
 }
 
-void raft_node_answer(struct raft_node *node, const struct raft_entry *entry,
+void raft_node_answer(struct raft_native *node, const struct raft_entry *entry,
                       enum raft_reply_status status, const struct raft_session_answer *answer)
 {
     const struct raft_pending *first = raft_clients_first(&node->clients);
@@ -150,7 +148,7 @@ void raft_node_answer(struct raft_node *node, const struct raft_entry *entry,
     finish(node, &pending, pending.term == entry->term ? status : RAFT_REPLY_UNKNOWN, answer);
 }
 
-void raft_node_answer_unknown(struct raft_node *node, raft_index first)
+void raft_node_answer_unknown(struct raft_native *node, raft_index first)
 {
     const struct raft_session_answer nothing = {.index = 0};
     for (uint32_t left = node->clients.pending_count; left > 0; left--) {
@@ -163,15 +161,8 @@ void raft_node_answer_unknown(struct raft_node *node, raft_index first)
     }
 }
 
-void raft_node_abandon(struct raft_node *node)
-{
-    raft_node_refuse_gathered(node);
-    raft_node_answer_unknown(node, 0);
-    raft_node_read_stop(node);
-}
-
 /* Answers a client that does not know an index yet with the present one, and with the leader. */
-static void answer_hello(struct raft_node *node, const struct raft_caller *caller)
+static void answer_hello(struct raft_native *node, const struct raft_caller *caller)
 {
     struct raft_status status;
     raft_status(node->core, &status);
@@ -184,7 +175,7 @@ static void answer_hello(struct raft_node *node, const struct raft_caller *calle
 }
 
 /* Answers a copy of a command whose outcome is already known. Returns false if it must run. */
-static bool answer_copy(struct raft_node *node, const struct raft_caller *caller)
+static bool answer_copy(struct raft_native *node, const struct raft_caller *caller)
 {
     struct raft_session_answer answer;
     struct raft_reply reply = {.status = RAFT_REPLY_OK};
@@ -209,7 +200,7 @@ static bool answer_copy(struct raft_node *node, const struct raft_caller *caller
 }
 
 /* Whether a command waits for its outcome, or has one. */
-static bool is_known(struct raft_node *node, const struct raft_session_name *name)
+static bool is_known(struct raft_native *node, const struct raft_session_name *name)
 {
     struct raft_session_answer ignored;
     return raft_clients_find(&node->clients, name->client, name->seq) != NULL ||
@@ -217,7 +208,7 @@ static bool is_known(struct raft_node *node, const struct raft_session_name *nam
 }
 
 /* Whether another node may take a command of this process. */
-static bool can_forward(const struct raft_node *node, const struct raft_pending *pending,
+static bool can_forward(const struct raft_native *node, const struct raft_pending *pending,
                         enum raft_refusal refusal)
 {
     return node->options.forwards && pending->caller.name.seq == 0 &&
@@ -225,7 +216,7 @@ static bool can_forward(const struct raft_node *node, const struct raft_pending 
             refusal == RAFT_REFUSAL_TRANSFERRING);
 }
 
-static void propose_entries(struct raft_node *node, struct raft_pending *pending,
+static void propose_entries(struct raft_native *node, struct raft_pending *pending,
                             const struct raft_entry *entries, uint32_t count)
 {
     struct raft_event event = {.type = RAFT_EVENT_PROPOSE,
@@ -236,7 +227,7 @@ static void propose_entries(struct raft_node *node, struct raft_pending *pending
 }
 
 /* A command with a client's name is proposed at once, so that a copy of it finds it. */
-static void propose_command(struct raft_node *node, struct raft_pending *pending,
+static void propose_command(struct raft_native *node, struct raft_pending *pending,
                             struct raft_span command)
 {
     struct raft_entry entry = {.type = RAFT_ENTRY_COMMAND, .data = node->payload};
@@ -270,7 +261,7 @@ static void propose_command(struct raft_node *node, struct raft_pending *pending
     propose_entries(node, pending, &entry, 1);
 }
 
-static void finish(struct raft_node *node, const struct raft_pending *pending,
+static void finish(struct raft_native *node, const struct raft_pending *pending,
                    enum raft_reply_status status, const struct raft_session_answer *answer)
 {
     const struct raft_caller *caller = &pending->caller;
@@ -291,7 +282,7 @@ static void finish(struct raft_node *node, const struct raft_pending *pending,
 }
 
 /* The reply carries a committed index, which the client's next command may refer to. */
-static void reply_status(struct raft_node *node, const struct raft_caller *caller,
+static void reply_status(struct raft_native *node, const struct raft_caller *caller,
                          enum raft_reply_status status, raft_id leader)
 {
     struct raft_reply reply = {.status = status, .leader = leader};
@@ -299,7 +290,7 @@ static void reply_status(struct raft_node *node, const struct raft_caller *calle
     raft_node_reply(node, caller, &reply);
 }
 
-void raft_node_reply(struct raft_node *node, const struct raft_caller *caller,
+void raft_node_reply(struct raft_native *node, const struct raft_caller *caller,
                      const struct raft_reply *reply)
 {
     if (caller->done != NULL) {

@@ -7,9 +7,9 @@
 
 enum { GIVE_UP_US = 1000 * 1000 };
 
-static struct raft_node_rtt *find_place(struct raft_node *node, raft_id peer);
+static struct raft_node_rtt *find_place(struct raft_native *node, raft_id peer);
 
-void raft_node_rtt_sent(struct raft_node *node, const struct raft_message *message)
+void raft_node_rtt_sent(struct raft_native *node, const struct raft_message *message)
 {
     struct raft_node_rtt *rtt = find_place(node, message->to);
     bool request = message->type == RAFT_MESSAGE_APPEND || message->type == RAFT_MESSAGE_VOTE ||
@@ -24,7 +24,7 @@ void raft_node_rtt_sent(struct raft_node *node, const struct raft_message *messa
     rtt->sent = node->now;
 }
 
-void raft_node_rtt_received(struct raft_node *node, const struct raft_message *message)
+void raft_node_rtt_received(struct raft_native *node, const struct raft_message *message)
 {
     struct raft_node_rtt *rtt = find_place(node, message->from);
     bool reply =
@@ -39,7 +39,7 @@ void raft_node_rtt_received(struct raft_node *node, const struct raft_message *m
     rtt->request = 0;
 }
 
-uint32_t raft_node_rtt_of(const struct raft_node *node, raft_id peer)
+uint32_t raft_node_rtt_of(const struct raft_native *node, raft_id peer)
 {
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         if (node->rtts[i].peer == peer) {
@@ -49,7 +49,7 @@ uint32_t raft_node_rtt_of(const struct raft_node *node, raft_id peer)
     return 0;
 }
 
-static struct raft_node_rtt *find_place(struct raft_node *node, raft_id peer)
+static struct raft_node_rtt *find_place(struct raft_native *node, raft_id peer)
 {
     struct raft_node_rtt *oldest = &node->rtts[0];
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {

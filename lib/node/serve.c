@@ -10,12 +10,12 @@
 #include "base/hash.h"
 #include "node/internal.h"
 
-static struct raft_node_serve *find_place(struct raft_node *node, raft_id peer,
+static struct raft_node_serve *find_place(struct raft_native *node, raft_id peer,
                                           const struct raft_fetch *fetch);
-static void send_chunk(struct raft_node *node, const struct raft_node_serve *serve,
+static void send_chunk(struct raft_native *node, const struct raft_node_serve *serve,
                        struct raft_span data);
 
-void raft_node_serve(struct raft_node *node, const struct raft_packet *packet)
+void raft_node_serve(struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_snapshot *stored = &node->stored;
     const struct raft_fetch *fetch = &packet->fetch;
@@ -38,9 +38,10 @@ void raft_node_serve(struct raft_node *node, const struct raft_packet *packet)
                                         fetch->offset, bytes);
 }
 
-void raft_node_image(struct raft_node *node, uint64_t token, enum raft_error error,
-                     struct raft_span data)
+void raft_native_image(struct raft_node *base, uint64_t token, enum raft_error error,
+                       struct raft_span data)
 {
+    struct raft_native *node = raft_native_of(base);
     for (uint32_t i = 0; i < RAFT_NODE_SERVES_MAX; i++) {
         struct raft_node_serve serve = node->serves[i];
         if (serve.peer == 0 || serve.token != token) {
@@ -56,7 +57,7 @@ void raft_node_image(struct raft_node *node, uint64_t token, enum raft_error err
 }
 
 /* Returns a free place, or NULL if there is none or the same part is being read for this peer. */
-static struct raft_node_serve *find_place(struct raft_node *node, raft_id peer,
+static struct raft_node_serve *find_place(struct raft_native *node, raft_id peer,
                                           const struct raft_fetch *fetch)
 {
     struct raft_node_serve *unused = NULL;
@@ -74,7 +75,7 @@ static struct raft_node_serve *find_place(struct raft_node *node, raft_id peer,
     return unused;
 }
 
-static void send_chunk(struct raft_node *node, const struct raft_node_serve *serve,
+static void send_chunk(struct raft_native *node, const struct raft_node_serve *serve,
                        struct raft_span data)
 {
     struct raft_packet packet = {

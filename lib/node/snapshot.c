@@ -23,21 +23,22 @@ enum {
     IDLE_CALL = 256                   /* a call counts like so many of them */
 };
 
-static raft_index find_newest(const struct raft_node *node);
-static bool is_due(const struct raft_node *node);
-static bool is_needed(const struct raft_node *node);
-static uint64_t choose_growth(const struct raft_node *node);
-static uint64_t choose_log_max(const struct raft_node *node);
-static uint64_t choose_keep(const struct raft_node *node);
-static bool begin_take(struct raft_node *node, uint64_t keep);
-static void collect_slice(struct raft_node *node);
-static bool collect_piece(struct raft_node *node, size_t bytes_max);
+static raft_index find_newest(const struct raft_native *node);
+static bool is_due(const struct raft_native *node);
+static bool is_needed(const struct raft_native *node);
+static uint64_t choose_growth(const struct raft_native *node);
+static uint64_t choose_log_max(const struct raft_native *node);
+static uint64_t choose_keep(const struct raft_native *node);
+static bool begin_take(struct raft_native *node, uint64_t keep);
+static void collect_slice(struct raft_native *node);
+static bool collect_piece(struct raft_native *node, size_t bytes_max);
 static bool is_endless(struct raft_node_take *take, uint64_t cursor, size_t begin);
-static raft_index choose_first(const struct raft_node *node, uint64_t keep);
-static bool finish_recovery(struct raft_node *node);
+static raft_index choose_first(const struct raft_native *node, uint64_t keep);
+static bool finish_recovery(struct raft_native *node);
 
-enum raft_error raft_node_snapshot(struct raft_node *node, uint32_t keep, raft_index *index)
+enum raft_error raft_native_snapshot(struct raft_node *base, uint32_t keep, raft_index *index)
 {
+    struct raft_native *node = raft_native_of(base);
     ASSERT(node->started && !node->busy);
     *index = find_newest(node);
     if (!raft_node_has_state(node)) {
@@ -55,14 +56,14 @@ enum raft_error raft_node_snapshot(struct raft_node *node, uint32_t keep, raft_i
     return RAFT_OK;
 }
 
-void raft_node_snapshot_consider(struct raft_node *node)
+void raft_node_snapshot_consider(struct raft_native *node)
 {
     if (is_due(node)) {
         (void)begin_take(node, choose_keep(node)); /* Else after the next entry. */
     }
 }
 
-void raft_node_snapshot_run(struct raft_node *node)
+void raft_node_snapshot_run(struct raft_native *node)
 {
     (void)raft_node_image_free_part(node);
     if (raft_node_is_recovering(node)) {
@@ -83,8 +84,9 @@ void raft_node_snapshot_run(struct raft_node *node)
     }
 }
 
-void raft_node_stored(struct raft_node *node, enum raft_error error)
+void raft_native_stored(struct raft_node *base, enum raft_error error)
 {
+    struct raft_native *node = raft_native_of(base);
     struct raft_node_take *take = &node->take;
     struct raft_event event = {.type = RAFT_EVENT_SNAPSHOT_TAKEN,
                                .taken = {.snapshot = take->snapshot, .first = take->first}};
@@ -105,7 +107,8 @@ void raft_node_stored(struct raft_node *node, enum raft_error error)
     raft_node_step(node, &event);
 }
 
-enum raft_error raft_node_snapshot_load(struct raft_node *node, const struct raft_log_state *state,
+enum raft_error raft_node_snapshot_load(struct raft_native *node,
+                                        const struct raft_log_state *state,
                                         struct raft_event *start)
 {
     struct raft_node_recovery *recovery = &node->recovery;
@@ -134,7 +137,7 @@ enum raft_error raft_node_snapshot_load(struct raft_node *node, const struct raf
     return raft_node_is_recovering(node) || finish_recovery(node) ? RAFT_OK : RAFT_CORRUPT;
 }
 
-void raft_node_snapshot_found(struct raft_node *node, const struct raft_snapshot *snapshot,
+void raft_node_snapshot_found(struct raft_native *node, const struct raft_snapshot *snapshot,
                               const struct raft_image *image, struct raft_event *start)
 {
     node->stored = *snapshot;
@@ -145,17 +148,17 @@ void raft_node_snapshot_found(struct raft_node *node, const struct raft_snapshot
     start->start.config_index = node->loaded.index;
 }
 
-bool raft_node_is_recovering(const struct raft_node *node)
+bool raft_node_is_recovering(const struct raft_native *node)
 {
     return node->recovery.load.is_active;
 }
 
-bool raft_node_has_state(const struct raft_node *node)
+bool raft_node_has_state(const struct raft_native *node)
 {
     return !raft_node_is_recovering(node) && !node->install.is_awaited;
 }
 
-void raft_node_snapshot_stop(struct raft_node *node)
+void raft_node_snapshot_stop(struct raft_native *node)
 {
     if (node->take.collecting) {
         node->take.collecting = false;
@@ -165,7 +168,7 @@ void raft_node_snapshot_stop(struct raft_node *node)
     }
 }
 
-void raft_node_image_discard(struct raft_node *node, struct raft_image_buffer *buffer)
+void raft_node_image_discard(struct raft_native *node, struct raft_image_buffer *buffer)
 {
     if (raft_image_buffer_shrink(buffer)) {
         memcpy(buffer->data, &node->discarded, sizeof node->discarded);
@@ -174,7 +177,7 @@ void raft_node_image_discard(struct raft_node *node, struct raft_image_buffer *b
     }
 }
 
-bool raft_node_image_free_part(struct raft_node *node)
+bool raft_node_image_free_part(struct raft_native *node)
 {
     struct raft_image_buffer next;
     if (node->discarded.room == 0) {
@@ -188,14 +191,14 @@ bool raft_node_image_free_part(struct raft_node *node)
 }
 
 /* Returns the index of the newest snapshot, stored or being installed. */
-static raft_index find_newest(const struct raft_node *node)
+static raft_index find_newest(const struct raft_native *node)
 {
     return node->install.seq != 0 ? node->install.snapshot.index : node->stored.index;
 }
 
 /* One snapshot at a time. While entries are read from the log, as after a start, the node first
  * catches up. But the log must not grow without limit. */
-static bool is_due(const struct raft_node *node)
+static bool is_due(const struct raft_native *node)
 {
     uint64_t every = node->options.snapshot_every;
     raft_index newest = find_newest(node);
@@ -212,7 +215,7 @@ static bool is_due(const struct raft_node *node)
 
 /* Whether a peer fetches the stored snapshot, or catches up with the entries after it. If a newer
  * one replaced them, it would have to begin anew. */
-static bool is_needed(const struct raft_node *node)
+static bool is_needed(const struct raft_native *node)
 {
     raft_time silence = SILENT_TIMES * node->options.core.election_timeout;
     return (node->served_at != 0 && node->now - node->served_at < silence) ||
@@ -222,7 +225,7 @@ static bool is_needed(const struct raft_node *node)
 /* Returns the bytes of applied entries before which no snapshot is taken: between half of the size
  * of the last one and all of it. So the work for an entry does not depend on the size of the state,
  * and the nodes rarely take their snapshots at the same time. */
-static uint64_t choose_growth(const struct raft_node *node)
+static uint64_t choose_growth(const struct raft_native *node)
 {
     const struct raft_snapshot *last = &node->stored;
     uint64_t bytes = last->bytes > SMALL_BYTES ? last->bytes - SMALL_BYTES : 0;
@@ -234,7 +237,7 @@ static uint64_t choose_growth(const struct raft_node *node)
 /* Returns the bytes of applied entries after which a snapshot is taken in any case. If more are
  * written while a peer fetches a snapshot and its entries, the peer is too slow to ever catch up.
  */
-static uint64_t choose_log_max(const struct raft_node *node)
+static uint64_t choose_log_max(const struct raft_native *node)
 {
     uint64_t bytes = 2 * node->stored.bytes;
     return bytes > LOG_BYTES_MAX ? bytes : LOG_BYTES_MAX;
@@ -242,7 +245,7 @@ static uint64_t choose_log_max(const struct raft_node *node)
 
 /* The more entries a snapshot replaces, the longer a peer takes to fetch it. An entry may have
  * 1 MiB, so their bytes are limited too, by the average size. */
-static uint64_t choose_keep(const struct raft_node *node)
+static uint64_t choose_keep(const struct raft_native *node)
 {
     uint64_t every = node->options.snapshot_every;
     uint64_t entries = node->applied - find_newest(node);
@@ -254,7 +257,7 @@ static uint64_t choose_keep(const struct raft_node *node)
     return keep < most ? keep : most;
 }
 
-static bool begin_take(struct raft_node *node, uint64_t keep)
+static bool begin_take(struct raft_native *node, uint64_t keep)
 {
     struct raft_node_take *take = &node->take;
     struct raft_image head = {.index = node->applied, .term = node->applied_term};
@@ -278,7 +281,7 @@ static bool begin_take(struct raft_node *node, uint64_t keep)
     return true;
 }
 
-static void collect_slice(struct raft_node *node)
+static void collect_slice(struct raft_native *node)
 {
     struct raft_node_take *take = &node->take;
     size_t end = take->buffer.bytes + RAFT_NODE_SLICE_BYTES;
@@ -299,7 +302,7 @@ static void collect_slice(struct raft_node *node)
 }
 
 /* Returns whether the snapshot needs another piece of the app, or was abandoned. */
-static bool collect_piece(struct raft_node *node, size_t bytes_max)
+static bool collect_piece(struct raft_native *node, size_t bytes_max)
 {
     struct raft_node_take *take = &node->take;
     const struct raft_app *app = node->ports.app;
@@ -334,14 +337,14 @@ static bool is_endless(struct raft_node_take *take, uint64_t cursor, size_t begi
 }
 
 /* Keeps some entries before the snapshot, for peers that are only a little behind. */
-static raft_index choose_first(const struct raft_node *node, uint64_t keep)
+static raft_index choose_first(const struct raft_native *node, uint64_t keep)
 {
     raft_index first = node->applied > keep ? node->applied - keep + 1 : 1;
     return first > node->first ? first : node->first;
 }
 
 /* Takes over the loaded state. Returns false if the app refuses it. */
-static bool finish_recovery(struct raft_node *node)
+static bool finish_recovery(struct raft_native *node)
 {
     struct raft_node_recovery *recovery = &node->recovery;
     bool is_fine = raft_node_load_take(node, &recovery->load, &recovery->image);

@@ -18,12 +18,11 @@
 #include "base/pace.h"
 #include "comms/flow.h"
 #include "node/image.h"
+#include "node/native.h"
 #include "node/pieces.h"
 #include "node/sessions_image.h"
 #include "raft/effect.h"
 #include "serializer/serializer.h"
-
-struct raft_node;
 
 enum { RAFT_NODE_SLICE_BYTES = 64 * 1024 }; /* of a state, written or read at once */
 
@@ -62,17 +61,17 @@ struct raft_node_load {
 };
 
 /* load.c. Begins to read an image, which is borrowed until the end. */
-void raft_node_load_begin(struct raft_node *node, struct raft_node_load *load,
+void raft_node_load_begin(struct raft_native *node, struct raft_node_load *load,
                           const struct raft_image *image);
 /* Reads the next slice. */
-void raft_node_load_run(struct raft_node *node, struct raft_node_load *load,
+void raft_node_load_run(struct raft_native *node, struct raft_node_load *load,
                         const struct raft_image *image);
 /* Replaces the node's state by the one that was read to its end. Returns false, and changes
  * nothing, if the image is malformed. */
-bool raft_node_load_take(struct raft_node *node, struct raft_node_load *load,
+bool raft_node_load_take(struct raft_native *node, struct raft_node_load *load,
                          const struct raft_image *image);
 /* Frees what was read and not taken. */
-void raft_node_load_end(struct raft_node *node, struct raft_node_load *load);
+void raft_node_load_end(struct raft_native *node, struct raft_node_load *load);
 
 /* The stored snapshot, while a node loads it after its start. */
 struct raft_node_recovery {
@@ -115,40 +114,40 @@ struct raft_node_install {
 };
 
 /* Takes over a buffer that is no longer used, and frees it in parts when the loop is free. */
-void raft_node_image_discard(struct raft_node *node, struct raft_image_buffer *buffer);
+void raft_node_image_discard(struct raft_native *node, struct raft_image_buffer *buffer);
 /* Frees the next part. Returns false after the last one. */
-bool raft_node_image_free_part(struct raft_node *node);
+bool raft_node_image_free_part(struct raft_native *node);
 
 /* pull.c: gets the image of a snapshot. begin() and from() are called in this order; the second one
  * again if the node to fetch from is another one, or has shown that it can be reached. */
-void raft_node_pull_begin(struct raft_node *node, const struct raft_snapshot *snapshot);
-void raft_node_pull_from(struct raft_node *node, raft_id from);
+void raft_node_pull_begin(struct raft_native *node, const struct raft_snapshot *snapshot);
+void raft_node_pull_from(struct raft_native *node, raft_id from);
 /* Whether nothing has come for a long time. */
-bool raft_node_pull_is_stuck(const struct raft_node *node);
+bool raft_node_pull_is_stuck(const struct raft_native *node);
 /* When to run next; UINT64_MAX = never. */
-raft_time raft_node_pull_due(const struct raft_node *node);
+raft_time raft_node_pull_due(const struct raft_native *node);
 /* Requests what was lost, and more if there is room. */
-void raft_node_pull_run(struct raft_node *node);
+void raft_node_pull_run(struct raft_native *node);
 /* Takes the answer to the request with this id. Returns whether it brings anything new. */
-bool raft_node_pull_take(struct raft_node *node, uint64_t id, const struct raft_chunk *chunk);
+bool raft_node_pull_take(struct raft_native *node, uint64_t id, const struct raft_chunk *chunk);
 /* Whether the beginning of the image has grown. join() then adds a part of it to the buffer, and
  * returns whether the image is complete. */
-bool raft_node_pull_has_rest(const struct raft_node *node);
-bool raft_node_pull_join(struct raft_node *node);
+bool raft_node_pull_has_rest(const struct raft_native *node);
+bool raft_node_pull_join(struct raft_native *node);
 
 /* fetch.c: an offer, a chunk, and the install of the complete snapshot. */
-void raft_node_fetch(struct raft_node *node, const struct raft_effect *effect);
-void raft_node_chunk(struct raft_node *node, const struct raft_packet *packet);
+void raft_node_fetch(struct raft_native *node, const struct raft_effect *effect);
+void raft_node_chunk(struct raft_native *node, const struct raft_packet *packet);
 /* Continues with the complete image when the loop is free. */
-void raft_node_fetch_run(struct raft_node *node);
+void raft_node_fetch_run(struct raft_native *node);
 /* Frees a fetched snapshot that is no longer needed, because the commit index has passed it. */
-void raft_node_fetch_tidy(struct raft_node *node);
+void raft_node_fetch_tidy(struct raft_native *node);
 /* The writer has stored the image, or had no room. */
-void raft_node_fetch_stored(struct raft_node *node, enum raft_error error);
+void raft_node_fetch_stored(struct raft_native *node, enum raft_error error);
 /* Loads a complete snapshot if the core will accept it; else the core does not get the event. */
-bool raft_node_fetch_accept(struct raft_node *node, const struct raft_event *event);
-void raft_node_fetch_install(struct raft_node *node, const struct raft_effect *effect);
-void raft_node_fetch_restored(struct raft_node *node, const struct raft_effect *effect);
-void raft_node_fetch_persisted(struct raft_node *node, uint64_t seq);
+bool raft_node_fetch_accept(struct raft_native *node, const struct raft_event *event);
+void raft_node_fetch_install(struct raft_native *node, const struct raft_effect *effect);
+void raft_node_fetch_restored(struct raft_native *node, const struct raft_effect *effect);
+void raft_node_fetch_persisted(struct raft_native *node, uint64_t seq);
 
 #endif

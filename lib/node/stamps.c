@@ -4,17 +4,18 @@
  */
 #include "node/internal.h"
 
-static bool is_foreign(const struct raft_node *node, const struct raft_packet *packet);
-static bool adopt_founding(struct raft_node *node, const struct raft_packet *packet);
-static void refuse(struct raft_node *node, struct raft_node_partner *partner,
+static bool is_foreign(const struct raft_native *node, const struct raft_packet *packet);
+static bool adopt_founding(struct raft_native *node, const struct raft_packet *packet);
+static void refuse(struct raft_native *node, struct raft_node_partner *partner,
                    enum raft_wait_kind kind);
-static bool admit_request(struct raft_node *node, const struct raft_packet *packet);
-static void note_loss(struct raft_node *node, const struct raft_packet *packet);
-static bool admit_reply(struct raft_node *node, struct raft_node_partner *partner, uint64_t folder);
+static bool admit_request(struct raft_native *node, const struct raft_packet *packet);
+static void note_loss(struct raft_native *node, const struct raft_packet *packet);
+static bool admit_reply(struct raft_native *node, struct raft_node_partner *partner,
+                        uint64_t folder);
 
 /* Older versions cannot read a message with a stamp. An empty node sends one unless it knows
  * better, so that others can tell it from those versions. */
-void raft_node_folders_stamp(struct raft_node *node, struct raft_packet *packet)
+void raft_node_folders_stamp(struct raft_native *node, struct raft_packet *packet)
 {
     const struct raft_node_folders *folders = &node->folders;
     bool is_message = packet->kind == RAFT_PACKET_MESSAGE;
@@ -35,7 +36,7 @@ void raft_node_folders_stamp(struct raft_node *node, struct raft_packet *packet)
                                         .expects = voter != NULL && !is_reply ? voter->folder : 0};
 }
 
-bool raft_node_folders_admit(struct raft_node *node, const struct raft_packet *packet)
+bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_stamp *stamp = &packet->stamp;
     bool is_state = packet->kind == RAFT_PACKET_STATE;
@@ -97,7 +98,7 @@ bool raft_partner_is_older(const struct raft_node_partner *partner)
 /* A founding that is not committed is an entry like any other, and a later leader replaces it. But
  * Raft takes entries with equal index and term for equal, and committed ones for shared. An empty
  * node has nothing to mix, so it follows the leader of any founding. */
-static bool is_foreign(const struct raft_node *node, const struct raft_packet *packet)
+static bool is_foreign(const struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_node_folders *folders = &node->folders;
     const struct raft_stamp *stamp = &packet->stamp;
@@ -114,7 +115,7 @@ static bool is_foreign(const struct raft_node *node, const struct raft_packet *p
 
 /* The founding is in the label before the first entry is in the log. So an emptied node has no vote
  * in the configurations of earlier versions, which it passes while it catches up. */
-static bool adopt_founding(struct raft_node *node, const struct raft_packet *packet)
+static bool adopt_founding(struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_stamp *stamp = &packet->stamp;
     if (!stamp->is_settled || stamp->founding == 0 ||
@@ -128,7 +129,7 @@ static bool adopt_founding(struct raft_node *node, const struct raft_packet *pac
 }
 
 /* Reports a process once, and lets it know this node's stamp. */
-static void refuse(struct raft_node *node, struct raft_node_partner *partner,
+static void refuse(struct raft_native *node, struct raft_node_partner *partner,
                    enum raft_wait_kind kind)
 {
     const struct raft_node_wait wait = {kind, partner->peer};
@@ -139,7 +140,7 @@ static void refuse(struct raft_node *node, struct raft_node_partner *partner,
     }
 }
 
-static bool admit_request(struct raft_node *node, const struct raft_packet *packet)
+static bool admit_request(struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_node_folders *folders = &node->folders;
     bool is_vote = packet->message.type == RAFT_MESSAGE_VOTE;
@@ -155,14 +156,14 @@ static bool admit_request(struct raft_node *node, const struct raft_packet *pack
     return !is_vote;
 }
 
-static void note_loss(struct raft_node *node, const struct raft_packet *packet)
+static void note_loss(struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_message *message = &packet->message;
     raft_index commit = message->type == RAFT_MESSAGE_APPEND ? message->append.commit : 0;
     bool may_be_outdated = message->term < node->term ||
                            (message->type == RAFT_MESSAGE_VOTE && node->folders.has_entries);
     if (may_be_outdated || packet->stamp.expects == 0 || !packet->stamp.is_settled ||
-        node->emptied.node != 0 || !raft_node_is_stranger(node)) {
+        node->emptied.node != 0 || !node->folders.is_stranger) {
         return;
     }
     node->emptied = (struct raft_node_difference){.node = node->options.core.id,
@@ -176,7 +177,8 @@ static void note_loss(struct raft_node *node, const struct raft_packet *packet)
 
 /* The core counts the replies of one folder of each member: the named one, if it is a voter. It
  * counts none of another term. */
-static bool admit_reply(struct raft_node *node, struct raft_node_partner *partner, uint64_t folder)
+static bool admit_reply(struct raft_native *node, struct raft_node_partner *partner,
+                        uint64_t folder)
 {
     const struct raft_named_voter *voter =
         raft_notes_find_voter(&node->folders.named, partner->peer);

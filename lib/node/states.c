@@ -24,21 +24,23 @@ enum {
 static const uint32_t steps[RAFT_NODE_STEPS] = {64, 1024, 16384};
 _Static_assert(RAFT_STATE_DIGESTS == 1 + RAFT_NODE_STEPS, "one for each step, and the present one");
 
-static void tell_removed(struct raft_node *node, struct raft_node_partner *partner);
+static void tell_removed(struct raft_native *node, struct raft_node_partner *partner);
 static void note_proof(struct raft_node_partner *partner, const struct raft_packet *packet);
-static raft_index find_former(const struct raft_node *node,
+static raft_index find_former(const struct raft_native *node,
                               const struct raft_node_partner *partner);
-static bool must_ignore(struct raft_node *node, const struct raft_message *message);
-static bool is_in_doubt(struct raft_node *node);
-static uint32_t ask(struct raft_node *node);
+static bool must_ignore(struct raft_native *node, const struct raft_message *message);
+static bool is_in_doubt(struct raft_native *node);
+static uint32_t ask(struct raft_native *node);
 static bool is_known(const struct raft_node_partner *partner);
-static bool find_present(const struct raft_node *node, struct raft_digest *digest);
-static void tell(struct raft_node *node, const struct raft_node_partner *partner);
-static void send_state(struct raft_node *node, const struct raft_node_partner *partner, bool asks);
-static void tell_later(struct raft_node *node, struct raft_node_partner *partner);
+static bool find_present(const struct raft_native *node, struct raft_digest *digest);
+static void tell(struct raft_native *node, const struct raft_node_partner *partner);
+static void send_state(struct raft_native *node, const struct raft_node_partner *partner,
+                       bool asks);
+static void tell_later(struct raft_native *node, struct raft_node_partner *partner);
 
-uint64_t raft_node_features(const struct raft_node *node, raft_id peer)
+uint64_t raft_native_features(const struct raft_node *base, raft_id peer)
 {
+    const struct raft_native *node = raft_native_of(base);
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         const struct raft_node_partner *partner = &node->partners[i];
         if (partner->peer == peer && is_known(partner)) {
@@ -48,14 +50,7 @@ uint64_t raft_node_features(const struct raft_node *node, raft_id peer)
     return 0;
 }
 
-void raft_node_recall_loss(struct raft_node *node, raft_index lost)
-{
-    raft_id self = node->options.core.id;
-    node->emptied =
-        (struct raft_node_difference){.node = self, .other = self, .is_sure = true, .lost = lost};
-}
-
-void raft_node_state_begin(struct raft_node *node)
+void raft_node_state_begin(struct raft_native *node)
 {
     (void)ask(node);
     if (node->began_empty) {
@@ -72,7 +67,7 @@ void raft_node_state_begin(struct raft_node *node)
     }
 }
 
-bool raft_node_state_hear(struct raft_node *node, const struct raft_packet *packet)
+bool raft_node_state_hear(struct raft_native *node, const struct raft_packet *packet)
 {
     if (!node->options.compares) {
         return true;
@@ -97,7 +92,7 @@ bool raft_node_state_hear(struct raft_node *node, const struct raft_packet *pack
 }
 
 /* A node that was away when it was removed asks for votes. */
-static void tell_removed(struct raft_node *node, struct raft_node_partner *partner)
+static void tell_removed(struct raft_native *node, struct raft_node_partner *partner)
 {
     if (raft_node_removal_find(node, partner->peer) != 0) {
         tell_later(node, partner);
@@ -126,7 +121,8 @@ static void note_proof(struct raft_node_partner *partner, const struct raft_pack
 }
 
 /* Returns the last committed entry that an earlier process is known to have had. */
-static raft_index find_former(const struct raft_node *node, const struct raft_node_partner *partner)
+static raft_index find_former(const struct raft_native *node,
+                              const struct raft_node_partner *partner)
 {
     const struct raft_node_proof *proof = &partner->proofs[0];
     proof += proof->incarnation == partner->known ? 1 : 0;
@@ -135,7 +131,7 @@ static raft_index find_former(const struct raft_node *node, const struct raft_no
 
 /* The node may have helped to commit entries that it has lost. Until it has them again, it must not
  * help to elect a leader without them. */
-static bool must_ignore(struct raft_node *node, const struct raft_message *message)
+static bool must_ignore(struct raft_native *node, const struct raft_message *message)
 {
     bool is_vote = message->type == RAFT_MESSAGE_VOTE;
     if ((!is_vote && message->type != RAFT_MESSAGE_VOTE_REPLY) ||
@@ -148,7 +144,7 @@ static bool must_ignore(struct raft_node *node, const struct raft_message *messa
 }
 
 /* Whether the node may have had a log, and another member can still tell. */
-static bool is_in_doubt(struct raft_node *node)
+static bool is_in_doubt(struct raft_native *node)
 {
     if (!node->began_empty || node->options.fresh || raft_node_founding_is_allowed(node) ||
         raft_durable(node->core) != 0) {
@@ -161,7 +157,7 @@ static bool is_in_doubt(struct raft_node *node)
 }
 
 /* Asks the members that have not told what they know of this node. Returns their number. */
-static uint32_t ask(struct raft_node *node)
+static uint32_t ask(struct raft_native *node)
 {
     struct raft_status status;
     uint32_t count = 0;
@@ -178,7 +174,7 @@ static uint32_t ask(struct raft_node *node)
     return count;
 }
 
-void raft_node_state_keep(struct raft_node *node)
+void raft_node_state_keep(struct raft_native *node)
 {
     struct raft_digest digest;
     if (!node->options.compares || node->applied % steps[0] != 0 || !find_present(node, &digest)) {
@@ -189,7 +185,7 @@ void raft_node_state_keep(struct raft_node *node)
     }
 }
 
-bool raft_node_state_find(const struct raft_node *node, raft_index index,
+bool raft_node_state_find(const struct raft_native *node, raft_index index,
                           struct raft_digest *digest)
 {
     if (index == 0 || index == node->applied) {
@@ -204,7 +200,7 @@ bool raft_node_state_find(const struct raft_node *node, raft_index index,
     return false;
 }
 
-void raft_node_state_offer(struct raft_node *node, raft_id leader)
+void raft_node_state_offer(struct raft_native *node, raft_id leader)
 {
     if (!node->options.compares) {
         return;
@@ -224,7 +220,7 @@ void raft_node_state_offer(struct raft_node *node, raft_id leader)
 }
 
 /* Takes what another node has said of this process. */
-static void take_own(struct raft_node *node, raft_id from, const struct raft_state *state)
+static void take_own(struct raft_native *node, raft_id from, const struct raft_state *state)
 {
     const raft_id self = node->options.core.id;
     if (state->former > node->emptied.lost && node->began_empty &&
@@ -246,7 +242,7 @@ static void take_own(struct raft_node *node, raft_id from, const struct raft_sta
     }
 }
 
-void raft_node_state_take(struct raft_node *node, const struct raft_packet *packet)
+void raft_node_state_take(struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_state *state = &packet->state;
     if (!node->options.compares || packet->from == 0 || packet->from == node->options.core.id ||
@@ -278,7 +274,7 @@ void raft_node_state_take(struct raft_node *node, const struct raft_packet *pack
     raft_node_compare_take(node, partner, state);
 }
 
-struct raft_node_partner *raft_node_partner(struct raft_node *node, raft_id peer)
+struct raft_node_partner *raft_node_partner(struct raft_native *node, raft_id peer)
 {
     struct raft_node_partner *oldest = &node->partners[0];
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
@@ -301,7 +297,7 @@ static bool is_known(const struct raft_node_partner *partner)
 }
 
 /* Returns false if the state has no digest now. */
-static bool find_present(const struct raft_node *node, struct raft_digest *digest)
+static bool find_present(const struct raft_native *node, struct raft_digest *digest)
 {
     const struct raft_app *app = node->ports.app;
     if (node->applied == 0 || node->is_ahead || !raft_node_has_state(node) ||
@@ -313,24 +309,24 @@ static bool find_present(const struct raft_node *node, struct raft_digest *diges
 }
 
 /* Chooses when the node may be told something again. */
-static void tell_later(struct raft_node *node, struct raft_node_partner *partner)
+static void tell_later(struct raft_native *node, struct raft_node_partner *partner)
 {
     raft_time wait = HEARTBEATS * node->options.core.heartbeat_interval;
     partner->next = node->now + (wait << partner->tries);
     partner->tries += !is_known(partner) && partner->tries < TRIES_MAX ? 1 : 0;
 }
 
-void raft_node_state_ask(struct raft_node *node, raft_id peer)
+void raft_node_state_ask(struct raft_native *node, raft_id peer)
 {
     send_state(node, raft_node_partner(node, peer), true);
 }
 
-static void tell(struct raft_node *node, const struct raft_node_partner *partner)
+static void tell(struct raft_native *node, const struct raft_node_partner *partner)
 {
     send_state(node, partner, false);
 }
 
-static void send_state(struct raft_node *node, const struct raft_node_partner *partner, bool asks)
+static void send_state(struct raft_native *node, const struct raft_node_partner *partner, bool asks)
 {
     struct raft_packet packet = {.kind = RAFT_PACKET_STATE, .to = partner->peer};
     struct raft_state *state = &packet.state;

@@ -40,7 +40,8 @@
     X(OLD_MEMBER, "a member cannot read endpoints in the log: upgrade it first")                   \
     X(NO_QUORUM, "the leader does not hear a majority of the voters that would be left")           \
     X(NOT_HEARD_YET, "the leader has not yet heard a majority of the voters that would be left")   \
-    X(DIFFERS, "the next leader would have another state than the majority")
+    X(DIFFERS, "the next leader would have another state than the majority")                       \
+    X(UNSUPPORTED, "this kind of node cannot do it")
 
 enum raft_refusal {
 #define X(name, text) RAFT_REFUSAL_##name,

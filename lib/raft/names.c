@@ -90,6 +90,8 @@ const char *raft_refusal_name(enum raft_refusal refusal)
         return "not_heard_yet";
     case RAFT_REFUSAL_DIFFERS:
         return "differs";
+    case RAFT_REFUSAL_UNSUPPORTED:
+        return "unsupported";
     }
     return "unknown";
 }

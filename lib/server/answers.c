@@ -205,9 +205,9 @@ static void add_members(struct raft_json *row, const struct raft_entry *entry)
 }
 
 /* The command of another app is shown if it is text, such as JSON. */
-static void add_unknown(struct raft_json *row, const struct raft_entry *entry)
+static void add_unknown(struct raft_json *row, const struct raft_entry *entry,
+                        struct raft_span command)
 {
-    struct raft_span command = raft_node_command(entry);
     char text[TEXT_BYTES_MAX];
     bool is_text = command.bytes > 0 && command.bytes < sizeof text;
     if (is_text) {
@@ -221,6 +221,11 @@ static void add_unknown(struct raft_json *row, const struct raft_entry *entry)
 
 struct raft_json *raft_server_entry_json(const struct raft_entry *entry)
 {
+    return raft_server_render_entry(entry, raft_node_command(entry));
+}
+
+struct raft_json *raft_server_render_entry(const struct raft_entry *entry, struct raft_span command)
+{
     struct raft_json *row = raft_json_object();
     struct raft_app_words words;
     raft_json_add_count(row, "index", entry->index);
@@ -230,13 +235,13 @@ struct raft_json *raft_server_entry_json(const struct raft_entry *entry)
     raft_json_add_string(row, "type",
                          raft_entry_type_name(is_founding ? RAFT_ENTRY_NOOP : entry->type));
     raft_json_add_count(row, "bytes", entry->bytes);
-    if (raft_app_describe(raft_node_command(entry), &words)) {
+    if (raft_app_describe(command, &words)) {
         add_command(row, &words);
-        add_typed(row, raft_node_command(entry), &words);
+        add_typed(row, command, &words);
     } else if (entry->type == RAFT_ENTRY_CONFIG) {
         add_members(row, entry);
     } else {
-        add_unknown(row, entry);
+        add_unknown(row, entry, command);
     }
     return row;
 }

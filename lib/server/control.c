@@ -220,10 +220,12 @@ static struct raft_json *finish_transfer(struct pending *pending,
     return answer;
 }
 
-static void add_entries(struct pending *pending, const struct raft_entry *entries, uint32_t count)
+static void add_entries(const struct raft_node *node, struct pending *pending,
+                        const struct raft_entry *entries, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
-        raft_json_add(pending->entries, NULL, raft_server_entry_json(&entries[i]));
+        struct raft_span command = raft_node_payload(node, &entries[i]);
+        raft_json_add(pending->entries, NULL, raft_server_render_entry(&entries[i], command));
     }
     pending->next += count;
 }
@@ -243,7 +245,7 @@ static struct raft_json *collect_entries(struct raft_server_control *control,
                                  pending->last, LOG_READ_BYTES);
             return NULL;
         }
-        add_entries(pending, entries, count);
+        add_entries(control->server->node, pending, entries, count);
     }
     struct raft_json *answer = pending->answer;
     pending->answer = NULL;
@@ -288,32 +290,44 @@ static struct raft_json *refuse_frozen(const struct call *call)
 static struct raft_json *start_request(void *context, uint32_t client,
                                        const struct raft_json *request)
 {
-    static const struct {
+    struct raft_server_control *control = context;
+    const struct raft_node_kind *kind = control->server->node->kind;
+    const struct {
         const char *name;
         struct raft_json *(*start)(const struct call *call);
         bool needs_time; /* a frozen node refuses it */
+        bool is_missing; /* in this kind of node */
     } verbs[] = {
-        {"ping", answer_ping, false},       {"inspect", answer_inspect, false},
-        {"log", start_log, false},          {"campaign", answer_campaign, false},
-        {"transfer", start_transfer, true}, {"snapshot", answer_snapshot, true},
-        {"change", answer_change, true},    {"held", answer_held, false},
-        {"step", start_step, false},        {"pass", start_pass, false},
-        {"poke", start_poke, false},
+        {"ping", answer_ping, false, false},
+        {"inspect", answer_inspect, false, false},
+        {"log", start_log, false, kind->tail == NULL},
+        {"campaign", answer_campaign, false, kind->campaign == NULL},
+        {"transfer", start_transfer, true, kind->transfer == NULL},
+        {"snapshot", answer_snapshot, true, kind->snapshot == NULL},
+        {"change", answer_change, true, kind->request_change == NULL},
+        {"held", answer_held, false, false},
+        {"step", start_step, false, false},
+        {"pass", start_pass, false, false},
+        {"poke", start_poke, false, kind->edit == NULL},
     };
-    struct raft_server_control *control = context;
     const struct call call = {.control = control,
                               .server = control->server,
                               .pending = &control->pending[client],
                               .request = request};
     const char *name = raft_json_string(request, "verb", "");
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
-        if (strcmp(verbs[i].name, name) == 0) {
-            raft_server_turn_begin(control->server);
-            bool is_refused = verbs[i].needs_time && raft_gate_is_closed(control->server->gate);
-            struct raft_json *answer = is_refused ? refuse_frozen(&call) : verbs[i].start(&call);
-            raft_server_turn_end(control->server);
-            return answer;
+        if (strcmp(verbs[i].name, name) != 0) {
+            continue;
         }
+        if (verbs[i].is_missing) {
+            return raft_control_error(EXIT_REFUSED, "%s: %s", name,
+                                      raft_refusal_text(RAFT_REFUSAL_UNSUPPORTED));
+        }
+        raft_server_turn_begin(control->server);
+        bool is_refused = verbs[i].needs_time && raft_gate_is_closed(control->server->gate);
+        struct raft_json *answer = is_refused ? refuse_frozen(&call) : verbs[i].start(&call);
+        raft_server_turn_end(control->server);
+        return answer;
     }
     return raft_control_error(EXIT_USAGE, "a node does not know the verb \"%s\"", name);
 }
@@ -370,7 +384,7 @@ static struct raft_json *finish_read(struct raft_server_control *control, struct
         pending->token = 0;
         return raft_control_error(EXIT_FALSE, "cannot read the log: %s", raft_error_text(error));
     }
-    add_entries(pending, entries, count);
+    add_entries(control->server->node, pending, entries, count);
     if (count == 0) { /* Truncated meanwhile: the answer ends here. */
         pending->next = pending->last + 1;
     }

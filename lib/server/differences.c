@@ -10,8 +10,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "node/partner.h"
-#include "node/wait.h"
 #include "raft/config.h"
 #include "server/internal.h"
 

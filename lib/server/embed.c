@@ -15,7 +15,6 @@
 #include "base/random.h"
 #include "comms/endpoint.h"
 #include "log/rules.h"
-#include "server/finder.h"
 #include "server/internal.h"
 #include "server/mailbox.h"
 #include "server/open.h"
@@ -239,11 +238,15 @@ static enum raft_error open_log(const struct raft_server_config *config,
     return error;
 }
 
-static void fill_options(const struct raft_server_config *config,
-                         struct raft_server_options *options)
+static void fill_parts(const struct raft_server_config *config, struct raft_server_parts *parts)
 {
+    struct raft_server_options *options = &parts->options;
     options->node = (struct raft_node_options){
-        .core = {.pre_vote = config->pre_vote, .check_quorum = config->check_quorum},
+        .core = {.id = config->self.id,
+                 .election_timeout = config->election_timeout,
+                 .heartbeat_interval = config->heartbeat_interval,
+                 .pre_vote = config->pre_vote,
+                 .check_quorum = config->check_quorum},
         .limits = raft_limits_default(),
         .incarnation = raft_random_system() | 1, /* never 0 */
         .seed = raft_random_system(),
@@ -253,10 +256,18 @@ static void fill_options(const struct raft_server_config *config,
         .folder =
             config->log == NULL || !raft_log_is_memory(config->log) ? raft_random_system() | 1 : 0,
         .founding = config->founding};
-    for (uint32_t i = 0; !config->joins && i <= config->others_count; i++) {
-        (void)raft_config_set(&options->node.config, find_place(config, i)->id,
-                              RAFT_MEMBER_VOTER); /* They fit: the count was checked. */
+    for (uint32_t i = 0; i <= config->others_count; i++) {
+        struct raft_endpoint *endpoint = &parts->nodes.list[parts->nodes.count++];
+        endpoint->id = find_place(config, i)->id;
+        enum raft_error error = raft_endpoint_read_name(find_place(config, i)->endpoint, endpoint);
+        ASSERT(error == RAFT_OK); /* The endpoints and their number were checked. */
+        if (!config->joins) {
+            (void)raft_config_set(&options->node.config, endpoint->id, RAFT_MEMBER_VOTER);
+        }
     }
+    parts->transport = config->transport;
+    parts->key = config->key;
+    parts->key_file = config->key_file;
     options->serializer =
         config->serializer != NULL ? config->serializer : raft_serializer_msgpack();
     options->http = config->http;
@@ -307,10 +318,10 @@ static enum raft_error open_server(const struct raft_server_config *config,
     if (error != RAFT_OK) {
         return error;
     }
-    fill_options(config, &parts->options);
+    fill_parts(config, parts);
     parts->options.error_file = error_file;
     parts->options.shm = raft_shm_private(parts->cluster);
-    error = raft_server_open_with(config, parts, server, message, message_bytes);
+    error = raft_server_open_with(parts, server, message, message_bytes);
     parts->options.error_file = NULL; /* The server has copied it. */
     if (error == RAFT_OK) {
         (*server)->table = parts->options.shm;

@@ -10,7 +10,6 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
-#include "node/wait.h"
 #include "server/http.h"
 
 static void begin_waiting(struct raft_http_call *call);

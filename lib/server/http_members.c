@@ -6,7 +6,6 @@
  */
 #include <string.h>
 
-#include "node/change.h"
 #include "server/http.h"
 
 static void list_members(struct raft_http_call *call);

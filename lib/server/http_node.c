@@ -2,7 +2,6 @@
  *
  * The routes that every node serves, whatever its app and its role.
  */
-#include "node/wait.h"
 #include "server/finder.h"
 #include "server/http.h"
 

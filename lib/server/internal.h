@@ -14,6 +14,7 @@
 #define RAFT_SERVER_INTERNAL_H
 
 #include "gate/gate.h"
+#include "node/kind.h"
 #include "server/differences.h"
 #include "server/embed.h"
 #include "server/errors.h"
@@ -28,7 +29,6 @@ struct raft_finder;
 struct raft_http;
 struct raft_server_mailbox;
 struct raft_users;
-struct raft_json;
 
 /* -- loop.c: libevent ---------------------------------------------------------------------------*/
 
@@ -153,6 +153,8 @@ void raft_server_reload_keys(struct raft_server *server);
 
 /* Adds a node's name, null for id 0. */
 void raft_server_add_node(struct raft_json *to, const char *key, raft_id id);
+struct raft_json *raft_server_render_entry(const struct raft_entry *entry,
+                                           struct raft_span command);
 struct raft_json *raft_server_answer_inspect(struct raft_server *server);
 struct raft_json *raft_server_answer_refused_transfer(enum raft_refusal refusal, raft_id self,
                                                       raft_id to);
@@ -261,6 +263,7 @@ struct raft_server {
     struct raft_server_watch *udp_watch;
     struct raft_server_watch *mail_watch;
     struct raft_server_watch *log_watch;
+    struct raft_server_watch *node_watch;
     struct raft_server_watch *signal_watch;
     int signal_fd;
     bool has_requests; /* of HTTP or the control socket, since the last round */

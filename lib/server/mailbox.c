@@ -13,7 +13,6 @@
 #include "base/hash.h"
 #include "base/lock.h"
 #include "comms/endpoint.h"
-#include "node/wait.h"
 #include "server/internal.h"
 #include "server/users.h"
 

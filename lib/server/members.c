@@ -8,7 +8,6 @@
 
 #include "comms/endpoint.h"
 #include "control/control.h"
-#include "node/change.h"
 #include "server/finder.h"
 #include "server/internal.h"
 

@@ -5,7 +5,6 @@
 
 #include "comms/datagram.h"
 #include "comms/endpoint.h"
-#include "node/wait.h"
 #include "server/internal.h"
 #include "shm/timers.h"
 

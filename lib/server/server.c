@@ -13,10 +13,10 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "log/log_journal.h"
-#include "server/finder.h"
 #include "server/http.h"
 #include "server/internal.h"
 #include "server/mailbox.h"
+#include "server/open.h"
 
 /* Datagrams read in one round, and rounds in a row that may leave some unread before the timers are
  * checked all the same. */
@@ -84,6 +84,7 @@ static bool run_round(struct raft_server *server)
 {
     raft_server_turn_begin(server);
     bool more = raft_comms_read(server->options.udp, DATAGRAMS_PER_ROUND);
+    raft_node_poll(server->node);
     raft_server_log_deliver(server->log_thread, server->gate);
     bool has_mail = raft_mailbox_deliver(server->mailbox);
     server->backlog = more ? server->backlog + 1 : 0;
@@ -227,7 +228,8 @@ static raft_time read_clock(void *context)
     return raft_shm_now(context);
 }
 
-struct raft_server *raft_server_new(const struct raft_server_options *options)
+struct raft_server *raft_server_make(const struct raft_server_options *options,
+                                     const struct raft_node_maker *maker)
 {
     struct raft_server *server = calloc(1, sizeof *server);
     ASSERT(server != NULL && options->shm != NULL && options->slot < RAFT_NODES_MAX);
@@ -261,8 +263,7 @@ struct raft_server *raft_server_new(const struct raft_server_options *options)
     node.clock_context = options->shm;
     node.compares = true;
     raft_server_gate_create(server, &ports);
-    server->node = raft_node_create(&node, &ports);
-    ASSERT(server->node != NULL);
+    server->node = raft_node_make(maker, &node, &ports);
     raft_gate_attach(server->gate, server->node);
     raft_server_publish_init(&server->publisher, options->shm, options->slot, &options->node);
     server->publisher.node = server->node;
@@ -297,17 +298,11 @@ static void catch_signals(struct raft_server *server)
                                                   RAFT_SERVER_FIRST, read_signals, server);
 }
 
-static void watch_all(struct raft_server *server)
+/* Runs a turn whenever fd is readable. Returns NULL for fd -1. */
+static struct raft_server_watch *watch(struct raft_server *server, int fd)
 {
-    int udp_fd = raft_comms_fd(server->options.udp);
-    if (udp_fd >= 0) {
-        server->udp_watch =
-            raft_server_loop_watch(server->loop, udp_fd, RAFT_SERVER_FIRST, turn, server);
-    }
-    server->mail_watch = raft_server_loop_watch(server->loop, raft_mailbox_fd(server->mailbox),
-                                                RAFT_SERVER_FIRST, turn, server);
-    server->log_watch = raft_server_loop_watch(server->loop, raft_server_log_fd(server->log_thread),
-                                               RAFT_SERVER_FIRST, turn, server);
+    return fd >= 0 ? raft_server_loop_watch(server->loop, fd, RAFT_SERVER_FIRST, turn, server)
+                   : NULL;
 }
 
 static enum raft_error start_server(struct raft_server *server, char *message, size_t message_bytes)
@@ -349,7 +344,10 @@ static enum raft_error start_server(struct raft_server *server, char *message, s
                                 "threads of a user)",
                                 strerror(errno));
     }
-    watch_all(server);
+    server->udp_watch = watch(server, raft_comms_fd(server->options.udp));
+    server->mail_watch = watch(server, raft_mailbox_fd(server->mailbox));
+    server->log_watch = watch(server, raft_server_log_fd(server->log_thread));
+    server->node_watch = watch(server, raft_node_fd(server->node));
     raft_server_turn_begin(server);
     server->publisher.is_dirty = true;
     raft_server_turn_end(server);
@@ -466,6 +464,7 @@ void raft_server_free(struct raft_server **server)
     raft_server_watch_free(&ended->udp_watch);
     raft_server_watch_free(&ended->log_watch);
     raft_server_watch_free(&ended->mail_watch);
+    raft_server_watch_free(&ended->node_watch);
     raft_server_watch_free(&ended->signal_watch);
     raft_server_log_free(&ended->log_thread); /* It borrows entry bytes from the node. */
     raft_node_destroy(&ended->node);

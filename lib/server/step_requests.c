@@ -9,7 +9,6 @@
 
 #include "base/assert.h"
 #include "control/control.h"
-#include "node/wait.h"
 #include "server/mailbox.h"
 #include "server/step.h"
 
@@ -23,6 +22,7 @@ static void collect(struct raft_server *server)
 {
     if (raft_gate_is_closed(server->gate)) {
         (void)raft_comms_read(server->options.udp, DATAGRAMS_MAX); /* More may come at any time. */
+        raft_node_poll(server->node);
         raft_server_log_deliver(server->log_thread, server->gate);
         (void)raft_mailbox_deliver(server->mailbox);
         raft_http_prune(server->http);

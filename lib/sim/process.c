@@ -8,7 +8,6 @@
 #include "app/kv.h"
 #include "base/assert.h"
 #include "base/hash.h"
-#include "node/change.h"
 #include "sim/internal.h"
 
 static void build_node(struct raft_sim_process *process);
@@ -418,7 +417,7 @@ static void build_node(struct raft_sim_process *process)
     };
     process->gate = raft_sim_gate_create(process);
     raft_gate_wrap(process->gate, &ports);
-    process->node = raft_node_create(&options, &ports);
+    process->node = raft_node_make(&process->maker, &options, &ports);
     process->addresses = raft_sim_addresses_create(process);
     raft_sim_observe(process);
     raft_gate_attach(process->gate, process->node);

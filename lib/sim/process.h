@@ -6,7 +6,7 @@
 #define RAFT_SIM_PROCESS_H
 
 #include "check/audit.h"
-#include "node/node.h"
+#include "node/kind.h"
 #include "sim/datagram.h"
 #include "sim/disk.h"
 
@@ -27,8 +27,9 @@ struct raft_sim_run {
 struct raft_sim_process {
     struct raft_sim *sim;
     raft_id id;
-    struct raft_node *node;  /* NULL = down */
-    struct raft_comms *wire; /* memory comms, inside comms */
+    struct raft_node_maker maker; /* of its node, at each start */
+    struct raft_node *node;       /* NULL = down */
+    struct raft_comms *wire;      /* memory comms, inside comms */
     struct raft_comms *comms;
     struct raft_sim_addresses *addresses; /* of the nodes that it knows in this life */
     struct raft_gate *gate;               /* between the node and its ports */

@@ -77,6 +77,7 @@ step_until() {
   step_until "processed command of a client: put a 1"
   assert_output --partial "sent append to n"
   step_until "sent append_reply"
+  assert_output --partial "processed append from n"
   # Without a message, a step lets the clock go on: so the nodes elect a new leader.
   raftctl kill leader
   raftctl step --until leader --count 2000
@@ -124,6 +125,14 @@ elif body["type"] in ("read", "write"):
   for command in "del a" "poke n1 term=9" "campaign n1" transfer "snapshot n1" "member add" "sim --from default"; do
     run -2 raftctl $command
     assert_output --partial "runs a program of yours, and this needs raftctl's own nodes"
+  done
+  for verb in campaign transfer snapshot change poke; do # The node itself refuses them too.
+    run -0 python3 -c 'import socket, sys
+node = socket.socket(socket.AF_UNIX)
+node.connect(sys.argv[1])
+node.sendall(sys.argv[2].encode() + b"\n")
+print(node.makefile().readline())' "$RAFTCTL_HOME/run/default/n1.sock" "{\"verb\": \"$verb\"}"
+    assert_output --partial "$verb: this kind of node cannot do it"
   done
   run -2 raftctl break add before-persist
   run -2 raftctl queue ls

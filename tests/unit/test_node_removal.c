@@ -30,7 +30,7 @@ static struct fixture *start(void **state, uint32_t voters)
     struct removal *removal = *state;
     struct fixture *f = &removal->fixture;
     build(f, voters, 0);
-    f->node->options.compares = true;
+    raft_native_of(f->node)->options.compares = true;
     removal->observer = (struct raft_node_observer){.context = removal, .removed = note_removed};
     raft_node_observe(f->node, &removal->observer);
     return f;
@@ -150,7 +150,7 @@ static void only_a_removed_node_is_told_so(void **state)
     struct fixture *f = start(state, 3);
     struct raft_config target;
     raft_index index = 0;
-    f->node->options.fresh = true; /* It votes at once. */
+    raft_native_of(f->node)->options.fresh = true; /* It votes at once. */
     lead_and_settle(f);
     raft_config_voters(&target, 2);
     assert_int_equal(raft_node_change(f->node, &target, 0, &index), RAFT_REFUSAL_NONE);

@@ -12,7 +12,7 @@
 
 #include "node/internal.h"
 
-static struct raft_node node;
+static struct raft_native node;
 
 static void send(enum raft_message_type type, uint64_t id, raft_time now)
 {

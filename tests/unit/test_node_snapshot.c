@@ -86,7 +86,7 @@ static void large_images_are_freed_in_parts(void **state)
         struct raft_image_buffer buffer;
         raft_image_buffer_init(&buffer);
         (void)raft_image_buffer_fill(&buffer, BYTES);
-        raft_node_image_discard(f->node, &buffer);
+        raft_node_image_discard(raft_native_of(f->node), &buffer);
     }
     for (; raft_node_is_busy(f->node); parts++) {
         raft_node_run(f->node);

@@ -10,7 +10,7 @@ enum { MINE = 5, THEIRS = 70, HEARTBEAT = T / 10 };
 static void start(struct fixture *f)
 {
     build(f, 3, 0);
-    f->node->options.compares = true;
+    raft_native_of(f->node)->options.compares = true;
 }
 
 /* Node 2 leads and sends a heartbeat, which node 1 answers. */
@@ -167,7 +167,7 @@ static void in_a_new_cluster_it_votes_at_once(void **state)
 {
     struct fixture *f = *state;
     start(f);
-    f->node->options.fresh = true;
+    raft_native_of(f->node)->options.fresh = true;
     assert_true(gets_vote(f, 2, 49));
 }
 

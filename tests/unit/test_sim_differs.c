@@ -18,7 +18,7 @@
 #include "app/kv.h"
 #include "base/random.h"
 #include "check/audit.h"
-#include "node/partner.h"
+#include "node/kind.h"
 #include "unit/seeds_fixture.h"
 
 enum { SEEDS_DEFAULT = 12, SECOND = 1000 * 1000, NODES = 3 };

@@ -420,7 +420,7 @@ static void a_learner_notices_that_its_leader_is_silent(void **state)
 static void start_awaiting(raft_id id, raft_id founder)
 {
     raft_sim_start(sim, id);
-    raft_sim_node(sim, id)->options.founder = founder;
+    raft_native_of(raft_sim_node(sim, id))->options.founder = founder;
 }
 
 /* n1 has missed that n3 votes again, so n2 is the only other voter that it knows. */
@@ -435,7 +435,7 @@ static void a_founder_that_is_behind_restores_nothing(void **state)
     run_for(SECOND);
     raft_sim_wipe(sim, 3);
     start_awaiting(3, 1);
-    while (raft_sim_node(sim, 1)->folders.named.count != 2 ||
+    while (raft_native_of(raft_sim_node(sim, 1))->folders.named.count != 2 ||
            status_of(2).commit != status_of(1).last) {
         run_for(50);
     }
@@ -447,7 +447,7 @@ static void a_founder_that_is_behind_restores_nothing(void **state)
     start_awaiting(2, 1);
     start(1, 1);
     run_for(3 * SECOND);
-    assert_int_equal(raft_node_founding_awaits(raft_sim_node(sim, 2)), 1);
+    assert_int_equal(raft_node_founding_awaits(raft_native_of(raft_sim_node(sim, 2))), 1);
     assert_int_equal(raft_sim_leader(sim), 0);
     start_awaiting(3, 1);
     run_for(3 * SECOND);
@@ -480,7 +480,8 @@ static void a_removed_founder_asks_the_other_nodes_of_its_file(void **state)
     change(1, 0);
     raft_sim_wipe(sim, 1);
     start(1, 1);
-    assert_true(raft_config_set(&raft_sim_node(sim, 1)->options.others, 2, RAFT_MEMBER_LEARNER));
+    assert_true(raft_config_set(&raft_native_of(raft_sim_node(sim, 1))->options.others, 2,
+                                RAFT_MEMBER_LEARNER));
     assert_true(
         raft_sim_addresses_hear(raft_sim_process(sim, 1), 2)); /* The file has the address. */
     run_for(3 * SECOND);

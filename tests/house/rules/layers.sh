@@ -34,7 +34,7 @@ list_sources '\.[ch]' lib cmd | xargs -r awk '
     may["lib/client"] = "base raft app serializer comms"
     may["lib/server"] = "base raft log serializer comms app faults node gate shm json http control"
     may["lib/embed"] = "base raft comms app node shm server"
-    may["cmd/raftnode"] = "base raft log serializer comms app faults node shm json tree control spec supervisor server embed"
+    may["cmd/raftnode"] = "base raft log serializer comms app faults node shm json tree control spec supervisor server"
     may["cmd/raftadapter"] = "base raft log serializer comms app faults node shm json spec check program"
     may["cmd/raftctl"] = "base program http raft serializer comms app faults shm json tree control spec view recorder supervisor client gate history check sim story player"
     only["jansson.h"] = "^lib/json/json\\.c$"

@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The process of one node: serves until it is stopped, or does one job with the node's data.
+ */
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "backup.h"
+#include "base/assert.h"
+#include "base/process.h"
+#include "dump.h"
+#include "options.h"
+#include "parts.h"
+#include "raft/config.h"
+#include "status.h"
+#include "supervisor/process_log.h"
+#include "supervisor/spawn.h"
+
+/* Where end_by_assert() reports a broken invariant; it gets no context. */
+static struct {
+    struct raft_shm *shm;
+    uint32_t slot;
+    struct raft_server *server;
+} failure;
+
+static _Noreturn void end_by_assert(const char *file, int line, const char *text)
+{
+    struct raft_shm_node record;
+    char report[256];
+    const char *lack = raft_assert_lack(text);
+    enum raft_shm_exit code = lack != NULL ? RAFT_SHM_EXIT_TEMPORARY : RAFT_SHM_EXIT_INVARIANT;
+    if (lack != NULL) {
+        (void)snprintf(report, sizeof report, "%s", lack);
+    } else {
+        (void)snprintf(report, sizeof report, "%s:%d: assertion failed: %s", file, line, text);
+    }
+    (void)fprintf(stderr, "raftnode: %s\n", report);
+    (void)raft_assert_set_hook(NULL); /* a second failure aborts */
+    if (failure.server != NULL && lack == NULL) {
+        raft_server_note_invariant(failure.server, report);
+    }
+    if (failure.shm != NULL && raft_shm_node_read(failure.shm, failure.slot, &record)) {
+        record.exit_reason = code;
+        (void)snprintf(record.exit_text, sizeof record.exit_text, "%.119s", report);
+        raft_shm_node_write(failure.shm, failure.slot, &record);
+    }
+    _exit((int)code);
+}
+
+/* Closes descriptors that the parent left open: they would keep its locks and pipes alive. */
+static void close_inherited(const struct options *options)
+{
+    int low = options->ready_fd < options->udp_fd ? options->ready_fd : options->udp_fd;
+    int high = options->ready_fd < options->udp_fd ? options->udp_fd : options->ready_fd;
+    low = low > STDERR_FILENO ? low : STDERR_FILENO;
+    high = high > STDERR_FILENO ? high : STDERR_FILENO;
+    raft_process_close(STDERR_FILENO + 1, low - 1);
+    raft_process_close(low + 1, high - 1);
+    raft_process_close(high + 1, INT_MAX);
+}
+
+static void report_ready(const struct options *options, const char *line)
+{
+    if (options->ready_fd < 0) {
+        return;
+    }
+    (void)dprintf(options->ready_fd, "%s\n", line); /* The reader may be gone. */
+    if (options->ready_fd > STDERR_FILENO) {
+        (void)close(options->ready_fd);
+    }
+}
+
+/* As far as the node knew when it ran last. */
+static bool has_other_voter(const struct parts *parts)
+{
+    struct raft_shm_node record;
+    if (parts->shm == NULL || !raft_shm_node_read(parts->shm, parts->self->slot, &record) ||
+        record.config.count == 0) {
+        return parts->spec.nodes_count > 1;
+    }
+    return raft_config_count(&record.config, RAFT_MEMBER_VOTER) > 1;
+}
+
+/* Adds to the message what the user can do when the node's data was refused. `member replace` needs
+ * a supervisor, and other voters that have the data. */
+static void add_advice(const struct options *options, enum raft_error error, struct parts *parts)
+{
+    size_t used = strlen(parts->message);
+    char *end = parts->message + used;
+    size_t room = sizeof parts->message - used;
+    if (error == RAFT_VERSION) {
+        (void)snprintf(end, room, "; start it with the version of raftctl that wrote its data");
+    } else if (raft_server_exit_code(error) != RAFT_SHM_EXIT_CORRUPT || options->table == NULL) {
+        return;
+    } else if (has_other_voter(parts)) {
+        (void)snprintf(end, room,
+                       "; put its newest data back, or let a new node take its place: raftctl "
+                       "member replace n%u",
+                       options->id);
+    } else {
+        (void)snprintf(end, room,
+                       "; put its newest data back: no other node has a copy (to continue without "
+                       "what is lost: raftctl start n%u --accept-loss)",
+                       options->id);
+    }
+}
+
+/* Each HTTP client needs a descriptor. */
+static void raise_descriptors(void)
+{
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
+        limit.rlim_cur = limit.rlim_max;
+        (void)setrlimit(RLIMIT_NOFILE, &limit); /* After an error the old limit counts. */
+    }
+}
+
+static int serve(struct options *options, prepare_node prepare)
+{
+    static struct parts parts; /* large */
+    close_inherited(options);
+    if (options->table != NULL) { /* The supervisor made its stderr a log file. */
+        raft_process_log_start();
+    }
+    (void)signal(SIGPIPE, SIG_IGN); /* The supervisor may end first. */
+    raise_descriptors();
+    (void)raft_assert_set_hook(end_by_assert);
+    enum raft_error error = open_parts(options, prepare, &parts);
+    if (error == RAFT_OK) {
+        failure.shm = parts.shm;
+        failure.slot = parts.self->slot;
+        failure.server = parts.server;
+        error = raft_server_start(parts.server, parts.message, sizeof parts.message);
+    }
+    int code = (int)raft_server_exit_code(error);
+    if (error == RAFT_OK) {
+        report_ready(options, "ok");
+        code = raft_server_run(parts.server);
+    } else {
+        char line[sizeof parts.message + 8];
+        add_advice(options, error, &parts);
+        (void)fprintf(stderr, "raftnode: %s\n", parts.message);
+        (void)snprintf(line, sizeof line, "error %s", parts.message);
+        report_ready(options, line);
+    }
+    failure.shm = NULL;
+    failure.server = NULL;
+    close_parts(&parts);
+    return code;
+}
+
+static int check(struct options *options)
+{
+    static struct parts parts; /* large */
+    char line[sizeof parts.message + 8] = "ok";
+    enum raft_error error = open_table(options, &parts);
+    if (error != RAFT_OK) {
+        (void)snprintf(line, sizeof line, "error %s", parts.message);
+    }
+    if (options->ready_fd < 0) {
+        (void)printf("%s\n", line);
+    }
+    report_ready(options, line);
+    close_parts(&parts);
+    return (int)raft_server_exit_code(error);
+}
+
+/* The promise in the table goes first: a node that lacks what it has promised cannot start. */
+static int accept_loss(struct options *options)
+{
+    static struct parts parts; /* large */
+    struct raft_shm_node record;
+    enum raft_error error = open_table(options, &parts);
+    if (error == RAFT_OK && raft_shm_node_read(parts.shm, parts.self->slot, &record)) {
+        record.promised_index = 0;
+        record.edited = 1;
+        raft_shm_node_write(parts.shm, parts.self->slot, &record);
+    }
+    if (error == RAFT_OK) {
+        const struct raft_log_lmdb_options store = {
+            .directory = options->data,
+            .identity = {.cluster = raft_spec_stores(&parts.spec), .node = options->id}};
+        error = raft_log_accept_loss(&store, parts.message, sizeof parts.message);
+    }
+    if (error != RAFT_OK) {
+        (void)fprintf(stderr, "raftnode: %s\n", parts.message);
+    }
+    close_parts(&parts);
+    return (int)raft_server_exit_code(error);
+}
+
+int run_process(int argc, char **argv, prepare_node prepare)
+{
+    struct options options;
+    char message[256];
+    raft_spawn_below_init();
+    if (!read_options(argc, argv, &options, message, sizeof message)) {
+        (void)fprintf(stderr, "raftnode: %s\n", message);
+        return RAFT_SHM_EXIT_CONFIG;
+    }
+    if (options.help) {
+        print_help();
+        return 0;
+    }
+    if (options.version) {
+        (void)printf("raftnode %s\n", RAFTCTL_VERSION);
+        return 0;
+    }
+    if (options.check) {
+        return check(&options);
+    }
+    if (options.status) {
+        return print_status(&options);
+    }
+    if (options.backup != NULL || options.recover != NULL) {
+        return copy_data(&options);
+    }
+    if (options.accept_loss) {
+        return accept_loss(&options);
+    }
+    return options.dump != NULL ? dump_log(&options) : serve(&options, prepare);
+}

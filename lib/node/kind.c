@@ -1,0 +1,337 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Passes each call on a node to its kind, and answers for the functions that the kind lacks.
+ */
+#include "node/kind.h"
+
+#include <string.h>
+
+#include "node/native.h"
+
+/* Calls a function of the node's kind. If the kind lacks it, the result is `missing`. */
+#define ASK(function, missing, ...)                                                                \
+    (node->kind->function != NULL ? node->kind->function(__VA_ARGS__) : (missing))
+#define TELL(function, ...) ASK(function, (void)0, __VA_ARGS__)
+
+struct raft_node *raft_node_make(const struct raft_node_maker *maker,
+                                 const struct raft_node_options *options,
+                                 const struct raft_node_ports *ports)
+{
+    const struct raft_node_kind *kind = maker->kind != NULL ? maker->kind : &raft_native_kind;
+    struct raft_node *node = kind->create(maker->context, options, ports);
+    node->kind = kind;
+    return node;
+}
+
+struct raft_node *raft_node_create(const struct raft_node_options *options,
+                                   const struct raft_node_ports *ports)
+{
+    return raft_node_make(&(struct raft_node_maker){.kind = NULL}, options, ports);
+}
+
+void raft_node_destroy(struct raft_node **node)
+{
+    struct raft_node *old = *node;
+    *node = NULL;
+    if (old != NULL) {
+        old->kind->destroy(old);
+    }
+}
+
+void raft_node_observe(struct raft_node *node, struct raft_node_observer *observer)
+{
+    struct raft_node_observer **link = &node->observers;
+    while (*link != NULL) {
+        link = &(*link)->next;
+    }
+    observer->next = NULL;
+    *link = observer;
+}
+
+void raft_node_unobserve(struct raft_node *node, struct raft_node_observer *observer)
+{
+    struct raft_node_observer **link = &node->observers;
+    while (*link != NULL && *link != observer) {
+        link = &(*link)->next;
+    }
+    if (*link != NULL) {
+        *link = observer->next;
+    }
+}
+
+enum raft_error raft_node_start(struct raft_node *node, raft_time now)
+{
+    return node->kind->start(node, now);
+}
+
+void raft_node_advance(struct raft_node *node, raft_time now)
+{
+    node->kind->advance(node, now);
+}
+
+raft_time raft_node_timer(const struct raft_node *node)
+{
+    return node->kind->timer(node);
+}
+
+raft_time raft_node_deadline(const struct raft_node *node)
+{
+    return ASK(deadline, raft_node_timer(node), node);
+}
+
+void raft_node_run(struct raft_node *node)
+{
+    node->kind->run(node);
+}
+
+void raft_node_receive(void *node, const struct raft_packet *packet,
+                       const struct raft_address *from)
+{
+    ((struct raft_node *)node)->kind->receive(node, packet, from);
+}
+
+void raft_node_submit(struct raft_node *node, struct raft_span command, raft_node_done done,
+                      void *context)
+{
+    node->kind->submit(node, NULL, command, done, context);
+}
+
+void raft_node_submit_as(struct raft_node *node, const struct raft_session_name *name,
+                         struct raft_span command, raft_node_done done, void *context)
+{
+    node->kind->submit(node, name, command, done, context);
+}
+
+void raft_node_status(const struct raft_node *node, struct raft_node_status *status)
+{
+    node->kind->status(node, status);
+}
+
+/* -- requests of a user, and reads ------------------------------------------------------------- */
+
+void raft_node_campaign(struct raft_node *node)
+{
+    TELL(campaign, node);
+}
+
+enum raft_refusal raft_node_transfer(struct raft_node *node, raft_id to, raft_id *chosen)
+{
+    return ASK(transfer, RAFT_REFUSAL_UNSUPPORTED, node, to, chosen);
+}
+
+enum raft_refusal raft_node_request_change(struct raft_node *node,
+                                           const struct raft_change_request *request,
+                                           raft_index *index)
+{
+    return ASK(request_change, RAFT_REFUSAL_UNSUPPORTED, node, request, index);
+}
+
+enum raft_refusal raft_node_change(struct raft_node *node, const struct raft_config *target,
+                                   raft_index base, raft_index *index)
+{
+    const struct raft_change_request request = {.target = target, .base = base};
+    return raft_node_request_change(node, &request, index);
+}
+
+enum raft_refusal raft_node_change_places(struct raft_node *node, const struct raft_config *target,
+                                          const struct raft_member_places *places,
+                                          raft_index *index)
+{
+    const struct raft_change_request request = {.target = target, .places = places};
+    return raft_node_request_change(node, &request, index);
+}
+
+enum raft_error raft_node_snapshot(struct raft_node *node, uint32_t keep, raft_index *index)
+{
+    *index = 0;
+    return ASK(snapshot, RAFT_INVALID, node, keep, index);
+}
+
+const char *raft_node_edit(struct raft_node *node, const struct raft_edit *edit)
+{
+    return ASK(edit, raft_refusal_text(RAFT_REFUSAL_UNSUPPORTED), node, edit);
+}
+
+void raft_node_query(struct raft_node *node, struct raft_span command, raft_node_done done,
+                     void *context)
+{
+    ASK(query, raft_node_submit(node, command, done, context), node, command, done, context);
+}
+
+void raft_node_probe(struct raft_node *node, raft_node_done done, void *context)
+{
+    ASK(probe, done(context, RAFT_REPLY_OK, 0, (struct raft_span){NULL, 0}), node, done, context);
+}
+
+/* -- facts ------------------------------------------------------------------------------------- */
+
+uint32_t raft_node_peers(const struct raft_node *node,
+                         struct raft_peer_status peers[RAFT_NODES_MAX])
+{
+    struct raft_node_status status;
+    if (node->kind->peers != NULL) {
+        return node->kind->peers(node, peers);
+    }
+    raft_node_status(node, &status);
+    memcpy(peers, status.core.peers, sizeof status.core.peers);
+    return status.core.peers_count;
+}
+
+uint32_t raft_node_tail(const struct raft_node *node, raft_index first, raft_index last,
+                        struct raft_entry *entries, uint32_t entries_max)
+{
+    return ASK(tail, 0, node, first, last, entries, entries_max);
+}
+
+void raft_node_timers(const struct raft_node *node, struct raft_timers *timers)
+{
+    *timers = (struct raft_timers){.paused = 0};
+    memset(timers->at, 0xff, sizeof timers->at); /* UINT64_MAX: it does not run */
+    TELL(timers, node, timers);
+}
+
+const char *raft_node_timer_name(const struct raft_node *node, raft_time due)
+{
+    return ASK(timer_name, "timer", node, due);
+}
+
+uint32_t raft_node_places(const struct raft_node *node,
+                          struct raft_member_place places[RAFT_NODES_MAX])
+{
+    return ASK(places, 0, node, places);
+}
+
+uint32_t raft_node_differences(const struct raft_node *node,
+                               struct raft_node_difference list[RAFT_NODES_MAX])
+{
+    return ASK(differences, 0, node, list);
+}
+
+uint64_t raft_node_features(const struct raft_node *node, raft_id peer)
+{
+    return ASK(features, 0, node, peer);
+}
+
+raft_id raft_node_find_old(const struct raft_node *node, const struct raft_config *target)
+{
+    return ASK(find_old, 0, node, target);
+}
+
+struct raft_node_wait raft_node_wait(struct raft_node *node)
+{
+    return ASK(wait, (struct raft_node_wait){.kind = RAFT_WAIT_NOTHING}, node);
+}
+
+bool raft_node_is_busy(const struct raft_node *node)
+{
+    return ASK(is_busy, false, node);
+}
+
+bool raft_node_is_behind(const struct raft_node *node)
+{
+    return ASK(is_behind, false, node);
+}
+
+bool raft_node_is_removed(const struct raft_node *node)
+{
+    return ASK(is_removed, false, node);
+}
+
+bool raft_node_is_stranger(const struct raft_node *node)
+{
+    return ASK(is_stranger, false, node);
+}
+
+struct raft_span raft_node_payload(const struct raft_node *node, const struct raft_entry *entry)
+{
+    return ASK(payload, ((struct raft_span){entry->data, entry->bytes}), entry);
+}
+
+int raft_node_fd(const struct raft_node *node)
+{
+    return ASK(fd, -1, node);
+}
+
+/* -- calls of the host ------------------------------------------------------------------------- */
+
+void raft_node_gather(struct raft_node *node)
+{
+    TELL(gather, node);
+}
+
+void raft_node_release(struct raft_node *node)
+{
+    TELL(release, node);
+}
+
+void raft_node_work(struct raft_node *node)
+{
+    TELL(work, node);
+}
+
+void raft_node_resume(struct raft_node *node)
+{
+    TELL(resume, node);
+}
+
+void raft_node_abandon(struct raft_node *node)
+{
+    TELL(abandon, node);
+}
+
+void raft_node_pause_timers(struct raft_node *node, uint32_t paused)
+{
+    TELL(pause_timers, node, paused);
+}
+
+void raft_node_recall_loss(struct raft_node *node, raft_index lost)
+{
+    TELL(recall_loss, node, lost);
+}
+
+void raft_node_recall_difference(struct raft_node *node, raft_index differs)
+{
+    TELL(recall_difference, node, differs);
+}
+
+void raft_node_ignore_differences(struct raft_node *node)
+{
+    TELL(ignore_differences, node);
+}
+
+void raft_node_poll(struct raft_node *node)
+{
+    TELL(poll, node);
+}
+
+void raft_node_explain(const struct raft_node *node, struct raft_packet *packet)
+{
+    TELL(explain, node, packet);
+}
+
+void raft_node_persisted(struct raft_node *node, uint64_t seq)
+{
+    TELL(persisted, node, seq);
+}
+
+void raft_node_entries(struct raft_node *node, uint64_t token, enum raft_error error,
+                       const struct raft_entry *entries, uint32_t count)
+{
+    TELL(entries, node, token, error, entries, count);
+}
+
+void raft_node_stored(struct raft_node *node, enum raft_error error)
+{
+    TELL(stored, node, error);
+}
+
+void raft_node_image(struct raft_node *node, uint64_t token, enum raft_error error,
+                     struct raft_span data)
+{
+    TELL(image, node, token, error, data);
+}
+
+void raft_node_space(struct raft_node *node, bool gone)
+{
+    TELL(space, node, gone);
+}

@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A kind of node is a table of functions. The server and the simulator run a node of any kind.
+ *
+ * Each function raft_node_X() of node.h, wait.h, change.h and difference.h calls X of the table
+ * (kind.c). Those headers say what it must do. The kinds are our Raft (native.c) and a user's
+ * program (cmd/raftadapter/node.c).
+ *
+ * A kind leaves out what it cannot do or does not have. kind.c then refuses the request, or answers
+ * as the table below says.
+ */
+#ifndef RAFT_NODE_KIND_H
+#define RAFT_NODE_KIND_H
+
+#include "node/change.h"
+#include "node/wait.h"
+
+/* The first member of each kind's own struct. */
+struct raft_node {
+    const struct raft_node_kind *kind;
+    struct raft_node_observer *observers; /* a list; the kind calls them */
+};
+
+struct raft_node_kind {
+    /* Required. */
+    struct raft_node *(*create)(void *context, const struct raft_node_options *options,
+                                const struct raft_node_ports *ports);
+    enum raft_error (*start)(struct raft_node *node, raft_time now);
+    void (*destroy)(struct raft_node *node);
+    void (*advance)(struct raft_node *node, raft_time now);
+    raft_time (*timer)(const struct raft_node *node);
+    void (*run)(struct raft_node *node);
+    raft_comms_receiver receive;
+    /* name is NULL for a command without a session. */
+    void (*submit)(struct raft_node *node, const struct raft_session_name *name,
+                   struct raft_span command, raft_node_done done, void *context);
+    void (*status)(const struct raft_node *node, struct raft_node_status *status);
+
+    /* Requests of a user. Missing: the request is refused. */
+    void (*campaign)(struct raft_node *node);
+    enum raft_refusal (*transfer)(struct raft_node *node, raft_id to, raft_id *chosen);
+    enum raft_refusal (*request_change)(struct raft_node *node,
+                                        const struct raft_change_request *request,
+                                        raft_index *index);
+    enum raft_error (*snapshot)(struct raft_node *node, uint32_t keep, raft_index *index);
+    const char *(*edit)(struct raft_node *node, const struct raft_edit *edit);
+
+    /* Reads. Missing: a query is submitted like a command, and a probe succeeds. */
+    void (*query)(struct raft_node *node, struct raft_span command, raft_node_done done,
+                  void *context);
+    void (*probe)(struct raft_node *node, raft_node_done done, void *context);
+
+    /* Facts. Missing: there is none (0, false, an empty list); the deadline is the timer, and
+     * the peers come from the status. */
+    raft_time (*deadline)(const struct raft_node *node);
+    uint32_t (*peers)(const struct raft_node *node, struct raft_peer_status *peers);
+    uint32_t (*tail)(const struct raft_node *node, raft_index first, raft_index last,
+                     struct raft_entry *entries, uint32_t entries_max);
+    void (*timers)(const struct raft_node *node, struct raft_timers *timers);
+    const char *(*timer_name)(const struct raft_node *node, raft_time due);
+    uint32_t (*places)(const struct raft_node *node, struct raft_member_place *places);
+    uint32_t (*differences)(const struct raft_node *node, struct raft_node_difference *list);
+    uint64_t (*features)(const struct raft_node *node, raft_id peer);
+    raft_id (*find_old)(const struct raft_node *node, const struct raft_config *target);
+    struct raft_node_wait (*wait)(struct raft_node *node);
+    bool (*is_busy)(const struct raft_node *node);
+    bool (*is_behind)(const struct raft_node *node);
+    bool (*is_removed)(const struct raft_node *node);
+    bool (*is_stranger)(const struct raft_node *node);
+    int (*fd)(const struct raft_node *node);
+
+    /* Finds the command in an entry. Missing: it is all data of the entry. */
+    struct raft_span (*payload)(const struct raft_entry *entry);
+
+    /* Calls of the host. Missing: nothing happens. */
+    void (*gather)(struct raft_node *node);
+    void (*release)(struct raft_node *node);
+    void (*work)(struct raft_node *node);
+    void (*resume)(struct raft_node *node);
+    void (*abandon)(struct raft_node *node);
+    void (*pause_timers)(struct raft_node *node, uint32_t paused);
+    void (*recall_loss)(struct raft_node *node, raft_index lost);
+    void (*recall_difference)(struct raft_node *node, raft_index differs);
+    void (*ignore_differences)(struct raft_node *node);
+    void (*poll)(struct raft_node *node);
+    void (*explain)(const struct raft_node *node, struct raft_packet *packet);
+
+    /* Results of the writer. A kind that does not use the writer gets none. */
+    void (*persisted)(struct raft_node *node, uint64_t seq);
+    void (*entries)(struct raft_node *node, uint64_t token, enum raft_error error,
+                    const struct raft_entry *entries, uint32_t count);
+    void (*stored)(struct raft_node *node, enum raft_error error);
+    void (*image)(struct raft_node *node, uint64_t token, enum raft_error error,
+                  struct raft_span data);
+    void (*space)(struct raft_node *node, bool gone);
+};
+
+/* Chooses what a host runs. */
+struct raft_node_maker {
+    const struct raft_node_kind *kind; /* NULL = our Raft */
+    void *context;                     /* for create */
+};
+
+struct raft_node *raft_node_make(const struct raft_node_maker *maker,
+                                 const struct raft_node_options *options,
+                                 const struct raft_node_ports *ports);
+
+/* A node can have input besides its ports, such as the output of a program. Its descriptor is then
+ * readable (-1 = it has none), and raft_node_poll() processes the input without blocking. */
+int raft_node_fd(const struct raft_node *node);
+void raft_node_poll(struct raft_node *node);
+
+/* As raft_node_command(), for an entry of this node. */
+struct raft_span raft_node_payload(const struct raft_node *node, const struct raft_entry *entry);
+
+/* Sets line.meaning of a received packet, which breakpoints need before the node gets it. */
+void raft_node_explain(const struct raft_node *node, struct raft_packet *packet);
+
+/* Before the start: a former process has found that its state differed after this entry. It counts
+ * unless the log is empty. */
+void raft_node_recall_difference(struct raft_node *node, raft_index differs);
+
+/* For a cluster that was edited by hand: nodes that differ work like all others. An observer may
+ * call this. */
+void raft_node_ignore_differences(struct raft_node *node);
+
+#endif

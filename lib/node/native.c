@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: MIT */
+#include "node/native.h"
+
+#include "base/assert.h"
+#include "node/internal.h"
+
+/* -- time -------------------------------------------------------------------------------------- */
+
+static void advance(struct raft_node *base, raft_time now)
+{
+    struct raft_native *node = raft_native_of(base);
+    node->now = now > node->now ? now : node->now;
+}
+
+static raft_time find_timer(const struct raft_node *base)
+{
+    const struct raft_native *node = raft_native_of(base);
+    raft_time due = raft_node_pull_due(node);
+    raft_time forward = raft_node_forward_due(node);
+    raft_time founding = raft_node_founding_due(node);
+    due = due < forward ? due : forward;
+    due = due < founding ? due : founding;
+    return due < node->deadline ? due : node->deadline;
+}
+
+static bool is_busy(const struct raft_node *base)
+{
+    const struct raft_native *node = raft_native_of(base);
+    return node->apply_rests || raft_node_is_recovering(node) || node->take.collecting ||
+           node->pull.load.is_active || raft_node_pull_has_rest(node) || node->discarded.room > 0;
+}
+
+static raft_time find_deadline(const struct raft_node *base)
+{
+    return is_busy(base) ? raft_native_of(base)->now : find_timer(base);
+}
+
+static void work(struct raft_node *base)
+{
+    raft_node_apply_rest(raft_native_of(base));
+    raft_node_snapshot_run(raft_native_of(base));
+}
+
+static void run(struct raft_node *base)
+{
+    struct raft_native *node = raft_native_of(base);
+    if (node->started && node->now >= node->deadline) {
+        raft_node_step(node, &(struct raft_event){.type = RAFT_EVENT_TIME});
+    }
+    raft_node_pull_run(node);
+    raft_node_forward_run(node);
+    raft_node_founding_run(node);
+    work(base);
+}
+
+static void copy_timers(const struct raft_node *base, struct raft_timers *timers)
+{
+    raft_timers(raft_native_of(base)->core, timers);
+}
+
+static void pause_timers(struct raft_node *base, uint32_t paused)
+{
+    struct raft_event event = {.type = RAFT_EVENT_TIMERS, .timers = {.paused = paused}};
+    raft_node_step(raft_native_of(base), &event);
+}
+
+/* -- inputs ------------------------------------------------------------------------------------ */
+
+static void campaign(struct raft_node *base)
+{
+    raft_node_step(raft_native_of(base), &(struct raft_event){.type = RAFT_EVENT_CAMPAIGN});
+}
+
+static enum raft_refusal transfer(struct raft_node *base, raft_id to, raft_id *chosen)
+{
+    struct raft_native *node = raft_native_of(base);
+    struct raft_event event = {.type = RAFT_EVENT_TRANSFER, .transfer = {.to = to}};
+    ASSERT(!node->busy);
+    raft_node_step(node, &event);
+    if (chosen != NULL) {
+        *chosen = node->transfer.to;
+    }
+    return node->transfer.refusal;
+}
+
+static void note_persisted(struct raft_node *base, uint64_t seq)
+{
+    struct raft_event event = {.type = RAFT_EVENT_PERSISTED, .persisted = {.seq = seq}};
+    raft_node_step(raft_native_of(base), &event);
+}
+
+static void take_entries(struct raft_node *base, uint64_t token, enum raft_error error,
+                         const struct raft_entry *entries, uint32_t count)
+{
+    struct raft_native *node = raft_native_of(base);
+    ASSERT(!node->busy);
+    /* The range was removed meanwhile. The writer ends the process after any other error. */
+    if (error != RAFT_OK) {
+        count = 0;
+    }
+    if (!raft_node_apply_entries(node, token, entries, count)) {
+        (void)raft_node_replicate_entries(node, token, entries, count); /* Else it is outdated. */
+    }
+    raft_tail_trim(&node->tail, node->applied, node->options.tail_bytes_max);
+}
+
+static void note_space(struct raft_node *base, bool gone)
+{
+    struct raft_event event = {.type = gone ? RAFT_EVENT_SPACE_GONE : RAFT_EVENT_SPACE_BACK};
+    raft_node_step(raft_native_of(base), &event);
+}
+
+static void gather(struct raft_node *base)
+{
+    raft_native_of(base)->gathers = true;
+}
+
+static void resume(struct raft_node *base)
+{
+    raft_native_of(base)->apply_waits = false;
+    raft_node_apply(raft_native_of(base));
+}
+
+static void abandon(struct raft_node *base)
+{
+    raft_node_refuse_gathered(raft_native_of(base));
+    raft_node_answer_unknown(raft_native_of(base), 0);
+    raft_node_read_stop(raft_native_of(base));
+}
+
+static void recall_loss(struct raft_node *base, raft_index lost)
+{
+    raft_id self = raft_native_of(base)->options.core.id;
+    raft_native_of(base)->emptied =
+        (struct raft_node_difference){.node = self, .other = self, .is_sure = true, .lost = lost};
+}
+
+static void recall_difference(struct raft_node *base, raft_index differs)
+{
+    struct raft_native *node = raft_native_of(base);
+    node->odd = (struct raft_node_difference){
+        .node = node->options.core.id, .differs = differs, .is_sure = true};
+    node->verdicts.is_recalled = true;
+}
+
+static void ignore_differences(struct raft_node *base)
+{
+    raft_native_of(base)->verdicts.are_ignored = true;
+}
+
+/* -- facts ------------------------------------------------------------------------------------- */
+
+static void copy_status(const struct raft_node *base, struct raft_node_status *status)
+{
+    const struct raft_native *node = raft_native_of(base);
+    *status = (struct raft_node_status){0};
+    raft_status(node->core, &status->core);
+    status->first = status->core.last > 0 ? node->first : 0;
+    status->applied = node->applied;
+    status->applied_term = node->applied_term;
+    status->digest = raft_node_digest(node);
+    status->boots = node->boots;
+    status->events = node->events;
+    status->clients = node->clients.pending_count;
+    status->tail_bytes = node->tail.bytes;
+    status->persists_pending = node->persists.count;
+    status->taking_snapshot = node->take.collecting || node->take.storing;
+    status->fetched_bytes = node->pull.buffer.bytes;
+    for (uint32_t i = 0; i < status->core.peers_count; i++) {
+        status->rtt_us[i] = raft_node_rtt_of(node, status->core.peers[i].id);
+    }
+}
+
+static uint32_t copy_peers(const struct raft_node *base, struct raft_peer_status *peers)
+{
+    return raft_status_peers(raft_native_of(base)->core, peers);
+}
+
+static uint32_t copy_tail(const struct raft_node *base, raft_index first, raft_index last,
+                          struct raft_entry *entries, uint32_t entries_max)
+{
+    uint32_t count = 0;
+    while (count < entries_max && first + count <= last) {
+        const struct raft_entry *entry = raft_tail_at(&raft_native_of(base)->tail, first + count);
+        if (entry == NULL) {
+            break;
+        }
+        entries[count++] = *entry;
+    }
+    return count;
+}
+
+static uint32_t copy_places(const struct raft_node *base, struct raft_member_place *places)
+{
+    return raft_notes_read(raft_notes_at(&raft_native_of(base)->notes, UINT64_MAX), places);
+}
+
+static bool is_behind(const struct raft_node *base)
+{
+    return raft_native_of(base)->reads.known > 0;
+}
+
+static bool is_removed(const struct raft_node *base)
+{
+    return raft_native_of(base)->is_removed;
+}
+
+static bool is_stranger(const struct raft_node *base)
+{
+    return raft_native_of(base)->folders.is_stranger;
+}
+
+const struct raft_node_kind raft_native_kind = {
+    .create = raft_native_create,
+    .start = raft_native_start,
+    .destroy = raft_native_destroy,
+    .advance = advance,
+    .timer = find_timer,
+    .run = run,
+    .receive = raft_native_receive,
+    .submit = raft_native_submit,
+    .status = copy_status,
+    .campaign = campaign,
+    .transfer = transfer,
+    .request_change = raft_native_request_change,
+    .snapshot = raft_native_snapshot,
+    .edit = raft_native_edit,
+    .query = raft_native_query,
+    .probe = raft_native_probe,
+    .deadline = find_deadline,
+    .peers = copy_peers,
+    .tail = copy_tail,
+    .timers = copy_timers,
+    .timer_name = raft_native_timer_name,
+    .places = copy_places,
+    .differences = raft_native_differences,
+    .features = raft_native_features,
+    .find_old = raft_native_find_old,
+    .wait = raft_native_wait,
+    .is_busy = is_busy,
+    .is_behind = is_behind,
+    .is_removed = is_removed,
+    .is_stranger = is_stranger,
+    .payload = raft_node_command,
+    .gather = gather,
+    .release = raft_native_release,
+    .work = work,
+    .resume = resume,
+    .abandon = abandon,
+    .pause_timers = pause_timers,
+    .recall_loss = recall_loss,
+    .recall_difference = recall_difference,
+    .ignore_differences = ignore_differences,
+    .persisted = note_persisted,
+    .entries = take_entries,
+    .stored = raft_native_stored,
+    .image = raft_native_image,
+    .space = note_space,
+};
