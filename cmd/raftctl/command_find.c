@@ -16,8 +16,7 @@ const struct command *command_find(const char *name)
     return NULL;
 }
 
-/* Synonyms of our commands, also those of docker, docker compose, kubectl, systemctl, redis-cli and
- * etcdctl. */
+/* Synonyms, also from docker, docker compose, kubectl, systemctl, redis-cli and etcdctl. */
 static const struct {
     const char *word;
     const char *command;

@@ -89,8 +89,7 @@ static bool is_called(const struct option_row *row, const char *name, size_t byt
             strncmp(row->also, name, bytes) == 0);
 }
 
-/* The option that a word ends with: "-vc" is -v and -c. value is what the word has of it, or NULL.
- */
+/* Returns the last option in a word: -c for "-vc". value gets its attached value, or NULL. */
 static const struct option_row *find_option(const struct line *line, const char *word,
                                             const char **value)
 {

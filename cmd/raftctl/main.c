@@ -67,8 +67,7 @@ int main(int argc, char **argv)
     raft_spawn_below_init();
     memset(&call, 0, sizeof call);
     umask(umask(077) & 077); /* This user must be able to use what is created. */
-    /* With `| head`, or at a limit of the file size, a write fails instead of ending the program.
-     */
+    /* A closed pipe or a file size limit makes a write fail instead of ending the program. */
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN);
     int code = run(&call, argc - 1, argv + 1);

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Sends requests to the control sockets of the supervisor and the nodes.
+ */
 #include <poll.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -60,8 +60,7 @@ uint64_t raft_hash_word(uint64_t hash, uint64_t value)
     return mixed ^ (mixed >> 29) ^ (hash << 1);
 }
 
-/* Uses four independent lanes, because each multiplication depends on the previous one in its lane.
- */
+/* Hashes four independent streams, so that their multiplications can overlap. */
 uint64_t raft_hash_words(uint64_t hash, const void *data, size_t bytes)
 {
     const unsigned char *byte = data;

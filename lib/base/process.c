@@ -11,8 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Numbers of system calls, which older headers lack. They are the same on all architectures but
- * Alpha. */
+/* System call numbers that older headers lack. They are equal on all architectures but Alpha. */
 enum { CALL_PIDFD_SEND_SIGNAL = 424, CALL_PIDFD_OPEN = 434, CALL_CLOSE_RANGE = 436 };
 
 enum { STAT_BYTES = 1024, FIELD_STATE = 3, FIELD_START = 22, WORK_MS = 100 };

@@ -43,8 +43,7 @@ void raft_client_wire_stop_sending(struct raft_client_wire *wire);
 enum raft_client_received raft_client_wire_read(struct raft_client_wire *wire, uint32_t place,
                                                 struct raft_packet *packet);
 
-/* Sends again what was lost. Returns how many milliseconds may pass until the next call, at most
- * left_ms. */
+/* Resends lost datagrams. Returns the milliseconds until the next call, at most left_ms. */
 int raft_client_wire_run(struct raft_client_wire *wire, int left_ms);
 
 #endif

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Validates a struct raftctl_config, and builds one field by field for other languages.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

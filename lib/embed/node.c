@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * The commands and queries of raftctl_node.h, and its error codes.
+ */
 #include <stdlib.h>
 
 #include "base/assert.h"

@@ -35,8 +35,7 @@ void raft_faults_init(struct raft_faults *faults)
     faults->next_id = 1;
 }
 
-/* Returns the first active fault in *places with this link, and removes the ones before it from
- * there. */
+/* Returns the first active fault in *places with this link; clears the earlier ones there. */
 static const struct raft_fault *find_on_link(const struct raft_faults *faults, raft_time now,
                                              const uint32_t slots[2], uint64_t *places)
 {

@@ -6,8 +6,7 @@
 #include "base/assert.h"
 #include "faults/faults.h"
 
-/* A partition under construction. A position (0 to slots_count - 1) is a node in order of the ids.
- */
+/* A partition under construction. Positions (0 to slots_count - 1) are nodes in id order. */
 struct plan {
     const struct raft_partition_spec *spec;
     uint64_t all; /* slots that exist, and RAFT_FAULT_LATER_BIT */

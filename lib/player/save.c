@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Saves the commands that lead to the player's position as a story.
+ */
 #include <inttypes.h>
 
 #include "player/internal.h"

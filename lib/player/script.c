@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * The branches of a player: each is a list of commands with their positions.
+ */
 #include <stdlib.h>
 #include <string.h>
 

@@ -120,8 +120,7 @@ static void send_event(const struct keeper *keeper, enum raft_keeper_event event
     (void)send(keeper->socket, &message, sizeof message, MSG_NOSIGNAL); /* It may be closed. */
 }
 
-/* Handles the wait statuses of the program's processes. Returns their number; -1: the program has
- * ended. */
+/* Handles pending wait statuses. Returns their number; -1: the program has ended. */
 static int reap_events(const struct keeper *keeper, int *ended)
 {
     int events = 0;

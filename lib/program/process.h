@@ -72,8 +72,7 @@ bool raft_program_has_ended(const struct raft_program *program, int *code, int *
 /* It leads a process group of this number: kill(-pid, ..) reaches also what it has started. */
 uint32_t raft_program_pid(const struct raft_program *program);
 
-/* Kills the program and all that it has started, and frees. *program becomes NULL; NULL is allowed.
- */
+/* Kills the program with its descendants, and frees it. *program becomes NULL; NULL is fine. */
 void raft_program_end(struct raft_program **program);
 
 /* Tries in about 0.1 s whether the clock of a program can be stopped here. False: why says in a

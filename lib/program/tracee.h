@@ -58,8 +58,7 @@ unsigned long long *raft_tracee_argument(raft_tracee_registers *registers, int a
 /* Lets a stopped thread go on. how: PTRACE_CONT and the like. */
 void raft_tracee_resume(struct raft_tracee *thread, int how, int signal);
 
-/* Lets a stopped thread run to the next beginning or end of a system call. Returns false if it has
- * died. */
+/* Runs a stopped thread to the next entry or exit of a system call. False: it has died. */
 bool raft_tracee_step(struct raft_tracee *thread);
 
 /* Makes a stopped thread, which is in no system call, run one. instruction is the address of a

@@ -50,8 +50,7 @@ static uint64_t read_clock(int id)
     return (uint64_t)now.tv_sec * SECOND + (uint64_t)now.tv_nsec;
 }
 
-/* Converts seconds and their fraction to ns. False: they are invalid, and the kernel refuses
- * them. */
+/* Converts seconds and their fraction to ns. False: invalid, so the kernel refuses them. */
 static bool convert_to_ns(int64_t seconds, int64_t parts, uint64_t part_ns, uint64_t *ns)
 {
     bool is_time = seconds >= 0 && parts >= 0 && (uint64_t)parts * part_ns < SECOND;

@@ -29,8 +29,7 @@ struct raft_sim_disk {
 
 void raft_sim_disk_init(struct raft_sim_disk *disk, struct raft_sim *sim, raft_id id);
 void raft_sim_disk_finish(struct raft_sim_disk *disk);
-/* Finishes the oldest operation, unless the disk or the process cannot, and gives its outcome to
- * the node. */
+/* Finishes the oldest operation, if disk and process can, and gives the node its outcome. */
 void raft_sim_disk_due(struct raft_sim_disk *disk);
 /* Schedules the end of every pending operation after a delay. */
 void raft_sim_disk_wake(struct raft_sim_disk *disk, raft_time delay);

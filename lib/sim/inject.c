@@ -377,8 +377,7 @@ static void act_campaign(struct raft_sim *sim)
     raft_sim_campaign(sim, raft_sim_inject_target(sim, RAFT_SIM_FAULT_CAMPAIGN));
 }
 
-/* A leader with a short log must install snapshots on others, whose logs may be longer than it
- * knows. */
+/* A leader with a short log must install snapshots on others, whose logs may be longer. */
 static void act_snapshot(struct raft_sim *sim)
 {
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_SNAPSHOT);

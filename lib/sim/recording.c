@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * The recorded random choices of a simulated run, and their text format.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>

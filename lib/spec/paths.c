@@ -253,8 +253,7 @@ static bool find_home(struct raft_paths *paths, const char *home)
            join_path(paths->current, "%s%s%s/current", here, slash, home);
 }
 
-/* Ignores an $XDG_RUNTIME_DIR that is relative or belongs to another user, as its specification
- * requires. */
+/* Ignores an $XDG_RUNTIME_DIR that is relative or another user's, as its specification says. */
 static bool find_xdg(struct raft_paths *paths)
 {
     char state[PATH_MAX];

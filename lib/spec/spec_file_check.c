@@ -99,8 +99,7 @@ static void check_pair(struct raft_fields *fields, uint32_t i, uint32_t j)
     }
 }
 
-/* Gives HTTP the port of UDP if the file has no port for it. Over TCP a free one is chosen later.
- */
+/* Gives HTTP the UDP port if the file names none. Over TCP a free one is chosen later. */
 static void fill_http(struct raft_spec_file *file, uint32_t i)
 {
     struct raft_spec_node *node = &file->spec.nodes[i];

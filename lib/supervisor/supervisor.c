@@ -89,8 +89,7 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
     return 0;
 }
 
-/* All processes of a frozen cluster were killed. Nothing frozen is left, and `up` waits for a
- * leader. */
+/* All processes of a frozen cluster were killed: thaws it, since `up` waits for a leader. */
 static void end_freeze(struct raft_supervisor *supervisor)
 {
     const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FREEZE};

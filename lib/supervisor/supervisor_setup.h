@@ -8,8 +8,7 @@
 
 #include "supervisor/supervisor_state.h"
 
-/* Takes the lock, then everything that only its holder may touch. RAFT_BUSY: another supervisor has
- * it. */
+/* Takes the lock, then everything that it protects. RAFT_BUSY: another supervisor has it. */
 enum raft_error raft_supervisor_set_up(struct raft_supervisor *supervisor, char *message,
                                        size_t bytes) RAFT_MUST_USE;
 

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Reads a YAML or JSON file into a tree, and explains common syntax errors.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

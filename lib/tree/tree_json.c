@@ -76,8 +76,7 @@ struct level {
     size_t taken;
 };
 
-/* Returns the next child of a list or map, with its key and string if it has them; NULL at the end.
- */
+/* Returns the next child of a list or map, with its key and string if any; NULL at the end. */
 static const struct raft_json *take_child(struct level *level, const char **key, const char **text)
 {
     bool is_map = raft_json_kind(level->json) == RAFT_JSON_OBJECT;

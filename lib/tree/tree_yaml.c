@@ -33,8 +33,7 @@ static size_t skip_digits(const char *text, size_t bytes, size_t at)
     return at;
 }
 
-/* Returns the kind of a number after its sign: digits, and optionally a fraction and an exponent.
- */
+/* Returns the kind of a number after its sign: digits, an optional fraction and exponent. */
 static enum raft_tree_kind name_number(const char *text, size_t bytes, size_t at)
 {
     size_t digits = skip_digits(text, bytes, at);

@@ -36,8 +36,7 @@ const struct command command_down = {
 
 enum { GRACE_MS = 10000, GRACE_MAX_MS = 24 * 3600 * 1000, PATIENCE_MS = 30000 };
 
-/* Requests the end from the control socket; false unless all nodes and the supervisor have ended.
- */
+/* Requests the end over the control socket; false unless all processes have ended. */
 static bool request_down(struct call *call, uint32_t grace, struct raft_json **answer)
 {
     char path[PATH_MAX];

@@ -99,8 +99,7 @@ static int expel(struct member_run *run, raft_id id)
     return code == EXIT_DONE ? settle(run, id, "gone") : code;
 }
 
-/* Starts a node and makes it a member, "joining" or "learner". Removes it if no leader took the
- * change. */
+/* Starts a node and adds it as "joining" or "learner". Removes it if no leader accepts that. */
 static int enroll(struct member_run *run, const char *as, raft_id *id)
 {
     struct call *call = run->call;

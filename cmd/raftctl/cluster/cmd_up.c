@@ -332,8 +332,7 @@ static int make_spec_once(struct call *call, const struct plan *plan, const char
     return code;
 }
 
-/* Describes the first difference between the stored and the wanted cluster; false: there is none.
- */
+/* Describes the first difference between the stored and the wanted cluster; false = none. */
 static bool find_difference(const struct call *call, const struct raft_spec *spec,
                             const struct plan *plan, char *text, size_t bytes)
 {

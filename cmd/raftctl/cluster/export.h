@@ -60,8 +60,7 @@ int export_check_hosts(struct export_plan *plan);
  * Refuses what its nodes could not follow. */
 int export_continue(struct export_plan *plan, const struct export_format *format);
 
-/* Creates a file in the folder; an update moves the one that is there to former/. NULL: complained.
- */
+/* Creates a file in the folder; an update moves the old one to former/. NULL: error reported. */
 FILE *export_create(const struct export_plan *plan, const char *name);
 int export_finish(const struct export_plan *plan, FILE *file, const char *name);
 

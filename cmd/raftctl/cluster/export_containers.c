@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * The parts of `export` that compose and Kubernetes share: addresses, commands, the update script.
+ */
 #include <string.h>
 #include <sys/stat.h>
 

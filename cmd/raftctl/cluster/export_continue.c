@@ -15,9 +15,8 @@ static bool has_file(const struct export_plan *plan, const char *name)
     return access(path, F_OK) == 0;
 }
 
-/* Refuses a new host name, since a renamed container would get an empty volume (earlier versions
- * wrote a prefix of it). Refuses a new id too: deleting a line of the file renumbers later
- * nodes. */
+/* Refuses a new host name: a renamed container gets an empty volume (earlier versions wrote only a
+ * prefix). Refuses a new id: deleting a line of the file renumbers the later nodes. */
 static int check_node(const struct export_plan *plan, const struct raft_spec *former,
                       const struct raft_spec_node *node)
 {

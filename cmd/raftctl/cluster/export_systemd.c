@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * export systemd: writes a unit for each node.
+ */
 #include <string.h>
 
 #include "base/input.h"

@@ -9,8 +9,7 @@
 #include "control/control.h"
 #include "raft/config.h"
 
-/* A refusal causes no event, so the request is repeated after a pause. And the timeout of one
- * node. */
+/* The pause before a refused request is repeated, and the timeout for one node's answer. */
 enum { RETRY_MS = 100, ANSWER_MS = 2000 };
 
 /* The result of a request. */

@@ -80,8 +80,7 @@ static int remove_tree(const struct call *call, const char *path)
     return code;
 }
 
-/* If the data directory is a symbolic link, for example to a larger disk, its target is removed
- * too. */
+/* If the data directory is a symbolic link, its target is removed too. */
 static int remove_data(const struct call *call)
 {
     char real[PATH_MAX];

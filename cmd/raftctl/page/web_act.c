@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * web: runs the raftctl command for a button of the page.
+ */
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * web: accepts HTTP connections, and checks and routes their requests.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * web: records the running cluster as lines of JSON for the browsers.
+ */
 #include <stdlib.h>
 #include <string.h>
 

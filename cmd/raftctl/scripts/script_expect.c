@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * The `expect` lines of a script: they check the output and exit code of the last command.
+ */
 #include <inttypes.h>
 #include <regex.h>
 #include <stdio.h>

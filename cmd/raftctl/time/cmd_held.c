@@ -132,8 +132,7 @@ static int pass(struct call *call)
     return code;
 }
 
-/* Passes what a node holds at this moment, in order. Writes and committed entries have no type and
- * stay. */
+/* Passes what a node holds now, in order. Writes and committed entries have no type and stay. */
 static int pass_held(struct call *call, raft_id id, uint32_t *count)
 {
     struct raft_json *answer = NULL;

@@ -17,8 +17,7 @@ int parked_find(struct call *call, const char *target, struct raft_target *nodes
 /* The same, with the running nodes where a breakpoint holds messages. */
 int parked_find_holding(struct call *call, const char *target, struct raft_target *nodes);
 
-/* Prints the answer to `step` or `pass` of a node: the input that it processed and what has changed
- * since. */
+/* Prints a node's answer to `step` or `pass`: the input that it processed, and what changed. */
 void parked_print(const struct call *call, raft_id id, struct raft_json *answer);
 
 #endif

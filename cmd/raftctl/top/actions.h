@@ -28,8 +28,7 @@ bool top_actions_add(struct top_actions *actions, const char *line, char *messag
 /* Fills the descriptors to poll; returns their number. */
 size_t top_actions_fds(const struct top_actions *actions, struct pollfd fds[TOP_ACTIONS_FDS]);
 
-/* Reads output and starts the next step or line. True: a line has started or ended. Call it until
- * false. */
+/* Reads output and starts the next step or line. True: a line started or ended; call it again. */
 bool top_actions_work(struct top_actions *actions, struct top_outcome *outcome);
 
 /* Does a command run? */

@@ -251,8 +251,7 @@ static bool finish_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t
         return false;
     }
     if (is_csi && is_bare && (byte == 'M' || byte == '[')) {
-        /* Three characters follow in an old mouse report, one in a function key of the Linux
-         * console. */
+        /* An old mouse report has three more characters, a Linux console function key one. */
         keyboard->state = TOP_KEYBOARD_SKIPPED;
         keyboard->skip = byte == 'M' ? 3 : 1;
         return false;

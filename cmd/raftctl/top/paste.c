@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Handles pasted text in the dashboard.
+ */
 #include <stdio.h>
 
 #include "base/text.h"

@@ -10,8 +10,7 @@
 #include "top/layout.h"
 #include "top/model.h"
 
-/* Selects the node or the held message at this place. Returns the key that the wheel stands for; 0
- * = none. */
+/* Selects the node or held message at this position. Returns the wheel's key; 0 = none. */
 uint32_t top_pointer_press(struct top_model *model, const struct top_layout *layout,
                            const struct top_mouse *mouse);
 
