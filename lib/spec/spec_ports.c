@@ -6,8 +6,11 @@
  * needs two: from base port P on, N nodes use P to P+N-1 for HTTP, and the N ports after those for
  * each other.
  */
+#include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -58,6 +61,27 @@ static bool is_port_taken(const struct raft_spec *spec, uint16_t port)
     return false;
 }
 
+/* Returns the first of two ports to try. All processes that share RAFTCTL_PORT_COUNTER get ports in
+ * turn, so none gets a port of a cluster that another one has stopped for a moment. The counter is
+ * the size of that file: an append is atomic and needs no lock. Other files start at other ports.
+ */
+static uint16_t draw_port(struct raft_random *random)
+{
+    const char *path = getenv("RAFTCTL_PORT_COUNTER");
+    uint64_t number = raft_random_below(random, PORT_COUNT);
+    struct stat file;
+    int fd = path != NULL ? open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0666) : -1;
+    if (fd >= 0 && fstat(fd, &file) == 0 && S_ISREG(file.st_mode) && write(fd, "..", 2) == 2) {
+        struct raft_random start;
+        raft_random_seed(&start, file.st_ino);
+        number = raft_random_below(&start, PORT_COUNT) + (uint64_t)lseek(fd, 0, SEEK_CUR);
+    }
+    if (fd >= 0) {
+        close(fd);
+    }
+    return (uint16_t)(PORT_FIRST + number % PORT_COUNT);
+}
+
 /* Chooses the ports that a node lacks, and reserves them. On an error the node is unchanged and no
  * new port is reserved. */
 static enum raft_error choose_ports(const struct raft_spec *spec, struct raft_spec_node *node,
@@ -72,7 +96,7 @@ static enum raft_error choose_ports(const struct raft_spec *spec, struct raft_sp
     enum raft_error error = RAFT_BUSY;
     raft_random_seed(&random, raft_random_system());
     for (int i = 0; error == RAFT_BUSY && i < PORT_TRIES; i++) {
-        uint16_t port = (uint16_t)(PORT_FIRST + raft_random_below(&random, PORT_COUNT));
+        uint16_t port = draw_port(&random);
         uint16_t second = (uint16_t)(port + (is_tcp ? 1 : 0));
         if (is_port_taken(spec, port) || is_port_taken(spec, second)) {
             continue;

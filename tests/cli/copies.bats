@@ -73,7 +73,7 @@ assert_apart() {
 
 @test "a copy with ports that a person chose starts with the command that up names" {
   for _ in {1..20}; do # until the ports are free
-    start_course 3 --base-port "$((32000 - RANDOM % 10000))" && break
+    start_course 3 --base-port "$((16000 - RANDOM % 6000))" && break
   done
   cp -r "$data/course" "$data/copy"
   run -5 raftctl -c copy up -d

@@ -30,7 +30,7 @@ compile() {
 run_program() {
   local base
   for _ in {1..20}; do
-    base=$((32000 - RANDOM % 10000))
+    base=$((16000 - RANDOM % 6000))
     run "./$1" "$2" "$base"
     [[ $output == *"in use"* ]] || return 0
   done
@@ -103,7 +103,7 @@ build_project() {
 kill_after() {
   local seen=0 line program
   for _ in {1..20}; do # another process may have the port
-    exec {output_fd}< <(exec "./$2" "$3" $((32000 - RANDOM % 10000)) 1000000)
+    exec {output_fd}< <(exec "./$2" "$3" $((16000 - RANDOM % 6000)) 1000000)
     program=$!
     while read -r -u "$output_fd" line; do
       echo "$line"

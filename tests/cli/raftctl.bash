@@ -36,6 +36,8 @@ cluster_home() {
   RAFTCTL_HOME=$(mktemp -d "${BATS_TEST_TMPDIR:-${TMPDIR:-/tmp}}/raftctl.XXXXXX") || return 1
   export RAFTCTL_HOME
   CLUSTER_HOME=$RAFTCTL_HOME
+  # No test gets a port of a cluster that another test has stopped.
+  export RAFTCTL_PORT_COUNTER=${RAFTCTL_PORT_COUNTER:-${BATS_RUN_TMPDIR:-$RAFTCTL_HOME}/raftctl-ports}
   unset RAFTCTL_CLUSTER RAFTCTL_TIMEOUT RAFTCTL_SEED RAFTCTL_TIMING RAFTCTL_APP
 }
 

@@ -50,7 +50,7 @@ serve() {
       cat "$DIR/log" >&2
       return 1
     fi
-    PORT=$((20000 + RANDOM % 40000))
+    PORT=$((16000 - RANDOM % 6000))
     write_spec "$DIR/spec" 00000000000000aa "$PORT"
     launch --spec "$DIR/spec" --id 1 --data "$DIR/n1" "$@"
   done
@@ -265,7 +265,7 @@ sys.stdin.read()'; }
   PIDS+=("$HOLDER_PID")
   read -r port <&"${HOLDER[0]}"
   until [[ ${READY-} == "error http:"* ]]; do # the UDP port may be taken too
-    write_spec "$DIR/spec" 00000000000000aa $((20000 + RANDOM % 40000))
+    write_spec "$DIR/spec" 00000000000000aa $((16000 - RANDOM % 6000))
     sed -i "s/\"slot\":0/&,\"http_host\":\"127.0.0.1\",\"http_port\":$port/" "$DIR/spec"
     launch --spec "$DIR/spec" --id 1 --data "$DIR/n1"
   done
@@ -306,7 +306,7 @@ EOF
 
 @test "--status prints what a running node answers, also without a majority" {
   for _ in {1..20}; do # until a port is free
-    PORT=$((20000 + RANDOM % 40000))
+    PORT=$((16000 - RANDOM % 6000))
     write_spec "$DIR/spec" 00000000000000aa "$PORT"
     sed -i "s/\"slot\":0/&,\"http_host\":\"127.0.0.1\",\"http_port\":$PORT/; s/\"next_id\":2/\"next_id\":3,\"founders\":[1,2],\"http_token\":\"a secret\"/" "$DIR/spec"
     launch --spec "$DIR/spec" --id 1 --data "$DIR/n1"
@@ -336,7 +336,7 @@ put_members() {
   local id nodes
   until [[ ${READY-} == ok ]]; do # A port may be taken. n3 never starts.
     kill "${PIDS[@]}" 2> /dev/null || true
-    PORT=$((20000 + RANDOM % 40000)) nodes=
+    PORT=$((16000 - RANDOM % 6000)) nodes=
     for id in 1 2 3; do
       nodes+=",{\"id\":$id,\"slot\":$id,\"host\":\"127.0.0.1\",\"port\":$((PORT + id)),\"http_host\":\"127.0.0.1\",\"http_port\":$((PORT + id))}"
     done

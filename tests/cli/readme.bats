@@ -62,7 +62,7 @@ page_commands() {
   while IFS= read -r line <&8; do
     case $line in
     *23400) # The ports of the page may be taken here.
-      for _ in {1..20}; do play "${line/23400/$((20000 + RANDOM % 10000))}" && break; done
+      for _ in {1..20}; do play "${line/23400/$((16000 - RANDOM % 6000))}" && break; done
       raftctl assert "up all"
       ;;
     *"start down") raftctl kill leader && play "$line" ;;

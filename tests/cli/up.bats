@@ -182,11 +182,11 @@ teardown() { cluster_down; }
 }
 
 @test "up --base-port uses it, a taken one is named" {
-  run -0 raftctl up 1 -d --base-port 21111
-  assert_equal "$(raftctl status -o udp)" 127.0.0.1:21111
-  run raftctl -c other up 1 -d --base-port 21111
+  run -0 raftctl up 1 -d --base-port 16111
+  assert_equal "$(raftctl status -o udp)" 127.0.0.1:16111
+  run raftctl -c other up 1 -d --base-port 16111
   refute [ "$status" -eq 0 ]
-  assert_output --partial 21111
+  assert_output --partial 16111
 }
 
 @test "up with a port that was taken meanwhile fails at once and says which" {

@@ -217,7 +217,7 @@ compile() {
     compile "$source"
     for _ in {1..20}; do
       rm -rf "$program.data" && mkdir "$program.data"
-      run "$program" "$program.data" "$((32000 - RANDOM % 10000))"
+      run "$program" "$program.data" "$((16000 - RANDOM % 6000))"
       [[ $output == *"in use"* ]] || break
     done
     assert_success

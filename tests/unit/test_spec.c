@@ -111,6 +111,28 @@ static void reports_the_limit_of_nodes(void **state)
     assert_non_null(strstr(place->message, "1 to 63"));
 }
 
+/* By chance, 600 of 15,000 ports would hardly ever be all different. */
+static void a_shared_counter_gives_no_port_twice(void **state)
+{
+    static bool is_given[UINT16_MAX];
+    struct place *place = *state;
+    char path[PATH_MAX + 8];
+    snprintf(path, sizeof path, "%s/ports", place->root);
+    assert_int_equal(setenv("RAFTCTL_PORT_COUNTER", path, 1), 0);
+    for (int i = 0; i < 200; i++) {
+        assert_int_equal(make(place, 3, 0), RAFT_OK);
+        for (uint32_t j = 0; j < 3; j++) {
+            uint16_t port = place->spec.nodes[j].endpoint.port;
+            assert_in_range(port, 17000, 32000);
+            assert_false(is_given[port]);
+            is_given[port] = true;
+        }
+    }
+    assert_int_equal(setenv("RAFTCTL_PORT_COUNTER", place->root, 1), 0); /* cannot be written */
+    assert_int_equal(make(place, 3, 0), RAFT_OK);
+    assert_int_equal(unsetenv("RAFTCTL_PORT_COUNTER"), 0);
+}
+
 static void reports_a_base_port_that_is_taken(void **state)
 {
     struct place *place = *state;
@@ -392,6 +414,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(makes_ids_slots_and_distinct_ports, enter_place,
                                         leave_place),
         cmocka_unit_test_setup_teardown(reports_the_limit_of_nodes, enter_place, leave_place),
+        cmocka_unit_test_setup_teardown(a_shared_counter_gives_no_port_twice, enter_place,
+                                        leave_place),
         cmocka_unit_test_setup_teardown(reports_a_base_port_that_is_taken, enter_place,
                                         leave_place),
         cmocka_unit_test(knows_three_timings),
