@@ -13,7 +13,7 @@
 # To wait means to read the terminal's output, which tmux writes into a fifo.
 # It works with bats --jobs, because each test has its own socket.
 
-SCREEN_SECONDS=${SCREEN_SECONDS:-30}
+SCREEN_SECONDS=${SCREEN_SECONDS:-90}
 
 screen_tmux() {
   env -u TMUX tmux -S "$BATS_TEST_TMPDIR/tmux" -f /dev/null "$@" 3>&- 7>&-

@@ -132,7 +132,8 @@ type_line() {
 }
 
 @test "step goes on until a condition is true, or until no message is on its way" {
-  printf '%s\n' 'nodes 3' 'start all' > quiet.story
+  # Long timeouts: a minute has few steps to search.
+  printf '%s\n' 'nodes 3 T=10s beat=3s' 'start all' > quiet.story
   open_sim --story quiet.story
   type_line 'go end'
   screen_until 'go end  #'
