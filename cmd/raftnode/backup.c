@@ -221,8 +221,11 @@ static int recover(struct options *options)
     error = error == RAFT_OK ? copy_save(&copy, file, owner, group) : error;
     if (error == RAFT_OK) {
         (void)printf("%s has the data of n%u up to entry %" PRIu64
-                     ". Start n%u first, and then the other nodes without data\n",
-                     options->data, source, last, options->id);
+                     ". Start n%u first, and then the other nodes without data%s\n",
+                     options->data, source, last, options->id,
+                     options->spec != NULL
+                         ? ""
+                         : ". They were removed from the cluster: add each one again");
     }
     return finish(&copy, "recover", error);
 }

@@ -97,7 +97,7 @@ static void note_failed(void *context, enum raft_error error, const char *why)
 static void note_removed(void *context, raft_index index)
 {
     struct raft_server *server = context;
-    char text[160];
+    char text[sizeof RAFT_SERVER_REMOVED + 16];
     (void)index;
     (void)snprintf(text, sizeof text, "n%u " RAFT_SERVER_REMOVED, server->options.node.core.id);
     raft_errors_handled(server->errors, RAFT_TROUBLE_REMOVED, text);

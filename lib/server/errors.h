@@ -13,7 +13,8 @@ struct raft_server_errors;
 
 /* What a person must know of a removed node, after its name. */
 #define RAFT_SERVER_REMOVED                                                                        \
-    "was removed from the cluster: stop it. To use its host again, add a node with a new id"
+    "was removed from the cluster: stop it, and give a later node on its host a new id. If "       \
+    "raftnode --recover has removed it, add it again as it is"
 
 /* path of the error file, copied; NULL = none. */
 struct raft_server_errors *raft_errors_create(const char *path, raft_id self,

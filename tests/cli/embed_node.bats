@@ -37,7 +37,7 @@ compile() {
 start_nodes() {
   local id members
   for _ in {1..20}; do
-    port=$((32000 - RANDOM % 10000))
+    port=$((16000 - RANDOM % 6000))
     members="1=127.0.0.1:$((port + 1)) 2=127.0.0.1:$((port + 2)) 3=127.0.0.1:$((port + 3))"
     nodes=()
     for id in 1 2 3; do
@@ -69,14 +69,15 @@ say() {
   # shellcheck disable=SC2046 # words are what pkg-config prints
   "$compiler" -Wall -Wextra -Werror count.c -o count $(pkg-config --cflags --libs raftctl-node)
   for _ in {1..20}; do
-    run ./count "$RAFTCTL_HOME/count" "1=127.0.0.1:$((32000 - RANDOM % 10000))"
+    run ./count "$RAFTCTL_HOME/count" "1=127.0.0.1:$((16000 - RANDOM % 6000))"
     [[ $output == *"in use"* ]] || break
   done
   assert_output "ok: 1"
-  run ./count "$RAFTCTL_HOME/count" "1=127.0.0.1:$((32000 - RANDOM % 10000))"
+  run ./count "$RAFTCTL_HOME/count" "1=127.0.0.1:$((16000 - RANDOM % 6000))"
   assert_output "ok: 2"
-  "$build/bin/raftnode" --id 1 --data "$RAFTCTL_HOME/recovered/log" --recover "$RAFTCTL_HOME/count/log"
-  run ./count "$RAFTCTL_HOME/recovered" "1=127.0.0.1:$((32000 - RANDOM % 10000))"
+  run -0 "$build/bin/raftnode" --id 1 --data "$RAFTCTL_HOME/recovered/log" --recover "$RAFTCTL_HOME/count/log"
+  assert_output --partial "add each one again"
+  run ./count "$RAFTCTL_HOME/recovered" "1=127.0.0.1:$((16000 - RANDOM % 6000))"
   assert_output "ok: 3"
 }
 
@@ -123,7 +124,7 @@ C
   "$compiler" -Wall -Wextra -Werror large.c -o large $(pkg-config --cflags --libs raftctl-node)
   local count=0
   for _ in {1..20}; do # A port may be in use, and a snapshot may not be stored before the end.
-    run ./large "$RAFTCTL_HOME/large" "1=127.0.0.1:$((32000 - RANDOM % 10000))"
+    run ./large "$RAFTCTL_HOME/large" "1=127.0.0.1:$((16000 - RANDOM % 6000))"
     [[ $output == *"in use"* ]] || count=$((count + 20000))
     [[ $output != restored* ]] || break
   done
@@ -157,7 +158,7 @@ C
   sanitizer=$(ldd "$LD_LIBRARY_PATH/libraftctl-node.so.1" | awk '/[at]san/ { print $3 }')
   python=$(python3 -c 'import sys; print(sys.executable)') # python3 may be a shell script, which breaks with a sanitizer
   for _ in {1..20}; do # another process may have a port
-    run env LD_PRELOAD="$sanitizer" ASAN_OPTIONS=detect_leaks=0 "$python" "$root/tests/embed/dict.py" "$RAFTCTL_HOME/dict" $((32000 - RANDOM % 10000))
+    run env LD_PRELOAD="$sanitizer" ASAN_OPTIONS=detect_leaks=0 "$python" "$root/tests/embed/dict.py" "$RAFTCTL_HOME/dict" $((16000 - RANDOM % 6000))
     [[ $output == *"in use"* ]] || break
   done
   assert_success
@@ -170,7 +171,7 @@ get ['blue', 'blue', 'blue']"
 # run_grown PROGRAM [LATER]: on a port that is free.
 run_grown() {
   for _ in {1..20}; do
-    run "./$1" "$RAFTCTL_HOME/data" $((32000 - RANDOM % 10000)) "${@:2}"
+    run "./$1" "$RAFTCTL_HOME/data" $((16000 - RANDOM % 6000)) "${@:2}"
     [[ $output == *"in use"* ]] || return 0
   done
 }
