@@ -45,7 +45,7 @@ struct raft_server_watch *raft_server_loop_watch(struct raft_server_loop *loop, 
                                                  enum raft_server_priority priority,
                                                  raft_server_callback callback, void *context);
 void raft_server_watch_free(struct raft_server_watch **watch);
-/* Calls wake after this time, once; replaces the former call. UINT64_MAX = never. */
+/* Calls wake once, after this time or earlier; replaces the former call. UINT64_MAX = never. */
 void raft_server_loop_wake_in(struct raft_server_loop *loop, uint64_t ns);
 /* Calls wake after the callbacks that wait now. */
 void raft_server_loop_wake_soon(struct raft_server_loop *loop);

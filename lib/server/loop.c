@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
 
 #include <event2/event.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "server/internal.h"
 
 /* Events of the first priority are checked after at most so much time, or so many callbacks, of the
@@ -13,9 +16,15 @@ enum { LATER_USEC_MAX = 2000, LATER_CALLBACKS_MAX = 8 };
 /* Longer sleeps are shortened; one more wake-up costs nothing. */
 #define SLEEP_NS_MAX UINT64_C(3600000000000)
 
+/* A timer that is too early stays as it is, unless it expires within this time. */
+enum { EARLY_NS_MIN = 400000 };
+
+/* The timer is not one of libevent, whose precise timers cost a system call in each iteration. */
 struct raft_server_loop {
     struct event_base *base;
-    struct event *timer;
+    struct raft_server_watch *timer;
+    int timer_fd;
+    uint64_t timer_at; /* on the monotonic clock; 0 = it is not set */
     struct event *soon;
     raft_server_callback wake;
     void *context;
@@ -43,25 +52,44 @@ static void call_watch(evutil_socket_t fd, short what, void *context)
     watch->callback(watch->context);
 }
 
+static void read_timer(void *context)
+{
+    struct raft_server_loop *loop = context;
+    uint64_t expirations;
+    if (read(loop->timer_fd, &expirations, sizeof expirations) > 0) { /* else it was set again */
+        loop->timer_at = 0;
+        loop->wake(loop->context);
+    }
+}
+
+static void set_timer(struct raft_server_loop *loop, uint64_t at)
+{
+    const struct itimerspec time = {
+        .it_value = {.tv_sec = (time_t)(at / 1000000000), .tv_nsec = (long)(at % 1000000000)}};
+    int failed =
+        at != loop->timer_at ? timerfd_settime(loop->timer_fd, TFD_TIMER_ABSTIME, &time, NULL) : 0;
+    ASSERT(failed == 0);
+    loop->timer_at = at;
+}
+
 struct raft_server_loop *raft_server_loop_create(raft_server_callback wake, void *context)
 {
     struct raft_server_loop *loop = calloc(1, sizeof *loop);
     struct event_config *config = event_config_new();
     ASSERT(loop != NULL && config != NULL);
     const struct timeval interval = {.tv_usec = LATER_USEC_MAX};
-    int failed = event_config_set_flag(config, EVENT_BASE_FLAG_PRECISE_TIMER);
-    failed |= event_config_set_max_dispatch_interval(config, &interval, LATER_CALLBACKS_MAX,
-                                                     RAFT_SERVER_LATER);
+    int failed = event_config_set_max_dispatch_interval(config, &interval, LATER_CALLBACKS_MAX,
+                                                        RAFT_SERVER_LATER);
     loop->base = event_base_new_with_config(config);
     event_config_free(config);
     ASSERT(failed == 0 && loop->base != NULL);
     failed = event_base_priority_init(loop->base, RAFT_SERVER_PRIORITIES);
-    loop->timer = event_new(loop->base, -1, 0, call_wake, loop);
-    ASSERT(failed == 0 && loop->timer != NULL);
+    loop->timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
+    ASSERT(failed == 0 && loop->timer_fd >= 0);
+    loop->timer = raft_server_loop_watch(loop, loop->timer_fd, RAFT_SERVER_FIRST, read_timer, loop);
     loop->soon = event_new(loop->base, -1, 0, call_wake, loop);
     ASSERT(loop->soon != NULL);
-    failed = event_priority_set(loop->timer, RAFT_SERVER_FIRST);
-    failed |= event_priority_set(loop->soon, RAFT_SERVER_LATER);
+    failed = event_priority_set(loop->soon, RAFT_SERVER_LATER);
     ASSERT(failed == 0);
     loop->wake = wake;
     loop->context = context;
@@ -97,18 +125,18 @@ void raft_server_watch_free(struct raft_server_watch **watch)
 void raft_server_loop_wake_in(struct raft_server_loop *loop, uint64_t ns)
 {
     if (ns == UINT64_MAX) {
-        (void)event_del(loop->timer); /* It may not be pending. */
+        set_timer(loop, 0);
         return;
     }
     if (ns == 0) { /* Other callbacks have their turn, too. */
         raft_server_loop_wake_soon(loop);
         return;
     }
-    uint64_t us = (ns < SLEEP_NS_MAX ? ns : SLEEP_NS_MAX) / 1000 + (ns % 1000 != 0 ? 1 : 0);
-    struct timeval delay = {.tv_sec = (time_t)(us / 1000000),
-                            .tv_usec = (suseconds_t)(us % 1000000)};
-    int failed = event_add(loop->timer, &delay);
-    ASSERT(failed == 0);
+    uint64_t now = raft_clock_ns();
+    uint64_t at = now + (ns < SLEEP_NS_MAX ? ns : SLEEP_NS_MAX);
+    if (loop->timer_at > at || loop->timer_at < now + EARLY_NS_MIN) {
+        set_timer(loop, at);
+    }
 }
 
 void raft_server_loop_wake_soon(struct raft_server_loop *loop)
@@ -133,7 +161,8 @@ void raft_server_loop_free(struct raft_server_loop **loop)
     if (*loop == NULL) {
         return;
     }
-    event_free((*loop)->timer);
+    raft_server_watch_free(&(*loop)->timer);
+    (void)close((*loop)->timer_fd);
     event_free((*loop)->soon);
     event_base_free((*loop)->base);
     free(*loop);
