@@ -19,7 +19,7 @@ enum {
     WAIT_MAX_MS = 2000,
     BYTES_PER_MS = 1024, /* a large command takes its time to be written */
     REFRESH_MS = 250,    /* between requests for the list of nodes */
-    IDLE_MS = 1000,      /* then the newest known index is old */
+    IDLE_MS = 500,       /* then the newest known index is old; below the period of 1 write/s */
     SMALL_BYTES = 4096,  /* of a command that may be sent many times a second */
     RETRY_LEFT_MS = 50   /* a refused command is sent again only with more time than this left */
 };

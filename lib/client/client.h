@@ -9,7 +9,7 @@
  * accepted.
  *
  * A command contains the newest log index that the client knew when it was made. Each reply brings
- * a newer one. A client that knows none, or was idle for a second, first sends a hello to the
+ * a newer one. A client that knows none, or was idle for 500 ms, first sends a hello to the
  * leader: the cluster may have removed its session meanwhile, and does not know whether a command
  * with an old index has run.
  *

@@ -12,6 +12,7 @@
 
 static _Atomic time_t wall_ahead; /* seconds that CLOCK_REALTIME is ahead */
 static _Atomic time_t standing;   /* what the other clocks show; 0 = they run */
+static _Atomic long standing_ms;  /* and so many ms more */
 
 /* Replaces the function of the C library. */
 int clock_gettime(clockid_t id, struct timespec *time)
@@ -20,7 +21,7 @@ int clock_gettime(clockid_t id, struct timespec *time)
     if (id == CLOCK_REALTIME) {
         time->tv_sec += wall_ahead;
     } else if (standing != 0) {
-        *time = (struct timespec){.tv_sec = standing};
+        *time = (struct timespec){.tv_sec = standing, .tv_nsec = standing_ms * 1000000};
     }
     return result;
 }

@@ -21,9 +21,10 @@ static void test_the_next_command_contains_the_newest_index(void **state)
     for (int i = 0; i < 2; i++) {
         call_leader(fixture);
         assert_int_equal(fixture->nodes[0].seen.known, i == 0 ? 30 : 41);
+        standing_ms = 500;
     }
     stop(fixture);
-    assert_int_equal(fixture->nodes[0].greeted, 0);
+    assert_int_equal(fixture->nodes[0].greeted, 1); /* only for the list of nodes */
 }
 
 static void test_after_an_idle_time_the_index_is_requested_first(void **state)
@@ -31,9 +32,10 @@ static void test_after_an_idle_time_the_index_is_requested_first(void **state)
     struct fixture *fixture = *state;
     set_script(fixture, 1, (struct step){.status = RAFT_REPLY_OK, .leader = 1});
     standing = 1000;
+    standing_ms = 0;
     start(fixture);
     call_leader(fixture);
-    standing = 1010;
+    standing_ms = 501; /* Other clients can fill the sessions between two writes of `load -r 1`. */
     call_leader(fixture);
     stop(fixture);
     assert_int_equal(fixture->nodes[0].greeted, 1);
