@@ -43,3 +43,11 @@ read_program() {
     /^\.fi/ { is_read = 0 }
     is_read && !/^\./' "$BATS_TEST_DIRNAME/../../man/$1" | sed 's/\\(aq/'"'"'/g; s/\\-/-/g; s/\\e/\\/g'
 }
+
+# choose_browser: sets the array browser to a command. It reaches no host but 127.0.0.1.
+choose_browser() {
+  browser=(chromium --headless --disable-gpu --disable-dev-shm-usage --disable-quic --disable-breakpad --no-first-run
+    --disable-background-networking --disable-component-update --disable-sync --no-proxy-server
+    --host-resolver-rules='MAP * ~NOTFOUND, EXCLUDE 127.0.0.1' --user-data-dir="$RAFTCTL_HOME/browser")
+  [[ $EUID -ne 0 ]] || browser+=(--no-sandbox) # Chromium does not start as root otherwise.
+}

@@ -11,13 +11,10 @@ setup() {
 }
 teardown() { cluster_down; }
 
-# browse ADDRESS [OPTION..]: prints the page as its scripts have made it, without them. The browser finds no host.
+# browse ADDRESS [OPTION..]: prints the page as its scripts have made it, without them.
 browse() {
-  local options=(--headless --disable-gpu --disable-dev-shm-usage --disable-quic --disable-breakpad --no-first-run
-    --disable-background-networking --disable-component-update --disable-sync
-    --host-resolver-rules='MAP * ~NOTFOUND' --user-data-dir="$RAFTCTL_HOME/browser")
-  [[ $EUID -ne 0 ]] || options+=(--no-sandbox) # Chromium does not start as root otherwise.
-  HOME=$RAFTCTL_HOME chromium "${options[@]}" "${@:2}" --dump-dom "file://$RAFTCTL_HOME/$1" 2> "$RAFTCTL_HOME/browser.txt" |
+  choose_browser
+  HOME=$RAFTCTL_HOME "${browser[@]}" "${@:2}" --dump-dom "file://$RAFTCTL_HOME/$1" 2> "$RAFTCTL_HOME/browser.txt" |
     sed '/<script/,$d' | grep . || cat "$RAFTCTL_HOME/browser.txt"
 }
 

@@ -53,6 +53,44 @@ for line in urllib.request.urlopen(request, timeout=60):
   assert_output --partial "raftctl put written 1: ok"
 }
 
+@test "each button runs its command, also after more commands than there are places" {
+  cluster_up 1
+  start_web
+  for row in 'freeze|freeze' 'step|step' 'thaw|thaw' 'pause|pause n1' 'resume|resume n1' 'cut|partition n1' 'heal|heal' \
+    'write|put written 1' 'write|put written 2'; do
+    run -0 act "{\"word\": \"${row%|*}\", \"node\": \"n1\"}"
+    assert_output --partial "raftctl ${row#*|}: "
+  done
+  run -0 act '{"word": "kill", "node": "n99999999"}'
+  assert_output --partial '"error":"raftctl kill n99999999: '
+  for node in n n999999999 1; do
+    run -0 act "{\"word\": \"kill\", \"node\": \"$node\"}"
+    assert_output --partial '"error":"which node?"'
+  done
+}
+
+@test "a recording goes on at the line that a client names" {
+  cluster_up 1
+  start_web
+  python3 - "$url" "$key" << 'PYTHON'
+import itertools, sys, urllib.request
+def read(first, count):
+    request = urllib.request.Request(f"{sys.argv[1]}recording?from={first}", headers={"Authorization": "Bearer " + sys.argv[2]})
+    return list(itertools.islice(filter(bytes.strip, urllib.request.urlopen(request)), count))
+lines = read(0, 4)
+assert [read(first, 1)[0] for first in range(4)] == lines and len(set(lines)) == 4
+PYTHON
+}
+
+@test "a browser follows the real server after a broken connection and a new member" {
+  command -v chromium > /dev/null || skip "chromium is not installed"
+  echo 'nodes: [{id: n2}, {id: n5}, {id: n7}, {id: n9}]' > "$RAFTCTL_HOME/four.yaml"
+  raftctl up -f "$RAFTCTL_HOME/four.yaml" -d
+  start_web
+  choose_browser
+  HOME=$RAFTCTL_HOME "$BATS_TEST_DIRNAME/../page/follow" "$url#key=$key" "${browser[@]}" --force-prefers-reduced-motion
+}
+
 @test "messages that wait in a frozen cluster are dropped by their number" {
   cluster_up 3
   start_web

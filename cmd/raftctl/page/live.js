@@ -1,7 +1,8 @@
 /* -- live: a recording that is not over yet -------------------------------------------------------------------------
 
    GET recording?from=N    lines of JSON: the head of the recording, then its events as they happen. The first N lines
-                           are left out. Empty lines only show that the connection works.
+                           are left out. Empty lines only show that the connection works. When a node is added, the
+                           recording begins again with a new head.
    POST act                {"word": "kill", "node": "n2"} or {"word": "drop", "message": 17}, the number of its "send".
                            The answer is {"text": ..} or {"error": ..}; the text begins with the command that does it.
 
@@ -78,16 +79,17 @@ function follow(state) {
   const film = readRecording({ ...stream.head, events: stream.events, live: state });
   const before = now.film;
   const isAtEnd = !before || now.isPlaying || now.goal === lastStep();
+  const isSame = before?.nodes.length === film.nodes.length;
   films[0] = film;
   if (stream.headers.Authorization) fillLists(film);
-  if (before) {
+  if (isSame) {
     now.film = film;
     $("slider").max = lastStep();
     listSteps(film, before.steps.length);
     fit();
   } else {
-    $("wait").remove();
-    show(film, film.steps.length - 1);
+    $("wait")?.remove();
+    show(film, isAtEnd ? film.steps.length - 1 : min(now.goal, film.steps.length - 1));
   }
   if (isAtEnd && !now.isPlaying) play(true); else wake();
 }
@@ -95,8 +97,10 @@ function follow(state) {
 function takeLines(lines) {
   const news = lines.filter(Boolean).map((line) => JSON.parse(line, readable));
   stream.lines += news.length;
-  if (!stream.head && news.length > 0) stream.head = news.shift();
-  stream.events.push(...news);
+  for (const item of news) {
+    if (Array.isArray(item)) stream.events.push(item);
+    else Object.assign(stream, { head: item, events: [] });
+  }
   if (news.some((event) => event[1] === "say")) follow("live");
 }
 
