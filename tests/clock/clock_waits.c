@@ -6,6 +6,8 @@
  *   clock_waits SECONDS [WAY]  waits in each way, or in this one, and prints the name of each that
  *                              has ended; "early" if its clock shows less than that
  */
+#include <errno.h>
+#include <linux/futex.h>
 #include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
@@ -17,6 +19,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/select.h>
+#include <sys/sem.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
@@ -24,6 +27,7 @@
 #include <unistd.h>
 
 enum { NS_PER_S = 1000000000, MS_PER_S = 1000, US_PER_S = 1000000 };
+enum { CALL_EPOLL_PWAIT2 = 441, LOCK_PI2 = 13 }; /* Older headers lack them. */
 
 static int seconds;
 
@@ -69,9 +73,29 @@ static void wait_ppoll(void)
     ppoll(NULL, 0, &(struct timespec){.tv_sec = seconds}, NULL);
 }
 
+/* The C library calls pselect6. */
 static void wait_select(void)
 {
-    select(0, NULL, NULL, NULL, &(struct timeval){.tv_sec = seconds});
+    struct timeval left = {.tv_sec = seconds};
+    select(0, NULL, NULL, NULL, &left);
+    if (left.tv_sec != 0) {
+        puts("select: time is left");
+    }
+}
+
+/* The C library does not use these two calls, but Go does. */
+static void wait_call_select(void)
+{
+#ifdef SYS_select
+    syscall(SYS_select, 0, NULL, NULL, NULL, &(struct timeval){.tv_sec = seconds});
+#else
+    wait_select();
+#endif
+}
+
+static void wait_call_nanosleep(void)
+{
+    syscall(SYS_nanosleep, &(struct timespec){.tv_sec = seconds}, NULL);
 }
 
 static void wait_epoll(void)
@@ -80,6 +104,73 @@ static void wait_epoll(void)
     int fd = epoll_create1(EPOLL_CLOEXEC);
     epoll_wait(fd, &event, 1, seconds * MS_PER_S);
     close(fd);
+}
+
+static void wait_epoll_pwait(void)
+{
+    struct epoll_event event;
+    int fd = epoll_create1(EPOLL_CLOEXEC);
+    epoll_pwait(fd, &event, 1, seconds * MS_PER_S, NULL);
+    close(fd);
+}
+
+static void wait_epoll_pwait2(void)
+{
+    struct epoll_event event;
+    int fd = epoll_create1(EPOLL_CLOEXEC);
+    if (syscall(CALL_EPOLL_PWAIT2, fd, &event, 1, &(struct timespec){.tv_sec = seconds}, NULL, 0)) {
+        wait_sleep(); /* It needs Linux 5.11. */
+    }
+    close(fd);
+}
+
+/* The main thread is the owner of the word, if it is a lock. */
+static void wait_futex(int operation, struct timespec timeout)
+{
+    uint32_t word = (uint32_t)getpid();
+    uint32_t other = 0;
+    syscall(SYS_futex, &word, operation | FUTEX_PRIVATE_FLAG, word, &timeout, &other,
+            FUTEX_BITSET_MATCH_ANY);
+    if (errno == ENOSYS) {
+        wait_sleep();
+    }
+}
+
+static void wait_futex_for(void)
+{
+    wait_futex(FUTEX_WAIT, (struct timespec){.tv_sec = seconds});
+}
+
+static void wait_futex_until(void)
+{
+    wait_futex(FUTEX_WAIT_BITSET, end_by(CLOCK_MONOTONIC));
+}
+
+static void wait_futex_requeue(void)
+{
+    wait_futex(FUTEX_WAIT_REQUEUE_PI, end_by(CLOCK_MONOTONIC));
+}
+
+static void wait_futex_lock(void)
+{
+    wait_futex(FUTEX_LOCK_PI, end_by(CLOCK_REALTIME));
+}
+
+static void wait_futex_lock2(void)
+{
+    wait_futex(LOCK_PI2, end_by(CLOCK_MONOTONIC));
+}
+
+static void wait_system_v(void)
+{
+    struct sembuf take = {.sem_op = -1};
+    int id = semget(IPC_PRIVATE, 1, 0600);
+    if (id < 0) {
+        wait_sleep();
+        return;
+    }
+    semtimedop(id, &take, 1, &(struct timespec){.tv_sec = seconds});
+    semctl(id, 0, IPC_RMID);
 }
 
 static void wait_condition(void)
@@ -109,9 +200,9 @@ static void wait_signal(void)
     sigtimedwait(&signals, NULL, &(struct timespec){.tv_sec = seconds});
 }
 
-static void read_timer(int flags, struct itimerspec value, uint64_t times)
+static void read_timer(clockid_t clock, int flags, struct itimerspec value, uint64_t times)
 {
-    int fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
+    int fd = timerfd_create(clock, TFD_CLOEXEC);
     timerfd_settime(fd, flags, &value, NULL);
     for (uint64_t fired; times > 0; times -= fired) {
         if (read(fd, &fired, sizeof fired) != (ssize_t)sizeof fired || fired > times) {
@@ -124,18 +215,26 @@ static void read_timer(int flags, struct itimerspec value, uint64_t times)
 
 static void wait_timer(void)
 {
-    read_timer(0, (struct itimerspec){.it_value.tv_sec = seconds}, 1);
+    read_timer(CLOCK_MONOTONIC, 0, (struct itimerspec){.it_value.tv_sec = seconds}, 1);
 }
 
 static void wait_timer_until(void)
 {
-    read_timer(TFD_TIMER_ABSTIME, (struct itimerspec){.it_value = end_by(CLOCK_MONOTONIC)}, 1);
+    const struct itimerspec value = {.it_value = end_by(CLOCK_MONOTONIC)};
+    read_timer(CLOCK_MONOTONIC, TFD_TIMER_ABSTIME, value, 1);
+}
+
+static void wait_timer_until_date(void)
+{
+    const struct itimerspec value = {.it_value = end_by(CLOCK_REALTIME)};
+    read_timer(CLOCK_REALTIME, TFD_TIMER_ABSTIME, value, 1);
 }
 
 static void wait_timer_10_times(void)
 {
     struct timespec tenth = {.tv_sec = seconds / 10, .tv_nsec = seconds % 10 * (NS_PER_S / 10)};
-    read_timer(0, (struct itimerspec){.it_value = tenth, .it_interval = tenth}, 10);
+    read_timer(CLOCK_MONOTONIC, 0, (struct itimerspec){.it_value = tenth, .it_interval = tenth},
+               10);
 }
 
 static const struct way {
@@ -148,12 +247,23 @@ static const struct way {
     {"poll", wait_poll},
     {"ppoll", wait_ppoll},
     {"select", wait_select},
+    {"call-select", wait_call_select},
+    {"call-nanosleep", wait_call_nanosleep},
     {"epoll", wait_epoll},
+    {"epoll-pwait", wait_epoll_pwait},
+    {"epoll-pwait2", wait_epoll_pwait2},
+    {"futex", wait_futex_for},
+    {"futex-until", wait_futex_until},
+    {"futex-requeue", wait_futex_requeue},
+    {"futex-lock", wait_futex_lock},
+    {"futex-lock2", wait_futex_lock2},
+    {"system-v", wait_system_v},
     {"condition", wait_condition},
     {"semaphore", wait_semaphore},
     {"signal", wait_signal},
     {"timer", wait_timer},
     {"timer-until", wait_timer_until},
+    {"timer-until-date", wait_timer_until_date},
     {"timer-10-times", wait_timer_10_times},
 };
 enum { WAYS = sizeof ways / sizeof ways[0] };
@@ -172,16 +282,49 @@ static void *run(void *context)
     return NULL;
 }
 
-/* The clocks by the vDSO and by system calls. */
+/* Whether all clocks of a list show this time, by the vDSO and by the system call. */
+static bool show(const clockid_t *clocks, size_t count, int64_t time)
+{
+    bool is_same = true;
+    for (size_t i = 0; i < count; i++) {
+        struct timespec now = {0};
+        syscall(SYS_clock_gettime, clocks[i], &now);
+        is_same &= read_clock(clocks[i]) == time && now.tv_sec * NS_PER_S + now.tv_nsec == time;
+    }
+    return is_same;
+}
+
+/* Whether the other ways agree. They can do so only while the clock stands. */
+static bool are_all_the_same(void)
+{
+    static const clockid_t uptimes[] = {CLOCK_MONOTONIC, CLOCK_MONOTONIC_RAW,
+                                        CLOCK_MONOTONIC_COARSE, CLOCK_BOOTTIME,
+                                        CLOCK_BOOTTIME_ALARM};
+    static const clockid_t dates[] = {CLOCK_REALTIME, CLOCK_REALTIME_COARSE, CLOCK_REALTIME_ALARM,
+                                      CLOCK_TAI};
+    int64_t date = read_clock(CLOCK_REALTIME);
+    struct timeval day;
+    time_t stored[2] = {0, -1};
+    syscall(SYS_gettimeofday, &day, NULL);
+    bool is_same = day.tv_sec * US_PER_S + day.tv_usec == date / 1000 &&
+                   time(stored) == day.tv_sec && stored[0] == day.tv_sec;
+#ifdef SYS_time
+    stored[0] = 0;
+    is_same &= syscall(SYS_time, NULL) == day.tv_sec && syscall(SYS_time, stored) == day.tv_sec &&
+               stored[0] == day.tv_sec && stored[1] == -1;
+#endif
+    int64_t worked = read_clock(CLOCK_THREAD_CPUTIME_ID); /* It does not stand. */
+    return is_same && show(uptimes, 5, read_clock(CLOCK_MONOTONIC)) && show(dates, 4, date) &&
+           read_clock(CLOCK_PROCESS_CPUTIME_ID) > worked;
+}
+
 static void print_clocks(void)
 {
-    struct timespec now;
     struct timeval date;
     gettimeofday(&date, NULL);
-    syscall(SYS_clock_gettime, CLOCK_MONOTONIC, &now);
-    printf("%lld %lld %lld %lld %lld\n", (long long)read_clock(CLOCK_MONOTONIC),
-           (long long)now.tv_sec * NS_PER_S + now.tv_nsec, (long long)read_clock(CLOCK_REALTIME),
-           (long long)date.tv_sec * US_PER_S + date.tv_usec, (long long)time(NULL));
+    printf("%lld %d %lld %lld %lld\n", (long long)read_clock(CLOCK_MONOTONIC), are_all_the_same(),
+           (long long)read_clock(CLOCK_REALTIME), (long long)date.tv_sec * US_PER_S + date.tv_usec,
+           (long long)time(NULL));
 }
 
 int main(int count, char **words)

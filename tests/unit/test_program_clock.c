@@ -15,7 +15,7 @@
 #include "base/process.h"
 #include "program_fixture.h"
 
-enum { WAYS = 13, REST_MS = 60000, HOUR = 3600 };
+enum { WAYS = 24, REST_MS = 60000, HOUR = 3600 };
 
 static char folder[512]; /* of the programs of tests/clock */
 
@@ -98,7 +98,7 @@ static void waits_end_by_its_clock(void **state)
     stop(&run);
 }
 
-/* "monotonic monotonic date date date": read in several ways. */
+/* "monotonic 1 date date date": the 1 says that all other ways agree. */
 static void read_clocks(const struct run *run, uint64_t clocks[5])
 {
     char line[256];
@@ -127,7 +127,7 @@ static void all_ways_to_read_it_show_the_same(void **state)
         read_clocks(&other, others);
         assert_memory_equal(clocks, others, sizeof clocks);
         assert_int_equal(clocks[0], shown + 24 * HOUR * SECOND);
-        assert_int_equal(clocks[1], clocks[0]);
+        assert_int_equal(clocks[1], 1);
         assert_int_equal(clocks[2], shown + 1000 * SECOND);
         assert_int_equal(clocks[3], clocks[2] / 1000);
         assert_int_equal(clocks[4], clocks[2] / SECOND);

@@ -82,23 +82,139 @@ static void entries_in_camel_case(void **state)
     raft_program_message_finish(&message);
 }
 
-static void replies_with_any_ending(void **state)
+/* Reads a message from n2 to n1 whose body has these fields. The caller finishes it. */
+static const struct raft_message *read_body(struct raft_program_message *message, const char *type,
+                                            const char *fields)
 {
+    char line[512];
+    char why[256];
+    (void)snprintf(line, sizeof line,
+                   "{\"src\": \"n2\", \"dest\": \"n1\", \"body\": {\"type\": \"%s\", %s}}", type,
+                   fields);
+    assert_int_equal(raft_program_read(line, strlen(line), &usual, message, why, sizeof why),
+                     RAFT_OK);
+    return &message->meaning;
+}
+
+static void each_name_of_a_type_has_each_ending(void **state)
+{
+    static const char *const names[] = {"requestVote", "APPEND_ENTRIES", "append-entry",
+                                        "heartbeat"};
+    static const char *const endings[] = {
+        "",     "Handler", "RPC",      "_req",  "Request", "Args", "_msg", "Message",
+        "_res", "_resp",   "Response", "Reply", "Result",  "_ok",  "_ack", "_answer"};
+    enum { FIRST_REPLY = 8, ENDINGS = sizeof endings / sizeof endings[0] };
     (void)state;
-    static const char *const types[] = {"request_vote_res", "request_vote_ok",
-                                        "requestVoteResponse", "REQUEST_VOTE_REPLY",
-                                        "request_vote_answer"};
-    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
+    for (size_t i = 0; i < 4 * ENDINGS; i++) {
         struct raft_program_message message;
-        char line[256];
+        char type[64];
+        size_t ending = i % ENDINGS;
+        bool is_vote = i < ENDINGS;
+        (void)snprintf(type, sizeof type, "%s%s", names[i / ENDINGS], endings[ending]);
+        (void)read_body(&message, type,
+                        ending == ENDINGS - 1 ? "\"in_reply_to\": 0, \"term\": 1" : "\"term\": 1");
+        assert_int_equal(message.meaning.type,
+                         ending < FIRST_REPLY
+                             ? (is_vote ? RAFT_MESSAGE_VOTE : RAFT_MESSAGE_APPEND)
+                             : (is_vote ? RAFT_MESSAGE_VOTE_REPLY : RAFT_MESSAGE_APPEND_REPLY));
+        raft_program_message_finish(&message);
+    }
+}
+
+static void each_name_of_a_field_is_read(void **state)
+{
+    static const char *const appends[][6] = {
+        {"term", "prevLogIndex", "prevLogTerm", "leaderCommit", "entries", "term"},
+        {"currentTerm", "previousLogIndex", "previousLogTerm", "leaderCommitIndex", "logEntries",
+         "logTerm"},
+        {"term", "prevIndex", "prevTerm", "commitIndex", "entries", "entryTerm"},
+        {"term", "previousIndex", "previousTerm", "commit", "entries", "term"}};
+    static const char *const others[][4] = {
+        {"lastLogIndex", "lastLogTerm", "voteGranted", "matchIndex"},
+        {"lastIndex", "lastTerm", "granted", "match"}};
+    struct raft_program_message message;
+    char fields[400];
+    (void)state;
+    for (size_t i = 0; i < 4; i++) {
+        const char *const *name = appends[i];
+        (void)snprintf(fields, sizeof fields,
+                       "\"%s\": 9, \"%s\": 8, \"%s\": 7, \"%s\": 6, \"%s\": [{\"%s\": 5, "
+                       "\"index\": 9, \"op\": 4}]",
+                       name[0], name[1], name[2], name[3], name[4], name[5]);
+        const struct raft_append *append = &read_body(&message, "append_entries", fields)->append;
+        assert_true(message.meaning.term == 9 && append->prev_index == 8 && append->prev_term == 7);
+        assert_true(append->commit == 6 && append->count == 1 && append->entries[0].term == 5);
+        assert_true(append->entries[0].bytes == 1 && message.missing == 0);
+        raft_program_message_finish(&message);
+        name = others[i % 2];
+        (void)snprintf(fields, sizeof fields,
+                       "\"term\": 9, \"%s\": 8, \"%s\": 7, \"%s\": true, \"%s\": 6, "
+                       "\"success\": true, \"isPreVote\": true",
+                       name[0], name[1], name[2], name[3]);
+        const struct raft_message *meaning = read_body(&message, "request_vote", fields);
+        assert_true(meaning->vote.last_index == 8 && meaning->vote.last_term == 7 &&
+                    meaning->vote.pre);
+        raft_program_message_finish(&message);
+        assert_true(read_body(&message, "request_vote_res", fields)->vote_reply.granted);
+        raft_program_message_finish(&message);
+        meaning = read_body(&message, "append_entries_res", fields);
+        assert_true(meaning->append_reply.ok && meaning->append_reply.index == 6);
+        raft_program_message_finish(&message);
+    }
+}
+
+static void each_entry_has_its_own_command(void **state)
+{
+    struct raft_program_message message;
+    (void)state;
+    const struct raft_message *meaning =
+        read_body(&message, "append_entries",
+                  "\"term\": 2, \"prev_index\": 4, \"prev_term\": 1, \"commit\": 0, \"entries\": "
+                  "[{\"term\": 1, \"op\": 1}, {\"term\": 1}, {\"term\": 2, \"b\": 1, \"a\": 2}]");
+    const struct raft_entry *entries = meaning->append.entries;
+    assert_true(entries[0].index == 5 && entries[0].bytes == 1 && entries[1].bytes == 0);
+    assert_int_equal(entries[2].index, 7);
+    assert_memory_equal(entries[0].data, "1", 1);
+    assert_memory_equal(entries[2].data, "{\"a\":2,\"b\":1,\"term\":2}", 22);
+    raft_program_message_finish(&message);
+    meaning = read_body(&message, "append_entries",
+                        "\"term\": 2, \"prev_index\": 4, \"prev_term\": 1, \"commit\": 0, "
+                        "\"entries\": [{\"term\": 1, \"op\": 1}, {\"op\": 2}]");
+    assert_true(meaning->append.count == 0 && meaning->append.prev_index == 0);
+    assert_int_equal(message.missing, 1 << RAFT_PROGRAM_ENTRIES | 1 << RAFT_PROGRAM_PREV_LOG_INDEX);
+    raft_program_message_finish(&message);
+}
+
+static void names_have_limits(void **state)
+{
+    static const struct {
+        const char *name;
+        raft_id id;
+    } rows[] = {{"n4294967295", UINT32_MAX},
+                {"n4294967297", 0},
+                {"n01", 0},
+                {"c1", 0},
+                {"n", 0},
+                {"n1x", 0}};
+    struct raft_program_message message;
+    char line[256];
+    char why[256];
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         (void)snprintf(line, sizeof line,
-                       "{\"src\": \"n2\", \"dest\": \"n1\", \"body\": {\"type\": \"%s\", "
-                       "\"in_reply_to\": 7, \"term\": 3, \"granted\": true}}",
-                       types[i]);
+                       "{\"src\": \"%s\", \"dest\": \"n1\", \"body\": {\"type\": \"x\"}}",
+                       rows[i].name);
         read_as(line, &usual, &message, "");
-        assert_int_equal(message.meaning.type, RAFT_MESSAGE_VOTE_REPLY);
-        assert_int_equal(message.meaning.id, 7);
-        assert_true(message.meaning.vote_reply.granted);
+        assert_int_equal(message.from, rows[i].id);
+        raft_program_message_finish(&message);
+    }
+    for (int i = 0; i < 4; i++) {
+        (void)snprintf(line, sizeof line,
+                       "{\"src\": \"%0*d\", \"dest\": \"n1\", \"body\": {\"type\": \"%0*d\"}}",
+                       RAFT_PROGRAM_NAME_BYTES - 1 + i % 2, 0, RAFT_PROGRAM_TYPE_BYTES - 1 + i / 2,
+                       0);
+        assert_int_equal(raft_program_read(line, strlen(line), &usual, &message, why, sizeof why),
+                         i == 0 ? RAFT_OK : RAFT_TOO_LARGE);
         raft_program_message_finish(&message);
     }
 }
@@ -257,6 +373,8 @@ static void long_lines_are_refused(void **state)
     char *line = malloc(bytes);
     assert_non_null(line);
     memset(line, 'x', bytes);
+    assert_int_equal(raft_program_read(line, bytes - 1, &usual, &message, why, sizeof why),
+                     RAFT_MALFORMED);
     assert_int_equal(raft_program_read(line, bytes, &usual, &message, why, sizeof why),
                      RAFT_TOO_LARGE);
     assert_string_equal(why,
@@ -268,12 +386,21 @@ static void long_lines_are_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(request_for_a_vote),           cmocka_unit_test(entries_in_camel_case),
-        cmocka_unit_test(heartbeats_of_their_own_kind), cmocka_unit_test(replies_with_any_ending),
-        cmocka_unit_test(other_messages_mean_nothing),  cmocka_unit_test(names_of_a_cluster_file),
-        cmocka_unit_test(logs_that_begin_with_entry_0), cmocka_unit_test(missing_fields_are_named),
-        cmocka_unit_test(blank_lines_are_no_error),     cmocka_unit_test(wrong_lines_are_explained),
-        cmocka_unit_test(half_a_message_is_refused),    cmocka_unit_test(long_lines_are_refused),
+        cmocka_unit_test(request_for_a_vote),
+        cmocka_unit_test(entries_in_camel_case),
+        cmocka_unit_test(heartbeats_of_their_own_kind),
+        cmocka_unit_test(each_name_of_a_type_has_each_ending),
+        cmocka_unit_test(each_name_of_a_field_is_read),
+        cmocka_unit_test(each_entry_has_its_own_command),
+        cmocka_unit_test(names_have_limits),
+        cmocka_unit_test(other_messages_mean_nothing),
+        cmocka_unit_test(names_of_a_cluster_file),
+        cmocka_unit_test(logs_that_begin_with_entry_0),
+        cmocka_unit_test(missing_fields_are_named),
+        cmocka_unit_test(blank_lines_are_no_error),
+        cmocka_unit_test(wrong_lines_are_explained),
+        cmocka_unit_test(half_a_message_is_refused),
+        cmocka_unit_test(long_lines_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What is remembered of a user's own program: each table is filled several times over.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "program/log.h"
+#include "program/requests.h"
+
+static void append(struct raft_program_log *log, uint32_t bytes)
+{
+    static const uint8_t data[1 << 20];
+    raft_index index = raft_program_log_last(log) + 1;
+    const struct raft_entry entry = {.index = index, .term = index, .bytes = bytes, .data = data};
+    assert_int_equal(raft_program_log_append(log, &entry)->index, index);
+}
+
+/* The term of each entry is its index. */
+static void assert_holds(const struct raft_program_log *log, raft_index first, raft_index last)
+{
+    raft_term term;
+    assert_null(raft_program_log_at(log, first - 1));
+    assert_int_equal(raft_program_log_at(log, first)->term, first);
+    assert_int_equal(raft_program_log_at(log, last)->term, last);
+    assert_null(raft_program_log_at(log, last + 1));
+    assert_true(raft_program_log_term(log, first - 1, &term));
+    assert_int_equal(term, first - 1);
+    assert_int_equal(raft_program_log_term(log, first - 2, &term), first == 2);
+    assert_false(raft_program_log_term(log, last + 1, &term));
+}
+
+static void the_log_keeps_the_newest_entries(void **state)
+{
+    struct raft_program_log log = {0};
+    (void)state;
+    for (raft_index last = 1; last <= 6 * RAFT_PROGRAM_LOG_ENTRIES; last++) {
+        append(&log, 0);
+        if (last >= RAFT_PROGRAM_LOG_ENTRIES && last % (RAFT_PROGRAM_LOG_ENTRIES / 4) < 3) {
+            assert_holds(&log, last - RAFT_PROGRAM_LOG_ENTRIES + 1, last);
+        }
+    }
+    assert_in_range(log.room, 1, 4 * RAFT_PROGRAM_LOG_ENTRIES);
+    raft_program_log_finish(&log);
+}
+
+static void the_bytes_of_the_log_come_back(void **state)
+{
+    enum { BYTES = 1 << 20, COUNT = RAFT_PROGRAM_LOG_BYTES / BYTES };
+    struct raft_program_log log = {0};
+    (void)state;
+    for (int i = 0; i < COUNT; i++) {
+        append(&log, BYTES);
+    }
+    raft_program_log_truncate(&log, COUNT);
+    append(&log, BYTES);
+    assert_holds(&log, 1, COUNT);
+    append(&log, 1);
+    assert_holds(&log, 2, COUNT + 1);
+    append(&log, BYTES - 1);
+    assert_holds(&log, 2, COUNT + 2);
+    raft_program_log_reset(&log, (struct raft_last){500, 500});
+    assert_int_equal(log.bytes, 0);
+    append(&log, BYTES);
+    assert_holds(&log, 501, 501);
+    raft_program_log_finish(&log);
+}
+
+/* -- requests -----------------------------------------------------------------------------------*/
+
+static struct raft_program_request *add(struct raft_program_requests *requests, int64_t id,
+                                        struct raft_message meaning)
+{
+    const struct raft_program_message message = {.id = id, .meaning = meaning};
+    return raft_program_requests_add(requests, &message, requests->count + 1);
+}
+
+static const struct raft_program_request *find(const struct raft_program_requests *requests,
+                                               int64_t id, enum raft_message_type type,
+                                               raft_term term)
+{
+    const struct raft_program_message reply = {.reply_to = id,
+                                               .meaning = {.type = type, .term = term}};
+    return raft_program_requests_find(requests, &reply);
+}
+
+static void a_reply_finds_the_newest_requests_only(void **state)
+{
+    const struct raft_entry entries[] = {
+        {.term = 1, .bytes = 2, .data = "ab"}, {.term = 2}, {.term = 3, .bytes = 1, .data = "c"}};
+    const struct raft_message message = {
+        .type = RAFT_MESSAGE_APPEND,
+        .term = 3,
+        .append = {.prev_index = 7, .prev_term = 1, .commit = 5, .count = 3, .entries = entries}};
+    struct raft_program_requests requests = {0};
+    (void)state;
+    for (int64_t id = 0; id < 3 * RAFT_PROGRAM_REQUESTS; id++) {
+        raft_program_request_keep(add(&requests, id, message), &message.append);
+        int64_t oldest = id < RAFT_PROGRAM_REQUESTS ? 0 : id - RAFT_PROGRAM_REQUESTS + 1;
+        assert_int_equal(find(&requests, oldest, RAFT_MESSAGE_APPEND_REPLY, 9)->seq, oldest + 1);
+        assert_int_equal(raft_program_requests_type(&requests, oldest), RAFT_MESSAGE_APPEND);
+        assert_int_equal(raft_program_requests_type(&requests, oldest - 1), 0);
+        assert_null(find(&requests, oldest - 1, RAFT_MESSAGE_APPEND_REPLY, 9));
+        assert_null(find(&requests, id, RAFT_MESSAGE_VOTE_REPLY, 3));
+    }
+    const struct raft_program_request *newest = find(&requests, -1, RAFT_MESSAGE_APPEND_REPLY, 3);
+    assert_int_equal(newest->seq, requests.count);
+    assert_int_equal(newest->last.index, 10);
+    assert_int_equal(newest->last.term, 3);
+    assert_int_equal(newest->commit, 5);
+    assert_int_equal(newest->bytes, sizeof entries + 3);
+    assert_memory_equal(newest->entries[0].data, "ab", 2);
+    assert_memory_equal(newest->entries[2].data, "c", 1);
+    raft_program_requests_finish(&requests);
+}
+
+/* A program that starts again uses its ids again. */
+static void two_requests_with_one_id_must_be_equal(void **state)
+{
+    const struct raft_entry entries[] = {{.term = 2}, {.term = 2}};
+    const struct raft_message pairs[][2] = {
+        {{.type = RAFT_MESSAGE_VOTE, .term = 1}, {.type = RAFT_MESSAGE_VOTE, .term = 2}},
+        {{.type = RAFT_MESSAGE_VOTE, .term = 1}, {.type = RAFT_MESSAGE_APPEND, .term = 1}},
+        {{.type = RAFT_MESSAGE_VOTE, .term = 1},
+         {.type = RAFT_MESSAGE_VOTE, .term = 1, .vote.pre = true}},
+        {{.type = RAFT_MESSAGE_VOTE, .term = 1},
+         {.type = RAFT_MESSAGE_VOTE, .term = 1, .vote.last_index = 1}},
+        {{.type = RAFT_MESSAGE_VOTE, .term = 1},
+         {.type = RAFT_MESSAGE_VOTE, .term = 1, .vote.last_term = 1}},
+        {{.type = RAFT_MESSAGE_APPEND, .append = {.prev_index = 1, .count = 1, .entries = entries}},
+         {.type = RAFT_MESSAGE_APPEND, .append = {.count = 2, .entries = entries}}},
+        {{.type = RAFT_MESSAGE_APPEND, .append = {.prev_term = 1, .count = 1, .entries = entries}},
+         {.type = RAFT_MESSAGE_APPEND, .append = {.count = 1, .entries = entries}}}};
+    (void)state;
+    for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
+        struct raft_program_requests requests = {0};
+        enum raft_message_type reply = pairs[i][0].type == RAFT_MESSAGE_VOTE
+                                           ? RAFT_MESSAGE_VOTE_REPLY
+                                           : RAFT_MESSAGE_APPEND_REPLY;
+        (void)add(&requests, 4, pairs[i][0]);
+        (void)add(&requests, 4, pairs[i][0]);
+        assert_int_equal(find(&requests, 4, reply, 0)->seq, 1);
+        (void)add(&requests, 4, pairs[i][1]);
+        assert_null(find(&requests, 4, reply, 0));
+        raft_program_requests_finish(&requests);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_log_keeps_the_newest_entries),
+        cmocka_unit_test(the_bytes_of_the_log_come_back),
+        cmocka_unit_test(a_reply_finds_the_newest_requests_only),
+        cmocka_unit_test(two_requests_with_one_id_must_be_equal),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
