@@ -19,7 +19,8 @@
 enum { SENT_MAX = 256, T = 100 * 1000, WRITES_MAX = 64 };
 
 struct fixture {
-    struct raft_writer writer; /* first: the port */
+    struct raft_writer writer;                         /* first: the port */
+    void (*adjust)(struct raft_node_options *options); /* before build(); may be NULL */
     struct raft_log *log;
     struct raft_comms *comms;
     struct raft_app *app;
@@ -136,6 +137,9 @@ static inline void build(struct fixture *f, uint32_t voters, size_t tail_bytes_m
     struct raft_node_options options = choose_node_options(voters, T);
     options.tail_bytes_max = tail_bytes_max;
     options.clients_max = 4;
+    if (f->adjust != NULL) {
+        f->adjust(&options);
+    }
     if (f->log == NULL) {
         f->log = raft_log_memory_open(&identity);
     }
