@@ -48,6 +48,25 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   assert_equal "$(last_entry a '["term"]')" $(($(last_entry "$DATA" '["term"]') + 1))
 }
 
+# A copy is made in parts of 1,024 entries, or of about 2 MiB.
+@test "backup: a log and a snapshot that need several parts come back whole" {
+  raftctl down --wipe --yes
+  raftctl up 1 -d --timing fast
+  put_large() { for key; do head -c 1000000 /dev/zero | tr '\0' "$key" | raftctl put "$key" -; done; }
+  put_large a b c
+  raftctl snapshot n1
+  put_large d e f
+  while (($(raftctl status n1 -o commit) < 1100)); do raftctl bench --for 100ms --outstanding 16; done
+  raftctl down
+  raftnode --data "$DATA" --backup - | recover new -
+  diff <(raftnode --dump "$DATA" --first 8) <(raftnode --dump new --first 8 --last -2)
+  raftnode --spec "$SPEC" --id 1 --data new --key data/default/key 2> log 3>&- &
+  LOAD=$!
+  until raftnode --spec "$SPEC" --id 1 --status | grep -q Leader; do kill -0 "$LOAD"; done
+  url=http://127.0.0.1:$(json '["nodes"][0]["http_port"]' < "$SPEC")/kv
+  for key in a c d f; do assert_equal "$(curl -s "$url/$key" | tr -cd "$key" | wc -c)" 1000000; done
+}
+
 @test "backup: the data of each earlier version can be recovered" {
   for archive in "$BATS_TEST_DIRNAME"/../compat/data/*/kv.tar.xz; do
     rm -rf kv new

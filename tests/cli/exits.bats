@@ -143,7 +143,13 @@ EOF
 @test "75: out of memory" {
   head -c 3000000 /dev/zero | tr '\0' '#' > "$RAFTCTL_HOME/large.story"
   export ASAN_OPTIONS=${ASAN_OPTIONS:-}:allocator_may_return_null=1:max_allocation_size_mb=1
-  run -75 raftctl sim --story "$RAFTCTL_HOME/large.story"
+  limit=unlimited # AddressSanitizer has its own limit, and does not start with that of the kernel.
+  if ! grep -q __asan_init "$RAFTCTL_BIN"; then
+    for ((limit = 1 << 20; limit < 1 << 30; limit += 1 << 20)); do
+      ! prlimit --data=$limit "$RAFTCTL_BIN" version &> /dev/null || break
+    done
+  fi
+  run -75 prlimit --data=$limit "$RAFTCTL_BIN" sim --story "$RAFTCTL_HOME/large.story"
   assert_output --partial "raftctl: out of memory"
 }
 
@@ -160,6 +166,22 @@ unblock() {
   mv "$RAFTCTL_HOME/cluster.json" "$RAFTCTL_HOME/data/default/cluster.json"
   exec {pipe}>&-
   pipe=
+}
+
+@test "1: a node that is killed during its start" {
+  cluster_up 3
+  raftctl stop n1
+  block
+  seq=$(raftctl status --json | json '["seq"]')
+  raftctl start n1 > "$RAFTCTL_HOME/out" 2>&1 3>&- {pipe}>&- &
+  raftctl wait "event n1 process starting" --after "$seq"
+  slay "$(node_pid n1)"
+  status=0; wait $! || status=$?
+  assert_equal "$status" 1
+  grep 'n1 .*signal 9' "$RAFTCTL_HOME/out"
+  unblock
+  run -0 raftctl start n1
+  run -0 raftctl wait 'up all' converged
 }
 
 @test "125: a supervisor lost in the middle of a command" {

@@ -185,6 +185,45 @@ PYTHON
   assert [ "${sets[2]}" != "${sets[3]}" ]
 }
 
+@test "export: files name the nodes by their ids, and have the transport" {
+  printf '%s\n' 'name: shop' 'http_token: secret' 'transport: tcp' 'nodes:' > shop.yaml
+  for id in 9 10 11 12; do echo "  - {id: n$id, host: 10.9.0.$id, port: 9100, http: 8100}"; done >> shop.yaml
+  for format in systemd compose kubernetes; do raftctl export "$format" -f shop.yaml -o "$format"; done
+  for id in 9 10 11 12; do
+    grep -q -- "--id $id --data /var/lib/raftctl/shop/n$id --key /etc/raftctl/shop/key" "systemd/shop-n$id.service"
+  done
+  assert_equal "$(json '["founders"], value["next_id"], [n["host"] for n in value["nodes"]]' < compose/cluster.json)" \
+    "([9, 10, 11, 12], 13, ['n9', 'n10', 'n11', 'n12'])"
+  read_yaml compose/compose.yaml << 'PYTHON'
+assert list(d[0]["services"]) == list(d[0]["volumes"]) == ["n9", "n10", "n11", "n12"]
+for name, node in d[0]["services"].items():
+    assert f"--id {name[1:]} --endpoint {name}:9100 " in node["command"] and node["command"].endswith("/" + name)
+PYTHON
+  read_yaml kubernetes/nodes.yaml << 'PYTHON'
+import json
+nodes = json.load(open("kubernetes/cluster.json"))["nodes"]
+ports = [(nodes[0]["port"], "TCP"), (nodes[0]["http_port"], None)]
+spec = d[3]["spec"]
+assert (spec["replicas"], spec["ordinals"]) == (4, {"start": 9}) and nodes[0]["host"].startswith("shop-9.")
+assert [(x["port"], x.get("protocol")) for x in d[0]["spec"]["ports"]] == ports
+assert [(x["containerPort"], x.get("protocol")) for x in spec["template"]["spec"]["containers"][0]["ports"]] == ports
+assert d[1]["spec"]["ports"][0]["port"] == ports[1][0] and d[2]["spec"]["maxUnavailable"] == 1
+assert d[0]["spec"]["publishNotReadyAddresses"] and spec["podManagementPolicy"] == "Parallel"
+assert spec["updateStrategy"] == {"type": "OnDelete"}
+PYTHON
+}
+
+@test "export: a member that was removed gets no files" {
+  printf '%s\n' 'http_token: secret' 'nodes: 3' > three.yaml
+  raftctl up -f three.yaml -d
+  raftctl member remove n1
+  raftctl down
+  for format in systemd compose kubernetes; do raftctl export "$format" -o "$format"; done
+  assert_equal "$(echo systemd/*.service)" "systemd/default-n2.service systemd/default-n3.service"
+  read_yaml compose/compose.yaml <<< 'assert list(d[0]["services"]) == list(d[0]["volumes"]) == ["n2", "n3"]'
+  read_yaml kubernetes/nodes.yaml <<< 'assert (d[3]["spec"]["replicas"], d[3]["spec"]["ordinals"]) == (2, {"start": 2})'
+}
+
 founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
 
 @test "export: containers found a cluster with all founders, unless the file says otherwise" {

@@ -7,7 +7,9 @@
 #include <poll.h>
 #include <semaphore.h>
 #include <stdatomic.h>
+#include <sys/epoll.h>
 
+#include "base/clock.h"
 #include "server/resolver.h"
 #include "unit/embed_fixture.h"
 
@@ -22,11 +24,13 @@ static const struct {
     {"six.test", "::1"},          {"two.test", "127.0.0.9"},
     {"two.test", "127.0.0.1"},    {"both.test", "127.0.0.1"},
     {"both.test", "::1"},         {"unrouted.test", "255.255.255.255"},
-    {"unrouted.test", "::1"},
+    {"unrouted.test", "::1"},     {"lost.test", "255.255.255.255"},
 };
 
 static atomic_bool is_zone_empty;
 static sem_t slow_answers;
+static atomic_uint lookups;
+static atomic_uint turns; /* of the loops of all nodes */
 
 struct found {
     struct addrinfo info;
@@ -40,6 +44,7 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *hi
     struct addrinfo **end = list;
     (void)service;
     *list = NULL;
+    atomic_fetch_add(&lookups, 1);
     while (strncmp(name, "slow", 4) == 0 && sem_wait(&slow_answers) != 0) {
     }
     for (size_t i = 0; !atomic_load(&is_zone_empty) && i < sizeof zone / sizeof zone[0]; i++) {
@@ -67,6 +72,12 @@ void freeaddrinfo(struct addrinfo *list)
         free(list);
         list = next;
     }
+}
+
+int epoll_wait(int fd, struct epoll_event *events, int count, int ms)
+{
+    atomic_fetch_add(&turns, 1);
+    return epoll_pwait(fd, events, count, ms, NULL);
 }
 
 static void need_ipv6(void)
@@ -107,6 +118,46 @@ static void slow_names_do_not_delay_another_one(void **state)
     raft_resolver_free(&resolver);
 }
 
+/* Each member may have two names. */
+static void the_places_of_questions_come_back(void **state)
+{
+    enum { PLACES = 2 * RAFT_NODES_MAX };
+    struct raft_resolver *resolver = raft_resolver_create(AF_INET);
+    struct pollfd watched = {.fd = raft_resolver_fd(resolver), .events = POLLIN};
+    struct raft_resolved answer;
+    (void)state;
+    for (int round = 0; round < 2; round++) {
+        atomic_store(&lookups, 0);
+        for (int i = 0; i < 2 * (PLACES + 1); i++) { /* Each name twice, and one too many. */
+            (void)snprintf(answer.name, sizeof answer.name, "slow%d.test", i / 2);
+            raft_resolver_ask(resolver, answer.name, false);
+        }
+        uint64_t sum = 0;
+        for (int i = 0; i < PLACES; i++) {
+            assert_int_equal(sem_post(&slow_answers), 0);
+            answer = await_answer(resolver);
+            assert_string_equal(answer.why, gai_strerror(EAI_NONAME));
+            sum += strtoull(answer.name + strlen("slow"), NULL, 10);
+        }
+        assert_int_equal(sum, PLACES * (PLACES - 1) / 2);
+        assert_int_equal(atomic_load(&lookups), PLACES);
+        assert_false(raft_resolver_take(resolver, &answer));
+        assert_int_equal(poll(&watched, 1, 0), 0); /* Else the node's loop would never sleep. */
+    }
+    raft_resolver_free(&resolver);
+}
+
+static void a_name_without_a_route_has_its_first_address(void **state)
+{
+    struct raft_resolver *resolver = raft_resolver_create(AF_INET);
+    (void)state;
+    raft_resolver_ask(resolver, "lost.test", false);
+    const struct raft_resolved answer = await_answer(resolver);
+    assert_int_equal(answer.count, 1);
+    assert_int_equal(answer.addresses[0].v4.sin_addr.s_addr, INADDR_BROADCAST);
+    raft_resolver_free(&resolver);
+}
+
 static void ipv6_is_asked_if_ipv4_is_of_no_use(void **state)
 {
     static const struct {
@@ -136,6 +187,8 @@ struct hosts {
     const char *own[NODES];  /* in the node's own configuration */
     const char *seen[NODES]; /* in that of the other one; NULL = the same */
     bool is_late;
+    const uint8_t *key;
+    bool idles; /* checks what the nodes do without commands */
 };
 
 static sem_t misses[NODES]; /* lines that say so */
@@ -167,8 +220,24 @@ static struct raft_server *open_node(const struct hosts *hosts, enum raft_transp
     config.election_timeout = 50000;
     config.heartbeat_interval = 5000;
     config.transport = transport;
+    config.key = hosts->key;
     config.lines.write = note_line;
     return open_server(&config);
+}
+
+/* The limits grow with the time that has really passed, so a busy machine does not break them. */
+static void check_idle_cost(void)
+{
+    enum { TURNS_PER_MS = 4, MS_PER_LOOKUP = 10 }; /* A heartbeat is sent every 5 ms. */
+    uint64_t began = raft_clock_ms();
+    atomic_store(&turns, 0);
+    atomic_store(&lookups, 0);
+    assert_int_equal(poll(NULL, 0, 150), 0);
+    unsigned turned = atomic_load(&turns);
+    unsigned looked = atomic_load(&lookups);
+    uint64_t ms = raft_clock_ms() - began;
+    assert_in_range(turned, 0, TURNS_PER_MS * ms);
+    assert_in_range(looked, 0, ms / MS_PER_LOOKUP);
 }
 
 /* Both nodes are needed for a command. */
@@ -192,6 +261,9 @@ static void check_hosts(const struct hosts *hosts)
         atomic_store(&is_zone_empty, false);
         assert_true(call_leader(servers, "a") > 0);
         for (uint32_t i = 0; i < NODES; i++) {
+            if (hosts->idles) { /* first with a leader, then alone */
+                check_idle_cost();
+            }
             end_loop(&servers[i], threads[i]);
             assert_int_equal(atomic_load(&errors), 0);
             remove_files(paths[i]);
@@ -231,7 +303,9 @@ static void a_node_sends_from_its_own_address(void **state)
 static void nodes_may_share_a_name(void **state)
 {
     (void)state;
+    static const uint8_t key[RAFT_KEY_BYTES] = {1};
     check_hosts(&(struct hosts){.own = {"second.test", "second.test"}});
+    check_hosts(&(struct hosts){.own = {"second.test", "second.test"}, .key = key});
 }
 
 static void the_addresses_of_a_name_are_tried_in_turn(void **state)
@@ -241,6 +315,16 @@ static void the_addresses_of_a_name_are_tried_in_turn(void **state)
         &(struct hosts){.own = {"127.0.0.1", "127.0.0.1"}, .seen = {"two.test", "two.test"}});
 }
 
+static void idle_nodes_sleep_and_rarely_ask_for_names(void **state)
+{
+    static const uint8_t key[RAFT_KEY_BYTES] = {1};
+    (void)state;
+    check_hosts(&(struct hosts){.own = {"127.0.0.2", "127.0.0.3"}, .idles = true});
+    check_hosts(&(struct hosts){.own = {"second.test", "third.test"}, .idles = true});
+    check_hosts(&(struct hosts){.own = {"second.test", "third.test"}, .idles = true, .key = key});
+    assert_true(atomic_load(&turns) > 0); /* The loops use this file's epoll_wait(). */
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, make_directory, remove_directory)
 
 int main(void)
@@ -248,11 +332,14 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slow_names_do_not_delay_another_one),
         cmocka_unit_test(ipv6_is_asked_if_ipv4_is_of_no_use),
+        cmocka_unit_test(the_places_of_questions_come_back),
+        cmocka_unit_test(a_name_without_a_route_has_its_first_address),
         CASE(names_of_ipv6_may_come_late),
         CASE(the_own_name_does_not_choose_the_family),
         CASE(a_node_sends_from_the_address_of_its_name),
         CASE(a_node_sends_from_its_own_address),
         CASE(nodes_may_share_a_name),
+        CASE(idle_nodes_sleep_and_rarely_ask_for_names),
         CASE(the_addresses_of_a_name_are_tried_in_turn),
     };
     assert_int_equal(sem_init(&slow_answers, 0, 0), 0);

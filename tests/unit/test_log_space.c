@@ -13,7 +13,8 @@
 #include "log/log_journal.h"
 #include "unit/log_steps.h"
 
-enum { BYTES = 30000, MEGABYTE = 1 << 20 };
+/* The journal of 64 KiB takes the first size, and passes the second one to the store. */
+enum { BYTES = 15000, LARGE_BYTES = 30000, MEGABYTE = 1 << 20 };
 
 /* Mounts a small disk on the directory. Returns false if this user may not do that. */
 static bool mount_disk(struct fixture *fixture, const char *size)
@@ -34,13 +35,21 @@ static bool open_disk(struct fixture *fixture)
            raft_log_is_quick(fixture->log) == fixture->has_journal;
 }
 
-/* Appends entries until there is no more space. Returns the last index. */
-static raft_index fill(struct fixture *fixture, raft_index last)
+static uint64_t count_frames(const struct fixture *fixture)
 {
-    while (append_one(fixture->log, last + 1, 1, BYTES) == RAFT_OK && last < 10000) {
+    return ((const struct raft_log_journal *)fixture->log)->journal->head.seq;
+}
+
+/* Appends entries until there is no more space. Returns the last index; 0 if the log has a journal,
+ * and an entry that fits did not go through it. */
+static raft_index fill(struct fixture *fixture, raft_index last, uint32_t bytes)
+{
+    bool uses_journal = fixture->has_journal && bytes == BYTES;
+    uint64_t other_frames = uses_journal ? count_frames(fixture) - last : 0;
+    while (append_one(fixture->log, last + 1, 1, bytes) == RAFT_OK && last < 10000) {
         last++;
     }
-    return last;
+    return !uses_journal || count_frames(fixture) == other_frames + last ? last : 0;
 }
 
 /* Runs in a child, as all functions that return the number of a step. */
@@ -55,7 +64,7 @@ static int fill_disk(struct fixture *fixture)
     if (fd < 0 || posix_fallocate(fd, 0, 3 * MEGABYTE) != 0 || !open_disk(fixture)) {
         return 1;
     }
-    raft_index last = fill(fixture, 0);
+    raft_index last = fill(fixture, 0, BYTES);
     if (last < 10 || append_one(fixture->log, last + 1, 1, BYTES) != RAFT_FULL) {
         return 2;
     }
@@ -85,7 +94,7 @@ static int limit_size(struct fixture *fixture)
     if (!open_disk(fixture) || !limit_files(2 * MEGABYTE)) {
         return 1;
     }
-    raft_index last = fill(fixture, 0);
+    raft_index last = fill(fixture, 0, BYTES);
     if (last < 10 || append_one(fixture->log, last + 1, 1, BYTES) != RAFT_FULL) {
         return 2;
     }
@@ -107,7 +116,8 @@ static enum raft_error commit(struct raft_log *log, raft_index index)
     return raft_log_write(log, &write, 1);
 }
 
-/* Each round fills the disk, and a snapshot then replaces all entries. */
+/* Each round fills the disk, and a snapshot then replaces all entries. The entries are large: a
+ * full journal would refuse the snapshot until there is space again. */
 static int reuse_space(struct fixture *fixture)
 {
     enum { ROUNDS = 20, IMAGE_BYTES = 1000 };
@@ -121,7 +131,7 @@ static int reuse_space(struct fixture *fixture)
         return 1;
     }
     for (int round = 0; round < ROUNDS; round++) {
-        last = fill(fixture, last);
+        last = fill(fixture, last, LARGE_BYTES);
         if (last < replaced + 30) {
             return 2;
         }
@@ -134,7 +144,7 @@ static int reuse_space(struct fixture *fixture)
         }
         replaced = last;
         if (round % 4 == 3) { /* also after a restart on the full disk */
-            (void)fill(fixture, last);
+            (void)fill(fixture, last, LARGE_BYTES);
             raft_log_close(&fixture->log);
             if (!open_disk(fixture) || fixture->state.snapshot.index != last) {
                 return 5;
@@ -208,6 +218,33 @@ static int start_without_space(struct fixture *fixture)
                                                                                               : 4;
 }
 
+/* Each round has 600 kB of entries and an image of 200 kB. The file reaches up to 5 MB. */
+static void the_store_does_not_grow_with_its_snapshots(void **state)
+{
+    enum { ROUNDS = 60, ENTRIES = 40, IMAGE_BYTES = 200000 };
+    static const char image[IMAGE_BYTES];
+    struct fixture *fixture = *state;
+    struct stat about;
+    char path[128];
+    open_and_load(fixture);
+    for (raft_index last = 1; last <= ROUNDS * ENTRIES; last++) {
+        assert_int_equal(append_one(fixture->log, last, 1, BYTES), RAFT_OK);
+        if (last % ENTRIES == 0) {
+            const struct raft_snapshot snapshot = {.index = last, .term = 1, .bytes = IMAGE_BYTES};
+            uint64_t done = 0;
+            while (last % (2 * ENTRIES) == 0 && done < IMAGE_BYTES) {
+                assert_int_equal(raft_log_prepare(fixture->log, &snapshot, image, &done), RAFT_OK);
+            }
+            assert_int_equal(commit(fixture->log, last), RAFT_OK);
+            assert_int_equal(raft_log_compact(fixture->log, &snapshot, image, last + 1), RAFT_OK);
+        }
+    }
+    assert_true(!fixture->has_journal || count_frames(fixture) > ROUNDS * ENTRIES);
+    snprintf(path, sizeof path, "%s/data.mdb", fixture->directory);
+    assert_int_equal(stat(path, &about), 0);
+    assert_in_range(about.st_size, 0, 6 * MEGABYTE);
+}
+
 static void check_child(int (*body)(struct fixture *), struct fixture *fixture)
 {
     int code = run_in_child(body, fixture);
@@ -255,6 +292,7 @@ int main(void)
         BOTH(a_full_disk_refuses_and_recovers),
         BOTH(a_limit_of_file_sizes_refuses_and_recovers),
         BOTH(freed_space_is_used_on_a_full_disk),
+        BOTH(the_store_does_not_grow_with_its_snapshots),
         cmocka_unit_test_setup_teardown(a_journal_does_not_need_its_size_again, setup_journal,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_start_without_space_names_the_cause, setup_journal,
