@@ -2,27 +2,26 @@
  *
  * Compares the states of the replicas. After the same entry all of them must have the same digest.
  *
- * The leader compares the digests that its followers tell with its own. If one differs, the state
- * that most members have is right, so it waits for what the others tell, for a while. Without a
- * majority no state counts as right, and the leader only reports the difference.
+ * The leader compares its followers' digests with its own. If one differs, the state of the
+ * majority is right, so the leader waits a while for the other digests. Without a majority no state
+ * counts as right, and the leader only reports the difference.
  *
- * A node that differs from the majority still stores entries and votes. It does not lead, and gives
- * neither clients nor other nodes anything of its state. That lasts, also after a restart, until a
- * leader finds the states equal or a snapshot of another node replaces the state. The observers
- * learn of the end too, with is_over.
+ * A node that differs from the majority ("odd") still stores entries and votes. It does not lead,
+ * answer from its state, or send snapshots. This lasts, also after a restart, until a leader finds
+ * the states equal or a snapshot of another node replaces the state. Then observers get is_over.
  */
 #include "node/internal.h"
 
-enum { PATIENCE = 10 }; /* election timeouts: who has not told anything by then may be down */
+enum { WAIT_TIMEOUTS = 10 }; /* election timeouts; a node without a digest by then may be down */
 
-enum likeness { UNKNOWN, SAME, ANOTHER };
+enum match { UNKNOWN, SAME, DIFFERENT };
 
-/* What the members say about a state that differs. */
+/* How many members have which state. */
 struct votes {
     uint32_t members;
     uint32_t leader; /* have the leader's state */
     uint32_t other;  /* have the other one */
-    uint32_t heard;  /* can be compared with it */
+    uint32_t heard;  /* have sent a comparable digest */
 };
 
 static bool is_member(const struct raft_native *node, raft_id id);
@@ -33,8 +32,8 @@ static void judge_one(struct raft_native *node, struct raft_node_partner *partne
 static void count_votes(const struct raft_native *node, const struct raft_node_partner *odd,
                         raft_index since, struct votes *votes);
 static const struct raft_node_partner *find_partner(const struct raft_native *node, raft_id peer);
-static enum likeness compare_two(const struct raft_node_partner *one,
-                                 const struct raft_node_partner *other);
+static enum match compare_two(const struct raft_node_partner *one,
+                              const struct raft_node_partner *other);
 static struct raft_node_difference describe(const struct raft_native *node,
                                             const struct raft_node_partner *partner);
 static struct raft_node_difference describe_lost(const struct raft_native *node,
@@ -86,7 +85,7 @@ void raft_node_compare_take(struct raft_native *node, struct raft_node_partner *
                             const struct raft_state *state)
 {
     if (!node->leading) {
-        raft_node_compare_apply(node); /* The leader may have told a verdict. */
+        raft_node_compare_apply(node); /* The packet may contain the leader's verdict. */
         return;
     }
     for (uint32_t i = RAFT_STATE_DIGESTS; i > 0; i--) { /* from the oldest entry on */
@@ -112,7 +111,7 @@ static void compare_one(struct raft_native *node, struct raft_node_partner *part
         partner->is_sure = false;
     } else if (partner->differs == 0) {
         partner->differs = digest->index;
-        partner->judge = node->now + PATIENCE * node->options.core.election_timeout;
+        partner->judge = node->now + WAIT_TIMEOUTS * node->options.core.election_timeout;
     }
 }
 
@@ -208,7 +207,7 @@ void raft_node_compare_own(struct raft_native *node, const struct raft_node_diff
     }
 }
 
-/* Counts who has the leader's state after entry `since`, and who that of `odd`. */
+/* Counts the members with the leader's state after entry `since`, and those with that of `odd`. */
 static void count_votes(const struct raft_native *node, const struct raft_node_partner *odd,
                         raft_index since, struct votes *votes)
 {
@@ -225,10 +224,10 @@ static void count_votes(const struct raft_native *node, const struct raft_node_p
             continue;
         }
         bool is_equal = partner->differs == 0 && partner->equal >= since;
-        enum likeness likeness = odd != NULL ? compare_two(partner, odd) : UNKNOWN;
+        enum match match = odd != NULL ? compare_two(partner, odd) : UNKNOWN;
         votes->leader += is_equal ? 1 : 0;
-        votes->other += likeness == SAME ? 1 : 0;
-        votes->heard += is_equal || likeness != UNKNOWN ? 1 : 0;
+        votes->other += match == SAME ? 1 : 0;
+        votes->heard += is_equal || match != UNKNOWN ? 1 : 0;
     }
 }
 
@@ -243,8 +242,8 @@ static const struct raft_node_partner *find_partner(const struct raft_native *no
 }
 
 /* Compares two states that both differ from the leader's. */
-static enum likeness compare_two(const struct raft_node_partner *one,
-                                 const struct raft_node_partner *other)
+static enum match compare_two(const struct raft_node_partner *one,
+                              const struct raft_node_partner *other)
 {
     if (one == other) {
         return SAME;
@@ -254,7 +253,7 @@ static enum likeness compare_two(const struct raft_node_partner *one,
             raft_index index = one->digests[i].index;
             if (index == other->digests[j].index && index >= one->differs &&
                 index >= other->differs) {
-                return one->digests[i].digest == other->digests[j].digest ? SAME : ANOTHER;
+                return one->digests[i].digest == other->digests[j].digest ? SAME : DIFFERENT;
             }
         }
     }

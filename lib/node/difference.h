@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * What a person must know of a node that works: its state differs from that of the others, its data
- * was lost, or it was removed from the cluster.
+ * Faults of a running node that an operator must know: its state differs from that of the others,
+ * its data was lost, or it was removed from the cluster.
  */
 #ifndef RAFT_NODE_DIFFERENCE_H
 #define RAFT_NODE_DIFFERENCE_H
@@ -28,8 +28,8 @@ struct raft_node_difference {
 uint32_t raft_node_differences(const struct raft_node *node,
                                struct raft_node_difference list[RAFT_NODES_MAX]);
 
-/* Before the start: a former process has found that the data was lost, up to this entry. It counts
- * unless the log is empty: then it is another one. */
+/* Call before the start if a former process found that the data was lost, up to this entry. It is
+ * ignored if the log is empty, since that is a new log. */
 void raft_node_recall_loss(struct raft_node *node, raft_index lost);
 
 /* Returns whether this node was removed from the cluster, as far as it knows. */

@@ -38,7 +38,7 @@ static struct raft_entry *make_entries(const struct raft_native *node, const str
     return entries;
 }
 
-/* What waits was made from the former log: batches for peers, and clients of removed entries. */
+/* Drops what depends on the former log: batches for peers, and clients of removed entries. */
 static void forget_past(struct raft_native *node, const struct raft_edit *edit)
 {
     memset(&node->promised, 0, sizeof node->promised);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps the label of this node's log, and the folders that the configurations name.
+ * Tracks which data folder each voter has, and the label of this node's log. folders.h explains
+ * why.
  */
 #include <stdio.h>
 
@@ -14,9 +15,9 @@ static void take_configs(struct raft_native *node, const struct raft_config_at *
                          const struct raft_config_at *newest);
 static void find_named(const struct raft_native *node, const struct raft_config_at *at,
                        struct raft_named *named);
-static bool names_other(const struct raft_native *node, const struct raft_named *named);
-static void name_all(struct raft_native *node, const struct raft_config *config,
-                     const struct raft_named *former);
+static bool names_other_folder(const struct raft_native *node, const struct raft_named *named);
+static void record_folders(struct raft_native *node, const struct raft_config *config,
+                           const struct raft_named *former);
 static void end_loss(struct raft_native *node, const struct raft_config_at *newest);
 
 uint64_t raft_founding_make(uint64_t random, raft_term term)
@@ -78,7 +79,7 @@ enum raft_standing raft_node_folders_begin_step(struct raft_native *node)
     return standing;
 }
 
-/* A founding that is not in the label, and a loss, end with a commit. */
+/* Also runs without a new configuration: a commit can complete a founding or end a data loss. */
 void raft_node_folders_update(struct raft_native *node)
 {
     struct raft_node_folders *folders = &node->folders;
@@ -106,12 +107,12 @@ void raft_node_folders_name(struct raft_native *node, const struct raft_config *
         uint64_t random = raft_hash_u64(node->options.folder, node->term);
         folders->named.founding = raft_founding_make(random, index == 1 ? node->term : 0);
     }
-    name_all(node, config, folders->is_naming ? NULL : &former);
+    record_folders(node, config, folders->is_naming ? NULL : &former);
     node->founding.is_ordered = false;
 }
 
-/* A voter without a folder would count for nothing, and could keep its own entry from a commit. So
- * does an empty one in a cluster without a founding. */
+/* A voter whose folder is unknown cannot acknowledge, and could block the commit of this change. So
+ * it joins as a learner first. Without a founding, each new voter does. */
 void raft_node_folders_fit(struct raft_native *node, struct raft_config *target)
 {
     const struct raft_named *named = &node->folders.named;
@@ -168,7 +169,7 @@ void raft_node_folders_contradicted(struct raft_native *node, raft_id leader, ra
     }
 }
 
-/* A program's own serializer may be older than stamps. */
+/* Tests whether the serializer keeps stamps. A user's own one may not know them. */
 static bool carries_stamps(const struct raft_serializer *serializer)
 {
     const struct raft_packet sent = {.message = {.type = RAFT_MESSAGE_TIMEOUT_NOW, .term = 1},
@@ -183,8 +184,8 @@ static bool carries_stamps(const struct raft_serializer *serializer)
            got.stamp.folder == sent.stamp.folder;
 }
 
-/* The new folder of a voter must not campaign before the former one has left for good: voters know
- * a candidate by its id, and could vote for both. */
+/* A voter's new folder must not campaign before the removal of its old one is committed: voters
+ * know a candidate only by its id, and could vote for both. */
 static void take_configs(struct raft_native *node, const struct raft_config_at *committed,
                          const struct raft_config_at *newest)
 {
@@ -195,15 +196,15 @@ static void take_configs(struct raft_native *node, const struct raft_config_at *
     }
     find_named(node, committed, &before);
     if (folders->label.founding == 0 && before.founding != 0) {
-        (void)raft_node_folders_settle(node, before.founding); /* Else after the next step. */
+        (void)raft_node_folders_settle(node, before.founding); /* The next step retries. */
     }
     find_named(node, newest, &folders->named);
     if (node->founding.is_ordered) {
-        name_all(node, &newest->config, NULL);
+        record_folders(node, &newest->config, NULL);
     }
     bool is_voter = raft_notes_find_voter(&folders->named, node->options.core.id) != NULL;
-    folders->is_stranger = !is_voter || names_other(node, &folders->named);
-    folders->abstains = names_other(node, is_voter ? &folders->named : &before);
+    folders->is_stranger = !is_voter || names_other_folder(node, &folders->named);
+    folders->abstains = names_other_folder(node, is_voter ? &folders->named : &before);
 }
 
 static void find_named(const struct raft_native *node, const struct raft_config_at *at,
@@ -223,16 +224,17 @@ static void find_named(const struct raft_native *node, const struct raft_config_
     }
 }
 
-static bool names_other(const struct raft_native *node, const struct raft_named *named)
+static bool names_other_folder(const struct raft_native *node, const struct raft_named *named)
 {
     const struct raft_named_voter *self = raft_notes_find_voter(named, node->options.core.id);
     return self != NULL && self->folder != node->folders.label.folder;
 }
 
-/* A voter keeps its folder. A new one gets the folder whose progress the core has counted, if there
- * is any. former NULL: all get the folders that they have told. */
-static void name_all(struct raft_native *node, const struct raft_config *config,
-                     const struct raft_named *former)
+/* Records a folder for each voter. An existing voter keeps its folder. A new one gets the folder
+ * whose replies the core has counted, if any. former NULL: each gets the folder that it
+ * reported. */
+static void record_folders(struct raft_native *node, const struct raft_config *config,
+                           const struct raft_named *former)
 {
     struct raft_named *named = &node->folders.named;
     named->count = 0;
@@ -252,7 +254,7 @@ static void name_all(struct raft_native *node, const struct raft_config *config,
     }
 }
 
-/* The loss is over when this folder has the vote, or when the node is to have none. */
+/* A data loss is over when this folder is a voter again, or the node is a permanent learner. */
 static void end_loss(struct raft_native *node, const struct raft_config_at *newest)
 {
     struct raft_node_difference *emptied = &node->emptied;

@@ -1,29 +1,28 @@
 /* SPDX-License-Identifier: MIT
  *
- * A voter is a data folder, and a cluster is founded once.
+ * Identifies a voter by its data folder, so that a node that lost its disk cannot vote again.
  *
- * Each log gets a random id when it is made, and each configuration names the folder of each voter.
- * So for Raft a member is an id together with a folder. A node that comes back empty is a stranger
- * under a known id: it grants no vote and its acknowledgements do not count. The leader takes the
- * lost folder out of the voters, and the new one joins like a new member. These are ordinary
- * changes of the members, so Raft's proofs hold. No node refuses a candidate or a leader because
- * of its folder.
+ * Each log gets a random id (its "folder") when it is made, and each configuration names the folder
+ * of each voter. So for Raft a member is a node id together with a folder. A node that restarts
+ * empty has another folder (it is a "stranger"): it grants no vote and its acknowledgements do not
+ * count. The leader removes the lost folder from the voters, and the new one joins like a new
+ * member. These are ordinary changes of the members, so Raft's proofs hold. No node refuses a
+ * candidate or a leader because of its folder.
  *
- * The first leader's first entry is the founding: it stores the founders, names the folders that
- * this leader has heard, and has a random id. Once that id is committed, each node writes it into
- * the label of its log, and takes nothing from nodes with another one.
+ * The first leader's first entry is the "founding": it has a random id, the founders, and the
+ * folders that this leader knows. Once it is committed, each node writes the id into the label of
+ * its log, and ignores nodes with another one.
  *
- * A configuration without names is from before the founding. With a founding in the label, it names
- * the folders that raft_folder_derive() gives. A launcher that makes all logs gives them these ids,
- * so it needs no entry. In any other cluster no folder has such an id, and so none has a vote
- * there.
+ * A configuration without folders is from before the founding. With a founding in the label, it
+ * stands for the folders that raft_folder_derive() gives. A launcher that makes all logs gives them
+ * these ids, so it needs no entry. In other clusters no folder has such an id, so none votes there.
  *
  * A cluster of an earlier version has no founding. Its leader writes one when all members send
  * stamps and have caught up.
  *
- * folders.c keeps the names, stamps.c checks packets against them, founding.c is the part of nodes
- * without a leader. With options.folder 0, or a log or serializer that cannot do this, all of it is
- * off, and the node acts as one of an earlier version.
+ * folders.c tracks the folders, stamps.c checks packets against them, and founding.c decides when
+ * to found. With options.folder 0, or a log or serializer without support, all of this is off, and
+ * the node acts as one of an earlier version.
  */
 #ifndef RAFT_NODE_FOLDERS_H
 #define RAFT_NODE_FOLDERS_H
@@ -40,7 +39,7 @@ struct raft_node_folders {
     bool is_stranger;            /* the newest configuration does not name this folder */
     bool has_entries;            /* the log has, or had */
     bool has_failed;
-    raft_time retry; /* after a full disk the label is not written before */
+    raft_time retry; /* after a full disk: when to write the label again */
     bool is_naming;  /* a configuration of this step is a founding */
 };
 
@@ -80,7 +79,7 @@ void raft_node_folders_contradicted(struct raft_native *node, raft_id leader, ra
 
 /* stamps.c */
 void raft_node_folders_stamp(struct raft_native *node, struct raft_packet *packet);
-/* Returns whether the node may take this message or state. */
+/* Returns whether the node may accept this message or state packet. */
 bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet *packet);
 /* Whether the present process of a peer is known to send stamps, or to send none. */
 bool raft_partner_stamps(const struct raft_node_partner *partner);

@@ -8,26 +8,26 @@
 
 enum {
     BATCH_MAX = 64,
-    BATCH_LARGE = RAFT_SESSIONS_LARGE_MAX / 8, /* after large results: other nodes may have some */
+    BATCH_LARGE = RAFT_SESSIONS_LARGE_MAX / 8, /* the cluster keeps few large results */
     BATCH_BYTES = 32 * 1024,                   /* unless one command is larger */
     QUEUE_BYTES = 16 * 1024 * 1024,
     PART_HEAD = 1 + 4,
-    PLACE = 15,    /* the byte of a client's name with the place in the batch */
-    PATIENCE = 10, /* election timeouts */
+    POSITION = 15,        /* this byte of the client id is the command's index in the batch */
+    LEADER_TIMEOUTS = 10, /* election timeouts */
     PAUSE_US = 20000,
     WAIT_US = 200000,
     WAIT_US_MAX = 1600000,
-    SILENCE_US = 1000000 /* then a leader is one of an older version */
+    SILENCE_US = 1000000 /* a leader that reports no features in this time is too old */
 };
 
 static void begin_batch(struct raft_native *node);
 static void close_batch(struct raft_native *node);
 static bool find_leader(struct raft_native *node);
 static void send_batch(struct raft_native *node);
-static void end_one(struct raft_native *node, struct raft_forward *forward,
-                    enum raft_reply_status status, const struct raft_reply *reply);
+static void answer_command(struct raft_native *node, struct raft_forward *forward,
+                           enum raft_reply_status status, const struct raft_reply *reply);
 static void note_refusal(struct raft_native *node, const struct raft_packet *packet, bool is_first);
-static bool take_part(struct raft_span *parts, uint8_t *place, struct raft_span *command);
+static bool take_part(struct raft_span *parts, uint8_t *position, struct raft_span *command);
 
 bool raft_node_forward(struct raft_native *node, const struct raft_caller *caller,
                        struct raft_span command)
@@ -72,7 +72,7 @@ raft_time raft_node_forward_due(const struct raft_native *node)
 
 raft_time raft_node_forward_patience(const struct raft_native *node)
 {
-    return PATIENCE * node->options.core.election_timeout;
+    return LEADER_TIMEOUTS * node->options.core.election_timeout;
 }
 
 void raft_node_forward_soon(struct raft_native *node)
@@ -113,7 +113,7 @@ void raft_node_forward_run(struct raft_native *node)
     }
 }
 
-/* Commands that may have run are answered with "unknown". The callbacks may add new ones. */
+/* Ends all commands; those that may have run get "unknown". The callbacks may add new ones. */
 void raft_node_forward_stop(struct raft_native *node, enum raft_reply_status status)
 {
     struct raft_forwards *forwards = &node->forwards;
@@ -160,8 +160,7 @@ static void begin_batch(struct raft_native *node)
     forwards->copies = RAFT_FORWARD_NONE;
 }
 
-/* Ends the batch if none of its commands can run any more. Those that have expired stay in the
- * queue. */
+/* Ends the batch when each command is answered or expired. Expired ones stay for the next batch. */
 static void close_batch(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
@@ -243,15 +242,15 @@ void raft_node_forward_reply(struct raft_native *node, const struct raft_packet 
 {
     struct raft_forwards *forwards = &node->forwards;
     const struct raft_reply *reply = &packet->reply;
-    uint32_t place = reply->client[PLACE];
-    if (memcmp(reply->client, forwards->client, PLACE) != 0 || reply->seq != forwards->seq ||
-        place >= forwards->batch) {
+    uint32_t position = reply->client[POSITION];
+    if (memcmp(reply->client, forwards->client, POSITION) != 0 || reply->seq != forwards->seq ||
+        position >= forwards->batch) {
         return;
     }
     forwards->learned = reply->index > forwards->learned ? reply->index : forwards->learned;
     struct raft_forward *forward = forwards->first;
-    bool is_first = true; /* of those without an answer */
-    for (uint32_t i = 0; i < place; i++) {
+    bool is_first = true; /* no earlier command is unanswered */
+    for (uint32_t i = 0; i < position; i++) {
         is_first = is_first && forward->is_answered;
         forward = forward->next;
     }
@@ -261,33 +260,32 @@ void raft_node_forward_reply(struct raft_native *node, const struct raft_packet 
     if (reply->status == RAFT_REPLY_OK || reply->status == RAFT_REPLY_TOO_LARGE) {
         forwards->has_large =
             forwards->has_large || reply->result.bytes > RAFT_SESSIONS_LARGE_BYTES;
-        end_one(node, forward, reply->status, reply);
+        answer_command(node, forward, reply->status, reply);
     } else if (reply->status == RAFT_REPLY_EXPIRED && packet->id == forwards->only) {
         forward->is_expired = true;
         forwards->expired++;
         close_batch(node);
     } else if (reply->status == RAFT_REPLY_EXPIRED) {
-        end_one(node, forward, RAFT_REPLY_UNKNOWN, reply);
+        answer_command(node, forward, RAFT_REPLY_UNKNOWN, reply);
     } else {
         note_refusal(node, packet, is_first);
     }
 }
 
-static void end_one(struct raft_native *node, struct raft_forward *forward,
-                    enum raft_reply_status status, const struct raft_reply *reply)
+static void answer_command(struct raft_native *node, struct raft_forward *forward,
+                           enum raft_reply_status status, const struct raft_reply *reply)
 {
     struct raft_forwards *forwards = &node->forwards;
     raft_node_done done = forward->done;
     void *context = forward->context;
     forward->is_answered = true;
     forwards->missing--;
-    forwards->copies = RAFT_FORWARD_SOME; /* The others of this copy may have run too. */
+    forwards->copies = RAFT_FORWARD_SOME; /* The rest of the batch may have run too. */
     close_batch(node);
     done(context, status, reply->index, reply->result);
 }
 
-/* The leader has not accepted this copy from here on, or has lost its office: another copy follows.
- */
+/* The leader refused this command and the later ones, or no longer leads: sends the batch again. */
 static void note_refusal(struct raft_native *node, const struct raft_packet *packet, bool is_first)
 {
     struct raft_forwards *forwards = &node->forwards;
@@ -306,9 +304,9 @@ static void note_refusal(struct raft_native *node, const struct raft_packet *pac
 
 /* -- on the leader ------------------------------------------------------------------------------*/
 
-/* The network may deliver a packet twice. The second time, the outcome may be forgotten here, and
- * the sender would take the answer for that of its only copy. A newer copy has all that has no
- * answer yet. */
+/* Whether the packet is a duplicate or outdated. A duplicate may get the answer "expired", and the
+ * sender would wrongly conclude that the command never ran. A newer packet has all open
+ * commands. */
 static bool is_old(struct raft_native *node, const struct raft_packet *packet)
 {
     if (packet->from == node->options.core.id) {
@@ -328,12 +326,12 @@ void raft_node_take_forwarded(struct raft_native *node, const struct raft_packet
     const struct raft_address nowhere = {.bytes = 0};
     struct raft_packet one = *packet;
     struct raft_span parts = packet->request.command;
-    uint8_t *place = &one.request.client[PLACE];
+    uint8_t *position = &one.request.client[POSITION];
     if (packet->request.read != RAFT_READ_NOT || packet->request.seq == 0) {
         return;
     }
     while (parts.bytes > 0) {
-        if (!take_part(&parts, place, &one.request.command)) {
+        if (!take_part(&parts, position, &one.request.command)) {
             return;
         }
     }
@@ -341,19 +339,19 @@ void raft_node_take_forwarded(struct raft_native *node, const struct raft_packet
         return;
     }
     parts = packet->request.command;
-    while (parts.bytes > 0 && take_part(&parts, place, &one.request.command) &&
+    while (parts.bytes > 0 && take_part(&parts, position, &one.request.command) &&
            raft_node_request(node, &one, &nowhere)) {
     }
 }
 
 /* Returns false if the rest is malformed. */
-static bool take_part(struct raft_span *parts, uint8_t *place, struct raft_span *command)
+static bool take_part(struct raft_span *parts, uint8_t *position, struct raft_span *command)
 {
     const uint8_t *at = parts->data;
     if (parts->bytes < PART_HEAD || at[0] >= BATCH_MAX) {
         return false;
     }
-    *place = at[0];
+    *position = at[0];
     *command = (struct raft_span){at + PART_HEAD, raft_bytes_get(at + 1, 4)};
     if (command->bytes > parts->bytes - PART_HEAD) {
         return false;

@@ -1,38 +1,37 @@
 /* SPDX-License-Identifier: MIT
  *
- * When a cluster is founded.
+ * Decides when a new cluster is founded (folders.h).
  *
  * An empty founder cannot know whether the cluster is new or its own data is lost. So it asks the
- * nodes that it knows, and listens: a leader sends heartbeats, and a node without one calls the
- * other members. It takes part in the first election only if no node has shown
- * entries meanwhile, and enough founders have said that they are empty.
+ * nodes that it knows, and waits for their packets. It takes part in the first election only if no
+ * node has shown entries meanwhile, and enough founders have reported that they are empty.
  *
- * A node with entries founds in two cases. It leads a cluster of an earlier version, and all
- * members send stamps. Or it has a backup, and each other member is empty and was told that this
- * node is the only founder.
+ * A node with entries founds a cluster in two cases. Upgrade: it leads a cluster of an earlier
+ * version, and all members send stamps. Restore: it has a backup, and all other members are empty
+ * and are configured with this node as the only founder.
  */
 #include "base/hash.h"
 #include "node/internal.h"
 
 enum {
     ASK_HEARTBEATS = 2,
-    SILENCE_US_MAX = 1000 * 1000, /* then a node calls the others, however long its timeout is */
+    SILENCE_US_MAX = 1000 * 1000, /* upper limit for find_silence() */
     LISTEN_US_MAX = 3 * SILENCE_US_MAX,
-    FOREIGN_TIMEOUTS = 8 /* so long a node of another founding is named after its last packet */
+    FOREIGN_TIMEOUTS = 8 /* election timeouts for which a node of another founding is reported */
 };
 
-/* What the founders have said, this node included. */
+/* The answers of the founders, this node included. */
 struct answers {
     uint32_t empty;
     raft_id first;   /* the empty one with the lowest id */
-    raft_id missing; /* one that has not said so; 0 = none */
+    raft_id missing; /* one that has not reported to be empty; 0 = none */
     bool has_older;
 };
 
 static raft_time find_listening(const struct raft_native *node);
 static raft_time find_silence(const struct raft_native *node);
 static void ask_all(struct raft_native *node, const struct raft_config *nodes);
-static void call_members(struct raft_native *node);
+static void ask_members(struct raft_native *node);
 static enum raft_extent find_extent(const struct raft_packet *packet);
 static struct answers count_answers(struct raft_native *node);
 static bool is_founder_asking(const struct raft_native *node);
@@ -70,10 +69,10 @@ void raft_node_founding_hear(struct raft_native *node, struct raft_node_partner 
         }
         return;
     }
-    /* A node that awaits a restore asks for entries; a founder stops at any founding. */
+    /* Any founding of the sender stops a founder. During a restore only its entries count. */
     bool is_founded = packet->stamp.is_settled && node->options.founder == 0;
     enum raft_extent extent = is_founded ? RAFT_EXTENT_COMMITTED : find_extent(packet);
-    if (extent == RAFT_EXTENT_NONE) { /* Older versions say it only with a request for votes. */
+    if (extent == RAFT_EXTENT_NONE) { /* Older versions show this only in a vote request. */
         partner->is_empty |= is_answer || (!is_state && packet->message.type == RAFT_MESSAGE_VOTE &&
                                            node->options.founding != RAFT_FOUNDING_ALL);
     } else if (packet->from != node->options.founder) {
@@ -111,7 +110,7 @@ bool raft_node_founding_is_allowed(struct raft_native *node)
                                                   : 2 * answers.empty > options->config.count;
 }
 
-/* With a founder of an older version, the cluster begins as that version does. */
+/* If a founder has an older version, the cluster starts without a founding. */
 enum raft_standing raft_node_founding_standing(struct raft_native *node)
 {
     return !raft_node_founding_is_allowed(node) ? RAFT_STANDING_ABSTAINS
@@ -119,7 +118,7 @@ enum raft_standing raft_node_founding_standing(struct raft_native *node)
                                                 : RAFT_STANDING_FOUNDS;
 }
 
-/* Where no node founds, a voter that knows no other nodes leaves a silence to its election
+/* No timer is needed for a voter that never founds and knows only members: it has its election
  * timeout. */
 raft_time raft_node_founding_due(const struct raft_native *node)
 {
@@ -140,7 +139,7 @@ void raft_node_founding_run(struct raft_native *node)
     if (is_founder_asking(node)) {
         ask_founders(node);
     } else {
-        call_members(node);
+        ask_members(node);
     }
 }
 
@@ -202,9 +201,9 @@ static void ask_all(struct raft_native *node, const struct raft_config *nodes)
     }
 }
 
-/* The leader is silent, and may be back without its data. A node that is no voter has no election
- * timeout, so it forgets that leader here. */
-static void call_members(struct raft_native *node)
+/* The leader is silent, and may have restarted without its data: asks all known nodes. A node that
+ * is no voter has no election timeout, so it forgets the leader here. */
+static void ask_members(struct raft_native *node)
 {
     struct raft_status status;
     raft_status(node->core, &status);
@@ -216,7 +215,8 @@ static void call_members(struct raft_native *node)
     }
 }
 
-/* Older versions do not tell it, but digests of applied entries. */
+/* Returns what the packet shows of the sender's log. For older versions a digest proves a
+ * commit. */
 static enum raft_extent find_extent(const struct raft_packet *packet)
 {
     const struct raft_message *message = &packet->message;
@@ -258,7 +258,7 @@ static bool is_founder_asking(const struct raft_native *node)
            (may_found || options->founder != 0);
 }
 
-/* The founder with the lowest id does not wait for its election timeout. */
+/* Asks the other founders. When founding becomes allowed, the lowest id campaigns at once. */
 static void ask_founders(struct raft_native *node)
 {
     struct raft_node_founding *founding = &node->founding;
@@ -284,8 +284,8 @@ static void ask_founders(struct raft_native *node)
     }
 }
 
-/* The new founding keeps out the nodes that have newer entries than the backup. If this node is the
- * only founder by its own description too, the restore may not be intended. */
+/* Founds the cluster anew from this node's backup, which excludes nodes with newer entries. Does
+ * nothing if this node's own file names it as the only founder: that may be a mistake. */
 static void consider_restore(struct raft_native *node)
 {
     const struct raft_named *named = &node->folders.named;
@@ -315,7 +315,7 @@ static void consider_restore(struct raft_native *node)
     }
 }
 
-/* A member that has lost its data must have it again before its folder is named. */
+/* Writes the first founding of an upgraded cluster. A member that lost data must catch up first. */
 static void consider_upgrade(struct raft_native *node)
 {
     struct raft_status status;

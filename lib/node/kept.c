@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
- * The state that an app keeps on disk (app.h). A start with it reads no snapshot into the app, and
- * applies only the entries after it.
+ * Starts a node whose app keeps its state on disk (app.h). Such an app gets no snapshot at the
+ * start, and only the entries after its state.
  *
- * The sessions are not in this state. They come from the stored snapshot, like after any start, and
- * from the entries between it and the state. The app does not run these again, but returns their
- * results once more. So the sessions are the same as on all other nodes.
+ * The sessions are not part of this state. They are rebuilt from the stored snapshot and the
+ * entries between it and the app's state. The app does not run these entries again, but returns
+ * their results once more (recall). So the sessions are the same as on all other nodes.
  *
- * An entry is applied, and a leader's snapshot is restored, after it was written to the log. So the
- * state is ahead of the log only if the disk has lost entries (raft/repair.c). Then the node passes
- * them when the leader has sent them again, and until then it has no digest and takes no snapshot.
- * The disk must not lose a snapshot: the app keeps no results from before it.
+ * Entries and snapshots are written to the log before they are applied. So the state is ahead of
+ * the log only if the disk has lost entries (raft/repair.c). Then the node has no digest and takes
+ * no snapshot until the leader has sent them again. The disk must not lose a snapshot: the app
+ * keeps no results from before it.
  */
 #include "base/assert.h"
 #include "base/hash.h"
@@ -20,7 +20,7 @@ static enum raft_error check_image(struct raft_native *node, const struct raft_s
                                    uint64_t *head_bytes);
 static enum raft_error load_head(struct raft_native *node, const struct raft_snapshot *snapshot,
                                  struct raft_event *start);
-static enum raft_error pass_entries(struct raft_native *node);
+static enum raft_error replay_entries(struct raft_native *node);
 
 enum raft_error raft_node_kept_find(struct raft_native *node, struct raft_log_state *state)
 {
@@ -33,7 +33,7 @@ enum raft_error raft_node_kept_find(struct raft_native *node, struct raft_log_st
     if (node->kept > state->last) {
         return RAFT_NOT_FOUND;
     }
-    if (node->kept > state->commit) { /* The log may learn last what is committed. */
+    if (node->kept > state->commit) { /* The stored commit index may lag. */
         state->commit = node->kept;
     }
     return RAFT_OK;
@@ -46,7 +46,7 @@ enum raft_error raft_node_kept_load(struct raft_native *node, const struct raft_
     if (state->snapshot.index > 0) {
         error = load_head(node, &state->snapshot, start);
     }
-    error = error == RAFT_OK ? pass_entries(node) : error;
+    error = error == RAFT_OK ? replay_entries(node) : error;
     node->is_ahead = node->applied < node->kept;
     return error;
 }
@@ -87,8 +87,8 @@ static enum raft_error load_head(struct raft_native *node, const struct raft_sna
     return error;
 }
 
-/* Checks the stored image in pieces, because it can be large. Gives the size of all that comes
- * before the app's part. */
+/* Verifies the checksum of the stored image, in pieces. *head_bytes gets the offset of the app's
+ * part. */
 static enum raft_error check_image(struct raft_native *node, const struct raft_snapshot *snapshot,
                                    uint64_t *head_bytes)
 {
@@ -112,8 +112,8 @@ static enum raft_error check_image(struct raft_native *node, const struct raft_s
     return is_fine ? RAFT_OK : RAFT_CORRUPT;
 }
 
-/* Passes the entries that the state contains, as far as the log has them as committed ones. */
-static enum raft_error pass_entries(struct raft_native *node)
+/* Replays the committed entries that the app's state already contains, for the sessions. */
+static enum raft_error replay_entries(struct raft_native *node)
 {
     raft_index last = node->kept < node->commit ? node->kept : node->commit;
     while (node->applied < last) {
@@ -131,8 +131,7 @@ static enum raft_error pass_entries(struct raft_native *node)
     return RAFT_OK;
 }
 
-/* Like the apply of an entry, but the app only returns the result. The sessions need it if the
- * command has a client's name and ran. */
+/* Applies an entry to the sessions only: the app returns its stored result and does not run it. */
 void raft_node_kept_pass(struct raft_native *node, const struct raft_entry *entry)
 {
     const struct raft_app *app = node->ports.app;

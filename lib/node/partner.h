@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * What the other nodes say of themselves. states.c tells and keeps it, compare.c judges it.
+ * What the other nodes report about themselves. states.c exchanges it, compare.c evaluates it.
  */
 #ifndef RAFT_NODE_PARTNER_H
 #define RAFT_NODE_PARTNER_H
@@ -13,14 +13,14 @@ struct raft_node_proof {
     raft_index last; /* 0 = it has shown nothing */
 };
 
-/* What another node has said of itself. */
+/* What another node has reported about itself. */
 struct raft_node_partner {
-    raft_id peer;      /* 0 = this place is free */
+    raft_id peer;      /* 0 = this slot is free */
     uint64_t present;  /* incarnation of its newest packet */
     uint64_t known;    /* incarnation that the features are of; 0 = none */
     uint64_t features; /* mask of raft_feature */
     raft_time heard;
-    raft_time next;                   /* when it may be told something again */
+    raft_time next;                   /* earliest time of the next state packet to it */
     uint32_t tries;                   /* packets since it has answered */
     uint64_t forwarder;               /* incarnation and id .. */
     uint64_t forwarded;               /* .. of its newest packet with commands */
@@ -46,7 +46,7 @@ struct raft_node_partner {
     bool is_sure;       /* .. from the majority */
     raft_index lost;    /* it came back without its data, up to this entry; 0 = no */
     uint64_t lost_by;   /* incarnation that was reported for it */
-    uint32_t tells;     /* it is told all this so many more times */
+    uint32_t tells;     /* remaining repetitions of the state packet */
     uint64_t reported;  /* incarnation that was reported .. */
     bool was_sure;      /* .. with this certainty */
 };
@@ -59,27 +59,27 @@ struct raft_node_verdicts {
     bool are_ignored; /* nothing follows */
 };
 
-enum { RAFT_NODE_TELLS = 3 }; /* times the same is told: packets get lost */
+enum { RAFT_NODE_TELLS = 3 }; /* repetitions of a state packet, since packets get lost */
 
 /* Digests are kept in these steps, so that nodes with little and with much to do have some of the
  * same entries. */
 enum { RAFT_NODE_STEPS = 3, RAFT_NODE_DIGESTS = 64 };
 
-/* states.c: finds what another node has said, or makes a place for it. */
+/* states.c: returns the record of another node; adds one if there is none. */
 struct raft_node_partner *raft_node_partner(struct raft_native *node, raft_id peer);
 /* Asks the others what they know of this node, and reports a loss that a former process has found.
  */
 void raft_node_state_begin(struct raft_native *node);
-/* Tells a node what this one knows, and wants an answer. */
+/* Sends a state packet to a node and requests one back. */
 void raft_node_state_ask(struct raft_native *node, raft_id peer);
 /* Notes the process that a message is from, and what the message proves. False: ignore it. */
 bool raft_node_state_hear(struct raft_native *node, const struct raft_packet *packet);
-/* Keeps the digest of the present state if it is the turn of this entry. */
+/* Stores the digest of the present state if one is due at this entry. */
 void raft_node_state_keep(struct raft_native *node);
 /* Finds the digest after this entry. Returns false if it is not known. */
 bool raft_node_state_find(const struct raft_native *node, raft_index index,
                           struct raft_digest *digest);
-/* Tells the leader, after a reply to it, what it does not know. */
+/* Sends the leader a state packet after a reply to it, if there is news. */
 void raft_node_state_offer(struct raft_native *node, raft_id leader);
 void raft_node_state_take(struct raft_native *node, const struct raft_packet *packet);
 
@@ -87,7 +87,7 @@ void raft_node_state_take(struct raft_native *node, const struct raft_packet *pa
 void raft_node_compare_begin(struct raft_native *node);
 /* Forgets the state of a former process. */
 void raft_node_compare_forget(struct raft_node_partner *partner);
-/* Compares what a node has told with the own state. */
+/* Compares a node's digests with this node's. */
 void raft_node_compare_take(struct raft_native *node, struct raft_node_partner *partner,
                             const struct raft_state *state);
 /* Judges the states that differ, as far as enough is known. */
@@ -99,7 +99,7 @@ bool raft_node_is_odd(const struct raft_native *node);
 /* A peer says that it came back without its data, which went up to this entry; 0 = it did not. */
 void raft_node_compare_lost(struct raft_native *node, struct raft_node_partner *partner,
                             raft_index last);
-/* This node is told, or finds, that its own state is the one that differs. */
+/* Records that this node's own state is the one that differs. */
 void raft_node_compare_own(struct raft_native *node, const struct raft_node_difference *odd);
 
 #endif

@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
- * Requests the image of a leader's snapshot in chunks, and puts them together.
+ * Fetches the image of a leader's snapshot in chunks, and assembles them.
  *
- * Many requests are on their way at a time; comms/flow.h finds out how many bytes serve the link
- * best. A request that is not answered within the usual time is lost, and its part is requested
- * again. After silence few chunks at a time are tried.
+ * Many requests are in flight at a time; comms/flow.h chooses how many bytes. A request without an
+ * answer in the usual time counts as lost and is repeated. After several losses in a row only a few
+ * chunks are requested at a time.
  *
- * A request has the time at which it was sent as its id, and the answer has the same one, so the
- * round trip is known even if the part was requested several times. A mark in these ids
- * distinguishes them from those of older nodes, which answer with an id of their own.
+ * The id of a request is its send time, and the answer repeats it. So the round trip is known even
+ * for a repeated request. A flag in the id distinguishes it from the ids of older versions.
  *
- * Those older nodes drop requests that come while they read a chunk for this node. So they get one
- * request at a time, for a large piece; after each lost one a smaller piece is tried.
+ * Older versions drop requests while they read a chunk for this node. So they get one request at a
+ * time, for a large piece; after each loss a smaller piece is tried.
  */
 #include "base/assert.h"
 #include "base/hash.h"
@@ -22,7 +21,7 @@ enum {
     FEW = 4,                 /* so many */
     HALVES = 5,              /* from the largest piece to the smallest */
     TIMEOUTS_MAX = 4,        /* without a chunk; then another snapshot may be better */
-    CHECK_BYTES = 512 * 1024 /* put together at once: less than a millisecond */
+    CHECK_BYTES = 512 * 1024 /* bytes copied in one turn: less than a millisecond */
 };
 
 #define SENT_MARK (UINT64_C(1) << 63)

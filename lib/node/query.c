@@ -57,7 +57,7 @@ void raft_native_probe(struct raft_node *base, raft_node_done done, void *contex
     add_read(node, &read, (struct raft_span){NULL, 0});
 }
 
-/* The core's answer to the question that is out. */
+/* Handles the core's answer to the open read request. */
 void raft_node_read_known(struct raft_native *node, const struct raft_effect *effect)
 {
     raft_id leader = effect->read.leader;
@@ -81,7 +81,7 @@ void raft_node_read_known(struct raft_native *node, const struct raft_effect *ef
     request_index(node);
 }
 
-/* As long as commands are kept for the next leader. */
+/* Reads wait for the next leader as long as commands do. */
 static bool waits_for_leader(struct raft_native *node, enum raft_refusal refusal)
 {
     raft_time *end = &node->forwards.reads_end;
@@ -104,7 +104,7 @@ void raft_node_read_again(struct raft_native *node)
 
 void raft_node_read_end(struct raft_native *node)
 {
-    if (node->reads.asked > 0) { /* There is a leader, whose answer comes. */
+    if (node->reads.asked > 0) { /* The leader will answer. */
         node->forwards.reads_end = 0;
     } else {
         request_index(node);
@@ -166,7 +166,7 @@ static void refuse_reads(struct raft_native *node, const struct raft_reply *repl
     }
 }
 
-/* Names the leader, or says that the next one comes. */
+/* Refuses the read with the leader's id, or with "no leader". */
 static void send_away(struct raft_native *node, const struct raft_waiting_read *read)
 {
     struct raft_status status;

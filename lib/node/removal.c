@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * Whether this node was removed from the cluster.
+ * Detects that this node was removed from the cluster.
  *
- * Its own log says so if the node was there when it happened. One that was away asks for votes when
- * it is back, and the others tell it (states.c). It ignores that if it hears a leader, or if it was
- * never a member: then it waits to be added.
+ * Usually its own log shows this. A node that was down at that time asks for votes when it returns,
+ * and the others reply that it was removed (states.c). It ignores such a reply if it knows a
+ * leader, or if it was never a member: then it waits to be added.
  */
 #include "node/internal.h"
 
-/* Notes from which entry on the configurations are without this node. */
+/* Records the index of the configuration that dropped this node; 0 = it is a member. */
 static void note_config(struct raft_native *node, raft_index index,
                         const struct raft_config *config)
 {

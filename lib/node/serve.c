@@ -48,7 +48,7 @@ void raft_native_image(struct raft_node *base, uint64_t token, enum raft_error e
             continue;
         }
         node->serves[i].peer = 0;
-        if (error != RAFT_OK || raft_node_is_odd(node)) { /* That was not so at the request. */
+        if (error != RAFT_OK || raft_node_is_odd(node)) { /* It may differ by now. */
             data.bytes = 0;
         }
         send_chunk(node, &serve, data);

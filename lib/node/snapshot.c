@@ -20,7 +20,7 @@ enum {
     SILENT_TIMES = 10,                /* election timeouts; then a peer is not waited for */
     START_SLICES = 16,                /* of a state are loaded before the node starts */
     IDLE_MAX = 256 * 1024 * 1024,     /* bytes that an app repeats, see is_endless() */
-    IDLE_CALL = 256                   /* a call counts like so many of them */
+    IDLE_CALL = 256                   /* the least bytes that one call counts as */
 };
 
 static raft_index find_newest(const struct raft_native *node);
@@ -59,7 +59,7 @@ enum raft_error raft_native_snapshot(struct raft_node *base, uint32_t keep, raft
 void raft_node_snapshot_consider(struct raft_native *node)
 {
     if (is_due(node)) {
-        (void)begin_take(node, choose_keep(node)); /* Else after the next entry. */
+        (void)begin_take(node, choose_keep(node)); /* The next entry retries. */
     }
 }
 
@@ -321,9 +321,9 @@ static bool collect_piece(struct raft_native *node, size_t bytes_max)
     return true;
 }
 
-/* Returns whether an app that announces another piece will never end. It may keep its place
- * elsewhere than in the cursor, and wait for a thread of its own. But if the cursor stays, and the
- * pieces are empty or equal for too long, it has not understood what it returns. */
+/* Whether the app's snapshot will never end: it announces more, but its cursor stays and its pieces
+ * are empty or equal for too long. A short stall is valid: the app may keep its position elsewhere,
+ * or wait for a thread of its own. */
 static bool is_endless(struct raft_node_take *take, uint64_t cursor, size_t begin)
 {
     const struct raft_image_buffer *buffer = &take->buffer;

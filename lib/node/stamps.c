@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Stamps packets with this node's folder and founding, and checks the stamps of others.
+ * Adds a stamp (this node's folder and founding, see folders.h) to packets, and checks the stamps
+ * of received ones.
  */
 #include "node/internal.h"
 
@@ -13,8 +14,8 @@ static void note_loss(struct raft_native *node, const struct raft_packet *packet
 static bool admit_reply(struct raft_native *node, struct raft_node_partner *partner,
                         uint64_t folder);
 
-/* Older versions cannot read a message with a stamp. An empty node sends one unless it knows
- * better, so that others can tell it from those versions. */
+/* Older versions cannot read a stamped message. An empty node stamps it unless the peer is known to
+ * be older, so that peers can distinguish it from an older version. */
 void raft_node_folders_stamp(struct raft_native *node, struct raft_packet *packet)
 {
     const struct raft_node_folders *folders = &node->folders;
@@ -95,9 +96,9 @@ bool raft_partner_is_older(const struct raft_node_partner *partner)
     return partner->stamps != partner->present;
 }
 
-/* A founding that is not committed is an entry like any other, and a later leader replaces it. But
- * Raft takes entries with equal index and term for equal, and committed ones for shared. An empty
- * node has nothing to mix, so it follows the leader of any founding. */
+/* Whether the packet is from another founding. An uncommitted founding is an ordinary entry, which
+ * a later leader may replace. But two foundings must not mix if they have the same term, or if one
+ * is committed: Raft would treat their entries as equal. An empty node follows any founding. */
 static bool is_foreign(const struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_node_folders *folders = &node->folders;
@@ -113,8 +114,8 @@ static bool is_foreign(const struct raft_native *node, const struct raft_packet 
     return term != 0 && (node->commit > 0 || term == raft_founding_term(folders->named.founding));
 }
 
-/* The founding is in the label before the first entry is in the log. So an emptied node has no vote
- * in the configurations of earlier versions, which it passes while it catches up. */
+/* Stores the founding in the label before the first entry is stored. So a node that lost its data
+ * has no vote in old configurations without folders, which it replays while it catches up. */
 static bool adopt_founding(struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_stamp *stamp = &packet->stamp;
@@ -128,7 +129,7 @@ static bool adopt_founding(struct raft_native *node, const struct raft_packet *p
     return is_settled || stamp->founding == node->folders.named.founding;
 }
 
-/* Reports a process once, and lets it know this node's stamp. */
+/* Reports a refused peer once for each of its processes, and sends it this node's stamp. */
 static void refuse(struct raft_native *node, struct raft_node_partner *partner,
                    enum raft_wait_kind kind)
 {
@@ -144,7 +145,7 @@ static bool admit_request(struct raft_native *node, const struct raft_packet *pa
 {
     const struct raft_node_folders *folders = &node->folders;
     bool is_vote = packet->message.type == RAFT_MESSAGE_VOTE;
-    if (packet->stamp.founding == 0) { /* The sender takes any folder for the voter. */
+    if (packet->stamp.founding == 0) { /* The sender does not check folders. */
         return folders->label.founding == 0 &&
                (!is_vote || folders->has_entries || raft_node_founding_is_allowed(node) ||
                 raft_node_founding_awaits(node) == packet->from);
@@ -175,8 +176,8 @@ static void note_loss(struct raft_native *node, const struct raft_packet *packet
     NOTIFY(node, differs, &node->emptied);
 }
 
-/* The core counts the replies of one folder of each member: the named one, if it is a voter. It
- * counts none of another term. */
+/* Lets the core count the replies of only one folder of each member: for a voter, the one in the
+ * configuration. Replies of other terms do not come here. */
 static bool admit_reply(struct raft_native *node, struct raft_node_partner *partner,
                         uint64_t folder)
 {

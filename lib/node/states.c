@@ -1,23 +1,22 @@
 /* SPDX-License-Identifier: MIT
  *
- * Packets in which nodes describe themselves: their features, and digests of their state.
+ * State packets, in which a node reports its features and the digests of its state (compare.c).
  *
- * A follower sends one right after a reply to the leader, so that no node wakes up for it: when the
- * leader's process has not got one yet, or when new entries were applied, and at most once in
- * HEARTBEATS heartbeats. The leader answers if the follower does not know it either. A node of an
- * older version drops these packets; without an answer they become rarer. compare.c compares the
- * digests.
+ * A follower sends one right after a reply to the leader, which saves a wake-up. It does so if the
+ * leader's process has not got one yet or new entries were applied, at most once in HEARTBEATS
+ * heartbeats. The leader answers if the follower has none of it. Older versions drop these packets,
+ * so the interval grows while there is no answer.
  *
- * The rest is for clusters whose configurations name no folders (folders.c), because a member has
- * an older version. There a node with an empty log asks the others which entries it had. Until it
- * has these again, it does not vote for a node without them. But it does not know its former votes,
- * so the loss is reported, also after a restart, until the folders are named.
+ * The rest is for clusters with a member of an older version, which record no folders (folders.h).
+ * There a node with an empty log asks the others which entries it had. Until it has these again, it
+ * does not vote for a node without them. Its former votes stay unknown, so the loss is reported,
+ * also after a restart, until the cluster records folders.
  */
 #include "node/internal.h"
 
 enum {
     HEARTBEATS = 4, /* between two packets */
-    TRIES_MAX = 10  /* each one without an answer doubles the time to the next one */
+    TRIES_MAX = 10  /* each unanswered packet doubles the interval */
 };
 
 /* Entries between two digests, from few to many. Each is a multiple of the one before. */
@@ -30,13 +29,13 @@ static raft_index find_former(const struct raft_native *node,
                               const struct raft_node_partner *partner);
 static bool must_ignore(struct raft_native *node, const struct raft_message *message);
 static bool is_in_doubt(struct raft_native *node);
-static uint32_t ask(struct raft_native *node);
+static uint32_t ask_members(struct raft_native *node);
 static bool is_known(const struct raft_node_partner *partner);
 static bool find_present(const struct raft_native *node, struct raft_digest *digest);
 static void tell(struct raft_native *node, const struct raft_node_partner *partner);
 static void send_state(struct raft_native *node, const struct raft_node_partner *partner,
                        bool asks);
-static void tell_later(struct raft_native *node, struct raft_node_partner *partner);
+static void delay_next(struct raft_native *node, struct raft_node_partner *partner);
 
 uint64_t raft_native_features(const struct raft_node *base, raft_id peer)
 {
@@ -52,7 +51,7 @@ uint64_t raft_native_features(const struct raft_node *base, raft_id peer)
 
 void raft_node_state_begin(struct raft_native *node)
 {
-    (void)ask(node);
+    (void)ask_members(node);
     if (node->began_empty) {
         node->emptied = (struct raft_node_difference){.node = 0};
     } else if (node->emptied.node != 0) {
@@ -91,17 +90,17 @@ bool raft_node_state_hear(struct raft_native *node, const struct raft_packet *pa
     return !must_ignore(node, &packet->message);
 }
 
-/* A node that was away when it was removed asks for votes. */
+/* A node that was removed while it was down asks for votes: tells it of its removal. */
 static void tell_removed(struct raft_native *node, struct raft_node_partner *partner)
 {
     if (raft_node_removal_find(node, partner->peer) != 0) {
-        tell_later(node, partner);
+        delay_next(node, partner);
         tell(node, partner);
     }
 }
 
-/* An acknowledgement leaves when the entry is on disk. A leader may be slower with its own entries,
- * but its vote for itself is there. */
+/* Records the last entry that the peer's process has proved to have. A follower acknowledges only
+ * what is on disk. A leader's disk may lag, so its commit index is used. */
 static void note_proof(struct raft_node_partner *partner, const struct raft_packet *packet)
 {
     const struct raft_message *message = &packet->message;
@@ -143,7 +142,7 @@ static bool must_ignore(struct raft_native *node, const struct raft_message *mes
     return lacks ? !is_vote || message->vote.last_index < lost : is_in_doubt(node);
 }
 
-/* Whether the node may have had a log, and another member can still tell. */
+/* Whether this empty node may have lost a log, and still waits for the members' answers. */
 static bool is_in_doubt(struct raft_native *node)
 {
     if (!node->began_empty || node->options.fresh || raft_node_founding_is_allowed(node) ||
@@ -153,11 +152,11 @@ static bool is_in_doubt(struct raft_native *node)
     if (node->doubted == 0) {
         node->doubted = node->now + HEARTBEATS * node->options.core.heartbeat_interval;
     }
-    return node->now < node->doubted && ask(node) > 0;
+    return node->now < node->doubted && ask_members(node) > 0;
 }
 
-/* Asks the members that have not told what they know of this node. Returns their number. */
-static uint32_t ask(struct raft_native *node)
+/* Asks the members that have not yet reported what they know of this node. Returns their number. */
+static uint32_t ask_members(struct raft_native *node)
 {
     struct raft_status status;
     uint32_t count = 0;
@@ -210,17 +209,17 @@ void raft_node_state_offer(struct raft_native *node, raft_id leader)
         node->told = node->applied;
         node->tells = RAFT_NODE_TELLS;
     }
-    bool asks = raft_node_is_odd(node); /* This leader may not know that it waits for a verdict. */
+    bool asks = raft_node_is_odd(node); /* A new leader may not know that it must compare. */
     if (node->now < partner->next || (is_known(partner) && node->tells == 0 && !asks)) {
         return;
     }
-    tell_later(node, partner);
+    delay_next(node, partner);
     node->tells -= node->tells > 0 ? 1 : 0;
     send_state(node, partner, asks);
 }
 
-/* Takes what another node has said of this process. */
-static void take_own(struct raft_native *node, raft_id from, const struct raft_state *state)
+/* Handles what another node reports about this node. */
+static void take_report(struct raft_native *node, raft_id from, const struct raft_state *state)
 {
     const raft_id self = node->options.core.id;
     if (state->former > node->emptied.lost && node->began_empty &&
@@ -238,7 +237,7 @@ static void take_own(struct raft_native *node, raft_id from, const struct raft_s
         raft_node_compare_own(node, &odd);
     } else if (state->equal > node->odd.differs ||
                (state->equal == node->odd.differs && node->verdicts.is_recalled)) {
-        node->odd.node = 0; /* A new process may have got another state from the same entries. */
+        node->odd.node = 0; /* After a restart the same entries may give the right state. */
     }
 }
 
@@ -259,13 +258,13 @@ void raft_node_state_take(struct raft_native *node, const struct raft_packet *pa
     partner->features = state->features;
     partner->heard = node->now;
     partner->tries = 0;
-    /* A new process learns what its former one had, even if it was the first to send a packet. */
+    /* A restarted peer must learn which entries it had, even if it has not asked. */
     if (is_new || state->asks || state->known != node->options.incarnation) {
         tell(node, partner);
     }
     if (state->known == node->options.incarnation) {
         partner->has_told = true;
-        take_own(node, packet->from, state);
+        take_report(node, packet->from, state);
     }
     if (state->removed != 0) {
         raft_node_removal_judge(node, state->removed);
@@ -286,7 +285,7 @@ struct raft_node_partner *raft_node_partner(struct raft_native *node, raft_id pe
             oldest = &node->partners[i];
         }
     }
-    /* Free, or of a removed node. */
+    /* Reuses a free slot, else the least recently heard one, which is that of a removed node. */
     *oldest = (struct raft_node_partner){.peer = peer, .heard = node->now};
     return oldest;
 }
@@ -308,8 +307,8 @@ static bool find_present(const struct raft_native *node, struct raft_digest *dig
     return true;
 }
 
-/* Chooses when the node may be told something again. */
-static void tell_later(struct raft_native *node, struct raft_node_partner *partner)
+/* Sets the earliest time of the next state packet to this peer. */
+static void delay_next(struct raft_native *node, struct raft_node_partner *partner)
 {
     raft_time wait = HEARTBEATS * node->options.core.heartbeat_interval;
     partner->next = node->now + (wait << partner->tries);
