@@ -67,14 +67,14 @@ foreach(story ${stories})
     raft_test(story/${name} story run_stories ${story})
 endforeach()
 
-# The sentences of recordings: of each story, and of random runs.
+# The recording of each story and of random runs must agree with the state. A few also have their wording in a file.
 file(GLOB recordings CONFIGURE_DEPENDS recordings/*.c)
 add_executable(run_recordings ${recordings})
 target_link_libraries(run_recordings PRIVATE raft_all)
-file(GLOB recorded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/recordings recordings/*.txt)
-foreach(text ${recorded})
-    string(REPLACE .txt "" name ${text})
-    raft_test(recording/${name} story run_recordings stories ${CMAKE_CURRENT_SOURCE_DIR}/stories/${name}.story)
+foreach(story ${stories})
+    get_filename_component(name ${story} NAME_WE)
+    file(GLOB wording recordings/${name}.txt)
+    raft_test(recording/${name} story run_recordings story ${story} ${wording})
 endforeach()
 raft_test(recording/seeds story run_recordings seeds 1 6)
 

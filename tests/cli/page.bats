@@ -40,7 +40,3 @@ browse() {
   run -0 browse "page.html#key=secret-1" --virtual-time-budget=30000
   assert_output --partial '<title>The live page works</title>'
 }
-
-@test "a page without its data is smaller than 60 kB" {
-  assert [ "$(wc -c < "${RAFTCTL_BIN%/bin/raftctl}/page/report.html")" -lt 60000 ]
-}

@@ -2,9 +2,9 @@
  *
  * Records simulated runs, and checks what the recording says.
  *
- *   run_recordings stories FILE.story..        compares the sentences with FILE.txt beside this
- * file; with UPDATE=1 it writes them run_recordings seeds FIRST COUNT           random runs: only
- * the state is compared
+ *   run_recordings seeds FIRST COUNT   random runs
+ *   run_recordings story FILE [TEXT]   a story; its sentences must equal the file TEXT, which
+ *                                      UPDATE=1 writes
  *
  * After each step the recording must know the true role, term, vote, log and commit index of each
  * node. Then each sentence is compared with the state that the recording shows beside it.
@@ -168,28 +168,18 @@ static char *read_file(const char *path)
     return text;
 }
 
-static void find_expected(const char *story, char *path, size_t bytes)
-{
-    const char *name = strrchr(story, '/') != NULL ? strrchr(story, '/') + 1 : story;
-    const char *here = strrchr(__FILE__, '/');
-    (void)snprintf(path, bytes, "%.*s/%.*s.txt", (int)(here - __FILE__), __FILE__,
-                   (int)strcspn(name, "."), name);
-}
-
-static bool run_story(const char *path)
+static bool run_story(const char *path, const char *expected_path)
 {
     char message[512];
-    char expected_path[1024];
     char *story = read_file(path);
     char *text = calloc(1, TEXT_BYTES);
     struct raft_player *player = raft_player_open(story, message, sizeof message);
-    find_expected(path, expected_path, sizeof expected_path);
     bool is_right = player != NULL && record(player, STEPS, text);
     raft_player_close(&player);
-    if (getenv("UPDATE") != NULL) {
+    if (expected_path != NULL && getenv("UPDATE") != NULL) {
         FILE *file = fopen(expected_path, "we");
         is_right = file != NULL && fputs(text, file) >= 0 && fclose(file) == 0 && is_right;
-    } else {
+    } else if (expected_path != NULL) {
         char *expected = read_file(expected_path);
         if (strcmp(text, expected) != 0) {
             fprintf(stderr, "%s has other sentences (UPDATE=1 writes them):\n%s", expected_path,
@@ -235,8 +225,5 @@ int main(int argc, char **argv)
         }
         return is_right ? 0 : 1;
     }
-    for (int i = 2; i < argc; i++) {
-        is_right &= run_story(argv[i]);
-    }
-    return is_right ? 0 : 1;
+    return is_right && run_story(argv[2], argv[3]) ? 0 : 1;
 }
