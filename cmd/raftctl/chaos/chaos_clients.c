@@ -16,8 +16,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/random.h"
-#include "data/ask.h"
-#include "history/history.h"
+#include "data/history.h"
 
 enum {
     CLIENTS = 3,
@@ -26,15 +25,14 @@ enum {
     ANSWER_MS = 2000,
     PAUSE_MS = 30,
     JUDGE_MS = 1000,
-    STATES_MAX = 200000,
-    NAME_BYTES = 48,
-    FIRST_KEY = 1000000
+    NAME_BYTES = 24,
+    FIRST_KEY_MAX = 1000000000
 };
 
 /* The answers for the keys of one epoch. */
 struct epoch {
     uint64_t number;
-    struct raft_history *history;
+    struct history keys[KEYS];
 };
 
 struct worker {
@@ -42,7 +40,7 @@ struct worker {
     pthread_t thread;
     struct raft_client *client;
     struct raft_random random;
-    raft_id via;          /* the node that gets the present command first; 0 = the last leader */
+    char name[NAME_BYTES];
     uint64_t known[KEYS]; /* the value that it saw last */
 };
 
@@ -51,159 +49,102 @@ struct chaos_clients {
     struct raft_target nodes;
     uint32_t count; /* of threads */
     atomic_bool is_over;
+    atomic_uint_fast64_t value; /* the last one that was written; each is new */
+    uint64_t first_key;         /* random, so that the keys of an earlier run are not used again */
     uint64_t begin_ms;
     uint64_t judged_ms;
-    pthread_mutex_t lock; /* guards the rest */
-    uint64_t moment;
-    uint64_t value;         /* the last one that was written; each is new */
+    pthread_mutex_t lock;   /* guards the rest */
     struct epoch epochs[2]; /* the present one and the former */
 };
 
-/* One command, as the history and as the cluster get it. */
-struct task {
-    struct raft_history *history;
-    uint32_t number;
-    struct raft_history_operation operation;
-    char key[NAME_BYTES];
-};
-
-/* -- the record -------------------------------------------------------------------------------- */
-
-/* Returns the place of the present epoch; the one before the former is forgotten. */
-static struct epoch *find_epoch(struct chaos_clients *clients)
-{
-    uint64_t number = (raft_clock_ms() - clients->begin_ms) / EPOCH_MS + 1;
-    struct epoch *epoch = &clients->epochs[number % 2];
-    if (epoch->number != number) {
-        raft_history_destroy(&epoch->history);
-        *epoch = (struct epoch){.number = number,
-                                .history = raft_history_create(&raft_history_register)};
-    }
-    return epoch;
-}
-
 /* The keys are numbers, because some programs know no others. */
-static uint64_t number_key(const struct epoch *epoch, uint64_t object)
+static uint64_t number_key(const struct chaos_clients *clients, uint64_t epoch, uint64_t key)
 {
-    return FIRST_KEY + epoch->number * 10 + object;
+    return clients->first_key + epoch * KEYS + key;
 }
 
-/* Draws a command and notes that it begins. */
-static void begin(struct worker *worker, struct task *task)
+/* Adds a line to the history of a key, unless its epoch is forgotten, and frees the line. */
+static void record(struct chaos_clients *clients, uint64_t number, uint64_t key,
+                   struct raft_json *line)
 {
-    struct chaos_clients *clients = worker->clients;
-    uint64_t key = raft_random_below(&worker->random, KEYS);
-    uint64_t dice = raft_random_below(&worker->random, 10);
-    /* One that does not lead may answer all the same. */
-    uint64_t place = raft_random_below(&worker->random, 2 * clients->nodes.count);
-    worker->via = place < clients->nodes.count ? clients->nodes.ids[place] : 0;
+    struct epoch *epoch = &clients->epochs[number % 2];
     pthread_mutex_lock(&clients->lock);
-    struct epoch *epoch = find_epoch(clients);
-    task->history = epoch->history;
-    task->operation =
-        (struct raft_history_operation){.call = ++clients->moment,
-                                        .done = RAFT_HISTORY_NEVER,
-                                        .client = (uint64_t)(worker - clients->workers) + 1,
-                                        .object = key + 1,
-                                        .action = dice < 4   ? RAFT_HISTORY_PUT
-                                                  : dice < 8 ? RAFT_HISTORY_GET
-                                                             : RAFT_HISTORY_CAS};
-    if (task->operation.action != RAFT_HISTORY_GET) {
-        task->operation.argument = ++clients->value;
-        task->operation.expected = worker->known[key];
-    }
-    if (task->operation.action == RAFT_HISTORY_CAS && task->operation.expected == 0) {
-        task->operation.action = RAFT_HISTORY_PUT;
-    }
-    (void)snprintf(task->key, sizeof task->key, "%" PRIu64, number_key(epoch, key + 1));
-    task->number = raft_history_add(task->history, &task->operation);
-    pthread_mutex_unlock(&clients->lock);
-}
-
-/* Reads the status and the value of an answer. */
-static void read_answer(const struct raft_client_answer *answer, struct task *task)
-{
-    const char *bytes = answer->result.data;
-    char digits[24] = "";
-    struct raft_history_operation *operation = &task->operation;
-    uint8_t status = answer->result.bytes > 0 ? (uint8_t)bytes[0] : RAFT_KV_BAD;
-    operation->status = status == RAFT_KV_NOT_FOUND  ? RAFT_HISTORY_ABSENT
-                        : status == RAFT_KV_MISMATCH ? RAFT_HISTORY_MISMATCH
-                                                     : RAFT_HISTORY_OK;
-    if (operation->action == RAFT_HISTORY_GET && status == RAFT_KV_OK &&
-        answer->result.bytes - 1 < sizeof digits) {
-        memcpy(digits, bytes + 1, answer->result.bytes - 1);
-        operation->result = strtoull(digits, NULL, 10);
-    }
-}
-
-/* Notes the outcome. A command that has certainly not run is an unanswered get from then on, which
- * means nothing; so is a cas that failed, because its answer does not tell the value. */
-static void end(struct worker *worker, struct task *task, const struct raft_client_answer *answer)
-{
-    struct chaos_clients *clients = worker->clients;
-    struct raft_history_operation *operation = &task->operation;
-    bool is_done = answer->outcome == RAFT_CLIENT_OK;
-    if (is_done) {
-        read_answer(answer, task);
-    }
-    bool is_mute =
-        (!is_done && answer->outcome != RAFT_CLIENT_UNKNOWN) ||
-        (is_done && operation->status != RAFT_HISTORY_OK && operation->action != RAFT_HISTORY_GET);
-    if (is_mute) {
-        operation->action = RAFT_HISTORY_GET;
-        is_done = false;
-    }
-    pthread_mutex_lock(&clients->lock);
-    operation->done = is_done ? ++clients->moment : RAFT_HISTORY_NEVER;
-    for (int i = 0; i < 2; i++) {
-        if (clients->epochs[i].history == task->history) {
-            *raft_history_at(task->history, task->number) = *operation;
+    if (epoch->number < number) {
+        epoch->number = number;
+        for (int i = 0; i < KEYS; i++) {
+            history_clear(&epoch->keys[i]);
         }
     }
+    if (epoch->number == number) {
+        epoch->keys[key].is_complete = true;
+        const char *wrong = history_add(&epoch->keys[key], line);
+        ASSERT(wrong == NULL);
+    }
     pthread_mutex_unlock(&clients->lock);
-    if (is_done && operation->status == RAFT_HISTORY_OK) {
-        worker->known[operation->object - 1] =
-            operation->action == RAFT_HISTORY_GET ? operation->result : operation->argument;
+    raft_json_free(&line);
+}
+
+/* Sends a command to the last leader or to any node: one that does not lead may answer too. */
+static void send_command(struct worker *worker, enum raft_kv_op op, struct raft_span command,
+                         struct raft_client_answer *answer)
+{
+    const struct raft_target *nodes = &worker->clients->nodes;
+    uint64_t place = raft_random_below(&worker->random, 2 * nodes->count);
+    raft_id via = place < nodes->count ? nodes->ids[place] : 0;
+    if (op == RAFT_KV_GET) {
+        const struct raft_client_target target = {.hint = via, .timeout_ms = ANSWER_MS};
+        raft_client_read(worker->client, command, RAFT_READ_INDEX, &target, answer);
+    } else {
+        raft_client_call(worker->client, command, via, 0, ANSWER_MS, answer);
     }
 }
 
-/* -- the clients ------------------------------------------------------------------------------- */
-
-static void run_task(struct worker *worker, struct task *task)
+static void run_command(struct worker *worker)
 {
+    struct chaos_clients *clients = worker->clients;
+    uint64_t epoch = (raft_clock_ms() - clients->begin_ms) / EPOCH_MS;
+    uint64_t key = raft_random_below(&worker->random, KEYS);
+    uint64_t dice = raft_random_below(&worker->random, 10);
+    uint64_t value = atomic_fetch_add(&clients->value, 1) + 1;
+    char words[3][NAME_BYTES];
+    snprintf(words[0], NAME_BYTES, "%" PRIu64, number_key(clients, epoch, key));
+    snprintf(words[1], NAME_BYTES, "%" PRIu64, value);
+    snprintf(words[2], NAME_BYTES, "%" PRIu64, worker->known[key]);
+    struct raft_kv_command kv = {.op = RAFT_KV_GET, .key = ask_span(words[0])};
+    if (dice < 6) {
+        kv.op = dice < 2 && worker->known[key] != 0 ? RAFT_KV_CAS : RAFT_KV_PUT;
+        kv.value = ask_span(words[1]);
+        kv.expected = ask_span(kv.op == RAFT_KV_CAS ? words[2] : "");
+    }
     uint8_t bytes[256];
-    char expected[24];
-    char value[24];
     struct raft_client_answer answer;
-    const struct raft_history_operation *operation = &task->operation;
-    (void)snprintf(expected, sizeof expected, "%" PRIu64, operation->expected);
-    (void)snprintf(value, sizeof value, "%" PRIu64, operation->argument);
-    struct raft_kv_command command = {.op = RAFT_KV_GET, .key = {task->key, strlen(task->key)}};
-    if (operation->action != RAFT_HISTORY_GET) {
-        command.op = operation->action == RAFT_HISTORY_CAS ? RAFT_KV_CAS : RAFT_KV_PUT;
-        command.value = (struct raft_span){value, strlen(value)};
+    const struct raft_span command = {bytes, raft_kv_encode(&kv, bytes, sizeof bytes)};
+    record(clients, epoch, key, history_call(worker->name, "", command));
+    send_command(worker, kv.op, command, &answer);
+    char result[NAME_BYTES] = "";
+    if (answer.outcome == RAFT_CLIENT_OK && answer.result.bytes > 0) {
+        memcpy(result, answer.result.data,
+               answer.result.bytes < NAME_BYTES ? answer.result.bytes : NAME_BYTES - 1);
+        if (result[0] == RAFT_KV_OK && kv.op == RAFT_KV_GET) { /* A program may return 7.0 for 7. */
+            value = strtoull(result + 1, NULL, 10);
+            int length = snprintf(result + 1, NAME_BYTES - 1, "%" PRIu64, value);
+            answer.result = (struct raft_span){result, (size_t)length + 1};
+        }
+        if (result[0] == RAFT_KV_OK) {
+            worker->known[key] = value;
+        } else if (kv.op !=
+                   RAFT_KV_GET) { /* It did nothing, and does not return the present value. */
+            answer.outcome = RAFT_CLIENT_REFUSED;
+        }
     }
-    if (command.op == RAFT_KV_CAS) {
-        command.expected = (struct raft_span){expected, strlen(expected)};
-    }
-    const struct raft_span text = {bytes, raft_kv_encode(&command, bytes, sizeof bytes)};
-    if (command.op == RAFT_KV_GET) {
-        const struct raft_client_target target = {.hint = worker->via, .timeout_ms = ANSWER_MS};
-        raft_client_read(worker->client, text, RAFT_READ_INDEX, &target, &answer);
-    } else {
-        raft_client_call(worker->client, text, worker->via, 0, ANSWER_MS, &answer);
-    }
-    end(worker, task, &answer);
+    record(clients, epoch, key, history_answer(worker->name, command, &answer));
 }
 
 static void *run_worker(void *context)
 {
     struct worker *worker = context;
     while (!atomic_load(&worker->clients->is_over)) {
-        struct task task;
-        begin(worker, &task);
-        run_task(worker, &task);
+        run_command(worker);
         (void)poll(NULL, 0, PAUSE_MS); /* Sets the rate; a signal may shorten it. */
     }
     return NULL;
@@ -215,6 +156,7 @@ int chaos_clients_start(struct call *call, struct chaos_clients **clients)
     ASSERT(made != NULL);
     *clients = made;
     made->begin_ms = raft_clock_ms();
+    made->first_key = raft_random_system() % FIRST_KEY_MAX;
     made->nodes.count = call->view->nodes_count;
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         made->nodes.ids[i] = call->view->nodes[i].id;
@@ -225,6 +167,7 @@ int chaos_clients_start(struct call *call, struct chaos_clients **clients)
         struct worker *worker = &made->workers[i];
         struct client_id id;
         worker->clients = made;
+        snprintf(worker->name, sizeof worker->name, "client %u", i + 1);
         raft_random_seed(&worker->random, raft_random_system());
         client_id_make(&id);
         int code = ask_open_client(call, &id, &worker->client);
@@ -252,41 +195,13 @@ void chaos_clients_stop(struct chaos_clients **clients)
     for (uint32_t i = 0; i < CLIENTS; i++) {
         raft_client_close(&ended->workers[i].client);
     }
-    raft_history_destroy(&ended->epochs[0].history);
-    raft_history_destroy(&ended->epochs[1].history);
+    for (int i = 0; i < KEYS; i++) {
+        history_clear(&ended->epochs[0].keys[i]);
+        history_clear(&ended->epochs[1].keys[i]);
+    }
     pthread_mutex_destroy(&ended->lock);
     free(ended);
     *clients = NULL;
-}
-
-/* -- judging ----------------------------------------------------------------------------------- */
-
-/* raft_history_text() writes hexadecimal numbers. Makes 0x499 of 499. */
-static uint64_t keep_digits(uint64_t value)
-{
-    uint64_t digits = 0;
-    for (int shift = 0; value > 0 && shift < 64; shift += 4, value /= 10) {
-        digits |= value % 10 << shift;
-    }
-    return digits;
-}
-
-/* Writes the answers that contradict each other: "1000031: client 1: put 7 .., client 2: ..". */
-static void describe(const struct epoch *epoch, const struct raft_history_report *report,
-                     char *text, size_t bytes)
-{
-    text[0] = 0;
-    append(text, bytes, "wrong answers for key %" PRIu64 ":", number_key(epoch, report->object));
-    for (uint32_t i = 0; i < report->conflict_count && i < RAFT_HISTORY_CONFLICT_MAX; i++) {
-        char line[96];
-        struct raft_history_operation operation =
-            *raft_history_at(epoch->history, report->conflict[i]);
-        operation.argument = keep_digits(operation.argument);
-        operation.expected = keep_digits(operation.expected);
-        operation.result = keep_digits(operation.result);
-        raft_history_text(&operation, line, sizeof line);
-        append(text, bytes, "%s %s", i > 0 ? ";" : "", line);
-    }
 }
 
 bool chaos_clients_judge(struct chaos_clients *clients, char *text, size_t bytes)
@@ -298,15 +213,11 @@ bool chaos_clients_judge(struct chaos_clients *clients, char *text, size_t bytes
     }
     clients->judged_ms = now;
     pthread_mutex_lock(&clients->lock);
-    for (int i = 0; i < 2 && is_fine; i++) {
-        struct raft_history_report report = {.verdict = RAFT_HISTORY_LINEARIZABLE};
-        if (clients->epochs[i].history != NULL) {
-            raft_history_check(clients->epochs[i].history, STATES_MAX, &report);
-        }
-        if (report.verdict == RAFT_HISTORY_ILLEGAL) {
-            describe(&clients->epochs[i], &report, text, bytes);
-            is_fine = false;
-        }
+    for (uint32_t i = 0; i < 2 * KEYS && is_fine; i++) {
+        const struct epoch *epoch = &clients->epochs[i / KEYS];
+        snprintf(text, bytes, "wrong answers for key %" PRIu64 ":",
+                 number_key(clients, epoch->number, i % KEYS));
+        is_fine = history_is_possible(&epoch->keys[i % KEYS], text, bytes);
     }
     pthread_mutex_unlock(&clients->lock);
     return is_fine;

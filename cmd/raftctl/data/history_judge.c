@@ -20,10 +20,10 @@
 #include "history/history.h"
 #include "print.h"
 
-enum { LINE_TEXT = 160 };
+enum { LINE_TEXT = 160, STATES_IN_MEMORY = 200000 }; /* clients wait during such a search */
 
 /* A line of the file, as far as messages need it. */
-struct operation {
+struct history_operation {
     uint64_t name; /* hash of the call's name */
     uint64_t answered;
     char text[LINE_TEXT]; /* "put colour green -> ok" */
@@ -31,38 +31,50 @@ struct operation {
     struct raft_history_operation facts;
 };
 
-struct record {
-    const char *path;
-    uint64_t line;
-    uint32_t count;
-    size_t capacity;
-    struct operation *operations;
-};
-
 /* All operations on one key, topic or account, in the order of their calls. */
 struct part {
-    const struct operation *const *operations;
+    const struct history_operation *const *operations;
     uint32_t count;
+    bool is_complete;
     uint32_t foreign; /* values, or messages, that no recorded client wrote */
 };
 
-static bool read_file(const struct call *call, struct record *record, FILE *file, int *code);
-static int judge_all(const struct call *call, const struct record *record);
+/* What was judged, by verdict. */
+struct totals {
+    uint32_t operations;
+    uint32_t unknown;
+    uint32_t objects[RAFT_HISTORY_UNDECIDED + 1];
+    uint32_t accounts;          /* of the objects */
+    struct raft_json *conflict; /* texts */
+};
+
+static int read_file(const struct call *call, const char *path, struct history *record);
+static struct totals judge_objects(const struct history *record);
+static int conclude(const struct call *call, struct totals totals);
 
 int history_judge(const struct call *call, const char *path)
 {
-    struct record record = {.path = path};
-    FILE *file = fopen(path, "re");
-    int code = EXIT_DONE;
-    if (file == NULL) {
-        return complain(call, exit_of_errno(errno), "cannot read %s: %s", path, strerror(errno));
-    }
-    if (read_file(call, &record, file, &code)) {
-        code = judge_all(call, &record);
-    }
-    (void)fclose(file); /* It was only read. */
-    free(record.operations);
+    struct history record = {0};
+    int code = read_file(call, path, &record);
+    code = code == EXIT_DONE ? conclude(call, judge_objects(&record)) : code;
+    history_clear(&record);
     return code;
+}
+
+bool history_is_possible(const struct history *history, char *text, size_t bytes)
+{
+    struct totals totals = judge_objects(history);
+    for (size_t i = 0; i < raft_json_count(totals.conflict); i++) {
+        append(text, bytes, "%s %s", i > 0 ? ";" : "", raft_json_string_at(totals.conflict, i));
+    }
+    raft_json_free(&totals.conflict);
+    return totals.objects[RAFT_HISTORY_ILLEGAL] == 0;
+}
+
+void history_clear(struct history *history)
+{
+    free(history->operations);
+    *history = (struct history){.is_complete = history->is_complete};
 }
 
 /* -- reading ------------------------------------------------------------------------------------*/
@@ -89,7 +101,8 @@ static uint64_t hash_text(const char *text)
 }
 
 /* Adds " green" to the text of an operation. */
-static void describe(struct operation *operation, const struct raft_json *json, const char *field)
+static void describe(struct history_operation *operation, const struct raft_json *json,
+                     const char *field)
 {
     const char *text = raft_json_string(json, field, NULL);
     if (text != NULL) {
@@ -117,7 +130,7 @@ static bool is_of_bank(enum raft_history_action action)
 }
 
 /* Reads a number of the bank and adds it to the text. Returns false if the number is missing. */
-static bool read_number(struct operation *operation, const struct raft_json *json,
+static bool read_number(struct history_operation *operation, const struct raft_json *json,
                         const char *field, uint64_t *number)
 {
     if (raft_json_kind(raft_json_get(json, field)) != RAFT_JSON_INTEGER) {
@@ -130,10 +143,10 @@ static bool read_number(struct operation *operation, const struct raft_json *jso
 }
 
 /* Returns NULL or what is wrong. */
-static const char *take_call(struct record *record, const struct raft_json *json, const char *name)
+static const char *take_call(struct history *record, const struct raft_json *json, const char *name)
 {
     const char *verb = raft_json_string(json, "verb", "");
-    struct operation operation = {.name = hash_text(name)};
+    struct history_operation operation = {.name = hash_text(name)};
     struct raft_history_operation *facts = &operation.facts;
     uint64_t key = read_bytes(json, "key");
     if (!find_action(verb, &facts->action)) {
@@ -152,8 +165,12 @@ static const char *take_call(struct record *record, const struct raft_json *json
     if (needs_value && facts->argument == 0) {
         return "this verb needs a value";
     }
-    append(operation.text, sizeof operation.text, "%s", verb);
-    describe(&operation, json, "key");
+    if (record->is_complete) {
+        append(operation.text, sizeof operation.text, "%s: %s", name, verb);
+    } else {
+        append(operation.text, sizeof operation.text, "%s", verb);
+        describe(&operation, json, "key");
+    }
     describe(&operation, json, "expected");
     describe(&operation, json, "value");
     if (is_of_bank(facts->action) && facts->action != RAFT_HISTORY_QUERY &&
@@ -171,12 +188,12 @@ static bool has_result(enum raft_history_action action)
     return action == RAFT_HISTORY_GET || action == RAFT_HISTORY_POP || action == RAFT_HISTORY_CAS;
 }
 
-static const char *take_answer(struct record *record, const struct raft_json *json,
+static const char *take_answer(struct history *record, const struct raft_json *json,
                                const char *name)
 {
     const char *status = raft_json_string(json, "status", "");
     uint64_t hash = hash_text(name);
-    struct operation *operation = NULL;
+    struct history_operation *operation = NULL;
     for (uint32_t i = record->count; i-- > 0 && operation == NULL;) {
         operation = record->operations[i].name == hash ? &record->operations[i] : NULL;
     }
@@ -208,48 +225,60 @@ static const char *take_answer(struct record *record, const struct raft_json *js
     return is_known ? NULL : "status must be ok, not_found, mismatch, refused, failed or unknown";
 }
 
-static const char *take_line(struct record *record, const char *text, size_t bytes, char *message,
+const char *history_add(struct history *history, const struct raft_json *line)
+{
+    const char *call = raft_json_string(line, "call", NULL);
+    const char *answer = raft_json_string(line, "answer", NULL);
+    history->line++;
+    return call != NULL     ? take_call(history, line, call)
+           : answer != NULL ? take_answer(history, line, answer)
+                            : "neither \"call\" nor \"answer\" is a text here";
+}
+
+static const char *take_line(struct history *record, const char *text, size_t bytes, char *message,
                              size_t message_bytes)
 {
     struct raft_json *json = NULL;
+    if (text[strspn(text, " \r\n")] == 0) {
+        record->line++;
+        return NULL;
+    }
     if (raft_json_parse(text, bytes, &json, message, message_bytes) != RAFT_OK) {
+        record->line++;
         /* The text is one line of the file, whose number is known. */
         return strncmp(message, "line 1, ", strlen("line 1, ")) == 0 ? message + strlen("line 1, ")
                                                                      : message;
     }
-    const char *call = raft_json_string(json, "call", NULL);
-    const char *answer = raft_json_string(json, "answer", NULL);
-    const char *wrong = call != NULL     ? take_call(record, json, call)
-                        : answer != NULL ? take_answer(record, json, answer)
-                                         : "neither \"call\" nor \"answer\" is a text here";
+    const char *wrong = history_add(record, json);
     raft_json_free(&json);
     return wrong;
 }
 
-static bool read_file(const struct call *call, struct record *record, FILE *file, int *code)
+static int read_file(const struct call *call, const char *path, struct history *record)
 {
     char *text = NULL;
     size_t capacity = 0;
     ssize_t bytes = 0;
     const char *wrong = NULL;
     char message[160] = "";
-    errno = 0;
+    int code = EXIT_DONE;
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        return complain(call, exit_of_errno(errno), "cannot read %s: %s", path, strerror(errno));
+    }
     while (wrong == NULL && (bytes = getline(&text, &capacity, file)) >= 0) {
-        record->line++;
-        if (text[strspn(text, " \r\n")] != 0) {
-            wrong = take_line(record, text, (size_t)bytes, message, sizeof message);
-        }
+        wrong = take_line(record, text, (size_t)bytes, message, sizeof message);
     }
     if (wrong != NULL) {
-        *code = complain(call, EXIT_USAGE, "%s, line %" PRIu64 ": %s", record->path, record->line,
-                         wrong);
+        code = complain(call, EXIT_USAGE, "%s, line %" PRIu64 ": %s", path, record->line, wrong);
     } else if (ferror(file)) {
-        *code = complain(call, EXIT_FALSE, "cannot read %s: %s", record->path, strerror(errno));
+        code = complain(call, EXIT_FALSE, "cannot read %s: %s", path, strerror(errno));
     } else if (record->count == 0) {
-        *code = complain(call, EXIT_INCONCLUSIVE, "%s has no operations", record->path);
+        code = complain(call, EXIT_INCONCLUSIVE, "%s has no operations", path);
     }
     free(text);
-    return *code == EXIT_DONE;
+    (void)fclose(file); /* It was only read. */
+    return code;
 }
 
 /* -- judging ------------------------------------------------------------------------------------*/
@@ -318,10 +347,15 @@ static void list_conflict(const struct part *part, const struct raft_history_rep
                           struct raft_json *conflict)
 {
     for (uint32_t i = 0; i < report->conflict_count && i < RAFT_HISTORY_CONFLICT_MAX; i++) {
-        const struct operation *operation = part->operations[report->conflict[i]];
+        const struct history_operation *operation = part->operations[report->conflict[i]];
         char text[LINE_TEXT + 64];
-        snprintf(text, sizeof text, "lines %" PRIu64 " to %" PRIu64 ": %s", operation->facts.call,
-                 operation->answered, operation->text);
+        if (part->is_complete) {
+            snprintf(text, sizeof text, "%s [%" PRIu64 ", %" PRIu64 "]", operation->text,
+                     operation->facts.call, operation->answered);
+        } else {
+            snprintf(text, sizeof text, "lines %" PRIu64 " to %" PRIu64 ": %s",
+                     operation->facts.call, operation->answered, operation->text);
+        }
         raft_json_add_string(conflict, NULL, text);
     }
 }
@@ -341,13 +375,14 @@ static enum raft_history_verdict judge_part(struct part *part, struct raft_json 
     const struct raft_history_model *model = find_model(part);
     struct raft_history *history = raft_history_create(model);
     struct raft_history_report report;
-    if (model != &raft_history_bank) { /* Its model begins with any balance. */
+    /* The model of a bank begins with any balance. */
+    if (model != &raft_history_bank && !part->is_complete) {
         add_foreign(history, part);
     }
     for (uint32_t i = 0; i < part->count; i++) {
         (void)raft_history_add(history, &part->operations[i]->facts);
     }
-    raft_history_check(history, 0, &report);
+    raft_history_check(history, part->is_complete ? STATES_IN_MEMORY : 0, &report);
     if (report.verdict == RAFT_HISTORY_ILLEGAL) {
         if (part->foreign > 0 || removes_foreign(part)) {
             report.verdict = RAFT_HISTORY_UNDECIDED;
@@ -361,29 +396,20 @@ static enum raft_history_verdict judge_part(struct part *part, struct raft_json 
 
 static int compare_objects(const void *a, const void *b)
 {
-    const struct operation *x = *(const struct operation *const *)a;
-    const struct operation *y = *(const struct operation *const *)b;
+    const struct history_operation *x = *(const struct history_operation *const *)a;
+    const struct history_operation *y = *(const struct history_operation *const *)b;
     if (x->facts.object != y->facts.object) {
         return x->facts.object < y->facts.object ? -1 : 1;
     }
     return x->facts.call < y->facts.call ? -1 : x->facts.call > y->facts.call;
 }
 
-/* What was judged, by verdict. */
-struct totals {
-    uint32_t operations;
-    uint32_t unknown;
-    uint32_t objects[RAFT_HISTORY_UNDECIDED + 1];
-    uint32_t accounts;          /* of the objects */
-    struct raft_json *conflict; /* texts */
-};
-
 /* Prints the result and frees the conflict. */
-static int conclude(const struct call *call, struct totals *totals)
+static int conclude(const struct call *call, struct totals totals)
 {
-    uint32_t illegal = totals->objects[RAFT_HISTORY_ILLEGAL];
-    uint32_t undecided = totals->objects[RAFT_HISTORY_UNDECIDED];
-    uint32_t all = totals->objects[RAFT_HISTORY_LINEARIZABLE] + illegal + undecided;
+    uint32_t illegal = totals.objects[RAFT_HISTORY_ILLEGAL];
+    uint32_t undecided = totals.objects[RAFT_HISTORY_UNDECIDED];
+    uint32_t all = totals.objects[RAFT_HISTORY_LINEARIZABLE] + illegal + undecided;
     const char *verdict = illegal > 0     ? "not linearizable"
                           : undecided > 0 ? "unknown"
                                           : "linearizable";
@@ -391,17 +417,17 @@ static int conclude(const struct call *call, struct totals *totals)
         struct raft_json *json = new_object("raftctl.history/1", NULL);
         raft_json_add_bool(json, "ok", illegal + undecided == 0);
         raft_json_add_string(json, "result", verdict);
-        raft_json_add_integer(json, "operations", totals->operations);
-        raft_json_add_integer(json, "unknown_outcomes", totals->unknown);
+        raft_json_add_integer(json, "operations", totals.operations);
+        raft_json_add_integer(json, "unknown_outcomes", totals.unknown);
         raft_json_add_integer(json, "objects", all);
         raft_json_add_integer(json, "objects_wrong", illegal);
         raft_json_add_integer(json, "objects_undecided", undecided);
-        raft_json_add(json, "conflict", totals->conflict);
+        raft_json_add(json, "conflict", totals.conflict);
         print_object(json);
     } else {
         printf("%s: %u operations on %u %s%s, %u with an unknown outcome\n", verdict,
-               totals->operations, all, totals->accounts == all ? "account" : "key",
-               all == 1 ? "" : "s", totals->unknown);
+               totals.operations, all, totals.accounts == all ? "account" : "key",
+               all == 1 ? "" : "s", totals.unknown);
         if (undecided > 0) {
             printf(
                 "undecided: %u. Clients that are not in the record wrote there, or too many orders "
@@ -411,24 +437,24 @@ static int conclude(const struct call *call, struct totals *totals)
         if (illegal > 0) {
             printf("no order of these operations explains their answers:\n");
         }
-        for (size_t i = 0; i < raft_json_count(totals->conflict); i++) {
-            printf("  %s\n", raft_json_string_at(totals->conflict, i));
+        for (size_t i = 0; i < raft_json_count(totals.conflict); i++) {
+            printf("  %s\n", raft_json_string_at(totals.conflict, i));
         }
-        if (illegal > 0 && totals->accounts > 0) {
+        if (illegal > 0 && totals.accounts > 0) {
             printf("This holds if all clients that changed the balance are in the record.\n");
         }
-        raft_json_free(&totals->conflict);
+        raft_json_free(&totals.conflict);
     }
     return illegal > 0 ? EXIT_VIOLATED : undecided > 0 ? EXIT_INCONCLUSIVE : EXIT_DONE;
 }
 
-static int judge_all(const struct call *call, const struct record *record)
+static struct totals judge_objects(const struct history *record)
 {
     struct totals totals = {.conflict = raft_json_array()};
-    const struct operation **sorted = calloc((size_t)record->count + 1, sizeof *sorted);
+    const struct history_operation **sorted = calloc((size_t)record->count + 1, sizeof *sorted);
     ASSERT(sorted != NULL);
     for (uint32_t i = 0; i < record->count; i++) {
-        const struct operation *operation = &record->operations[i];
+        const struct history_operation *operation = &record->operations[i];
         if (!operation->is_dropped) {
             sorted[totals.operations++] = operation;
             totals.unknown += operation->facts.done == RAFT_HISTORY_NEVER ? 1 : 0;
@@ -440,10 +466,11 @@ static int judge_all(const struct call *call, const struct record *record)
                sorted[end]->facts.object == sorted[first]->facts.object) {
             end++;
         }
-        struct part part = {.operations = &sorted[first], .count = end - first};
+        struct part part = {
+            .operations = &sorted[first], .count = end - first, .is_complete = record->is_complete};
         totals.objects[judge_part(&part, totals.conflict)]++;
         totals.accounts += is_of_bank(part.operations[0]->facts.action);
     }
     free(sorted);
-    return conclude(call, &totals);
+    return totals;
 }

@@ -66,19 +66,27 @@ static bool write_line(const struct history_record *record, struct raft_json **j
     return written == (ssize_t)bytes;
 }
 
+struct raft_json *history_call(const char *name, const char *cluster, struct raft_span command)
+{
+    struct raft_json *json = raft_json_object();
+    raft_json_add_string(json, "call", name);
+    raft_json_add_string(json, "cluster", cluster);
+    if (!add_command(json, command)) {
+        raft_json_free(&json);
+    }
+    return json;
+}
+
 int history_begin(const struct call *call, const struct asking *asking, struct raft_span command,
                   struct history_record *record)
 {
     static uint32_t calls;
     const char *path = getenv("RAFTCTL_HISTORY");
     *record = (struct history_record){.fd = -1, .command = command};
-    struct raft_json *json = raft_json_object();
     snprintf(record->name, sizeof record->name, "%ld.%u", (long)getpid(), ++calls);
-    raft_json_add_string(json, "call", record->name);
-    raft_json_add_string(json, "cluster", call->view->name);
+    struct raft_json *json = history_call(record->name, call->view->name, command);
     /* A stale read may be old, as it says. */
-    if (path == NULL || path[0] == 0 || asking->kind == ASKING_STALE_READ ||
-        !add_command(json, command)) {
+    if (path == NULL || path[0] == 0 || asking->kind == ASKING_STALE_READ || json == NULL) {
         raft_json_free(&json);
         return EXIT_DONE;
     }
@@ -133,21 +141,28 @@ static void add_result(struct raft_json *json, struct raft_span command, struct 
     }
 }
 
+struct raft_json *history_answer(const char *name, struct raft_span command,
+                                 const struct raft_client_answer *answer)
+{
+    struct raft_json *json = raft_json_object();
+    raft_json_add_string(json, "answer", name);
+    if (answer->outcome == RAFT_CLIENT_OK) {
+        add_result(json, command, answer->result);
+        raft_json_add_count(json, "index", answer->index);
+    } else {
+        raft_json_add_string(json, "status",
+                             answer->outcome == RAFT_CLIENT_UNKNOWN ? "unknown" : "failed");
+    }
+    return json;
+}
+
 void history_end(const struct call *call, struct history_record *record,
                  const struct raft_client_answer *answer)
 {
     if (record->fd < 0) {
         return;
     }
-    struct raft_json *json = raft_json_object();
-    raft_json_add_string(json, "answer", record->name);
-    if (answer->outcome == RAFT_CLIENT_OK) {
-        add_result(json, record->command, answer->result);
-        raft_json_add_count(json, "index", answer->index);
-    } else {
-        raft_json_add_string(json, "status",
-                             answer->outcome == RAFT_CLIENT_UNKNOWN ? "unknown" : "failed");
-    }
+    struct raft_json *json = history_answer(record->name, record->command, answer);
     if (!write_line(record, &json)) {
         say(call, "RAFTCTL_HISTORY: the answer is missing in the file: %s", strerror(errno));
     }
