@@ -2,6 +2,7 @@
 #include "options.h"
 
 #include <errno.h>
+#include <getopt.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,48 +24,49 @@ struct row {
 
 #define AT(field) offsetof(struct options, field)
 static const struct row rows[] = {
-    {"--spec", "FILE", KIND_TEXT, AT(spec), "the cluster's file (cluster.json)"},
-    {"--id", "ID", KIND_ID, AT(id), "which of its nodes this is"},
-    {"--endpoint", "HOST:PORT", KIND_TEXT, AT(endpoint),
+    {"spec", "FILE", KIND_TEXT, AT(spec), "the cluster's file (cluster.json)"},
+    {"id", "ID", KIND_ID, AT(id), "which of its nodes this is"},
+    {"endpoint", "HOST:PORT", KIND_TEXT, AT(endpoint),
      "where it is, if the file does not say that"},
-    {"--data", "DIR", KIND_TEXT, AT(data), "the node's log; made if missing"},
-    {"--table", "FILE", KIND_TEXT, AT(table),
-     "the cluster's status table (default: a private one)"},
-    {"--socket", "PATH", KIND_TEXT, AT(socket), "the node's own Unix socket (default: none)"},
-    {"--incarnation", "HEX", KIND_HEX, AT(incarnation), "names this process (default: random)"},
-    {"--ready-fd", "N", KIND_FD, AT(ready_fd), "write \"ok\" or \"error SENTENCE\" there"},
-    {"--udp-fd", "N", KIND_FD, AT(udp_fd),
+    {"data", "DIR", KIND_TEXT, AT(data), "the node's log; made if missing"},
+    {"table", "FILE", KIND_TEXT, AT(table), "the cluster's status table (default: a private one)"},
+    {"socket", "PATH", KIND_TEXT, AT(socket), "the node's own Unix socket (default: none)"},
+    {"incarnation", "HEX", KIND_HEX, AT(incarnation), "names this process (default: random)"},
+    {"ready-fd", "N", KIND_FD, AT(ready_fd), "write \"ok\" or \"error SENTENCE\" there"},
+    {"udp-fd", "N", KIND_FD, AT(udp_fd),
      "its UDP socket, which is bound already (default: bind one)"},
-    {"--key", "FILE", KIND_TEXT, AT(key), "the key that all nodes have (default: none)"},
-    {"--fresh", NULL, KIND_FLAG, AT(fresh), "the cluster is new: elect at once"},
-    {"--start", "FILE", KIND_TEXT, AT(start),
+    {"key", "FILE", KIND_TEXT, AT(key), "the key that all nodes have (default: none)"},
+    {"fresh", NULL, KIND_FLAG, AT(fresh), "the cluster is new: elect at once"},
+    {"start", "FILE", KIND_TEXT, AT(start),
      "where a fresh node with an empty store begins (start.json)"},
-    {"--lease-reads", NULL, KIND_FLAG, AT(lease_reads),
+    {"lease-reads", NULL, KIND_FLAG, AT(lease_reads),
      "answer reads by lease: for all nodes or none, needs good clocks"},
-    {"--snapshot-every", "N", KIND_ID, AT(snapshot_every),
+    {"snapshot-every", "N", KIND_ID, AT(snapshot_every),
      "take a snapshot after so many entries (default: 8192)"},
-    {"--snapshot-keep", "N", KIND_ID, AT(snapshot_keep),
+    {"snapshot-keep", "N", KIND_ID, AT(snapshot_keep),
      "entries before a snapshot that stay (default: 1024)"},
-    {"--dump", "DIR", KIND_TEXT, AT(dump), "print the log of a node that does not run, and end"},
-    {"--first", "A", KIND_INDEX, AT(first), "with --dump: from this entry on; -1 is the last one"},
-    {"--last", "B", KIND_INDEX, AT(last), "with --dump: up to this entry"},
-    {"--json", NULL, KIND_FLAG, AT(json), "with --dump: one JSON object a line"},
-    {"--lost", NULL, KIND_FLAG, AT(lost),
+    {"dump", "DIR", KIND_TEXT, AT(dump), "print the log of a node that does not run, and end"},
+    {"first", "A", KIND_INDEX, AT(first), "with --dump: from this entry on; -1 is the last one"},
+    {"last", "B", KIND_INDEX, AT(last), "with --dump: up to this entry"},
+    {"json", NULL, KIND_FLAG, AT(json), "with --dump: one JSON object a line"},
+    {"lost", NULL, KIND_FLAG, AT(lost),
      "with --dump: print only where the log ends, and where it had ended"},
-    {"--backup", "FILE", KIND_TEXT, AT(backup),
+    {"backup", "FILE", KIND_TEXT, AT(backup),
      "copy the log of --data, also while its node runs, and end; - is stdout"},
-    {"--recover", "COPY", KIND_TEXT, AT(recover),
+    {"recover", "COPY", KIND_TEXT, AT(recover),
      "found a cluster in --data from a backup or a data folder, and end; - is stdin"},
-    {"--accept-loss", NULL, KIND_FLAG, AT(accept_loss),
+    {"accept-loss", NULL, KIND_FLAG, AT(accept_loss),
      "go on without the entries that the disk has lost, and end"},
-    {"--check", NULL, KIND_FLAG, AT(check),
+    {"check", NULL, KIND_FLAG, AT(check),
      "report whether this program can use spec and table, and end"},
-    {"--status", NULL, KIND_FLAG, AT(status),
+    {"status", NULL, KIND_FLAG, AT(status),
      "print the status of this node, which runs, and end; needs --spec and --id"},
-    {"--help", NULL, KIND_FLAG, AT(help), "show this"},
-    {"--version", NULL, KIND_FLAG, AT(version), "show the version"},
+    {"help", NULL, KIND_FLAG, AT(help), "show this"},
+    {"version", NULL, KIND_FLAG, AT(version), "show the version"},
 };
 #undef AT
+
+enum { ROWS = sizeof rows / sizeof rows[0], FIRST_ROW = 256 }; /* getopt's value of rows[0] */
 
 __attribute__((format(printf, 3, 4))) static bool refuse(char *message, size_t bytes,
                                                          const char *format, ...)
@@ -74,16 +76,6 @@ __attribute__((format(printf, 3, 4))) static bool refuse(char *message, size_t b
     (void)vsnprintf(message, bytes, format, list); /* It may be cut. */
     va_end(list);
     return false;
-}
-
-static const struct row *find_row(const char *name)
-{
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        if (strcmp(name, rows[i].name) == 0) {
-            return &rows[i];
-        }
-    }
-    return NULL;
 }
 
 static bool read_number(const char *text, int base, uint64_t max, uint64_t *number)
@@ -211,24 +203,33 @@ static bool check_options(const struct options *options, char *message, size_t b
 bool read_options(int argc, char **argv, struct options *options, char *message, size_t bytes)
 {
     *options = (struct options){.ready_fd = -1, .first = 1, .last = -1};
-    for (int i = 1; i < argc; i++) {
-        if (argv[i][0] != '-') {
-            if (!set_operand(argv[i], options, message, bytes)) {
-                return false;
-            }
-            continue;
+    struct option longs[ROWS + 1] = {0};
+    for (int i = 0; i < ROWS; i++) {
+        int argument = rows[i].argument != NULL ? required_argument : no_argument;
+        longs[i] = (struct option){rows[i].name, argument, NULL, FIRST_ROW + i};
+    }
+    /* "-" returns each operand in its place, as 1; ":" returns ':' for a missing argument. */
+    for (int at = 1, found; (found = getopt_long(argc, argv, "-:", longs, NULL)) != -1;
+         at = optind) {
+        if (found == '?') {
+            return refuse(message, bytes, "there is no option %s (see --help)", argv[at]);
         }
-        const struct row *row = find_row(argv[i]);
-        if (row == NULL) {
-            return refuse(message, bytes, "there is no option %s (see --help)", argv[i]);
+        if (found == ':') {
+            const struct row *row = &rows[optopt - FIRST_ROW];
+            return refuse(message, bytes, "--%s needs %s", row->name, row->argument);
         }
-        if (row->argument != NULL && i + 1 == argc) {
-            return refuse(message, bytes, "%s needs %s", row->name, row->argument);
+        if (found == 1 && !set_operand(optarg, options, message, bytes)) {
+            return false;
         }
-        const char *text = row->argument != NULL ? argv[++i] : "";
-        if (!set_option(row, text, options)) {
-            return refuse(message, bytes, "%s: \"%s\" is not a valid %s", row->name, text,
+        if (found != 1 && !set_option(&rows[found - FIRST_ROW], optarg, options)) {
+            const struct row *row = &rows[found - FIRST_ROW];
+            return refuse(message, bytes, "--%s: \"%s\" is not a valid %s", row->name, optarg,
                           row->argument);
+        }
+    }
+    for (; optind < argc; optind++) { /* after "--" */
+        if (!set_operand(argv[optind], options, message, bytes)) {
+            return false;
         }
     }
     while (options->incarnation == 0) {
@@ -246,9 +247,9 @@ void print_help(void)
          "       raftnode [--spec FILE] --id ID --data DIR --recover COPY\n"
          "One node of a Raft cluster; raftctl starts it. CONFIG is a config.json of a replicated\n"
          "message queue, INDEX counts its addresses from 0; without --data it is in memory.\n");
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+    for (size_t i = 0; i < ROWS; i++) {
         char left[40];
-        (void)snprintf(left, sizeof left, "%s%s%s", rows[i].name,
+        (void)snprintf(left, sizeof left, "--%s%s%s", rows[i].name,
                        rows[i].argument != NULL ? " " : "",
                        rows[i].argument != NULL ? rows[i].argument : "");
         (void)printf("  %-20s %s\n", left, rows[i].help);

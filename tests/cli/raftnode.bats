@@ -86,6 +86,13 @@ end() {
   run "$RAFTNODE" --speck x
   assert_failure 64
   assert_output "raftnode: there is no option --speck (see --help)"
+  run "$RAFTNODE" --fresh -xy
+  assert_failure 64
+  assert_output "raftnode: there is no option -xy (see --help)"
+  run "$RAFTNODE" --id=1 --spec --data
+  assert_output "raftnode: --data is missing (see --help)"
+  run "$RAFTNODE" -- -a 1 2
+  assert_output "raftnode: 2 is one word too many (see --help)"
   run "$RAFTNODE" --id
   assert_failure 64
   assert_output "raftnode: --id needs ID"
