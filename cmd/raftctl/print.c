@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/text.h"
 
@@ -52,11 +53,8 @@ void table_init(struct table *table, uint32_t columns)
 
 void table_add(struct table *table, enum colour colour, const char *format, ...)
 {
-    if (table->count == table->room) {
-        table->room = table->room == 0 ? 64 : 2 * table->room;
-        table->cells = realloc(table->cells, table->room * sizeof *table->cells);
-        ASSERT(table->cells != NULL);
-    }
+    table->cells =
+        raft_array_reserve(table->cells, &table->room, table->count + 1, sizeof *table->cells);
     struct table_cell *cell = &table->cells[table->count++];
     cell->colour = colour;
     va_list arguments;

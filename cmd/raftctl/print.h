@@ -33,7 +33,7 @@ struct table_cell {
 struct table {
     uint32_t columns;
     uint32_t count; /* cells so far, row by row */
-    uint32_t room;
+    size_t room;
     uint64_t right;  /* bit c: column c is set flush right */
     uint64_t spare;  /* bit c: on a terminal that is too narrow column c may be left out, the last
                         one first */

@@ -10,10 +10,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/text.h"
 
-enum { WRITER_MS = 1000, KIB = 1024, ROOM_FIRST = 64 * KIB };
+enum { WRITER_MS = 1000, KIB = 1024, READ_BYTES = 64 * KIB };
 
 struct buffer {
     char *text;
@@ -186,11 +187,8 @@ static bool has_writer(int fd, struct buffer *buffer)
 /* Returns the result of one read(). Keeps room for a NUL byte after the text. */
 static ssize_t read_more(int fd, struct buffer *buffer)
 {
-    if (buffer->room <= buffer->bytes + 1) {
-        buffer->room = buffer->room == 0 ? ROOM_FIRST : 2 * buffer->room;
-        buffer->text = realloc(buffer->text, buffer->room);
-        ASSERT(buffer->text != NULL);
-    }
+    buffer->text = raft_array_reserve(buffer->text, &buffer->room, buffer->bytes + READ_BYTES,
+                                      sizeof *buffer->text);
     ssize_t got = read(fd, buffer->text + buffer->bytes, buffer->room - buffer->bytes - 1);
     buffer->bytes += got > 0 ? (size_t)got : 0;
     return got;

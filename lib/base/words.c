@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
+#include "base/array.h"
 #include "base/lookalike.h"
 
 struct splitting {
@@ -172,11 +172,8 @@ static bool add_variable(struct splitting *splitting)
 
 static void add_bytes(struct splitting *splitting, const char *bytes, size_t count)
 {
-    if (splitting->used + count + 1 > splitting->room) {
-        splitting->room = (splitting->used + count + 1) * 2;
-        splitting->word = realloc(splitting->word, splitting->room);
-        ASSERT(splitting->word != NULL);
-    }
+    splitting->word = raft_array_reserve(splitting->word, &splitting->room,
+                                         splitting->used + count + 1, sizeof *splitting->word);
     memcpy(splitting->word + splitting->used, bytes, count);
     splitting->used += count;
     splitting->word[splitting->used] = 0;

@@ -11,6 +11,7 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "control/control.h"
 
@@ -29,6 +30,7 @@ struct client {
     uint64_t used;   /* when it last sent something, counted in reads */
     char *in;
     size_t in_bytes;
+    size_t in_room;
     char *out; /* the answer that is being sent, or NULL */
     size_t out_bytes;
     size_t out_sent;
@@ -244,8 +246,8 @@ static void receive(struct raft_control_server *server, struct client *client)
         queue_answer(client, raft_control_error(EXIT_USAGE, "a request is at most 1 MiB"));
         return;
     }
-    client->in = realloc(client->in, client->in_bytes + READ_BYTES);
-    ASSERT(client->in != NULL);
+    client->in = raft_array_reserve(client->in, &client->in_room, client->in_bytes + READ_BYTES,
+                                    sizeof *client->in);
     ssize_t got = recv(client->fd, client->in + client->in_bytes, READ_BYTES, MSG_DONTWAIT);
     if (got > 0) {
         client->in_bytes += (size_t)got;

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
+#include "base/array.h"
 
 enum {
     SIZE_DIGITS_MAX = 8
@@ -59,11 +59,8 @@ void raft_http_reader_refuse(struct raft_http_reader *reader, int code, const ch
 
 void raft_http_text_add(struct raft_http_text *text, const void *data, size_t bytes)
 {
-    if (text->room - text->bytes <= bytes) {
-        text->room = 2 * text->room + bytes + 64;
-        text->data = realloc(text->data, text->room);
-        ASSERT(text->data != NULL);
-    }
+    text->data =
+        raft_array_reserve(text->data, &text->room, text->bytes + bytes + 1, sizeof *text->data);
     if (bytes > 0) {
         memcpy(text->data + text->bytes, data, bytes);
     }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "comms/endpoint.h"
@@ -11,7 +12,7 @@
 /* The kinds of a note. The first member has that of the founding. */
 enum { ENDPOINT = 1, HTTP = 2, FOLDER = 3, FOUNDING = 4 };
 enum { NUMBER_NOTE = RAFT_CONFIG_NOTE_HEAD + 8 };
-enum { TEXT_MAX = 72, ROOM_AT_FIRST = 4 }; /* "[" host "]:" port */
+enum { TEXT_MAX = 72 }; /* "[" host "]:" port */
 _Static_assert((2 * (RAFT_CONFIG_NOTE_HEAD + TEXT_MAX) + NUMBER_NOTE) * RAFT_NODES_MAX +
                        NUMBER_NOTE <=
                    RAFT_CONFIG_NOTES_MAX,
@@ -33,11 +34,8 @@ static uint8_t *write_note(uint8_t *to, const struct note *note);
 
 void raft_notes_add(struct raft_notes *notes, raft_index index, struct raft_span bytes)
 {
-    if (notes->count == notes->room) {
-        notes->room = notes->room == 0 ? ROOM_AT_FIRST : 2 * notes->room;
-        notes->list = realloc(notes->list, notes->room * sizeof *notes->list);
-        ASSERT(notes->list != NULL);
-    }
+    notes->list =
+        raft_array_reserve(notes->list, &notes->room, notes->count + 1, sizeof *notes->list);
     uint32_t place = notes->count++;
     for (; place > 0 && notes->list[place - 1].index > index; place--) {
         notes->list[place] = notes->list[place - 1];

@@ -36,7 +36,7 @@ const struct raft_named_voter *raft_notes_find_voter(const struct raft_named *na
 struct raft_notes {
     struct raft_noted *list;
     uint32_t count;
-    uint32_t room;
+    size_t room;
 };
 
 /* Copies those of one more configuration. */

@@ -3,9 +3,8 @@
 
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/assert.h"
-
-enum { ROOM_AT_FIRST = 16 };
 
 void raft_outbox_init(struct raft_outbox *outbox, uint32_t capacity)
 {
@@ -25,12 +24,8 @@ bool raft_outbox_put(struct raft_outbox *outbox, const struct raft_message *mess
         outbox->refused++;
         return false;
     }
-    if (outbox->count == outbox->room) {
-        uint32_t room = outbox->room == 0 ? ROOM_AT_FIRST : 2 * outbox->room;
-        outbox->room = room < outbox->capacity ? room : outbox->capacity;
-        outbox->items = realloc(outbox->items, outbox->room * sizeof *outbox->items);
-        ASSERT(outbox->items != NULL);
-    }
+    outbox->items =
+        raft_array_reserve(outbox->items, &outbox->room, outbox->count + 1, sizeof *outbox->items);
     outbox->items[outbox->count] = (struct raft_outbox_item){*message, after};
     outbox->count++;
     return true;

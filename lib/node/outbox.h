@@ -18,7 +18,7 @@ struct raft_outbox_item {
 struct raft_outbox {
     struct raft_outbox_item *items; /* in order of arrival */
     uint32_t capacity;
-    uint32_t room; /* of items */
+    size_t room; /* of items */
     uint32_t count;
     uint64_t refused; /* dropped because the outbox was full */
 };

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 
 /* More keys are not looked at: no message of Raft has so many. */
@@ -192,11 +193,8 @@ static char *make_payload(const struct raft_json *entry, const struct fields *fi
 static void add_payload(struct payloads *payloads, struct raft_entry *entry, char *text)
 {
     size_t bytes = text == NULL || strcmp(text, "null") == 0 ? 0 : strlen(text);
-    if (payloads->bytes + bytes > payloads->room) {
-        payloads->room = (payloads->bytes + bytes) * 2;
-        payloads->text = realloc(payloads->text, payloads->room);
-        ASSERT(payloads->text != NULL);
-    }
+    payloads->text = raft_array_reserve(payloads->text, &payloads->room, payloads->bytes + bytes,
+                                        sizeof *payloads->text);
     if (bytes > 0) {
         memcpy(payloads->text + payloads->bytes, text, bytes);
     }

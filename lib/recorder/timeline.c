@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
+#include "base/array.h"
 
 const char *raft_timeline_state_name(enum raft_timeline_state state)
 {
@@ -106,11 +106,8 @@ static void make_room(struct raft_timeline_node *node)
         memmove(node->spans, node->spans + node->count, node->count * sizeof *node->spans);
         node->has_forgotten = true;
     }
-    if (node->count == node->room) {
-        node->room = node->room == 0 ? 16 : 2 * node->room;
-        node->spans = realloc(node->spans, node->room * sizeof *node->spans);
-        ASSERT(node->spans != NULL);
-    }
+    node->spans =
+        raft_array_reserve(node->spans, &node->room, node->count + 1, sizeof *node->spans);
 }
 
 /* A state that lasted for no time is replaced. */

@@ -51,7 +51,7 @@ struct raft_timeline_node {
     enum raft_timeline_state role; /* while it is paused: its state before */
     bool has_forgotten;            /* spans before the first one */
     uint32_t count;
-    uint32_t room;
+    size_t room;
     struct raft_timeline_span *spans;
 };
 

@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/base64.h"
 #include "base/bytes.h"
 #include "base/reader.h"
+#include "serializer/base64.h"
 #include "serializer/body.h"
 
 /* DEPTH_MAX: nested arrays. lead: first bytes of msgpack values. */
@@ -80,11 +80,11 @@ static void write_bytes(struct output *output, struct raft_span bytes)
 {
     size_t characters = raft_base64_bytes(bytes.bytes);
     put_text(output, "\"");
-    uint8_t *at = take_room(output, characters);
+    uint8_t *at = take_room(output, characters + 1);
     if (at != NULL) {
         raft_base64_put(bytes, (char *)at);
+        at[characters] = '"';
     }
-    put_text(output, "\"");
 }
 
 /* Writes a value. Returns false for an array, whose size is *count. */

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 
 const char *raft_start_role_name(enum raft_start_role role)
@@ -32,12 +33,8 @@ bool raft_start_append(struct raft_start_state *state, raft_term term, const voi
     if (state->entries_count == RAFT_START_ENTRIES_MAX) {
         return false;
     }
-    if ((state->entries_count & (state->entries_count - 1)) == 0) { /* full at powers of 2 */
-        size_t room = state->entries_count == 0 ? 1 : 2 * state->entries_count;
-
-        state->entries = realloc(state->entries, room * sizeof *state->entries);
-        ASSERT(state->entries != NULL);
-    }
+    state->entries = raft_array_reserve(state->entries, &state->entries_room,
+                                        state->entries_count + 1, sizeof *state->entries);
     entry = &state->entries[state->entries_count++];
     *entry = (struct raft_start_entry){.term = term, .bytes = bytes};
     if (bytes > 0) {

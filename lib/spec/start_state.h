@@ -58,6 +58,7 @@ struct raft_start_state {
     uint32_t peers_count;
     struct raft_start_peer peers[RAFT_NODES_MAX];
     size_t entries_count; /* entry i has index i + 1 */
+    size_t entries_room;
     struct raft_start_entry *entries;
 };
 

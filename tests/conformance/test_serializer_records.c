@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "base/base64.h"
+#include "serializer/base64.h"
 #include "serializer/serializer.h"
 
 enum { ROOM = 4096 };
@@ -196,6 +196,13 @@ static void base64_of_every_length(void **state)
         assert_true(raft_base64_get((struct raft_span){text, strlen(text)}, back, &count));
         assert_int_equal(count, i);
         assert_memory_equal(back, bytes, i);
+    }
+    static const char *const wrong[] = {"A",    "AA",       "AA=",  "AB==",   "AAF=",    "A===",
+                                        "====", "AA==AA==", "AA A", "AAAA\n", "AAA\xff", "AA-_"};
+    for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
+        uint8_t back[16];
+        size_t count;
+        assert_false(raft_base64_get((struct raft_span){wrong[i], strlen(wrong[i])}, back, &count));
     }
 }
 

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/assert.h"
+#include "base/array.h"
 
 static int compare_names(const void *left, const void *right)
 {
@@ -27,8 +27,8 @@ int clusters_call(const struct call *from, const char *name, struct call *call)
 
 static void add_name(struct clusters *clusters, const char *name)
 {
-    clusters->names = realloc(clusters->names, (clusters->count + 1) * sizeof clusters->names[0]);
-    ASSERT(clusters->names != NULL);
+    clusters->names = raft_array_reserve(clusters->names, &clusters->room, clusters->count + 1,
+                                         sizeof *clusters->names);
     snprintf(clusters->names[clusters->count], sizeof clusters->names[0], "%.*s",
              RAFT_CLUSTER_NAME_MAX, name);
     clusters->count++;

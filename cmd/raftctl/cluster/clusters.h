@@ -9,6 +9,7 @@
 
 struct clusters {
     uint32_t count;
+    size_t room;
     char (*names)[RAFT_CLUSTER_NAME_MAX + 1]; /* sorted */
 };
 

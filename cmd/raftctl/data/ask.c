@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/text.h"
 #include "data/history.h"
+#include "serializer/base64.h"
 #include "status/explain.h"
 
 enum { TIMEOUT_MS = 30000 };
@@ -258,34 +258,12 @@ bool ask_is_text(struct raft_span bytes)
     return true;
 }
 
-/* RFC 4648, section 4; the caller frees it. */
-static char *encode_base64(struct raft_span bytes)
-{
-    static const char letters[] =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    const uint8_t *from = bytes.data;
-    char *text = calloc((bytes.bytes + 2) / 3 * 4 + 1, 1);
-    ASSERT(text != NULL);
-    char *to = text;
-    for (size_t i = 0; i < bytes.bytes; i += 3) {
-        size_t left = bytes.bytes - i;
-        uint32_t group = (uint32_t)from[i] << 16;
-        group |= left > 1 ? (uint32_t)from[i + 1] << 8 : 0;
-        group |= left > 2 ? from[i + 2] : 0;
-        *to++ = letters[group >> 18];
-        *to++ = letters[group >> 12 & 63];
-        *to++ = left > 1 ? letters[group >> 6 & 63] : '=';
-        *to++ = left > 2 ? letters[group & 63] : '=';
-    }
-    return text;
-}
-
 void ask_add_bytes(struct raft_json *json, const char *key, struct raft_span bytes)
 {
     raft_json_add_bytes(json, key, bytes.data, bytes.bytes);
     if (!ask_is_text(bytes)) {
         char name[32];
-        char *text = encode_base64(bytes);
+        char *text = raft_base64_text(bytes);
         snprintf(name, sizeof name, "%s_base64", key);
         raft_json_add_string(json, name, text);
         free(text);

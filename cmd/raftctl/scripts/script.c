@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/text.h"
 #include "command.h"
@@ -176,8 +177,8 @@ static bool parse_words(struct parsing *parsing)
 static void keep_line(struct parsing *parsing)
 {
     struct script *script = parsing->script;
-    script->lines = realloc(script->lines, (script->count + 1) * sizeof *script->lines);
-    ASSERT(script->lines != NULL);
+    script->lines =
+        raft_array_reserve(script->lines, &script->room, script->count + 1, sizeof *script->lines);
     script->lines[script->count++] = parsing->line;
 }
 

@@ -44,6 +44,7 @@ struct script_variable {
 
 struct script_variables {
     size_t count;
+    size_t room;
     struct script_variable *list;
 };
 
@@ -77,6 +78,7 @@ struct script_line {
 struct script {
     const char *file; /* as messages call it */
     size_t count;
+    size_t room;
     struct script_line *lines; /* without the empty ones */
 };
 

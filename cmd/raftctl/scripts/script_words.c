@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "scripts/script.h"
 
@@ -36,8 +37,8 @@ void script_set(struct script_variables *variables, const char *name, const char
             return;
         }
     }
-    variables->list = realloc(variables->list, (variables->count + 1) * sizeof *variables->list);
-    ASSERT(variables->list != NULL);
+    variables->list = raft_array_reserve(variables->list, &variables->room, variables->count + 1,
+                                         sizeof *variables->list);
     variables->list[variables->count++] =
         (struct script_variable){.name = copy_text(name), .value = copy_text(value)};
 }

@@ -7,13 +7,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "control/control.h"
 
 enum {
     ANSWER_BYTES_MAX = 1024 * 1024,
-    ANSWER_BYTES = 16 * 1024, /* first size of the buffer */
-    AGAIN_MS = 500            /* between two requests of the same kind, unless something happened */
+    READ_BYTES = 16 * 1024,
+    AGAIN_MS = 500 /* between two requests of the same kind, unless something happened */
 };
 
 /* What can be requested from a node. */
@@ -233,26 +234,17 @@ static void take_answer(struct seat *seat)
     close_request(seat);
 }
 
-static bool grow(struct seat *seat)
-{
-    size_t size = seat->size > 0 ? seat->size * 2 : ANSWER_BYTES;
-    char *answer = size <= ANSWER_BYTES_MAX ? realloc(seat->answer, size) : NULL;
-    if (answer != NULL) {
-        seat->answer = answer;
-        seat->size = size;
-    }
-    return answer != NULL;
-}
-
 /* Reads what has arrived. True: the answer is complete, and was taken. */
 static bool receive(struct seat *seat)
 {
     for (;;) {
-        if (seat->length == seat->size && !grow(seat)) {
+        if (seat->length >= ANSWER_BYTES_MAX) {
             close_request(seat);
             return false;
         }
-        ssize_t got = read(seat->fd, seat->answer + seat->length, seat->size - seat->length);
+        seat->answer = raft_array_reserve(seat->answer, &seat->size, seat->length + READ_BYTES,
+                                          sizeof *seat->answer);
+        ssize_t got = read(seat->fd, seat->answer + seat->length, READ_BYTES);
         if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
             return false;
         }

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <wchar.h>
 
+#include "base/array.h"
 #include "base/text.h"
 
 static int clamp_size(int value, int max)
@@ -13,7 +14,7 @@ static int clamp_size(int value, int max)
     return value < 1 ? 1 : value > max ? max : value;
 }
 
-bool top_frame_reset(struct top_frame *frame, int width, int height)
+void top_frame_reset(struct top_frame *frame, int width, int height)
 {
     frame->width = clamp_size(width, TOP_FRAME_WIDTH_MAX);
     frame->height = clamp_size(height, TOP_FRAME_HEIGHT_MAX);
@@ -21,19 +22,10 @@ bool top_frame_reset(struct top_frame *frame, int width, int height)
     frame->cursor_y = -1;
     frame->scroll_max = 0;
     size_t count = (size_t)frame->width * (size_t)frame->height;
-    if (count > frame->cells_max) {
-        struct top_cell *cells = realloc(frame->cells, count * sizeof *cells);
-        if (!cells) {
-            frame->width = frame->height = 0;
-            return false;
-        }
-        frame->cells = cells;
-        frame->cells_max = count;
-    }
+    frame->cells = raft_array_reserve(frame->cells, &frame->cells_max, count, sizeof *frame->cells);
     for (size_t i = 0; i < count; i++) {
         frame->cells[i] = (struct top_cell){.rune = ' '};
     }
-    return true;
 }
 
 void top_frame_finish(struct top_frame *frame)

@@ -56,8 +56,8 @@ struct top_pen {
     bool marks; /* text that is cut off ends with ".." */
 };
 
-/* Sets the size, within bounds, and blanks all cells. False: out of memory, the frame is 0 x 0. */
-bool top_frame_reset(struct top_frame *frame, int width, int height);
+/* Sets the size, within bounds, and blanks all cells. */
+void top_frame_reset(struct top_frame *frame, int width, int height);
 void top_frame_finish(struct top_frame *frame);
 
 /* Returns NULL outside of the frame. */

@@ -16,6 +16,8 @@
 #include <curses.h>
 #include <term.h>
 
+#include "serializer/base64.h"
+
 /* Modes of xterm: report the focus of the window, and put brackets around pasted text. */
 static const char focus_on[] = "\033[?1004h";
 static const char focus_off[] = "\033[?1004l";
@@ -266,11 +268,10 @@ static bool is_same(const struct top_cell *one, const struct top_cell *other)
 
 static void keep_frame(struct top_screen *screen, const struct top_frame *frame)
 {
-    screen->whole = !top_frame_reset(&screen->old, frame->width, frame->height);
-    if (!screen->whole) {
-        memcpy(screen->old.cells, frame->cells,
-               (size_t)frame->width * (size_t)frame->height * sizeof *frame->cells);
-    }
+    screen->whole = false;
+    top_frame_reset(&screen->old, frame->width, frame->height);
+    memcpy(screen->old.cells, frame->cells,
+           (size_t)frame->width * (size_t)frame->height * sizeof *frame->cells);
 }
 
 static void put_sync(const struct top_screen *screen, int on)
@@ -379,18 +380,8 @@ void top_screen_mouse(struct top_screen *screen, bool on)
 
 void top_screen_copy(const char *text)
 {
-    static const char letters[] =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    const uint8_t *from = (const uint8_t *)text;
-    fputs("\033]52;c;", stdout);
-    for (size_t left = strlen(text); left > 0; left -= left < 3 ? left : 3, from += 3) {
-        uint32_t group = (uint32_t)from[0] << 16 | (left > 1 ? (uint32_t)from[1] << 8 : 0) |
-                         (left > 2 ? from[2] : 0);
-        fputc(letters[group >> 18], stdout);
-        fputc(letters[group >> 12 & 63], stdout);
-        fputc(left > 1 ? letters[group >> 6 & 63] : '=', stdout);
-        fputc(left > 2 ? letters[group & 63] : '=', stdout);
-    }
-    fputc('\a', stdout);
+    char *code = raft_base64_text((struct raft_span){text, strlen(text)});
+    printf("\033]52;c;%s\a", code);
+    free(code);
     fflush(stdout);
 }

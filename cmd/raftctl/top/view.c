@@ -114,9 +114,7 @@ void top_view_needs(const struct top_model *model, int width, int height, struct
 void top_view_draw(const struct top_model *model, struct top_frame *frame, int width, int height)
 {
     struct top_layout layout;
-    if (!top_frame_reset(frame, width, height)) {
-        return;
-    }
+    top_frame_reset(frame, width, height);
     top_view_layout(model, frame->width, frame->height, &layout);
     draw_mode(model, frame, &layout);
     if (model->notice[0] != '\0') {

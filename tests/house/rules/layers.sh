@@ -39,7 +39,7 @@ list_sources '\.[ch]' lib cmd | xargs -r awk '
     may["cmd/raftctl"] = "base program http raft serializer comms app faults shm json tree control spec view recorder supervisor client gate history check sim story player"
     only["jansson.h"] = "^lib/json/json\\.c$"
     only["yaml.h"] = "^lib/tree/tree_yaml\\.c$"
-    only["sodium.h"] = "^lib/comms/cipher\\.c$"
+    only["sodium.h"] = "^lib/(comms/cipher|serializer/base64)\\.c$"
     only["msgpack.h"] = "^lib/serializer/serializer_msgpack\\.c$"
     only["msgpack/"] = "^lib/serializer/serializer_msgpack\\.c$"
     only["lmdb.h"] = "^lib/log/environment\\.h$"

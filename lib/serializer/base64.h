@@ -2,8 +2,8 @@
  *
  * Base64 (RFC 4648, section 4) with padding. Each sequence of bytes has exactly one valid text.
  */
-#ifndef RAFT_BASE_BASE64_H
-#define RAFT_BASE_BASE64_H
+#ifndef RAFT_SERIALIZER_BASE64_H
+#define RAFT_SERIALIZER_BASE64_H
 
 #include <stdbool.h>
 
@@ -12,8 +12,11 @@
 /* Returns the length of the text for this many bytes. */
 size_t raft_base64_bytes(size_t bytes);
 
-/* Writes raft_base64_bytes(from.bytes) characters without a NUL byte. */
+/* Writes raft_base64_bytes(from.bytes) characters and a NUL byte. */
 void raft_base64_put(struct raft_span from, char *to);
+
+/* Returns the text, which the caller frees. */
+char *raft_base64_text(struct raft_span from);
 
 /* Decodes a text into at most three quarters of its length. False: the text is malformed. */
 bool raft_base64_get(struct raft_span text, void *to, size_t *bytes);
