@@ -8,14 +8,14 @@
 #include "adapter.h"
 #include "program/meaning.h"
 
-enum { PROBE_ID = 1000000007 }; /* no program counts so far */
+enum { PROBE_ID = 1000000007 }; /* larger than any msg_id of a program */
 
 static struct {
-    struct raft_json *request; /* the newest one */
+    struct raft_json *request; /* the newest vote request */
     raft_term term;
     raft_id candidate;
-    raft_term asked; /* the term of the question; 0 = there is none */
-    raft_id voted;   /* whom the program had promised its vote */
+    raft_term asked; /* the term of the probe that was sent; 0 = none */
+    raft_id voted;   /* the candidate that has the vote in that term */
 } probe;
 
 /* The file is in the node's folder, so it is removed with the cluster. */
@@ -49,7 +49,7 @@ void probe_keep(raft_term term, raft_id vote)
     FILE *file = fopen(path, "we");
     if (file != NULL) {
         raft_json_print(probe.request, file, false);
-        (void)fclose(file); /* Without it there is no question. */
+        (void)fclose(file); /* After an error no probe is sent. */
     }
     raft_json_free(&probe.request);
 }
@@ -85,7 +85,7 @@ static raft_id find_other(raft_id candidate)
     return 0;
 }
 
-/* Puts another name in all places of the old one. Returns false if there is none. */
+/* Replaces each value `from` by `to`. Returns false if there is none. */
 static bool rename_node(struct raft_json *object, const char *from, const char *to)
 {
     bool found = false;
@@ -99,8 +99,8 @@ static bool rename_node(struct raft_json *object, const char *from, const char *
     return found;
 }
 
-/* Has the request a number that is not Raft's? It can stand for the candidate: the nodes of MIT's
- * lab have numbers as names. */
+/* Does the request have an integer field that Raft does not define? It may name the candidate: the
+ * nodes of MIT's lab have numbers as names. */
 static bool has_own_number(const struct raft_json *body)
 {
     static const enum raft_program_field known[] = {RAFT_PROGRAM_TERM, RAFT_PROGRAM_LAST_LOG_INDEX,
@@ -157,7 +157,7 @@ void probe_begin(raft_term term, raft_id vote)
         char *text = raft_json_text(request);
         probe.asked = term;
         probe.voted = vote;
-        (void)lines_write(&adapter.lines, (struct raft_span){text, strlen(text)}); /* else none */
+        (void)lines_write(&adapter.lines, (struct raft_span){text, strlen(text)}); /* It fits. */
         free(text);
     }
     raft_json_free(&request);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Does a program still know its vote after a restart?
+ * Tests whether a program still knows its vote after a restart.
  *
  * In a running cluster this shows only if a second candidate of the same term asks just then. So
  * the adapter asks itself: it keeps the request that the program has granted in a file, and after a
@@ -13,13 +13,13 @@
 #include "node/node.h"
 #include "program/message.h"
 
-/* Each message, before the facts get it: remembers the newest request for votes. */
+/* Remembers the newest vote request. Call it for each message, before the facts get it. */
 void probe_note(const struct raft_program_message *message);
-/* The program promises its vote in this term to this node: keeps the request. */
+/* Saves that request in a file, when the program has granted it. */
 void probe_keep(raft_term term, raft_id vote);
-/* A new process runs, which has promised this. */
+/* Sends the probe to a new process. Its predecessor gave this vote in this term. */
 void probe_begin(raft_term term, raft_id vote);
-/* Is this the answer? It goes no further. */
+/* Checks the answer to the probe. Returns false for any other message. */
 bool probe_take(const struct raft_program_message *message);
 
 #endif

@@ -38,7 +38,7 @@ static struct {
     int64_t id;    /* the last one */
 } requests;
 
-/* The protocol's error codes. All others leave it open whether the command runs. */
+/* The protocol's error codes. With any other code the outcome is unknown. */
 enum code {
     CODE_NO_NODE = 1,
     CODE_NOT_SUPPORTED = 10,

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * The commands of clients, as the program gets them: put, get and cas become write, read and cas.
+ * Translates the commands of clients for the program: put, get and cas become write, read and cas.
  *
  * The adapter of n2 is the client c2 for all programs, so an answer finds it also if the leader
  * sends it. A text that looks like an integer is sent as one; all others are strings.
  *
- * A command goes to the program once. Copies of it get its answer too.
+ * A command goes to the program once. If the client repeats it, it gets the same answer.
  */
 #ifndef RAFTADAPTER_REQUESTS_H
 #define RAFTADAPTER_REQUESTS_H

@@ -4,7 +4,7 @@
  *
  * A copy is a new store in a file without a name, so a killed process leaves no data behind. It
  * gets its name when it is complete and durable. A backup is such a file. It always has a new
- * folder id: with the id of its source it would have that vote, although it lacks the newer
+ * folder id: with the id of its source it could vote in its place, although it lacks the newer
  * entries.
  */
 #ifndef RAFTNODE_COPY_H
@@ -45,7 +45,7 @@ enum raft_error copy_log(struct copy *copy, const char *place) RAFT_MUST_USE;
 enum raft_error copy_save(struct copy *copy, const char *file, uid_t owner,
                           gid_t group) RAFT_MUST_USE;
 
-/* Also after an error. */
+/* Call it also after an error. */
 void copy_close(struct copy *copy);
 
 #endif

@@ -75,7 +75,7 @@ static void report_ready(const struct options *options, const char *line)
     }
 }
 
-/* As far as the node knew when it ran last. */
+/* Uses the members that the node knew when it last ran. */
 static bool has_other_voter(const struct parts *parts)
 {
     struct raft_shm_node record;
@@ -170,7 +170,7 @@ static int check(struct options *options)
     return (int)raft_server_exit_code(error);
 }
 
-/* The promise in the table goes first: a node that lacks what it has promised cannot start. */
+/* Clears the acknowledged index in the table first: a node whose log is shorter cannot start. */
 static int accept_loss(struct options *options)
 {
     static struct parts parts; /* large */

@@ -33,7 +33,7 @@ void raft_gate_pass_message(struct raft_gate *gate, const struct raft_gate_item 
     }
     if (verdict.is_doubled && !waits && is_outgoing(&copy)) {
         transmit(gate, &copy);
-    } else if (verdict.is_doubled) { /* A received one is an input of its own. */
+    } else if (verdict.is_doubled) { /* The copy of a received message is a separate input. */
         struct raft_gate_item second = copy;
         second.input.id = 0;
         raft_gate_hold(gate, &second);
@@ -92,9 +92,9 @@ static struct raft_gate *cast_comms(const struct raft_comms *comms)
     return (struct raft_gate *)((char *)comms - offsetof(struct raft_gate, comms));
 }
 
-/* No inputs, because they change nothing: a read of the node's own state is answered at once, and
- * what nodes say of themselves passes all gates. */
-static bool is_look(const struct raft_packet *packet)
+/* These packets pass a closed gate, because they change nothing: a local read, and a node's report
+ * of its own state. */
+static bool is_read_only(const struct raft_packet *packet)
 {
     return packet->kind == RAFT_PACKET_STATE ||
            (packet->kind == RAFT_PACKET_REQUEST && packet->request.read == RAFT_READ_LOCAL);
@@ -104,7 +104,7 @@ static void receive_packet(void *context, const struct raft_packet *packet,
                            const struct raft_address *from)
 {
     struct raft_gate *gate = context;
-    if (is_look(packet) && (gate->is_closed || packet->kind == RAFT_PACKET_STATE)) {
+    if (is_read_only(packet) && (gate->is_closed || packet->kind == RAFT_PACKET_STATE)) {
         gate->is_looking = true;
         gate->receiver(gate->receiver_context, packet, from);
         gate->is_looking = false;

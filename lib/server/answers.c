@@ -41,7 +41,7 @@ static void add_timers(struct raft_json *self, const struct raft_server *server,
     raft_json_add_number(timers, "heartbeat_interval_ms", (double)core->heartbeat_interval / 1000);
 }
 
-/* Adds what only the node knows. All else is in its record of the status table (view/fields.c). */
+/* Adds the facts that are not in the node's record of the status table (view/fields.c). */
 static void add_self(struct raft_json *answer, struct raft_server *server,
                      const struct raft_node_status *status)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Makes the gate of the node, and does what a breakpoint wants when it is hit.
+ * Makes the gate of the node, and runs the action of a breakpoint that is hit.
  */
 #include <signal.h>
 #include <stdio.h>

@@ -93,7 +93,7 @@ static void note_commit(void *context, raft_index commit, raft_index applied)
 
 /* -- messages -----------------------------------------------------------------------------------*/
 
-/* Does it tell more than that its sender lives? */
+/* False for a heartbeat, and its reply, that only repeats the last one. */
 static bool is_news(struct raft_server_changes *changes, bool outgoing,
                     const struct raft_message *message)
 {

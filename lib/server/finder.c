@@ -15,7 +15,8 @@
 #include "server/resolver.h"
 
 /* A node that was not heard for so many election timeouts, or up to twice as long, is looked for
- * elsewhere. Chance keeps two nodes from missing each other for ever. */
+ * elsewhere. The time is random, so that two nodes that both search do not keep missing each other.
+ */
 enum { PATIENCE = 4, NS_PER_US = 1000 };
 
 struct sought {
@@ -40,7 +41,7 @@ struct raft_finder {
     struct raft_random random;
     int family;                 /* of all addresses; AF_UNSPEC (0) = any */
     uint64_t since;             /* when the search began; 0 = there is none */
-    struct raft_peers *peers;   /* of comms; NULL = it is a program's own */
+    struct raft_peers *peers;   /* of comms; NULL = the program supplies comms */
     struct raft_peers *keyless; /* the same without a key, on all addresses; else NULL */
     struct sought nodes[RAFT_NODES_MAX];
     char cause[128];
@@ -390,8 +391,8 @@ struct raft_member_place raft_finder_place(const struct raft_finder *finder, raf
     return place;
 }
 
-/* A message of a node shows that its endpoint is right. Only a request for a vote does not: whoever
- * has moved hears no leader, and asks for votes. */
+/* A message of a node shows that its endpoint is right. A vote request does not: a node that has
+ * moved hears no leader, so it sends them too. */
 static void note_message(void *context, bool outgoing, const struct raft_message *message)
 {
     struct raft_finder *finder = context;

@@ -212,7 +212,7 @@ void raft_server_gate_create(struct raft_server *server, struct raft_node_ports 
 struct raft_server_parking {
     struct raft_breaks breaks;
     uint64_t breaks_epoch;
-    bool is_noted;     /* the HTTP server knows that the gate is closed */
+    bool was_closed;   /* the gate, at the end of the last turn */
     bool is_loss_told; /* there was an event about lost messages */
 };
 

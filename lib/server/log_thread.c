@@ -277,8 +277,8 @@ static bool may_write(struct raft_server_log_thread *thread)
     return thread->is_used;
 }
 
-/* A single slow write costs nothing: the next one is likely to be quick, and a switch to the thread
- * takes time. */
+/* One slow write does not move the writing to the thread: the next one is likely to be quick, and
+ * the switch takes time. */
 static void note_time(struct raft_server_log_thread *thread, uint64_t took)
 {
     if (took <= SLOW_NS) {

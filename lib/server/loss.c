@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Files beside the error file, with what only other nodes can tell this node of its data. data_lost
- * has the last entry that it has lost, state_differs the entry after which its state differed.
- * node/states.c and node/compare.c say why a restart must not forget them.
+ * Stores what other nodes have found out about this node's data, in two files beside the error
+ * file: data_lost (the last lost entry) and state_differs (the entry after which its state
+ * differed). node/states.c and node/compare.c say why a restart must not forget them.
  */
 #include <errno.h>
 #include <inttypes.h>

@@ -72,8 +72,8 @@ void raft_server_update_peers(struct raft_server *server)
     raft_finder_update(server->finder);
 }
 
-/* What a request wants. */
-struct wish {
+/* The members that a request asks for. */
+struct wanted_members {
     struct raft_config target;
     struct raft_member_place places[RAFT_NODES_MAX]; /* the new ones only */
     uint32_t places_count;
@@ -105,12 +105,12 @@ static const char *read_endpoint(const struct raft_json *change, const char *key
                  "db4.example.org:9100";
 }
 
-/* Reads where a member is. A request that is repeated brings nothing new. */
+/* Adds the member's endpoints to the change, unless the log has them already. */
 static const char *read_place(const struct raft_server *server, const struct raft_json *change,
-                              struct wish *wish)
+                              struct wanted_members *wanted)
 {
     struct raft_member_place known[RAFT_NODES_MAX];
-    struct raft_member_place *place = &wish->places[wish->places_count];
+    struct raft_member_place *place = &wanted->places[wanted->places_count];
     uint32_t count = raft_node_places(server->node, known);
     raft_id id = read_id(change);
     *place = (struct raft_member_place){.id = id, .endpoint.id = id, .http.id = id};
@@ -125,7 +125,7 @@ static const char *read_place(const struct raft_server *server, const struct raf
                 (place->http.port != 0 && !raft_endpoint_is_same(&place->http, &known[i].http));
         }
     }
-    wish->places_count += is_new ? 1 : 0;
+    wanted->places_count += is_new ? 1 : 0;
     return wrong;
 }
 
@@ -144,7 +144,7 @@ static const char *read_change(const struct raft_json *change, struct raft_confi
         return NULL; /* Only its place changes. */
     }
     if (strcmp(as, "leaving") == 0 && (flags & RAFT_MEMBER_VOTER) == 0) {
-        return NULL; /* As GET showed it during a joint change, which decides what it becomes. */
+        return NULL; /* GET shows this during a joint change; that change goes on. */
     }
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         if (strcmp(kinds[i].name, as) == 0) {
@@ -195,26 +195,26 @@ struct raft_json *raft_server_answer_change(struct raft_server *server,
     raft_server_update_peers(server);
     struct raft_node_status status;
     raft_node_status(server->node, &status);
-    struct wish wish = {.target = status.core.config};
-    for (uint32_t i = 0; i < wish.target.count; i++) {
-        wish.target.members[i].flags &= ~(uint32_t)RAFT_MEMBER_OLD_VOTER;
+    struct wanted_members wanted = {.target = status.core.config};
+    for (uint32_t i = 0; i < wanted.target.count; i++) {
+        wanted.target.members[i].flags &= ~(uint32_t)RAFT_MEMBER_OLD_VOTER;
     }
     for (size_t i = 0; wrong == NULL && i < count; i++) {
         const struct raft_json *one = raft_json_at(changes, i);
-        wrong = read_change(one, &wish.target);
-        wrong = wrong == NULL ? read_place(server, one, &wish) : wrong;
+        wrong = read_change(one, &wanted.target);
+        wrong = wrong == NULL ? read_place(server, one, &wanted) : wrong;
     }
     if (wrong != NULL) {
         return raft_control_error(EXIT_USAGE, "change: %s", wrong);
     }
     raft_index index = 0;
-    const struct raft_member_places places = {wish.places, wish.places_count};
-    const struct raft_change_request change = {.target = &wish.target,
+    const struct raft_member_places places = {wanted.places, wanted.places_count};
+    const struct raft_change_request change = {.target = &wanted.target,
                                                .places = places.count > 0 ? &places : NULL,
                                                .heard_within_ms = heard_within_ms};
     enum raft_refusal refusal = raft_node_request_change(server->node, &change, &index);
     struct raft_json *answer = raft_control_ok(raft_shm_seq(server->options.shm));
-    add_refusal(answer, server, refusal, &wish.target);
+    add_refusal(answer, server, refusal, &wanted.target);
     raft_json_add_integer(answer, "index", (int64_t)index);
     return answer;
 }

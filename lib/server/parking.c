@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * Parks the node while it is frozen: closes its gate, where all inputs wait, and tells the table.
+ * Stops and continues the node when a user freezes and thaws it. A freeze has three steps:
+ *
+ * 1. raftctl or a breakpoint asks for it in the status table (raft_shm_is_gated).
+ * 2. The server closes the node's gate. All inputs are held there (gate/gate.h).
+ * 3. When its writes are done too, the node is "parked". It publishes that; raftctl waits for it.
  */
 #include <stdio.h>
 
@@ -8,19 +12,23 @@
 #include "server/http.h"
 #include "server/internal.h"
 
-/* A parked node looks at the gate this often, in case that the process which thawed the cluster was
- * killed before it sent SIGUSR1. */
+/* A stopped node reads the table this often, because the process that thaws it may be killed before
+ * it sends SIGUSR1. */
 #define PARKED_SLEEP_NS UINT64_C(1000000000)
 
 static void publish_state(struct raft_server *server, bool is_closed);
 static void tell_lost(struct raft_server *server, uint32_t held, uint64_t lost);
 
+static bool must_stop(const struct raft_server *server)
+{
+    return raft_shm_is_gated(server->options.shm, server->options.slot);
+}
+
 void raft_parking_begin(struct raft_server *server)
 {
     struct raft_server_parking *parking = &server->parking;
-    struct raft_shm *shm = server->options.shm;
-    (void)raft_shm_breaks_read(shm, &parking->breaks_epoch, &parking->breaks);
-    if (raft_shm_is_gated(shm, server->options.slot)) {
+    (void)raft_shm_breaks_read(server->options.shm, &parking->breaks_epoch, &parking->breaks);
+    if (must_stop(server)) {
         raft_gate_close(server->gate);
     } else if (raft_gate_is_closed(server->gate)) {
         raft_http_prune(server->http);
@@ -40,31 +48,28 @@ void raft_parking_run_timers(struct raft_server *server)
 
 uint64_t raft_parking_end(struct raft_server *server)
 {
-    const struct raft_shm *shm = server->options.shm;
     raft_time delayed = raft_gate_run(server->gate);
     raft_time deadline = raft_node_deadline(server->node);
     bool is_closed = raft_gate_is_closed(server->gate);
     publish_state(server, is_closed);
     if (!is_closed) {
-        return raft_shm_real_until(shm, delayed < deadline ? delayed : deadline);
+        return raft_shm_real_until(server->options.shm, delayed < deadline ? delayed : deadline);
     }
-    /* It may have been thawed since the turn began. */
-    return raft_shm_is_gated(shm, server->options.slot) ? PARKED_SLEEP_NS : 0;
+    return must_stop(server) ? PARKED_SLEEP_NS : 0; /* 0: it was thawed during this turn */
 }
 
-/* Publishes that the node is parked once the log's thread has nothing under way. The epoch is read
- * before the gate, so that it is never newer than the freeze that was seen. */
+/* Publishes for which freeze (its epoch) the node is parked, and how many inputs are held. Reads
+ * the epoch first, so that it never confirms a later freeze than the one that it has seen. */
 static void publish_state(struct raft_server *server, bool is_closed)
 {
     struct raft_server_parking *parking = &server->parking;
-    const struct raft_shm *shm = server->options.shm;
     struct raft_shm_node *record = &server->publisher.record;
-    uint64_t epoch = raft_shm_gate_epoch(shm);
+    uint64_t epoch = raft_shm_gate_epoch(server->options.shm);
     struct raft_gate_counts counts;
-    bool is_parked = is_closed && raft_shm_is_gated(shm, server->options.slot) &&
+    bool is_parked = is_closed && must_stop(server) &&
                      raft_server_log_work(server->log_thread) != RAFT_SERVER_WORKS;
-    if (is_closed != parking->is_noted) {
-        parking->is_noted = is_closed;
+    if (is_closed != parking->was_closed) {
+        parking->was_closed = is_closed;
         raft_http_freeze(server->http, is_closed);
         if (is_closed) {
             raft_shm_note_stop(server->options.shm, server->options.slot, raft_clock_ns());

@@ -40,7 +40,7 @@ struct raft_step *raft_step_begin(struct raft_server *server)
     step->notes = raft_json_array();
     step->observer =
         (struct raft_node_observer){.context = step, .trace = note_trace, .message = note_message};
-    raft_node_release(server->node); /* Each message is to be seen at once. */
+    raft_node_release(server->node); /* Sends each message at once. */
     raft_node_status(server->node, &step->before);
     raft_node_observe(server->node, &step->observer);
     return step;

@@ -10,7 +10,7 @@
 
 enum { BOUND_MS = 50, NS_PER_MS = 1000000, NS_PER_S = 1000000000 };
 
-/* A larger bound needs no exact clock: the coarse one is 10 ms late at most. */
+/* From this limit on, the coarse clock is exact enough: it is at most 10 ms late. */
 enum { COARSE_BOUND_MS = 20 };
 
 struct watched_app {
@@ -90,7 +90,7 @@ void raft_watchdog_end(const struct raft_server_watchdog *watchdog, uint64_t beg
 
 /* -- the app ------------------------------------------------------------------------------------*/
 
-/* The app has broken its contract: the process cannot go on, and its developer has to know why. */
+/* Ends the process with an explanation, because the app has broken its contract. */
 static _Noreturn void end_process(const struct watched_app *self, const char *text)
 {
     raft_errors_unhandled(self->watchdog->errors, RAFT_TROUBLE_INVARIANT, text);
