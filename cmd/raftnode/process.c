@@ -21,12 +21,9 @@
 #include "supervisor/process_log.h"
 #include "supervisor/spawn.h"
 
-/* Where end_by_assert() reports a broken invariant; it gets no context. */
-static struct {
-    struct raft_shm *shm;
-    uint32_t slot;
-    struct raft_server *server;
-} failure;
+/* Static, because it is large and end_by_assert() gets no context. */
+static struct parts parts;
+static bool is_open; /* parts has a table and a server */
 
 static _Noreturn void end_by_assert(const char *file, int line, const char *text)
 {
@@ -41,13 +38,13 @@ static _Noreturn void end_by_assert(const char *file, int line, const char *text
     }
     (void)fprintf(stderr, "raftnode: %s\n", report);
     (void)raft_assert_set_hook(NULL); /* a second failure aborts */
-    if (failure.server != NULL && lack == NULL) {
-        raft_server_note_invariant(failure.server, report);
+    if (is_open && lack == NULL) {
+        raft_server_note_invariant(parts.server, report);
     }
-    if (failure.shm != NULL && raft_shm_node_read(failure.shm, failure.slot, &record)) {
+    if (is_open && raft_shm_node_read(parts.shm, parts.self->slot, &record)) {
         record.exit_reason = code;
         (void)snprintf(record.exit_text, sizeof record.exit_text, "%.119s", report);
-        raft_shm_node_write(failure.shm, failure.slot, &record);
+        raft_shm_node_write(parts.shm, parts.self->slot, &record);
     }
     _exit((int)code);
 }
@@ -76,28 +73,28 @@ static void report_ready(const struct options *options, const char *line)
 }
 
 /* Uses the members that the node knew when it last ran. */
-static bool has_other_voter(const struct parts *parts)
+static bool has_other_voter(void)
 {
     struct raft_shm_node record;
-    if (parts->shm == NULL || !raft_shm_node_read(parts->shm, parts->self->slot, &record) ||
+    if (parts.shm == NULL || !raft_shm_node_read(parts.shm, parts.self->slot, &record) ||
         record.config.count == 0) {
-        return parts->spec.nodes_count > 1;
+        return parts.spec.nodes_count > 1;
     }
     return raft_config_count(&record.config, RAFT_MEMBER_VOTER) > 1;
 }
 
 /* Adds to the message what the user can do when the node's data was refused. `member replace` needs
  * a supervisor, and other voters that have the data. */
-static void add_advice(const struct options *options, enum raft_error error, struct parts *parts)
+static void add_advice(const struct options *options, enum raft_error error)
 {
-    size_t used = strlen(parts->message);
-    char *end = parts->message + used;
-    size_t room = sizeof parts->message - used;
+    size_t used = strlen(parts.message);
+    char *end = parts.message + used;
+    size_t room = sizeof parts.message - used;
     if (error == RAFT_VERSION) {
         (void)snprintf(end, room, "; start it with the version of raftctl that wrote its data");
     } else if (raft_server_exit_code(error) != RAFT_SHM_EXIT_CORRUPT || options->table == NULL) {
         return;
-    } else if (has_other_voter(parts)) {
+    } else if (has_other_voter()) {
         (void)snprintf(end, room,
                        "; put its newest data back, or let a new node take its place: raftctl "
                        "member replace n%u",
@@ -122,7 +119,6 @@ static void raise_descriptors(void)
 
 static int serve(struct options *options, prepare_node prepare)
 {
-    static struct parts parts; /* large */
     close_inherited(options);
     if (options->table != NULL) { /* The supervisor made its stderr a log file. */
         raft_process_log_start();
@@ -132,9 +128,7 @@ static int serve(struct options *options, prepare_node prepare)
     (void)raft_assert_set_hook(end_by_assert);
     enum raft_error error = open_parts(options, prepare, &parts);
     if (error == RAFT_OK) {
-        failure.shm = parts.shm;
-        failure.slot = parts.self->slot;
-        failure.server = parts.server;
+        is_open = true;
         error = raft_server_start(parts.server, parts.message, sizeof parts.message);
     }
     int code = (int)raft_server_exit_code(error);
@@ -143,20 +137,18 @@ static int serve(struct options *options, prepare_node prepare)
         code = raft_server_run(parts.server);
     } else {
         char line[sizeof parts.message + 8];
-        add_advice(options, error, &parts);
+        add_advice(options, error);
         (void)fprintf(stderr, "raftnode: %s\n", parts.message);
         (void)snprintf(line, sizeof line, "error %s", parts.message);
         report_ready(options, line);
     }
-    failure.shm = NULL;
-    failure.server = NULL;
+    is_open = false;
     close_parts(&parts);
     return code;
 }
 
 static int check(struct options *options)
 {
-    static struct parts parts; /* large */
     char line[sizeof parts.message + 8] = "ok";
     enum raft_error error = open_table(options, &parts);
     if (error != RAFT_OK) {
@@ -173,7 +165,6 @@ static int check(struct options *options)
 /* Clears the acknowledged index in the table first: a node whose log is shorter cannot start. */
 static int accept_loss(struct options *options)
 {
-    static struct parts parts; /* large */
     struct raft_shm_node record;
     enum raft_error error = open_table(options, &parts);
     if (error == RAFT_OK && raft_shm_node_read(parts.shm, parts.self->slot, &record)) {

@@ -1,13 +1,28 @@
 /* SPDX-License-Identifier: MIT
  *
- * Locks and unlocks an initialized mutex. A failure is a bug, and is asserted.
+ * Starts threads, and locks and unlocks an initialized mutex. A failed lock is a bug: it is
+ * asserted.
  */
 #ifndef RAFT_BASE_LOCK_H
 #define RAFT_BASE_LOCK_H
 
 #include <pthread.h>
+#include <signal.h>
 
 #include "base/assert.h"
+
+/* As pthread_create(), but the thread gets no signals: they are for the program that uses the
+ * library. */
+static inline int raft_start_thread(pthread_t *thread, void *(*run)(void *), void *context)
+{
+    sigset_t all, former;
+    int failed = sigfillset(&all);
+    failed |= pthread_sigmask(SIG_SETMASK, &all, &former);
+    int error = pthread_create(thread, NULL, run, context);
+    failed |= pthread_sigmask(SIG_SETMASK, &former, NULL);
+    ASSERT(failed == 0);
+    return error;
+}
 
 static inline void raft_lock(pthread_mutex_t *mutex)
 {

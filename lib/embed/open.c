@@ -3,13 +3,13 @@
  * raftctl_open and raftctl_close.
  */
 #include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "base/assert.h"
+#include "base/lock.h"
 #include "base/text.h"
 #include "comms/endpoint.h"
 #include "embed/internal.h"
@@ -139,18 +139,6 @@ static void *run(void *context)
     return NULL;
 }
 
-/* The program's signals are for its own threads. */
-static int start_thread(struct raftctl_node *node)
-{
-    sigset_t all, former;
-    int failed = sigfillset(&all) | pthread_sigmask(SIG_SETMASK, &all, &former);
-    ASSERT(failed == 0);
-    int error = pthread_create(&node->thread, NULL, run, node->server);
-    failed = pthread_sigmask(SIG_SETMASK, &former, NULL);
-    ASSERT(failed == 0);
-    return error;
-}
-
 static void write_line(void *context, enum raft_line_level level, raft_id id, const char *text)
 {
     const struct raftctl_node *node = context;
@@ -176,7 +164,7 @@ static bool start_node(struct raftctl_node *node, const struct places *places, c
     if (raft_server_start(node->server, why, why_bytes) != RAFT_OK) {
         return false;
     }
-    int error = start_thread(node);
+    int error = raft_start_thread(&node->thread, run, node->server);
     return error == 0 || fail(why, why_bytes, "cannot start a thread: %s", strerror(error));
 }
 

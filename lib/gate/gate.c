@@ -156,7 +156,7 @@ void raft_gate_put(struct raft_gate *gate, struct raft_gate_input *input)
         input->arrived = options->clock != NULL ? options->clock(options->context) : 0;
     }
     gate->bytes += input->ops == NULL ? ((struct raft_gate_item *)input)->bytes : 0;
-    gate->works += raft_gate_is_call(input);
+    gate->held_calls += raft_gate_is_call(input);
     raft_gate_queue_put(&gate->queues[input->kind], input);
 }
 
@@ -164,7 +164,7 @@ void raft_gate_take(struct raft_gate *gate, struct raft_gate_input *input)
 {
     raft_gate_queue_remove(&gate->queues[input->kind], input);
     gate->bytes -= input->ops == NULL ? ((struct raft_gate_item *)input)->bytes : 0;
-    gate->works -= raft_gate_is_call(input);
+    gate->held_calls -= raft_gate_is_call(input);
 }
 
 struct raft_gate_input *raft_gate_search(const struct raft_gate *gate, uint64_t id)

@@ -4,8 +4,6 @@
  */
 #include "gate/internal.h"
 
-static bool stops(struct raft_gate *gate, struct raft_moment moment);
-
 bool raft_gate_give(struct raft_gate *gate, struct raft_gate_input *input)
 {
     if (gate->is_closed || gate->queues[input->kind].ready > 0) { /* Keeps the order. */
@@ -26,7 +24,7 @@ bool raft_gate_pass_input(struct raft_gate *gate, struct raft_gate_input *input)
         moment.point = RAFT_POINT_BEFORE_PROCESS;
         moment.type = RAFT_BREAK_REQUEST;
     }
-    if (input->has_point && !input->is_checked && stops(gate, moment)) {
+    if (input->has_point && !input->is_checked && raft_gate_stops(gate, moment, gate->is_closed)) {
         input->is_checked = true;
         raft_gate_put(gate, input);
         return false;
@@ -45,19 +43,9 @@ void raft_gate_run_timers(struct raft_gate *gate, raft_time due)
 void raft_gate_pass_timer(struct raft_gate *gate, raft_time due)
 {
     const struct raft_moment moment = {.point = RAFT_POINT_TIMER, .value = due};
-    bool is_stopped = gate->stopped_timer != due && stops(gate, moment);
+    bool is_stopped = gate->stopped_timer != due && raft_gate_stops(gate, moment, gate->is_closed);
     gate->stopped_timer = is_stopped ? due : UINT64_MAX;
     if (!is_stopped) {
         raft_node_run(gate->node);
     }
-}
-
-/* Returns true if the node must stop before it gets the input. */
-static bool stops(struct raft_gate *gate, struct raft_moment moment)
-{
-    struct raft_gate_verdict verdict = {.is_step = gate->is_closed};
-    if (raft_gate_watches(gate, moment.point)) {
-        raft_gate_judge(gate, &moment, NULL, &verdict);
-    }
-    return verdict.is_stopped;
 }

@@ -23,9 +23,9 @@ struct raft_gate {
     raft_comms_receiver receiver; /* of the node */
     void *receiver_context;
     bool is_closed;
-    bool is_muted;   /* from a hit to the next input: what the node sends is held */
-    bool is_looking; /* an input that changes nothing passes the closed gate */
-    uint32_t works;  /* held calls of the writer */
+    bool is_muted;       /* from a hit to the next input: what the node sends is held */
+    bool is_looking;     /* an input that changes nothing passes the closed gate */
+    uint32_t held_calls; /* calls of the writer that wait */
     struct raft_gate_queue queues[RAFT_GATE_TIMER]; /* by kind */
     uint64_t id;                                    /* of the newest input that had to wait */
     size_t bytes;                                   /* of all messages that wait */
@@ -37,7 +37,7 @@ struct raft_gate {
 
 /* What the breakpoints do with a message. All 0: nothing. */
 struct raft_gate_verdict {
-    bool is_step;    /* given: somebody passes it by hand, so `freeze` has no effect */
+    bool is_step;    /* set by the caller: a user passes it by hand, so `freeze` has no effect */
     bool is_stopped; /* the node stops here */
     bool is_lost;
     bool is_doubled;
@@ -73,6 +73,16 @@ struct raft_gate_input *raft_gate_ready(const struct raft_gate *gate, uint32_t k
 /* judge.c: adds to the verdict. packet NULL: actions on messages do not apply. */
 void raft_gate_judge(struct raft_gate *gate, struct raft_moment *moment, struct raft_packet *packet,
                      struct raft_gate_verdict *verdict);
+
+/* Returns true if the node must stop at this moment, which has no message. is_step: see above. */
+static inline bool raft_gate_stops(struct raft_gate *gate, struct raft_moment moment, bool is_step)
+{
+    struct raft_gate_verdict verdict = {.is_step = is_step};
+    if (raft_gate_watches(gate, moment.point)) {
+        raft_gate_judge(gate, &moment, NULL, &verdict);
+    }
+    return verdict.is_stopped;
+}
 
 /* The next functions pass what waits in no queue, or let it wait again. */
 void raft_gate_pass_message(struct raft_gate *gate, const struct raft_gate_item *item);

@@ -154,52 +154,11 @@ static enum raft_error start_comms(struct raft_comms *comms, raft_comms_receiver
     return raft_comms_start(gate->inner_comms, receive_packet, gate);
 }
 
-static enum raft_error introduce_node(struct raft_comms *comms,
-                                      const struct raft_endpoint *endpoint)
-{
-    return raft_comms_introduce(cast_comms(comms)->inner_comms, endpoint);
-}
-
-static void forget_node(struct raft_comms *comms, raft_id id)
-{
-    raft_comms_forget(cast_comms(comms)->inner_comms, id);
-}
-
-static void copy_counters(const struct raft_comms *comms, struct raft_comms_counters *counters)
-{
-    raft_comms_counters(cast_comms(comms)->inner_comms, counters);
-}
-
-static int get_fd(const struct raft_comms *comms)
-{
-    return raft_comms_fd(cast_comms(comms)->inner_comms);
-}
-
-static bool read_packets(struct raft_comms *comms, uint32_t budget)
-{
-    return raft_comms_read(cast_comms(comms)->inner_comms, budget);
-}
-
 static void stop_comms(struct raft_comms *comms)
 {
     raft_comms_stop(cast_comms(comms)->inner_comms);
 }
 
-/* The host destroys what it gave. */
-static void destroy_comms(struct raft_comms *comms)
-{
-    (void)comms;
-}
-
+/* A node only starts, sends and stops. The host does all else with its own comms. */
 const struct raft_comms_ops raft_gate_comms_ops = {
-    .version = RAFT_COMMS_VERSION,
-    .start = start_comms,
-    .send = send_packet,
-    .introduce = introduce_node,
-    .forget = forget_node,
-    .counters = copy_counters,
-    .fd = get_fd,
-    .read = read_packets,
-    .stop = stop_comms,
-    .destroy = destroy_comms,
-};
+    .version = RAFT_COMMS_VERSION, .start = start_comms, .send = send_packet, .stop = stop_comms};

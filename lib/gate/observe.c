@@ -7,8 +7,6 @@
 #include "base/assert.h"
 #include "gate/internal.h"
 
-static bool stops(struct raft_gate *gate, struct raft_moment moment);
-
 void raft_gate_pass_apply(struct raft_gate *gate, const struct raft_gate_item *item)
 {
     gate->apply_checked = item->input.is_checked || gate->is_closed ? item->entry : 0;
@@ -17,45 +15,37 @@ void raft_gate_pass_apply(struct raft_gate *gate, const struct raft_gate_item *i
     gate->apply_last = RAFT_INDEX_MAX;
 }
 
-/* Returns true if the node must stop at this moment. */
-static bool stops(struct raft_gate *gate, struct raft_moment moment)
+static bool stops(struct raft_gate *gate, enum raft_point point, uint64_t before, uint64_t value)
 {
-    struct raft_gate_verdict verdict = {.delay = 0};
-    if (raft_gate_watches(gate, moment.point)) {
-        raft_gate_judge(gate, &moment, NULL, &verdict);
-    }
-    return verdict.is_stopped;
+    return raft_gate_stops(
+        gate, (struct raft_moment){.point = point, .value = value, .before = before}, false);
 }
 
 static void see_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
     (void)term;
-    (void)stops(context,
-                (struct raft_moment){.point = RAFT_POINT_ROLE, .value = to, .before = from});
+    (void)stops(context, RAFT_POINT_ROLE, from, to);
 }
 
 static void see_substate(void *context, enum raft_substate substate)
 {
-    (void)stops(context, (struct raft_moment){.point = RAFT_POINT_SUBSTATE, .value = substate});
+    (void)stops(context, RAFT_POINT_SUBSTATE, 0, substate);
 }
 
 static void see_term(void *context, raft_term from, raft_term to)
 {
-    (void)stops(context,
-                (struct raft_moment){.point = RAFT_POINT_TERM, .value = to, .before = from});
+    (void)stops(context, RAFT_POINT_TERM, from, to);
 }
 
 static void see_committed(void *context, raft_index from, raft_index to)
 {
-    (void)stops(context,
-                (struct raft_moment){.point = RAFT_POINT_COMMIT, .value = to, .before = from});
+    (void)stops(context, RAFT_POINT_COMMIT, from, to);
 }
 
 static void see_applied(void *context, const struct raft_entry *entry, uint64_t digest)
 {
     (void)digest;
-    (void)stops(context,
-                (struct raft_moment){.point = RAFT_POINT_AFTER_APPLY, .value = entry->index});
+    (void)stops(context, RAFT_POINT_AFTER_APPLY, 0, entry->index);
 }
 
 /* After a hit, committed entries wait like messages. */
@@ -63,9 +53,8 @@ static bool may_apply(void *context, const struct raft_entry *entry)
 {
     struct raft_gate *gate = context;
     bool waits = gate->is_muted || entry->index > gate->apply_last;
-    bool is_stopped =
-        !waits && entry->index != gate->apply_checked &&
-        stops(gate, (struct raft_moment){.point = RAFT_POINT_BEFORE_APPLY, .value = entry->index});
+    bool is_stopped = !waits && entry->index != gate->apply_checked &&
+                      stops(gate, RAFT_POINT_BEFORE_APPLY, 0, entry->index);
     if (!waits && !is_stopped) {
         return true;
     }

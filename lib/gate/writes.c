@@ -33,13 +33,8 @@ static void hold(struct raft_gate *gate, struct raft_operation *call, bool is_ch
 
 static bool is_stopped(struct raft_gate *gate, uint64_t seq, bool is_step)
 {
-    struct raft_gate_verdict verdict = {.is_step = is_step};
-    if (!raft_gate_watches(gate, RAFT_POINT_BEFORE_PERSIST)) {
-        return false;
-    }
-    struct raft_moment moment = {.point = RAFT_POINT_BEFORE_PERSIST, .value = seq};
-    raft_gate_judge(gate, &moment, NULL, &verdict);
-    return verdict.is_stopped;
+    const struct raft_moment moment = {.point = RAFT_POINT_BEFORE_PERSIST, .value = seq};
+    return raft_gate_stops(gate, moment, is_step);
 }
 
 static void drop(struct raft_gate_input *input)
@@ -59,8 +54,8 @@ static void submit_write(struct raft_writer *writer, uint64_t seq,
                          const struct raft_log_write *write)
 {
     struct raft_gate *gate = cast_writer(writer);
-    bool stops = gate->works == 0 && is_stopped(gate, seq, false);
-    if (gate->works > 0 || stops) {
+    bool stops = gate->held_calls == 0 && is_stopped(gate, seq, false);
+    if (gate->held_calls > 0 || stops) {
         hold(gate, raft_operation_persist(seq, write), stops);
     } else {
         gate->inner_writer->ops->submit(gate->inner_writer, seq, write);
@@ -71,7 +66,7 @@ static void read_entries(struct raft_writer *writer, uint64_t token, raft_index 
                          raft_index last, size_t bytes_max)
 {
     struct raft_gate *gate = cast_writer(writer);
-    if (gate->works > 0) {
+    if (gate->held_calls > 0) {
         hold(gate, raft_operation_range(false, token, first, last, bytes_max), false);
     } else {
         gate->inner_writer->ops->read(gate->inner_writer, token, first, last, bytes_max);
@@ -82,7 +77,7 @@ static void store_snapshot(struct raft_writer *writer, const struct raft_snapsho
                            const void *image, raft_index first)
 {
     struct raft_gate *gate = cast_writer(writer);
-    if (gate->works > 0) {
+    if (gate->held_calls > 0) {
         hold(gate, raft_operation_store(snapshot, image, first), false);
     } else {
         gate->inner_writer->ops->store(gate->inner_writer, snapshot, image, first);
@@ -93,7 +88,7 @@ static void read_image(struct raft_writer *writer, uint64_t token, raft_index in
                        uint64_t offset, uint32_t bytes)
 {
     struct raft_gate *gate = cast_writer(writer);
-    if (gate->works > 0) {
+    if (gate->held_calls > 0) {
         hold(gate, raft_operation_piece(token, index, offset, bytes), false);
     } else {
         gate->inner_writer->ops->read_image(gate->inner_writer, token, index, offset, bytes);

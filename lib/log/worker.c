@@ -2,7 +2,6 @@
 #include "log/worker.h"
 
 #include <pthread.h>
-#include <signal.h>
 #include <stddef.h>
 #include <stdlib.h>
 
@@ -62,22 +61,10 @@ struct raft_worker *raft_worker_create(void)
     return worker;
 }
 
-/* The thread gets no signals: they are for the program that uses the library. */
-static bool start_thread(struct raft_worker *worker)
-{
-    sigset_t all;
-    sigset_t former;
-    sigfillset(&all);
-    int failed = pthread_sigmask(SIG_SETMASK, &all, &former);
-    bool is_running = pthread_create(&worker->thread, NULL, run_thread, worker) == 0;
-    failed |= pthread_sigmask(SIG_SETMASK, &former, NULL);
-    ASSERT(failed == 0);
-    return is_running;
-}
-
 void raft_worker_run(struct raft_worker *worker, void (*task)(void *context), void *context)
 {
-    worker->is_running = worker->is_running || start_thread(worker);
+    worker->is_running =
+        worker->is_running || raft_start_thread(&worker->thread, run_thread, worker) == 0;
     if (!worker->is_running) {
         task(context);
         return;

@@ -7,7 +7,7 @@
  * program (cmd/raftadapter/node.c).
  *
  * A kind leaves out what it cannot do or does not have. kind.c then refuses the request, or answers
- * as the table below says.
+ * as the table below says. Of the comms port a kind may use only start, send and stop.
  */
 #ifndef RAFT_NODE_KIND_H
 #define RAFT_NODE_KIND_H

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <errno.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -358,17 +357,10 @@ struct raft_server_log_thread *raft_server_log_create(struct raft_log *log,
     return thread;
 }
 
-/* The thread gets no signals: they are for the program that uses the library. */
 bool raft_server_log_start(struct raft_server_log_thread *thread)
 {
-    sigset_t all;
-    sigset_t former;
     ASSERT(!thread->is_running);
-    int failed = sigfillset(&all);
-    failed |= pthread_sigmask(SIG_SETMASK, &all, &former);
-    int lack = pthread_create(&thread->thread, NULL, run_thread, thread);
-    failed |= pthread_sigmask(SIG_SETMASK, &former, NULL);
-    ASSERT(failed == 0);
+    int lack = raft_start_thread(&thread->thread, run_thread, thread);
     thread->is_running = lack == 0;
     errno = lack;
     return thread->is_running;

@@ -3,7 +3,6 @@
 
 #include <netdb.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -127,17 +126,12 @@ static void *run_thread(void *context)
     return NULL;
 }
 
-/* The thread gets no signals: they are for the program that uses the library. If there can be no
- * thread now, the next question tries again. */
+/* If there can be no thread now, the next question tries again. */
 static bool start_thread(struct question *question)
 {
-    sigset_t all;
-    sigset_t former;
     pthread_t thread;
-    int failed = sigfillset(&all) | pthread_sigmask(SIG_SETMASK, &all, &former);
-    bool is_running = pthread_create(&thread, NULL, run_thread, question) == 0;
-    failed |= is_running ? pthread_detach(thread) : 0;
-    failed |= pthread_sigmask(SIG_SETMASK, &former, NULL);
+    bool is_running = raft_start_thread(&thread, run_thread, question) == 0;
+    int failed = is_running ? pthread_detach(thread) : 0;
     ASSERT(failed == 0);
     return is_running;
 }
