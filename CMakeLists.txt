@@ -127,7 +127,7 @@ if(NOT PROJECT_IS_TOP_LEVEL)
 endif()
 
 target_link_libraries(raft_sim PUBLIC raft_spec) # for random start states
-raft_module(story raft_sim)
+raft_module(story raft_sim raft_view)
 raft_module(player raft_story raft_shm)
 raft_module(tree raft_json PkgConfig::YAML)
 raft_module(spec raft_shm raft_app raft_tree)

@@ -9,6 +9,7 @@
 #include "base/process.h"
 #include "player/internal.h"
 #include "shm/timers.h"
+#include "story/view.h"
 
 /* A line of the dashboard with 80 columns has room for so much. */
 enum { COMMAND_BYTES = 52 };
@@ -22,9 +23,6 @@ static void write_event(struct raft_player *player, struct raft_shm_event event)
 static void write_cluster(struct raft_player *player);
 static void write_service(struct raft_player *player, const struct raft_sim_process *process);
 static void write_node(struct raft_player *player, struct raft_sim_process *process);
-static void write_disk(struct raft_player *player, const struct raft_sim_process *process);
-static void fill_core(struct raft_shm_node *record, const struct raft_status *core,
-                      raft_time ahead);
 
 void raft_player_table_begin(struct raft_player *player)
 {
@@ -112,11 +110,7 @@ const struct raft_shm *raft_player_table(struct raft_player *player, uint64_t *l
     write_cluster(player);
     for (uint32_t i = 0; sim != NULL && i < sim->options.nodes; i++) {
         write_service(player, &sim->processes[i]);
-        if (sim->processes[i].node != NULL) {
-            write_node(player, &sim->processes[i]);
-        } else {
-            write_disk(player, &sim->processes[i]);
-        }
+        write_node(player, &sim->processes[i]);
     }
     uint32_t slots = sim != NULL ? sim->options.nodes : 0;
     for (uint32_t i = slots; i < player->slots; i++) {
@@ -413,75 +407,7 @@ static void write_service(struct raft_player *player, const struct raft_sim_proc
 
 static void write_node(struct raft_player *player, struct raft_sim_process *process)
 {
-    struct raft_node_status status;
-    struct raft_comms_counters counters;
-    struct raft_shm_node record = {
-        .incarnation = process->lives, .id = process->id, .pid = (uint32_t)getpid()};
-    raft_node_status(process->node, &status);
-    raft_comms_counters(process->comms, &counters);
-    fill_core(&record, &status.core, process->sim->now - raft_sim_process_time(process));
-    record.applied = status.applied;
-    record.first = status.first;
-    record.digest = status.digest;
-    record.boots = status.boots;
-    record.timer = process->due;
-    record.written = process->sim->now;
-    record.sent = counters.sent;
-    record.received = counters.received;
-    memcpy(record.dropped, counters.dropped, sizeof record.dropped);
-    memcpy(record.shaped, counters.shaped, sizeof record.shaped);
-    for (uint32_t i = 0; i < record.peers_count; i++) {
-        record.peers[i].rtt_us = status.rtt_us[i];
-    }
+    struct raft_shm_node record = raft_story_record(process);
+    record.pid = process->node != NULL ? (uint32_t)getpid() : 0;
     raft_shm_node_write(player->shm, process->id - 1, &record);
-}
-
-/* Shows of a node that is down what its disk contains. */
-static void write_disk(struct raft_player *player, const struct raft_sim_process *process)
-{
-    const struct raft_chain *chain = &process->facts->disk.chain;
-    struct raft_shm_node record = {.incarnation = process->lives + 1,
-                                   .id = process->id,
-                                   .term = process->facts->disk.term,
-                                   .vote = process->facts->disk.vote,
-                                   .commit = process->facts->disk.commit,
-                                   .first = 1,
-                                   .last = chain->count,
-                                   .durable = chain->count,
-                                   .written = process->sim->now};
-    record.last_term = chain->count > 0 ? chain->entries[chain->count - 1].term : 0;
-    raft_shm_node_write(player->shm, process->id - 1, &record);
-}
-
-/* ahead: how far the world's clock is ahead of the node's, modulo 2^64. */
-static void fill_core(struct raft_shm_node *record, const struct raft_status *core, raft_time ahead)
-{
-    record->role = core->role;
-    record->substate = core->substate;
-    record->term = core->term;
-    record->vote = core->vote;
-    record->leader = core->leader;
-    record->commit = core->commit;
-    record->last = core->last;
-    record->last_term = core->last_term;
-    record->durable = core->durable;
-    record->snapshot_index = core->snapshot.index;
-    record->snapshot_term = core->snapshot.term;
-    record->heard = core->heard != 0 ? core->heard + ahead : 0;
-    record->election_deadline = core->election_deadline != 0 ? core->election_deadline + ahead : 0;
-    record->votes_granted = core->votes_granted;
-    record->config_index = core->config_index;
-    record->config_committed = core->config_committed ? 1 : 0;
-    record->config = core->config;
-    record->disk_full = core->disk_full ? 1 : 0;
-    record->peers_count = core->peers_count;
-    for (uint32_t i = 0; i < core->peers_count; i++) {
-        const struct raft_peer_status *peer = &core->peers[i];
-        record->peers[i].id = peer->id;
-        record->peers[i].state = peer->state;
-        record->peers[i].match = peer->match;
-        record->peers[i].next = peer->next;
-        record->peers[i].heard = peer->heard != 0 ? peer->heard + ahead : 0;
-        record->peers[i].inflight = peer->inflight;
-    }
 }

@@ -82,6 +82,17 @@ struct raft_sim *raft_story_world(struct raft_story *story)
     return story->sim;
 }
 
+void raft_story_note_leader(struct raft_story *story)
+{
+    raft_id leader = raft_sim_leader(story->sim);
+    raft_term term = leader != 0 ? raft_sim_process(story->sim, leader)->facts->term : 0;
+    if (leader != story->leader || term != story->leader_term) {
+        story->leader = leader;
+        story->leader_term = term;
+        story->leader_since = raft_sim_now(story->sim);
+    }
+}
+
 bool raft_story_step(struct raft_story *story, raft_time until)
 {
     if (story->steps_left == 0) {
@@ -89,6 +100,7 @@ bool raft_story_step(struct raft_story *story, raft_time until)
     }
     story->steps_left--;
     struct raft_sim *sim = raft_story_world(story);
+    raft_story_note_leader(story);
     bool ran =
         story->play != NULL ? raft_sim_play_step(story->play, until) : raft_sim_step(sim, until);
     story->events += ran ? 1 : 0;
@@ -145,6 +157,7 @@ static void begin_world(struct raft_story *story)
     story->options.topics = RAFT_SIM_ROLES | RAFT_SIM_WHY | RAFT_SIM_LOGS | RAFT_SIM_COMMITS |
                             RAFT_SIM_ANSWERS | RAFT_SIM_WORLD;
     story->described = false;
+    story->leader = 0;
     story->since = (struct raft_sim_counts){0};
 }
 

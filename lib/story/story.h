@@ -36,8 +36,11 @@ struct raft_story {
     uint64_t injected;            /* ids of injected messages so far */
     uint64_t events;              /* of all its worlds, so far */
     uint32_t worlds;              /* that have ended */
-    bool is_unmet;                /* the error: a condition does not hold */
-    char why[900];                /* the error, empty = none */
+    raft_id leader;               /* for `stable`; 0 = none */
+    raft_term leader_term;
+    raft_time leader_since;
+    bool is_unmet; /* the error: a condition does not hold */
+    char why[900]; /* the error, empty = none */
 
     bool is_paced;                                   /* only `run` runs events */
     void *player;                                    /* player/player.h */
@@ -146,10 +149,19 @@ void raft_story_settle(struct raft_story *story);
 /* Returns the world; creates it with fixed, different timeouts if there is none. */
 struct raft_sim *raft_story_world(struct raft_story *story);
 
-/* story_expect.c: judges the condition in words [first, end). If it does not hold, text has the
- * reason. Returns false if it is no condition. */
-bool raft_story_judge(struct raft_story *story, unsigned first, unsigned end, bool *holds,
-                      char *text, size_t text_bytes);
+/* Notes the leader if it is a new one. */
+void raft_story_note_leader(struct raft_story *story);
+
+/* story_expect.c */
+bool raft_story_expect(struct raft_story *story);
+bool raft_story_run_until(struct raft_story *story);
+
+/* story_claims.c: the extension of conditions (view/condition_term.h). */
+int raft_story_measure_term(int argc, const char *const *argv);
+/* Judges such a term in words [first, end). If it does not hold, text may get the reason. Returns
+ * false if the term is wrong. */
+bool raft_story_judge_term(struct raft_story *story, unsigned first, unsigned end, bool *holds,
+                           char *text, size_t text_bytes);
 
 /* story_options.c: writes the options of the line as "count=3", and puts them behind all others. */
 bool raft_story_arrange(struct raft_story *story, const char *options, const char *usage);

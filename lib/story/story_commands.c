@@ -7,7 +7,6 @@
 #include "story/story.h"
 
 enum {
-    RUN_UNTIL_DEFAULT_US = 10 * 1000 * 1000,
     VALUE_BYTES_MAX = 200,
     BEGINNINGS = 4 /* commands that can come before there is a world */
 };
@@ -28,12 +27,10 @@ static bool check_words(struct raft_story *story, const struct command *command)
 static bool refuse_command(struct raft_story *story);
 static bool run_run(struct raft_story *story);
 static bool run_events(struct raft_story *story);
-static bool run_until(struct raft_story *story);
 static bool run_stepwise(struct raft_story *story);
 static bool run_count(struct raft_story *story);
 static bool run_propose(struct raft_story *story);
 static bool run_disk(struct raft_story *story);
-static bool run_expect(struct raft_story *story);
 static bool run_trace(struct raft_story *story);
 
 static const struct command commands[] = {
@@ -93,7 +90,7 @@ static const struct command commands[] = {
     {"change", "change n1 voters=n1,n2 [learners=n3] [joining=n4] [checked=1]", 3, 2,
      "voters= learners= joining= checked=1", raft_story_change},
     {"disk", "disk n1 hold|release|finish|full|space|5ms", 3, 3, "", run_disk},
-    {"expect", "expect CONDITION", 2, 0, free_words, run_expect},
+    {"expect", "expect CONDITION", 2, 0, free_words, raft_story_expect},
     {"trace", "trace [+|-]TOPIC ..", 2, 0, free_words, run_trace},
     {"partition",
      "partition SET .. [| SET ..] | partition KIND [SET|LINK ..] [add=1] [for=TIME] [seed=S]", 2, 0,
@@ -174,7 +171,7 @@ static bool run_run(struct raft_story *story)
     raft_time duration;
     struct raft_sim *sim = raft_story_world(story);
     if (strcmp(story->words[1], "until") == 0) {
-        return run_until(story);
+        return raft_story_run_until(story);
     }
     bool is_clock = strcmp(story->words[1], "to") == 0;
     if (strcmp(story->words[1], "for") != 0 && !is_clock) {
@@ -203,33 +200,6 @@ static bool run_events(struct raft_story *story)
     }
     return count == 0 || raft_story_fail(story, "nothing more happens: %llu events are missing",
                                          (unsigned long long)count);
-}
-
-/* Runs step by step until the condition holds. */
-static bool run_until(struct raft_story *story)
-{
-    struct raft_sim *sim = raft_story_world(story);
-    raft_time within = RUN_UNTIL_DEFAULT_US;
-    unsigned end = story->words_count;
-    bool holds = false;
-    char text[256] = "";
-    if (strncmp(story->words[end - 1], "within=", 7) == 0) {
-        end--;
-        if (!raft_story_duration(story, story->words[end] + 7, &within)) {
-            return false;
-        }
-    }
-    raft_time until = raft_sim_now(sim) + within;
-    while (raft_story_judge(story, 2, end, &holds, text, sizeof text) && !holds) {
-        if (!raft_story_step(story, until)) {
-            const struct raft_hit *hit = raft_sim_hit(sim);
-            story->is_unmet = true;
-            return hit != NULL ? raft_story_fail(story, "stopped at b%llu: %s",
-                                                 (unsigned long long)hit->id, text)
-                               : raft_story_fail(story, "timed out: %s", text);
-        }
-    }
-    return holds && story->why[0] == '\0';
 }
 
 /* From here on only `run` runs events, so that they can be counted. */
@@ -286,17 +256,6 @@ static bool run_disk(struct raft_story *story)
     }
     raft_sim_disk_latency(sim, id, latency, latency);
     return true;
-}
-
-static bool run_expect(struct raft_story *story)
-{
-    bool holds;
-    char text[256] = "";
-    if (!raft_story_judge(story, 1, story->words_count, &holds, text, sizeof text)) {
-        return false;
-    }
-    story->is_unmet = !holds;
-    return holds || raft_story_fail(story, "%s", text);
 }
 
 /* "trace off +roles": words from left to right. */

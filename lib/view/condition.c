@@ -101,6 +101,7 @@ bool raft_condition_holds(struct raft_condition *condition, const struct raft_vi
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         struct raft_condition_term *term = &condition->terms[i];
         bool value = evaluate(condition, term, view) != term->negated;
+        term->holds = value;
         if (i == 0 || term->join == RAFT_CONDITION_AND) {
             run = run && value;
         } else if (term->join == RAFT_CONDITION_OR) {
@@ -323,6 +324,7 @@ static bool evaluate(struct raft_condition *condition, struct raft_condition_ter
         return is_healed(view);
     case RAFT_CONDITION_EVENT:
     case RAFT_CONDITION_BREAK:
+    case RAFT_CONDITION_EXTENSION:
         return term->seen;
     case RAFT_CONDITION_UP:
     case RAFT_CONDITION_DOWN:

@@ -113,9 +113,9 @@ static void print_breaks(const struct raft_condition_term *term, const struct ra
     }
 }
 
-static void print_value(const struct raft_condition *condition,
-                        const struct raft_condition_term *term, const struct raft_view *view,
-                        FILE *file)
+void raft_condition_print_value(const struct raft_condition *condition,
+                                const struct raft_condition_term *term,
+                                const struct raft_view *view, FILE *file)
 {
     switch (term->kind) {
     case RAFT_CONDITION_LEADER:
@@ -161,6 +161,7 @@ static void print_value(const struct raft_condition *condition,
     case RAFT_CONDITION_LAST:
         print_target(term, view, file);
         break;
+    case RAFT_CONDITION_EXTENSION:
     case RAFT_CONDITION_KINDS:
         break;
     }
@@ -172,7 +173,7 @@ void raft_condition_explain(const struct raft_condition *condition, const struct
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         const struct raft_condition_term *term = &condition->terms[i];
         fprintf(file, "%s%s: ", term->negated ? "not " : "", term->text);
-        print_value(condition, term, view, file);
+        raft_condition_print_value(condition, term, view, file);
         fprintf(file, "\n");
     }
 }

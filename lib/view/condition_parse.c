@@ -45,6 +45,7 @@ struct parser {
     const char *const *argv;
     int argument;
     const char *at;
+    raft_condition_extension *extension; /* NULL = none */
     struct raft_condition *condition;
     char *message;
     size_t message_bytes;
@@ -56,16 +57,29 @@ enum raft_error raft_condition_parse(int argc, const char *const *argv, uint64_t
                                      struct raft_condition **condition, char *message,
                                      size_t message_bytes)
 {
+    enum raft_error error =
+        raft_condition_parse_with(NULL, argc, argv, condition, message, message_bytes);
+    if (error == RAFT_OK) {
+        (*condition)->after = after;
+    }
+    return error;
+}
+
+enum raft_error raft_condition_parse_with(raft_condition_extension *extension, int argc,
+                                          const char *const *argv,
+                                          struct raft_condition **condition, char *message,
+                                          size_t message_bytes)
+{
     *condition = calloc(1, sizeof **condition);
     if (*condition == NULL) {
         snprintf(message, message_bytes, "out of memory");
         return RAFT_MEMORY;
     }
-    (*condition)->after = after;
     (*condition)->deadline = UINT64_MAX;
     struct parser parser = {.argc = argc,
                             .argv = argv,
                             .at = argc > 0 ? argv[0] : NULL,
+                            .extension = extension,
                             .condition = *condition,
                             .message = message,
                             .message_bytes = message_bytes};
@@ -279,7 +293,16 @@ static bool parse_node(struct parser *parser, struct raft_condition_term *term)
     return check_target(parser, word);
 }
 
-/* Is the next word a node, not another condition? leader is a node here. */
+/* Returns the number of arguments of a term of the extension that begins here; 0 = none does. */
+static int measure_extension(const struct parser *parser)
+{
+    bool begins = parser->extension != NULL && parser->at == parser->argv[parser->argument];
+    return begins
+               ? parser->extension(parser->argc - parser->argument, parser->argv + parser->argument)
+               : 0;
+}
+
+/* Is the next word a node, not another condition? Without an extension leader is a node here. */
 static bool is_node_next(const struct parser *parser)
 {
     struct parser ahead = *parser; /* next_word() moves it */
@@ -287,10 +310,12 @@ static bool is_node_next(const struct parser *parser)
     char word[RAFT_CONDITION_TEXT];
     enum raft_condition_kind kind;
     if (!next_word(&ahead, &new_argument) || *ahead.at == '&' || *ahead.at == '|' ||
-        take_not(&ahead) || !take_word(&ahead, word, sizeof word)) {
+        measure_extension(&ahead) > 0 || take_not(&ahead) ||
+        !take_word(&ahead, word, sizeof word)) {
         return false;
     }
-    return !find_kind(word, strcspn(word, "=!<>+"), &kind) || strcmp(word, "leader") == 0;
+    return !find_kind(word, strcspn(word, "=!<>+"), &kind) ||
+           (parser->extension == NULL && strcmp(word, "leader") == 0);
 }
 
 /* break, break=b1 */
@@ -340,6 +365,15 @@ static bool parse_regex(struct parser *parser, struct raft_condition_term *term)
 
 static bool parse_term(struct parser *parser, struct raft_condition_term *term)
 {
+    int count = abs(measure_extension(parser));
+    if (count > 0) {
+        term->kind = RAFT_CONDITION_EXTENSION;
+        term->first = parser->argument;
+        term->end = term->first + count;
+        parser->argument = term->end - 1;
+        parser->at = strchr(parser->argv[parser->argument], 0);
+        return true;
+    }
     if (!take_word(parser, term->text, sizeof term->text)) {
         return refuse(parser, "a condition is missing before", parser->at);
     }
@@ -400,7 +434,8 @@ static bool parse_row(struct parser *parser)
         if (!expects_term) {
             join = RAFT_CONDITION_CLAUSE;
         }
-        if (condition->terms_count == RAFT_CONDITION_TERMS_MAX) {
+        if (condition->terms_count ==
+            (parser->extension != NULL ? RAFT_CONDITION_EXTENDED_MAX : RAFT_CONDITION_TERMS_MAX)) {
             return refuse(parser, "too many conditions (32 at most)", "");
         }
         struct raft_condition_term *term = &condition->terms[condition->terms_count++];

@@ -13,7 +13,12 @@
 
 #include "view/condition.h"
 
-enum { RAFT_CONDITION_TERMS_MAX = 32, RAFT_CONDITION_TEXT = 128 };
+/* With an extension there may be a term for each word of a line. */
+enum {
+    RAFT_CONDITION_TERMS_MAX = 32,
+    RAFT_CONDITION_EXTENDED_MAX = 128,
+    RAFT_CONDITION_TEXT = 128
+};
 
 /* Kind, name, and what follows the name. */
 #define RAFT_CONDITION_TERMS(X)                                                                    \
@@ -33,7 +38,8 @@ enum { RAFT_CONDITION_TERMS_MAX = 32, RAFT_CONDITION_TEXT = 128 };
     X(STATE, "state", NODE_VALUE)                                                                  \
     X(SUBSTATE, "substate", NODE_VALUE)                                                            \
     X(LAST, "last", NODE_NUMBER)                                                                   \
-    X(EVENT, "event", REGEX)
+    X(EVENT, "event", REGEX)                                                                       \
+    X(EXTENSION, " ", NOTHING) /* no word has this name */
 
 enum raft_condition_kind {
 #define X(name, text, follows) RAFT_CONDITION_##name,
@@ -66,6 +72,9 @@ struct raft_condition_term {
     uint64_t number;                  /* term, commit; the role of state, the substate; the id of
                                          a breakpoint, 0 = any */
     uint64_t base;                    /* commit+N: commit index at the first look */
+    int first;                        /* EXTENSION: its arguments are [first, end) */
+    int end;
+    bool holds; /* at the last look, with its negation */
     bool has_regex;
     regex_t regex;
     bool seen;           /* event: one has matched; break: it has acted since the last thaw */
@@ -85,7 +94,25 @@ struct raft_condition {
     raft_term role_term;
     raft_time role_since;
     uint32_t terms_count;
-    struct raft_condition_term terms[RAFT_CONDITION_TERMS_MAX];
+    struct raft_condition_term terms[RAFT_CONDITION_EXTENDED_MAX];
 };
+
+/* Terms that only the caller can evaluate, for example from the inside of a simulator. Each is a
+ * row of whole arguments and has the kind EXTENSION. The caller sets its `seen` before each call of
+ * raft_condition_holds(). The function returns the number of arguments of such a term that begins
+ * at argv[0]; 0 = there is none. The number is negative for an incomplete term, whose first word
+ * may be the node of `frozen`. */
+typedef int raft_condition_extension(int argc, const char *const *argv);
+
+/* As raft_condition_parse(). The terms of the extension have precedence; it may be NULL. */
+enum raft_error raft_condition_parse_with(raft_condition_extension *extension, int argc,
+                                          const char *const *argv,
+                                          struct raft_condition **condition, char *message,
+                                          size_t message_bytes) RAFT_MUST_USE;
+
+/* Prints the value of one term: "1 of 3 up, needs 2". */
+void raft_condition_print_value(const struct raft_condition *condition,
+                                const struct raft_condition_term *term,
+                                const struct raft_view *view, FILE *file);
 
 #endif

@@ -85,6 +85,20 @@ static const struct wrong wrongs[] = {
      "4: not true: no-leader"},
     {"nodes 3\nstart all\nrun until leader within=1s\ncrash n1 n2\nexpect n2 up",
      "5: n2 is not up: down"},
+    {"nodes 3\nstart n1\nexpect quorum", "3: not true: quorum: 1 of 3 up, needs 2"},
+    {"nodes 3\nstart all\nrun until leader\nexpect term>=2", "4: not true: term>=2: 1"},
+    {"nodes 3\nstart all\nrun until leader\nrun for 199ms\nexpect stable", "5: not true: stable"},
+    {"nodes 3\nstart n1\nexpect not n1 up", "3: not true: not n1 up"},
+    {"nodes 3\nstart n1\npause n1\nexpect n1 up up n1", "4: not true: up n1: n1 paused"},
+    {"nodes 3\nstart all\nexpect n1 follower term>=1", "3: not understood: term>=1: a node is"},
+    {"nodes 3\nstart n1 n2\nrun until converged", "3: timed out: not true: converged"},
+    {"nodes 3\nstart all\nrun until leader\nfreeze n1\nexpect frozen leader",
+     "5: not true: frozen"},
+    {"nodes 3\nexpect not leader=n4", "2: no such node: n4"},
+    {"nodes 3\nexpect up nobody", "2: not a node: nobody"},
+    {"nodes 3\nexpect event x", "2: a story has no condition event"},
+    {"nodes 3\nexpect calm", "2: no such condition: \"calm\""},
+    {"nodes 3\nexpect leader |", "2: a condition is missing at the end"},
     {"nodes 3\nexpect n1", "2: nothing is expected of n1: a node is up"},
     {"nodes 3\nexpect n1 dwon", "2: not understood: dwon: a node is up"},
     {"nodes 3\nexpect n1 down n2 up", "2: n2 is not up: down"},
@@ -141,6 +155,27 @@ static void a_wrong_story_is_refused_with_its_line(void **state)
         }
     }
     fclose(nowhere);
+}
+
+static void stories_have_the_conditions_of_wait(void **state)
+{
+    static const char *const texts[] = {
+        "nodes 3\nexpect not quorum down all not leader\nstart n1 n2\nexpect quorum up n1 down n3\n"
+        "run until term>=1\nexpect no-leader state n1=candidate\nrun until leader down n3\n"
+        "expect not stable leader!=n2 leader term=1\nrun for 200ms\nexpect stable\n"
+        "expect n1 follower | n2 follower term=1 & not converged\n"
+        "propose n1 a\nrun until commit+1\nexpect commit=2 last n2>=2 healed\n"
+        "cut n1-n2\nexpect not healed\nfreeze\nexpect frozen n1 leader frozen n2 frozen leader\n",
+        "nodes 1 beat=90ms\nstart n1\nrun until leader\nrun until stable within=200ms\n",
+        "nodes 3\nbreak add role=leader\nstart all\nrun until break=b1\nexpect not break=b2\n",
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        char message[512] = "";
+        if (!raft_story_play(texts[i], NULL, message, sizeof message)) {
+            fail_msg("story %zu: %s", i, message);
+        }
+    }
 }
 
 static void words_are_separated_and_quoted_as_in_a_shell(void **state)
@@ -263,6 +298,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_wrong_story_is_refused_with_its_line),
+        cmocka_unit_test(stories_have_the_conditions_of_wait),
         cmocka_unit_test(words_are_separated_and_quoted_as_in_a_shell),
         cmocka_unit_test(the_words_of_raftctl_do_the_same_as_others),
         cmocka_unit_test(data_is_written_and_read),

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "control/exits.h"
+#include "story/view.h"
 #include "view/condition.h"
 
 struct search {
@@ -13,30 +14,13 @@ struct search {
     struct raft_view view;
 };
 
-/* The view judges a running cluster from outside. Here the kernel does not know the nodes, and the
- * winner of the last election leads before anybody has answered it. */
-static void correct_view(struct raft_sim *sim, struct raft_view *view)
-{
-    view->leader = raft_sim_leader(sim);
-    if (view->leader != 0 && view->health == RAFT_HEALTH_NO_LEADER) {
-        view->health = view->up < view->nodes_count ? RAFT_HEALTH_DEGRADED : RAFT_HEALTH_HEALTHY;
-    }
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        struct raft_view_node *node = &view->nodes[i];
-        node->stale_leader = node->stale_leader && node->id != view->leader;
-        if (node->service.process == RAFT_SHM_PROCESS_PAUSED) {
-            node->process = RAFT_SHM_PROCESS_PAUSED;
-        }
-    }
-}
-
 void sim_view_read(struct raft_player *player, struct raft_view *view)
 {
     uint64_t life;
     struct raft_sim *sim = raft_player_world(player);
     raft_view_read(raft_player_table(player, &life), view);
     if (sim != NULL) {
-        correct_view(sim, view);
+        raft_story_correct_view(sim, view);
     }
 }
 

@@ -20,7 +20,7 @@ list_sources '\.[ch]' lib cmd | xargs -r awk '
     may["lib/history"] = "base"
     may["lib/check"] = "base raft log serializer comms app faults node history"
     may["lib/sim"] = "base raft log serializer comms app faults node gate history check spec"
-    may["lib/story"] = "base raft log serializer comms app faults node gate history check sim"
+    may["lib/story"] = "base raft log serializer comms app faults node gate history check sim shm view"
     may["lib/player"] = "base raft log serializer comms app faults node gate history check sim story shm"
     may["lib/shm"] = "base raft comms faults"
     may["lib/json"] = "base"

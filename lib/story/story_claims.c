@@ -1,0 +1,334 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The terms of a condition that only a simulator can evaluate: nodes and claims about their
+ * state ("n1 n2 follower term=3"), counts, the hash of the run, and its own `converged`.
+ */
+#include <string.h>
+
+#include "story/story.h"
+
+enum { TERMS_MAX = 4096 };
+
+/* One word that one node must fulfil. */
+struct claim {
+    const char *word;
+    raft_id id;
+    bool holds;
+    char real[200]; /* the real state */
+};
+
+static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end, bool *holds,
+                        char *text, size_t text_bytes);
+static bool judge_counts(struct raft_story *story, const char *word, bool *holds, char *text,
+                         size_t text_bytes);
+static bool judge_claim(struct raft_story *story, struct claim *claim);
+static bool judge_number(struct raft_story *story, struct claim *claim, const char *value,
+                         uint64_t real);
+static bool judge_node(struct raft_story *story, struct claim *claim, const char *value,
+                       raft_id real);
+static void judge_name(struct claim *claim, const char *value, const char *real);
+static bool judge_members(struct raft_story *story, struct claim *claim, const char *value,
+                          uint32_t flags);
+static bool judge_seen(struct raft_story *story, struct claim *claim, const char *value);
+static bool judge_log(struct raft_story *story, struct claim *claim, const char *value);
+static bool judge_value(struct raft_story *story, struct claim *claim, const char *value);
+
+static bool is_set(const char *word)
+{
+    return (word[0] == 'n' && word[1] >= '0' && word[1] <= '9') ||
+           strncmp(word, "leader,", 7) == 0 || strcmp(word, "all") == 0 || strcmp(word, "*") == 0;
+}
+
+/* Is it a word like up, follower or term=3? */
+static bool is_claim(const char *word)
+{
+    if (strcmp(word, "up") == 0 || strcmp(word, "down") == 0) {
+        return true;
+    }
+    for (int i = RAFT_ROLE_FOLLOWER; i <= RAFT_ROLE_LEADER; i++) {
+        if (strcmp(word, raft_role_name((enum raft_role)i)) == 0) {
+            return true;
+        }
+    }
+    return strchr(word, '=') != NULL && strpbrk(word, "<>") == NULL && strstr(word, "!=") == NULL;
+}
+
+/* In "leader down n2", down begins a condition of its own: no claim follows n2. */
+static bool is_claim_at(int argc, const char *const *argv, int at)
+{
+    bool takes_node = at + 1 < argc && is_set(argv[at + 1]) &&
+                      (strcmp(argv[at], "up") == 0 || strcmp(argv[at], "down") == 0) &&
+                      (at + 2 == argc || !(is_set(argv[at + 2]) || is_claim(argv[at + 2])));
+    return at < argc && is_claim(argv[at]) && !takes_node;
+}
+
+int raft_story_measure_term(int argc, const char *const *argv)
+{
+    static const char *const beginnings[] = {"hash=", "packets<=", "bytes<=", "installs>="};
+    int end = 1;
+    if (is_set(argv[0]) || (strcmp(argv[0], "leader") == 0 && is_claim_at(argc, argv, 1))) {
+        while (end < argc && is_set(argv[end])) {
+            end++;
+        }
+        while (is_claim_at(argc, argv, end)) {
+            end++;
+        }
+        /* It is refused as a claim. As a term of its own it would be about the whole cluster. */
+        bool compares =
+            end < argc && (strncmp(argv[end], "term", 4) == 0 ||
+                           (strncmp(argv[end], "commit", 6) == 0 && argv[end][6] != '+'));
+        if (is_set(argv[end - 1])) {
+            return end < argc ? -(end + 1) : -end;
+        }
+        return end + (compares ? 1 : 0);
+    }
+    for (size_t i = 0; i < sizeof beginnings / sizeof beginnings[0]; i++) {
+        if (strncmp(argv[0], beginnings[i], strlen(beginnings[i])) == 0) {
+            return 1;
+        }
+    }
+    return strcmp(argv[0], "converged") == 0 ? 1 : 0;
+}
+
+bool raft_story_judge_term(struct raft_story *story, unsigned first, unsigned end, bool *holds,
+                           char *text, size_t text_bytes)
+{
+    struct raft_sim *sim = raft_story_world(story);
+    const char *word = story->words[first];
+    const char *last = story->words[end - 1];
+    *holds = true;
+    if (strcmp(word, "converged") == 0) {
+        *holds = raft_sim_is_converged(sim);
+        return true;
+    }
+    if (strncmp(word, "hash=", 5) == 0) {
+        char real[20];
+        (void)snprintf(real, sizeof real, "%016llx", (unsigned long long)raft_sim_hash(sim));
+        *holds = strcmp(word + 5, real) == 0;
+        (void)snprintf(text, text_bytes, "the run differs from the recorded one: hash %s, not %s",
+                       real, word + 5);
+        return true;
+    }
+    if (end == first + 1 && !is_set(word)) {
+        return judge_counts(story, word, holds, text, text_bytes);
+    }
+    return is_claim(last)
+               ? judge_nodes(story, first, end, holds, text, text_bytes)
+               : raft_story_fail(
+                     story,
+                     "%s%s: a node is up, down, follower, candidate, leader, term=3, "
+                     "commit=3+, log=1,1,2 ..",
+                     is_set(last) ? "nothing is expected of " : "not understood: ", last);
+}
+
+/* Judges sets of nodes, followed by the claims for each node. */
+static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end, bool *holds,
+                        char *text, size_t text_bytes)
+{
+    raft_story_set set = 0;
+    for (; is_set(story->words[first]) || set == 0; first++) {
+        raft_story_set more;
+        if (!raft_story_nodes(story, story->words[first], &more)) {
+            return false;
+        }
+        set |= more;
+    }
+    for (raft_id id = 1; id <= story->options.nodes; id++) {
+        if ((set >> (id - 1) & 1) == 0) {
+            continue;
+        }
+        for (unsigned i = first; i < end; i++) {
+            struct claim claim = {.word = story->words[i], .id = id};
+            if (!judge_claim(story, &claim)) {
+                return false;
+            }
+            if (!claim.holds && *holds) {
+                *holds = false;
+                (void)snprintf(text, text_bytes, "n%u is not %s: %s", id, claim.word, claim.real);
+            }
+        }
+    }
+    return true;
+}
+
+/* Judges "packets<=30", "bytes<=2000" or "installs>=1" since the last `count`. */
+static bool judge_counts(struct raft_story *story, const char *word, bool *holds, char *text,
+                         size_t text_bytes)
+{
+    struct raft_sim_counts now;
+    uint64_t wanted;
+    raft_sim_counts(raft_story_world(story), &now);
+    uint64_t real = word[0] == 'p'   ? now.packets - story->since.packets
+                    : word[0] == 'b' ? now.bytes - story->since.bytes
+                                     : now.installs - story->since.installs;
+    if (!raft_story_number(story, strchr(word, '=') + 1, &wanted)) {
+        return false;
+    }
+    *holds = strchr(word, '<') != NULL ? real <= wanted : real >= wanted;
+    (void)snprintf(text, text_bytes, "not true: %s (%llu)", word, (unsigned long long)real);
+    return true;
+}
+
+static bool judge_claim(struct raft_story *story, struct claim *claim)
+{
+    struct raft_sim *sim = raft_story_world(story);
+    struct raft_node *node = raft_sim_node(sim, claim->id);
+    const char *equals = strchr(claim->word, '=');
+    if (strcmp(claim->word, "down") == 0 || strcmp(claim->word, "up") == 0) {
+        claim->holds = (node == NULL) == (claim->word[0] == 'd');
+        (void)snprintf(claim->real, sizeof claim->real, "%s", node == NULL ? "down" : "up");
+        return true;
+    }
+    if (strncmp(claim->word, "log=", 4) == 0) {
+        return judge_log(story, claim, claim->word + 4);
+    }
+    if (node == NULL) {
+        (void)snprintf(claim->real, sizeof claim->real, "it is down");
+        return true;
+    }
+    if (equals != NULL) {
+        return judge_value(story, claim, equals + 1);
+    }
+    struct raft_node_status status;
+    raft_node_status(node, &status);
+    judge_name(claim, claim->word, raft_role_name(status.core.role));
+    return true;
+}
+
+static bool judge_value(struct raft_story *story, struct claim *claim, const char *value)
+{
+    struct raft_node_status status;
+    char key[16];
+    (void)snprintf(key, sizeof key, "%.*s", (int)(value - claim->word - 1), claim->word);
+    raft_node_status(raft_sim_node(story->sim, claim->id), &status);
+    const struct {
+        const char *name;
+        uint64_t real;
+    } numbers[] = {
+        {"term", status.core.term},  {"commit", status.core.commit},   {"last", status.core.last},
+        {"applied", status.applied}, {"durable", status.core.durable},
+    };
+    static const struct {
+        const char *name;
+        uint32_t flag;
+    } members[] = {{"voters", RAFT_MEMBER_VOTER},
+                   {"old", RAFT_MEMBER_OLD_VOTER},
+                   {"learners", RAFT_MEMBER_LEARNER}};
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+        if (strcmp(key, numbers[i].name) == 0) {
+            return judge_number(story, claim, value, numbers[i].real);
+        }
+    }
+    for (size_t i = 0; i < sizeof members / sizeof members[0]; i++) {
+        if (strcmp(key, members[i].name) == 0) {
+            return judge_members(story, claim, value, members[i].flag);
+        }
+    }
+    if (strcmp(key, "vote") == 0 || strcmp(key, "leader") == 0) {
+        return judge_node(story, claim, value,
+                          key[0] == 'v' ? status.core.vote : status.core.leader);
+    }
+    if (strcmp(key, "seen") == 0) {
+        return judge_seen(story, claim, value);
+    }
+    if (strcmp(key, "substate") == 0) {
+        judge_name(claim, value, raft_substate_name(status.core.substate));
+        return true;
+    }
+    return raft_story_fail(story, "no such thing to expect: %s", claim->word);
+}
+
+/* "term=3", or "commit=3+" for at least 3. */
+static bool judge_number(struct raft_story *story, struct claim *claim, const char *value,
+                         uint64_t real)
+{
+    const char *end = value;
+    uint64_t wanted;
+    bool good = raft_story_digits(&end, &wanted);
+    bool or_more = strcmp(end, "+") == 0;
+    if (!good || (!or_more && *end != '\0')) {
+        return raft_story_number(story, value, &wanted);
+    }
+    claim->holds = or_more ? real >= wanted : real == wanted;
+    (void)snprintf(claim->real, sizeof claim->real, "%llu", (unsigned long long)real);
+    return true;
+}
+
+static bool judge_node(struct raft_story *story, struct claim *claim, const char *value,
+                       raft_id real)
+{
+    raft_id wanted = 0;
+    if (strcmp(value, "none") != 0 && !raft_story_node(story, value, &wanted)) {
+        return false;
+    }
+    claim->holds = wanted == real;
+    (void)snprintf(claim->real, sizeof claim->real, "n%u", real);
+    return true;
+}
+
+static void judge_name(struct claim *claim, const char *value, const char *real)
+{
+    claim->holds = strcmp(value, real) == 0;
+    (void)snprintf(claim->real, sizeof claim->real, "%s", real);
+}
+
+/* Compares the nodes that have a flag in the configuration in force. */
+static bool judge_members(struct raft_story *story, struct claim *claim, const char *value,
+                          uint32_t flags)
+{
+    struct raft_node_status status;
+    raft_story_set wanted = 0;
+    raft_story_set real = 0;
+    size_t used = 0;
+    if (strcmp(value, "none") != 0 && !raft_story_nodes(story, value, &wanted)) {
+        return false;
+    }
+    raft_node_status(raft_sim_node(story->sim, claim->id), &status);
+    (void)snprintf(claim->real, sizeof claim->real, "none");
+    for (uint32_t i = 0; i < status.core.config.count; i++) {
+        const struct raft_member *member = &status.core.config.members[i];
+        if ((member->flags & flags) == 0) {
+            continue;
+        }
+        real |= UINT64_C(1) << (member->id - 1);
+        if (used + 8 < sizeof claim->real) {
+            used += (size_t)snprintf(claim->real + used, sizeof claim->real - used, "%sn%u",
+                                     used == 0 ? "" : ",", member->id);
+        }
+    }
+    claim->holds = wanted == real;
+    return true;
+}
+
+/* Was the node in the substate since the command began? It may last for one step only. */
+static bool judge_seen(struct raft_story *story, struct claim *claim, const char *value)
+{
+    uint32_t seen = raft_sim_process(story->sim, claim->id)->seen;
+    for (int i = 0; i < RAFT_SUBSTATE_COUNT; i++) {
+        if (strcmp(value, raft_substate_name((enum raft_substate)i)) != 0) {
+            continue;
+        }
+        claim->holds = (seen >> i & 1) != 0;
+        (void)snprintf(claim->real, sizeof claim->real, "it was not seen");
+        return true;
+    }
+    return raft_story_fail(story, "no such substate: %s", value);
+}
+
+static bool judge_log(struct raft_story *story, struct claim *claim, const char *value)
+{
+    static raft_term wanted[TERMS_MAX];
+    static raft_term real[TERMS_MAX];
+    uint32_t wanted_count;
+    if (!raft_story_terms(story, value, wanted, TERMS_MAX, &wanted_count)) {
+        return false;
+    }
+    uint32_t count = raft_sim_log(raft_story_world(story), claim->id, real, TERMS_MAX);
+    claim->holds = count == wanted_count && memcmp(wanted, real, count * sizeof *real) == 0;
+    size_t used = 0;
+    for (uint32_t i = 0; i < count && used + 24 < sizeof claim->real; i++) {
+        used += (size_t)snprintf(claim->real + used, sizeof claim->real - used, "%s%llu",
+                                 i == 0 ? "" : ",", (unsigned long long)real[i]);
+    }
+    return true;
+}

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: MIT */
+#include "story/view.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* ahead: how far the world's clock is ahead of the node's, modulo 2^64. */
+static void fill_core(struct raft_shm_node *record, const struct raft_status *core, raft_time ahead)
+{
+    record->role = core->role;
+    record->substate = core->substate;
+    record->term = core->term;
+    record->vote = core->vote;
+    record->leader = core->leader;
+    record->commit = core->commit;
+    record->last = core->last;
+    record->last_term = core->last_term;
+    record->durable = core->durable;
+    record->snapshot_index = core->snapshot.index;
+    record->snapshot_term = core->snapshot.term;
+    record->heard = core->heard != 0 ? core->heard + ahead : 0;
+    record->election_deadline = core->election_deadline != 0 ? core->election_deadline + ahead : 0;
+    record->votes_granted = core->votes_granted;
+    record->config_index = core->config_index;
+    record->config_committed = core->config_committed ? 1 : 0;
+    record->config = core->config;
+    record->disk_full = core->disk_full ? 1 : 0;
+    record->peers_count = core->peers_count;
+    for (uint32_t i = 0; i < core->peers_count; i++) {
+        const struct raft_peer_status *peer = &core->peers[i];
+        record->peers[i].id = peer->id;
+        record->peers[i].state = peer->state;
+        record->peers[i].match = peer->match;
+        record->peers[i].next = peer->next;
+        record->peers[i].heard = peer->heard != 0 ? peer->heard + ahead : 0;
+        record->peers[i].inflight = peer->inflight;
+    }
+}
+
+/* Shows of a node that is down what its disk contains. */
+static struct raft_shm_node read_disk(const struct raft_sim_process *process)
+{
+    const struct raft_chain *chain = &process->facts->disk.chain;
+    struct raft_shm_node record = {.incarnation = process->lives + 1,
+                                   .id = process->id,
+                                   .term = process->facts->disk.term,
+                                   .vote = process->facts->disk.vote,
+                                   .commit = process->facts->disk.commit,
+                                   .first = 1,
+                                   .last = chain->count,
+                                   .durable = chain->count,
+                                   .written = process->sim->now};
+    record.last_term = chain->count > 0 ? chain->entries[chain->count - 1].term : 0;
+    return record;
+}
+
+struct raft_shm_node raft_story_record(struct raft_sim_process *process)
+{
+    if (process->node == NULL) {
+        return read_disk(process);
+    }
+    struct raft_node_status status;
+    struct raft_comms_counters counters;
+    struct raft_shm_node record = {.incarnation = process->lives, .id = process->id};
+    raft_node_status(process->node, &status);
+    raft_comms_counters(process->comms, &counters);
+    fill_core(&record, &status.core, process->sim->now - raft_sim_process_time(process));
+    record.applied = status.applied;
+    record.first = status.first;
+    record.digest = status.digest;
+    record.boots = status.boots;
+    record.timer = process->due;
+    record.written = process->sim->now;
+    record.sent = counters.sent;
+    record.received = counters.received;
+    memcpy(record.dropped, counters.dropped, sizeof record.dropped);
+    memcpy(record.shaped, counters.shaped, sizeof record.shaped);
+    for (uint32_t i = 0; i < record.peers_count; i++) {
+        record.peers[i].rtt_us = status.rtt_us[i];
+    }
+    return record;
+}
+
+void raft_story_correct_view(struct raft_sim *sim, struct raft_view *view)
+{
+    view->leader = raft_sim_leader(sim);
+    if (view->leader != 0 && view->health == RAFT_HEALTH_NO_LEADER) {
+        view->health = view->up < view->nodes_count ? RAFT_HEALTH_DEGRADED : RAFT_HEALTH_HEALTHY;
+    }
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        struct raft_view_node *node = &view->nodes[i];
+        node->stale_leader = node->stale_leader && node->id != view->leader;
+        if (node->service.process == RAFT_SHM_PROCESS_PAUSED) {
+            node->process = RAFT_SHM_PROCESS_PAUSED;
+        }
+    }
+}
+
+static void read_node(struct raft_sim_process *process, struct raft_view_node *node)
+{
+    *node = (struct raft_view_node){.id = process->id,
+                                    .slot = process->id - 1,
+                                    .process = process->node == NULL ? RAFT_SHM_PROCESS_DOWN
+                                               : process->paused     ? RAFT_SHM_PROCESS_PAUSED
+                                                                     : RAFT_SHM_PROCESS_UP,
+                                    .has_record = true,
+                                    .frozen = raft_sim_is_frozen(process->sim, process->id),
+                                    .service = {.incarnation = process->lives},
+                                    .node = raft_story_record(process)};
+    node->parked = node->frozen && node->process == RAFT_SHM_PROCESS_UP;
+    if (process->node != NULL && raft_node_is_stranger(process->node)) {
+        enum raft_wait_kind kind = raft_node_wait(process->node).kind;
+        bool lacks_vote = kind == RAFT_WAIT_LEADER || kind == RAFT_WAIT_VOTE;
+        node->node.waiting = lacks_vote ? RAFT_SHM_WAITS_FOR_VOTE : 0;
+    }
+}
+
+void raft_story_view(struct raft_sim *sim, struct raft_view *view)
+{
+    memset(view, 0, offsetof(struct raft_view, nodes)); /* It is large, and filled at each step. */
+    (void)snprintf(view->name, sizeof view->name, "sim");
+    view->now = sim->now;
+    view->frozen = raft_sim_is_frozen(sim, RAFT_SIM_ALL);
+    view->cluster.election_timeout = sim->options.election_timeout;
+    view->nodes_count = sim->options.nodes;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        read_node(&sim->processes[i], &view->nodes[i]);
+    }
+    view->faults = sim->faults;
+    (void)raft_faults_expire(&view->faults, view->now); /* The count is not needed. */
+    raft_view_judge(view);
+    raft_story_correct_view(sim, view);
+}
