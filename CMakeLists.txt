@@ -67,7 +67,7 @@ set(published
     app/app.h app/bank.h app/kv.h app/queue.h app/words.h base/error.h base/random.h base/reader.h
     base/span.h comms/comms.h comms/endpoint.h faults/breakpoint.h faults/faults.h faults/link.h log/log.h log/writer.h node/difference.h node/node.h node/sessions.h
     raft/config.h raft/effect.h raft/event.h raft/raft.h raft/types.h serializer/serializer.h
-    server/embed.h server/server.h shm/gate.h shm/shm.h)
+    server/embed.h server/server.h shm/event.h shm/gate.h shm/shm.h)
 foreach(header ${published})
     string(APPEND RAFTCTL_INCLUDES "#include \"${header}\"\n")
 endforeach()

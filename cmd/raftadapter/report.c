@@ -11,6 +11,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "check/live.h"
+#include "shm/event_text.h"
 
 enum { TOLD_MAX = 32, TAIL_BYTES = 1 << 16, LINE_BYTES = 80 };
 
@@ -41,17 +42,15 @@ static bool is_new(const char *text)
 static void write_event(uint64_t check, const char *text)
 {
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROGRAM, .node = adapter.id, .a = check};
-    (void)snprintf(event.text, sizeof event.text, "%s", text); /* A long one is cut. */
-    (void)fprintf(stderr, "%s\n", text);
+    raft_shm_event_set_text(&event, text);
     (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
 }
 
 void adapter_tell(const char *text)
 {
-    char named[RAFT_SHM_TEXT + 16];
     if (is_new(text)) {
-        (void)snprintf(named, sizeof named, "n%u: %s", adapter.id, text);
-        write_event(0, named);
+        (void)fprintf(stderr, "n%u: %s\n", adapter.id, text);
+        write_event(0, text);
     }
 }
 
@@ -70,6 +69,7 @@ void adapter_tell_broken(void *context, enum raft_program_rule rule, const char 
     };
     (void)context;
     if (is_new(text)) {
+        (void)fprintf(stderr, "%s\n", text);
         write_event((uint64_t)checks[rule] + 1, text);
     }
 }

@@ -2,6 +2,7 @@
 #include "base/text.h"
 
 #include <errno.h>
+#include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -171,4 +172,13 @@ static size_t escape_byte(uint8_t byte, char escape[8])
         return (size_t)snprintf(escape, 8, "%s", names[byte]);
     }
     return (size_t)snprintf(escape, 8, "\\x%02x", (unsigned)byte);
+}
+
+void raft_text_append(char *text, size_t bytes, const char *format, ...)
+{
+    size_t used = strlen(text);
+    va_list list;
+    va_start(list, format);
+    (void)vsnprintf(text + used, bytes - used, format, list);
+    va_end(list);
 }

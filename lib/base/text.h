@@ -33,6 +33,10 @@ void raft_text_escape(struct raft_span bytes, char *text, size_t room);
 void raft_text_print(FILE *file, const char *text);
 void raft_text_print_bytes(FILE *file, struct raft_span text);
 
+/* Adds to a terminated text, as much as fits. */
+void raft_text_append(char *text, size_t bytes, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
 /* Reads decimal digits and nothing else. Returns false for other text and for too large numbers. */
 bool raft_text_number(const char *text, uint64_t *number);
 

@@ -90,6 +90,7 @@ void raft_audit_fail(struct raft_audit *audit, const char *format, ...)
     int used = snprintf(audit->failure, sizeof audit->failure, "[%9.3f] %s%s",
                         (double)*audit->now / 1000.0, audit->present != NULL ? audit->broken : "",
                         audit->present != NULL ? ": " : "");
+    audit->finding = (size_t)used;
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(audit->failure + used, sizeof audit->failure - (size_t)used, format, arguments);

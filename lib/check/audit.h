@@ -164,6 +164,7 @@ struct raft_audit {
     const char *present;           /* name of the checker that runs; NULL = none */
     const char *broken;            /* name of the checker that failed; NULL = none */
     char failure[512];             /* what it found, empty = nothing */
+    size_t finding;                /* where that begins, behind the time and the name */
 };
 
 /* Begins an audit of a cluster that begins with these voters. */

@@ -43,7 +43,7 @@ enum raft_live_state {
 struct raft_live_result {
     enum raft_live_state state;
     uint64_t judged; /* facts that were compared */
-    char text[200];  /* broken: what was found; unknown: why */
+    char text[512];  /* broken: what was found; unknown: why */
 };
 
 /* The state of one node, as it published it. */

@@ -47,6 +47,14 @@ struct raft_faults {
     struct raft_fault list[RAFT_FAULTS_MAX];
 };
 
+/* Groups of nodes. Each link between two sides is cut in both directions, and no other link is. */
+struct raft_sides {
+    uint32_t count; /* of sides; 0 = the cut links make no such groups */
+    uint32_t nodes_count;
+    raft_id ids[RAFT_NODES_MAX];   /* ascending */
+    uint8_t sides[RAFT_NODES_MAX]; /* of each of these nodes, from 0 */
+};
+
 void raft_faults_init(struct raft_faults *faults);
 
 /* True if the link between two known nodes is cut at this time. */

@@ -59,9 +59,10 @@ struct raft_player {
     uint64_t life;
     bool is_quiet; /* the steps write no events */
     struct raft_player_seat seats[RAFT_NODES_MAX];
-    uint32_t seen;        /* the cluster of the story that the seats are of */
-    uint32_t slots;       /* of the table that are in use */
-    uint64_t start_ticks; /* when this process started, in clock ticks */
+    uint64_t faults[RAFT_FAULTS_MAX]; /* ids of those that have had an event, by place */
+    uint32_t seen;                    /* the cluster of the story that the seats are of */
+    uint32_t slots;                   /* of the table that are in use */
+    uint64_t start_ticks;             /* when this process started, in clock ticks */
     const struct raft_player_observer *observer; /* borrowed; NULL = none */
 };
 
@@ -82,5 +83,9 @@ void raft_player_table_begin(struct raft_player *player);
 /* Writes what the last step did; command = its text, or NULL. */
 void raft_player_table_step(struct raft_player *player, const char *command);
 void raft_player_table_end(struct raft_player *player);
+void raft_player_table_event(struct raft_player *player, struct raft_shm_event event);
+
+/* faults.c: writes an event for each fault that has ended or begun. */
+void raft_player_table_faults(struct raft_player *player);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "check/audit.h"
+#include "shm/messages.h"
 
 enum { HISTORY_STEPS = 2000, SEARCH_US = 60 * 1000 * 1000 };
 
@@ -88,6 +89,29 @@ uint32_t raft_player_clusters(const struct raft_player *player)
 struct raft_sim *raft_player_world(struct raft_player *player)
 {
     return player->story.sim;
+}
+
+const char *raft_player_finding(const struct raft_player *player)
+{
+    const char *failure = raft_player_failure(player);
+    return failure != NULL ? failure + player->story.sim->audit->finding : NULL;
+}
+
+raft_time raft_player_arrival(const struct raft_player *player, const struct raft_message *message)
+{
+    static struct raft_entry entries[RAFT_PACKET_ENTRIES_MAX];
+    const struct raft_sim *sim = player->story.sim;
+    const struct raft_sim_event *event;
+    struct raft_packet packet;
+    for (size_t i = 0; sim != NULL && (event = raft_sim_queue_at(&sim->queue, i)) != NULL; i++) {
+        if (event->kind == RAFT_SIM_EVENT_DATAGRAM && event->datagram->header.to == message->to &&
+            raft_sim_datagram_unpack(event->datagram, &packet, entries) &&
+            packet.kind == RAFT_PACKET_MESSAGE &&
+            raft_shm_is_same_message(&packet.message, message)) {
+            return event->at;
+        }
+    }
+    return 0;
 }
 
 const char *raft_player_failure(const struct raft_player *player)

@@ -43,6 +43,10 @@ uint32_t raft_player_clusters(const struct raft_player *player);
 struct raft_sim *raft_player_world(struct raft_player *player);
 /* What a checker found at this position; NULL = nothing. */
 const char *raft_player_failure(const struct raft_player *player);
+/* The same without the time and the checker's name. */
+const char *raft_player_finding(const struct raft_player *player);
+/* When a message arrives: UINT64_MAX = it is held, 0 = it is not on its way. */
+raft_time raft_player_arrival(const struct raft_player *player, const struct raft_message *message);
 
 /* The breakpoint's hit at which the cluster is frozen; NULL = none. */
 const struct raft_hit *raft_player_hit(const struct raft_player *player);

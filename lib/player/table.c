@@ -8,6 +8,7 @@
 
 #include "base/process.h"
 #include "player/internal.h"
+#include "shm/event_text.h"
 #include "shm/timers.h"
 #include "story/view.h"
 
@@ -15,11 +16,9 @@
 enum { COMMAND_BYTES = 52 };
 
 static void write_command(struct raft_player *player, const char *text);
-static void write_hit(struct raft_player *player, const struct raft_hit *hit);
 static void set_clock(struct raft_player *player);
 static void look_at_nodes(struct raft_player *player);
 static void observe(struct raft_player_seat *seat, struct raft_sim_process *process);
-static void write_event(struct raft_player *player, struct raft_shm_event event);
 static void write_cluster(struct raft_player *player);
 static void write_service(struct raft_player *player, const struct raft_sim_process *process);
 static void write_node(struct raft_player *player, struct raft_sim_process *process);
@@ -28,6 +27,7 @@ void raft_player_table_begin(struct raft_player *player)
 {
     raft_player_table_end(player);
     memset(player->seats, 0, sizeof player->seats);
+    memset(player->faults, 0, sizeof player->faults);
     player->shm = raft_shm_private(1);
     player->slots = 0;
     player->life++;
@@ -52,30 +52,18 @@ void raft_player_table_step(struct raft_player *player, const char *command)
     }
     if (sim != NULL) {
         look_at_nodes(player);
+        raft_player_table_faults(player);
+        player->seen = player->story.worlds;
     }
     if (raft_player_is_at(player, RAFT_PLAYER_BREAK)) {
-        write_hit(player, raft_player_hit(player));
+        raft_player_table_event(player, raft_shm_event_of_hit(raft_player_hit(player)));
     }
-    const char *failure = sim != NULL ? raft_sim_failure(sim) : NULL;
-    if (failure != NULL) {
+    if (raft_player_failure(player) != NULL) {
         struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
-        const char *text = strstr(failure, "] "); /* The event has a time of its own. */
-        (void)snprintf(event.text, sizeof event.text, "%s", text != NULL ? text + 2 : failure);
-        write_event(player, event);
+        (void)snprintf(event.data.detail, sizeof event.data.detail, "%s: %s",
+                       raft_sim_failure_check(sim), raft_player_finding(player));
+        raft_player_table_event(player, event);
     }
-}
-
-static void write_hit(struct raft_player *player, const struct raft_hit *hit)
-{
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_BREAK,
-                                   .node = hit->moment.node,
-                                   .a = hit->id,
-                                   .b = hit->moment.point,
-                                   .c = hit->moment.peer,
-                                   .d = hit->moment.type};
-    (void)snprintf(event.text, sizeof event.text, "b%llu %s: %.*s", (unsigned long long)hit->id,
-                   raft_break_action_name(hit->action), (int)sizeof event.text - 40, hit->text);
-    write_event(player, event);
 }
 
 /* A comment may need several events. */
@@ -96,7 +84,7 @@ static void write_command(struct raft_player *player, const char *text)
             }
         }
         (void)snprintf(event.text, sizeof event.text, "%.*s", (int)bytes, text);
-        write_event(player, event);
+        raft_player_table_event(player, event);
         text += bytes;
         text += strspn(text, " ");
     }
@@ -168,7 +156,6 @@ static void look_at_nodes(struct raft_player *player)
     if (player->seen != player->story.worlds) {
         memset(player->seats, 0, sizeof player->seats);
     }
-    player->seen = player->story.worlds;
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         struct raft_sim_process *process = &sim->processes[i];
         struct raft_player_seat *seat = &player->seats[i];
@@ -184,7 +171,7 @@ static void look_at_nodes(struct raft_player *player)
             if (is_up && process->lives != seat->lives) {
                 tell_start(player, process);
             }
-            write_event(player, event);
+            raft_player_table_event(player, event);
             if (player->observer != NULL && player->observer->process != NULL) {
                 player->observer->process(player->observer->context, process->id,
                                           (enum raft_shm_process)event.a);
@@ -210,9 +197,10 @@ static void look_at_nodes(struct raft_player *player)
 static void note_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
     const struct raft_player_seat *seat = context;
-    write_event(seat->player,
-                (struct raft_shm_event){
-                    .type = RAFT_SHM_EVENT_ROLE, .node = seat->id, .a = from, .b = to, .c = term});
+    raft_player_table_event(
+        seat->player,
+        (struct raft_shm_event){
+            .type = RAFT_SHM_EVENT_ROLE, .node = seat->id, .a = from, .b = to, .c = term});
     if (seat->player->observer != NULL && seat->player->observer->role != NULL) {
         seat->player->observer->role(seat->player->observer->context, seat->id, to, term);
     }
@@ -221,9 +209,9 @@ static void note_role(void *context, enum raft_role from, enum raft_role to, raf
 static void note_leader(void *context, raft_id leader, raft_term term)
 {
     const struct raft_player_seat *seat = context;
-    write_event(seat->player,
-                (struct raft_shm_event){
-                    .type = RAFT_SHM_EVENT_LEADER, .node = seat->id, .a = leader, .c = term});
+    raft_player_table_event(
+        seat->player, (struct raft_shm_event){
+                          .type = RAFT_SHM_EVENT_LEADER, .node = seat->id, .a = leader, .c = term});
 }
 
 /* Adds what some traces tell about timers (shm.h). */
@@ -258,7 +246,7 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
     if (!seat->player->is_quiet) {
         add_times(seat, &event);
         raft_node_trace_text(code, peer, a, b, event.text, sizeof event.text);
-        write_event(seat->player, event);
+        raft_player_table_event(seat->player, event);
     }
 }
 
@@ -268,11 +256,12 @@ static void note_substate(void *context, enum raft_substate substate)
     struct raft_node_status status;
     if (!seat->player->is_quiet) {
         raft_node_status(seat->player->story.sim->processes[seat->id - 1].node, &status);
-        write_event(seat->player, (struct raft_shm_event){.type = RAFT_SHM_EVENT_SUBSTATE,
-                                                          .node = seat->id,
-                                                          .a = substate,
-                                                          .b = status.core.role,
-                                                          .c = status.core.term});
+        raft_player_table_event(seat->player,
+                                (struct raft_shm_event){.type = RAFT_SHM_EVENT_SUBSTATE,
+                                                        .node = seat->id,
+                                                        .a = substate,
+                                                        .b = status.core.role,
+                                                        .c = status.core.term});
     }
 }
 
@@ -351,7 +340,7 @@ static void observe(struct raft_player_seat *seat, struct raft_sim_process *proc
     raft_node_observe(process->node, &seat->observer);
 }
 
-static void write_event(struct raft_player *player, struct raft_shm_event event)
+void raft_player_table_event(struct raft_player *player, struct raft_shm_event event)
 {
     if (!player->is_quiet) {
         set_clock(player);

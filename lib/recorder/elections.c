@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "shm/event_text.h"
 #include "shm/timers.h"
 
 static void take_trace(struct raft_elections *elections, const struct raft_shm_event *event,
@@ -66,7 +67,9 @@ static void end_process(struct raft_elections *elections, const struct raft_shm_
 {
     struct raft_ending ending = {.kind = event->a == RAFT_SHM_PROCESS_PAUSED ? RAFT_ENDING_PAUSED
                                                                              : RAFT_ENDING_PROCESS};
-    raft_view_event_text(event, ending.text, sizeof ending.text);
+    if (event->b != 0 || event->d != 0) { /* A simulated node has no pid and no signal. */
+        raft_shm_event_text(event, ending.text, sizeof ending.text);
+    }
     end_last(elections, event->node, time, &ending);
 }
 

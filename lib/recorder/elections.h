@@ -52,7 +52,7 @@ struct raft_ending {
         RAFT_ENDING_PROCESS /* see text */
     } kind;
     enum raft_step_down_reason reason;
-    char text[RAFT_SHM_TEXT]; /* of the event: "killed by signal 9" */
+    char text[RAFT_SHM_TEXT]; /* of the event: "killed by signal 9"; "" = not known */
 };
 
 enum { RAFT_ELECTIONS_ANSWERS = 2 * RAFT_NODES_MAX };

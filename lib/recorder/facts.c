@@ -13,6 +13,8 @@ enum { ROUTINE_AGAIN = 8 };
 
 /* Processes that start or end within this time are one step. */
 #define TOGETHER_NS UINT64_C(50000000)
+/* The same for changes of the network: one command may end a fault and make another. */
+#define AT_ONCE_NS UINT64_C(1000000)
 
 static bool joins_last(const struct raft_recording *recording, const struct raft_fact *fact);
 static bool joins_own(struct raft_recording *recording, const struct raft_fact *fact);
@@ -74,8 +76,9 @@ static bool joins_last(const struct raft_recording *recording, const struct raft
     if (fact->kind == RAFT_FACT_STORE || fact->kind == RAFT_FACT_MISFIT) {
         return is_same && last->first == fact->first;
     }
-    bool is_late =
-        fact->kind == RAFT_FACT_PROCESS && recording->now > recording->facts_begin + TOGETHER_NS;
+    uint64_t age = recording->now - recording->facts_begin;
+    bool is_late = (fact->kind == RAFT_FACT_PROCESS && age > TOGETHER_NS) ||
+                   (fact->kind == RAFT_FACT_NETWORK && age > AT_ONCE_NS);
     return is_same && last->term == fact->term && !is_late;
 }
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "faults/split.h"
 #include "recorder/reasons.h"
 
 /* What lasted for less than a fifth of the time does not explain it. */
@@ -191,22 +192,6 @@ static bool explain_few(const struct raft_leaderless_run *run, uint32_t voters,
     return true;
 }
 
-/* Returns the number of nodes on the largest side of "halves n1 n2 | n3"; 0 = it has no sides. */
-static uint32_t find_largest_side(const char *text)
-{
-    uint32_t largest = 0;
-    uint32_t count = 0;
-    bool has_sides = false;
-    for (const char *word = text; *word != '\0'; word += strcspn(word, " ")) {
-        word += strspn(word, " ");
-        has_sides |= word[0] == '|';
-        count = word[0] == '|' ? 0 : count;
-        count += word[0] == 'n' && word[1] >= '1' && word[1] <= '9' ? 1 : 0;
-        largest = count > largest ? count : largest;
-    }
-    return has_sides ? largest : 0;
-}
-
 /* Names the faults of the network in the gap. */
 static bool explain_faults(const struct raft_leaderless_run *run, uint32_t voters,
                            struct raft_leaderless *gap)
@@ -220,18 +205,19 @@ static bool explain_faults(const struct raft_leaderless_run *run, uint32_t voter
         if (begin >= end || (end - begin) * SHARE < gap->end - gap->begin) {
             continue;
         }
-        uint32_t largest = find_largest_side(fault->text);
+        uint32_t largest = raft_sides_largest(&fault->sides);
         if (largest > 0 && largest <= voters / 2) {
             char text[RAFT_REASONS_TEXT];
+            char sides[RAFT_SIDES_TEXT];
             raft_reasons_tell_cut(voters, voters / 2 + 1, true, text);
-            add_reason(gap, "%s The sides were %s.", text,
-                       fault->text + strcspn(fault->text, " ") + 1);
+            raft_sides_text(&fault->sides, false, sides, sizeof sides);
+            add_reason(gap, "%s The sides were %s.", text, sides);
             return true;
         }
         size_t used = strlen(list);
         if (count++ < FAULTS_NAMED) {
-            (void)snprintf(list + used, sizeof list - used, "%s%.150s", count > 1 ? "; " : "",
-                           fault->text);
+            (void)snprintf(list + used, sizeof list - used, "%s%.150s%s", count > 1 ? "; " : "",
+                           fault->text, strlen(fault->text) > 150 ? ".." : "");
         }
     }
     if (count > FAULTS_NAMED) {

@@ -14,11 +14,12 @@
 
 enum { RAFT_LEADERLESS_MAX = 20, RAFT_LEADERLESS_REASONS = 6, RAFT_LEADERLESS_TEXT = 1000 };
 
-/* A fault of the network: "partition n1 n2 | n3". */
 struct raft_leaderless_fault {
+    uint64_t id;
     uint64_t begin;
-    uint64_t end; /* 0 = it lasts */
-    const char *text;
+    uint64_t end;                                 /* 0 = it lasts */
+    struct raft_sides sides;                      /* that it makes */
+    char text[RAFT_FAULT_KIND + RAFT_SHM_DETAIL]; /* "halves n1 n2 | n3" */
 };
 
 struct raft_leaderless_run {

@@ -185,7 +185,7 @@ void raft_reasons_end(const struct raft_candidacy *one, char *text, size_t bytes
         reason = "it was paused";
         break;
     case RAFT_ENDING_PROCESS:
-        reason = strcmp(one->ending.text, "down") == 0 ? "it went down" : one->ending.text;
+        reason = one->ending.text[0] == '\0' ? "it went down" : one->ending.text;
         break;
     }
     (void)snprintf(text, bytes, "%s", reason);

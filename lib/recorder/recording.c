@@ -336,26 +336,6 @@ void raft_recording_timer(struct raft_recording *recording, raft_id id, uint64_t
     }
 }
 
-void raft_recording_sides(struct raft_recording *recording, const uint8_t *sides, uint64_t time)
-{
-    bool has_changed = false;
-    raft_recording_advance(recording, time);
-    for (uint32_t i = 0; i < recording->present.count; i++) {
-        has_changed |= recording->present.nodes[i].side != sides[i];
-    }
-    if (!has_changed) {
-        return;
-    }
-    const struct raft_fact fact = {.kind = RAFT_FACT_NETWORK};
-    raft_facts_add(recording, &fact);
-    for (uint32_t i = 0; i < recording->present.count; i++) {
-        const struct raft_recording_change side = {
-            .kind = RAFT_RECORDING_SIDE, .node = recording->present.nodes[i].id, .a = sides[i]};
-        raft_recording_change(recording, &side);
-    }
-    raft_facts_more(recording);
-}
-
 /* Adds a line to a text. */
 static void extend(char **text, const char *more)
 {

@@ -78,9 +78,6 @@ void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is
 /* When the election timeout of a node ends; 0 = it has none. */
 void raft_recording_timer(struct raft_recording *recording, raft_id id, uint64_t end);
 
-/* Nodes on different sides do not reach each other; by place in the scene. */
-void raft_recording_sides(struct raft_recording *recording, const uint8_t *sides, uint64_t time);
-
 /* Adds a sentence about the whole run. */
 void raft_recording_about(struct raft_recording *recording, const char *text);
 /* A comment of the story: the steps after it belong to it. Comments in a row are one. */

@@ -3,47 +3,58 @@
  * Faults, frozen nodes and members: what happens to a cluster from outside.
  */
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
+#include "faults/split.h"
 #include "raft/config.h"
 #include "recorder/recording_internal.h"
 
 /* -- faults -------------------------------------------------------------------------------------*/
 
-/* "f1 made: groups n1 n2 | n3 n4 n5": sides of a partition. Other faults are told as they are. */
+void raft_recording_take_sides(struct raft_recording *recording)
+{
+    const struct raft_scene *scene = &recording->present;
+    const struct raft_fact fact = {.kind = RAFT_FACT_NETWORK, .number = recording->has_cuts};
+    uint32_t sides[RAFT_NODES_MAX];
+    bool is_split = false;
+    bool has_changed = false;
+    recording->sides_nodes = scene->count;
+    for (uint32_t i = 0; i < scene->count; i++) {
+        sides[i] = raft_sides_side(&recording->sides, scene->nodes[i].id);
+        is_split |= sides[i] != sides[0];
+    }
+    for (uint32_t i = 0; i < scene->count; i++) {
+        sides[i] = is_split ? sides[i] : 0;
+        has_changed |= scene->nodes[i].side != sides[i];
+    }
+    if (!has_changed) {
+        return;
+    }
+    raft_facts_add(recording, &fact);
+    for (uint32_t i = 0; i < scene->count; i++) {
+        const struct raft_recording_change side = {
+            .kind = RAFT_RECORDING_SIDE, .node = scene->nodes[i].id, .a = sides[i]};
+        raft_recording_change(recording, &side);
+    }
+    raft_facts_more(recording);
+}
+
+/* A fault that the sides do not show is quoted. A story explains such faults in its comments. */
 static void take_fault(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    uint8_t sides[RAFT_NODES_MAX] = {0};
-    uint8_t side = 0;
-    const char *text = strstr(event->text, ": ");
-    struct raft_fact fact = {.kind = RAFT_FACT_NETWORK, .number = event->b};
-    if (event->b == 0 && event->a == recording->partition) {
-        recording->partition = 0;
-        raft_recording_sides(recording, sides, recording->now);
-        return;
-    }
-    if (event->b == 0 || text == NULL) {
-        return;
-    }
-    if (strchr(text, '|') == NULL) {
-        (void)snprintf(fact.text, sizeof fact.text, "%s", text + 2);
+    const struct raft_shm_event_data *data = &event->data;
+    struct raft_fact fact = {.kind = RAFT_FACT_NETWORK};
+    recording->sides = data->network;
+    recording->has_cuts = data->has_cuts != 0;
+    raft_recording_take_sides(recording);
+    if (data->change == RAFT_SHM_CHANGE_MADE && !recording->is_simulated &&
+        (data->nodes.count == 0 || data->network.count == 0)) {
+        if (snprintf(fact.text, sizeof fact.text, "%s %s", data->kind, data->detail) >=
+            RAFT_SHM_TEXT) {
+            (void)snprintf(fact.text, sizeof fact.text, "%s, of many nodes", data->kind);
+        }
         raft_facts_add(recording, &fact);
         raft_facts_more(recording);
-        return;
     }
-    for (; *text != '\0'; text++) {
-        side = (uint8_t)(side + (*text == '|' ? 1 : 0));
-        const struct raft_scene_node *node =
-            text[0] == 'n'
-                ? raft_scene_find(&recording->present, (raft_id)strtoul(text + 1, NULL, 10))
-                : NULL;
-        if (node != NULL) {
-            sides[raft_scene_place(&recording->present, node)] = side;
-        }
-    }
-    recording->partition = event->a;
-    raft_recording_sides(recording, sides, recording->now);
 }
 
 /* -- time ---------------------------------------------------------------------------------------*/
@@ -69,26 +80,20 @@ void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is
     raft_facts_more(recording);
 }
 
-/* "frozen: n2, n3", or "frozen" for the cluster. */
 static void take_freeze(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    const char *names = strchr(event->text, ':');
-    for (uint32_t i = 0; i < recording->present.count && event->a <= 1; i++) {
-        raft_id id = recording->present.nodes[i].id;
-        bool is_named = event->b == 0;
-        for (const char *at = names; at != NULL && !is_named; at = strchr(at + 1, 'n')) {
-            is_named = at[0] == 'n' && strtoul(at + 1, NULL, 10) == id;
-        }
-        if (is_named) {
-            raft_recording_freeze(recording, id, event->a == 1, recording->now);
-        }
+    const struct raft_sides *named = &event->data.nodes;
+    uint32_t count = event->b == 0 ? recording->present.count : named->nodes_count;
+    for (uint32_t i = 0; i < count && event->a <= 1; i++) {
+        raft_id id = event->b == 0 ? recording->present.nodes[i].id : named->ids[i];
+        raft_recording_freeze(recording, id, event->a == 1, recording->now);
     }
 }
 
 /* A breakpoint freezes the cluster, or does something else. */
 static void take_hit(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    if (event->node == 0 || strstr(event->text, " freeze: ") == NULL) {
+    if (event->data.action != RAFT_BREAK_FREEZE) {
         return;
     }
     recording->hit = event->a;
@@ -99,12 +104,16 @@ static void take_hit(struct raft_recording *recording, const struct raft_shm_eve
 
 /* -- members ------------------------------------------------------------------------------------*/
 
+static enum raft_recording_member member_of(uint32_t flags)
+{
+    return (flags & RAFT_MEMBER_VOTER) != 0     ? RAFT_RECORDING_VOTER
+           : (flags & RAFT_MEMBER_LEARNER) != 0 ? RAFT_RECORDING_LEARNER
+                                                : RAFT_RECORDING_STRANGER;
+}
+
 enum raft_recording_member raft_recording_member(const struct raft_config *config, raft_id id)
 {
-    uint32_t flags = raft_config_flags(config, id);
-    return config->count == 0 || (flags & RAFT_MEMBER_VOTER) != 0 ? RAFT_RECORDING_VOTER
-           : (flags & RAFT_MEMBER_LEARNER) != 0                   ? RAFT_RECORDING_LEARNER
-                                                                  : RAFT_RECORDING_STRANGER;
+    return config->count == 0 ? RAFT_RECORDING_VOTER : member_of(raft_config_flags(config, id));
 }
 
 /* Returns whether that is new. */
@@ -127,21 +136,20 @@ void raft_recording_adopt(struct raft_recording *recording, uint32_t voters)
     raft_recording_hide_majorities(recording, true);
 }
 
-/* "n4 is a voter now (it was joining)": the supervisor says so after the change is committed. */
+/* The supervisor reports a change after it is committed. */
 static void take_member(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
-    enum raft_recording_member member =
-        strstr(event->text, "voter now") != NULL     ? RAFT_RECORDING_VOTER
-        : strstr(event->text, "learner now") != NULL ? RAFT_RECORDING_LEARNER
-                                                     : RAFT_RECORDING_STRANGER;
+    enum raft_recording_member member = member_of(event->data.member_now);
     const struct raft_fact fact = {
         .kind = RAFT_FACT_MEMBERS, .node = event->node, .number = 1 + (uint32_t)member};
-    if (node == NULL || strstr(event->text, " now (it was ") == NULL) {
+    if (node == NULL) {
         return;
     }
-    bool is_told = strstr(event->text, "joining") == NULL || member == RAFT_RECORDING_VOTER;
-    if (is_told) { /* Who joins as a learner becomes a voter soon. */
+    bool is_joining =
+        ((event->data.member_was | event->data.member_now) & RAFT_MEMBER_JOINING) != 0;
+    bool is_told = !is_joining || member == RAFT_RECORDING_VOTER;
+    if (is_told) { /* A joining learner is told when it is promoted. */
         raft_facts_add(recording, &fact);
     }
     (void)set_member(recording, node, member);
@@ -189,20 +197,14 @@ void raft_recording_config(struct raft_recording *recording, raft_id id, raft_in
 void raft_recording_cluster_event(struct raft_recording *recording,
                                   const struct raft_shm_event *event)
 {
-    switch (event->type) {
-    case RAFT_SHM_EVENT_FAULT:
+    uint32_t change = event->data.change;
+    if (event->type == RAFT_SHM_EVENT_FAULT || change == RAFT_SHM_CHANGE_EXTENDED) {
         take_fault(recording, event);
-        break;
-    case RAFT_SHM_EVENT_FREEZE:
+    } else if (event->type == RAFT_SHM_EVENT_FREEZE) {
         take_freeze(recording, event);
-        break;
-    case RAFT_SHM_EVENT_BREAK:
+    } else if (change == RAFT_SHM_CHANGE_HIT) {
         take_hit(recording, event);
-        break;
-    case RAFT_SHM_EVENT_CLUSTER:
+    } else if (change == RAFT_SHM_CHANGE_MEMBER) {
         take_member(recording, event);
-        break;
-    default:
-        break;
     }
 }

@@ -2,14 +2,9 @@
  *
  * Reads the events of the status table, and changes of logs, into a recording.
  */
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "raft/config.h"
 #include "raft/effect.h"
 #include "recorder/recording_internal.h"
-#include "view/view.h"
 
 static void take_role(struct raft_recording *recording, const struct raft_shm_event *event);
 static void take_leader(struct raft_recording *recording, const struct raft_shm_event *event);
@@ -21,13 +16,16 @@ void raft_recording_event(struct raft_recording *recording, const struct raft_sh
 {
     raft_recording_advance(recording, time);
     recording->is_whole |= event->seq == 1;
-    if (event->type == RAFT_SHM_EVENT_COMMAND) {
-        (void)snprintf(recording->person, sizeof recording->person, "%s", event->text);
-        recording->person_time = recording->now;
+    if (event->type != RAFT_SHM_EVENT_PROCESS &&
+        recording->sides_nodes != recording->present.count) {
+        raft_recording_take_sides(recording); /* New nodes have started. */
     }
     raft_recording_cluster_event(recording, event);
     if (event->node == 0 || raft_recording_seat(recording, event->node) == NULL) {
         return;
+    }
+    if (event->data.change == RAFT_SHM_CHANGE_CAMPAIGN) {
+        raft_recording_seat(recording, event->node)->commanded = recording->now;
     }
     switch (event->type) {
     case RAFT_SHM_EVENT_ROLE:
@@ -138,7 +136,7 @@ static void take_process(struct raft_recording *recording, const struct raft_shm
     if (role == node->role) {
         return;
     }
-    raft_view_event_text(event, fact.text, sizeof fact.text);
+    fact.limit = event->d;
     raft_facts_add(recording, &fact);
     set_node(recording, event->node, role, node->term, node->vote);
     raft_facts_more(recording);
@@ -150,14 +148,9 @@ static void take_process(struct raft_recording *recording, const struct raft_shm
  * within the last second. */
 static bool is_told(const struct raft_recording *recording, const struct raft_recording_seat *seat)
 {
-    char name[16];
-    size_t bytes = (size_t)snprintf(name, sizeof name, "n%u", seat->id);
-    const char *at = strstr(recording->person, name);
-    bool is_named = strncmp(recording->person, "campaign", 8) == 0 && at != NULL &&
-                    (at[bytes] < '0' || at[bytes] > '9');
     return recording->is_simulated
                ? seat->timer > recording->now
-               : is_named && recording->now < recording->person_time + 1000000000;
+               : seat->commanded != 0 && recording->now < seat->commanded + 1000000000;
 }
 
 static void ask(struct raft_recording *recording, const struct raft_shm_event *event, bool is_pre)

@@ -53,10 +53,11 @@ enum raft_fact_kind {
     RAFT_FACT_NONE,
     RAFT_FACT_START,
     RAFT_FACT_RUNNING, /* at the beginning of a recording */
-    RAFT_FACT_PROCESS,
-    RAFT_FACT_NETWORK,
-    RAFT_FACT_ASK,    /* a candidate asks for votes; is_pre: for pre-votes */
-    RAFT_FACT_ANSWER, /* a voter answers */
+    RAFT_FACT_PROCESS, /* limit: the signal that has ended it */
+    RAFT_FACT_NETWORK, /* text: a fault; without it the sides have changed, number: 1 = links are
+                          cut */
+    RAFT_FACT_ASK,     /* a candidate asks for votes; is_pre: for pre-votes */
+    RAFT_FACT_ANSWER,  /* a voter answers */
     RAFT_FACT_SPLIT,
     RAFT_FACT_WON,
     RAFT_FACT_LEAVE,
@@ -113,6 +114,7 @@ struct raft_recording_seat {
     struct raft_fact answer;  /* its last one to a candidate */
     bool is_asking;           /* for pre-votes, which always come before the votes */
     raft_index config;        /* the last entry that has changed its members */
+    uint64_t commanded;       /* when a person last told it to campaign; 0 = never */
     uint64_t leave;           /* reason + 1 of the last step down */
     struct raft_recording_peer {
         raft_index commit; /* the last one that it has sent */
@@ -153,11 +155,11 @@ struct raft_recording {
     size_t flights_count;
     size_t flights_room;
     struct raft_recording_flight *flights;
-    uint64_t partition;         /* id of the fault that makes the sides; 0 = none */
-    uint64_t flights_last;      /* number of the newest one */
-    raft_term split;            /* a split vote was told for this term */
-    char person[RAFT_SHM_TEXT]; /* the last command of a person */
-    uint64_t person_time;
+    uint64_t flights_last;   /* number of the newest one */
+    raft_term split;         /* a split vote was told for this term */
+    struct raft_sides sides; /* of the network, after its last change */
+    uint32_t sides_nodes;    /* nodes of the present scene when they were given their sides */
+    bool has_cuts;           /* a link is cut */
 };
 
 /* recording.c */
@@ -177,6 +179,8 @@ struct raft_recording_seat *raft_recording_seat(struct raft_recording *recording
 
 /* recording_cluster.c */
 enum raft_recording_member raft_recording_member(const struct raft_config *config, raft_id id);
+/* Puts each node on its side of the network. */
+void raft_recording_take_sides(struct raft_recording *recording);
 /* Takes faults, frozen nodes, and members that the supervisor has counted. */
 void raft_recording_cluster_event(struct raft_recording *recording,
                                   const struct raft_shm_event *event);

@@ -11,15 +11,10 @@
 #include "base/array.h"
 #include "base/assert.h"
 #include "recorder/recording_internal.h"
+#include "shm/messages.h"
 
 static bool is_shown(struct raft_recording_seat *from, const struct raft_message *message);
 static void describe(const struct raft_message *message, char *text, size_t bytes);
-
-static bool is_same(const struct raft_message *a, const struct raft_message *b)
-{
-    return a->type == b->type && a->from == b->from && a->to == b->to && a->id == b->id &&
-           a->term == b->term;
-}
 
 static void send(struct raft_recording *recording, const struct raft_message *message)
 {
@@ -65,7 +60,7 @@ static void receive(struct raft_recording *recording, const struct raft_message 
     }
     to->input = recording->count;
     for (size_t i = 0; i < recording->flights_count; i++) {
-        if (is_same(&recording->flights[i].message, message)) {
+        if (raft_shm_is_same_message(&recording->flights[i].message, message)) {
             const struct raft_recording_change got = {
                 .kind = RAFT_RECORDING_GOT, .node = message->to, .a = recording->flights[i].number};
             to->peers[message->from % RAFT_NODES_MAX].processed = message->id;

@@ -62,14 +62,9 @@ static void find_founders(struct raft_recording_table *table, const struct raft_
     find_told(view, &config);
     for (size_t i = table->events_count; i > 0; i--) {
         const struct raft_shm_event *event = &table->events[i - 1];
-        const char *was = event->type == RAFT_SHM_EVENT_CLUSTER && event->node != 0
-                              ? strstr(event->text, " now (it was ")
-                              : NULL;
-        if (was != NULL) {
-            uint32_t flags = strstr(was, "voter") != NULL     ? RAFT_MEMBER_VOTER
-                             : strstr(was, "learner") != NULL ? RAFT_MEMBER_LEARNER
-                                                              : 0;
-            (void)raft_config_set(&config, event->node, flags);
+        uint32_t was = event->data.member_was;
+        if (event->data.change == RAFT_SHM_CHANGE_MEMBER) {
+            (void)raft_config_set(&config, event->node, (was & RAFT_MEMBER_JOINING) != 0 ? 0 : was);
         }
     }
     raft_recording_members(table->recording, &config, view->config_index);
@@ -94,7 +89,8 @@ static void fetch(struct raft_recording_table *table)
     while (raft_shm_event_next(table->shm, &table->events_cursor, &event)) {
         table->events = raft_array_reserve(table->events, &table->events_room,
                                            table->events_count + 1, sizeof event);
-        table->events[table->events_count++] = event;
+        table->events[table->events_count] = event;
+        table->events_count += event.type != RAFT_SHM_EVENT_SUBSTATE ? 1 : 0; /* not recorded */
     }
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         uint32_t count = AT_ONCE;

@@ -14,7 +14,7 @@ typedef bool explain_function(const struct raft_scene *scene, const struct raft_
                               struct raft_scene_sentence *sentence);
 static explain_function explain_old_term, explain_conflict, explain_waiting, explain_behind;
 
-enum { NAMES = 160 };
+enum { NAMES = RAFT_SCENE_TEXT };
 
 static void explain_no_leader(const struct raft_scene *scene, struct raft_scene_sentence *sentence);
 

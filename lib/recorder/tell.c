@@ -3,7 +3,6 @@
  * The sentences of a recording: what happened, then why or what follows.
  */
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -25,15 +24,6 @@ bool raft_tell_step(const struct raft_recording *recording, struct raft_tell *te
     *tell = (struct raft_tell){.text = ""};
     functions[recording->facts.list[0].kind](recording, tell);
     return tell->text[0] != '\0';
-}
-
-void raft_tell_add(char *text, size_t bytes, const char *format, ...)
-{
-    size_t used = strlen(text);
-    va_list list;
-    va_start(list, format);
-    (void)vsnprintf(text + used, bytes - used, format, list);
-    va_end(list);
 }
 
 const struct raft_scene_node *raft_tell_find(const struct raft_recording *recording, raft_id id)

@@ -6,6 +6,7 @@
 #ifndef RAFT_RECORDER_TELL_H
 #define RAFT_RECORDER_TELL_H
 
+#include "base/text.h"
 #include "recorder/recording_internal.h"
 
 typedef void raft_tell_function(const struct raft_recording *recording, struct raft_tell *tell);
@@ -18,18 +19,15 @@ raft_tell_function raft_tell_ask, raft_tell_answer, raft_tell_split, raft_tell_w
 raft_tell_function raft_tell_write, raft_tell_misfit, raft_tell_store, raft_tell_commit,
     raft_tell_learn, raft_tell_snapshot, raft_tell_busy;
 
-void raft_tell_add(char *text, size_t bytes, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-
 /* Add to the sentence, or to the reason after it. */
-#define SAY(...) raft_tell_add(tell->text, sizeof tell->text, __VA_ARGS__)
-#define WHY(...) raft_tell_add(tell->why, sizeof tell->why, __VA_ARGS__)
+#define SAY(...) raft_text_append(tell->text, sizeof tell->text, __VA_ARGS__)
+#define WHY(...) raft_text_append(tell->why, sizeof tell->why, __VA_ARGS__)
 
 /* Some nodes. */
 struct raft_tell_group {
     uint64_t places;
     uint32_t count;
-    char names[200];
+    char names[RAFT_SCENE_TEXT];
 };
 
 /* Fills count and names. */

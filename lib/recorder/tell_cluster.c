@@ -94,7 +94,7 @@ void raft_tell_process(const struct raft_recording *recording, struct raft_tell 
                            : was_down && has_log ? "starts, with what its disk has kept"
                            : was_down            ? "starts"
                                                  : "goes on";
-        what = is_down && strstr(fact->text, "killed") != NULL ? "is killed" : what;
+        what = is_down && fact->limit != 0 ? "is killed" : what;
         SAY("%sn%u %s.", i > 0 ? " " : "", fact->node, what);
         led |= fact->number != RAFT_SHM_PROCESS_UP && fact->first == RAFT_SCENE_LEADER;
     }
@@ -106,18 +106,25 @@ void raft_tell_process(const struct raft_recording *recording, struct raft_tell 
 
 void raft_tell_network(const struct raft_recording *recording, struct raft_tell *tell)
 {
-    if (recording->facts.list[0].text[0] != '\0') {
-        for (uint32_t i = 0; i < recording->facts.count; i++) {
-            SAY("%sThe network gets a fault: %s.", i > 0 ? " " : "", recording->facts.list[i].text);
+    const struct raft_fact *split = NULL;
+    for (uint32_t i = 0; i < recording->facts.count; i++) {
+        const struct raft_fact *fact = &recording->facts.list[i];
+        split = fact->text[0] == '\0' ? fact : split;
+        if (fact->text[0] != '\0') {
+            SAY("%sThe network gets a fault: %s.", tell->text[0] != '\0' ? " " : "", fact->text);
         }
+    }
+    if (split == NULL) {
         raft_tell_state(recording, tell);
         return;
     }
+    SAY("%s", tell->text[0] != '\0' ? " " : "");
     const struct raft_scene *scene = &recording->past;
     uint32_t quorum = raft_scene_quorum(scene);
     struct raft_tell_group largest = {.places = 0};
     uint64_t seen = 0;
-    char sides[2 * 200] = "";
+    uint32_t count = 0;
+    char sides[RAFT_SCENE_TEXT] = "";
     for (uint32_t i = 0; i < scene->count; i++) {
         struct raft_tell_group side = {.places = 0};
         uint64_t voters = 0;
@@ -128,13 +135,15 @@ void raft_tell_network(const struct raft_recording *recording, struct raft_tell 
         }
         if (side.places != 0) {
             raft_tell_names(recording, &side);
-            raft_tell_add(sides, sizeof sides, "%s%s", seen == 0 ? "" : " | ", side.names);
+            raft_text_append(sides, sizeof sides, "%s%s", count++ == 0 ? "" : " | ", side.names);
             largest = (uint32_t)__builtin_popcountll(voters) >= quorum ? side : largest;
         }
         seen |= side.places;
     }
-    if (strchr(sides, '|') == NULL) {
-        SAY("All nodes reach each other again.");
+    if (count == 1) {
+        SAY(split->number != 0
+                ? "The network has no separate sides any more, but some links are cut."
+                : "All nodes reach each other again.");
         raft_tell_state(recording, tell);
         return;
     }

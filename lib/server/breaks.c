@@ -3,13 +3,13 @@
  * Makes the gate of the node, and runs the action of a breakpoint that is hit.
  */
 #include <signal.h>
-#include <stdio.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/assert.h"
 #include "base/process.h"
 #include "server/internal.h"
+#include "shm/event_text.h"
 
 static uint64_t count_hit(void *context, uint32_t place);
 static void note_hit(void *context, const struct raft_hit *hit);
@@ -50,20 +50,11 @@ static uint64_t count_hit(void *context, uint32_t place)
 static void note_hit(void *context, const struct raft_hit *hit)
 {
     struct raft_server *server = context;
-    const struct raft_moment *moment = &hit->moment;
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_BREAK,
-                                   .a = hit->id,
-                                   .b = moment->point,
-                                   .c = moment->peer,
-                                   .d = moment->type};
+    const struct raft_shm_event event = raft_shm_event_of_hit(hit);
     if (hit->action == RAFT_BREAK_FREEZE) {
         (void)raft_shm_freeze(server->options.shm); /* It may be frozen already. */
         signal_others(server);
     }
-    int used = snprintf(event.text, sizeof event.text, "b%llu %s: ", (unsigned long long)hit->id,
-                        raft_break_action_name(hit->action));
-    (void)snprintf(event.text + used, sizeof event.text - (size_t)used, "%.*s",
-                   (int)sizeof event.text - used, hit->text); /* A long one is cut. */
     (void)raft_server_publish_event(&server->publisher, &event);
     if (hit->action == RAFT_BREAK_KILL) {
         (void)kill(getpid(), SIGKILL); /* cannot fail */

@@ -15,6 +15,7 @@
 #include "base/assert.h"
 #include "control/server.h"
 #include "server/internal.h"
+#include "shm/event_text.h"
 
 enum { LOG_ENTRIES_DEFAULT = 20, LOG_ENTRIES_MAX = 1000, LOG_READ_BYTES = RAFT_RECORD_BYTES_MAX };
 
@@ -120,13 +121,14 @@ static struct raft_json *answer_ping(const struct call *call)
 }
 
 /* Writes the command event: the command as a person typed it, or its plain name. */
-static uint64_t write_command(const struct call *call)
+static uint64_t write_command(const struct call *call, enum raft_shm_change change)
 {
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_COMMAND, .data.change = change};
     char text[RAFT_SHM_TEXT];
     (void)snprintf(text, sizeof text, "%s n%u", raft_json_string(call->request, "verb", ""),
                    call->server->options.node.core.id);
-    return raft_server_publish_command(&call->server->publisher,
-                                       raft_json_string(call->request, "text", text));
+    raft_shm_event_set_text(&event, raft_json_string(call->request, "text", text));
+    return raft_server_publish_event(&call->server->publisher, &event);
 }
 
 static struct raft_json *answer_inspect(const struct call *call)
@@ -147,7 +149,8 @@ static struct raft_json *answer_later(const struct call *call, struct raft_json 
 
 static struct raft_json *answer_campaign(const struct call *call)
 {
-    return answer_later(call, raft_server_answer_campaign(call->server, write_command(call)));
+    uint64_t seq = write_command(call, RAFT_SHM_CHANGE_CAMPAIGN);
+    return answer_later(call, raft_server_answer_campaign(call->server, seq));
 }
 
 static struct raft_json *answer_held(const struct call *call)
@@ -172,7 +175,8 @@ static struct raft_json *start_poke(const struct call *call)
 
 static struct raft_json *answer_snapshot(const struct call *call)
 {
-    return raft_server_answer_snapshot(call->server, call->request, write_command(call));
+    return raft_server_answer_snapshot(call->server, call->request,
+                                       write_command(call, RAFT_SHM_CHANGE_NONE));
 }
 
 /* The supervisor has written the command event. */
@@ -191,7 +195,7 @@ static struct raft_json *start_transfer(const struct call *call)
     if (to < 0 || to > UINT32_MAX) {
         return raft_control_error(EXIT_USAGE, "there is no node %lld", (long long)to);
     }
-    uint64_t seq = write_command(call);
+    uint64_t seq = write_command(call, RAFT_SHM_CHANGE_NONE);
     enum raft_refusal refusal = raft_node_transfer(server->node, (raft_id)to, &chosen);
     if (refusal != RAFT_REFUSAL_NONE) {
         return raft_server_answer_refused_transfer(refusal, server->options.node.core.id,

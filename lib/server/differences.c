@@ -12,6 +12,7 @@
 
 #include "raft/config.h"
 #include "server/internal.h"
+#include "shm/event_text.h"
 
 enum { KEY_DROPS = 3 };
 
@@ -28,8 +29,7 @@ static bool is_edited(const struct raft_server *server)
 static void publish(struct raft_server *server, const char *text)
 {
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
-    (void)snprintf(event.text, sizeof event.text, "n%u: %.*s", server->options.node.core.id,
-                   (int)strcspn(text, ":."), text); /* The first half says what has happened. */
+    raft_shm_event_set_text(&event, text);
     (void)raft_server_publish_event(&server->publisher, &event);
 }
 

@@ -105,8 +105,6 @@ void raft_server_publish_space(struct raft_server_publisher *publisher, bool gon
 /* Writes an event of this node; returns its seq. */
 uint64_t raft_server_publish_event(struct raft_server_publisher *publisher,
                                    const struct raft_shm_event *event);
-/* Writes a command event with this text; returns its seq. */
-uint64_t raft_server_publish_command(struct raft_server_publisher *publisher, const char *text);
 
 /* marks.c: observes the node, and publishes marks of its log (shm.h). */
 void raft_server_marks_init(struct raft_server *server);

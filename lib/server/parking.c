@@ -102,9 +102,8 @@ static void tell_lost(struct raft_server *server, uint32_t held, uint64_t lost)
     if (lost > server->publisher.record.held_lost && !parking->is_loss_told) {
         parking->is_loss_told = true;
         (void)snprintf(event.text, sizeof event.text,
-                       "n%u: messages are lost: %u wait already, and at most %u or %u MiB can",
-                       server->options.node.core.id, held, RAFT_GATE_HELD_MAX,
-                       RAFT_GATE_BYTES_MAX >> 20);
+                       "messages are lost: %u wait already, and at most %u or %u MiB can", held,
+                       RAFT_GATE_HELD_MAX, RAFT_GATE_BYTES_MAX >> 20);
         (void)raft_server_publish_event(&server->publisher, &event);
     }
 }

@@ -6,6 +6,7 @@
 #include "comms/datagram.h"
 #include "comms/endpoint.h"
 #include "server/internal.h"
+#include "shm/event_text.h"
 #include "shm/timers.h"
 
 /* A record without changes is rewritten this often while the node is busy, for the ages of
@@ -20,30 +21,22 @@ enum { CAUSE_OVER_US = 2000000 };
  * more. */
 enum { ROUTINE_BURST = 64, ROUTINE_US = 1000000 / 4 };
 
-/* Gives the event to the program's log without the node's name, with which its text begins. */
-static void pass_event(const struct raft_server_lines *lines, const struct raft_shm_event *event)
-{
-    char name[16];
-    size_t bytes = (size_t)snprintf(name, sizeof name, "n%u: ", event->node);
-    bool has_name = strncmp(event->text, name, bytes) == 0;
-    lines->write(lines->context, RAFT_LINE_EVENT, event->node,
-                 event->text + (has_name ? bytes : 0));
-}
-
 /* Writes the event to stderr, the process's own log, which remains when the table is gone. Skips
  * substates, of which there are thousands, and commands, which the supervisor logs. */
 static void log_event(const struct raft_server_publisher *publisher,
                       const struct raft_shm_event *event)
 {
     char now[32];
+    char text[RAFT_SHM_SENTENCE];
     if (event->type == RAFT_SHM_EVENT_SUBSTATE || event->type == RAFT_SHM_EVENT_COMMAND) {
         return;
     }
+    raft_shm_event_text(event, text, sizeof text);
     if (publisher->lines.write != NULL) {
-        pass_event(&publisher->lines, event);
+        publisher->lines.write(publisher->lines.context, RAFT_LINE_EVENT, event->node, text);
     } else if (!publisher->silent) {
         raft_errors_print_time(now);
-        (void)fprintf(stderr, "%s %s\n", now, event->text);
+        (void)fprintf(stderr, "%s n%u: %s\n", now, event->node, text);
     }
 }
 
@@ -63,9 +56,6 @@ static void note_role(void *context, enum raft_role from, enum raft_role to, raf
 {
     struct raft_server_publisher *publisher = context;
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_ROLE, .a = from, .b = to, .c = term};
-    (void)snprintf(event.text, sizeof event.text, "n%u: %s -> %s in term %llu",
-                   publisher->record.id, raft_role_name(from), raft_role_name(to),
-                   (unsigned long long)term);
     publisher->record.role = to;
     publisher->record.term = term;
     (void)raft_server_publish_event(publisher, &event);
@@ -107,12 +97,6 @@ static void note_substate(void *context, enum raft_substate substate)
         publisher->is_dirty = true;
         return;
     }
-    int bytes = snprintf(event.text, sizeof event.text, "n%u: %s", publisher->record.id,
-                         raft_substate_name(substate));
-    if (*skipped > 0) {
-        (void)snprintf(event.text + bytes, sizeof event.text - (size_t)bytes,
-                       " (%llu more before it)", (unsigned long long)*skipped);
-    }
     *skipped = 0;
     (void)raft_server_publish_event(publisher, &event);
 }
@@ -120,16 +104,7 @@ static void note_substate(void *context, enum raft_substate substate)
 static void note_leader(void *context, raft_id leader, raft_term term)
 {
     struct raft_server_publisher *publisher = context;
-    raft_id id = publisher->record.id;
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_LEADER, .a = leader, .c = term};
-    char state[32] = "no leader in";
-    if (leader == id) {
-        (void)snprintf(state, sizeof state, "leads");
-    } else if (leader != 0) {
-        (void)snprintf(state, sizeof state, "follows n%u in", leader);
-    }
-    (void)snprintf(event.text, sizeof event.text, "n%u: %s term %llu", id, state,
-                   (unsigned long long)term);
     publisher->record.leader = leader;
     publisher->record.term = term;
     (void)raft_server_publish_event(publisher, &event);
@@ -160,7 +135,6 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
                        uint64_t b)
 {
     struct raft_server_publisher *publisher = context;
-    char sentence[RAFT_SHM_TEXT - 16]; /* leaves room for the node's name */
     if (code == RAFT_TRACE_COMMITTED || code == RAFT_TRACE_STALE_DROPPED ||
         code == RAFT_TRACE_MALFORMED_DROPPED) {
         return; /* These happen with every message or commit. */
@@ -175,8 +149,7 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
         raft_node_status(publisher->node, &status);
         raft_shm_add_heard(&event, raft_shm_now(publisher->shm), status.core.heard);
     }
-    raft_node_trace_text(code, peer, a, b, sentence, sizeof sentence);
-    (void)snprintf(event.text, sizeof event.text, "n%u: %s", publisher->record.id, sentence);
+    raft_node_trace_text(code, peer, a, b, event.text, sizeof event.text);
     (void)raft_server_publish_event(publisher, &event);
 }
 
@@ -319,12 +292,11 @@ static void report_other_version(struct raft_server_publisher *publisher,
     raft_endpoint_text(sender, endpoint, sizeof endpoint);
     if (other->version == (RAFT_WIRE_VERSION | RAFT_WIRE_SEALED)) {
         (void)snprintf(event.text, sizeof event.text,
-                       "n%u: %s at %s has a key, this node has none: dropped", publisher->record.id,
-                       name, endpoint);
+                       "%s at %s has a key, this node has none: dropped", name, endpoint);
     } else {
         (void)snprintf(event.text, sizeof event.text,
-                       "n%u: %s at %s has wire version %u, not %d: dropped", publisher->record.id,
-                       name, endpoint, (uint8_t)other->version, RAFT_WIRE_VERSION);
+                       "%s at %s has wire version %u, not %d: dropped", name, endpoint,
+                       (uint8_t)other->version, RAFT_WIRE_VERSION);
     }
     (void)raft_server_publish_event(publisher, &event);
 }
@@ -389,8 +361,7 @@ static void tell_cause(struct raft_server_publisher *publisher, raft_time now)
         return;
     }
     event.a = is_there ? cause.kind : 0;
-    (void)snprintf(event.text, sizeof event.text, "n%u: %s", publisher->record.id,
-                   is_there ? cause.text : over[publisher->cause]);
+    raft_shm_event_set_text(&event, is_there ? cause.text : over[publisher->cause]);
     publisher->cause = is_there ? cause.kind : RAFT_SHM_CAUSE_NONE;
     publisher->cause_seen = now;
     (void)raft_server_publish_event(publisher, &event);
@@ -467,14 +438,6 @@ void raft_server_publish_exit(struct raft_server_publisher *publisher, enum raft
 void raft_server_publish_space(struct raft_server_publisher *publisher, bool gone)
 {
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_STORAGE, .a = gone ? 1 : 0};
-    (void)snprintf(event.text, sizeof event.text, "n%u: %s", publisher->record.id,
-                   gone ? RAFT_SERVER_NO_SPACE : "its disk has room again");
+    raft_shm_event_set_text(&event, gone ? RAFT_SERVER_NO_SPACE : "its disk has room again");
     (void)raft_server_publish_event(publisher, &event);
-}
-
-uint64_t raft_server_publish_command(struct raft_server_publisher *publisher, const char *text)
-{
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_COMMAND};
-    (void)snprintf(event.text, sizeof event.text, "%s", text);
-    return raft_server_publish_event(publisher, &event);
 }

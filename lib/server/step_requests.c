@@ -320,7 +320,7 @@ static const char *read_edit(const struct raft_json *request, raft_term terms[TE
     return is_empty ? "there is nothing to change" : NULL;
 }
 
-/* Writes "n2: edited by hand: term 5, vote n3, log up to 4^2". */
+/* Writes "edited by hand: term 5, vote n3, log up to 4^2". */
 static void publish_edit(struct raft_server *server)
 {
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_EDIT};
@@ -331,9 +331,9 @@ static void publish_edit(struct raft_server *server)
         (void)snprintf(vote, sizeof vote, "vote n%u", now.core.vote);
     }
     (void)snprintf(event.text, sizeof event.text,
-                   "n%u: edited by hand: term %llu, %s, log up to %llu^%llu",
-                   server->options.node.core.id, (unsigned long long)now.core.term, vote,
-                   (unsigned long long)now.core.last, (unsigned long long)now.core.last_term);
+                   "edited by hand: term %llu, %s, log up to %llu^%llu",
+                   (unsigned long long)now.core.term, vote, (unsigned long long)now.core.last,
+                   (unsigned long long)now.core.last_term);
     (void)raft_server_publish_event(&server->publisher, &event);
 }
 

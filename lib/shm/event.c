@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "shm/event_text.h"
 #include "shm/layout.h"
 
 /* How long readers wait for an event that is being written. A writer needs microseconds, or some
@@ -17,43 +18,110 @@
 /* Limits how often a read is repeated that writers disturb. */
 enum { TRIES_MAX = 1000 };
 
+/* A record with a part of an event's data. A reader that knows no data skips it, because it has the
+ * seq of the record before. */
+enum { PART_TYPE = 255, PART_BYTES = 144, RECORD_BYTES = offsetof(struct raft_shm_event, data) };
+enum { DATA_BYTES = sizeof(struct raft_shm_event_data), PARTS_MAX = DATA_BYTES / PART_BYTES + 1 };
+
+struct part {
+    uint64_t seq, real, time;
+    uint32_t type;
+    raft_id node;
+    uint64_t offset; /* in the data */
+    unsigned char bytes[PART_BYTES];
+};
+_Static_assert(sizeof(struct part) == RECORD_BYTES, "a part fills a record");
+
+static size_t part_bytes(uint64_t offset)
+{
+    return DATA_BYTES - offset < PART_BYTES ? DATA_BYTES - offset : PART_BYTES;
+}
+
+static uint64_t read_first_word(const struct raft_shm_ring_cell *ring, uint64_t ordinal)
+{
+    return atomic_load_explicit(&ring->records[ordinal % RAFT_SHM_RING_EVENTS][0],
+                                memory_order_acquire);
+}
+
+static void write_first_word(struct raft_shm_ring_cell *ring, uint64_t ordinal, uint64_t word)
+{
+    atomic_store_explicit(&ring->records[ordinal % RAFT_SHM_RING_EVENTS][0], word,
+                          memory_order_release);
+}
+
 /* Returns the seq of a record; 0 if there is none or it is being written. */
 static uint64_t read_seq(const struct raft_shm_ring_cell *ring, uint64_t ordinal)
 {
-    uint64_t seq = atomic_load_explicit(&ring->records[ordinal % RAFT_SHM_RING_EVENTS][0],
-                                        memory_order_acquire);
+    uint64_t seq = read_first_word(ring, ordinal);
     return seq == WRITING ? 0 : seq;
 }
 
-/* Counts the completed records of a ring, including one whose writer died before it counted it. */
+/* Counts the completed records of a ring, including those whose writer died before it counted. */
 static uint64_t read_head(const struct raft_shm_ring_cell *ring)
 {
     uint64_t head = atomic_load_explicit(&ring->head, memory_order_acquire);
     uint64_t before = head == 0 ? 0 : read_seq(ring, head - 1);
-    return read_seq(ring, head) > before ? head + 1 : head;
+    uint64_t seq = read_seq(ring, head);
+    for (uint32_t i = 0; i <= PARTS_MAX && seq > before && read_seq(ring, head) == seq; i++) {
+        head++;
+    }
+    return head;
 }
 
+/* Cuts the data into parts, and leaves out those that are all 0. Returns their number. */
+static uint32_t cut_parts(const struct raft_shm_event *event, struct part parts[PARTS_MAX])
+{
+    static const unsigned char zeros[PART_BYTES];
+    const unsigned char *data = (const unsigned char *)&event->data;
+    uint32_t count = 0;
+    for (size_t offset = 0; offset < DATA_BYTES; offset += PART_BYTES) {
+        if (memcmp(data + offset, zeros, part_bytes(offset)) != 0) {
+            parts[count] = (struct part){
+                .real = event->real, .time = event->time, .type = PART_TYPE, .offset = offset};
+            memcpy(parts[count++].bytes, data + offset, part_bytes(offset));
+        }
+    }
+    return count;
+}
+
+/* Marks the records that are written next, oldest first. Clears the parts behind them that a killed
+ * writer has left. */
+static void claim_records(struct raft_shm_ring_cell *ring, uint64_t head, uint32_t count)
+{
+    uint64_t newest = head == 0 ? 0 : read_seq(ring, head - 1);
+    for (uint32_t i = 0; i <= PARTS_MAX; i++) {
+        if (i < count || read_first_word(ring, head + i) > newest) {
+            write_first_word(ring, head + i, i < count ? WRITING : 0);
+        }
+    }
+}
+
+/* The parts are published first: an event that can be seen is complete. */
 uint64_t raft_shm_event_write(struct raft_shm *shm, uint32_t ring,
                               const struct raft_shm_event *event)
 {
     ASSERT(shm->writable && ring < RAFT_SHM_RINGS);
     struct raft_shm_table *table = shm->table;
     struct raft_shm_ring_cell *cell = &table->rings[ring];
+    struct part parts[PARTS_MAX];
     uint64_t head = read_head(cell);
-    raft_shm_word *words = cell->records[head % RAFT_SHM_RING_EVENTS];
     struct raft_shm_event filled = *event;
     filled.real = raft_shm_wall_stored(shm);
     filled.time = raft_shm_now(shm);
-    filled.text[RAFT_SHM_TEXT - 1] = '\0';
-    atomic_store_explicit(&words[0], WRITING, memory_order_relaxed);
-    filled.seq = atomic_fetch_add_explicit(&table->header.next_seq, 1, memory_order_acq_rel) + 1;
+    raft_shm_event_text(event, filled.text, sizeof filled.text);
+    uint32_t count = 1 + cut_parts(&filled, parts);
+    claim_records(cell, head, count);
+    uint64_t seq = atomic_fetch_add_explicit(&table->header.next_seq, 1, memory_order_acq_rel) + 1;
     atomic_thread_fence(memory_order_release);
-    raft_shm_words_store(words + 1, (const unsigned char *)&filled + sizeof(uint64_t),
-                         sizeof filled - sizeof(uint64_t));
-    atomic_store_explicit(&words[0], filled.seq, memory_order_release);
-    atomic_store_explicit(&cell->head, head + 1, memory_order_release);
+    for (uint32_t i = count; i-- > 0;) {
+        const void *record = i > 0 ? (const void *)&parts[i - 1] : &filled;
+        raft_shm_words_store(cell->records[(head + i) % RAFT_SHM_RING_EVENTS] + 1,
+                             (const unsigned char *)record + sizeof seq, RECORD_BYTES - sizeof seq);
+        write_first_word(cell, head + i, seq);
+    }
+    atomic_store_explicit(&cell->head, head + count, memory_order_release);
     raft_shm_ring_now(shm);
-    return filled.seq;
+    return seq;
 }
 
 uint64_t raft_shm_seq(const struct raft_shm *shm)
@@ -149,8 +217,7 @@ static bool is_process_alive(uint32_t pid)
 static bool is_writing(const struct raft_shm *shm, uint32_t ring)
 {
     const struct raft_shm_ring_cell *cell = &shm->table->rings[ring];
-    return atomic_load_explicit(&cell->records[read_head(cell) % RAFT_SHM_RING_EVENTS][0],
-                                memory_order_acquire) == WRITING;
+    return read_first_word(cell, read_head(cell)) == WRITING;
 }
 
 static bool is_writer_alive(const struct raft_shm *shm, uint32_t ring)
@@ -177,18 +244,37 @@ static bool is_event_coming(const struct raft_shm *shm, uint64_t behind_mask)
     return false;
 }
 
-/* False if the record was overwritten in the meantime. */
+static void clamp_sides(struct raft_sides *sides)
+{
+    if (sides->count > RAFT_NODES_MAX || sides->nodes_count > RAFT_NODES_MAX) {
+        *sides = (struct raft_sides){.count = 0};
+    }
+}
+
+/* False if the event was overwritten in the meantime. Its parts are overwritten after it. */
 static bool copy_event(const struct raft_shm *shm, const struct look *look,
                        struct raft_shm_event *event)
 {
     const struct raft_shm_ring_cell *ring = &shm->table->rings[look->ring];
-    raft_shm_words_load(ring->records[look->ordinal % RAFT_SHM_RING_EVENTS], event, sizeof *event);
+    struct part part;
+    raft_shm_words_load(ring->records[look->ordinal % RAFT_SHM_RING_EVENTS], event, RECORD_BYTES);
+    memset(&event->data, 0, sizeof event->data);
+    for (uint32_t i = 1; i <= PARTS_MAX && read_seq(ring, look->ordinal + i) == look->found; i++) {
+        raft_shm_words_load(ring->records[(look->ordinal + i) % RAFT_SHM_RING_EVENTS], &part,
+                            sizeof part);
+        if (part.offset < DATA_BYTES) {
+            memcpy((char *)&event->data + part.offset, part.bytes, part_bytes(part.offset));
+        }
+    }
     atomic_thread_fence(memory_order_acquire);
     event->seq = look->found;
     event->real = raft_shm_wall_load(shm, event->real);
     event->text[RAFT_SHM_TEXT - 1] = '\0';
-    return atomic_load_explicit(&ring->records[look->ordinal % RAFT_SHM_RING_EVENTS][0],
-                                memory_order_relaxed) == look->found;
+    event->data.kind[RAFT_FAULT_KIND - 1] = '\0';
+    event->data.detail[RAFT_SHM_DETAIL - 1] = '\0';
+    clamp_sides(&event->data.nodes);
+    clamp_sides(&event->data.network);
+    return read_seq(ring, look->ordinal) == look->found;
 }
 
 /* Waits for the bell if the missing number may be written now, up to the deadline, which the first
@@ -228,7 +314,10 @@ bool raft_shm_event_next(const struct raft_shm *shm, struct raft_shm_cursor *cur
         }
         cursor->lost += look.is_overrun ? look.found - cursor->next : 0;
         cursor->next = look.found + 1;
-        return true;
+        if (event->type != PART_TYPE) {
+            return true;
+        }
+        cursor->lost++; /* Its first record is overwritten. */
     }
     return false;
 }

@@ -10,7 +10,8 @@
  * valid.
  *
  * The records of a ring have their seq in the first word, which is published last. head counts all
- * records that were completed. Readers check every size.
+ * records that were completed. An event is one record, followed by one with the same seq for each
+ * part of its data that is not all 0. Readers check every size.
  */
 #ifndef RAFT_SHM_LAYOUT_H
 #define RAFT_SHM_LAYOUT_H
@@ -136,7 +137,8 @@ struct raft_shm_table {
 
 _Static_assert(ATOMIC_LLONG_LOCK_FREE == 2 && ATOMIC_INT_LOCK_FREE == 2, "words must be lock-free");
 _Static_assert(sizeof(raft_shm_word) == sizeof(uint64_t), "a word is 8 bytes");
-_Static_assert(sizeof(struct raft_shm_event) == RAFT_SHM_EVENT_WORDS * sizeof(uint64_t), "event");
+_Static_assert(offsetof(struct raft_shm_event, data) == RAFT_SHM_EVENT_WORDS * sizeof(uint64_t),
+               "ABI: event record");
 _Static_assert(offsetof(struct raft_shm_event, seq) == 0,
                "an event is published by its first word");
 _Static_assert(sizeof(struct raft_shm_node) == 608 + 48 * RAFT_NODES_MAX, "ABI: node record");

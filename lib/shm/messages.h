@@ -43,6 +43,14 @@ struct raft_shm_message {
     };
 };
 
+/* Is the message that a node has received the one that another has sent? */
+static inline bool raft_shm_is_same_message(const struct raft_message *a,
+                                            const struct raft_message *b)
+{
+    return a->type == b->type && a->from == b->from && a->to == b->to && a->id == b->id &&
+           a->term == b->term;
+}
+
 /* Asks the nodes to write messages for the next second. */
 void raft_shm_messages_want(struct raft_shm *shm);
 bool raft_shm_messages_wanted(const struct raft_shm *shm);

@@ -23,11 +23,12 @@
 #include "comms/comms.h"
 #include "faults/faults.h"
 #include "raft/raft.h"
+#include "shm/event.h"
 #include "shm/gate.h"
 
 /* Programs with different RAFT_SHM_ABI must not run in one cluster. Raise it when an older program
  * would misread the table, and together with RAFT_WIRE_VERSION. */
-enum { RAFT_SHM_ABI = 16, RAFT_SHM_RING_EVENTS = 1024, RAFT_SHM_TEXT = 120, RAFT_SHM_NAME = 16 };
+enum { RAFT_SHM_ABI = 16, RAFT_SHM_RING_EVENTS = 1024, RAFT_SHM_NAME = 16 };
 enum { RAFT_SHM_FAILURE = 256 };
 struct raft_shm; /* one mapping of one table */
 
@@ -173,46 +174,6 @@ struct raft_shm_clock {
     uint64_t base_virtual; /* microseconds */
 };
 
-/* Events. The comment of each type explains its numbers a to d. */
-#define RAFT_SHM_EVENTS(X)                                                                         \
-    X(ROLE, "role")         /* a: from, b: to, c: term */                                          \
-    X(SUBSTATE, "substate") /* a: substate, b: role, c: term, d: times it was omitted before */    \
-    X(LEADER, "leader")     /* a: leader id or 0, c: term; as this node sees it */                 \
-    X(TRACE, "trace")       /* a: enum raft_trace_code, b: peer, c, d: its numbers. The trace      \
-                               TIMEOUT has more in b and d, VOTE_REFUSED in the upper half of      \
-                               c: see timers.h */                                                  \
-    X(PROCESS, "process")   /* a: enum raft_shm_process, b: pid, c: exit code, d: exit signal */   \
-    X(FAULT, "fault")       /* a: fault id, b: 1 made, 0 ended */                                  \
-    X(COMMAND, "command")   /* text: the command of a user */                                      \
-    X(STORAGE, "storage")   /* a: 1 full, 0 room again */                                          \
-    X(FREEZE, "freeze")     /* a: 1 frozen, 0 thawed, b: mask of slots, 0 = the cluster;           \
-                               a: 2: a node loses messages because too many wait */                \
-    X(BREAK, "break")       /* a: breakpoint id, b: enum raft_point, c: peer, d: message type;     \
-                               a node has hit it. Node 0: it was added or removed */               \
-    X(EDIT, "edit")         /* text: what `poke` has changed */                                    \
-    X(CLUSTER, "cluster")   /* text: created, adopted, supervisor started ... */                   \
-    X(CAUSE, "cause")       /* a: enum raft_shm_cause_kind, 0 = it is over; see cause.h */         \
-    X(PROGRAM, "program")   /* text: an error of a user's program; a: 0, or 1 + enum               \
-                               raft_live_check */
-
-enum raft_shm_event_type {
-#define X(name, text) RAFT_SHM_EVENT_##name,
-    RAFT_SHM_EVENTS(X)
-#undef X
-        RAFT_SHM_EVENT_COUNT
-};
-const char *raft_shm_event_type_name(uint32_t type);
-
-struct raft_shm_event {
-    uint64_t seq;
-    uint64_t real; /* raft_shm_wall() */
-    uint64_t time; /* cluster time, microseconds */
-    uint32_t type;
-    raft_id node; /* 0 = the cluster or a person */
-    uint64_t a, b, c, d;
-    char text[RAFT_SHM_TEXT]; /* a sentence for people, NUL-terminated */
-};
-
 /* -- opening ------------------------------------------------------------------------------------*/
 
 /* Maps the table of this cluster for writing, or creates a new one if there is none since the last
@@ -272,7 +233,7 @@ bool raft_shm_faults_read(const struct raft_shm *shm, uint64_t *epoch, struct ra
 enum { RAFT_SHM_RING_SUPERVISOR = RAFT_NODES_MAX, RAFT_SHM_RINGS = RAFT_NODES_MAX + 1 };
 
 /* Writes an event with the next seq into the ring of a slot (or RAFT_SHM_RING_SUPERVISOR) and rings
- * the bell. Sets seq, real and time; returns the seq. Each ring has one writer. */
+ * the bell. Sets seq, real, time and text; returns the seq. Each ring has one writer. */
 uint64_t raft_shm_event_write(struct raft_shm *shm, uint32_t ring,
                               const struct raft_shm_event *event);
 /* Returns the last seq in use. */

@@ -87,7 +87,7 @@ static struct raft_json *add_break(struct raft_supervisor *supervisor,
     }
     uint64_t seq = raft_supervisor_tell_command(supervisor, json);
     raft_shm_breaks_write(supervisor->shm, &supervisor->breaks);
-    raft_supervisor_tell_break(supervisor, &one, "added");
+    raft_supervisor_tell_break(supervisor, &one, RAFT_SHM_CHANGE_ADDED);
     struct raft_json *answer = raft_control_ok(seq);
     raft_json_add_id(answer, "break", 'b', one.id);
     raft_json_add_count(answer, "id", one.id);
@@ -109,7 +109,7 @@ static struct raft_json *remove_breaks(struct raft_supervisor *supervisor,
     for (uint32_t i = RAFT_BREAKS_MAX; i-- > 0;) { /* Removing may move later ones. */
         const struct raft_break one = breaks->list[i];
         if (one.id != 0 && (id == 0 || one.id == (uint64_t)id)) {
-            raft_supervisor_tell_break(supervisor, &one, "removed");
+            raft_supervisor_tell_break(supervisor, &one, RAFT_SHM_CHANGE_REMOVED);
             removed += raft_breaks_remove(breaks, one.id);
         }
     }

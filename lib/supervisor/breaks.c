@@ -22,12 +22,12 @@ void raft_supervisor_take_breaks(struct raft_supervisor *supervisor)
 }
 
 void raft_supervisor_tell_break(struct raft_supervisor *supervisor, const struct raft_break *one,
-                                const char *what)
+                                enum raft_shm_change change)
 {
-    const struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_BREAK, .a = one->id, .b = one->point};
-    raft_supervisor_tell(supervisor, &event, "b%llu %s: %s", (unsigned long long)one->id, what,
-                         one->text);
+    struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_BREAK, .a = one->id, .b = one->point, .data.change = change};
+    snprintf(event.data.detail, sizeof event.data.detail, "%s", one->text);
+    raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);
 }
 
 /* Removes a slot from a set of nodes, or adds it if nodes that are added later belong to the set.
@@ -50,7 +50,7 @@ void raft_supervisor_break_slot(struct raft_supervisor *supervisor, uint32_t slo
         one->nodes = seat(one->nodes, slot, id);
         one->peers = seat(one->peers, slot, id);
         if (one->id != 0 && is_alone) {
-            raft_supervisor_tell_break(supervisor, one, "ended with its node");
+            raft_supervisor_tell_break(supervisor, one, RAFT_SHM_CHANGE_NODE_LEFT);
             (void)raft_breaks_remove(breaks, one->id); /* It is there. */
         }
     }
@@ -70,7 +70,7 @@ void raft_supervisor_end_once(struct raft_supervisor *supervisor)
             one->is_once = RAFT_ONCE_ARMED;
             continue;
         }
-        raft_supervisor_tell_break(supervisor, one, "removed by thaw");
+        raft_supervisor_tell_break(supervisor, one, RAFT_SHM_CHANGE_REMOVED_BY_THAW);
         (void)raft_breaks_remove(breaks, one->id); /* It is there. */
     }
     raft_shm_breaks_write(supervisor->shm, breaks);

@@ -9,23 +9,21 @@
 #include <string.h>
 
 #include "control/control.h"
+#include "shm/event_text.h"
 #include "spec/spec_faults.h"
 #include "supervisor/requests.h"
 
 static void tell_fault(struct raft_supervisor *supervisor, const struct raft_fault *fault,
-                       const char *what)
+                       enum raft_shm_change change)
 {
-    const struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_FAULT, .a = fault->id, .b = strcmp(what, "made") == 0};
-    char text[RAFT_FAULT_LINE];
-    raft_fault_text(fault, text, sizeof text);
-    raft_supervisor_tell(supervisor, &event, "f%llu %s: %s %s", (unsigned long long)fault->id, what,
-                         fault->kind, text);
+    const struct raft_shm_event event =
+        raft_shm_event_of_fault(&supervisor->faults, raft_shm_now(supervisor->shm), fault, change);
+    raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);
 }
 
 /* Publishes the faults, with an event for each of the former ones that has ended. */
 static void publish_faults(struct raft_supervisor *supervisor, const struct raft_faults *former,
-                           const char *what)
+                           enum raft_shm_change change)
 {
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         bool gone = former->list[i].id != 0;
@@ -33,7 +31,7 @@ static void publish_faults(struct raft_supervisor *supervisor, const struct raft
             gone = supervisor->faults.list[j].id != former->list[i].id;
         }
         if (gone) {
-            tell_fault(supervisor, &former->list[i], what);
+            tell_fault(supervisor, &former->list[i], change);
         }
     }
     raft_shm_faults_write(supervisor->shm, &supervisor->faults);
@@ -55,7 +53,7 @@ void raft_fault_begin(struct raft_supervisor *supervisor)
         fault.made = raft_shm_now(supervisor->shm);
         fault.since = raft_shm_seq(supervisor->shm) + 1; /* the next event */
         if (raft_faults_add(&supervisor->faults, &fault, false, &fault.id) == RAFT_OK) {
-            tell_fault(supervisor, &fault, "made");
+            tell_fault(supervisor, &fault, RAFT_SHM_CHANGE_MADE);
         }
     }
     raft_shm_faults_write(supervisor->shm, &supervisor->faults);
@@ -68,7 +66,7 @@ static void end_over(struct raft_supervisor *supervisor)
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &faults->list[i];
         if (fault->id != 0 && raft_fault_is_over(fault)) {
-            tell_fault(supervisor, fault, "ended with its node");
+            tell_fault(supervisor, fault, RAFT_SHM_CHANGE_NODE_LEFT);
             (void)raft_faults_heal(faults, fault->id, 0); /* It is there. */
         }
     }
@@ -85,11 +83,11 @@ void raft_fault_seat(struct raft_supervisor *supervisor, uint32_t slot, raft_id 
     for (uint32_t i = 0; id != 0 && i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &faults->list[i];
         if ((raft_fault_slots(fault) >> slot & 1) != 0) {
-            const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER, .node = id};
-            char text[RAFT_FAULT_LINE];
-            raft_fault_text(fault, text, sizeof text);
-            raft_supervisor_tell(supervisor, &event, "f%llu holds for n%u too: %s %s",
-                                 (unsigned long long)fault->id, id, fault->kind, text);
+            struct raft_shm_event event = raft_shm_event_of_fault(
+                faults, raft_shm_now(supervisor->shm), fault, RAFT_SHM_CHANGE_EXTENDED);
+            event.type = RAFT_SHM_EVENT_CLUSTER;
+            event.node = id;
+            raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);
         }
     }
     raft_shm_faults_write(supervisor->shm, faults);
@@ -113,7 +111,7 @@ void raft_fault_end_expired(struct raft_supervisor *supervisor)
     static struct raft_faults former; /* 40 kB: too much for the stack */
     former = supervisor->faults;
     if (raft_faults_expire(&supervisor->faults, raft_shm_now(supervisor->shm)) > 0) {
-        publish_faults(supervisor, &former, "ended by itself");
+        publish_faults(supervisor, &former, RAFT_SHM_CHANGE_EXPIRED);
     }
 }
 
@@ -171,6 +169,9 @@ static bool read_fault(const struct raft_json *json, struct raft_fault *fault)
     snprintf(fault->kind, sizeof fault->kind, "%.15s", raft_json_string(json, "kind", ""));
     snprintf(fault->target, sizeof fault->target, "%.127s", raft_json_string(json, "target", ""));
     snprintf(fault->rule, sizeof fault->rule, "%.127s", raft_json_string(json, "rule", ""));
+    if (strlen(fault->rule) == sizeof fault->rule - 1) {
+        fault->rule[0] = '\0'; /* It may be cut, and would make another fault. */
+    }
     if (count == 0 || count > RAFT_NODES_MAX + 1 || fault->kind[0] == 0) {
         return false;
     }
@@ -210,9 +211,9 @@ struct raft_json *raft_request_fault(struct raft_supervisor *supervisor,
         return raft_control_error(EXIT_FALSE, "%s: %d faults are active already; heal some",
                                   request->verb, RAFT_FAULTS_MAX);
     }
-    publish_faults(supervisor, &former, "replaced");
+    publish_faults(supervisor, &former, RAFT_SHM_CHANGE_REPLACED);
     fault.id = id;
-    tell_fault(supervisor, &fault, "made");
+    tell_fault(supervisor, &fault, RAFT_SHM_CHANGE_MADE);
     struct raft_json *answer = raft_control_ok(fault.since);
     raft_json_add_id(answer, "fault", 'f', id);
     raft_json_add_count(answer, "id", id);
@@ -248,7 +249,7 @@ struct raft_json *raft_request_heal(struct raft_supervisor *supervisor,
     former = supervisor->faults;
     uint64_t seq = raft_supervisor_tell_command(supervisor, json);
     uint32_t healed = raft_faults_heal(&supervisor->faults, id > 0 ? (uint64_t)id : 0, mask);
-    publish_faults(supervisor, &former, "healed");
+    publish_faults(supervisor, &former, RAFT_SHM_CHANGE_HEALED);
     struct raft_json *answer = raft_control_ok(seq);
     raft_json_add_integer(answer, "healed", healed);
     return answer;

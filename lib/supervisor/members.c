@@ -191,19 +191,21 @@ static enum raft_spec_member member_of(uint32_t flags)
 
 static void tell_changes(struct raft_supervisor *supervisor, const struct raft_spec *former)
 {
+    static const uint32_t flags[RAFT_SPEC_MEMBER_KINDS] = {
+        [RAFT_SPEC_VOTER] = RAFT_MEMBER_VOTER,
+        [RAFT_SPEC_LEARNER] = RAFT_MEMBER_LEARNER,
+        [RAFT_SPEC_JOINING] = RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING};
     for (uint32_t i = 0; i < former->nodes_count; i++) {
+        enum raft_spec_member was = former->nodes[i].member;
         enum raft_spec_member now = supervisor->spec.nodes[i].member;
-        if (now == former->nodes[i].member) {
-            continue;
+        const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
+                                             .node = former->nodes[i].id,
+                                             .data = {.change = RAFT_SHM_CHANGE_MEMBER,
+                                                      .member_was = flags[was],
+                                                      .member_now = flags[now]}};
+        if (now != was) {
+            raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);
         }
-        char text[64];
-        snprintf(text, sizeof text, "is %s now (it was %s)",
-                 now == RAFT_SPEC_GONE      ? "no member"
-                 : now == RAFT_SPEC_JOINING ? "a joining learner"
-                 : now == RAFT_SPEC_LEARNER ? "a learner"
-                                            : "a voter",
-                 raft_spec_member_name(former->nodes[i].member));
-        tell_member(supervisor, former->nodes[i].id, text);
     }
 }
 

@@ -8,6 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "shm/event_text.h"
+
 struct raft_child *raft_child_find(struct raft_supervisor *supervisor, raft_id id)
 {
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
@@ -37,10 +39,12 @@ uint64_t raft_supervisor_tell(struct raft_supervisor *supervisor,
                               const struct raft_shm_event *event, const char *format, ...)
 {
     struct raft_shm_event told = *event;
+    char text[RAFT_SHM_DETAIL];
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(told.text, sizeof told.text, format, arguments);
+    vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
+    raft_shm_event_set_text(&told, text);
     return raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &told);
 }
 

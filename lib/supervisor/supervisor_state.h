@@ -126,7 +126,7 @@ enum raft_error raft_supervisor_write_spec(const struct raft_supervisor *supervi
                                            const struct raft_spec *spec, char *message,
                                            size_t message_bytes) RAFT_MUST_USE;
 
-/* Writes an event to the supervisor's ring; returns its seq. */
+/* Writes an event with this text to the supervisor's ring; returns its seq. */
 uint64_t raft_supervisor_tell(struct raft_supervisor *supervisor,
                               const struct raft_shm_event *event, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

@@ -55,20 +55,18 @@ static uint64_t list_slots(const struct raft_supervisor *supervisor)
     return slots;
 }
 
-/* Writes the event: "frozen: n2, n3", or "frozen" for the cluster. */
+/* slots: 0 = the cluster. */
 static void tell_freeze(struct raft_supervisor *supervisor, bool is_frozen, uint64_t slots)
 {
-    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FREEZE, .a = is_frozen, .b = slots};
-    char text[RAFT_SHM_TEXT] = "";
-    size_t used = 0;
-    for (uint32_t i = 0; i < supervisor->children_count && used < sizeof text; i++) {
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FREEZE, .a = is_frozen, .b = slots};
+    event.data.change = is_frozen ? RAFT_SHM_CHANGE_FROZEN : RAFT_SHM_CHANGE_THAWED;
+    for (uint32_t i = 0; i < supervisor->children_count; i++) {
         const struct raft_child *child = &supervisor->children[i];
         if ((slots >> child->slot & 1) != 0) {
-            used += (size_t)snprintf(text + used, sizeof text - used, "%s n%u",
-                                     used == 0 ? ":" : ",", child->id);
+            event.data.nodes.ids[event.data.nodes.nodes_count++] = child->id;
         }
     }
-    raft_supervisor_tell(supervisor, &event, "%s%s", is_frozen ? "frozen" : "thawed", text);
+    raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);
 }
 
 /* Waits for the nodes, first for a brief moment here. */

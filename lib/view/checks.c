@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "view/checks.h"
 
+#include "shm/event_text.h"
 #include "shm/marks.h"
 
 static void take_event(struct raft_live *live, const struct raft_shm_event *event);
@@ -58,7 +59,9 @@ static void take_event(struct raft_live *live, const struct raft_shm_event *even
         raft_live_leader(live, event->node, event->c);
     } else if (event->type == RAFT_SHM_EVENT_PROGRAM && event->a > 0 &&
                event->a <= RAFT_LIVE_COUNT) {
-        raft_live_found(live, (enum raft_live_check)(event->a - 1), event->text);
+        char text[RAFT_SHM_SENTENCE];
+        raft_shm_event_text(event, text, sizeof text);
+        raft_live_found(live, (enum raft_live_check)(event->a - 1), text);
     }
 }
 

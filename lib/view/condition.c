@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "shm/event_text.h"
 #include "view/condition_term.h"
 #include "view/target.h"
 
@@ -35,9 +36,9 @@ void raft_condition_event(struct raft_condition *condition, const struct raft_sh
     if (event->seq <= condition->after) {
         return;
     }
-    char sentence[192];
-    char line[256];
-    raft_view_event_text(event, sentence, sizeof sentence);
+    char sentence[RAFT_SHM_SENTENCE];
+    char line[RAFT_SHM_SENTENCE + 32];
+    raft_shm_event_text(event, sentence, sizeof sentence);
     char source[16] = "cluster";
     if (event->node != 0) {
         snprintf(source, sizeof source, "n%u", event->node);

@@ -109,9 +109,6 @@ bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft
 /* Did the present process write the node's record, not a former one? */
 bool raft_view_is_current(const struct raft_view_node *node);
 
-/* Writes an event as one sentence: its own text, or one made from its numbers. */
-void raft_view_event_text(const struct raft_shm_event *event, char *text, size_t bytes);
-
 const char *raft_health_name(enum raft_health health); /* for programs: no_leader */
 const char *raft_health_text(enum raft_health health); /* for people: no leader */
 

@@ -131,3 +131,52 @@ print(eval("data" + sys.argv[2]))' "$@"
     assert_output --partial "'$text"
   done
 }
+
+# Replaces the words of every event in the table by words that would mislead a reader of them.
+reword_events() {
+  raftctl events --json | python3 -c '
+import json, mmap, struct, sys
+WORDS = b"@@ campaign n1 n2 is a voter now (it was learner): killed, freeze: n3 | n1 @@\0"
+RECORD, TEXT, PART, DETAIL = 184, 64, 255, 104 # see lib/shm/event.c
+with open(sys.argv[1], "r+b") as file, mmap.mmap(file.fileno(), 0) as table:
+    left = {event["seq"]: event["text"].encode()[:119] + b"\0" for event in map(json.loads, sys.stdin)}
+    for text in set(left.values()):
+        at = -1
+        while (at := table.find(text, at + 1)) >= 0:
+            seq, = struct.unpack_from("Q", table, at - TEXT)
+            if left.get(seq) == text:
+                del left[seq]
+                table[at:at + len(WORDS)] = WORDS
+                part = at - TEXT + RECORD
+                if struct.unpack_from("Q16xI4xQ", table, part) == (seq, PART, 0) and table[part + DETAIL]:
+                    table[part + DETAIL:part + DETAIL + len(WORDS)] = WORDS
+    assert not left, left' "$RAFTCTL_HOME/run/default/table"
+}
+
+@test "a report, its recording and the checks do not depend on the words of events" {
+  cluster_up 3
+  cd "$RAFTCTL_HOME"
+  for command in "campaign $(raftctl status followers -o id | head -n 1)" "wait converged" "member add" "partition n1,n2 n3,n4" "heal" "link n1:n2 loss=1%" \
+    "freeze n3" "thaw" "break add after-send --once" "wait break" "kill all"; do
+    # shellcheck disable=SC2086 # words of a command
+    raftctl $command
+  done
+  raftctl report before.html
+  raftctl check --json > before.json
+  reword_events
+  raftctl report after.html
+  raftctl check --json > after.json
+  facts='and [[step[1:] for step in data["recordings"][0]["events"] if step[1] in ("say", "sides")],
+    sorted((gap["begin_ms"], gap["reasons"]) for gap in data["leaderless"])[:-1],
+    [node["spans"][:-1] for node in data["nodes"]],
+    [(fault["begin_ms"], fault["end_ms"]) for fault in data["faults"]], data["elections"], data["checks"]]'
+  before=$(data before.html " $facts")
+  after=$(data after.html " $facts")
+  for text in "n4 has become a voter" "split: n1 and n2 | n3 and n4" "n3 is frozen" "Breakpoint b1" "n1 is killed" "is told to stand"; do
+    [[ $before == *"$text"* ]] || fail "the report lacks: $text"
+  done
+  [[ $after == *"gets a fault: link @@ "* ]]
+  quoted='s/@@[^@]*@@|n1>n2 loss=1%|killed by signal 9|n1 n2 \| n3 n4/WORDS/g'
+  assert_equal "$(sed -E "$quoted" <<< "$after")" "$(sed -E "$quoted" <<< "$before")"
+  assert_equal "$(json '["checks"]' < after.json)" "$(json '["checks"]' < before.json)"
+}

@@ -40,8 +40,11 @@ static void turn(raft_id id, enum raft_role role, uint64_t term, uint64_t time)
 
 static void process(raft_id id, enum raft_shm_process state, uint64_t time)
 {
-    const struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_PROCESS, .node = id, .a = state, .text = "killed by signal 9"};
+    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROCESS,
+                                         .node = id,
+                                         .a = state,
+                                         .d = 9,
+                                         .text = "killed by signal 9"};
     report_event(&report, &event, time);
 }
 

@@ -112,7 +112,7 @@ static void a_frequent_substate_is_published_with_the_number_left_out(void **sta
     pass(RAFT_SUBSTATE_COMMITTED); /* Each substate has its own count. */
     assert_true(raft_shm_event_next(shm, &cursor, &event));
     assert_int_equal(event.d, 0);
-    assert_string_equal(event.text, "n7: committed");
+    assert_string_equal(event.text, "committed");
 }
 
 static void rare_substates_are_always_published(void **state)

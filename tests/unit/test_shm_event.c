@@ -20,6 +20,7 @@
 #include "shm/layout.h"
 
 enum { WRITERS = 4, EVENTS_EACH = 600 };
+enum { RING_WITH_DATA = 6 }; /* two of three events there need several records */
 
 static uint64_t write_event(struct raft_shm *shm, uint32_t ring, uint64_t number)
 {
@@ -27,6 +28,9 @@ static uint64_t write_event(struct raft_shm *shm, uint32_t ring, uint64_t number
         .type = RAFT_SHM_EVENT_TRACE, .node = ring + 1, .a = number, .d = number * 7};
     (void)snprintf(event.text, sizeof event.text, "event %llu of ring %u",
                    (unsigned long long)number, ring);
+    if (ring == RING_WITH_DATA) {
+        memset(event.data.network.ids, (int)(number % 3), sizeof event.data.network.ids);
+    }
     return raft_shm_event_write(shm, ring, &event);
 }
 
@@ -37,6 +41,12 @@ static void check_event(const struct raft_shm_event *event)
                    event->node - 1);
     assert_string_equal(event->text, text);
     assert_int_equal(event->d, event->a * 7);
+    struct raft_shm_event_data data;
+    memset(&data, 0, sizeof data);
+    if (event->node - 1 == RING_WITH_DATA) {
+        memset(data.network.ids, (int)(event->a % 3), sizeof data.network.ids);
+    }
+    assert_memory_equal(&event->data, &data, sizeof data);
 }
 
 /* Registers the writer of a ring in the table. */
@@ -96,6 +106,60 @@ static void test_overruns_are_counted_exactly(void **state)
         uint64_t lost = total > RAFT_SHM_RING_EVENTS ? total - RAFT_SHM_RING_EVENTS : 0;
         assert_int_equal(cursor.lost, lost);
         assert_int_equal(got + lost, total);
+        raft_shm_close(&shm);
+    }
+}
+
+/* An event whose first record is overwritten is lost as a whole, whichever of its parts remain. */
+static void test_overruns_of_events_with_data(void **state)
+{
+    (void)state;
+    struct raft_shm *shm = raft_shm_private(1);
+    struct raft_shm_event event;
+    const struct raft_shm_ring_cell *ring = &shm->table->rings[RING_WITH_DATA];
+    uint32_t orphans = 0;
+    for (uint64_t total = 1, looks = 0; looks < 12; total++) {
+        (void)write_event(shm, RING_WITH_DATA, total);
+        if (ring->head < RAFT_SHM_RING_EVENTS - 4) {
+            continue;
+        }
+        struct raft_shm_cursor cursor = {.next = 1};
+        uint64_t got = 0;
+        for (; raft_shm_event_next(shm, &cursor, &event); got++) {
+            check_event(&event);
+            assert_int_equal(event.a, event.seq);
+        }
+        assert_int_equal(got + cursor.lost, total);
+        assert_true(got < RAFT_SHM_RING_EVENTS / 2);
+        uint64_t oldest = ring->records[ring->head % RAFT_SHM_RING_EVENTS][0];
+        orphans += oldest != 0 && oldest == cursor.lost;
+        looks++;
+    }
+    assert_true(orphans > 0);
+    raft_shm_close(&shm);
+}
+
+/* A writer is killed after the parts of an event, or before it has counted its records. */
+static void test_parts_of_a_killed_writer(void **state)
+{
+    (void)state;
+    for (int is_complete = 0; is_complete <= 1; is_complete++) {
+        struct raft_shm *shm = raft_shm_private(1);
+        struct raft_shm_ring_cell *ring = &shm->table->rings[RING_WITH_DATA];
+        struct raft_shm_cursor cursor = {.next = 1};
+        struct raft_shm_event event;
+        (void)write_event(shm, RING_WITH_DATA, 1);
+        assert_true(ring->head > 2);
+        ring->head = 0;
+        ring->records[0][0] = is_complete ? 1 : UINT64_MAX;
+        (void)write_event(shm, RING_WITH_DATA, 3);
+        assert_int_equal(ring->records[ring->head][0], 0);
+        for (uint64_t seq = is_complete ? 1 : 2; seq <= 2; seq++) {
+            assert_true(raft_shm_event_next(shm, &cursor, &event));
+            assert_int_equal(event.seq, seq);
+            check_event(&event);
+        }
+        assert_false(raft_shm_event_next(shm, &cursor, &event));
         raft_shm_close(&shm);
     }
 }
@@ -241,9 +305,9 @@ static void test_an_event_without_its_count_is_found(void **state)
 /* Writes until it is killed; reports when the first events are written. */
 static _Noreturn void write_events(struct raft_shm *shm, int ready, uint64_t before_ready)
 {
-    write_pid(shm, 6, getpid());
+    write_pid(shm, RING_WITH_DATA, getpid());
     for (uint64_t i = 0;; i++) {
-        (void)write_event(shm, 6, i);
+        (void)write_event(shm, RING_WITH_DATA, i);
         if (i == before_ready) {
             (void)write(ready, "r", 1);
         }
@@ -344,6 +408,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_rings_are_merged_by_seq),
         cmocka_unit_test(test_overruns_are_counted_exactly),
+        cmocka_unit_test(test_overruns_of_events_with_data),
+        cmocka_unit_test(test_parts_of_a_killed_writer),
         cmocka_unit_test(test_an_overrun_ring_does_not_affect_the_others),
         cmocka_unit_test(test_events_of_several_writers_have_no_gaps),
         cmocka_unit_test(test_numbers_of_stopped_and_dead_writers_are_skipped),

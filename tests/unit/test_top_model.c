@@ -165,7 +165,7 @@ static void test_words(void **state)
 static void expect_faults(raft_id id, const char *wanted)
 {
     char text[128];
-    top_sides_find(&tf_model.view, &tf_model.sides);
+    raft_sides_of_network(&tf_model.view.faults, tf_model.view.now, &tf_model.sides);
     top_words_faults(&tf_model, tf_node(id), text, sizeof text);
     assert_string_equal(text, wanted);
 }
@@ -227,8 +227,8 @@ static void test_bad_links(void **state)
 static void expect_sides(const char *wanted)
 {
     char text[128];
-    top_sides_find(&tf_model.view, &tf_model.sides);
-    top_sides_text(&tf_model.view, &tf_model.sides, text, sizeof text);
+    raft_sides_of_network(&tf_model.view.faults, tf_model.view.now, &tf_model.sides);
+    raft_sides_text(&tf_model.sides, true, text, sizeof text);
     assert_string_equal(text, wanted);
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "command.h"
+#include "faults/split.h"
 #include "print.h"
 #include "status/status_json.h"
 
@@ -19,7 +20,8 @@ const struct command command_faults = {
 };
 
 /* Writes the links as the user named them, or the sides that a partition makes now. */
-static void describe(const struct raft_fault *fault, char *text, size_t bytes)
+static void describe(const struct raft_view *view, const struct raft_fault *fault, char *text,
+                     size_t bytes)
 {
     char begin[RAFT_FAULT_KIND + sizeof "partition  "];
     bool is_link = strncmp(fault->rule, "link ", strlen("link ")) == 0;
@@ -29,7 +31,7 @@ static void describe(const struct raft_fault *fault, char *text, size_t bytes)
     if (has_words && strcmp(fault->kind, raft_partition_name(RAFT_PARTITION_GROUPS)) != 0) {
         snprintf(text, bytes, "%s", fault->rule + strlen(begin));
     } else {
-        raft_fault_text(fault, text, bytes);
+        raft_fault_describe(fault, view->faults.ids, text, bytes);
     }
 }
 
@@ -45,14 +47,14 @@ static void print_faults(const struct call *call)
     uint32_t count = 0;
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &view->faults.list[i];
-        char text[RAFT_FAULT_LINE];
+        char text[RAFT_SIDES_TEXT];
         if (fault->id == 0) {
             continue;
         }
         count++;
         table_add(&table, PLAIN, "f%" PRIu64, fault->id);
         table_add(&table, PLAIN, "%.*s", RAFT_FAULT_KIND, fault->kind);
-        describe(fault, text, sizeof text);
+        describe(view, fault, text, sizeof text);
         table_add(&table, PLAIN, "%s", text);
         table_add(&table, PLAIN, "%.1f s", (double)(view->now - fault->made) / 1e6);
         if (fault->until == 0) {

@@ -173,7 +173,7 @@ static int add_link(const struct call *call, struct shape *shape, const char *fr
     shape->spec.groups[1] = b.mask;
     shape->spec.groups_count = 2;
     bool is_cut = shape->spec.kind == RAFT_PARTITION_CUT;
-    char names[2][56];
+    char names[2][RAFT_FAULT_TEXT];
     fault_mask_text(call->view, a.mask, ',', names[0], sizeof names[0]);
     fault_mask_text(call->view, b.mask, ',', names[1], sizeof names[1]);
     append(fault->target, sizeof fault->target, "%s%s%c%s", fault->target[0] == 0 ? "" : " ",

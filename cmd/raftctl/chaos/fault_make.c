@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "faults/split.h"
+
 enum { TIMEOUT_MS = 30000 };
 
 int fault_check_duration(const struct call *call)
@@ -110,8 +112,8 @@ int fault_send(struct call *call, struct raft_json *request, const struct raft_f
     raft_json_add_count(request, "for_ms", for_ms);
     int code = send_to_supervisor(call, request, TIMEOUT_MS, &answer);
     if (code == EXIT_DONE) {
-        char text[RAFT_FAULT_LINE];
-        raft_fault_text(fault, text, sizeof text);
+        char text[RAFT_SIDES_TEXT];
+        raft_fault_describe(fault, call->view->faults.ids, text, sizeof text);
         if (call->verbose) {
             print_matrix(call->view, fault);
         }
@@ -126,8 +128,8 @@ int fault_send(struct call *call, struct raft_json *request, const struct raft_f
 static void add_target(const struct raft_view *view, const struct raft_link_ends *ends,
                        struct raft_fault *fault)
 {
-    char from[56] = "*";
-    char to[56] = "*";
+    char from[RAFT_FAULT_TEXT] = "*";
+    char to[RAFT_FAULT_TEXT] = "*";
     size_t used = strlen(fault->target);
     if (ends->from != RAFT_LINK_OTHERS) {
         fault_mask_text(view, ends->from, ',', from, sizeof from);

@@ -13,8 +13,8 @@ int fault_check_duration(const struct call *call);
 
 /* The nodes of a target. */
 struct fault_nodes {
-    uint64_t mask;                    /* their slots; RAFT_FAULT_LATER_BIT: later nodes too */
-    char words[RAFT_LINK_SIDE_BYTES]; /* as typed if later nodes belong to it, else their names */
+    uint64_t mask;               /* their slots; RAFT_FAULT_LATER_BIT: later nodes too */
+    char words[RAFT_FAULT_TEXT]; /* as typed if later nodes belong to it, else their names */
 };
 
 /* Finds the nodes of a target; "*" means all. */

@@ -16,18 +16,13 @@ static double ms_after(const struct raft_timeline *timeline, uint64_t time)
 struct raft_json *leaderless_json(const struct report *report, const struct raft_view *view)
 {
     struct raft_json *json = raft_json_array();
-    struct raft_leaderless_fault *faults = calloc(report->faults_count + 1, sizeof *faults);
     struct raft_leaderless *list = calloc(RAFT_LEADERLESS_MAX, sizeof *list);
-    ASSERT(faults != NULL && list != NULL);
-    for (size_t i = 0; i < report->faults_count; i++) {
-        const struct report_fault *fault = &report->faults[i];
-        faults[i] = (struct raft_leaderless_fault){fault->begin, fault->end, fault->text};
-    }
+    ASSERT(list != NULL);
     const struct raft_leaderless_run run = {.timeline = &report->timeline,
                                             .elections = &report->elections,
                                             .view = view,
                                             .faults_count = report->faults_count,
-                                            .faults = faults};
+                                            .faults = report->faults};
     uint32_t count = raft_leaderless_find(&run, list);
     for (uint32_t i = 0; i < count; i++) {
         struct raft_json *one = raft_json_add_object(json, NULL);
@@ -40,6 +35,5 @@ struct raft_json *leaderless_json(const struct report *report, const struct raft
         raft_json_add(one, "reasons", reasons);
     }
     free(list);
-    free(faults);
     return json;
 }

@@ -6,10 +6,6 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "gate/gate.h"
-#include "top/sides.h"
-
-enum { FLIGHTS_MAX = 512 };
 
 uint64_t record_sim_time(const struct raft_player *player)
 {
@@ -161,22 +157,6 @@ void record_sim_free(struct record_sim *sim)
 
 /* -- after each step ----------------------------------------------------------------------------*/
 
-/* Tells the sides of a partition by the places of the recording, which lacks nodes that never
- * started. */
-static void look_at_sides(struct record_sim *sim, const struct raft_view *view)
-{
-    struct top_sides sides;
-    uint8_t own[RAFT_NODES_MAX] = {0};
-    const struct raft_scene *scene = raft_recording_scene(sim->recording);
-    top_sides_find(view, &sides);
-    for (uint32_t i = 0; i < view->nodes_count && sides.count > 1; i++) {
-        for (uint32_t j = 0; j < scene->count; j++) {
-            own[j] = scene->nodes[j].id == view->nodes[i].id ? sides.sides[i] : own[j];
-        }
-    }
-    raft_recording_sides(sim->recording, own, record_sim_time(sim->player));
-}
-
 static void look_at_time(struct record_sim *sim, uint64_t now)
 {
     const struct raft_sim *world = raft_player_world(sim->player);
@@ -187,45 +167,19 @@ static void look_at_time(struct record_sim *sim, uint64_t now)
     }
 }
 
-/* Finds an open message in the list of those on their way, and takes it out of it. */
-static struct raft_sim_flight *find(struct raft_sim_flight *flights, uint32_t count,
-                                    const struct raft_message *message)
-{
-    char text[sizeof flights->text];
-    struct raft_packet packet = {
-        .kind = RAFT_PACKET_MESSAGE, .from = message->from, .to = message->to, .message = *message};
-    raft_gate_describe(&packet, true, text, sizeof text);
-    for (uint32_t i = 0; i < count; i++) {
-        if (flights[i].from == message->from && flights[i].to == message->to &&
-            strcmp(flights[i].text, text) == 0) {
-            flights[i].from = 0;
-            return &flights[i];
-        }
-    }
-    return NULL;
-}
-
 /* A message that was sent, and is neither received nor on its way, is lost. */
 static void look_at_messages(struct record_sim *sim)
 {
-    static struct raft_sim_flight flights[FLIGHTS_MAX];
-    const struct raft_sim *world = raft_player_world(sim->player);
-    const struct raft_message *message = raft_recording_open(sim->recording, 0);
+    const struct raft_message *message;
     uint64_t now = record_sim_time(sim->player);
-    if (world == NULL || message == NULL) {
-        return;
-    }
-    uint32_t count = raft_sim_flights(world, flights, FLIGHTS_MAX);
-    for (size_t i = 0; message != NULL; message = raft_recording_open(sim->recording, i)) {
-        const struct raft_sim_flight *flight = find(flights, count, message);
-        if (flight == NULL && count < FLIGHTS_MAX) {
-            raft_recording_fate(sim->recording, i, RAFT_RECORDING_LOST, now);
-            continue;
+    size_t i = 0;
+    while ((message = raft_recording_open(sim->recording, i)) != NULL) {
+        raft_time arrival = raft_player_arrival(sim->player, message);
+        if (arrival == 0 || arrival == UINT64_MAX) {
+            raft_recording_fate(sim->recording, i,
+                                arrival == 0 ? RAFT_RECORDING_LOST : RAFT_RECORDING_HELD, now);
         }
-        if (flight != NULL && flight->at == UINT64_MAX) {
-            raft_recording_fate(sim->recording, i, RAFT_RECORDING_HELD, now);
-        }
-        i++;
+        i += arrival != 0 ? 1 : 0;
     }
 }
 
@@ -241,7 +195,6 @@ void record_sim_step(struct record_sim *sim, const struct raft_view *view)
             raft_recording_about(sim->recording, command);
         }
     }
-    look_at_sides(sim, view);
     look_at_time(sim, now);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];

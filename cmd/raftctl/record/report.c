@@ -8,11 +8,11 @@
 
 #include "base/array.h"
 #include "base/assert.h"
-#include "chaos/fault_links.h"
 #include "print.h"
 #include "record/elections_json.h"
 #include "record/leaderless.h"
 #include "report_page.h"
+#include "shm/event_text.h"
 #include "status/status_json.h"
 #include "top/eventlog.h"
 
@@ -35,6 +35,10 @@ void report_free(struct report *report)
 {
     raft_timeline_free(&report->timeline);
     raft_elections_free(&report->elections);
+    for (size_t i = 0; i < REPORT_EVENTS; i++) {
+        free(report->notable.list[i].text);
+        free(report->routine.list[i].text);
+    }
     free(report->samples);
     free(report->notable.list);
     free(report->routine.list);
@@ -43,33 +47,20 @@ void report_free(struct report *report)
     *report = (struct report){.interval = 0};
 }
 
-static void begin_fault(struct report *report, uint64_t id, uint64_t time, const char *text)
-{
-    report->faults = raft_array_reserve(report->faults, &report->faults_room,
-                                        report->faults_count + 1, sizeof *report->faults);
-    struct report_fault *fault = &report->faults[report->faults_count++];
-    *fault = (struct report_fault){.id = id, .begin = time};
-    (void)snprintf(fault->text, sizeof fault->text, "%s", text);
-}
-
-static struct report_fault *find_fault(const struct report *report, uint64_t id)
-{
-    for (size_t i = report->faults_count; i > 0; i--) {
-        if (report->faults[i - 1].id == id && report->faults[i - 1].end == 0) {
-            return &report->faults[i - 1];
-        }
-    }
-    return NULL;
-}
-
 static void take_fault(struct report *report, const struct raft_shm_event *event, uint64_t time)
 {
-    struct report_fault *fault = find_fault(report, event->a);
-    const char *text = strstr(event->text, ": ");
-    if (event->b == 1 && fault == NULL) {
-        begin_fault(report, event->a, time, text != NULL ? text + 2 : event->text);
-    } else if (event->b == 0 && fault != NULL) {
-        fault->end = time;
+    for (size_t i = 0; i < report->faults_count; i++) {
+        struct raft_leaderless_fault *fault = &report->faults[i];
+        fault->end = fault->id == event->a && fault->end == 0 ? time : fault->end;
+    }
+    if (event->b == 1) {
+        report->faults = raft_array_reserve(report->faults, &report->faults_room,
+                                            report->faults_count + 1, sizeof *report->faults);
+        struct raft_leaderless_fault *fault = &report->faults[report->faults_count++];
+        *fault = (struct raft_leaderless_fault){
+            .id = event->a, .begin = time, .sides = event->data.nodes};
+        (void)snprintf(fault->text, sizeof fault->text, "%s %s", event->data.kind,
+                       event->data.detail[0] != '\0' ? event->data.detail : event->text);
     }
 }
 
@@ -84,31 +75,12 @@ void report_event(struct report *report, const struct raft_shm_event *event, uin
     if (event->type != RAFT_SHM_EVENT_SUBSTATE) {
         struct report_events *ring =
             top_event_is_routine(event) ? &report->routine : &report->notable;
-        struct raft_shm_event *kept = &ring->list[ring->count++ % REPORT_EVENTS];
-        *kept = *event;
-        kept->real = time;
-    }
-}
-
-/* A simulated cluster has faults without events. */
-static void compare_faults(struct report *report, const struct raft_view *view, uint64_t time)
-{
-    const struct raft_faults *faults = &view->faults;
-    for (size_t i = 0; i < report->faults_count; i++) {
-        bool is_active = false;
-        for (uint32_t f = 0; f < RAFT_FAULTS_MAX && !is_active; f++) {
-            is_active = faults->list[f].id == report->faults[i].id;
-        }
-        report->faults[i].end =
-            !is_active && report->faults[i].end == 0 ? time : report->faults[i].end;
-    }
-    for (uint32_t f = 0; f < RAFT_FAULTS_MAX; f++) {
-        const struct raft_fault *fault = &faults->list[f];
-        char text[sizeof report->faults->text];
-        if (fault->id != 0 && find_fault(report, fault->id) == NULL &&
-            fault_links_text(view, fault, text, sizeof text)) {
-            begin_fault(report, fault->id, time, text);
-        }
+        struct report_event *kept = &ring->list[ring->count++ % REPORT_EVENTS];
+        char text[RAFT_SHM_SENTENCE];
+        raft_shm_event_text(event, text, sizeof text);
+        free(kept->text);
+        *kept = (struct report_event){event->seq, time, event->type, event->node, strdup(text)};
+        ASSERT(kept->text != NULL);
     }
 }
 
@@ -148,9 +120,6 @@ void report_look(struct report *report, const struct raft_view *view, uint64_t t
     uint32_t count = report->samples_count;
     if (count > 0 && time < report->samples[count - 1].time + report->interval) {
         return;
-    }
-    if (report->is_simulated) {
-        compare_faults(report, view, time);
     }
     if (count == REPORT_SAMPLES) {
         thin_out(report);
@@ -209,12 +178,12 @@ static size_t first_kept(const struct report_events *ring)
 }
 
 /* Returns the next event of both rings in the order of seq; NULL = there is none. */
-static const struct raft_shm_event *next_event(const struct report *report, size_t *notable,
-                                               size_t *routine)
+static const struct report_event *next_event(const struct report *report, size_t *notable,
+                                             size_t *routine)
 {
-    const struct raft_shm_event *one =
+    const struct report_event *one =
         *notable < report->notable.count ? &report->notable.list[*notable % REPORT_EVENTS] : NULL;
-    const struct raft_shm_event *other =
+    const struct report_event *other =
         *routine < report->routine.count ? &report->routine.list[*routine % REPORT_EVENTS] : NULL;
     bool is_notable = one != NULL && (other == NULL || one->seq < other->seq);
     *notable += is_notable ? 1 : 0;
@@ -226,7 +195,7 @@ static const struct raft_shm_event *next_event(const struct report *report, size
 static uint64_t find_complete(const struct report *report)
 {
     size_t first = first_kept(&report->routine);
-    return first > 0 ? report->routine.list[first % REPORT_EVENTS].real : report->timeline.begin;
+    return first > 0 ? report->routine.list[first % REPORT_EVENTS].time : report->timeline.begin;
 }
 
 static struct raft_json *list_events(const struct report *report)
@@ -234,18 +203,16 @@ static struct raft_json *list_events(const struct report *report)
     struct raft_json *events = raft_json_array();
     size_t notable = first_kept(&report->notable);
     size_t routine = first_kept(&report->routine);
-    const struct raft_shm_event *event;
+    const struct report_event *event;
     while ((event = next_event(report, &notable, &routine)) != NULL) {
-        char text[192];
-        if (event->real < report->timeline.begin) {
+        if (event->time < report->timeline.begin) {
             continue;
         }
         struct raft_json *json = raft_json_add_array(events, NULL);
-        raft_view_event_text(event, text, sizeof text);
-        raft_json_add_number(json, NULL, ms_of(report, event->real));
+        raft_json_add_number(json, NULL, ms_of(report, event->time));
         raft_json_add_id(json, NULL, 'n', event->node);
         raft_json_add_string(json, NULL, raft_shm_event_type_name(event->type));
-        raft_json_add_string(json, NULL, text);
+        raft_json_add_string(json, NULL, event->text);
     }
     return events;
 }
@@ -290,7 +257,7 @@ static struct raft_json *list_faults(const struct report *report)
 {
     struct raft_json *faults = raft_json_array();
     for (size_t i = 0; i < report->faults_count; i++) {
-        const struct report_fault *fault = &report->faults[i];
+        const struct raft_leaderless_fault *fault = &report->faults[i];
         if (fault->end != 0 && fault->end < report->timeline.begin) {
             continue;
         }

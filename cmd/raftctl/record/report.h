@@ -11,6 +11,7 @@
 
 #include "command.h"
 #include "recorder/elections.h"
+#include "recorder/leaderless.h"
 #include "recorder/timeline.h"
 
 enum { REPORT_SAMPLES = 1000, REPORT_EVENTS = 20000 };
@@ -30,7 +31,13 @@ struct report_sample {
 /* A ring: the newest events are kept. */
 struct report_events {
     size_t count; /* also of the former ones */
-    struct raft_shm_event *list;
+    struct report_event {
+        uint64_t seq;
+        uint64_t time;
+        uint32_t type;
+        raft_id node;
+        char *text; /* owned */
+    } * list;
 };
 
 struct report {
@@ -45,12 +52,7 @@ struct report {
     struct report_events routine;
     size_t faults_count;
     size_t faults_room;
-    struct report_fault {
-        uint64_t id;
-        uint64_t begin;
-        uint64_t end; /* 0 = it is active */
-        char text[RAFT_SHM_TEXT + RAFT_FAULT_LINE];
-    } * faults;
+    struct raft_leaderless_fault *faults;
 };
 
 void report_begin(struct report *report, bool is_simulated);

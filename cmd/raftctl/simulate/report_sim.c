@@ -32,20 +32,10 @@ static void read_table(struct report *report, struct record_sim *sim,
     record_sim_step(sim, view);
 }
 
-/* Returns what a checker found without its time and name: "[ 12.345] NAME: TEXT". */
-static const char *skip_head(const char *failure, const char *name)
-{
-    const char *text = strstr(failure, "] ");
-    text = text != NULL ? text + 2 : failure;
-    size_t bytes = strlen(name);
-    return strncmp(text, name, bytes) == 0 && text[bytes] == ':' ? text + bytes + 2 : text;
-}
-
 /* All checkers of the simulator watch the run; the first failure ends it. */
 static struct raft_json *list_checks(struct raft_player *player)
 {
     struct raft_json *checks = raft_json_array();
-    const char *failure = raft_player_failure(player);
     struct raft_sim *sim = raft_player_world(player);
     const char *failed = sim != NULL ? raft_sim_failure_check(sim) : NULL;
     for (uint32_t i = 0; raft_check_list[i] != NULL; i++) {
@@ -54,7 +44,7 @@ static struct raft_json *list_checks(struct raft_player *player)
         struct raft_json *json = raft_json_add_object(checks, NULL);
         raft_json_add_string(json, "name", name);
         raft_json_add_string(json, "state", is_broken ? "broken" : "held");
-        raft_json_add_string(json, "text", is_broken ? skip_head(failure, name) : NULL);
+        raft_json_add_string(json, "text", is_broken ? raft_player_finding(player) : NULL);
     }
     return checks;
 }

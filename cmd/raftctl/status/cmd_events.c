@@ -5,6 +5,7 @@
 #include "command.h"
 #include "print.h"
 #include "ringer.h"
+#include "shm/event_text.h"
 #include "status/status_json.h"
 
 static int run_events(struct call *call);
@@ -106,8 +107,8 @@ static void print_events(struct call *call, struct raft_shm_cursor *cursor)
     const char *types = options_text(&call->options, "type", NULL);
     struct raft_shm_event event;
     while (raft_shm_event_next(call->shm, cursor, &event)) {
-        char text[192];
-        raft_view_event_text(&event, text, sizeof text);
+        char text[RAFT_SHM_SENTENCE];
+        raft_shm_event_text(&event, text, sizeof text);
         if (!is_wanted(types, raft_shm_event_type_name(event.type))) {
             continue;
         }

@@ -3,8 +3,10 @@
 
 #include <inttypes.h>
 
+#include "faults/split.h"
 #include "print.h"
 #include "recorder/reasons.h"
+#include "shm/event_text.h"
 #include "shm/timers.h"
 #include "status/status_table.h"
 #include "view/fields.h"
@@ -40,11 +42,11 @@ struct raft_json *status_json_faults(const struct raft_view *view)
             continue;
         }
         struct raft_json *json = raft_json_add_object(faults, NULL);
-        char text[RAFT_FAULT_TEXT + 1];
+        char text[RAFT_SIDES_TEXT];
         raft_json_add_id(json, "id", 'f', fault->id);
         snprintf(text, sizeof text, "%.*s", RAFT_FAULT_KIND, fault->kind);
         raft_json_add_string(json, "kind", text);
-        snprintf(text, sizeof text, "%.*s", RAFT_FAULT_TEXT, fault->target);
+        raft_fault_target(fault, view->faults.ids, text, sizeof text);
         raft_json_add_string(json, "target", text);
         raft_json_add_string(json, "rule", fault->rule[0] != 0 ? fault->rule : NULL);
         if (raft_link_is_shaped(&fault->link)) {
@@ -175,17 +177,51 @@ struct raft_json *status_json(const struct raft_view *view, const struct raft_ta
     return json;
 }
 
+/* Adds a list of the nodes on one side. */
+static void add_side(struct raft_json *to, const char *key, const struct raft_sides *sides,
+                     uint32_t side)
+{
+    struct raft_json *list = raft_json_add_array(to, key);
+    for (uint32_t i = 0; i < sides->nodes_count; i++) {
+        if (sides->sides[i] == side) {
+            raft_json_add_id(list, NULL, 'n', sides->ids[i]);
+        }
+    }
+}
+
+static void add_event_data(struct raft_json *json, const struct raft_shm_event *event)
+{
+    const struct raft_shm_event_data *data = &event->data;
+    raft_json_add_string(json, "change",
+                         data->change != 0 ? raft_shm_change_name(data->change) : NULL);
+    if (data->kind[0] != '\0') {
+        raft_json_add_string(json, "kind", data->kind);
+        struct raft_json *sides = raft_json_add_array(json, "sides");
+        for (uint32_t side = 0; side < data->nodes.count; side++) {
+            add_side(sides, NULL, &data->nodes, side);
+        }
+    } else if (event->type == RAFT_SHM_EVENT_FREEZE && data->change != 0) {
+        add_side(json, "nodes", &data->nodes, 0);
+    } else if (data->change == RAFT_SHM_CHANGE_HIT) {
+        raft_json_add_string(json, "action",
+                             raft_break_action_name((enum raft_break_action)data->action));
+    } else if (data->change == RAFT_SHM_CHANGE_MEMBER) {
+        raft_json_add_string(json, "was", raft_shm_member_name(data->member_was));
+        raft_json_add_string(json, "now", raft_shm_member_name(data->member_now));
+    }
+}
+
 struct raft_json *status_json_event(const struct raft_shm_event *event)
 {
     struct raft_json *json = new_object("raftctl.event/1", NULL);
-    char text[192];
+    char text[RAFT_SHM_SENTENCE];
     print_timestamp(event->real, text, sizeof text);
     raft_json_add_count(json, "seq", event->seq);
     raft_json_add_string(json, "time", text);
     raft_json_add_count(json, "cluster_time_ms", event->time / 1000);
     raft_json_add_string(json, "type", raft_shm_event_type_name(event->type));
     raft_json_add_id(json, "node", 'n', event->node);
-    raft_view_event_text(event, text, sizeof text);
+    raft_shm_event_text(event, text, sizeof text);
     raft_json_add_string(json, "text", text);
     struct raft_json *numbers = raft_json_add_array(json, "numbers");
     bool is_refusal =
@@ -195,6 +231,7 @@ struct raft_json *status_json_event(const struct raft_shm_event *event)
     raft_json_add_integer(numbers, NULL,
                           (int64_t)(is_refusal ? raft_shm_vote_reason(event) : event->c));
     raft_json_add_integer(numbers, NULL, (int64_t)event->d);
+    add_event_data(json, event);
     return json;
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "print.h"
+#include "shm/event_text.h"
 #include "waiting.h"
 
 static int run_continue(struct call *call);
@@ -55,9 +56,12 @@ static void print_hit(const struct call *call, uint64_t after)
     struct raft_shm_cursor cursor = {.next = after + 1};
     struct raft_shm_event event;
     while (raft_shm_event_next(call->shm, &cursor, &event)) {
-        if (event.type != RAFT_SHM_EVENT_BREAK || strstr(event.text, " freeze: ") == NULL) {
+        if (event.type != RAFT_SHM_EVENT_BREAK || event.node == 0 ||
+            event.data.action != RAFT_BREAK_FREEZE) {
             continue;
         }
+        char text[RAFT_SHM_SENTENCE];
+        raft_shm_event_text(&event, text, sizeof text);
         if (call->json) {
             char id[24];
             struct raft_json *json = new_object("raftctl.hit/1", call->paths.name);
@@ -65,12 +69,12 @@ static void print_hit(const struct call *call, uint64_t after)
             raft_json_add_count(json, "seq", event.seq);
             raft_json_add_string(json, "break", id);
             raft_json_add_id(json, "node", 'n', event.node);
-            raft_json_add_string(json, "text", event.text);
+            raft_json_add_string(json, "text", text);
             print_object(json);
         } else if (call->quiet) {
             printf("%llu\n", (unsigned long long)event.seq);
         } else {
-            printf("%s  seq %llu\n", event.text, (unsigned long long)event.seq);
+            printf("%s  seq %llu\n", text, (unsigned long long)event.seq);
         }
         return;
     }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "shm/event_text.h"
 #include "view/view.h"
 
 bool top_event_is_routine(const struct raft_shm_event *event)
@@ -108,14 +109,9 @@ static struct top_event *take_place(struct top_eventlog *log, struct top_event_r
     return event;
 }
 
-/* Skips words that the line does not need: the node's name, and -c CLUSTER of a command. */
+/* Skips -c CLUSTER of a command. */
 static const char *skip_known(const struct raft_shm_event *event, const char *text)
 {
-    char name[16];
-    int length = snprintf(name, sizeof name, "n%u: ", event->node);
-    if (event->node && strncmp(text, name, (size_t)length) == 0) {
-        return text + length;
-    }
     if (event->type == RAFT_SHM_EVENT_COMMAND && strncmp(text, "-c ", 3) == 0) {
         const char *verb = strchr(text + 3, ' ');
         return verb ? verb + 1 : text;
@@ -139,7 +135,7 @@ void top_eventlog_add(struct top_eventlog *log, const struct raft_shm_event *eve
         snprintf(kept->who, sizeof kept->who, "sup");
     }
     char text[TOP_EVENT_TEXT];
-    raft_view_event_text(event, text, sizeof text);
+    raft_shm_event_text(event, text, sizeof text);
     snprintf(kept->text, sizeof kept->text, "%s", skip_known(event, text));
 }
 

@@ -78,7 +78,7 @@ static void select_held(struct top_model *model)
 void top_model_update(struct top_model *model, uint64_t real)
 {
     select_held(model);
-    top_sides_find(&model->view, &model->sides);
+    (void)raft_sides_of_network(&model->view.faults, model->view.now, &model->sides);
     top_model_tick(model, real);
     raft_timeline_sample(&model->timeline, &model->view, read_clock(model, real));
     if (model->view.commit > 0 || model->rates.column > 0) {

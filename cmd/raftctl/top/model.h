@@ -9,12 +9,12 @@
 #define RAFTCTL_TOP_MODEL_H
 
 #include "check/live.h"
+#include "faults/split.h"
 #include "recorder/elections.h"
 #include "recorder/timeline.h"
 #include "top/details.h"
 #include "top/eventlog.h"
 #include "top/rates.h"
-#include "top/sides.h"
 #include "view/view.h"
 
 enum {
@@ -83,7 +83,7 @@ struct top_model {
     struct top_rates rates;
     struct top_eventlog log;
     uint64_t broken[RAFT_NODES_MAX]; /* by slot: seq of the event that stopped or paused the node */
-    struct top_sides sides;
+    struct raft_sides sides;
     bool has_load;   /* W: entries are written all the time */
     bool has_checks; /* the source judges the cluster */
     struct raft_live_result checks[RAFT_LIVE_COUNT];

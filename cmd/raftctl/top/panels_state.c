@@ -75,7 +75,7 @@ static void add_cluster(const struct top_model *model, struct pieces *pieces)
     uint32_t faults = top_panel_count_faults(view);
     if (model->sides.count > 0) {
         char sides[PIECE_BYTES];
-        top_sides_text(view, &model->sides, sides, sizeof sides);
+        raft_sides_text(&model->sides, true, sides, sizeof sides);
         add_piece(pieces, 72, TOP_RED | TOP_BOLD, "%s", sides);
         faults = (uint32_t)__builtin_popcountll(view->faults.shaping); /* the others cut */
     }

@@ -250,10 +250,10 @@ static void add_bad_links(const struct raft_view *view, raft_id id, char *text, 
 /* Adds the side of a partition. If all other nodes are together, only the isolated one is named. */
 static void add_side(const struct top_model *model, raft_id id, char *text, size_t bytes)
 {
-    const struct top_sides *sides = &model->sides;
-    uint32_t side = sides->sides[top_model_place(model, id)];
-    bool is_one_left = sides->sizes[sides->largest] + sides->count == model->view.nodes_count + 1;
-    if (sides->sizes[side] == 1 && (side != sides->largest || model->view.nodes_count > 2)) {
+    const struct raft_sides *sides = &model->sides;
+    uint32_t side = raft_sides_side(sides, id);
+    bool is_one_left = raft_sides_largest(sides) + sides->count == sides->nodes_count + 1;
+    if (raft_sides_size(sides, side) == 1 && (side > 0 || sides->nodes_count > 2)) {
         append(text, bytes, "isolated");
     } else if (!is_one_left) {
         append(text, bytes, "side %u", side + 1);

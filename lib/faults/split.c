@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: MIT */
+#include "faults/split.h"
+
+#include <string.h>
+
+#include "base/text.h"
+
+/* Lists the nodes by ascending id, and their slots in the same order. */
+static void list_nodes(const raft_id *ids, struct raft_sides *sides, uint32_t *slots)
+{
+    *sides = (struct raft_sides){.count = 0};
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        uint32_t place = sides->nodes_count;
+        if (ids[slot] == 0) {
+            continue;
+        }
+        for (; place > 0 && sides->ids[place - 1] > ids[slot]; place--) {
+            sides->ids[place] = sides->ids[place - 1];
+            slots[place] = slots[place - 1];
+        }
+        sides->ids[place] = ids[slot];
+        slots[place] = slot;
+        sides->nodes_count++;
+    }
+}
+
+static bool has_link(const uint64_t *rows, uint32_t from, uint32_t to)
+{
+    return from != to && (rows[from] >> to & 1) != 0;
+}
+
+/* Each node joins the side of the first node that reaches it. Returns whether a link is cut. */
+static bool find_sides(const uint64_t *cut, const raft_id *ids, struct raft_sides *sides)
+{
+    uint32_t slots[RAFT_NODES_MAX];
+    bool has_cuts = false;
+    bool is_split = true;
+    list_nodes(ids, sides, slots);
+    for (uint32_t i = 0; i < sides->nodes_count; i++) {
+        uint32_t first = 0;
+        while (has_link(cut, slots[first], slots[i])) {
+            first++;
+        }
+        sides->sides[i] = first < i ? sides->sides[first] : (uint8_t)sides->count++;
+        for (uint32_t k = 0; k < i; k++) {
+            int cuts = has_link(cut, slots[i], slots[k]) + has_link(cut, slots[k], slots[i]);
+            has_cuts |= cuts > 0;
+            is_split &= cuts == (sides->sides[i] == sides->sides[k] ? 0 : 2);
+        }
+    }
+    if (!has_cuts || !is_split) {
+        *sides = (struct raft_sides){.count = 0};
+    }
+    return has_cuts;
+}
+
+void raft_sides_of_fault(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX],
+                         struct raft_sides *sides)
+{
+    static const uint64_t none[RAFT_NODES_MAX];
+    (void)find_sides(raft_link_is_shaped(&fault->link) ? none : fault->row, ids, sides);
+}
+
+bool raft_sides_of_network(const struct raft_faults *faults, raft_time now,
+                           struct raft_sides *sides)
+{
+    uint64_t cut[RAFT_NODES_MAX] = {0};
+    for (uint64_t left = faults->used & ~faults->shaping; left != 0; left &= left - 1) {
+        const struct raft_fault *fault = &faults->list[__builtin_ctzll(left)];
+        for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+            cut[slot] |= fault->until == 0 || now < fault->until ? fault->row[slot] : 0;
+        }
+    }
+    return find_sides(cut, faults->ids, sides);
+}
+
+uint32_t raft_sides_side(const struct raft_sides *sides, raft_id id)
+{
+    for (uint32_t i = 0; i < sides->nodes_count; i++) {
+        if (sides->ids[i] == id) {
+            return sides->sides[i];
+        }
+    }
+    return 0;
+}
+
+uint32_t raft_sides_size(const struct raft_sides *sides, uint32_t side)
+{
+    uint32_t size = 0;
+    for (uint32_t i = 0; i < sides->nodes_count; i++) {
+        size += sides->sides[i] == side ? 1 : 0;
+    }
+    return size;
+}
+
+uint32_t raft_sides_largest(const struct raft_sides *sides)
+{
+    uint32_t largest = 0;
+    for (uint32_t side = 0; side < sides->count; side++) {
+        uint32_t size = raft_sides_size(sides, side);
+        largest = size > largest ? size : largest;
+    }
+    return largest;
+}
+
+/* -- words --------------------------------------------------------------------------------------*/
+
+void raft_sides_text(const struct raft_sides *sides, bool has_ranges, char *text, size_t bytes)
+{
+    enum { RANGE_MIN = 4 };
+    text[0] = '\0';
+    for (uint32_t side = 0; side < sides->count; side++) {
+        const char *before = side > 0 ? " | " : "";
+        for (uint32_t i = 0; i < sides->nodes_count; i++) {
+            uint32_t end = i + 1;
+            if (sides->sides[i] != side) {
+                continue;
+            }
+            while (end < sides->nodes_count && sides->sides[end] == side &&
+                   sides->ids[end] == sides->ids[end - 1] + 1) {
+                end++;
+            }
+            raft_text_append(text, bytes, "%sn%u", before, sides->ids[i]);
+            before = " ";
+            if (has_ranges && end - i >= RANGE_MIN) {
+                i = end - 1;
+                raft_text_append(text, bytes, "-n%u", sides->ids[i]);
+            }
+        }
+    }
+}
+
+static void add_links(const struct raft_fault *fault, const raft_id *ids, char *text, size_t bytes)
+{
+    for (uint32_t from = 0; from < RAFT_NODES_MAX; from++) {
+        uint32_t count = 0;
+        for (uint32_t to = 0; to < RAFT_NODES_MAX && ids[from] != 0; to++) {
+            if (ids[to] == 0 || !has_link(fault->row, from, to)) {
+                continue;
+            }
+            if (count++ == 0) {
+                raft_text_append(text, bytes, "%sn%u>", text[0] != '\0' ? " " : "", ids[from]);
+            }
+            raft_text_append(text, bytes, "%sn%u", count > 1 ? "," : "", ids[to]);
+        }
+    }
+}
+
+void raft_fault_target(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX],
+                       char *text, size_t bytes)
+{
+    struct raft_sides sides = {.count = 0};
+    size_t length = strnlen(fault->target, RAFT_FAULT_TEXT - 1);
+    if (length == 0 || length == RAFT_FAULT_TEXT - 1) {
+        raft_sides_of_fault(fault, ids, &sides);
+    }
+    raft_sides_text(&sides, false, text, bytes);
+    if (sides.count == 0 && length == 0) {
+        add_links(fault, ids, text, bytes);
+    } else if (sides.count == 0) {
+        raft_text_append(text, bytes, "%.*s%s", (int)length, fault->target,
+                         length == RAFT_FAULT_TEXT - 1 ? ".." : "");
+    }
+    if (strlen(text) == bytes - 1) {
+        memcpy(text + bytes - sizeof "..", "..", sizeof "..");
+    }
+}
+
+void raft_fault_describe(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX],
+                         char *text, size_t bytes)
+{
+    char link[RAFT_LINK_TEXT];
+    raft_link_text(&fault->link, link, sizeof link);
+    raft_fault_target(fault, ids, text, bytes - strlen(link) - 1);
+    raft_text_append(text, bytes, "%s%s", link[0] != '\0' ? " " : "", link);
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Finds the sides of a partition in the links that are cut, and describes faults in words.
+ * `ids` are the nodes by slot; 0 leaves a slot out.
+ */
+#ifndef RAFT_FAULTS_SPLIT_H
+#define RAFT_FAULTS_SPLIT_H
+
+#include "faults/faults.h"
+
+enum { RAFT_SIDES_TEXT = 512 }; /* for all nodes, if their ids have up to 4 digits */
+
+/* Finds the sides that one fault makes. */
+void raft_sides_of_fault(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX],
+                         struct raft_sides *sides);
+/* Finds the sides that all active faults make together. Returns whether a link is cut. */
+bool raft_sides_of_network(const struct raft_faults *faults, raft_time now,
+                           struct raft_sides *sides);
+
+/* Returns the side of a node; 0 if it is not listed. */
+uint32_t raft_sides_side(const struct raft_sides *sides, raft_id id);
+/* Count the nodes of one side, and of the largest one. */
+uint32_t raft_sides_size(const struct raft_sides *sides, uint32_t side);
+uint32_t raft_sides_largest(const struct raft_sides *sides);
+
+/* Writes "n1 n2 | n3 n4 n5". has_ranges: four or more nodes in a row are "n3-n7". */
+void raft_sides_text(const struct raft_sides *sides, bool has_ranges, char *text, size_t bytes);
+
+/* Writes the fault's target. If there is none, or its field is too short for it, writes the sides
+ * or the links ("n1>n2,n3") instead. A text that is cut ends in "..". */
+void raft_fault_target(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX],
+                       char *text, size_t bytes);
+/* The same, followed by the effect: "n1>n2 loss=20%". */
+void raft_fault_describe(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX],
+                         char *text, size_t bytes);
+
+#endif

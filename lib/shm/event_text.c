@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: MIT */
+#include "shm/event_text.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "faults/split.h"
+
+static const struct {
+    const char *name;
+    const char *words;
+} changes[] = {
+#define X(name, text, words) {text, words},
+    RAFT_SHM_CHANGES(X)
+#undef X
+};
+
+const char *raft_shm_change_name(uint32_t change)
+{
+    return change < RAFT_SHM_CHANGE_COUNT ? changes[change].name : "unknown";
+}
+
+const char *raft_shm_member_name(uint32_t flags)
+{
+    return (flags & RAFT_MEMBER_JOINING) != 0   ? "joining"
+           : (flags & RAFT_MEMBER_LEARNER) != 0 ? "learner"
+           : (flags & RAFT_MEMBER_VOTER) != 0   ? "voter"
+                                                : "none";
+}
+
+/* -- writing ------------------------------------------------------------------------------------*/
+
+void raft_shm_event_set_text(struct raft_shm_event *event, const char *text)
+{
+    if (snprintf(event->text, sizeof event->text, "%s", text) >= RAFT_SHM_TEXT) {
+        (void)snprintf(event->data.detail, sizeof event->data.detail, "%s", text);
+    }
+}
+
+struct raft_shm_event raft_shm_event_of_fault(const struct raft_faults *faults, raft_time now,
+                                              const struct raft_fault *fault,
+                                              enum raft_shm_change change)
+{
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FAULT,
+                                   .a = fault->id,
+                                   .b = change == RAFT_SHM_CHANGE_MADE,
+                                   .data.change = change};
+    memcpy(event.data.kind, fault->kind, sizeof event.data.kind);
+    raft_fault_describe(fault, faults->ids, event.data.detail, sizeof event.data.detail);
+    raft_sides_of_fault(fault, faults->ids, &event.data.nodes);
+    event.data.has_cuts = raft_sides_of_network(faults, now, &event.data.network);
+    return event;
+}
+
+struct raft_shm_event raft_shm_event_of_hit(const struct raft_hit *hit)
+{
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_BREAK,
+                                   .node = hit->moment.node,
+                                   .a = hit->id,
+                                   .b = hit->moment.point,
+                                   .c = hit->moment.peer,
+                                   .d = hit->moment.type,
+                                   .data = {.change = RAFT_SHM_CHANGE_HIT, .action = hit->action}};
+    (void)snprintf(event.data.detail, sizeof event.data.detail, "%s", hit->text);
+    return event;
+}
+
+/* -- sentences ----------------------------------------------------------------------------------*/
+
+#define SAY(...) raft_text_append(text, bytes, __VA_ARGS__)
+
+static const char *name_role(uint64_t role)
+{
+    return role <= RAFT_ROLE_LEADER ? raft_role_name((enum raft_role)role) : "unknown";
+}
+
+static void tell_member(const struct raft_shm_event *event, char *text, size_t bytes)
+{
+    uint32_t now = event->data.member_now;
+    uint32_t was = event->data.member_was;
+    SAY("n%u is %s %s%s now (it was %s)", event->node, now != 0 ? "a" : "no",
+        now != 0 ? raft_shm_member_name(now) : "member",
+        (now & RAFT_MEMBER_JOINING) != 0 ? " learner" : "",
+        was != 0 ? raft_shm_member_name(was) : "new");
+}
+
+/* Adds nothing if the sentence does not follow from the data. */
+static void tell_change(const struct raft_shm_event *event, char *text, size_t bytes)
+{
+    const struct raft_shm_event_data *data = &event->data;
+    const char *words = changes[data->change].words;
+    if (data->change == RAFT_SHM_CHANGE_MEMBER) {
+        tell_member(event, text, bytes);
+    } else if (data->change == RAFT_SHM_CHANGE_EXTENDED) {
+        SAY("f%" PRIu64 " %s n%u too: %s %s", event->a, words, event->node, data->kind,
+            data->detail);
+    } else if (event->type == RAFT_SHM_EVENT_FAULT) {
+        SAY("f%" PRIu64 " %s", event->a, words);
+        if (data->detail[0] != '\0') {
+            SAY(": %s %s", data->kind, data->detail);
+        }
+    } else if (event->type == RAFT_SHM_EVENT_BREAK) {
+        bool is_hit = data->change == RAFT_SHM_CHANGE_HIT;
+        SAY("b%" PRIu64 " %s: %s", event->a,
+            is_hit ? raft_break_action_name((enum raft_break_action)data->action) : words,
+            data->detail);
+    } else if (event->type == RAFT_SHM_EVENT_FREEZE) {
+        SAY("%s", words);
+        for (uint32_t i = 0; i < data->nodes.nodes_count; i++) {
+            SAY("%s n%u", i == 0 ? ":" : ",", data->nodes.ids[i]);
+        }
+    }
+}
+
+void raft_shm_event_text(const struct raft_shm_event *event, char *text, size_t bytes)
+{
+    text[0] = '\0';
+    if (event->type == RAFT_SHM_EVENT_ROLE) {
+        SAY("%s -> %s in term %" PRIu64, name_role(event->a), name_role(event->b), event->c);
+    } else if (event->type == RAFT_SHM_EVENT_SUBSTATE && event->a < RAFT_SUBSTATE_COUNT) {
+        SAY("%s", raft_substate_name((enum raft_substate)event->a));
+        if (event->d > 0) {
+            SAY(" (%" PRIu64 " more before it)", event->d);
+        }
+    } else if (event->type == RAFT_SHM_EVENT_LEADER && event->a != 0 && event->a != event->node) {
+        SAY("follows n%" PRIu64 " in term %" PRIu64, event->a, event->c);
+    } else if (event->type == RAFT_SHM_EVENT_LEADER) {
+        SAY("%s term %" PRIu64, event->a != 0 ? "leads" : "no leader in", event->c);
+    } else if (event->data.change != 0 && event->data.change < RAFT_SHM_CHANGE_COUNT) {
+        tell_change(event, text, bytes);
+    }
+    if (text[0] == '\0') {
+        SAY("%s", event->data.detail[0] != '\0' ? event->data.detail : event->text);
+    }
+}
