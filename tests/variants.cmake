@@ -20,6 +20,13 @@ if(sanitizers)
     target_link_options(raftctl_node PUBLIC ${sanitizers})
 endif()
 
+if(RAFT_SANITIZE)
+    # The tests start these programs thousands of times, and relocating the sanitizers' tables makes each start slower.
+    foreach(program raftctl raftnode raftadapter)
+        target_link_options(${program} PRIVATE -no-pie)
+    endforeach()
+endif()
+
 if(RAFT_FUZZ)
     if(NOT CMAKE_C_COMPILER_ID MATCHES "Clang")
         message(FATAL_ERROR "RAFT_FUZZ needs clang: configure with -DCMAKE_C_COMPILER=clang")
