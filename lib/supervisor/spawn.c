@@ -169,13 +169,15 @@ enum raft_error raft_spawn_daemon(const struct raft_spawn *spawn, struct raft_pr
 }
 
 /* In the child of raft_spawn_self(). */
-_Noreturn static void become_self(char *const *argv, int output)
+_Noreturn static void become_self(char *const *argv, int output, int kept)
 {
     int null = open("/dev/null", O_RDONLY);
     int out = fcntl(output, F_DUPFD, 10);
+    int copy = fcntl(kept >= 0 ? kept : null, F_DUPFD, 10);
     setpgid(0, 0);
-    if (null >= 0 && out >= 0 && dup2(null, 0) >= 0 && dup2(out, 1) >= 0 && dup2(out, 2) >= 0) {
-        raft_process_close(STDERR_FILENO + 1, INT_MAX);
+    if (null >= 0 && out >= 0 && copy >= 0 && dup2(null, 0) >= 0 && dup2(out, 1) >= 0 &&
+        dup2(out, 2) >= 0 && dup2(copy, 3) >= 0) {
+        raft_process_close(kept >= 0 ? 4 : 3, INT_MAX);
         reset_signals();
         execv("/proc/self/exe", argv);
     }
@@ -183,8 +185,8 @@ _Noreturn static void become_self(char *const *argv, int output)
     _exit(126);
 }
 
-enum raft_error raft_spawn_self(char *const *argv, struct raft_process *process, char *message,
-                                size_t message_bytes)
+enum raft_error raft_spawn_self(char *const *argv, int kept, struct raft_process *process,
+                                char *message, size_t message_bytes)
 {
     int ends[2];
     if (pipe2(ends, O_CLOEXEC) != 0) {
@@ -194,7 +196,7 @@ enum raft_error raft_spawn_self(char *const *argv, struct raft_process *process,
     fcntl(ends[0], F_SETFL, O_NONBLOCK);
     process->pid = fork();
     if (process->pid == 0) {
-        become_self(argv, ends[1]);
+        become_self(argv, ends[1], kept);
     }
     close(ends[1]);
     process->ready = ends[0];

@@ -44,9 +44,10 @@ enum raft_error raft_spawn_daemon(const struct raft_spawn *spawn, struct raft_pr
                                   char *message, size_t message_bytes) RAFT_MUST_USE;
 
 /* Starts this program again as a child with our environment: stdin is empty, stdout and stderr are
- * a pipe (process->ready, non-blocking), and it has a process group of its own. */
-enum raft_error raft_spawn_self(char *const *argv, struct raft_process *process, char *message,
-                                size_t message_bytes) RAFT_MUST_USE;
+ * a pipe (process->ready, non-blocking), and it has a process group of its own. It keeps the
+ * descriptor kept open; -1 = none. */
+enum raft_error raft_spawn_self(char *const *argv, int kept, struct raft_process *process,
+                                char *message, size_t message_bytes) RAFT_MUST_USE;
 
 /* Call it at the start of main. The first process of a container is PID 1: the kernel drops signals
  * that it has no handler for, and it must reap orphans. In that case the program continues in a

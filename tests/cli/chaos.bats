@@ -40,6 +40,21 @@ drawn() { grep -oE '"command":"(link|partition)[^"]*' "$1"; }
   done
 }
 
+@test "chaos also undoes a fault that was on its way when it was killed" {
+  seq=$(raftctl --json status | json '["seq"]')
+  supervisor=$(supervisor_pid)
+  kill -STOP "$supervisor"
+  "$RAFTCTL_BIN" chaos --for 1h > /dev/null 2>&1 3>&- &
+  pid=$!
+  until [[ $(pgrep -c -P $pid) -ge 2 ]]; do kill -0 $pid; done # the guard and the first command
+  guard=$(pgrep -o -P $pid)
+  slay $pid
+  kill -CONT "$supervisor"
+  raftctl wait --after "$seq" 'event kill|pause|partition|link'
+  await_exit "$guard"
+  raftctl assert 'up all & healed'
+}
+
 @test "chaos ends and heals the cluster when its reader leaves" {
   run -0 timeout 60 bash -c '"$RAFTCTL_BIN" chaos --for 1h | head -n 1'
   raftctl assert 'up all & healed'

@@ -16,8 +16,8 @@ enum { FIXED_WORDS = 4, TARGET_BYTES = 512, LINE_BYTES = 1024 };
 
 static int run_restore(struct call *call);
 
-/* restore NODES FAULT: the guard process. It waits until the process of `chaos`, which has the
- * other end of its standard output, has ended. */
+/* restore NODES FAULT: the guard process. It waits until `chaos` and its last command, which have
+ * the other end of its standard output, have ended. */
 const struct command command_restore = {
     .name = "restore",
     .summary = "undo chaos after its end",
@@ -119,7 +119,7 @@ int chaos_guard_start(struct call *call, const struct chaos_before *before,
     (void)find_nodes(call, before, RAFT_SHM_PROCESS_UP, nodes, sizeof nodes); /* There are some. */
     (void)snprintf(fault, sizeof fault, "%" PRIu64, before->fault);
     char *argv[] = {program, option, call->paths.name, verb, nodes, fault, NULL};
-    enum raft_error error = raft_spawn_self(argv, guard, message, sizeof message);
+    enum raft_error error = raft_spawn_self(argv, -1, guard, message, sizeof message);
     return error == RAFT_OK ? EXIT_DONE : complain(call, EXIT_FALSE, "%s", message);
 }
 

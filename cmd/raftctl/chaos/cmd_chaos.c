@@ -90,7 +90,10 @@ static int act(struct chaos *chaos, const char *text)
         printf("%8.3f s  %s\n", (double)ms / 1000, text);
     }
     (void)fflush(stdout); /* A reader that has left does not end the faults' healing. */
-    return chaos_command(chaos->call, &chaos->child, text);
+    chaos->child.guard = &chaos->guard;
+    int code = chaos_command(chaos->call, &chaos->child, text);
+    chaos->child.guard = NULL;
+    return code;
 }
 
 /* Lets the nodes go on whose time has come. */

@@ -105,7 +105,7 @@ static bool start(struct web *web, struct web_act *act, char *message, size_t me
         argv[count++] = word;
     }
     argv[count] = NULL;
-    return raft_spawn_self(argv, &act->process, message, message_bytes) == RAFT_OK;
+    return raft_spawn_self(argv, -1, &act->process, message, message_bytes) == RAFT_OK;
 }
 
 void web_act_begin(struct web *web, struct web_connection *connection)

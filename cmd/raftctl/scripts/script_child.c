@@ -74,8 +74,9 @@ static void hand_on_signals(struct script_child *child, int pidfd)
 {
     struct signalfd_siginfo info;
     while (read(child->signals, &info, sizeof info) == (ssize_t)sizeof info) {
-        /* Gone already: then its end is seen anyway. */
-        (void)raft_process_signal(pidfd, child->signal == 0 ? SIGINT : SIGKILL);
+        if (child->guard == NULL || child->signal != 0) { /* It may have ended. */
+            (void)raft_process_signal(pidfd, child->signal == 0 ? SIGINT : SIGKILL);
+        }
         child->signal = (int)info.ssi_signo;
     }
 }
@@ -107,7 +108,8 @@ int script_child_run(struct script_child *child, char *const *argv, char *messag
     struct raft_process process;
     child->bytes = 0;
     child->output[0] = 0;
-    if (raft_spawn_self(argv, &process, message, message_bytes) != RAFT_OK) {
+    int kept = child->guard != NULL ? child->guard->ready : -1;
+    if (raft_spawn_self(argv, kept, &process, message, message_bytes) != RAFT_OK) {
         return -1;
     }
     int code = watch(child, &process);

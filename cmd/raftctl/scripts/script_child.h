@@ -12,12 +12,17 @@
 #include <stddef.h>
 #include <stdio.h>
 
+#include "supervisor/spawn.h"
+
 struct script_child {
     int signals;  /* a signalfd */
     int signal;   /* that asked us to end; 0 = none */
     FILE *shown;  /* where output goes as it comes; NULL = nowhere */
     char *output; /* of the last command, terminated; what is beyond the bound is left out */
     size_t bytes;
+    /* If set, the command does not get the first signal, and keeps this process's output open. So
+     * its effect is complete before anything undoes it. */
+    const struct raft_process *guard;
 };
 
 /* From here on signals are taken here. False: errno says why. */

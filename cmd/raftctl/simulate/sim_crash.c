@@ -48,7 +48,7 @@ static bool run_child(const char *path, bool trace, FILE *out, int *code)
     int signal;
     struct raft_process process;
     const char *argv[] = {"raftctl", "sim", "--replay", path, trace ? "--trace" : NULL, NULL};
-    if (raft_spawn_self((char *const *)(uintptr_t)argv, &process, message, sizeof message) !=
+    if (raft_spawn_self((char *const *)(uintptr_t)argv, -1, &process, message, sizeof message) !=
         RAFT_OK) {
         return false;
     }

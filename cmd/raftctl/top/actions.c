@@ -174,7 +174,7 @@ static void start_step(struct top_actions *actions)
     actions->next_step++;
     struct raft_process process;
     char message[256];
-    if (raft_spawn_self(argv, &process, message, sizeof message) != RAFT_OK) {
+    if (raft_spawn_self(argv, -1, &process, message, sizeof message) != RAFT_OK) {
         fail_step(actions, message);
         return;
     }
