@@ -38,7 +38,8 @@ extern struct adapter adapter;
 extern const struct raft_node_kind adapter_kind;
 
 /* start.c: a prepare_node function. Starts the program and waits until it answers `init`. */
-enum raft_error start_program(const struct options *options, struct parts *parts) RAFT_MUST_USE;
+enum raft_error start_program(const struct node_options *options,
+                              struct parts *parts) RAFT_MUST_USE;
 
 /* clock.c: gives the program the time of the cluster, if that has changed. */
 void adapter_follow_clock(void);

@@ -124,7 +124,7 @@ static enum raft_error run_init(const struct raft_spec *spec, char *why, size_t 
     return error;
 }
 
-enum raft_error start_program(const struct options *options, struct parts *parts)
+enum raft_error start_program(const struct node_options *options, struct parts *parts)
 {
     const struct raft_log_identity identity = {.cluster = parts->spec.cluster, .node = options->id};
     adapter.id = options->id;

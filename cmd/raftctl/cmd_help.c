@@ -107,13 +107,13 @@ static void print_command(const struct command *command)
 /* The two columns and five other lines fit a terminal of 24 lines. */
 enum { COLUMN_LINES = 19, COLUMN_BYTES = 40 };
 
-struct column {
+struct help_column {
     uint32_t count;
     char lines[COLUMN_LINES][COLUMN_BYTES];
 };
 
 /* Adds the heading of a group and its commands. */
-static void add_group(struct column *column, const char *heading, enum command_group group)
+static void add_group(struct help_column *column, const char *heading, enum command_group group)
 {
     snprintf(column->lines[column->count++], COLUMN_BYTES, "%s", heading);
     for (uint32_t i = 0; i < commands_count; i++) {
@@ -139,8 +139,8 @@ static void print_group(const char *heading, enum command_group group, const cha
 
 static void print_overview(void)
 {
-    struct column left = {0};
-    struct column right = {0};
+    struct help_column left = {0};
+    struct help_column right = {0};
     add_group(&left, "Clusters", GROUP_CLUSTERS);
     add_group(&left, "Status and history", GROUP_WATCH);
     add_group(&right, "Time (man 7 raftctl-time)", GROUP_TIME);

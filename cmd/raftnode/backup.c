@@ -28,7 +28,7 @@ static int finish(struct copy *copy, const char *name, enum raft_error error)
     return (int)raft_server_exit_code(error);
 }
 
-static enum raft_error check_whole(const struct options *options, struct copy *copy)
+static enum raft_error check_whole(const struct node_options *options, struct copy *copy)
 {
     if (copy->state.lost.index == 0 || options->accept_loss) {
         return RAFT_OK;
@@ -49,7 +49,7 @@ static bool is_in_store(const char *file)
     return access(lock, F_OK) == 0;
 }
 
-static int back_up(const struct options *options)
+static int back_up(const struct node_options *options)
 {
     static struct copy copy;
     char path[PATH_MAX];
@@ -79,7 +79,7 @@ static int back_up(const struct options *options)
 }
 
 /* Root makes the data for the user who owns the folder, its parent or the cluster's file. */
-static void find_owner(const struct options *options, uid_t *owner, gid_t *group)
+static void find_owner(const struct node_options *options, uid_t *owner, gid_t *group)
 {
     char parent[PATH_MAX];
     struct stat about;
@@ -134,7 +134,7 @@ static enum raft_error make_data(struct copy *copy, const char *data, uid_t owne
     return is_made ? REFUSE(copy, raft_directory_sync(path), "cannot sync %s", path) : error;
 }
 
-static enum raft_error open_source(const struct options *options, const struct raft_spec *spec,
+static enum raft_error open_source(const struct node_options *options, const struct raft_spec *spec,
                                    struct copy *copy)
 {
     struct stat about;
@@ -192,7 +192,7 @@ static enum raft_error write_founding(struct copy *copy, const struct raft_spec 
     return REFUSE(copy, error, "cannot write the new members: %s", raft_error_text(error));
 }
 
-static int recover(struct options *options)
+static int recover(struct node_options *options)
 {
     static struct parts parts; /* large */
     static struct copy copy;
@@ -230,7 +230,7 @@ static int recover(struct options *options)
     return finish(&copy, "recover", error);
 }
 
-int copy_data(struct options *options)
+int copy_data(struct node_options *options)
 {
     return options->backup != NULL ? back_up(options) : recover(options);
 }

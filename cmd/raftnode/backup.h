@@ -12,6 +12,6 @@
 #include "options.h"
 
 /* Does the one that the options name, and returns the exit code. */
-int copy_data(struct options *options);
+int copy_data(struct node_options *options);
 
 #endif

@@ -8,7 +8,7 @@
 #include "base/assert.h"
 #include "spec/spec_file.h"
 
-static void announce(const struct options *options, const struct raft_spec *spec)
+static void announce(const struct node_options *options, const struct raft_spec *spec)
 {
     const struct raft_spec_node *self = raft_spec_find(spec, options->id);
     ASSERT(self != NULL);
@@ -33,7 +33,7 @@ static void print_notices(const char *notices)
     }
 }
 
-enum raft_error read_config(struct options *options, struct raft_spec *spec,
+enum raft_error read_config(struct node_options *options, struct raft_spec *spec,
                             struct raft_start_state *start, char *message, size_t message_bytes)
 {
     static struct raft_spec_file file; /* large */

@@ -13,7 +13,7 @@
 #include "spec/start_state.h"
 
 /* Fills the spec and the start state (the caller calls raft_start_finish) and sets options->id. */
-enum raft_error read_config(struct options *options, struct raft_spec *spec,
+enum raft_error read_config(struct node_options *options, struct raft_spec *spec,
                             struct raft_start_state *start, char *message,
                             size_t message_bytes) RAFT_MUST_USE;
 

@@ -12,7 +12,7 @@
 
 enum { BATCH = 64, BYTES = RAFT_RECORD_BYTES_MAX };
 
-static void print_entry(const struct options *options, const struct raft_entry *entry)
+static void print_entry(const struct node_options *options, const struct raft_entry *entry)
 {
     struct raft_json *row = raft_server_entry_json(entry);
     if (options->json) {
@@ -25,7 +25,7 @@ static void print_entry(const struct options *options, const struct raft_entry *
     raft_json_free(&row);
 }
 
-static enum raft_error print_range(struct raft_log *log, const struct options *options,
+static enum raft_error print_range(struct raft_log *log, const struct node_options *options,
                                    raft_index next, raft_index last)
 {
     struct raft_entry entries[BATCH];
@@ -62,7 +62,7 @@ static void print_lost(const struct raft_log_state *state)
     raft_json_free(&json);
 }
 
-int dump_log(const struct options *options)
+int dump_log(const struct node_options *options)
 {
     struct raft_log_lmdb_options store = {
         .directory = options->dump, .read_only = true, .repairable = options->lost};

@@ -8,6 +8,6 @@
 #include "options.h"
 
 /* Returns the process's exit code. */
-int dump_log(const struct options *options);
+int dump_log(const struct node_options *options);
 
 #endif

@@ -14,7 +14,7 @@
 enum kind { KIND_TEXT, KIND_INDEX, KIND_HEX, KIND_ID, KIND_FD, KIND_FLAG };
 
 /* An option: how it is read, and its line in the help. */
-struct row {
+struct option_line {
     const char *name;
     const char *argument; /* NULL: a flag */
     enum kind kind;
@@ -22,8 +22,8 @@ struct row {
     const char *help;
 };
 
-#define AT(field) offsetof(struct options, field)
-static const struct row rows[] = {
+#define AT(field) offsetof(struct node_options, field)
+static const struct option_line rows[] = {
     {"spec", "FILE", KIND_TEXT, AT(spec), "the cluster's file (cluster.json)"},
     {"id", "ID", KIND_ID, AT(id), "which of its nodes this is"},
     {"endpoint", "HOST:PORT", KIND_TEXT, AT(endpoint),
@@ -89,7 +89,8 @@ static bool read_number(const char *text, int base, uint64_t max, uint64_t *numb
     return errno == 0 && end != text && *end == '\0' && is_clean && value <= max;
 }
 
-static bool set_option(const struct row *row, const char *text, struct options *options)
+static bool set_option(const struct option_line *row, const char *text,
+                       struct node_options *options)
 {
     void *field = (char *)options + row->offset;
     uint64_t number = 0;
@@ -129,7 +130,7 @@ static bool set_option(const struct row *row, const char *text, struct options *
 }
 
 /* Reads CONFIG, then INDEX. */
-static bool set_operand(const char *text, struct options *options, char *message, size_t bytes)
+static bool set_operand(const char *text, struct node_options *options, char *message, size_t bytes)
 {
     uint64_t index = 0;
     if (options->config == NULL) {
@@ -148,7 +149,7 @@ static bool set_operand(const char *text, struct options *options, char *message
     return true;
 }
 
-static bool check_copy(const struct options *options, char *message, size_t bytes)
+static bool check_copy(const struct node_options *options, char *message, size_t bytes)
 {
     const char *name = options->backup != NULL ? "--backup" : "--recover";
     const char *other = options->backup != NULL && options->recover != NULL ? "--recover"
@@ -168,7 +169,7 @@ static bool check_copy(const struct options *options, char *message, size_t byte
     return true;
 }
 
-static bool check_options(const struct options *options, char *message, size_t bytes)
+static bool check_options(const struct node_options *options, char *message, size_t bytes)
 {
     if (options->backup != NULL || options->recover != NULL) {
         return options->help || check_copy(options, message, bytes);
@@ -200,9 +201,9 @@ static bool check_options(const struct options *options, char *message, size_t b
     return true;
 }
 
-bool read_options(int argc, char **argv, struct options *options, char *message, size_t bytes)
+bool read_options(int argc, char **argv, struct node_options *options, char *message, size_t bytes)
 {
-    *options = (struct options){.ready_fd = -1, .first = 1, .last = -1};
+    *options = (struct node_options){.ready_fd = -1, .first = 1, .last = -1};
     struct option longs[ROWS + 1] = {0};
     for (int i = 0; i < ROWS; i++) {
         int argument = rows[i].argument != NULL ? required_argument : no_argument;
@@ -215,14 +216,14 @@ bool read_options(int argc, char **argv, struct options *options, char *message,
             return refuse(message, bytes, "there is no option %s (see --help)", argv[at]);
         }
         if (found == ':') {
-            const struct row *row = &rows[optopt - FIRST_ROW];
+            const struct option_line *row = &rows[optopt - FIRST_ROW];
             return refuse(message, bytes, "--%s needs %s", row->name, row->argument);
         }
         if (found == 1 && !set_operand(optarg, options, message, bytes)) {
             return false;
         }
         if (found != 1 && !set_option(&rows[found - FIRST_ROW], optarg, options)) {
-            const struct row *row = &rows[found - FIRST_ROW];
+            const struct option_line *row = &rows[found - FIRST_ROW];
             return refuse(message, bytes, "--%s: \"%s\" is not a valid %s", row->name, optarg,
                           row->argument);
         }

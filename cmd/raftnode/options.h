@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct options {
+struct node_options {
     const char *spec;     /* the cluster's file */
     const char *endpoint; /* of this node; NULL: that of the file */
     const char *table;    /* NULL: a private one */
@@ -43,7 +43,7 @@ struct options {
 };
 
 /* Reads the command line; false: message says what is wrong. */
-bool read_options(int argc, char **argv, struct options *options, char *message,
+bool read_options(int argc, char **argv, struct node_options *options, char *message,
                   size_t message_bytes);
 
 /* Prints the text of --help. */

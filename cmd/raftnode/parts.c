@@ -13,7 +13,7 @@
 /* With leases: how far the clocks of two nodes may drift apart in an election timeout. */
 enum { CLOCK_DRIFT_PERMILLE = 200, SNAPSHOT_KEEP_DEFAULT = 1024 };
 
-static enum raft_error read_spec(struct options *options, struct parts *parts)
+static enum raft_error read_spec(struct node_options *options, struct parts *parts)
 {
     if (options->config != NULL) {
         return read_config(options, &parts->spec, &parts->start, parts->message,
@@ -32,7 +32,7 @@ static enum raft_error read_spec(struct options *options, struct parts *parts)
     return error == RAFT_CORRUPT || error == RAFT_MALFORMED ? RAFT_INVALID : error;
 }
 
-enum raft_error open_table(struct options *options, struct parts *parts)
+enum raft_error open_table(struct node_options *options, struct parts *parts)
 {
     enum raft_error error = read_spec(options, parts);
     if (error != RAFT_OK) {
@@ -80,7 +80,7 @@ static void force_role(struct parts *parts, struct raft_node_options *node)
 
 /* Sets when snapshots are taken: from the options, else from the cluster's file. By default an
  * eighth of that many entries stays in the log before a snapshot. */
-static void choose_snapshots(const struct options *options, const struct raft_spec *spec,
+static void choose_snapshots(const struct node_options *options, const struct raft_spec *spec,
                              struct raft_node_options *node)
 {
     uint32_t keep = spec->snapshot_every / 8;
@@ -97,7 +97,7 @@ static void choose_snapshots(const struct options *options, const struct raft_sp
 /* Gives the data folder a random id, and says who founds the cluster (node/folders.h). These nodes
  * get no id: one with a course's config.json, a program, and one with a start state, unless the
  * supervisor has founded the cluster. */
-static void choose_founding(const struct options *options, const struct raft_spec *spec,
+static void choose_founding(const struct node_options *options, const struct raft_spec *spec,
                             struct raft_node_options *node)
 {
     bool is_founder = raft_spec_is_founder(spec, options->id);
@@ -118,7 +118,8 @@ static void choose_founding(const struct options *options, const struct raft_spe
     node->founder = spec->founders_count == 1 && !is_founder ? spec->founders[0] : 0;
 }
 
-static struct raft_node_options describe_node(const struct options *options, struct parts *parts)
+static struct raft_node_options describe_node(const struct node_options *options,
+                                              struct parts *parts)
 {
     const struct raft_spec *spec = &parts->spec;
     bool is_founder = raft_spec_is_founder(spec, options->id);
@@ -160,7 +161,7 @@ static struct raft_endpoint make_endpoint(raft_id id, struct raft_endpoint endpo
 }
 
 /* Returns NULL for a node in memory: it reports errors on stderr only. */
-static const char *name_error_file(const struct options *options, struct parts *parts)
+static const char *name_error_file(const struct node_options *options, struct parts *parts)
 {
     int bytes = options->data == NULL ? 0
                                       : snprintf(parts->error_file, sizeof parts->error_file,
@@ -168,7 +169,7 @@ static const char *name_error_file(const struct options *options, struct parts *
     return bytes > 0 && (size_t)bytes < sizeof parts->error_file ? parts->error_file : NULL;
 }
 
-static void describe_server(const struct options *options, struct parts *parts)
+static void describe_server(const struct node_options *options, struct parts *parts)
 {
     const struct raft_spec *spec = &parts->spec;
     struct raft_server_parts *open = &parts->open;
@@ -197,7 +198,7 @@ static void describe_server(const struct options *options, struct parts *parts)
                                                     .peers_count = spec->nodes_count};
 }
 
-enum raft_error open_parts(struct options *options, prepare_node prepare, struct parts *parts)
+enum raft_error open_parts(struct node_options *options, prepare_node prepare, struct parts *parts)
 {
     enum raft_error error = open_table(options, parts);
     if (error != RAFT_OK) {

@@ -28,19 +28,19 @@ struct parts {
 };
 
 /* Opens what one kind of node needs. Sets parts->open.options.log and parts->open.maker. */
-typedef enum raft_error (*prepare_node)(const struct options *options, struct parts *parts);
+typedef enum raft_error (*prepare_node)(const struct node_options *options, struct parts *parts);
 
 /* store.c: prepares a node of our Raft. */
-enum raft_error open_store(const struct options *options, struct parts *parts) RAFT_MUST_USE;
+enum raft_error open_store(const struct node_options *options, struct parts *parts) RAFT_MUST_USE;
 
 /* process.c: does what the command line says, and returns the exit code. */
 int run_process(int argc, char **argv, prepare_node prepare);
 
 /* Reads the description, and opens the table. */
-enum raft_error open_table(struct options *options, struct parts *parts) RAFT_MUST_USE;
+enum raft_error open_table(struct node_options *options, struct parts *parts) RAFT_MUST_USE;
 
 /* Opens all parts, and makes the server. */
-enum raft_error open_parts(struct options *options, prepare_node prepare,
+enum raft_error open_parts(struct node_options *options, prepare_node prepare,
                            struct parts *parts) RAFT_MUST_USE;
 
 /* Call it also after an error. */

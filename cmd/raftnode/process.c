@@ -50,7 +50,7 @@ static _Noreturn void end_by_assert(const char *file, int line, const char *text
 }
 
 /* Closes descriptors that the parent left open: they would keep its locks and pipes alive. */
-static void close_inherited(const struct options *options)
+static void close_inherited(const struct node_options *options)
 {
     int low = options->ready_fd < options->udp_fd ? options->ready_fd : options->udp_fd;
     int high = options->ready_fd < options->udp_fd ? options->udp_fd : options->ready_fd;
@@ -61,7 +61,7 @@ static void close_inherited(const struct options *options)
     raft_process_close(high + 1, INT_MAX);
 }
 
-static void report_ready(const struct options *options, const char *line)
+static void report_ready(const struct node_options *options, const char *line)
 {
     if (options->ready_fd < 0) {
         return;
@@ -85,7 +85,7 @@ static bool has_other_voter(void)
 
 /* Adds to the message what the user can do when the node's data was refused. `member replace` needs
  * a supervisor, and other voters that have the data. */
-static void add_advice(const struct options *options, enum raft_error error)
+static void add_advice(const struct node_options *options, enum raft_error error)
 {
     size_t used = strlen(parts.message);
     char *end = parts.message + used;
@@ -117,7 +117,7 @@ static void raise_descriptors(void)
     }
 }
 
-static int serve(struct options *options, prepare_node prepare)
+static int serve(struct node_options *options, prepare_node prepare)
 {
     close_inherited(options);
     if (options->table != NULL) { /* The supervisor made its stderr a log file. */
@@ -147,7 +147,7 @@ static int serve(struct options *options, prepare_node prepare)
     return code;
 }
 
-static int check(struct options *options)
+static int check(struct node_options *options)
 {
     char line[sizeof parts.message + 8] = "ok";
     enum raft_error error = open_table(options, &parts);
@@ -163,7 +163,7 @@ static int check(struct options *options)
 }
 
 /* Clears the acknowledged index in the table first: a node whose log is shorter cannot start. */
-static int accept_loss(struct options *options)
+static int accept_loss(struct node_options *options)
 {
     struct raft_shm_node record;
     enum raft_error error = open_table(options, &parts);
@@ -187,7 +187,7 @@ static int accept_loss(struct options *options)
 
 int run_process(int argc, char **argv, prepare_node prepare)
 {
-    struct options options;
+    struct node_options options;
     char message[256];
     raft_spawn_below_init();
     if (!read_options(argc, argv, &options, message, sizeof message)) {

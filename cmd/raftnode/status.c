@@ -84,7 +84,7 @@ static const char *ask(int fd, const char *token, char answer[ANSWER_BYTES])
     return got == 0 && end != NULL ? end + 4 : NULL;
 }
 
-int print_status(const struct options *options)
+int print_status(const struct node_options *options)
 {
     static struct raft_spec spec; /* large */
     static char answer[ANSWER_BYTES];

@@ -9,6 +9,6 @@
 
 /* Prints the answer. Returns the process's exit code: 0 if the node has answered, with or without a
  * leader. */
-int print_status(const struct options *options);
+int print_status(const struct node_options *options);
 
 #endif

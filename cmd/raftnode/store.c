@@ -17,7 +17,7 @@
 #include "node/sessions.h"
 #include "parts.h"
 
-static enum raft_error open_durable(const struct options *options,
+static enum raft_error open_durable(const struct node_options *options,
                                     const struct raft_log_lmdb_options *lmdb, struct parts *parts)
 {
     struct raft_log **log = &parts->open.options.log;
@@ -83,7 +83,7 @@ static void render_seed(const struct raft_start_state *start, struct raft_log_se
                                           .count = (uint32_t)start->entries_count};
 }
 
-static void tell_seed(const struct options *options, const struct raft_start_state *start,
+static void tell_seed(const struct node_options *options, const struct raft_start_state *start,
                       bool written)
 {
     char text[256];
@@ -96,7 +96,7 @@ static void tell_seed(const struct options *options, const struct raft_start_sta
     }
 }
 
-enum raft_error open_store(const struct options *options, struct parts *parts)
+enum raft_error open_store(const struct node_options *options, struct parts *parts)
 {
     const struct raft_start_state *start = &parts->start;
     bool is_given = raft_start_is_given(start);

@@ -24,7 +24,7 @@ enum {
 };
 
 /* A state that is being read from a snapshot. */
-struct loading {
+struct kv_loading {
     struct raft_kv_map map;
     struct raft_app_mark mark;
     struct raft_reader reader;
@@ -33,17 +33,17 @@ struct loading {
 };
 
 /* A map that is no longer needed. */
-struct former {
+struct former_map {
     struct raft_kv_map map;
-    struct former *next;
+    struct former_map *next;
 };
 
 struct kv {
     struct raft_app app;
     struct raft_app_mark mark;
-    struct raft_kv_map *map; /* never NULL */
-    struct former *former;   /* are being freed; NULL = none */
-    struct loading *loading; /* NULL = none */
+    struct raft_kv_map *map;    /* never NULL */
+    struct former_map *former;  /* are being freed; NULL = none */
+    struct kv_loading *loading; /* NULL = none */
     struct {
         struct raft_app_mark mark;
         uint64_t count;
@@ -154,7 +154,7 @@ static bool load(struct raft_app *app, struct raft_span image, uint64_t *cursor,
 static bool restore(struct raft_app *app, struct raft_span image)
 {
     struct kv *kv = (struct kv *)app;
-    struct loading *loading = kv->loading;
+    struct kv_loading *loading = kv->loading;
     uint64_t cursor = 0;
     if (loading == NULL || loading->image.data != image.data ||
         loading->image.bytes != image.bytes || loading->reader.left > 0) {
@@ -258,7 +258,7 @@ static void take_pair(struct raft_reader *reader, struct raft_kv_map *map)
 /* Frees a part of a former map, and after the last part the map itself. */
 static void free_former(struct kv *kv, size_t bytes)
 {
-    struct former *former = kv->former;
+    struct former_map *former = kv->former;
     if (former != NULL && !raft_kv_map_shrink(&former->map, bytes)) {
         kv->former = former->next;
         raft_kv_map_finish(&former->map);
@@ -269,7 +269,7 @@ static void free_former(struct kv *kv, size_t bytes)
 static void start_loading(struct kv *kv, struct raft_span image)
 {
     stop_loading(kv);
-    struct loading *loading = calloc(1, sizeof *loading);
+    struct kv_loading *loading = calloc(1, sizeof *loading);
     ASSERT(loading != NULL);
     loading->image = image;
     raft_kv_map_init(&loading->map);
@@ -287,9 +287,9 @@ static void stop_loading(struct kv *kv)
     if (kv->loading == NULL) {
         return;
     }
-    struct former *former = malloc(sizeof *former);
+    struct former_map *former = malloc(sizeof *former);
     ASSERT(former != NULL);
-    *former = (struct former){.map = kv->loading->map, .next = kv->former};
+    *former = (struct former_map){.map = kv->loading->map, .next = kv->former};
     kv->former = former;
     free(kv->loading);
     kv->loading = NULL;

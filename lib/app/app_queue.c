@@ -40,7 +40,7 @@ struct frozen {
 };
 
 /* A state that is being read from a snapshot. */
-struct loading {
+struct queue_loading {
     struct raft_app_mark mark;
     struct raft_queue_topics topics;
     struct raft_reader reader;
@@ -51,18 +51,18 @@ struct loading {
 };
 
 /* Topics that are no longer needed. */
-struct former {
+struct former_topics {
     struct raft_queue_topics topics;
-    struct former *next;
+    struct former_topics *next;
 };
 
 struct queue {
     struct raft_app app;
     struct raft_app_mark mark;
     struct raft_queue_topics topics;
-    struct former *former;   /* are being freed; NULL = none */
-    struct frozen *frozen;   /* never NULL */
-    struct loading *loading; /* NULL = none */
+    struct former_topics *former;  /* are being freed; NULL = none */
+    struct frozen *frozen;         /* never NULL */
+    struct queue_loading *loading; /* NULL = none */
 };
 
 static const struct raft_app_ops ops;
@@ -83,8 +83,8 @@ static void keep_frozen(struct queue *queue, struct raft_queue_topic *topic);
 static void start_loading(struct queue *queue, struct raft_span image);
 static void stop_loading(struct queue *queue);
 static void free_former(struct queue *queue, size_t bytes);
-static void take_topic(struct loading *loading);
-static void take_message(struct loading *loading);
+static void take_topic(struct queue_loading *loading);
+static void take_message(struct queue_loading *loading);
 
 struct raft_app *raft_app_queue_create(void)
 {
@@ -178,7 +178,7 @@ static bool load(struct raft_app *app, struct raft_span image, uint64_t *cursor,
         start_loading(queue, image);
     }
     free_former(queue, bytes_max);
-    struct loading *loading = queue->loading;
+    struct queue_loading *loading = queue->loading;
     struct raft_reader *reader = &loading->reader;
     size_t end = reader->left > bytes_max ? reader->left - bytes_max : 0;
     bool more = loading->topics_left > 0 || loading->messages_left > 0;
@@ -193,7 +193,7 @@ static bool load(struct raft_app *app, struct raft_span image, uint64_t *cursor,
 static bool restore(struct raft_app *app, struct raft_span image)
 {
     struct queue *queue = (struct queue *)app;
-    struct loading *loading = queue->loading;
+    struct queue_loading *loading = queue->loading;
     uint64_t cursor = 0;
     if (loading == NULL || loading->image.data != image.data ||
         loading->image.bytes != image.bytes || loading->topics_left + loading->messages_left > 0) {
@@ -358,7 +358,7 @@ static bool put_frozen(const struct queue *queue, size_t bytes_max, struct raft_
 static void start_loading(struct queue *queue, struct raft_span image)
 {
     stop_loading(queue);
-    struct loading *loading = calloc(1, sizeof *loading);
+    struct queue_loading *loading = calloc(1, sizeof *loading);
     ASSERT(loading != NULL);
     loading->image = image;
     raft_reader_init(&loading->reader, image);
@@ -373,9 +373,9 @@ static void stop_loading(struct queue *queue)
     if (queue->loading == NULL) {
         return;
     }
-    struct former *former = malloc(sizeof *former);
+    struct former_topics *former = malloc(sizeof *former);
     ASSERT(former != NULL);
-    *former = (struct former){.topics = queue->loading->topics, .next = queue->former};
+    *former = (struct former_topics){.topics = queue->loading->topics, .next = queue->former};
     queue->former = former;
     free(queue->loading);
     queue->loading = NULL;
@@ -384,7 +384,7 @@ static void stop_loading(struct queue *queue)
 /* Frees a part of the former topics, and after the last part the set itself. */
 static void free_former(struct queue *queue, size_t bytes)
 {
-    struct former *former = queue->former;
+    struct former_topics *former = queue->former;
     if (former != NULL && !raft_queue_topics_shrink(&former->topics, bytes)) {
         queue->former = former->next;
         raft_queue_topics_finish(&former->topics);
@@ -392,7 +392,7 @@ static void free_former(struct queue *queue, size_t bytes)
     }
 }
 
-static void take_topic(struct loading *loading)
+static void take_topic(struct queue_loading *loading)
 {
     struct raft_reader *reader = &loading->reader;
     uint64_t name_bytes = raft_reader_number(reader, 2);
@@ -409,7 +409,7 @@ static void take_topic(struct loading *loading)
     loading->topics_left--;
 }
 
-static void take_message(struct loading *loading)
+static void take_message(struct queue_loading *loading)
 {
     struct raft_reader *reader = &loading->reader;
     uint64_t bytes = raft_reader_number(reader, MESSAGE_HEAD_BYTES);

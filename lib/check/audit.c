@@ -14,16 +14,17 @@ enum { NAME_BYTES = 24 };
 
 static void run_checks(struct raft_audit *audit, const struct raft_check_event *event);
 static void update(struct raft_audit *audit, const struct raft_check_event *event);
-static void update_start(struct raft_facts *node, raft_index snapshot);
+static void update_start(struct raft_audit_node *node, raft_index snapshot);
 static void update_append(struct raft_audit *audit, struct raft_chain *chain,
                           const struct raft_entry *entry, uint64_t hash);
-static void update_commit(struct raft_audit *audit, struct raft_facts *node, raft_index commit);
-static void update_promise(struct raft_facts *node, const struct raft_check_event *event);
-static void update_durable(struct raft_audit *audit, struct raft_facts *node,
+static void update_commit(struct raft_audit *audit, struct raft_audit_node *node,
+                          raft_index commit);
+static void update_promise(struct raft_audit_node *node, const struct raft_check_event *event);
+static void update_durable(struct raft_audit *audit, struct raft_audit_node *node,
                            const struct raft_log_write *write);
-static void update_loss(struct raft_audit *audit, struct raft_facts *node, raft_index first);
-static void update_wipe(struct raft_audit *audit, struct raft_facts *node);
-static uint64_t hash_written(const struct raft_facts *node, const struct raft_entry *entry);
+static void update_loss(struct raft_audit *audit, struct raft_audit_node *node, raft_index first);
+static void update_wipe(struct raft_audit *audit, struct raft_audit_node *node);
+static uint64_t hash_written(const struct raft_audit_node *node, const struct raft_entry *entry);
 static void update_install(struct raft_audit *audit, struct raft_chain *chain, raft_index index,
                            bool keep);
 static uint32_t note_config(struct raft_audit *audit, const struct raft_entry *entry,
@@ -97,7 +98,7 @@ void raft_audit_fail(struct raft_audit *audit, const char *format, ...)
     va_end(arguments);
 }
 
-struct raft_facts *raft_audit_node(struct raft_audit *audit, raft_id id)
+struct raft_audit_node *raft_audit_node(struct raft_audit *audit, raft_id id)
 {
     ASSERT(id >= 1 && id <= RAFT_AUDIT_NODES_MAX);
     if (audit->nodes[id - 1] == NULL) {
@@ -113,7 +114,7 @@ struct raft_facts *raft_audit_node(struct raft_audit *audit, raft_id id)
 
 bool raft_audit_repeats(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    const struct raft_facts *node = raft_audit_node(audit, event->id);
+    const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     return event->kind == RAFT_ON_PROMISE && event->term == node->promised.term &&
            event->peer == node->promised.vote;
 }
@@ -123,7 +124,7 @@ uint64_t raft_audit_holders(const struct raft_audit *audit, const struct raft_ch
 {
     uint64_t set = 0;
     for (uint32_t i = 0; i < audit->nodes_count; i++) {
-        const struct raft_facts *node = audit->nodes[i];
+        const struct raft_audit_node *node = audit->nodes[i];
         if (node != NULL && (raft_chain_agree(&node->disk.chain, chain, index) ||
                              raft_chain_agree(&node->lost.chain, chain, index) ||
                              raft_chain_agree(&node->wiped, chain, index))) {
@@ -172,7 +173,7 @@ static void run_checks(struct raft_audit *audit, const struct raft_check_event *
 
 static void update(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct raft_facts *node = raft_audit_node(audit, event->id);
+    struct raft_audit_node *node = raft_audit_node(audit, event->id);
     switch (event->kind) {
     case RAFT_ON_START:
         update_start(node, event->index);
@@ -232,7 +233,7 @@ static void update(struct raft_audit *audit, const struct raft_check_event *even
     }
 }
 
-static void update_start(struct raft_facts *node, raft_index snapshot)
+static void update_start(struct raft_audit_node *node, raft_index snapshot)
 {
     raft_chain_copy(&node->chain, &node->disk.chain, node->disk.chain.count);
     for (size_t i = 0; i < node->chain.count; i++) {
@@ -256,7 +257,7 @@ static void update_append(struct raft_audit *audit, struct raft_chain *chain,
 }
 
 /* Adds the entries that no node had committed before. */
-static void update_commit(struct raft_audit *audit, struct raft_facts *node, raft_index commit)
+static void update_commit(struct raft_audit *audit, struct raft_audit_node *node, raft_index commit)
 {
     node->commit = commit;
     while (audit->committed.count < commit && audit->committed.count < node->chain.count) {
@@ -269,7 +270,7 @@ static void update_commit(struct raft_audit *audit, struct raft_facts *node, raf
 }
 
 /* After a restart the node does not know what it has acknowledged before in this term. */
-static void update_promise(struct raft_facts *node, const struct raft_check_event *event)
+static void update_promise(struct raft_audit_node *node, const struct raft_check_event *event)
 {
     bool is_same_term = event->term == node->promised.term;
     node->promised.term = event->term;
@@ -284,7 +285,7 @@ static void update_promise(struct raft_facts *node, const struct raft_check_even
     }
 }
 
-static void update_durable(struct raft_audit *audit, struct raft_facts *node,
+static void update_durable(struct raft_audit *audit, struct raft_audit_node *node,
                            const struct raft_log_write *write)
 {
     struct raft_chain *chain = &node->disk.chain;
@@ -310,7 +311,7 @@ static void update_durable(struct raft_audit *audit, struct raft_facts *node,
 }
 
 /* It may lose entries again before it has got all former ones. */
-static void update_loss(struct raft_audit *audit, struct raft_facts *node, raft_index first)
+static void update_loss(struct raft_audit *audit, struct raft_audit_node *node, raft_index first)
 {
     struct raft_chain *chain = &node->disk.chain;
     if (!raft_last_is_older(raft_chain_last(chain), raft_chain_last(&node->lost.chain))) {
@@ -326,7 +327,7 @@ static void update_loss(struct raft_audit *audit, struct raft_facts *node, raft_
 }
 
 /* The new disk has promised nothing. */
-static void update_wipe(struct raft_audit *audit, struct raft_facts *node)
+static void update_wipe(struct raft_audit *audit, struct raft_audit_node *node)
 {
     update_loss(audit, node, 1);
     if (raft_last_is_older(raft_chain_last(&node->wiped), raft_chain_last(&node->lost.chain))) {
@@ -341,7 +342,7 @@ static void update_wipe(struct raft_audit *audit, struct raft_facts *node)
 
 /* A node writes what it has appended and keeps the bytes until they are durable. So if the same
  * bytes are at the same place of an equal chain, their hash is known. */
-static uint64_t hash_written(const struct raft_facts *node, const struct raft_entry *entry)
+static uint64_t hash_written(const struct raft_audit_node *node, const struct raft_entry *entry)
 {
     const struct raft_chain *memory = &node->chain;
     const struct raft_chain *disk = &node->disk.chain;

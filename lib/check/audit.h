@@ -103,7 +103,7 @@ struct raft_check_config {
 };
 
 /* What the audit knows of one node. */
-struct raft_facts {
+struct raft_audit_node {
     raft_id id;
     bool up;
     raft_term given; /* a start state makes it the leader of this term without votes; 0 = none */
@@ -151,9 +151,9 @@ struct raft_audit {
     uint32_t without;     /* mask of checkers that do not run (places in the table) */
     bool forged;          /* messages are forged: only local checkers run */
     bool sessions;        /* nodes run a command once, however often it is stored */
-    struct raft_facts *nodes[RAFT_AUDIT_NODES_MAX]; /* by id - 1; NULL = unknown */
-    uint32_t nodes_count;                           /* the highest known id */
-    struct raft_check_config *configs;              /* all that ever were, the first one at 0 */
+    struct raft_audit_node *nodes[RAFT_AUDIT_NODES_MAX]; /* by id - 1; NULL = unknown */
+    uint32_t nodes_count;                                /* the highest known id */
+    struct raft_check_config *configs; /* all that ever were, the first one at 0 */
     uint32_t configs_count;
     size_t configs_capacity;
     struct raft_chain committed;
@@ -182,11 +182,11 @@ void raft_audit_fail(struct raft_audit *audit, const char *format, ...)
 bool raft_audit_repeats(struct raft_audit *audit, const struct raft_check_event *event);
 
 /* Returns the facts of a node; creates them at the first call. */
-struct raft_facts *raft_audit_node(struct raft_audit *audit, raft_id id);
+struct raft_audit_node *raft_audit_node(struct raft_audit *audit, raft_id id);
 
 /* Whether a leader may rely on acknowledgements that the peer gave before its disk lost entries. */
-static inline bool raft_audit_is_outdated(const struct raft_facts *leader,
-                                          const struct raft_facts *peer)
+static inline bool raft_audit_is_outdated(const struct raft_audit_node *leader,
+                                          const struct raft_audit_node *peer)
 {
     return leader->term <= peer->lost.term;
 }

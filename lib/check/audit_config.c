@@ -13,7 +13,7 @@ static uint32_t count_members(uint64_t set);
 static uint32_t majority(uint64_t half);
 static bool halves_intersect(uint64_t a, uint64_t b);
 static uint32_t read_u32(const uint8_t *bytes);
-static bool would_vote(const struct raft_facts *node, struct raft_last last);
+static bool would_vote(const struct raft_audit_node *node, struct raft_last last);
 
 bool raft_check_config_is_quorum(const struct raft_check_config *config, uint64_t set)
 {
@@ -60,7 +60,7 @@ bool raft_audit_can_go_on(const struct raft_audit *audit, uint64_t set)
 bool raft_audit_can_elect(const struct raft_audit *audit, uint64_t candidates, uint64_t voters)
 {
     for (uint32_t c = 0; c < audit->nodes_count; c++) {
-        const struct raft_facts *candidate = audit->nodes[c];
+        const struct raft_audit_node *candidate = audit->nodes[c];
         uint64_t granted = UINT64_C(1) << c;
         if (candidate == NULL || (candidates & granted) == 0 || candidate->lost.chain.count > 0) {
             continue;
@@ -81,7 +81,7 @@ bool raft_audit_can_elect(const struct raft_audit *audit, uint64_t candidates, u
 }
 
 /* Raft paper 5.4.1, for a candidate whose log ends with `last`. */
-static bool would_vote(const struct raft_facts *node, struct raft_last last)
+static bool would_vote(const struct raft_audit_node *node, struct raft_last last)
 {
     return !raft_last_is_older(last, raft_chain_last(&node->disk.chain)) &&
            !raft_last_is_older(last, raft_chain_last(&node->lost.chain)) &&

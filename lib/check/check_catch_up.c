@@ -5,25 +5,25 @@
  */
 #include "check/check.h"
 
-struct state {
+struct catch_up_state {
     uint64_t set; /* 0 = nothing is healed */
 };
 
 static void on_healed(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct catch_up_state *s = audit->state;
     s->set = event->set;
 }
 
 static void on_due(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct catch_up_state *s = audit->state;
     s->set = event->set != 0 && s->set != 0 ? event->set : s->set;
     for (raft_id id = 1; id <= RAFT_AUDIT_NODES_MAX; id++) {
         if ((s->set >> (id - 1) & 1) == 0) {
             continue;
         }
-        const struct raft_facts *node = raft_audit_node(audit, id);
+        const struct raft_audit_node *node = raft_audit_node(audit, id);
         if (!node->up) {
             raft_audit_fail(audit, "n%u was healed and is down", id);
         } else if (node->applied < event->index) {
@@ -35,6 +35,6 @@ static void on_due(struct raft_audit *audit, const struct raft_check_event *even
 
 const struct raft_check raft_check_catch_up = {
     .name = "catch-up",
-    .bytes = sizeof(struct state),
+    .bytes = sizeof(struct catch_up_state),
     .on = {[RAFT_ON_HEALED] = on_healed, [RAFT_ON_DUE] = on_due},
 };

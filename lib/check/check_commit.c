@@ -6,7 +6,8 @@
  */
 #include "check/check.h"
 
-static void judge_rule(struct raft_audit *audit, const struct raft_facts *node, raft_index commit)
+static void judge_rule(struct raft_audit *audit, const struct raft_audit_node *node,
+                       raft_index commit)
 {
     raft_term term = node->chain.entries[commit - 1].term;
     if (node->role == RAFT_ROLE_LEADER && term != node->term) {
@@ -17,7 +18,7 @@ static void judge_rule(struct raft_audit *audit, const struct raft_facts *node, 
 
 /* Is it a quorum of the newest configuration? Or of the one before, if the newest one is later than
  * the entry: it may have been appended in the same step. */
-static bool is_counted(const struct raft_audit *audit, const struct raft_facts *node,
+static bool is_counted(const struct raft_audit *audit, const struct raft_audit_node *node,
                        raft_index commit, uint64_t holders)
 {
     const struct raft_check_config *config = raft_audit_config(audit, &node->chain, UINT64_MAX);
@@ -32,7 +33,7 @@ static bool is_counted(const struct raft_audit *audit, const struct raft_facts *
 }
 
 /* In force may be the configuration at the old commit index and all after it in this log. */
-static void judge_quorums(struct raft_audit *audit, const struct raft_facts *node,
+static void judge_quorums(struct raft_audit *audit, const struct raft_audit_node *node,
                           raft_index commit)
 {
     uint64_t holders = raft_audit_holders(audit, &node->chain, commit);
@@ -59,7 +60,7 @@ static void judge_quorums(struct raft_audit *audit, const struct raft_facts *nod
 
 static void on_commit(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    const struct raft_facts *node = raft_audit_node(audit, event->id);
+    const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     raft_index commit = event->index;
     raft_index known = audit->committed.count < commit ? audit->committed.count : commit;
     if (commit <= node->commit) {

@@ -9,7 +9,7 @@
 #include "check/check.h"
 
 /* The configurations that nodes report to use, by id - 1. */
-struct state {
+struct config_state {
     struct {
         bool told;
         raft_index index;
@@ -35,7 +35,7 @@ static raft_index find_term_start(const struct raft_chain *chain, raft_term term
     return index + 1;
 }
 
-static void judge_leader(struct raft_audit *audit, const struct raft_facts *node,
+static void judge_leader(struct raft_audit *audit, const struct raft_audit_node *node,
                          const struct raft_check_config *before, const struct raft_entry *entry)
 {
     raft_index start = find_term_start(&node->chain, node->term);
@@ -53,7 +53,7 @@ static void judge_leader(struct raft_audit *audit, const struct raft_facts *node
 
 static void on_append(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    const struct raft_facts *node = raft_audit_node(audit, event->id);
+    const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     const struct raft_check_config *before = raft_audit_config(audit, &node->chain, UINT64_MAX);
     struct raft_check_config config = {.index = event->entry->index};
     if (event->entry->type != RAFT_ENTRY_CONFIG) {
@@ -81,7 +81,7 @@ static void on_append(struct raft_audit *audit, const struct raft_check_event *e
 
 static void on_config(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct config_state *s = audit->state;
     s->nodes[event->id - 1].told = true;
     s->nodes[event->id - 1].index = event->index;
     s->nodes[event->id - 1].voters = event->set;
@@ -89,7 +89,7 @@ static void on_config(struct raft_audit *audit, const struct raft_check_event *e
 
 static void on_start(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct config_state *s = audit->state;
     s->nodes[event->id - 1].told = false;
 }
 
@@ -97,8 +97,8 @@ static void on_start(struct raft_audit *audit, const struct raft_check_event *ev
  * promise or campaigns. */
 static void judge_told(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    const struct state *s = audit->state;
-    const struct raft_facts *node = raft_audit_node(audit, event->id);
+    const struct config_state *s = audit->state;
+    const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     const struct raft_check_config *newest = raft_audit_config(audit, &node->chain, UINT64_MAX);
     raft_index index = s->nodes[event->id - 1].index;
     uint64_t voters = s->nodes[event->id - 1].voters;
@@ -117,7 +117,7 @@ static void judge_told(struct raft_audit *audit, const struct raft_check_event *
 
 const struct raft_check raft_check_config = {
     .name = "configuration safety",
-    .bytes = sizeof(struct state),
+    .bytes = sizeof(struct config_state),
     .on =
         {
             [RAFT_ON_START] = on_start,

@@ -9,7 +9,7 @@
 
 static void judge_vote(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    const struct raft_facts *node = raft_audit_node(audit, event->id);
+    const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     if (node->disk.term < event->term ||
         (node->disk.term == event->term && node->disk.vote != event->peer)) {
         raft_audit_fail(audit,
@@ -27,7 +27,7 @@ static void on_vote(struct raft_audit *audit, const struct raft_check_event *eve
 
 static void on_promise(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    const struct raft_facts *node = raft_audit_node(audit, event->id);
+    const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     bool same = event->term != node->term ||
                 raft_chain_agree(&node->disk.chain, &node->chain, event->index);
     if (node->disk.term < event->term) {
@@ -49,8 +49,8 @@ static void on_promise(struct raft_audit *audit, const struct raft_check_event *
 /* A later leader may have overwritten what the peer once acknowledged to this one. */
 static void on_match(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    const struct raft_facts *node = raft_audit_node(audit, event->id);
-    const struct raft_facts *peer = raft_audit_node(audit, event->peer);
+    const struct raft_audit_node *node = raft_audit_node(audit, event->id);
+    const struct raft_audit_node *peer = raft_audit_node(audit, event->peer);
     if (!audit->forged && peer->disk.term <= node->term && !raft_audit_is_outdated(node, peer) &&
         !raft_chain_agree(&peer->disk.chain, &node->chain, event->index)) {
         raft_audit_fail(audit, "leader n%u believes that n%u has entry %llu, its disk has not",
@@ -58,7 +58,7 @@ static void on_match(struct raft_audit *audit, const struct raft_check_event *ev
     }
 }
 
-static bool has_promised(const struct raft_facts *node, const struct raft_chain *chain)
+static bool has_promised(const struct raft_audit_node *node, const struct raft_chain *chain)
 {
     raft_index acked = node->promised.acked;
     return chain->count >= acked && chain->entries[acked - 1].hash == node->promised.hash;
@@ -66,7 +66,7 @@ static bool has_promised(const struct raft_facts *node, const struct raft_chain 
 
 static void on_start(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    const struct raft_facts *node = raft_audit_node(audit, event->id);
+    const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     const struct raft_chain *chain = &node->disk.chain;
     raft_index acked = node->promised.acked;
     bool same_term = node->disk.term == node->promised.term;

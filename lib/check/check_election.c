@@ -7,7 +7,7 @@
  */
 #include "check/check.h"
 
-struct state {
+struct election_state {
     struct raft_check_map leaders; /* (term, 0) -> id */
     struct raft_check_map voters;  /* (term, candidate) -> set that voted for it */
     uint64_t asked;                /* nodes that got a vote request since they started */
@@ -16,7 +16,7 @@ struct state {
 /* A vote is seen as a message and as a promise. */
 static void on_vote(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct election_state *s = audit->state;
     if (event->peer != 0 && !raft_audit_repeats(audit, event)) {
         *raft_check_map_at(&s->voters, event->term, event->peer) |= UINT64_C(1) << (event->id - 1);
     }
@@ -24,16 +24,16 @@ static void on_vote(struct raft_audit *audit, const struct raft_check_event *eve
 
 static void on_start(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    ((struct state *)audit->state)->asked &= ~(UINT64_C(1) << (event->id - 1));
+    ((struct election_state *)audit->state)->asked &= ~(UINT64_C(1) << (event->id - 1));
 }
 
 static void on_asked(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    ((struct state *)audit->state)->asked |= UINT64_C(1) << (event->id - 1);
+    ((struct election_state *)audit->state)->asked |= UINT64_C(1) << (event->id - 1);
 }
 
 /* Is it a voter of any configuration in its log that may be in force? A learner has no timer. */
-static bool may_stand(const struct raft_audit *audit, const struct raft_facts *node)
+static bool may_stand(const struct raft_audit *audit, const struct raft_audit_node *node)
 {
     const struct raft_check_config *config = raft_audit_config(audit, &node->chain, UINT64_MAX);
     while (((config->voters | config->old) >> (node->id - 1) & 1) == 0) {
@@ -47,8 +47,8 @@ static bool may_stand(const struct raft_audit *audit, const struct raft_facts *n
 
 static void on_role(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
-    const struct raft_facts *node = raft_audit_node(audit, event->id);
+    struct election_state *s = audit->state;
+    const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     uint64_t other = 0;
     bool is_asked = (s->asked >> (event->id - 1) & 1) != 0;
     if (event->role == RAFT_ROLE_CANDIDATE && !is_asked && !may_stand(audit, node)) {
@@ -77,7 +77,7 @@ static void on_role(struct raft_audit *audit, const struct raft_check_event *eve
 
 const struct raft_check raft_check_election = {
     .name = "election safety",
-    .bytes = sizeof(struct state),
+    .bytes = sizeof(struct election_state),
     .maps = 2,
     .on =
         {

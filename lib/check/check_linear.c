@@ -40,15 +40,15 @@ struct key {
 };
 
 /* Adds to what the history has of it. */
-struct operation {
+struct checked_op {
     size_t key;
     raft_index floor; /* newest index that was answered before the call */
 };
 
-struct state {
-    struct raft_history *history; /* NULL = no call yet */
-    uint64_t moment;              /* newest one in the history */
-    struct operation *operations; /* by number in the history */
+struct linear_state {
+    struct raft_history *history;  /* NULL = no call yet */
+    uint64_t moment;               /* newest one in the history */
+    struct checked_op *operations; /* by number in the history */
     size_t operations_capacity;
     struct key *keys;
     size_t keys_count;
@@ -62,23 +62,23 @@ struct state {
     raft_index floor;            /* newest answered index */
 };
 
-static void report(struct state *s, struct raft_audit *audit, const struct raft_check_call *call,
-                   uint32_t number, const char *what);
-static struct outcome run_command(struct state *s, raft_index index, struct raft_span bytes);
+static void report(struct linear_state *s, struct raft_audit *audit,
+                   const struct raft_check_call *call, uint32_t number, const char *what);
+static struct outcome run_command(struct linear_state *s, raft_index index, struct raft_span bytes);
 static struct outcome judge_cas(raft_index index, struct key *key,
                                 const struct raft_kv_command *command);
-static size_t find_key(struct state *s, struct raft_span name);
+static size_t find_key(struct linear_state *s, struct raft_span name);
 static void set_value(struct key *key, raft_index index, uint64_t value);
 static uint64_t value_at(const struct key *key, raft_index index);
 static uint64_t hash_value(struct raft_span value);
 static struct outcome read_outcome(struct raft_span result, enum raft_history_action action);
 static struct outcome read_key(const struct key *key, raft_index index);
-static bool find_place(const struct state *s, const struct raft_check_call *call,
+static bool find_place(const struct linear_state *s, const struct raft_check_call *call,
                        raft_index *index);
 
 static void finish(void *state)
 {
-    struct state *s = state;
+    struct linear_state *s = state;
     for (size_t i = 0; i < s->keys_count; i++) {
         free(s->keys[i].versions);
     }
@@ -93,7 +93,7 @@ static void finish(void *state)
 /* The second map runs a command when the first node applies it. */
 static void on_apply(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct linear_state *s = audit->state;
     const struct raft_entry *entry = event->entry;
     struct outcome outcome = {0};
     if (entry->index <= s->applied) {
@@ -124,7 +124,7 @@ static const enum raft_history_action actions[] = {
 
 static void on_call(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct linear_state *s = audit->state;
     struct raft_kv_command command;
     if (!raft_kv_decode(event->call->command, &command)) {
         return;
@@ -133,7 +133,7 @@ static void on_call(struct raft_audit *audit, const struct raft_check_event *eve
         s->history = raft_history_create(&raft_history_register);
     }
     bool writes = command.op == RAFT_KV_PUT || command.op == RAFT_KV_CAS;
-    struct operation operation = {.key = find_key(s, command.key), .floor = s->floor};
+    struct checked_op operation = {.key = find_key(s, command.key), .floor = s->floor};
     struct raft_history_operation asked = {
         .call = ++s->moment,
         .done = RAFT_HISTORY_NEVER,
@@ -153,7 +153,7 @@ static void on_call(struct raft_audit *audit, const struct raft_check_event *eve
 
 static void on_return(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct linear_state *s = audit->state;
     const struct raft_check_call *call = event->call;
     uint64_t found = 0;
     raft_index index = 0;
@@ -162,7 +162,7 @@ static void on_return(struct raft_audit *audit, const struct raft_check_event *e
         return;
     }
     uint32_t number = (uint32_t)(found - 1);
-    const struct operation *operation = &s->operations[number];
+    const struct checked_op *operation = &s->operations[number];
     struct raft_history_operation *asked = raft_history_at(s->history, number);
     struct outcome got = read_outcome(call->result, asked->action);
     asked->done = ++s->moment;
@@ -188,8 +188,8 @@ static void on_return(struct raft_audit *audit, const struct raft_check_event *e
 }
 
 /* Searches for another order and reports the error. */
-static void report(struct state *s, struct raft_audit *audit, const struct raft_check_call *call,
-                   uint32_t number, const char *what)
+static void report(struct linear_state *s, struct raft_audit *audit,
+                   const struct raft_check_call *call, uint32_t number, const char *what)
 {
     struct raft_history_report report;
     char text[TEXT_BYTES];
@@ -212,7 +212,7 @@ static void report(struct state *s, struct raft_audit *audit, const struct raft_
                     text);
 }
 
-static struct outcome run_command(struct state *s, raft_index index, struct raft_span bytes)
+static struct outcome run_command(struct linear_state *s, raft_index index, struct raft_span bytes)
 {
     struct raft_kv_command command;
     if (!raft_kv_decode(bytes, &command)) {
@@ -250,7 +250,7 @@ static struct outcome judge_cas(raft_index index, struct key *key,
     return (struct outcome){.ran = true, .status = RAFT_KV_OK};
 }
 
-static size_t find_key(struct state *s, struct raft_span name)
+static size_t find_key(struct linear_state *s, struct raft_span name)
 {
     uint64_t hash = raft_hash_words(RAFT_HASH_SEED, name.data, name.bytes);
     for (size_t i = 0; i < s->keys_count; i++) {
@@ -316,7 +316,8 @@ static struct outcome read_key(const struct key *key, raft_index index)
 
 /* Finds where an operation took place: a read at its index, a command where it ran. The index in
  * the answer may be that of a later copy, which did not run. */
-static bool find_place(const struct state *s, const struct raft_check_call *call, raft_index *index)
+static bool find_place(const struct linear_state *s, const struct raft_check_call *call,
+                       raft_index *index)
 {
     *index = call->index;
     if (call->index == 0 || call->index > s->applied) {
@@ -330,7 +331,7 @@ static bool find_place(const struct state *s, const struct raft_check_call *call
 
 const struct raft_check raft_check_linear = {
     .name = "linearizability",
-    .bytes = sizeof(struct state),
+    .bytes = sizeof(struct linear_state),
     .finish = finish,
     .on =
         {

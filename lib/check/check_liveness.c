@@ -6,14 +6,14 @@
  */
 #include "check/check.h"
 
-struct state {
+struct liveness_state {
     uint64_t set; /* 0 = nothing is healed */
     size_t committed;
 };
 
 static void on_healed(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct liveness_state *s = audit->state;
     s->set = event->set;
     s->committed = audit->committed.count;
 }
@@ -24,7 +24,7 @@ static bool has_leader(const struct raft_audit *audit, uint64_t set)
     raft_term newest = 0;
     raft_term led = 0;
     for (uint32_t i = 0; i < audit->nodes_count; i++) {
-        const struct raft_facts *node = audit->nodes[i];
+        const struct raft_audit_node *node = audit->nodes[i];
         if (node == NULL || !node->up || (set >> i & 1) == 0) {
             continue;
         }
@@ -40,7 +40,7 @@ static bool has_leader(const struct raft_audit *audit, uint64_t set)
 static void judge_members(struct raft_audit *audit, uint64_t set)
 {
     for (uint32_t i = 0; i < audit->nodes_count; i++) {
-        const struct raft_facts *node = audit->nodes[i];
+        const struct raft_audit_node *node = audit->nodes[i];
         if (node == NULL || !node->up || node->role != RAFT_ROLE_LEADER || (set >> i & 1) == 0) {
             continue;
         }
@@ -59,7 +59,7 @@ static void judge_members(struct raft_audit *audit, uint64_t set)
 
 static void on_due(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct liveness_state *s = audit->state;
     if (s->set == 0) {
         return;
     }
@@ -76,6 +76,6 @@ static void on_due(struct raft_audit *audit, const struct raft_check_event *even
 
 const struct raft_check raft_check_liveness = {
     .name = "liveness",
-    .bytes = sizeof(struct state),
+    .bytes = sizeof(struct liveness_state),
     .on = {[RAFT_ON_HEALED] = on_healed, [RAFT_ON_DUE] = on_due},
 };

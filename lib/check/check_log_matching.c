@@ -6,13 +6,13 @@
  */
 #include "check/check.h"
 
-struct state {
+struct matching_state {
     struct raft_check_map hashes; /* (index, term) -> chain hash */
 };
 
 static void on_append(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct matching_state *s = audit->state;
     const struct raft_entry *entry = event->entry;
     const struct raft_chain *chain = &raft_audit_node(audit, event->id)->chain;
     raft_term before = chain->count == 0 ? 0 : chain->entries[chain->count - 1].term;
@@ -32,7 +32,7 @@ static void on_append(struct raft_audit *audit, const struct raft_check_event *e
 
 const struct raft_check raft_check_log_matching = {
     .name = "log matching",
-    .bytes = sizeof(struct state),
+    .bytes = sizeof(struct matching_state),
     .maps = 1,
     .on = {[RAFT_ON_APPEND] = on_append},
 };

@@ -6,13 +6,13 @@
  */
 #include "check/check.h"
 
-struct state {
+struct monotone_state {
     struct raft_check_map match; /* (term, leader and peer) -> index */
 };
 
 static void on_term(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    const struct raft_facts *node = raft_audit_node(audit, event->id);
+    const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     if (event->term < node->term) {
         raft_audit_fail(audit, "the term of n%u goes back from %llu to %llu", event->id,
                         (ull)node->term, (ull)event->term);
@@ -21,7 +21,7 @@ static void on_term(struct raft_audit *audit, const struct raft_check_event *eve
 
 static void on_commit(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    const struct raft_facts *node = raft_audit_node(audit, event->id);
+    const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     if (event->index < node->commit) {
         raft_audit_fail(audit, "the commit index of n%u goes back from %llu to %llu", event->id,
                         (ull)node->commit, (ull)event->index);
@@ -30,7 +30,7 @@ static void on_commit(struct raft_audit *audit, const struct raft_check_event *e
 
 static uint64_t *find_match(struct raft_audit *audit, raft_id id, raft_id peer)
 {
-    struct state *s = audit->state;
+    struct monotone_state *s = audit->state;
     raft_term term = raft_audit_node(audit, id)->term;
     return raft_check_map_at(&s->match, term, (uint64_t)id << 32 | (uint64_t)peer);
 }
@@ -58,7 +58,7 @@ static void on_append(struct raft_audit *audit, const struct raft_check_event *e
 
 static void on_match(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    const struct raft_facts *node = raft_audit_node(audit, event->id);
+    const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     uint64_t *match = find_match(audit, event->id, event->peer);
     if (!is_member(raft_audit_config(audit, &node->chain, UINT64_MAX), event->peer) ||
         raft_audit_is_outdated(node, raft_audit_node(audit, event->peer))) {
@@ -76,7 +76,7 @@ static void on_match(struct raft_audit *audit, const struct raft_check_event *ev
 const struct raft_check raft_check_monotone = {
     .name = "monotone",
     .local = true,
-    .bytes = sizeof(struct state),
+    .bytes = sizeof(struct monotone_state),
     .maps = 1,
     .on =
         {

@@ -5,14 +5,14 @@
  */
 #include "check/check.h"
 
-struct state {
+struct once_state {
     struct raft_check_map runs;  /* (name, 0) -> index */
     struct raft_check_map names; /* (index, 0) -> name */
 };
 
 static void on_apply(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct once_state *s = audit->state;
     const struct raft_entry *entry = event->entry;
     uint64_t first = 0;
     if (entry->type != RAFT_ENTRY_COMMAND) {
@@ -33,7 +33,7 @@ static void on_apply(struct raft_audit *audit, const struct raft_check_event *ev
 
 static void on_return(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct once_state *s = audit->state;
     const struct raft_check_call *call = event->call;
     uint64_t value = 0;
     if (call->outcome != RAFT_CHECK_DONE || call->read) {
@@ -51,7 +51,7 @@ static void on_return(struct raft_audit *audit, const struct raft_check_event *e
 
 const struct raft_check raft_check_once = {
     .name = "exactly once",
-    .bytes = sizeof(struct state),
+    .bytes = sizeof(struct once_state),
     .maps = 2,
     .on = {[RAFT_ON_APPLY] = on_apply, [RAFT_ON_RETURN] = on_return},
 };

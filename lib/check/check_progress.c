@@ -7,14 +7,14 @@
  */
 #include "check/check.h"
 
-struct state {
+struct progress_state {
     raft_term term[RAFT_AUDIT_NODES_MAX];                         /* by leader */
     raft_index acked[RAFT_AUDIT_NODES_MAX][RAFT_AUDIT_NODES_MAX]; /* by leader and peer */
 };
 
 /* Returns the nodes that have the leader's log up to index, as far as the leader knows. */
-static uint64_t find_holders(const struct state *s, const struct raft_audit *audit,
-                             const struct raft_facts *leader, raft_index index)
+static uint64_t find_holders(const struct progress_state *s, const struct raft_audit *audit,
+                             const struct raft_audit_node *leader, raft_index index)
 {
     uint64_t set = 0;
     for (uint32_t i = 0; i < audit->nodes_count; i++) {
@@ -28,7 +28,8 @@ static uint64_t find_holders(const struct state *s, const struct raft_audit *aud
     return set;
 }
 
-static void judge(const struct state *s, struct raft_audit *audit, const struct raft_facts *leader)
+static void judge(const struct progress_state *s, struct raft_audit *audit,
+                  const struct raft_audit_node *leader)
 {
     const struct raft_chain *chain = &leader->chain;
     const struct raft_check_config *config = raft_audit_config(audit, chain, UINT64_MAX);
@@ -49,8 +50,8 @@ static void judge(const struct state *s, struct raft_audit *audit, const struct 
 
 static void on_answered(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
-    const struct raft_facts *leader = raft_audit_node(audit, event->id);
+    struct progress_state *s = audit->state;
+    const struct raft_audit_node *leader = raft_audit_node(audit, event->id);
     raft_index *acked = &s->acked[event->id - 1][event->peer - 1];
     if (leader->role != RAFT_ROLE_LEADER || s->term[event->id - 1] != leader->term ||
         event->term != leader->term) {
@@ -64,7 +65,7 @@ static void on_answered(struct raft_audit *audit, const struct raft_check_event 
 
 static void on_role(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct progress_state *s = audit->state;
     s->term[event->id - 1] = event->term;
     for (uint32_t i = 0; i < RAFT_AUDIT_NODES_MAX; i++) {
         s->acked[event->id - 1][i] = 0;
@@ -74,7 +75,7 @@ static void on_role(struct raft_audit *audit, const struct raft_check_event *eve
 /* A new member begins with nothing acknowledged. */
 static void on_append(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct progress_state *s = audit->state;
     for (uint64_t new = raft_audit_newcomers(audit, event); new != 0; new &= new - 1) {
         s->acked[event->id - 1][__builtin_ctzll(new)] = 0;
     }
@@ -82,7 +83,7 @@ static void on_append(struct raft_audit *audit, const struct raft_check_event *e
 
 const struct raft_check raft_check_progress = {
     .name = "progress",
-    .bytes = sizeof(struct state),
+    .bytes = sizeof(struct progress_state),
     .on =
         {
             [RAFT_ON_ROLE] = on_role,

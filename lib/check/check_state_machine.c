@@ -8,15 +8,15 @@
 #include "base/hash.h"
 #include "check/check.h"
 
-struct state {
+struct applied_state {
     struct raft_check_map digests; /* (index, 0) -> of the state */
     struct raft_check_map runs;    /* (index, 0) -> what was run and what it gave */
 };
 
 static void on_apply(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
-    const struct raft_facts *node = raft_audit_node(audit, event->id);
+    struct applied_state *s = audit->state;
+    const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     raft_index index = event->entry->index;
     uint64_t run = event->ran ? raft_hash_words(1, event->result.data, event->result.bytes) : 0;
     if (index != node->applied + 1 || index > node->chain.count) {
@@ -41,7 +41,7 @@ static void on_apply(struct raft_audit *audit, const struct raft_check_event *ev
 /* The state of a snapshot is the one that others had at its index. */
 static void on_state(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct applied_state *s = audit->state;
     uint64_t digest = event->digest;
     if (event->index > audit->committed.count && event->kind == RAFT_ON_INSTALL) {
         raft_audit_fail(audit, "n%u installs a snapshot up to %llu, which is not committed",
@@ -56,7 +56,7 @@ static void on_state(struct raft_audit *audit, const struct raft_check_event *ev
 
 static void on_commit(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    const struct raft_facts *node = raft_audit_node(audit, event->id);
+    const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     if (node->applied > event->index) {
         raft_audit_fail(audit, "n%u has applied %llu and committed %llu", event->id,
                         (ull)node->applied, (ull)event->index);
@@ -65,7 +65,7 @@ static void on_commit(struct raft_audit *audit, const struct raft_check_event *e
 
 const struct raft_check raft_check_state_machine = {
     .name = "state-machine safety",
-    .bytes = sizeof(struct state),
+    .bytes = sizeof(struct applied_state),
     .maps = 2,
     .on =
         {

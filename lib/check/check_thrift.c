@@ -24,7 +24,7 @@ struct link {
     uint32_t retries; /* how often that or more was requested again */
 };
 
-struct state {
+struct thrift_state {
     raft_term term[RAFT_AUDIT_NODES_MAX]; /* by leader */
     struct link links[RAFT_AUDIT_NODES_MAX][RAFT_AUDIT_NODES_MAX];
 };
@@ -77,7 +77,7 @@ static bool has_lost(struct raft_audit *audit, const struct raft_check_event *ev
 
 static void on_sent(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct thrift_state *s = audit->state;
     struct link *link = &s->links[event->id - 1][event->peer - 1];
     raft_index known = link->most > link->acked ? link->most : link->acked;
     if (event->term != s->term[event->id - 1] || has_lost(audit, event)) {
@@ -105,7 +105,7 @@ static void on_sent(struct raft_audit *audit, const struct raft_check_event *eve
 
 static void on_answered(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct thrift_state *s = audit->state;
     struct link *link = &s->links[event->id - 1][event->peer - 1];
     if (event->term != s->term[event->id - 1] || has_lost(audit, event)) {
         return;
@@ -123,7 +123,7 @@ static void on_answered(struct raft_audit *audit, const struct raft_check_event 
 
 static void on_role(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct thrift_state *s = audit->state;
     s->term[event->id - 1] = event->role == RAFT_ROLE_LEADER ? event->term : 0;
     for (uint32_t i = 0; i < RAFT_AUDIT_NODES_MAX; i++) {
         s->links[event->id - 1][i] = (struct link){0};
@@ -133,7 +133,7 @@ static void on_role(struct raft_audit *audit, const struct raft_check_event *eve
 /* A new member may have the log from an earlier membership, up to the configuration's entry. */
 static void on_append(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct thrift_state *s = audit->state;
     struct link link = {.most = event->entry->index};
     for (uint64_t new = raft_audit_newcomers(audit, event); new != 0; new &= new - 1) {
         s->links[event->id - 1][__builtin_ctzll(new)] = link;
@@ -142,7 +142,7 @@ static void on_append(struct raft_audit *audit, const struct raft_check_event *e
 
 const struct raft_check raft_check_thrift = {
     .name = "thrift",
-    .bytes = sizeof(struct state),
+    .bytes = sizeof(struct thrift_state),
     .on =
         {
             [RAFT_ON_ROLE] = on_role,

@@ -5,13 +5,13 @@
  */
 #include "check/check.h"
 
-struct state {
+struct votes_state {
     struct raft_check_map votes; /* (term, disk and id) -> candidate */
 };
 
 static void on_vote(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct state *s = audit->state;
+    struct votes_state *s = audit->state;
     uint64_t other = 0;
     uint64_t voter = (uint64_t)raft_audit_node(audit, event->id)->wipes << 32 | event->id;
     if (raft_audit_repeats(audit, event)) {
@@ -28,7 +28,7 @@ static void on_vote(struct raft_audit *audit, const struct raft_check_event *eve
 const struct raft_check raft_check_votes = {
     .name = "one vote",
     .local = true,
-    .bytes = sizeof(struct state),
+    .bytes = sizeof(struct votes_state),
     .maps = 1,
     .on = {[RAFT_ON_VOTE] = on_vote, [RAFT_ON_PROMISE] = on_vote},
 };

@@ -45,7 +45,7 @@ enum attempt {
     ATTEMPT_SILENT  /* no reply in time */
 };
 
-struct call {
+struct client_call {
     struct raft_span command;
     enum raft_read_kind read;
     uint64_t seq;     /* 0 = a hello, which only requests an index */
@@ -77,13 +77,13 @@ static uint32_t find_member(const struct raft_client *client, raft_id id)
 }
 
 /* May no further copy be sent, because a node may have one? */
-static bool is_sent(const struct raft_client *client, const struct call *call)
+static bool is_sent(const struct raft_client *client, const struct client_call *call)
 {
     return client->is_once && call->is_open && call->seq != 0 && call->read == RAFT_READ_NOT;
 }
 
 /* False: the node certainly did not receive the datagram. */
-static bool send_request(struct raft_client *client, struct call *call)
+static bool send_request(struct raft_client *client, struct client_call *call)
 {
     bool is_under_way =
         call->sent_to == call->target && raft_client_wire_is_sending(&client->wire, call->target);
@@ -107,7 +107,7 @@ static bool send_request(struct raft_client *client, struct call *call)
 /* True for a result from any node, and for a refusal of the last datagram. The reply to a hello
  * also contains the list of nodes. */
 static bool accept_reply(struct raft_client *client, uint32_t place,
-                         const struct raft_packet *packet, struct call *call)
+                         const struct raft_packet *packet, struct client_call *call)
 {
     const struct raft_reply *reply = &packet->reply;
     if (packet->id == 0 || packet->id > client->datagram_id ||
@@ -130,9 +130,10 @@ static bool accept_reply(struct raft_client *client, uint32_t place,
     return is_final || packet->id == client->datagram_id;
 }
 
-static void request_places(struct raft_client *client, const struct call *call);
+static void request_places(struct raft_client *client, const struct client_call *call);
 
-static enum attempt read_member(struct raft_client *client, struct call *call, uint32_t place)
+static enum attempt read_member(struct raft_client *client, struct client_call *call,
+                                uint32_t place)
 {
     struct raft_packet packet;
     enum raft_client_received received;
@@ -167,7 +168,7 @@ static bool poll_members(struct raft_client *client, struct pollfd *watched, int
 }
 
 /* Waits up to call->wait_ms for a reply of any member. New members may be added meanwhile. */
-static enum attempt await_reply(struct raft_client *client, struct call *call)
+static enum attempt await_reply(struct raft_client *client, struct client_call *call)
 {
     struct pollfd watched[RAFT_NODES_MAX];
     uint64_t end_ms = raft_clock_ms() + call->wait_ms;
@@ -189,7 +190,7 @@ static enum attempt await_reply(struct raft_client *client, struct call *call)
 }
 
 /* Pauses before the next round. True: a reply came meanwhile. */
-static bool pause_call(struct raft_client *client, struct call *call)
+static bool pause_call(struct raft_client *client, struct client_call *call)
 {
     uint32_t wait_ms = call->wait_ms;
     uint32_t target = call->target;
@@ -204,7 +205,8 @@ static bool pause_call(struct raft_client *client, struct call *call)
 }
 
 /* Chooses the next node after a refusal, a closed port or a timeout. */
-static void choose_target(const struct raft_client *client, struct call *call, bool was_answered)
+static void choose_target(const struct raft_client *client, struct client_call *call,
+                          bool was_answered)
 {
     enum raft_reply_status status = call->reply.status;
     uint32_t count = client->wire.members.count;
@@ -223,7 +225,7 @@ static void explain(struct raft_client_answer *answer, enum raft_client_outcome 
     snprintf(answer->why, sizeof answer->why, "%s", why);
 }
 
-static void explain_end(const struct call *call, struct raft_client_answer *answer)
+static void explain_end(const struct client_call *call, struct raft_client_answer *answer)
 {
     enum raft_reply_status status = answer->status;
     if (call->is_open) {
@@ -241,7 +243,7 @@ static void explain_end(const struct call *call, struct raft_client_answer *answ
 }
 
 /* No leader answered the hello, so the command was not sent. */
-static void explain_hello(struct call *call, struct raft_client_answer *answer)
+static void explain_hello(struct client_call *call, struct raft_client_answer *answer)
 {
     bool is_silent = call->is_open && !call->is_refused;
     call->is_open = false;
@@ -252,7 +254,7 @@ static void explain_hello(struct call *call, struct raft_client_answer *answer)
 }
 
 /* Handles a reply. True: the call has ended. */
-static bool handle_reply(struct raft_client *client, struct call *call,
+static bool handle_reply(struct raft_client *client, struct client_call *call,
                          struct raft_client_answer *answer)
 {
     const struct raft_reply *reply = &call->reply;
@@ -298,9 +300,9 @@ static void note_hello(struct raft_client *client)
 }
 
 /* Requests the list of nodes. accept_reply() handles the reply when it comes. */
-static void request_places(struct raft_client *client, const struct call *call)
+static void request_places(struct raft_client *client, const struct client_call *call)
 {
-    struct call hello = {.target = call->target};
+    struct client_call hello = {.target = call->target};
     note_hello(client);
     (void)send_request(client, &hello); /* The next call repeats it. */
 }
@@ -308,7 +310,7 @@ static void request_places(struct raft_client *client, const struct call *call)
 /* Whether to wait for the target no longer than for a pause: it did not answer before, but others
  * do. A dead leader is like this, which the others name until they elect a new one. A large command
  * is not repeated so often, because the leader may only be slow. */
-static bool seems_dead(const struct call *call)
+static bool seems_dead(const struct client_call *call)
 {
     return call->is_refused && (call->silent >> call->target & 1) != 0 &&
            call->command.bytes <= SMALL_BYTES;
@@ -316,7 +318,7 @@ static bool seems_dead(const struct call *call)
 
 /* Whether the target still receives a large command. Another node would get it from the beginning.
  */
-static bool is_arriving(const struct raft_client *client, const struct call *call)
+static bool is_arriving(const struct raft_client *client, const struct client_call *call)
 {
     return call->command.bytes > 0 && count_left_ms(call->deadline_ms) > 0 &&
            raft_client_wire_is_sending(&client->wire, call->target);
@@ -324,7 +326,7 @@ static bool is_arriving(const struct raft_client *client, const struct call *cal
 
 /* Sends the command once. True: the call has ended, also by a refusal or a closed port if only one
  * node may be tried. */
-static bool try_once(struct raft_client *client, struct call *call,
+static bool try_once(struct raft_client *client, struct client_call *call,
                      struct raft_client_answer *answer)
 {
     if (call->seq == 0) {
@@ -361,7 +363,7 @@ static bool try_once(struct raft_client *client, struct call *call,
            handle_reply(client, call, answer);
 }
 
-static void run_call(struct raft_client *client, struct call *call,
+static void run_call(struct raft_client *client, struct client_call *call,
                      struct raft_client_answer *answer)
 {
     *answer = (struct raft_client_answer){.outcome = RAFT_CLIENT_NO_LEADER,
@@ -376,7 +378,7 @@ static void run_call(struct raft_client *client, struct call *call,
 }
 
 /* Prepares a call. False: the command or the node is invalid, and the answer is complete. */
-static bool begin_call(const struct raft_client *client, struct call *call,
+static bool begin_call(const struct raft_client *client, struct client_call *call,
                        const struct raft_client_target *target, struct raft_client_answer *answer)
 {
     uint32_t timeout_ms = target->timeout_ms;
@@ -411,12 +413,12 @@ void raft_client_call(struct raft_client *client, struct raft_span command, raft
                       raft_id only, uint32_t timeout_ms, struct raft_client_answer *answer)
 {
     struct raft_client_target target = {.hint = hint, .only = only, .timeout_ms = timeout_ms};
-    struct call call = {.command = command};
+    struct client_call call = {.command = command};
     if (!begin_call(client, &call, &target, answer)) {
         return;
     }
     if (needs_hello(client)) {
-        struct call hello = call;
+        struct client_call hello = call;
         hello.command = (struct raft_span){0};
         run_call(client, &hello, answer);
         if (answer->outcome != RAFT_CLIENT_OK) {
@@ -434,7 +436,7 @@ void raft_client_read(struct raft_client *client, struct raft_span command,
                       enum raft_read_kind kind, const struct raft_client_target *target,
                       struct raft_client_answer *answer)
 {
-    struct call call = {.command = command, .read = kind};
+    struct client_call call = {.command = command, .read = kind};
     if (!begin_call(client, &call, target, answer)) {
         return;
     }

@@ -61,7 +61,7 @@ struct complaint {
 };
 
 /* A set of words: `name` returns the word of a value, or NULL if it has none. */
-struct words {
+struct word_set {
     const char *what;
     uint32_t end; /* of the values */
     const char *(*name)(uint32_t value);
@@ -74,18 +74,18 @@ static const char *name_role(uint32_t value);
 static const char *name_substate(uint32_t value);
 static const char *name_type(uint32_t value);
 
-static const struct words point_words = {"point", RAFT_POINT_COUNT, name_point};
-static const struct words action_words = {"action", RAFT_BREAK_ACTION_COUNT, name_action};
-static const struct words field_words = {"field", RAFT_BREAK_FIELD_COUNT, name_field};
-static const struct words role_words = {"role", RAFT_ROLE_LEADER + 1, name_role};
-static const struct words substate_words = {"substate", RAFT_SUBSTATE_COUNT, name_substate};
-static const struct words type_words = {"message type", TYPES_END, name_type};
+static const struct word_set point_words = {"point", RAFT_POINT_COUNT, name_point};
+static const struct word_set action_words = {"action", RAFT_BREAK_ACTION_COUNT, name_action};
+static const struct word_set field_words = {"field", RAFT_BREAK_FIELD_COUNT, name_field};
+static const struct word_set role_words = {"role", RAFT_ROLE_LEADER + 1, name_role};
+static const struct word_set substate_words = {"substate", RAFT_SUBSTATE_COUNT, name_substate};
+static const struct word_set type_words = {"message type", TYPES_END, name_type};
 
 static bool read_value(enum kind kind, const char *word, uint64_t *value,
                        const struct complaint *complaint);
 static bool read_term(struct raft_break_term *term, const char **at,
                       const struct complaint *complaint);
-static bool find_word(const struct words *words, const char *word, uint32_t *value,
+static bool find_word(const struct word_set *words, const char *word, uint32_t *value,
                       const struct complaint *complaint);
 static void take_word(const char **at, const char *ends, char word[WORD_BYTES]);
 static bool refuse(const struct complaint *complaint, const char *format, ...)
@@ -296,7 +296,7 @@ static bool refuse(const struct complaint *complaint, const char *format, ...)
 }
 
 /* Names the word that was most likely meant, or all that are possible. */
-static bool refuse_word(const struct words *words, const char *word,
+static bool refuse_word(const struct word_set *words, const char *word,
                         const struct complaint *complaint)
 {
     char all[320] = "";
@@ -328,7 +328,7 @@ static bool refuse_word(const struct words *words, const char *word,
     return refuse(complaint, "no such %s \"%s\"; there are %s", words->what, word, all);
 }
 
-static bool find_word(const struct words *words, const char *word, uint32_t *value,
+static bool find_word(const struct word_set *words, const char *word, uint32_t *value,
                       const struct complaint *complaint)
 {
     for (uint32_t i = 0; i < words->end; i++) {

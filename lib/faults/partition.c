@@ -7,7 +7,7 @@
 #include "faults/faults.h"
 
 /* A partition under construction. Positions (0 to slots_count - 1) are nodes in id order. */
-struct plan {
+struct split_plan {
     const struct raft_partition_spec *spec;
     uint64_t all; /* slots that exist, and RAFT_FAULT_LATER_BIT */
     struct raft_fault *fault;
@@ -16,19 +16,19 @@ struct plan {
     size_t message_bytes;
 };
 
-typedef enum raft_error (*shape_function)(struct plan *plan);
+typedef enum raft_error (*shape_function)(struct split_plan *plan);
 
-static enum raft_error refuse(struct plan *plan, const char *format, ...)
+static enum raft_error refuse(struct split_plan *plan, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-static enum raft_error shape_halves(struct plan *plan);
-static enum raft_error shape_isolate(struct plan *plan);
-static enum raft_error shape_groups(struct plan *plan);
-static enum raft_error shape_sides(struct plan *plan);
-static enum raft_error shape_bridge(struct plan *plan);
-static enum raft_error shape_ring(struct plan *plan);
-static enum raft_error shape_majority_ring(struct plan *plan);
-static enum raft_error shape_star(struct plan *plan);
-static enum raft_error shape_chain(struct plan *plan);
+static enum raft_error shape_halves(struct split_plan *plan);
+static enum raft_error shape_isolate(struct split_plan *plan);
+static enum raft_error shape_groups(struct split_plan *plan);
+static enum raft_error shape_sides(struct split_plan *plan);
+static enum raft_error shape_bridge(struct split_plan *plan);
+static enum raft_error shape_ring(struct split_plan *plan);
+static enum raft_error shape_majority_ring(struct split_plan *plan);
+static enum raft_error shape_star(struct split_plan *plan);
+static enum raft_error shape_chain(struct split_plan *plan);
 
 static const char *const names[] = {
 #define X(name, text) [RAFT_PARTITION_##name] = text,
@@ -72,11 +72,11 @@ enum raft_error raft_partition_make(const struct raft_partition_spec *spec,
 {
     ASSERT((uint32_t)spec->kind < RAFT_PARTITION_COUNT);
     ASSERT(spec->slots_count <= RAFT_NODES_MAX && spec->groups_count <= RAFT_NODES_MAX);
-    struct plan plan = {.spec = spec,
-                        .all = RAFT_FAULT_LATER_BIT,
-                        .fault = fault,
-                        .message = message,
-                        .message_bytes = message_bytes};
+    struct split_plan plan = {.spec = spec,
+                              .all = RAFT_FAULT_LATER_BIT,
+                              .fault = fault,
+                              .message = message,
+                              .message_bytes = message_bytes};
     for (uint32_t i = 0; i < spec->slots_count; i++) {
         ASSERT(spec->slots[i] < RAFT_NODES_MAX);
         plan.all |= UINT64_C(1) << spec->slots[i];
@@ -106,7 +106,7 @@ enum raft_error raft_partition_rows(const struct raft_partition_spec *spec,
     return error;
 }
 
-static enum raft_error refuse(struct plan *plan, const char *format, ...)
+static enum raft_error refuse(struct split_plan *plan, const char *format, ...)
 {
     char why[160];
     va_list list;
@@ -121,25 +121,25 @@ static enum raft_error refuse(struct plan *plan, const char *format, ...)
 }
 
 /* Cuts the links from each slot in `from` to each slot in `to`. */
-static void cut_one_way(struct plan *plan, uint64_t from, uint64_t to)
+static void cut_one_way(struct split_plan *plan, uint64_t from, uint64_t to)
 {
     plan->is_cut = raft_fault_add_links(plan->fault, from, to) || plan->is_cut;
 }
 
-static void cut_both_ways(struct plan *plan, uint64_t a, uint64_t b)
+static void cut_both_ways(struct split_plan *plan, uint64_t a, uint64_t b)
 {
     cut_one_way(plan, a, b);
     cut_one_way(plan, b, a);
 }
 
 /* Returns the bit of the node that is `distance` positions further on the ring. */
-static uint64_t bit_at(const struct plan *plan, uint32_t position, uint32_t distance)
+static uint64_t bit_at(const struct split_plan *plan, uint32_t position, uint32_t distance)
 {
     return UINT64_C(1) << plan->spec->slots[(position + distance) % plan->spec->slots_count];
 }
 
 /* Returns the node at a position and `reach` nodes on each side of it on the ring. */
-static uint64_t mask_around(const struct plan *plan, uint32_t position, uint32_t reach)
+static uint64_t mask_around(const struct split_plan *plan, uint32_t position, uint32_t reach)
 {
     uint32_t count = plan->spec->slots_count;
     uint64_t mask = bit_at(plan, position, 0);
@@ -150,7 +150,7 @@ static uint64_t mask_around(const struct plan *plan, uint32_t position, uint32_t
 }
 
 /* Returns the slots of the present nodes alone. */
-static uint64_t find_present(const struct plan *plan)
+static uint64_t find_present(const struct split_plan *plan)
 {
     return plan->all & ~RAFT_FAULT_LATER_BIT;
 }
@@ -161,7 +161,7 @@ static uint32_t count_bits(uint64_t mask)
 }
 
 /* For RANDOM it shuffles the nodes before (Fisher-Yates). */
-static enum raft_error shape_halves(struct plan *plan)
+static enum raft_error shape_halves(struct split_plan *plan)
 {
     uint32_t order[RAFT_NODES_MAX];
     uint32_t count = plan->spec->slots_count;
@@ -183,7 +183,7 @@ static enum raft_error shape_halves(struct plan *plan)
     return RAFT_OK;
 }
 
-static enum raft_error shape_isolate(struct plan *plan)
+static enum raft_error shape_isolate(struct split_plan *plan)
 {
     const struct raft_partition_spec *spec = plan->spec;
     if (spec->groups_count == 0 || spec->groups[0] == 0) {
@@ -195,7 +195,7 @@ static enum raft_error shape_isolate(struct plan *plan)
 
 /* Finds the largest group, of equal ones the last; the unnamed nodes are the last group. Later
  * nodes join it: where the majority is, members can be added. */
-static uint64_t find_home(const struct plan *plan, uint64_t named)
+static uint64_t find_home(const struct split_plan *plan, uint64_t named)
 {
     const struct raft_partition_spec *spec = plan->spec;
     uint64_t home = find_present(plan) & ~named;
@@ -205,7 +205,7 @@ static uint64_t find_home(const struct plan *plan, uint64_t named)
     return home;
 }
 
-static enum raft_error shape_groups(struct plan *plan)
+static enum raft_error shape_groups(struct split_plan *plan)
 {
     const struct raft_partition_spec *spec = plan->spec;
     uint64_t named = 0;
@@ -231,7 +231,7 @@ static enum raft_error shape_groups(struct plan *plan)
 }
 
 /* CUT and ONE_WAY. */
-static enum raft_error shape_sides(struct plan *plan)
+static enum raft_error shape_sides(struct split_plan *plan)
 {
     const struct raft_partition_spec *spec = plan->spec;
     bool is_one_way = spec->kind == RAFT_PARTITION_ONE_WAY;
@@ -250,7 +250,7 @@ static enum raft_error shape_sides(struct plan *plan)
 }
 
 /* The default bridge is the node in the middle, so that the halves have almost equal sizes. */
-static enum raft_error shape_bridge(struct plan *plan)
+static enum raft_error shape_bridge(struct split_plan *plan)
 {
     const struct raft_partition_spec *spec = plan->spec;
     uint64_t bridge = spec->groups_count == 0 ? 0 : spec->groups[0];
@@ -269,7 +269,7 @@ static enum raft_error shape_bridge(struct plan *plan)
     return RAFT_OK;
 }
 
-static enum raft_error shape_ring(struct plan *plan)
+static enum raft_error shape_ring(struct split_plan *plan)
 {
     for (uint32_t i = 0; i < plan->spec->slots_count; i++) {
         cut_one_way(plan, find_present(plan) & ~mask_around(plan, i, 1), bit_at(plan, i, 0));
@@ -281,7 +281,7 @@ static enum raft_error shape_ring(struct plan *plan)
  * symmetric if a regular graph of that degree exists (for 5 nodes it is Jepsen's majorities-ring).
  * With 3 nodes each receives only from the one before it; with 7, 11, .. nodes from one neighbour
  * more. */
-static enum raft_error shape_majority_ring(struct plan *plan)
+static enum raft_error shape_majority_ring(struct split_plan *plan)
 {
     uint32_t count = plan->spec->slots_count;
     uint32_t others = count / 2; /* m - 1 */
@@ -297,7 +297,7 @@ static enum raft_error shape_majority_ring(struct plan *plan)
     return RAFT_OK;
 }
 
-static enum raft_error shape_star(struct plan *plan)
+static enum raft_error shape_star(struct split_plan *plan)
 {
     const struct raft_partition_spec *spec = plan->spec;
     if (spec->groups_count == 0 || count_bits(spec->groups[0]) != 1) {
@@ -308,7 +308,7 @@ static enum raft_error shape_star(struct plan *plan)
     return RAFT_OK;
 }
 
-static enum raft_error shape_chain(struct plan *plan)
+static enum raft_error shape_chain(struct split_plan *plan)
 {
     uint64_t before = 0; /* the nodes before this one */
     for (uint32_t i = 0; i < plan->spec->slots_count; i++) {

@@ -5,7 +5,7 @@
 #include "base/hash.h"
 #include "history/history.h"
 
-struct queue {
+struct model_queue {
     uint32_t first;
     uint32_t end;
     uint64_t items[];
@@ -13,12 +13,12 @@ struct queue {
 
 static size_t count_bytes(uint32_t operations)
 {
-    return sizeof(struct queue) + operations * sizeof(uint64_t);
+    return sizeof(struct model_queue) + operations * sizeof(uint64_t);
 }
 
 static bool step(void *state, const struct raft_history_operation *operation)
 {
-    struct queue *queue = state;
+    struct model_queue *queue = state;
     bool known = operation->done != RAFT_HISTORY_NEVER;
     if (operation->action == RAFT_HISTORY_PUSH) {
         queue->items[queue->end++] = operation->argument;
@@ -36,7 +36,7 @@ static bool step(void *state, const struct raft_history_operation *operation)
 
 static uint64_t hash(const void *state)
 {
-    const struct queue *queue = state;
+    const struct model_queue *queue = state;
     uint64_t sum = raft_hash_word(RAFT_HASH_SEED, queue->end - queue->first);
     for (uint32_t i = queue->first; i < queue->end; i++) {
         sum = raft_hash_word(sum, queue->items[i]);

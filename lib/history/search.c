@@ -31,7 +31,7 @@ struct memory {
     uint64_t count;
 };
 
-struct search {
+struct order_search {
     const struct raft_history_part *part;
     struct node *nodes;
     uint32_t open; /* answers in the list */
@@ -43,13 +43,13 @@ struct search {
     struct memory memory;
 };
 
-static bool begin_search(struct search *search, const struct raft_history_part *part);
-static void finish_search(struct search *search);
-static void link_nodes(struct search *search);
+static bool begin_search(struct order_search *search, const struct raft_history_part *part);
+static void finish_search(struct order_search *search);
+static void link_nodes(struct order_search *search);
 static int compare_nodes(const void *a, const void *b);
-static bool try_call(struct search *search, uint32_t at);
-static void remove_call(struct search *search, uint32_t at);
-static void put_back(struct search *search, uint32_t at);
+static bool try_call(struct order_search *search, uint32_t at);
+static void remove_call(struct order_search *search, uint32_t at);
+static void put_back(struct order_search *search, uint32_t at);
 static bool remember(struct memory *memory, uint64_t set, uint64_t state);
 static void grow_memory(struct memory *memory);
 static uint64_t (*find_place(const struct memory *memory, uint64_t a, uint64_t b))[2];
@@ -57,7 +57,7 @@ static uint64_t (*find_place(const struct memory *memory, uint64_t a, uint64_t b
 enum raft_history_verdict raft_history_wing_gong(const struct raft_history_part *part,
                                                  uint64_t states_max, uint64_t *states)
 {
-    struct search search;
+    struct order_search search;
     enum raft_history_verdict verdict = RAFT_HISTORY_LINEARIZABLE;
     if (!begin_search(&search, part)) {
         return RAFT_HISTORY_UNDECIDED;
@@ -86,9 +86,9 @@ enum raft_history_verdict raft_history_wing_gong(const struct raft_history_part 
 }
 
 /* Returns false if the states of such a deep search need too much memory. */
-static bool begin_search(struct search *search, const struct raft_history_part *part)
+static bool begin_search(struct order_search *search, const struct raft_history_part *part)
 {
-    *search = (struct search){.part = part};
+    *search = (struct order_search){.part = part};
     search->state_bytes = (part->model->bytes(part->count) + 15) / 16 * 16;
     if (search->state_bytes * (part->count + 1) > stack_bytes_max) {
         return false;
@@ -101,7 +101,7 @@ static bool begin_search(struct search *search, const struct raft_history_part *
     return true;
 }
 
-static void finish_search(struct search *search)
+static void finish_search(struct order_search *search)
 {
     free(search->states);
     free(search->tries);
@@ -110,7 +110,7 @@ static void finish_search(struct search *search)
 }
 
 /* Sorts calls and answers by time. Leaves out unknown operations that cannot explain anything. */
-static void link_nodes(struct search *search)
+static void link_nodes(struct order_search *search)
 {
     const struct raft_history_part *part = search->part;
     uint32_t *calls = calloc(part->count + 1, sizeof *calls);
@@ -160,7 +160,7 @@ static int compare_nodes(const void *a, const void *b)
 }
 
 /* Returns false if it cannot take place next, or if the result was tried before. */
-static bool try_call(struct search *search, uint32_t at)
+static bool try_call(struct order_search *search, uint32_t at)
 {
     uint32_t number = search->nodes[at].operation;
     uint8_t *state = search->states + search->depth * search->state_bytes;
@@ -178,7 +178,7 @@ static bool try_call(struct search *search, uint32_t at)
     return true;
 }
 
-static void remove_call(struct search *search, uint32_t at)
+static void remove_call(struct order_search *search, uint32_t at)
 {
     struct node *nodes = search->nodes;
     uint32_t answer = nodes[at].answer;
@@ -193,7 +193,7 @@ static void remove_call(struct search *search, uint32_t at)
     search->open--;
 }
 
-static void put_back(struct search *search, uint32_t at)
+static void put_back(struct order_search *search, uint32_t at)
 {
     struct node *nodes = search->nodes;
     uint32_t answer = nodes[at].answer;

@@ -13,7 +13,7 @@
 
 enum { TEXT_BYTES_MAX = 2 << 20, DEPTH_MAX = 64, REAL_DIGITS = 15 };
 
-struct source {
+struct text_source {
     const char *text;
     size_t bytes;
     size_t flags; /* of jansson, beside those that every source has */
@@ -278,8 +278,8 @@ static bool is_too_deep(const char *text, size_t bytes)
     return false;
 }
 
-static enum raft_error parse(const struct source *source, struct raft_json **json, char *message,
-                             size_t message_bytes)
+static enum raft_error parse(const struct text_source *source, struct raft_json **json,
+                             char *message, size_t message_bytes)
 {
     *json = NULL;
     if (source->bytes > TEXT_BYTES_MAX) {
@@ -307,14 +307,14 @@ static enum raft_error parse(const struct source *source, struct raft_json **jso
 enum raft_error raft_json_parse(const char *text, size_t bytes, struct raft_json **json,
                                 char *message, size_t message_bytes)
 {
-    return parse(&(struct source){text, bytes, 0}, json, message, message_bytes);
+    return parse(&(struct text_source){text, bytes, 0}, json, message, message_bytes);
 }
 
 enum raft_error raft_json_parse_unread_numbers(const char *text, size_t bytes,
                                                struct raft_json **json, char *message,
                                                size_t message_bytes)
 {
-    struct source source = {text, bytes, JSON_DECODE_INT_AS_REAL};
+    struct text_source source = {text, bytes, JSON_DECODE_INT_AS_REAL};
     return parse(&source, json, message, message_bytes);
 }
 

@@ -6,7 +6,7 @@
 #include "log/log.h"
 #include "log/rules.h"
 
-struct record {
+struct kept_entry {
     raft_term term;
     enum raft_entry_type type;
     uint32_t bytes;
@@ -16,9 +16,9 @@ struct record {
 struct memory_log {
     struct raft_log base;
     struct raft_log_tip tip;
-    struct record *records; /* the entry of index i is records[i - tip.base - 1] */
-    uint64_t room;          /* of records */
-    void *image;            /* of the stored snapshot, owned; NULL = none */
+    struct kept_entry *records; /* the entry of index i is records[i - tip.base - 1] */
+    uint64_t room;              /* of records */
+    void *image;                /* of the stored snapshot, owned; NULL = none */
     uint64_t boots;
     struct raft_log_label label;
     enum raft_error failure; /* returned by each write; RAFT_OK = none */
@@ -38,7 +38,7 @@ static enum raft_error load_log(struct raft_log *log, struct raft_log_state *sta
     return RAFT_OK;
 }
 
-static struct record *find_record(const struct memory_log *self, raft_index index)
+static struct kept_entry *find_record(const struct memory_log *self, raft_index index)
 {
     ASSERT(index > self->tip.base && index <= self->tip.last);
     return &self->records[index - self->tip.base - 1];
@@ -114,7 +114,7 @@ static enum raft_error grow_room(struct memory_log *self, uint64_t wanted)
     if (room == self->room) {
         return RAFT_OK;
     }
-    struct record *records = realloc(self->records, room * sizeof *records);
+    struct kept_entry *records = realloc(self->records, room * sizeof *records);
     if (records == NULL) {
         return RAFT_MEMORY;
     }
@@ -125,7 +125,7 @@ static enum raft_error grow_room(struct memory_log *self, uint64_t wanted)
 
 static enum raft_error append_entry(struct memory_log *self, const struct raft_entry *entry)
 {
-    struct record record = {.term = entry->term, .type = entry->type, .bytes = entry->bytes};
+    struct kept_entry record = {.term = entry->term, .type = entry->type, .bytes = entry->bytes};
     enum raft_error error = grow_room(self, entry->index - self->tip.base);
     if (error != RAFT_OK) {
         return error;
@@ -203,7 +203,7 @@ static enum raft_error read_log(struct raft_log *log, raft_index first, raft_ind
         return error != RAFT_OK ? error : RAFT_INVALID;
     }
     for (raft_index index = first; index <= last && *count < room; index++) {
-        const struct record *record = find_record(self, index);
+        const struct kept_entry *record = find_record(self, index);
         if (record->bytes > bytes_max - used) {
             break;
         }

@@ -8,7 +8,7 @@
 
 enum { PART_BYTES = 512 * 1024 }; /* of frames, copied at once if the disk is full */
 
-struct copy {
+struct frame_copy {
     uint64_t end;       /* number of the first frame that is not copied; UINT64_MAX = copy all */
     uint64_t bytes_max; /* in one transaction */
     bool keeps_mark;    /* the journal stays in use */
@@ -88,7 +88,7 @@ static enum raft_error apply_frame(struct raft_store *store, struct raft_log_tip
 /* Copies frames in one transaction, up to copy->end or the first one that is not valid, and at most
  * copy->bytes_max bytes. */
 static enum raft_error copy_part(struct raft_store *store, struct raft_journal_reader *reader,
-                                 struct copy *copy)
+                                 struct frame_copy *copy)
 {
     const struct raft_journal_place begin = reader->next;
     struct raft_record_journal mark = {.salt = 0};
@@ -127,7 +127,7 @@ static enum raft_error copy_part(struct raft_store *store, struct raft_journal_r
 /* Copies all frames in one transaction or, if there is no space for it, in parts: the first one
  * may free space for the others. */
 static enum raft_error copy_frames(struct raft_store *store, struct raft_journal_reader *reader,
-                                   struct copy *copy)
+                                   struct frame_copy *copy)
 {
     copy->bytes_max = UINT64_MAX;
     enum raft_error error = copy_part(store, reader, copy);
@@ -145,7 +145,7 @@ enum raft_error raft_replay(struct raft_store *store, const struct raft_journal 
                             struct raft_journal_place *end, raft_index obsolete, bool keeps_mark)
 {
     struct raft_journal_reader reader = {.journal = journal, .next = journal->tail};
-    struct copy copy = {.end = end->seq, .keeps_mark = keeps_mark};
+    struct frame_copy copy = {.end = end->seq, .keeps_mark = keeps_mark};
     store->obsolete = obsolete;
     enum raft_error error = copy_frames(store, &reader, &copy);
     *end = reader.next;
@@ -165,7 +165,7 @@ enum raft_error raft_replay_all(struct raft_store *store, const char *directory,
         journal->salt = store->mark.salt;
         struct raft_journal_reader reader = {.journal = journal,
                                              .next = {store->mark.seq, store->mark.position}};
-        struct copy copy = {.end = UINT64_MAX};
+        struct frame_copy copy = {.end = UINT64_MAX};
         error = copy_frames(store, &reader, &copy);
         raft_journal_reader_finish(&reader);
     }

@@ -21,7 +21,7 @@ enum {
 };
 
 /* The answers of the founders, this node included. */
-struct answers {
+struct founder_answers {
     uint32_t empty;
     raft_id first;   /* the empty one with the lowest id */
     raft_id missing; /* one that has not reported to be empty; 0 = none */
@@ -33,7 +33,7 @@ static raft_time find_silence(const struct raft_native *node);
 static void ask_all(struct raft_native *node, const struct raft_config *nodes);
 static void ask_members(struct raft_native *node);
 static enum raft_extent find_extent(const struct raft_packet *packet);
-static struct answers count_answers(struct raft_native *node);
+static struct founder_answers count_answers(struct raft_native *node);
 static bool is_founder_asking(const struct raft_native *node);
 static void ask_founders(struct raft_native *node);
 static void consider_restore(struct raft_native *node);
@@ -105,7 +105,7 @@ bool raft_node_founding_is_allowed(struct raft_native *node)
         node->now < node->founding.listens_until) {
         return false;
     }
-    const struct answers answers = count_answers(node);
+    const struct founder_answers answers = count_answers(node);
     return options->founding == RAFT_FOUNDING_ALL ? answers.empty > 0 && answers.missing == 0
                                                   : 2 * answers.empty > options->config.count;
 }
@@ -232,10 +232,10 @@ static enum raft_extent find_extent(const struct raft_packet *packet)
     return message->type == RAFT_MESSAGE_SNAPSHOT ? RAFT_EXTENT_COMMITTED : RAFT_EXTENT_NONE;
 }
 
-static struct answers count_answers(struct raft_native *node)
+static struct founder_answers count_answers(struct raft_native *node)
 {
     const struct raft_config *founders = &node->options.config;
-    struct answers answers = {.empty = 0};
+    struct founder_answers answers = {.empty = 0};
     for (uint32_t i = 0; i < founders->count; i++) {
         raft_id id = founders->members[i].id;
         const struct raft_node_partner *partner =

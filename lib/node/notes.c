@@ -18,7 +18,7 @@ _Static_assert((2 * (RAFT_CONFIG_NOTE_HEAD + TEXT_MAX) + NUMBER_NOTE) * RAFT_NOD
                    RAFT_CONFIG_NOTES_MAX,
                "there is room for all notes of each member");
 
-struct note {
+struct place_note {
     raft_id id;
     uint8_t kind;
     struct raft_span content;
@@ -26,11 +26,11 @@ struct note {
 
 static struct raft_member_place *find_place(struct raft_member_place *places, uint32_t *count,
                                             raft_id id);
-static bool take_note(struct raft_span *notes, struct note *note);
+static bool take_note(struct raft_span *notes, struct place_note *note);
 static uint8_t *write_endpoint(uint8_t *to, raft_id id, uint8_t kind,
                                const struct raft_endpoint *endpoint);
 static uint8_t *write_number(uint8_t *to, raft_id id, uint8_t kind, uint64_t number);
-static uint8_t *write_note(uint8_t *to, const struct note *note);
+static uint8_t *write_note(uint8_t *to, const struct place_note *note);
 
 void raft_notes_add(struct raft_notes *notes, raft_index index, struct raft_span bytes)
 {
@@ -100,7 +100,7 @@ void raft_notes_finish(struct raft_notes *notes)
 uint32_t raft_notes_read(struct raft_span notes, struct raft_member_place places[RAFT_NODES_MAX])
 {
     uint32_t count = 0;
-    for (struct note note; take_note(&notes, &note);) {
+    for (struct place_note note; take_note(&notes, &note);) {
         char text[UINT8_MAX + 1] = "";
         struct raft_endpoint endpoint = {.id = note.id};
         memcpy(text, note.content.data, note.content.bytes);
@@ -118,7 +118,7 @@ void raft_notes_read_named(struct raft_span notes, struct raft_named *named)
 {
     named->founding = 0;
     named->count = 0;
-    for (struct note note; take_note(&notes, &note);) {
+    for (struct place_note note; take_note(&notes, &note);) {
         uint64_t number = note.content.bytes == 8 ? raft_bytes_get(note.content.data, 8) : 0;
         if (note.kind == FOUNDING) {
             named->founding = number;
@@ -180,7 +180,7 @@ static struct raft_member_place *find_place(struct raft_member_place *places, ui
 }
 
 /* Takes the first of notes whose form was checked (raft/config.h). Returns false at their end. */
-static bool take_note(struct raft_span *notes, struct note *note)
+static bool take_note(struct raft_span *notes, struct place_note *note)
 {
     const uint8_t *from = notes->data;
     if (notes->bytes == 0) {
@@ -203,17 +203,17 @@ static uint8_t *write_endpoint(uint8_t *to, raft_id id, uint8_t kind,
         return to;
     }
     raft_endpoint_text(endpoint, text, sizeof text);
-    return write_note(to, &(struct note){id, kind, {text, strlen(text)}});
+    return write_note(to, &(struct place_note){id, kind, {text, strlen(text)}});
 }
 
 static uint8_t *write_number(uint8_t *to, raft_id id, uint8_t kind, uint64_t number)
 {
     uint8_t bytes[8];
     (void)raft_bytes_put(bytes, number, sizeof bytes);
-    return write_note(to, &(struct note){id, kind, {bytes, sizeof bytes}});
+    return write_note(to, &(struct place_note){id, kind, {bytes, sizeof bytes}});
 }
 
-static uint8_t *write_note(uint8_t *to, const struct note *note)
+static uint8_t *write_note(uint8_t *to, const struct place_note *note)
 {
     for (unsigned shift = 0; shift < 32; shift += 8) {
         *to++ = (uint8_t)(note->id >> shift);

@@ -52,7 +52,7 @@ void raft_family_kill(pid_t leader)
 }
 
 /* The processes that are still to be visited. */
-struct search {
+struct process_list {
     pid_t pids[PROCESSES_MAX];
     int count;
     uint64_t work;
@@ -65,7 +65,7 @@ static uint64_t read_field(const char *status, const char *name)
     return line == NULL ? 0 : strtoull(line + strlen(name), NULL, 10);
 }
 
-static bool visit_thread(struct search *search, pid_t pid, const char *thread)
+static bool visit_thread(struct process_list *search, pid_t pid, const char *thread)
 {
     char path[300];
     char text[STATUS_BYTES];
@@ -91,7 +91,7 @@ static bool visit_thread(struct search *search, pid_t pid, const char *thread)
 
 bool raft_family_sleeps(pid_t pid, uint64_t *work)
 {
-    struct search search = {.pids = {pid}, .count = 1};
+    struct process_list search = {.pids = {pid}, .count = 1};
     bool sleeps = true;
     while (sleeps && search.count > 0) {
         char path[64];

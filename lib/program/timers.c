@@ -52,7 +52,7 @@ static uint64_t read_real(void)
 }
 
 /* Converts a timer to real time, for the kernel. */
-static struct itimerspec convert(const struct raft_timer *timer, const struct raft_inside *clock)
+static struct itimerspec convert(const struct raft_timer_fd *timer, const struct raft_inside *clock)
 {
     uint64_t left = raft_timers_left(clock, read_real(), timer->next);
     uint64_t interval = timer->interval;
@@ -64,10 +64,10 @@ static struct itimerspec convert(const struct raft_timer *timer, const struct ra
                                .it_interval = timespec_of(interval)};
 }
 
-void raft_timers_set(struct raft_timers *timers, const struct raft_timer *timer,
+void raft_timers_set(struct raft_timer_fds *timers, const struct raft_timer_fd *timer,
                      const struct raft_inside *clock, struct itimerspec *value)
 {
-    struct raft_timer *place = &timers->all[0]; /* replaced if the table is full */
+    struct raft_timer_fd *place = &timers->all[0]; /* replaced if the table is full */
     for (int i = RAFT_TIMERS_MAX - 1; i >= 0; i--) {
         place = timers->all[i].pid == 0 ? &timers->all[i] : place;
     }
@@ -85,7 +85,7 @@ void raft_timers_add(struct timespec *time, uint64_t ns)
     *time = timespec_of(ns_of(time) + ns);
 }
 
-void raft_timers_forget(struct raft_timers *timers, pid_t pid)
+void raft_timers_forget(struct raft_timer_fds *timers, pid_t pid)
 {
     for (int i = 0; i < RAFT_TIMERS_MAX; i++) {
         timers->all[i].pid = timers->all[i].pid == pid ? 0 : timers->all[i].pid;
@@ -94,7 +94,7 @@ void raft_timers_forget(struct raft_timers *timers, pid_t pid)
 
 /* Reads a timerfd's remaining real time and its unread expirations. A periodic timer shows no
  * remaining time from an expiration until it is read. Returns false if the timer is off. */
-static bool read_timer(const struct raft_timer *timer, uint64_t *left, uint64_t *ticks)
+static bool read_timer(const struct raft_timer_fd *timer, uint64_t *left, uint64_t *ticks)
 {
     static const char ticks_name[] = "ticks: ";
     static const char left_name[] = "it_value: (";
@@ -115,7 +115,7 @@ static bool read_timer(const struct raft_timer *timer, uint64_t *left, uint64_t 
 }
 
 /* Returns the next expiration of a timer on the former clock. */
-static uint64_t find_next(const struct raft_timer *timer, const struct raft_inside *former,
+static uint64_t find_next(const struct raft_timer_fd *timer, const struct raft_inside *former,
                           uint64_t left)
 {
     if (timer->interval == 0 || (former->rate == 0 && left > 0)) {
@@ -131,7 +131,7 @@ static uint64_t find_next(const struct raft_timer *timer, const struct raft_insi
 
 /* Corrects the next expiration and the ticks for the new clock: the timer kept running during the
  * change, and the clock may have jumped. Returns false if it does not fire again. */
-static bool adjust_to_clock(struct raft_timer *timer, uint64_t shown, uint64_t left,
+static bool adjust_to_clock(struct raft_timer_fd *timer, uint64_t shown, uint64_t left,
                             uint64_t *ticks)
 {
     if (timer->interval == 0) {
@@ -149,11 +149,11 @@ static bool adjust_to_clock(struct raft_timer *timer, uint64_t shown, uint64_t l
     return true;
 }
 
-void raft_timers_change(struct raft_timers *timers, int number, struct raft_tracee *thread,
+void raft_timers_change(struct raft_timer_fds *timers, int number, struct raft_tracee *thread,
                         size_t place, const struct raft_inside *former,
                         const struct raft_inside *clock)
 {
-    struct raft_timer *timer = &timers->all[number];
+    struct raft_timer_fd *timer = &timers->all[number];
     uintptr_t data = thread->page + RAFT_INSIDE_TIMEOUTS + place * RAFT_INSIDE_TIMEOUT_BYTES;
     const unsigned long long set[6] = {(unsigned long long)timer->fd, 0, data};
     const unsigned long long put[6] = {(unsigned long long)timer->fd, SET_TICKS, data};

@@ -17,28 +17,28 @@ enum { RAFT_TIMERS_MAX = 256 };
 #define RAFT_TIMERS_NEVER UINT64_C(100000000000000000)
 
 /* A timer as the program has set it: when its clock shows `next`, and then after each interval. */
-struct raft_timer {
+struct raft_timer_fd {
     pid_t pid; /* 0: none */
     int fd;
     uint64_t next;
     uint64_t interval; /* 0: it fires once */
 };
 
-struct raft_timers {
-    struct raft_timer all[RAFT_TIMERS_MAX];
+struct raft_timer_fds {
+    struct raft_timer_fd all[RAFT_TIMERS_MAX];
 };
 
 /* Returns the real ns until the program's clock shows this. RAFT_TIMERS_NEVER: it is stopped. */
 uint64_t raft_timers_left(const struct raft_inside *clock, uint64_t real, uint64_t shown);
 
 /* Remembers a timer that a program sets. *value becomes what the kernel must get for it. */
-void raft_timers_set(struct raft_timers *timers, const struct raft_timer *timer,
+void raft_timers_set(struct raft_timer_fds *timers, const struct raft_timer_fd *timer,
                      const struct raft_inside *clock, struct itimerspec *value);
 void raft_timers_add(struct timespec *time, uint64_t ns);
-void raft_timers_forget(struct raft_timers *timers, pid_t pid);
+void raft_timers_forget(struct raft_timer_fds *timers, pid_t pid);
 
 /* Sets the timer of this number again. thread is one of its process, stopped and in no call. */
-void raft_timers_change(struct raft_timers *timers, int number, struct raft_tracee *thread,
+void raft_timers_change(struct raft_timer_fds *timers, int number, struct raft_tracee *thread,
                         size_t place, const struct raft_inside *former,
                         const struct raft_inside *clock);
 

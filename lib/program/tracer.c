@@ -20,7 +20,7 @@ enum { THREADS_MAX = 4096, CALL_STOP = SIGTRAP | 0x80, EVENT_SHIFT = 16 };
 
 struct raft_tracer {
     struct raft_inside clock;
-    struct raft_timers timers;
+    struct raft_timer_fds timers;
     bool is_stopping;
     int count; /* threads from here on are unused */
     struct raft_tracee threads[THREADS_MAX];

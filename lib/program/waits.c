@@ -148,15 +148,15 @@ static void change_timeout(struct raft_tracee *thread, const struct raft_calls *
 }
 
 static void set_timer(struct raft_tracee *thread, const struct raft_inside *clock,
-                      struct raft_timers *timers, const struct wait *wait, uintptr_t data)
+                      struct raft_timer_fds *timers, const struct wait *wait, uintptr_t data)
 {
     raft_tracee_registers registers;
     struct itimerspec value;
     raft_tracee_get(thread, &registers);
-    const struct raft_timer timer = {.pid = thread->pid,
-                                     .fd = (int)registers.rdi,
-                                     .next = thread->deadline,
-                                     .interval = wait->interval};
+    const struct raft_timer_fd timer = {.pid = thread->pid,
+                                        .fd = (int)registers.rdi,
+                                        .next = thread->deadline,
+                                        .interval = wait->interval};
     raft_timers_set(timers, &timer, clock, &value);
     if (wait->is_absolute) {
         raft_timers_add(&value.it_value, read_clock(wait->clock));
@@ -208,7 +208,7 @@ static void note_deadline(struct raft_tracee *thread, const struct raft_inside *
 }
 
 void raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *clock,
-                      struct raft_timers *timers, size_t place)
+                      struct raft_timer_fds *timers, size_t place)
 {
     raft_tracee_registers registers;
     struct wait wait;

@@ -15,7 +15,7 @@
 /* Handles the entry of a call that the filter has stopped, and resumes the thread. place: the index
  * of its timeout in inside.h. */
 void raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *clock,
-                      struct raft_timers *timers, size_t place);
+                      struct raft_timer_fds *timers, size_t place);
 
 /* Handles the exit of a call: restores its argument and corrects the remaining time. */
 void raft_waits_leave(struct raft_tracee *thread, const struct raft_inside *clock);

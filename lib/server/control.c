@@ -104,14 +104,14 @@ void raft_server_control_free(struct raft_server_control **control)
 /* -- the verbs ----------------------------------------------------------------------------------*/
 
 /* One request, as the function of its verb gets it. */
-struct call {
+struct verb_call {
     struct raft_server_control *control;
     struct raft_server *server;
     struct pending *pending;
     const struct raft_json *request;
 };
 
-static struct raft_json *answer_ping(const struct call *call)
+static struct raft_json *answer_ping(const struct verb_call *call)
 {
     const struct raft_server *server = call->server;
     struct raft_json *answer = raft_control_ok(raft_shm_seq(server->options.shm));
@@ -121,7 +121,7 @@ static struct raft_json *answer_ping(const struct call *call)
 }
 
 /* Writes the command event: the command as a person typed it, or its plain name. */
-static uint64_t write_command(const struct call *call, enum raft_shm_change change)
+static uint64_t write_command(const struct verb_call *call, enum raft_shm_change change)
 {
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_COMMAND, .data.change = change};
     char text[RAFT_SHM_TEXT];
@@ -131,14 +131,14 @@ static uint64_t write_command(const struct call *call, enum raft_shm_change chan
     return raft_server_publish_event(&call->server->publisher, &event);
 }
 
-static struct raft_json *answer_inspect(const struct call *call)
+static struct raft_json *answer_inspect(const struct verb_call *call)
 {
     return raft_server_answer_inspect(call->server);
 }
 
 /* Keeps the answer until the disk has what the input wrote. An error is answered at once, and so is
  * a running node's answer: with other clients, there is always something to write. */
-static struct raft_json *answer_later(const struct call *call, struct raft_json *answer)
+static struct raft_json *answer_later(const struct verb_call *call, struct raft_json *answer)
 {
     if (!raft_json_bool(answer, "ok", false) || !raft_gate_is_closed(call->server->gate)) {
         return answer;
@@ -147,47 +147,47 @@ static struct raft_json *answer_later(const struct call *call, struct raft_json 
     return NULL;
 }
 
-static struct raft_json *answer_campaign(const struct call *call)
+static struct raft_json *answer_campaign(const struct verb_call *call)
 {
     uint64_t seq = write_command(call, RAFT_SHM_CHANGE_CAMPAIGN);
     return answer_later(call, raft_server_answer_campaign(call->server, seq));
 }
 
-static struct raft_json *answer_held(const struct call *call)
+static struct raft_json *answer_held(const struct verb_call *call)
 {
     return raft_server_answer_held(call->server);
 }
 
-static struct raft_json *start_step(const struct call *call)
+static struct raft_json *start_step(const struct verb_call *call)
 {
     return answer_later(call, raft_server_answer_step(call->server, call->request));
 }
 
-static struct raft_json *start_pass(const struct call *call)
+static struct raft_json *start_pass(const struct verb_call *call)
 {
     return answer_later(call, raft_server_answer_pass(call->server, call->request));
 }
 
-static struct raft_json *start_poke(const struct call *call)
+static struct raft_json *start_poke(const struct verb_call *call)
 {
     return answer_later(call, raft_server_answer_poke(call->server, call->request));
 }
 
-static struct raft_json *answer_snapshot(const struct call *call)
+static struct raft_json *answer_snapshot(const struct verb_call *call)
 {
     return raft_server_answer_snapshot(call->server, call->request,
                                        write_command(call, RAFT_SHM_CHANGE_NONE));
 }
 
 /* The supervisor has written the command event. */
-static struct raft_json *answer_change(const struct call *call)
+static struct raft_json *answer_change(const struct verb_call *call)
 {
     int64_t ms = raft_json_integer(call->request, "heard_within_ms", 0); /* node/change.h */
     return raft_server_answer_change(call->server, call->request,
                                      ms >= 0 && ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX);
 }
 
-static struct raft_json *start_transfer(const struct call *call)
+static struct raft_json *start_transfer(const struct verb_call *call)
 {
     struct raft_server *server = call->server;
     int64_t to = raft_json_integer(call->request, "to", 0);
@@ -257,7 +257,7 @@ static struct raft_json *collect_entries(struct raft_server_control *control,
     return answer;
 }
 
-static struct raft_json *start_log(const struct call *call)
+static struct raft_json *start_log(const struct verb_call *call)
 {
     const struct raft_server *server = call->server;
     const struct raft_json *request = call->request;
@@ -284,7 +284,7 @@ static struct raft_json *start_log(const struct call *call)
     return collect_entries(call->control, pending);
 }
 
-static struct raft_json *refuse_frozen(const struct call *call)
+static struct raft_json *refuse_frozen(const struct verb_call *call)
 {
     return raft_control_error(EXIT_REFUSED, "%s: n%u is frozen; let it go on first: raftctl thaw",
                               raft_json_string(call->request, "verb", ""),
@@ -298,7 +298,7 @@ static struct raft_json *start_request(void *context, uint32_t client,
     const struct raft_node_kind *kind = control->server->node->kind;
     const struct {
         const char *name;
-        struct raft_json *(*start)(const struct call *call);
+        struct raft_json *(*start)(const struct verb_call *call);
         bool needs_time; /* a frozen node refuses it */
         bool is_missing; /* in this kind of node */
     } verbs[] = {
@@ -314,10 +314,10 @@ static struct raft_json *start_request(void *context, uint32_t client,
         {"pass", start_pass, false, false},
         {"poke", start_poke, false, kind->edit == NULL},
     };
-    const struct call call = {.control = control,
-                              .server = control->server,
-                              .pending = &control->pending[client],
-                              .request = request};
+    const struct verb_call call = {.control = control,
+                                   .server = control->server,
+                                   .pending = &control->pending[client],
+                                   .request = request};
     const char *name = raft_json_string(request, "verb", "");
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strcmp(verbs[i].name, name) != 0) {

@@ -11,12 +11,12 @@
 #include "server/errors.h"
 #include "server/internal.h"
 
-struct change {
+struct key_change {
     struct raft_server *server;
     struct raft_keys keys;
 };
 
-static void free_change(struct change *change)
+static void free_change(struct key_change *change)
 {
     explicit_bzero(&change->keys, sizeof change->keys);
     free(change);
@@ -24,7 +24,7 @@ static void free_change(struct change *change)
 
 static void change_keys(void *context, struct raft_node *node)
 {
-    struct change *change = context;
+    struct key_change *change = context;
     struct raft_server *server = change->server;
     if (node != NULL) { /* else the server is being freed */
         enum raft_error error = raft_comms_change_keys(server->options.udp, &change->keys);
@@ -41,7 +41,7 @@ enum raft_error raft_server_change_keys(struct raft_server *server, const struct
     if (server == NULL || keys->count == 0 || keys->count > RAFT_KEYS_MAX) {
         return server == NULL ? RAFT_CLOSED : RAFT_INVALID;
     }
-    struct change *change = malloc(sizeof *change);
+    struct key_change *change = malloc(sizeof *change);
     ASSERT(change != NULL);
     change->server = server;
     change->keys = *keys;

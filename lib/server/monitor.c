@@ -8,7 +8,7 @@
 
 enum step { NEW_STATE, NEW_SUBSTATE, FINISH_STATE_CHANGE };
 
-struct change {
+struct role_change {
     enum raft_role from;
     enum raft_role to;
     raft_term term;
@@ -16,7 +16,7 @@ struct change {
 };
 
 static bool call_monitor(const struct raft_server_monitor *monitor, enum step step,
-                         const struct change *change)
+                         const struct role_change *change)
 {
     void *context = monitor->context;
     switch (step) {
@@ -35,7 +35,7 @@ static bool call_monitor(const struct raft_server_monitor *monitor, enum step st
 
 /* A monitor may add and remove monitors, and may be freed once it has removed itself. */
 static void call_all(struct raft_server_monitors *monitors, enum step step,
-                     const struct change *change)
+                     const struct role_change *change)
 {
     static const char *const steps[] = {"new_state", "new_substate", "finish_state_change"};
     monitors->next = monitors->first;
@@ -57,7 +57,7 @@ static void call_all(struct raft_server_monitors *monitors, enum step step,
 void raft_monitor_turn(struct raft_server_monitors *monitors)
 {
     if (monitors->is_changing) {
-        const struct change change = {.to = monitors->role};
+        const struct role_change change = {.to = monitors->role};
         monitors->is_changing = false;
         call_all(monitors, FINISH_STATE_CHANGE, &change);
     }
@@ -66,7 +66,7 @@ void raft_monitor_turn(struct raft_server_monitors *monitors)
 static void note_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
     struct raft_server_monitors *monitors = context;
-    const struct change change = {.from = from, .to = to, .term = term};
+    const struct role_change change = {.from = from, .to = to, .term = term};
     raft_monitor_turn(monitors);
     monitors->role = to;
     monitors->is_changing = true;
@@ -76,7 +76,7 @@ static void note_role(void *context, enum raft_role from, enum raft_role to, raf
 static void note_substate(void *context, enum raft_substate substate)
 {
     struct raft_server_monitors *monitors = context;
-    const struct change change = {.to = monitors->role, .substate = substate};
+    const struct role_change change = {.to = monitors->role, .substate = substate};
     call_all(monitors, NEW_SUBSTATE, &change);
     raft_monitor_turn(monitors);
 }

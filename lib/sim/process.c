@@ -203,7 +203,7 @@ uint64_t raft_sim_repairing(const struct raft_sim *sim)
 {
     uint64_t set = 0;
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
-        const struct raft_facts *facts = sim->processes[i].facts;
+        const struct raft_audit_node *facts = sim->processes[i].facts;
         set |= (uint64_t)(facts != NULL && facts->lost.chain.count > 0) << i;
     }
     return set;

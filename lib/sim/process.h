@@ -63,7 +63,7 @@ struct raft_sim_process {
     raft_index joined; /* .. of which this is the first one */
     uint32_t seen;     /* substates since the story's last command, one bit each */
     struct raft_sim_run run;
-    struct raft_facts *facts; /* what the audit knows of it; borrowed */
+    struct raft_audit_node *facts; /* what the audit knows of it; borrowed */
 };
 
 /* clock.c */

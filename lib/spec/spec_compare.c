@@ -119,7 +119,7 @@ static bool differs_in_settings(const struct raft_spec_file *file, const struct 
     static char mine[RAFT_SPEC_PROGRAM_BYTES];
     static char theirs[RAFT_SPEC_PROGRAM_BYTES];
     for (size_t i = 0; i < raft_spec_fields.count; i++) {
-        const struct raft_field *row = &raft_spec_fields.rows[i];
+        const struct raft_fields_row *row = &raft_spec_fields.rows[i];
         if ((row->given & given & ~ignored) == 0) {
             continue;
         }

@@ -28,16 +28,16 @@ static const char *const foundings[] = {
 };
 static const char *const stored_restarts[] = {"no", "crash", NULL};
 
-static const struct raft_field id_rows[] = {{.kind = RAFT_FIELD_NUMBER,
-                                             .bytes = sizeof(raft_id),
-                                             .min = 1,
-                                             .max = UINT32_MAX - 1,
-                                             .wanted = "an id"}};
+static const struct raft_fields_row id_rows[] = {{.kind = RAFT_FIELD_NUMBER,
+                                                  .bytes = sizeof(raft_id),
+                                                  .min = 1,
+                                                  .max = UINT32_MAX - 1,
+                                                  .wanted = "an id"}};
 static const struct raft_fields_rows ids = {id_rows, 1};
 
 /* Every setting of a cluster: how a file and the stored description name it, what it may be, and
  * where struct raft_spec keeps it. `up -f` compares the settings that have `given`. */
-static const struct raft_field rows[] = {
+static const struct raft_fields_row rows[] = {
     {"schema", RAFT_FIELD_WORD, IN_STORE, IN_STORE, .words = schemas,
      .wanted = "\"raftctl.cluster/1\""},
     {"name", RAFT_FIELD_TEXT, IN_BOTH, IN_STORE, RAFT_SPEC_GIVEN_NAME, SPEC(name),

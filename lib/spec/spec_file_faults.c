@@ -37,7 +37,7 @@ static void take_quality(struct raft_fields *fields, const struct raft_tree *val
 
 #define FAULT(member) RAFT_FIELD_MEMBER(raft_spec_fault, member)
 
-static const struct raft_field fault_rows[] = {
+static const struct raft_fields_row fault_rows[] = {
     {"link", .forms = IN_FILE, .needed = IN_FILE, .take = take_link, .wanted = LINK_WANTED},
     {"links", RAFT_FIELD_TEXT, IN_STORE, IN_STORE, 0, FAULT(links),
      .is_fine = raft_spec_links_are_fine, .wanted = LINK_WANTED},

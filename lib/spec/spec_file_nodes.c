@@ -116,7 +116,7 @@ static const char *const members[] = {
         NULL,
 };
 
-static const struct raft_field rows[] = {
+static const struct raft_fields_row rows[] = {
     {"id", .forms = IN_FILE, .take = take_id},
     {"id", RAFT_FIELD_NUMBER, IN_STORE, IN_STORE, 0, NODE(id), 1, UINT32_MAX - 1,
      .wanted = "an id"},

@@ -110,7 +110,7 @@ static void take_index(struct raft_fields *fields, const struct raft_tree *value
     }
 }
 
-static const struct raft_field entry_rows[] = {
+static const struct raft_fields_row entry_rows[] = {
     {"term", .needed = IN_FILE | IN_COURSE, .wanted = "a term, 1 or more"},
     {"index", .forms = IN_COURSE, .take = take_index},
     {.name = "command"},
@@ -170,14 +170,14 @@ static const char *const roles[] = {
         NULL,
 };
 
-static const struct raft_field peer_rows[] = {
+static const struct raft_fields_row peer_rows[] = {
     {"id", RAFT_FIELD_NUMBER, 0, IN_STORE, 0, PEER(id), 1, UINT32_MAX, .wanted = "an id"},
     {"next", RAFT_FIELD_NUMBER, 0, IN_STORE, 0, PEER(next), 0, NUMBER_MAX, .wanted = "an index"},
     {"match", RAFT_FIELD_NUMBER, 0, IN_STORE, 0, PEER(match), 0, NUMBER_MAX, .wanted = "an index"},
 };
 static const struct raft_fields_rows peers = {peer_rows, sizeof peer_rows / sizeof peer_rows[0]};
 
-static const struct raft_field rows[] = {
+static const struct raft_fields_row rows[] = {
     {"id", RAFT_FIELD_NUMBER, IN_STORE, IN_STORE, 0, START(id), 1, UINT32_MAX, .wanted = "an id"},
     {"role", RAFT_FIELD_WORD, 0, IN_STORE, 0, START(role), .words = roles,
      .wanted = "leader, candidate or follower"},

@@ -13,7 +13,7 @@ static const char *const schemas[] = {"raftctl.start/1", NULL};
 
 static void take_nodes(struct raft_fields *fields, const struct raft_tree *value);
 
-static const struct raft_field rows[] = {
+static const struct raft_fields_row rows[] = {
     {"schema", RAFT_FIELD_WORD, 0, IN_STORE, .words = schemas, .wanted = "\"raftctl.start/1\""},
     {"nodes", .take = take_nodes},
 };

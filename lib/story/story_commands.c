@@ -14,7 +14,7 @@ enum {
 /* As options: the command reads its words itself. */
 static const char free_words[] = "..";
 
-struct command {
+struct story_command {
     const char *name;
     const char *usage;
     unsigned words_min;  /* the name included */
@@ -23,7 +23,7 @@ struct command {
     bool (*run)(struct raft_story *story);
 };
 
-static bool check_words(struct raft_story *story, const struct command *command);
+static bool check_words(struct raft_story *story, const struct story_command *command);
 static bool refuse_command(struct raft_story *story);
 static bool run_run(struct raft_story *story);
 static bool run_events(struct raft_story *story);
@@ -33,7 +33,7 @@ static bool run_propose(struct raft_story *story);
 static bool run_disk(struct raft_story *story);
 static bool run_trace(struct raft_story *story);
 
-static const struct command commands[] = {
+static const struct story_command commands[] = {
     {"nodes",
      "nodes N [T=100ms] [beat=10ms] [prevote=off] [checkquorum=off] [net=1ms] "
      "[disk=1ms] [batch=K] [inflight=K] [tail=BYTES] [sessions=K] [snapshot=K] "
@@ -160,7 +160,7 @@ static bool refuse_command(struct raft_story *story)
 }
 
 /* Fails for words that the command would ignore. */
-static bool check_words(struct raft_story *story, const struct command *command)
+static bool check_words(struct raft_story *story, const struct story_command *command)
 {
     unsigned first = command->words_max > 0 ? command->words_max : raft_story_first_option(story);
     return raft_story_options(story, first, command->options, command->usage);

@@ -180,13 +180,13 @@ static void take_clients(struct raft_supervisor *supervisor)
 /* -- the loop -----------------------------------------------------------------------------------*/
 
 /* The descriptors that the loop waits for, and the child that each one belongs to. */
-struct waiting {
+struct poll_set {
     struct pollfd fds[DESCRIPTORS_MAX];
     struct raft_child *children[DESCRIPTORS_MAX];
     nfds_t count;
 };
 
-static void wait_for(struct waiting *waiting, int fd, struct raft_child *child)
+static void wait_for(struct poll_set *waiting, int fd, struct raft_child *child)
 {
     if (fd >= 0) {
         waiting->fds[waiting->count] = (struct pollfd){.fd = fd, .events = POLLIN};
@@ -194,7 +194,7 @@ static void wait_for(struct waiting *waiting, int fd, struct raft_child *child)
     }
 }
 
-static void fill_waiting(struct raft_supervisor *supervisor, struct waiting *waiting)
+static void fill_waiting(struct raft_supervisor *supervisor, struct poll_set *waiting)
 {
     waiting->count = 0;
     wait_for(waiting, supervisor->signals, NULL);
@@ -282,7 +282,7 @@ static bool has_processes(const struct raft_supervisor *supervisor)
 
 static void run_loop(struct raft_supervisor *supervisor)
 {
-    static struct waiting waiting;
+    static struct poll_set waiting;
     while (!supervisor->leaving || has_processes(supervisor)) {
         fill_waiting(supervisor, &waiting);
         int ready = poll(waiting.fds, waiting.count, find_timeout(supervisor));

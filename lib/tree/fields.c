@@ -11,14 +11,14 @@
 
 enum { NAMES_BYTES = 400 }; /* of all fields of a cluster file */
 
-static bool is_of_form(const struct raft_field *row, uint32_t form)
+static bool is_of_form(const struct raft_fields_row *row, uint32_t form)
 {
     return row->forms == 0 || (row->forms & form) != 0;
 }
 
 /* -- the members of a struct ------------------------------------------------------------------- */
 
-static uint64_t load_number(const struct raft_field *row, const void *from)
+static uint64_t load_number(const struct raft_fields_row *row, const void *from)
 {
     if (row->bytes == 0) {
         return 0;
@@ -36,7 +36,7 @@ static uint64_t load_number(const struct raft_field *row, const void *from)
     }
 }
 
-static void store_number(const struct raft_field *row, void *into, uint64_t number)
+static void store_number(const struct raft_fields_row *row, void *into, uint64_t number)
 {
     if (row->bytes == 0) {
         return;
@@ -57,7 +57,7 @@ static void store_number(const struct raft_field *row, void *into, uint64_t numb
     }
 }
 
-static uint64_t unit_of(const struct raft_field *row)
+static uint64_t unit_of(const struct raft_fields_row *row)
 {
     return row->unit != 0 ? row->unit : 1;
 }
@@ -65,7 +65,7 @@ static uint64_t unit_of(const struct raft_field *row)
 /* -- reading and writing, by kind -------------------------------------------------------------- */
 
 static void read_custom(struct raft_fields *fields, const struct raft_tree *value,
-                        const struct raft_field *row)
+                        const struct raft_fields_row *row)
 {
     if (row->take != NULL) {
         row->take(fields, value);
@@ -73,7 +73,7 @@ static void read_custom(struct raft_fields *fields, const struct raft_tree *valu
 }
 
 static void read_bool(struct raft_fields *fields, const struct raft_tree *value,
-                      const struct raft_field *row)
+                      const struct raft_fields_row *row)
 {
     bool is_true = strcasecmp(value->text, "true") == 0;
     if (!is_true && strcasecmp(value->text, "false") != 0) {
@@ -83,13 +83,13 @@ static void read_bool(struct raft_fields *fields, const struct raft_tree *value,
     store_number(row, fields->into, is_true);
 }
 
-static void write_bool(struct raft_json *json, const struct raft_field *row, const void *from)
+static void write_bool(struct raft_json *json, const struct raft_fields_row *row, const void *from)
 {
     raft_json_add_bool(json, row->name, load_number(row, from) != 0);
 }
 
 static void read_number(struct raft_fields *fields, const struct raft_tree *value,
-                        const struct raft_field *row)
+                        const struct raft_fields_row *row)
 {
     uint64_t number = 0;
     if (raft_fields_number(fields, value,
@@ -98,7 +98,8 @@ static void read_number(struct raft_fields *fields, const struct raft_tree *valu
     }
 }
 
-static void write_number(struct raft_json *json, const struct raft_field *row, const void *from)
+static void write_number(struct raft_json *json, const struct raft_fields_row *row,
+                         const void *from)
 {
     uint64_t number = load_number(row, from) / unit_of(row);
     if (number >= row->min) {
@@ -107,7 +108,7 @@ static void write_number(struct raft_json *json, const struct raft_field *row, c
 }
 
 static void read_hex(struct raft_fields *fields, const struct raft_tree *value,
-                     const struct raft_field *row)
+                     const struct raft_fields_row *row)
 {
     bool is_hex = value->bytes >= 1 && value->bytes <= 16 &&
                   strspn(value->text, "0123456789abcdefABCDEF") == value->bytes;
@@ -118,7 +119,7 @@ static void read_hex(struct raft_fields *fields, const struct raft_tree *value,
     store_number(row, fields->into, strtoull(value->text, NULL, 16));
 }
 
-static void write_hex(struct raft_json *json, const struct raft_field *row, const void *from)
+static void write_hex(struct raft_json *json, const struct raft_fields_row *row, const void *from)
 {
     char text[20];
     snprintf(text, sizeof text, "%016llx", (unsigned long long)load_number(row, from));
@@ -136,7 +137,7 @@ static bool is_printable(const struct raft_tree *value)
 }
 
 /* Returns the text of a value; a short one with small letters if the row wants them. */
-static const char *choose_case(const struct raft_tree *value, const struct raft_field *row,
+static const char *choose_case(const struct raft_tree *value, const struct raft_fields_row *row,
                                char lower[32])
 {
     if (!row->is_lower || value->bytes >= 32) {
@@ -151,7 +152,7 @@ static const char *choose_case(const struct raft_tree *value, const struct raft_
 
 /* A text that has a check of its own may look like a number, for example name: 2024. */
 static void read_text(struct raft_fields *fields, const struct raft_tree *value,
-                      const struct raft_field *row)
+                      const struct raft_fields_row *row)
 {
     char lower[32];
     const char *text = choose_case(value, row, lower);
@@ -166,7 +167,7 @@ static void read_text(struct raft_fields *fields, const struct raft_tree *value,
     memcpy((char *)fields->into + row->offset, text, value->bytes + 1);
 }
 
-static void write_text(struct raft_json *json, const struct raft_field *row, const void *from)
+static void write_text(struct raft_json *json, const struct raft_fields_row *row, const void *from)
 {
     const char *text = (const char *)from + row->offset;
     if (text[0] != 0) {
@@ -175,7 +176,7 @@ static void write_text(struct raft_json *json, const struct raft_field *row, con
 }
 
 static void read_word(struct raft_fields *fields, const struct raft_tree *value,
-                      const struct raft_field *row)
+                      const struct raft_fields_row *row)
 {
     for (uint64_t i = 0; value->kind == RAFT_TREE_TEXT && row->words[i] != NULL; i++) {
         if (strcasecmp(value->text, row->words[i]) == 0) {
@@ -186,14 +187,14 @@ static void read_word(struct raft_fields *fields, const struct raft_tree *value,
     raft_fields_expect(fields, value, "%s", row->wanted);
 }
 
-static void write_word(struct raft_json *json, const struct raft_field *row, const void *from)
+static void write_word(struct raft_json *json, const struct raft_fields_row *row, const void *from)
 {
     raft_json_add_string(json, row->name, row->words[load_number(row, from)]);
 }
 
 /* Reads maps with the rows of the list, or numbers if these have no name. */
 static void read_list(struct raft_fields *fields, const struct raft_tree *value,
-                      const struct raft_field *row)
+                      const struct raft_fields_row *row)
 {
     char *owner = fields->into;
     if (value->kind != RAFT_TREE_LIST || value->count < row->min || value->count > row->max) {
@@ -212,7 +213,7 @@ static void read_list(struct raft_fields *fields, const struct raft_tree *value,
     memcpy(owner + row->count_offset, &value->count, sizeof value->count);
 }
 
-static void write_list(struct raft_json *json, const struct raft_field *row, const void *from)
+static void write_list(struct raft_json *json, const struct raft_fields_row *row, const void *from)
 {
     struct raft_json *list = raft_json_add_array(json, row->name);
     uint32_t count;
@@ -229,8 +230,8 @@ static void write_list(struct raft_json *json, const struct raft_field *row, con
 
 static const struct {
     void (*read)(struct raft_fields *fields, const struct raft_tree *value,
-                 const struct raft_field *row);
-    void (*write)(struct raft_json *json, const struct raft_field *row, const void *from);
+                 const struct raft_fields_row *row);
+    void (*write)(struct raft_json *json, const struct raft_fields_row *row, const void *from);
 } kinds[] = {
     [RAFT_FIELD_CUSTOM] = {read_custom, NULL},         [RAFT_FIELD_BOOL] = {read_bool, write_bool},
     [RAFT_FIELD_NUMBER] = {read_number, write_number}, [RAFT_FIELD_HEX] = {read_hex, write_hex},
@@ -242,7 +243,7 @@ struct raft_json *raft_fields_write(struct raft_fields_rows rows, uint32_t form,
 {
     struct raft_json *json = raft_json_object();
     for (size_t i = 0; i < rows.count; i++) {
-        const struct raft_field *row = &rows.rows[i];
+        const struct raft_fields_row *row = &rows.rows[i];
         if (is_of_form(row, form) && kinds[row->kind].write != NULL) {
             kinds[row->kind].write(json, row, from);
         }
@@ -250,7 +251,7 @@ struct raft_json *raft_fields_write(struct raft_fields_rows rows, uint32_t form,
     return json;
 }
 
-void raft_fields_show(const struct raft_field *row, const void *from, char *text, size_t bytes)
+void raft_fields_show(const struct raft_fields_row *row, const void *from, char *text, size_t bytes)
 {
     uint64_t number = row->kind != RAFT_FIELD_TEXT ? load_number(row, from) / unit_of(row) : 0;
     if (row->kind == RAFT_FIELD_TEXT) {
@@ -330,7 +331,7 @@ static bool read_field(struct raft_fields *fields, const struct raft_tree *value
                        struct raft_fields_rows rows)
 {
     for (size_t i = 0; i < rows.count; i++) {
-        const struct raft_field *row = &rows.rows[i];
+        const struct raft_fields_row *row = &rows.rows[i];
         if (is_of_form(row, fields->form) && strcmp(row->name, value->key) == 0) {
             fields->given |= row->given;
             kinds[row->kind].read(fields, value, row);
@@ -356,7 +357,7 @@ bool raft_fields_read(struct raft_fields *fields, const struct raft_tree *map,
         }
     }
     for (size_t i = 0; !fields->failed && i < rows.count; i++) {
-        const struct raft_field *row = &rows.rows[i];
+        const struct raft_fields_row *row = &rows.rows[i];
         if ((row->needed & fields->form) != 0 && raft_tree_find(map, row->name) == NULL) {
             raft_fields_complain(fields, map, "%s is missing: expected %s", row->name, row->wanted);
         }

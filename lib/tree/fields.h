@@ -36,7 +36,7 @@ struct raft_fields {
     void *context;  /* for the functions of the rows */
 };
 
-enum raft_field_kind {
+enum raft_fields_kind {
     RAFT_FIELD_CUSTOM, /* take reads it; without take it is ignored, and it is never written */
     RAFT_FIELD_BOOL,
     RAFT_FIELD_NUMBER, /* an unsigned member of 1, 2, 4 or 8 bytes */
@@ -47,9 +47,9 @@ enum raft_field_kind {
 };
 
 struct raft_fields_rows;
-struct raft_field {
+struct raft_fields_row {
     const char *name;
-    enum raft_field_kind kind;
+    enum raft_fields_kind kind;
     uint32_t forms;      /* bits; 0 = all */
     uint32_t needed;     /* bits of the forms in which it must be present */
     uint32_t given;      /* a bit for raft_fields.given */
@@ -69,7 +69,7 @@ struct raft_field {
 };
 
 struct raft_fields_rows {
-    const struct raft_field *rows;
+    const struct raft_fields_row *rows;
     size_t count;
 };
 
@@ -85,7 +85,8 @@ bool raft_fields_read(struct raft_fields *fields, const struct raft_tree *map,
 struct raft_json *raft_fields_write(struct raft_fields_rows rows, uint32_t form, const void *from);
 
 /* Prints the value of a member: a text, a word, a number, true or false. */
-void raft_fields_show(const struct raft_field *row, const void *from, char *text, size_t bytes);
+void raft_fields_show(const struct raft_fields_row *row, const void *from, char *text,
+                      size_t bytes);
 
 /* Reports an error: "FILE:LINE: PATH: TEXT"; raft_fields_expect: "... expected WHAT, got ...". */
 void raft_fields_complain(struct raft_fields *fields, const struct raft_tree *value,

@@ -48,7 +48,7 @@ static inline void append(struct fixture *f, raft_id id, struct raft_entry entry
 
 static inline void write_entry(struct fixture *f, raft_id id, struct raft_entry entry)
 {
-    const struct raft_facts *node = raft_audit_node(f->audit, id);
+    const struct raft_audit_node *node = raft_audit_node(f->audit, id);
     struct raft_log_write write = {
         .term = node->term,
         .vote = node->disk.term == node->term ? node->disk.vote : 0,

@@ -35,14 +35,14 @@ const struct command command_heal = {
 enum { TIMEOUT_MS = 30000 };
 
 /* What the arguments name. */
-struct wanted {
+struct heal_targets {
     uint32_t faults_count;
     uint64_t faults[RAFT_FAULTS_MAX];
     struct raft_target nodes;
 };
 
-static int read_arguments(const struct call *call, struct wanted *wanted);
-static int send_request(struct call *call, const struct wanted *wanted, uint32_t i,
+static int read_arguments(const struct call *call, struct heal_targets *wanted);
+static int send_request(struct call *call, const struct heal_targets *wanted, uint32_t i,
                         uint32_t *healed, struct raft_json **answer);
 
 /* Returns the id of the newest active fault; 0 = there is none. */
@@ -57,7 +57,7 @@ static uint64_t find_newest(const struct raft_faults *faults)
 
 static int run_heal(struct call *call)
 {
-    struct wanted wanted = {.faults_count = 0};
+    struct heal_targets wanted = {.faults_count = 0};
     struct raft_json *answer = NULL;
     char what[ARGUMENTS_TEXT];
     uint32_t healed = 0;
@@ -171,7 +171,7 @@ static int add_nodes(const struct call *call, const char *text, struct raft_targ
     return code;
 }
 
-static int read_arguments(const struct call *call, struct wanted *wanted)
+static int read_arguments(const struct call *call, struct heal_targets *wanted)
 {
     for (int i = 0; i < call->argc; i++) {
         uint64_t id = parse_fault(call->argv[i]);
@@ -196,7 +196,7 @@ static int read_arguments(const struct call *call, struct wanted *wanted)
 }
 
 /* Request i removes fault i; the one after the last fault is for the nodes, or for all. */
-static int send_request(struct call *call, const struct wanted *wanted, uint32_t i,
+static int send_request(struct call *call, const struct heal_targets *wanted, uint32_t i,
                         uint32_t *healed, struct raft_json **answer)
 {
     struct raft_json *request = request_new(call, "heal");

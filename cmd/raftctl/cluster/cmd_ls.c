@@ -20,14 +20,14 @@ const struct command command_ls = {
 };
 
 /* What is written about one cluster. */
-struct line {
+struct cluster_line {
     bool current;
     const char *name;
     const struct raft_view *view; /* NULL: no table, so it is stopped */
     const struct raft_spec *spec; /* NULL: its file cannot be read */
 };
 
-static void add_line(struct table *table, const struct line *line)
+static void add_line(struct table *table, const struct cluster_line *line)
 {
     bool runs = view_runs(line->view);
     uint32_t nodes = line->spec != NULL ? line->spec->nodes_count : 0;
@@ -46,7 +46,7 @@ static void add_line(struct table *table, const struct line *line)
     table_add(table, PLAIN, "%s", line->spec != NULL ? line->spec->timing : "?");
 }
 
-static void add_json(struct raft_json *list, const struct line *line)
+static void add_json(struct raft_json *list, const struct cluster_line *line)
 {
     struct raft_json *json = raft_json_add_object(list, NULL);
     bool runs = view_runs(line->view);
@@ -75,10 +75,10 @@ static void tell(const struct call *call, const char *name, const char *current,
     }
     raft_paths_spec(&one.paths, path, sizeof path);
     bool readable = raft_spec_read(path, &spec, message, sizeof message) == RAFT_OK;
-    struct line line = {.current = strcmp(name, current) == 0,
-                        .name = name,
-                        .view = one.view,
-                        .spec = readable ? &spec : NULL};
+    struct cluster_line line = {.current = strcmp(name, current) == 0,
+                                .name = name,
+                                .view = one.view,
+                                .spec = readable ? &spec : NULL};
     if (call->json) {
         add_json(list, &line);
     } else {

@@ -20,7 +20,7 @@
 
 enum { SECOND_US = 1000000, PAUSE_US = 10000, NAME_BYTES = 24, OTHER_FILES = 64 };
 
-struct worker {
+struct bench_worker {
     struct bench *bench;
     pthread_t thread;
     struct raft_client *client;
@@ -45,7 +45,7 @@ struct bench {
     struct bench_stats stats; /* under lock */
     uint32_t started;         /* threads */
     uint32_t count;           /* workers */
-    struct worker *workers;
+    struct bench_worker *workers;
     char app[16]; /* a copy, because the view changes meanwhile */
     char value[RAFT_KV_VALUE_BYTES_MAX];
 };
@@ -84,7 +84,7 @@ static bool await_turn(struct bench *bench, uint64_t *due_us)
 }
 
 /* Spreads the reads evenly: with 25 % each fourth request is one. */
-static enum bench_kind choose_kind(struct worker *worker)
+static enum bench_kind choose_kind(struct bench_worker *worker)
 {
     uint64_t percent = worker->bench->plan.reads_percent;
     uint64_t number = worker->requests++;
@@ -107,7 +107,7 @@ static bool record(struct bench *bench, enum bench_kind kind, uint64_t us,
     return is_done;
 }
 
-static bool send_request(struct worker *worker, uint64_t due_us)
+static bool send_request(struct bench_worker *worker, uint64_t due_us)
 {
     struct bench *bench = worker->bench;
     struct raft_client_answer answer;
@@ -130,7 +130,7 @@ static bool send_request(struct worker *worker, uint64_t due_us)
 
 static void *run_worker(void *context)
 {
-    struct worker *worker = context;
+    struct bench_worker *worker = context;
     uint64_t due_us = 0;
     pthread_mutex_lock(&worker->bench->lock); /* until all threads are there */
     pthread_mutex_unlock(&worker->bench->lock);
@@ -165,7 +165,7 @@ static int open_workers(struct call *call, struct bench *bench)
     int code = allow_files(call, bench->count);
     bool has_program = call->view->cluster.has_program != 0; /* Some know only numbers. */
     for (uint32_t i = 0; i < bench->count && code == EXIT_DONE; i++) {
-        struct worker *worker = &bench->workers[i];
+        struct bench_worker *worker = &bench->workers[i];
         struct client_id id;
         snprintf(worker->name, sizeof worker->name, "%s%u", has_program ? "" : "bench-",
                  i % bench->plan.clients + 1);
@@ -190,7 +190,7 @@ static int start_threads(const struct call *call, struct bench *bench, uint32_t 
     sigfillset(&all);
     (void)pthread_sigmask(SIG_SETMASK, &all, &former); /* Valid: cannot fail. */
     while (bench->started < count && error == 0) {
-        struct worker *worker = &bench->workers[bench->started];
+        struct bench_worker *worker = &bench->workers[bench->started];
         error = pthread_create(&worker->thread, NULL, run, worker);
         bench->started += error == 0 ? 1 : 0;
     }
@@ -210,7 +210,7 @@ static void join_threads(struct bench *bench)
 
 static void *make_first_change(void *context)
 {
-    struct worker *worker = context;
+    struct bench_worker *worker = context;
     const struct bench *bench = worker->bench;
     struct raft_span command =
         workload_change(&worker->workload, 1, worker->command, sizeof worker->command);

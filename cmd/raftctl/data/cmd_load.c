@@ -41,7 +41,7 @@ static uint64_t read_us(void)
 }
 
 /* What happened since the last line was printed. */
-struct tally {
+struct load_tally {
     uint64_t begun_us;
     uint64_t written;
     uint64_t failed;
@@ -49,7 +49,7 @@ struct tally {
 };
 
 static void write_entry(const struct call *call, const struct asking *asking, uint64_t number,
-                        struct tally *tally)
+                        struct load_tally *tally)
 {
     char buffer[COMMAND_BYTES];
     char value[24];
@@ -69,7 +69,7 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
     tally->slowest_us = taken > tally->slowest_us ? taken : tally->slowest_us;
 }
 
-static void print_tally(const struct call *call, const struct tally *tally)
+static void print_tally(const struct call *call, const struct load_tally *tally)
 {
     double seconds = (double)(read_us() - tally->begun_us) / SECOND_US;
     double rate = seconds > 0 ? (double)tally->written / seconds : 0;
@@ -95,7 +95,7 @@ static uint64_t write_entries(const struct call *call, const struct asking *aski
     uint64_t for_ms = options_number(&call->options, "for", 0);
     uint64_t next = read_us();
     uint64_t end = for_ms > 0 ? next + for_ms * 1000 : UINT64_MAX;
-    struct tally tally = {.begun_us = next};
+    struct load_tally tally = {.begun_us = next};
     struct pollfd reader = output_reader();
     uint64_t number = 0;
     uint64_t sum = 0;
@@ -109,7 +109,7 @@ static uint64_t write_entries(const struct call *call, const struct asking *aski
         if (read_us() >= tally.begun_us + SECOND_US) {
             sum += tally.written;
             print_tally(call, &tally);
-            tally = (struct tally){.begun_us = read_us()};
+            tally = (struct load_tally){.begun_us = read_us()};
         }
     }
     if (tally.written + tally.failed > 0) {

@@ -27,7 +27,7 @@ const struct command command_queue = {
     .run = run_queue,
 };
 
-struct verb {
+struct queue_verb {
     const char *name;
     enum raft_queue_op op;
     int args;
@@ -35,7 +35,7 @@ struct verb {
     bool reads;
 };
 
-static const struct verb verbs[] = {
+static const struct queue_verb verbs[] = {
     {"topics", RAFT_QUEUE_TOPICS, 0, "nothing more", true},
     {"create", RAFT_QUEUE_CREATE, 1, "a topic", false},
     {"put", RAFT_QUEUE_PUT, 2, "a topic and a message", false},
@@ -43,7 +43,7 @@ static const struct verb verbs[] = {
     {"view", RAFT_QUEUE_VIEW, 0, "nothing more", true},
 };
 
-static int find_verb(const struct call *call, const struct verb **verb)
+static int find_verb(const struct call *call, const struct queue_verb **verb)
 {
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         *verb = &verbs[i];
@@ -67,7 +67,7 @@ static int find_verb(const struct call *call, const struct verb **verb)
                     call->command->usage);
 }
 
-static int read_command(const struct call *call, const struct verb *verb,
+static int read_command(const struct call *call, const struct queue_verb *verb,
                         struct raft_queue_command *command)
 {
     static char input[RAFT_QUEUE_MESSAGE_BYTES_MAX + 1];
@@ -120,7 +120,7 @@ static int read_pages(struct call *call, struct asking *asking, struct raft_queu
 
 static int run_queue(struct call *call)
 {
-    const struct verb *verb = NULL;
+    const struct queue_verb *verb = NULL;
     struct raft_queue_command command = {.op = RAFT_QUEUE_TOPICS};
     struct raft_client_answer answer;
     struct asking asking;

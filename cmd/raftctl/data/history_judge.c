@@ -32,7 +32,7 @@ struct history_operation {
 };
 
 /* All operations on one key, topic or account, in the order of their calls. */
-struct part {
+struct history_part {
     const struct history_operation *const *operations;
     uint32_t count;
     bool is_complete;
@@ -284,7 +284,7 @@ static int read_file(const struct call *call, const char *path, struct history *
 /* -- judging ------------------------------------------------------------------------------------*/
 
 /* Has a recorded client written this value? */
-static bool is_written(const struct part *part, uint64_t value)
+static bool is_written(const struct history_part *part, uint64_t value)
 {
     for (uint32_t i = 0; i < part->count; i++) {
         const struct raft_history_operation *facts = &part->operations[i]->facts;
@@ -307,7 +307,7 @@ static uint64_t found_value(const struct raft_history_operation *facts)
 
 /* Some values were read but not written by the recorded clients: adds a write of each at the
  * beginning, in the order in which they were read. */
-static void add_foreign(struct raft_history *history, struct part *part)
+static void add_foreign(struct raft_history *history, struct history_part *part)
 {
     uint64_t last = 0;
     for (uint32_t i = 0; i < part->count; i++) {
@@ -328,7 +328,7 @@ static void add_foreign(struct raft_history *history, struct part *part)
 }
 
 /* Was a key deleted that no recorded client had written? */
-static bool removes_foreign(const struct part *part)
+static bool removes_foreign(const struct history_part *part)
 {
     for (uint32_t i = 0; i < part->count; i++) {
         const struct raft_history_operation *facts = &part->operations[i]->facts;
@@ -343,7 +343,7 @@ static bool removes_foreign(const struct part *part)
 }
 
 /* Adds the operations that contradict each other as texts. */
-static void list_conflict(const struct part *part, const struct raft_history_report *report,
+static void list_conflict(const struct history_part *part, const struct raft_history_report *report,
                           struct raft_json *conflict)
 {
     for (uint32_t i = 0; i < report->conflict_count && i < RAFT_HISTORY_CONFLICT_MAX; i++) {
@@ -360,7 +360,7 @@ static void list_conflict(const struct part *part, const struct raft_history_rep
     }
 }
 
-static const struct raft_history_model *find_model(const struct part *part)
+static const struct raft_history_model *find_model(const struct history_part *part)
 {
     enum raft_history_action action = part->operations[0]->facts.action;
     if (is_of_bank(action)) {
@@ -370,7 +370,7 @@ static const struct raft_history_model *find_model(const struct part *part)
     return is_queue ? &raft_history_queue : &raft_history_register;
 }
 
-static enum raft_history_verdict judge_part(struct part *part, struct raft_json *conflict)
+static enum raft_history_verdict judge_part(struct history_part *part, struct raft_json *conflict)
 {
     const struct raft_history_model *model = find_model(part);
     struct raft_history *history = raft_history_create(model);
@@ -466,7 +466,7 @@ static struct totals judge_objects(const struct history *record)
                sorted[end]->facts.object == sorted[first]->facts.object) {
             end++;
         }
-        struct part part = {
+        struct history_part part = {
             .operations = &sorted[first], .count = end - first, .is_complete = record->is_complete};
         totals.objects[judge_part(&part, totals.conflict)]++;
         totals.accounts += is_of_bank(part.operations[0]->facts.action);

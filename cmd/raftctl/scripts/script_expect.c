@@ -21,7 +21,7 @@ struct pattern {
 };
 
 /* The expect line in pieces. */
-struct expectation {
+struct script_expectation {
     bool counts;
     uint64_t times;
     struct pattern pattern;
@@ -51,11 +51,11 @@ static bool read_pattern(const struct raft_words *words, size_t at, struct patte
     return true;
 }
 
-static bool read_expectation(const struct raft_words *words, struct expectation *expectation,
+static bool read_expectation(const struct raft_words *words, struct script_expectation *expectation,
                              char *message, size_t message_bytes)
 {
     size_t at = 1;
-    *expectation = (struct expectation){0};
+    *expectation = (struct script_expectation){0};
     if (words->count > 2 && raft_text_number(words->words[1], &expectation->times) &&
         strcmp(words->words[2], "times") == 0) {
         expectation->counts = true;
@@ -116,7 +116,7 @@ static const char *name_relation(char kind)
     return kind == '~' ? "match" : kind == '=' ? "equal" : "contain";
 }
 
-static bool judge(const struct expectation *expectation, const struct script_seen *seen,
+static bool judge(const struct script_expectation *expectation, const struct script_seen *seen,
                   char *message, size_t message_bytes)
 {
     char wanted[160];
@@ -166,7 +166,7 @@ static bool expect_exit(const struct raft_words *words, const struct script_seen
 bool script_expect(const struct raft_words *words, const struct script_seen *seen, char *message,
                    size_t message_bytes)
 {
-    struct expectation expectation;
+    struct script_expectation expectation;
     if (words->count > 1 && !words->is_quoted[1] && strcmp(words->words[1], "exit") == 0) {
         return expect_exit(words, seen, message, message_bytes);
     }

@@ -12,7 +12,7 @@
 enum { ENTRIES_MAX = 100000, ENTRIES_APART_MAX = 10000 };
 
 /* The logs of all nodes from a common committed entry on. */
-struct logs {
+struct node_logs {
     raft_index common; /* all nodes have committed up to here; 0 = nothing */
     raft_term before;  /* given to all entries up to common: only their order matters */
     struct {
@@ -22,13 +22,13 @@ struct logs {
 };
 
 static int check_cluster(const struct call *call);
-static int read_logs(struct call *call, struct logs *logs);
-static int read_log(struct call *call, uint32_t place, struct logs *logs);
-static bool copy_log(const struct raft_view *view, uint32_t place, struct logs *logs);
-static void fill_gaps(struct logs *logs, uint32_t count);
-static int write_story(const struct call *call, const struct logs *logs, FILE *out);
-static void write_node(const struct raft_view_node *node, const struct logs *logs, uint32_t place,
-                       FILE *out);
+static int read_logs(struct call *call, struct node_logs *logs);
+static int read_log(struct call *call, uint32_t place, struct node_logs *logs);
+static bool copy_log(const struct raft_view *view, uint32_t place, struct node_logs *logs);
+static void fill_gaps(struct node_logs *logs, uint32_t count);
+static int write_story(const struct call *call, const struct node_logs *logs, FILE *out);
+static void write_node(const struct raft_view_node *node, const struct node_logs *logs,
+                       uint32_t place, FILE *out);
 static void write_peers(const struct raft_shm_node *leader, FILE *out);
 static void write_timeouts(const struct raft_view *view, FILE *out);
 static void write_starts(const struct raft_view *view, FILE *out);
@@ -38,7 +38,7 @@ static void write_links(const struct raft_view *view, const char *command, const
 
 int sim_from(struct call *call, const char *cluster, char **story)
 {
-    static struct logs logs;
+    static struct node_logs logs;
     char message[300];
     size_t bytes;
     *story = NULL;
@@ -91,7 +91,7 @@ static int check_cluster(const struct call *call)
     return EXIT_DONE;
 }
 
-static int read_logs(struct call *call, struct logs *logs)
+static int read_logs(struct call *call, struct node_logs *logs)
 {
     const struct raft_view *view = call->view;
     int code = EXIT_DONE;
@@ -114,7 +114,7 @@ static int read_logs(struct call *call, struct logs *logs)
     return code;
 }
 
-static int read_log(struct call *call, uint32_t place, struct logs *logs)
+static int read_log(struct call *call, uint32_t place, struct node_logs *logs)
 {
     const struct raft_view_node *node = &call->view->nodes[place];
     struct log_range range = {.first = (int64_t)(logs->common > 0 ? logs->common : 1), .last = -1};
@@ -146,7 +146,7 @@ static int read_log(struct call *call, uint32_t place, struct logs *logs)
 }
 
 /* Two logs with the same entry at an index are the same up to there (Raft paper, figure 3). */
-static bool copy_log(const struct raft_view *view, uint32_t place, struct logs *logs)
+static bool copy_log(const struct raft_view *view, uint32_t place, struct node_logs *logs)
 {
     raft_index count = logs->nodes[place].last - logs->common;
     raft_term *own = logs->nodes[place].terms;
@@ -163,7 +163,7 @@ static bool copy_log(const struct raft_view *view, uint32_t place, struct logs *
 }
 
 /* A snapshot has taken the place of committed entries, which another node may still have. */
-static void fill_gaps(struct logs *logs, uint32_t count)
+static void fill_gaps(struct node_logs *logs, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
         raft_term *terms = logs->nodes[i].terms;
@@ -178,7 +178,7 @@ static void fill_gaps(struct logs *logs, uint32_t count)
     }
 }
 
-static int write_story(const struct call *call, const struct logs *logs, FILE *out)
+static int write_story(const struct call *call, const struct node_logs *logs, FILE *out)
 {
     const struct raft_view *view = call->view;
     struct raft_spec spec;
@@ -207,8 +207,8 @@ static int write_story(const struct call *call, const struct logs *logs, FILE *o
 }
 
 /* "state n1 log=1x40,2 term=2 vote=n1 commit=40" */
-static void write_node(const struct raft_view_node *node, const struct logs *logs, uint32_t place,
-                       FILE *out)
+static void write_node(const struct raft_view_node *node, const struct node_logs *logs,
+                       uint32_t place, FILE *out)
 {
     const struct raft_shm_node *record = &node->node;
     const char *comma = "";

@@ -25,7 +25,7 @@ enum {
     MARGIN = 40
 };
 
-struct verb {
+struct line_verb {
     const char *name;
     const char *usage;
     const char *help;
@@ -44,7 +44,7 @@ static int run_branch(struct sim_line *line, char **words);
 static int run_save(struct sim_line *line, char **words);
 static int run_help(struct sim_line *line, char **words);
 
-static const struct verb verbs[] = {
+static const struct line_verb verbs[] = {
     {"step", "[--back] [N]", "the next N events (1), or back to before the last N", 3, run_step},
     {"step", "--until CONDITION", "go on until it is true: 'commit>=4'", 3, run_step},
     {"step", "--all", "go on until no message is on its way", 2, run_step},

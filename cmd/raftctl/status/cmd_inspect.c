@@ -58,7 +58,7 @@ static struct raft_json *fetch_self(struct call *call, raft_id id)
 }
 
 /* An object or array under way: which of its members comes next, and the length of its name. */
-struct level {
+struct json_level {
     const struct raft_json *value;
     size_t next;
     size_t name_bytes;
@@ -67,7 +67,7 @@ struct level {
 enum { LEVELS_MAX = 8, NAME_BYTES = 128 };
 
 /* The next member; its name is put after that of its parent: peers.n2.match. NULL at the end. */
-static const struct raft_json *take_member(struct level *level, char name[NAME_BYTES])
+static const struct raft_json *take_member(struct json_level *level, char name[NAME_BYTES])
 {
     size_t i = level->next++;
     const char *key = raft_json_key(level->value, i);
@@ -102,7 +102,7 @@ static void add_line(struct table *table, const char *name, const struct raft_js
 static void print_lines(const struct raft_json *json, bool colour)
 {
     struct table table;
-    struct level levels[LEVELS_MAX] = {{.value = json}};
+    struct json_level levels[LEVELS_MAX] = {{.value = json}};
     char name[NAME_BYTES] = "";
     table_init(&table, 2);
     for (uint32_t depth = 1; depth > 0;) {
@@ -111,7 +111,7 @@ static void print_lines(const struct raft_json *json, bool colour)
         if (member == NULL) {
             depth--;
         } else if (deeper && depth < LEVELS_MAX) {
-            levels[depth++] = (struct level){.value = member, .name_bytes = strlen(name)};
+            levels[depth++] = (struct json_level){.value = member, .name_bytes = strlen(name)};
         } else if (strcmp(name, "schema") != 0) {
             add_line(&table, name, member);
         }

@@ -51,7 +51,7 @@ const struct command command_logs = {
 enum { LINE_MAX_BYTES = 8192 };
 
 /* One log file. */
-struct source {
+struct log_file {
     char name[16];
     char path[PATH_MAX];
     FILE *file; /* NULL: not there (yet) */
@@ -63,13 +63,13 @@ struct source {
 
 struct sources {
     uint32_t count;
-    struct source *list; /* the nodes and the supervisor */
+    struct log_file *list; /* the nodes and the supervisor */
 };
 
 static void add_source(struct sources *sources, const char *name, const char *path)
 {
     static const enum colour colours[] = {CYAN, GREEN, YELLOW, BLUE, MAGENTA};
-    struct source *source = &sources->list[sources->count];
+    struct log_file *source = &sources->list[sources->count];
     memset(source, 0, sizeof *source);
     snprintf(source->name, sizeof source->name, "%s", name);
     snprintf(source->path, sizeof source->path, "%s", path);
@@ -131,7 +131,7 @@ static int choose_sources(struct call *call, struct sources *sources)
     return EXIT_DONE;
 }
 
-static void print_line(const struct call *call, const struct source *source, const char *line)
+static void print_line(const struct call *call, const struct log_file *source, const char *line)
 {
     if (call->json) {
         struct raft_json *json = new_object("raftctl.logs/1", NULL);
@@ -146,7 +146,7 @@ static void print_line(const struct call *call, const struct source *source, con
     putchar('\n');
 }
 
-static void close_source(struct source *source)
+static void close_source(struct log_file *source)
 {
     if (source->file != NULL) {
         fclose(source->file);
@@ -162,7 +162,7 @@ static bool is_same_file(const struct stat *one, const struct stat *other)
 }
 
 /* Has the process started a new file (process_log.h)? */
-static bool is_replaced(const struct source *source)
+static bool is_replaced(const struct log_file *source)
 {
     struct stat mine;
     struct stat newest;
@@ -171,7 +171,7 @@ static bool is_replaced(const struct source *source)
 }
 
 /* Opens the file after the open one: the former one, then the newest. */
-static bool open_next(struct source *source)
+static bool open_next(struct log_file *source)
 {
     char former[PATH_MAX + sizeof RAFT_PROCESS_LOG_FORMER];
     struct stat mine = {0};
@@ -192,7 +192,7 @@ static bool open_next(struct source *source)
 
 /* Reads the rest of the open file, and prints its lines from line `first` on. Long lines are
  * printed in pieces. */
-static void read_file(const struct call *call, struct source *source, uint64_t first)
+static void read_file(const struct call *call, struct log_file *source, uint64_t first)
 {
     clearerr(source->file);
     for (int c = getc(source->file); c != EOF; c = getc(source->file)) {
@@ -212,7 +212,7 @@ static void read_file(const struct call *call, struct source *source, uint64_t f
     }
 }
 
-static void read_lines(const struct call *call, struct source *source, uint64_t first)
+static void read_lines(const struct call *call, struct log_file *source, uint64_t first)
 {
     if (source->file == NULL && !open_next(source)) {
         return;
@@ -232,7 +232,7 @@ static void print_all(const struct call *call, struct sources *sources)
     bool limited = options_given(&call->options, "lines");
     uint64_t limit = options_number(&call->options, "lines", 0);
     for (uint32_t i = 0; i < sources->count; i++) {
-        struct source *source = &sources->list[i];
+        struct log_file *source = &sources->list[i];
         uint64_t first = 0;
         if (limited) { /* Counts the lines, then begins again. */
             read_lines(call, source, UINT64_MAX);

@@ -31,7 +31,7 @@ const struct command command_held = {
 static const char *const fates[] = {"deliver", "drop", "copy"};
 
 /* A message by its name. */
-struct message {
+struct message_name {
     raft_id node;
     uint64_t id;
 };
@@ -58,7 +58,7 @@ static int run_held(struct call *call)
 }
 
 /* "n2.7" or "2.7" */
-static int read_message(const struct call *call, const char *text, struct message *message)
+static int read_message(const struct call *call, const char *text, struct message_name *message)
 {
     char node[24];
     uint64_t id = 0;
@@ -81,7 +81,7 @@ static int read_message(const struct call *call, const char *text, struct messag
 /* Nothing is passed if a name is wrong. */
 static int check_messages(const struct call *call)
 {
-    struct message message = {.node = 0};
+    struct message_name message = {.node = 0};
     if (call->argc == 1) {
         return complain(call, EXIT_USAGE, "%s which message? raftctl held lists them: n2.7",
                         call->argv[0]);
@@ -95,7 +95,7 @@ static int check_messages(const struct call *call)
     return EXIT_DONE;
 }
 
-static int pass_one(struct call *call, const struct message *message)
+static int pass_one(struct call *call, const struct message_name *message)
 {
     struct raft_json *answer = NULL;
     struct raft_json *request = request_new(call, "pass");
@@ -114,7 +114,7 @@ static int pass(struct call *call)
     int code = EXIT_DONE;
     for (int i = 1; i < call->argc && code == EXIT_DONE; i++) {
         char node[24];
-        struct message message = {.node = 0};
+        struct message_name message = {.node = 0};
         struct raft_target nodes = {.count = 0};
         if (strchr(call->argv[i], '.') == NULL) {
             code = pass_all(call, call->argv[i]);
@@ -140,7 +140,7 @@ static int pass_held(struct call *call, raft_id id, uint32_t *count)
     const struct raft_json *held = code == EXIT_DONE ? raft_json_get(answer, "held") : NULL;
     for (size_t i = 0; held != NULL && i < raft_json_count(held) && code == EXIT_DONE; i++) {
         const struct raft_json *row = raft_json_at(held, i);
-        const struct message message = {id, (uint64_t)raft_json_integer(row, "id", 0)};
+        const struct message_name message = {id, (uint64_t)raft_json_integer(row, "id", 0)};
         if (raft_json_string(row, "type", NULL) != NULL) {
             code = pass_one(call, &message);
             ++*count;

@@ -44,7 +44,7 @@ const struct command command_step = {
 enum { MANY_STEPS = 500 };
 
 /* The node that goes next, and its input. */
-struct choice {
+struct next_step {
     raft_id id;
     struct raft_gate_message next; /* RAFT_GATE_KINDS: it has none */
     bool is_client;                /* the input came from a client */
@@ -56,7 +56,7 @@ struct passed {
     char text[160]; /* those that have changed something: "put a b at n1" */
 };
 
-static int choose(struct call *call, const struct raft_target *nodes, struct choice *best);
+static int choose(struct call *call, const struct raft_target *nodes, struct next_step *best);
 
 /* The next input of the node that was chosen. idle counts the steps since the last one that has
  * changed anything. */
@@ -77,13 +77,13 @@ static int step_node(struct call *call, raft_id id, uint64_t *idle)
 
 static int step_once(struct call *call, const struct raft_target *nodes, uint64_t *idle)
 {
-    struct choice choice = {.id = 0};
+    struct next_step choice = {.id = 0};
     int code = choose(call, nodes, &choice);
     return code == EXIT_DONE ? step_node(call, choice.id, idle) : code;
 }
 
 /* Processes an input of a client, or the write that it has caused. */
-static int pass_client(struct call *call, const struct choice *choice, struct passed *passed)
+static int pass_client(struct call *call, const struct next_step *choice, struct passed *passed)
 {
     struct raft_json *answer = NULL;
     struct raft_json *request = request_new(call, "step");
@@ -109,13 +109,13 @@ static int pass_client(struct call *call, const struct choice *choice, struct pa
  * clients are left. */
 static int step_message(struct call *call, const struct raft_target *nodes, uint64_t *idle)
 {
-    struct choice choice = {.id = 0};
+    struct next_step choice = {.id = 0};
     struct passed passed = {.count = 0};
     int code = choose(call, nodes, &choice);
     while (code == EXIT_DONE && passed.count < MANY_STEPS &&
            (choice.is_client || (choice.next.kind == RAFT_GATE_OUTCOME && passed.count > 0))) {
         code = pass_client(call, &choice, &passed);
-        choice = (struct choice){.id = 0};
+        choice = (struct next_step){.id = 0};
         if (code == EXIT_DONE) {
             code = choose(call, nodes, &choice);
         }
@@ -134,7 +134,7 @@ static int step_all(struct call *call, const struct raft_target *nodes)
     uint64_t most = options_number(&call->options, "count", MANY_STEPS);
     uint64_t idle = 0;
     for (uint64_t i = 0;; i++) {
-        struct choice choice = {.id = 0};
+        struct next_step choice = {.id = 0};
         int code = choose(call, nodes, &choice);
         if (code != EXIT_DONE || choice.next.kind >= RAFT_GATE_TIMER) {
             return code;
@@ -150,10 +150,10 @@ static int step_all(struct call *call, const struct raft_target *nodes)
     }
 }
 
-static int choose(struct call *call, const struct raft_target *nodes, struct choice *best)
+static int choose(struct call *call, const struct raft_target *nodes, struct next_step *best)
 {
     for (uint32_t i = 0; i < nodes->count; i++) {
-        struct choice choice = {.id = nodes->ids[i]};
+        struct next_step choice = {.id = nodes->ids[i]};
         struct raft_json *answer = NULL;
         int code =
             send_to_node(call, choice.id, request_new(call, "held"), PARKED_TIMEOUT_MS, &answer);

@@ -10,13 +10,13 @@
 enum { LINES_MAX = 160, LINE_BYTES = 200 };
 
 /* All lines of a page. */
-struct lines {
+struct page_lines {
     int count;
     uint8_t styles[LINES_MAX];
     char text[LINES_MAX][LINE_BYTES];
 };
 
-__attribute__((format(printf, 3, 4))) static void add_line(struct lines *lines, uint8_t style,
+__attribute__((format(printf, 3, 4))) static void add_line(struct page_lines *lines, uint8_t style,
                                                            const char *format, ...)
 {
     if (lines->count >= LINES_MAX) {
@@ -60,7 +60,7 @@ static int draw_title(struct top_frame *frame, const char *title, const char *ke
 }
 
 static void draw_lines(const struct top_model *model, struct top_frame *frame,
-                       const struct lines *lines, int rows)
+                       const struct page_lines *lines, int rows)
 {
     int first = bound_scroll(model, frame, lines->count, rows);
     for (int i = 0; i < rows && first + i < lines->count; i++) {
@@ -115,7 +115,7 @@ static bool next_right(const struct top_model *model, size_t *key, size_t *line,
 
 /* Two columns make the page fit 80 x 24: left the keys that change the cluster, with commands. A
  * narrow screen has the legend first. */
-static void add_keys(struct lines *lines, int width, const struct top_model *model)
+static void add_keys(struct page_lines *lines, int width, const struct top_model *model)
 {
     enum { TWO_COLUMNS = 80, COMMAND_WIDTH = 28 };
     bool is_wide = width >= TWO_COLUMNS && !model->readonly;
@@ -152,7 +152,7 @@ static void add_keys(struct lines *lines, int width, const struct top_model *mod
 }
 
 /* The keys of the list of held messages. */
-static void add_held_keys(struct lines *lines)
+static void add_held_keys(struct page_lines *lines)
 {
     size_t count = 0;
     const struct top_key *keys = top_held_keys(&count);
@@ -165,7 +165,7 @@ static void add_held_keys(struct lines *lines)
 
 void top_page_help(const struct top_model *model, struct top_frame *frame)
 {
-    struct lines lines = {0};
+    struct page_lines lines = {0};
     add_keys(&lines, frame->width, model);
     if (!model->readonly) {
         add_held_keys(&lines);
@@ -176,7 +176,7 @@ void top_page_help(const struct top_model *model, struct top_frame *frame)
     draw_lines(model, frame, &lines, rows);
 }
 
-static void add_service(struct lines *lines, const struct raft_view *view,
+static void add_service(struct page_lines *lines, const struct raft_view *view,
                         const struct raft_view_node *node)
 {
     const struct raft_shm_service *service = &node->service;
@@ -197,7 +197,7 @@ static void add_service(struct lines *lines, const struct raft_view *view,
     }
 }
 
-static void add_raft(struct lines *lines, const struct raft_view *view,
+static void add_raft(struct page_lines *lines, const struct raft_view *view,
                      const struct raft_view_node *node)
 {
     const struct raft_shm_node *r = &node->node;
@@ -225,7 +225,7 @@ static void add_raft(struct lines *lines, const struct raft_view *view,
              r->disk_full ? "  DISK FULL" : "");
 }
 
-static void add_traffic(struct lines *lines, const struct raft_shm_node *record)
+static void add_traffic(struct page_lines *lines, const struct raft_shm_node *record)
 {
     add_line(lines, TOP_BOLD, "messages");
     add_line(lines, TOP_PLAIN, "  sent %llu  received %llu", (unsigned long long)record->sent,
@@ -244,7 +244,7 @@ static void add_traffic(struct lines *lines, const struct raft_shm_node *record)
     }
 }
 
-static void add_peers(struct lines *lines, const struct raft_shm_node *record)
+static void add_peers(struct page_lines *lines, const struct raft_shm_node *record)
 {
     if (record->peers_count == 0) {
         return;
@@ -261,7 +261,7 @@ static void add_peers(struct lines *lines, const struct raft_shm_node *record)
     }
 }
 
-static void add_fields(struct lines *lines, const struct top_model *model,
+static void add_fields(struct page_lines *lines, const struct top_model *model,
                        const struct raft_view_node *node)
 {
     add_service(lines, &model->view, node);
@@ -277,7 +277,7 @@ void top_panel_node(const struct top_model *model, struct top_frame *frame,
 {
     const struct top_box *box = &layout->boxes[TOP_PANEL_NODE];
     const struct raft_view_node *node = top_model_selected(model);
-    struct lines lines = {0};
+    struct page_lines lines = {0};
     char title[32] = "no node";
     if (node) {
         snprintf(title, sizeof title, "n%u", node->id);
@@ -293,7 +293,7 @@ void top_panel_node(const struct top_model *model, struct top_frame *frame,
 
 void top_page_inspect(const struct top_model *model, struct top_frame *frame)
 {
-    struct lines lines = {0};
+    struct page_lines lines = {0};
     char title[TOP_TITLE_BYTES] = "no node";
     const struct raft_view_node *node = top_model_selected(model);
     if (node) {
