@@ -30,7 +30,7 @@ struct raft_client {
     raft_index known;      /* newest committed index in a reply */
     uint64_t known_ms;     /* when a leader last sent one */
     uint64_t datagram_id;  /* of the last datagram sent */
-    uint32_t leader;       /* place of the last leader; 0 at first */
+    uint32_t leader;       /* index of the last leader; 0 at first */
     bool must_refresh;     /* a node is gone or unknown: request the list of nodes */
     bool awaits_places;    /* no node has answered the last request for it */
     uint64_t refreshed_ms; /* when the list was last requested */
@@ -51,17 +51,17 @@ struct client_call {
     uint64_t seq;     /* 0 = a hello, which only requests an index */
     raft_index known; /* the same in every copy */
     uint64_t deadline_ms;
-    uint32_t target;   /* place in members */
+    uint32_t target;   /* index in members */
     uint32_t sent_to;  /* the target of the last copy */
     uint32_t tried;    /* nodes tried since the last pause */
     uint32_t pause_ms; /* length of the next pause */
     uint32_t wait_ms;  /* for the next reply */
     int retry_left_ms; /* time that a further attempt needs */
-    uint64_t silent;   /* places of the members that did not answer in time, as bits */
+    uint64_t silent;   /* one bit for each member that did not answer in time */
     bool is_single;    /* try one node only */
     bool is_refused;   /* a node refused it; status is set */
     bool is_open;      /* a node may have accepted it */
-    uint32_t from;     /* place of the node that replied */
+    uint32_t from;     /* index of the node that replied */
     struct raft_reply reply;
 };
 
@@ -76,7 +76,7 @@ static uint32_t find_member(const struct raft_client *client, raft_id id)
     return raft_client_members_find(&client->wire.members, id);
 }
 
-/* May no further copy be sent, because a node may have one? */
+/* Is a retry forbidden, because a node may already have the command? */
 static bool is_sent(const struct raft_client *client, const struct client_call *call)
 {
     return client->is_once && call->is_open && call->seq != 0 && call->read == RAFT_READ_NOT;
@@ -307,9 +307,9 @@ static void request_places(struct raft_client *client, const struct client_call 
     (void)send_request(client, &hello); /* The next call repeats it. */
 }
 
-/* Whether to wait for the target no longer than for a pause: it did not answer before, but others
- * do. A dead leader is like this, which the others name until they elect a new one. A large command
- * is not repeated so often, because the leader may only be slow. */
+/* Whether to use a short timeout for the target: it did not answer before, but others do. That is
+ * typical of a dead leader, to which the others refer until they elect a new one. Large commands
+ * keep the long timeout, because the leader may only be slow. */
 static bool seems_dead(const struct client_call *call)
 {
     return call->is_refused && (call->silent >> call->target & 1) != 0 &&

@@ -18,14 +18,14 @@
 enum {
     REQUEST_BYTES_MAX = 1024 * 1024,
     READ_BYTES = 16 * 1024,
-    REST_NS = 100 * 1000 * 1000, /* after a client could not be accepted */
+    REST_NS = 100 * 1000 * 1000, /* pause after accept() has failed */
     /* What an epoll event is about: a client's number, or one of these. */
     LISTENER = RAFT_CONTROL_CLIENTS_MAX,
     TIMER
 };
 
 struct client {
-    int fd;          /* -1: this place is free */
+    int fd;          /* -1: this slot is free */
     uint32_t events; /* what epoll watches for; 0: the socket is not in the set */
     uint64_t used;   /* when it last sent something, counted in reads */
     char *in;
@@ -42,7 +42,7 @@ struct raft_control_server {
     raft_control_handler handler;
     void *context;
     int epoll;
-    int timer;    /* ends a rest of the listener */
+    int timer;    /* ends a pause of the listener */
     int listener; /* -1: none */
     uint64_t reads;
     uint64_t accepts_failed;
@@ -144,8 +144,7 @@ static void close_client(struct raft_control_server *server, struct client *clie
     }
 }
 
-/* Returns a free place, else that of the client which has been silent longest; NULL if all wait for
- * answers. */
+/* Returns a free slot, else that of the longest idle client; NULL if all wait for answers. */
 static struct client *find_place(struct raft_control_server *server)
 {
     struct client *oldest = NULL;
@@ -204,8 +203,8 @@ static void watch_client(struct raft_control_server *server, struct client *clie
         close_client(server, client);
         return;
     }
-    /* A socket that can be written to brings us back for the next line. One whose client waits is
-     * not in the set: its end would wake us again and again. */
+    /* EPOLLOUT triggers the handling of the next line. A client that waits for its answer is
+     * removed from the set: its hangup would wake the loop again and again. */
     uint32_t events = client->is_waiting ? 0 : has_work ? EPOLLOUT : EPOLLIN;
     if (events != client->events) {
         int operation = events == 0           ? EPOLL_CTL_DEL

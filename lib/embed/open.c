@@ -63,7 +63,7 @@ static const char *const transports[] = {RAFT_TRANSPORTS(X) NULL};
 static const char *const foundings[] = {RAFT_FOUNDINGS(X) NULL};
 #undef X
 
-/* Returns the place of a word in a list, or that of the list's end. No word is the first one. */
+/* Returns the index of a word in a list, or the list's length. A missing word gives 0. */
 static unsigned find_word(const char *const *words, const char *word)
 {
     unsigned place = 0;
@@ -170,7 +170,7 @@ static bool start_node(struct raftctl_node *node, const struct places *places, c
 
 static void free_node(struct raftctl_node **node)
 {
-    raft_server_free(&(*node)->server); /* gives the last answers */
+    raft_server_free(&(*node)->server); /* answers the remaining requests */
     raft_embed_answers_free((*node)->answers);
     free(*node);
     *node = NULL;

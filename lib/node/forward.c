@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * The sending side of forwarding, and the leader's side at the end. forwards.h explains both.
+ */
 #include <stdlib.h>
 #include <string.h>
 

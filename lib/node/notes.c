@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "comms/endpoint.h"
 
-/* The kinds of a note. The first member has that of the founding. */
+/* The kinds of a note. The note of the founding is stored with the first member. */
 enum { ENDPOINT = 1, HTTP = 2, FOLDER = 3, FOUNDING = 4 };
 enum { NUMBER_NOTE = RAFT_CONFIG_NOTE_HEAD + 8 };
 enum { TEXT_MAX = 72 }; /* "[" host "]:" port */
@@ -166,7 +166,7 @@ size_t raft_notes_write(const struct raft_config *config, struct raft_span forme
     return (size_t)(to - notes);
 }
 
-/* Returns the place of a member, which is added if it is missing. */
+/* Returns the addresses of a member; adds the member if it is missing. */
 static struct raft_member_place *find_place(struct raft_member_place *places, uint32_t *count,
                                             raft_id id)
 {
@@ -179,7 +179,7 @@ static struct raft_member_place *find_place(struct raft_member_place *places, ui
     return &places[(*count)++];
 }
 
-/* Takes the first of notes whose form was checked (raft/config.h). Returns false at their end. */
+/* Removes the first note from a list that raft/config.h has validated. False: the list is empty. */
 static bool take_note(struct raft_span *notes, struct place_note *note)
 {
     const uint8_t *from = notes->data;

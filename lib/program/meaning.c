@@ -8,7 +8,7 @@
 #include "base/array.h"
 #include "base/assert.h"
 
-/* More keys are not looked at: no message of Raft has so many. */
+/* Further keys are ignored: no message of Raft has so many. */
 enum { KEYS_MAX = 64 };
 
 /* The usual names, in lower case and without underscores. That of a request is also the beginning
@@ -27,7 +27,7 @@ static const char *const usual[RAFT_PROGRAM_FIELD_COUNT] = {
     [RAFT_PROGRAM_SUCCESS] = "success",
     [RAFT_PROGRAM_MATCH_INDEX] = "matchindex match"};
 
-/* An object, with its keys in their simple form. */
+/* A JSON object with normalized keys. */
 struct fields {
     const struct raft_json *object;
     const struct raft_program_names *names;
@@ -36,7 +36,7 @@ struct fields {
     char simple[KEYS_MAX][RAFT_PROGRAM_TYPE_BYTES];
 };
 
-/* Leaves out all but letters and digits; letters become small. What is too long is cut. */
+/* Normalizes a name: keeps only letters, in lower case, and digits. A long name is cut. */
 static void simplify(const char *name, char simple[RAFT_PROGRAM_TYPE_BYTES])
 {
     size_t end = 0;
@@ -63,7 +63,7 @@ static void list_fields(const struct raft_json *object, const struct raft_progra
     }
 }
 
-/* Is this simple name in the list, between blanks? */
+/* Is this normalized name in the list, which blanks separate? */
 static bool is_listed(const char *list, const char *name)
 {
     size_t bytes = strlen(name);
@@ -77,7 +77,7 @@ static bool is_listed(const char *list, const char *name)
     return false;
 }
 
-/* The names of a field in their simple form, the one of the cluster file before the usual ones. */
+/* The normalized names of a field: the one from the cluster file, then the usual ones. */
 static const char *find_names(const struct raft_program_names *names, enum raft_program_field field,
                               char own[RAFT_PROGRAM_TYPE_BYTES])
 {
@@ -110,7 +110,7 @@ static void miss(struct raft_program_message *message, enum raft_program_field f
     message->missing |= UINT32_C(1) << field;
 }
 
-/* Reads a number from -1 on; a missing one is -1 too. */
+/* Reads a number of at least -1; a missing one gives -1. */
 static int64_t read_number(struct raft_program_message *message, const struct fields *fields,
                            enum raft_program_field field)
 {
@@ -129,7 +129,7 @@ static raft_term read_term(struct raft_program_message *message, const struct fi
     return number < 0 ? 0 : (raft_term)number;
 }
 
-/* Reads an index as a number from 1 on. Only the index before the first entry can be -1. */
+/* Reads an index and makes it 1-based. Only the index before the first entry can be -1. */
 static raft_index read_index(struct raft_program_message *message, const struct fields *fields,
                              enum raft_program_field field)
 {
@@ -172,7 +172,7 @@ static const char *find_entry_names(const struct raft_program_names *names,
                                                      : find_names(names, RAFT_PROGRAM_TERM, own);
 }
 
-/* Returns the command of an entry as JSON: what stands beside its term and its index. */
+/* Returns the command of an entry as JSON: all fields but its term and its index. */
 static char *make_payload(const struct raft_json *entry, const struct fields *fields)
 {
     char own[RAFT_PROGRAM_TYPE_BYTES];
@@ -189,7 +189,7 @@ static char *make_payload(const struct raft_json *entry, const struct fields *fi
     return command == NULL ? NULL : raft_json_text_sorted(raft_json_get(entry, command));
 }
 
-/* The data of the entry is not known yet: the texts may move. */
+/* Sets no data pointer yet: the buffer may still be reallocated. */
 static void add_payload(struct payloads *payloads, struct raft_entry *entry, char *text)
 {
     size_t bytes = text == NULL || strcmp(text, "null") == 0 ? 0 : strlen(text);
@@ -220,7 +220,7 @@ static bool read_entry(const struct raft_json *json, const struct raft_program_n
     return true;
 }
 
-/* Nothing follows from this message for the log. */
+/* This message gives no facts about the log. */
 static void forget_place(struct raft_program_message *message)
 {
     message->meaning.append.prev_index = 0;
@@ -282,7 +282,7 @@ static void read_append(struct raft_program_message *message, const struct field
     append->prev_term = read_term(message, fields, RAFT_PROGRAM_PREV_LOG_TERM);
     append->commit = read_index(message, fields, RAFT_PROGRAM_LEADER_COMMIT);
     if (find_key(fields, RAFT_PROGRAM_ENTRIES)[0] == '\0') {
-        /* A heartbeat of its own kind: its answer says nothing about the log. */
+        /* A separate heartbeat message: its reply gives no facts about the log. */
         forget_place(message);
     } else if ((message->missing & UINT32_C(1) << RAFT_PROGRAM_PREV_LOG_INDEX) == 0) {
         read_entries(message, fields);

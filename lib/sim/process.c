@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The life of one node: its ports, start and crash, and the requests that a person makes of it.
+ * The process of one simulated node: its ports, start and crash, and an operator's requests.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -430,8 +430,8 @@ static uint64_t draw_fault(void *context, uint64_t below)
                           below);
 }
 
-/* Depends on the life and on time in steps of T / 2, not on the number of events: a minimised run
- * keeps its timeouts when something else is left out of it. */
+/* Depends on the restart count and on time in steps of T / 2, not on the number of events: so a run
+ * keeps its timeouts when the minimiser removes something else. */
 static uint64_t give_entropy(void *context)
 {
     struct raft_sim_process *process = context;

@@ -9,13 +9,13 @@ void raft_supervisor_take_breaks(struct raft_supervisor *supervisor)
     uint64_t epoch = 0;
     raft_breaks_init(breaks);
     (void)raft_shm_breaks_read(supervisor->shm, &epoch, breaks); /* A new table has none. */
-    raft_id seats[RAFT_NODES_MAX] = {0};
+    raft_id ids[RAFT_NODES_MAX] = {0};
     for (uint32_t i = 0; i < supervisor->spec.nodes_count; i++) {
-        seats[supervisor->spec.nodes[i].slot] = supervisor->spec.nodes[i].id;
+        ids[supervisor->spec.nodes[i].slot] = supervisor->spec.nodes[i].id;
     }
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-        if (breaks->ids[slot] != seats[slot]) {
-            raft_supervisor_break_slot(supervisor, slot, seats[slot]);
+        if (breaks->ids[slot] != ids[slot]) {
+            raft_supervisor_break_slot(supervisor, slot, ids[slot]);
         }
     }
     raft_shm_breaks_write(supervisor->shm, breaks);
@@ -32,7 +32,7 @@ void raft_supervisor_tell_break(struct raft_supervisor *supervisor, const struct
 
 /* Removes a slot from a set of nodes, or adds it if nodes that are added later belong to the set.
  */
-static uint64_t seat(uint64_t nodes, uint32_t slot, raft_id id)
+static uint64_t update_set(uint64_t nodes, uint32_t slot, raft_id id)
 {
     bool is_in = id != 0 && (nodes & RAFT_FAULT_LATER_BIT) != 0;
     return (nodes & ~(UINT64_C(1) << slot)) | (is_in ? UINT64_C(1) << slot : 0);
@@ -47,8 +47,8 @@ void raft_supervisor_break_slot(struct raft_supervisor *supervisor, uint32_t slo
         /* An empty set means all nodes, so a breakpoint of this node alone goes with it. */
         bool is_alone = (one->nodes != 0 && (one->nodes & others) == 0) ||
                         (one->peers != 0 && (one->peers & others) == 0);
-        one->nodes = seat(one->nodes, slot, id);
-        one->peers = seat(one->peers, slot, id);
+        one->nodes = update_set(one->nodes, slot, id);
+        one->peers = update_set(one->peers, slot, id);
         if (one->id != 0 && is_alone) {
             raft_supervisor_tell_break(supervisor, one, RAFT_SHM_CHANGE_NODE_LEFT);
             (void)raft_breaks_remove(breaks, one->id); /* It is there. */

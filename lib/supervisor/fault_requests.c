@@ -72,7 +72,7 @@ static void end_over(struct raft_supervisor *supervisor)
     }
 }
 
-void raft_fault_seat(struct raft_supervisor *supervisor, uint32_t slot, raft_id id)
+void raft_supervisor_fault_slot(struct raft_supervisor *supervisor, uint32_t slot, raft_id id)
 {
     struct raft_faults *faults = &supervisor->faults;
     raft_id ids[RAFT_NODES_MAX];

@@ -15,8 +15,8 @@
 #include "supervisor/requests.h"
 
 enum {
-    LOOK_MS = 20,    /* between two looks for a change that a client waits for */
-    REST_MS = 1000,  /* between two looks while a change is possible or under way */
+    LOOK_MS = 20,    /* poll interval while a client waits for a change */
+    REST_MS = 1000,  /* poll interval while a change is possible or under way */
     WATCH_MS = 60000 /* how long after a request or a start a change is possible */
 };
 
@@ -70,7 +70,7 @@ enum raft_error raft_members_add(struct raft_supervisor *supervisor, raft_id *id
     supervisor->spec = spec;
     struct raft_child *child = raft_child_make(supervisor, raft_spec_find(&spec, *id));
     raft_ports_take(supervisor, child, &sockets);
-    raft_fault_seat(supervisor, child->slot, child->id);
+    raft_supervisor_fault_slot(supervisor, child->slot, child->id);
     raft_supervisor_break_slot(supervisor, child->slot, child->id);
     raft_shm_slot_clear(supervisor->shm, child->slot);
     raft_child_publish(supervisor, child);
@@ -104,8 +104,8 @@ enum raft_error raft_members_remove(struct raft_supervisor *supervisor, raft_id 
     return error;
 }
 
-/* Frees the place of a node whose process has ended. If cluster.json cannot be written, the next
- * look tries again. */
+/* Frees the slot of a node whose process has ended. If cluster.json cannot be written, the next
+ * poll retries. */
 static void free_place(struct raft_supervisor *supervisor, uint32_t at)
 {
     struct raft_child child = supervisor->children[at];
@@ -125,7 +125,7 @@ static void free_place(struct raft_supervisor *supervisor, uint32_t at)
     raft_paths_node_socket(&supervisor->paths, child.id, path, sizeof path);
     (void)unlink(path); /* The node usually does this. */
     raft_child_settled(supervisor, child.id);
-    raft_fault_seat(supervisor, child.slot, 0);
+    raft_supervisor_fault_slot(supervisor, child.slot, 0);
     raft_supervisor_break_slot(supervisor, child.slot, 0);
     raft_shm_freeze_slots(supervisor->shm,
                           raft_shm_frozen_slots(supervisor->shm) & ~(UINT64_C(1) << child.slot));

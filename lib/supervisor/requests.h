@@ -46,7 +46,7 @@ void raft_time_note_edits(struct raft_supervisor *supervisor);
 void raft_fault_begin(struct raft_supervisor *supervisor);
 
 /* Notes that this node has the slot; id 0: its node has left. The faults follow. */
-void raft_fault_seat(struct raft_supervisor *supervisor, uint32_t slot, raft_id id);
+void raft_supervisor_fault_slot(struct raft_supervisor *supervisor, uint32_t slot, raft_id id);
 
 /* Names a fault that may be why a node cannot join, for the end of a message; "" = there is none.
  */

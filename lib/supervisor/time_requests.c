@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * The verbs `freeze`, `thaw` and `rate`: they change the cluster's clock and wait until the nodes
- * have parked or go on. While nodes are frozen, `poke` may edit them: then cluster.json gets a mark
- * that stays.
+ * have stopped ("parked") or resumed. `poke` can edit a frozen node: that is marked in cluster.json
+ * for good.
  */
 #include <stdio.h>
 #include <string.h>
@@ -15,9 +15,9 @@
 #include "supervisor/requests.h"
 
 enum {
-    SEEN_MS = 5000,     /* until all nodes must have parked or go on */
-    LOOK_MS = 1,        /* between two looks at the nodes that a client waits for */
-    EDITS_MS = 200,     /* between two looks for edited nodes, while some are frozen */
+    SEEN_MS = 5000,     /* until all nodes must have parked or resumed */
+    LOOK_MS = 1,        /* poll interval while a client waits */
+    EDITS_MS = 200,     /* poll interval for edited nodes, while some are frozen */
     BRIEF_NS = 3000000, /* Most nodes park within this time: the supervisor waits on the bell. */
     PPM = 1000000,      /* real time */
     PPM_MIN = 1000,
@@ -169,7 +169,7 @@ struct raft_json *raft_request_thaw(struct raft_supervisor *supervisor,
 
 /* -- answers ------------------------------------------------------------------------------------*/
 
-/* Has the node parked, or does it go on? */
+/* Has the node parked, or resumed? */
 static bool is_parked(const struct raft_supervisor *supervisor, const struct raft_child *child)
 {
     struct raft_shm_node record;
@@ -189,8 +189,8 @@ static bool has_gone_on(const struct raft_supervisor *supervisor, const struct r
 /* One of the two above. */
 typedef bool node_test(const struct raft_supervisor *supervisor, const struct raft_child *child);
 
-/* Counts the live nodes that are there and lists the others. A node without a running process, and
- * one that is paused or starting, does not count. */
+/* Counts the live nodes that have reached the goal, and lists the others. Nodes that are down,
+ * paused or starting are left out. */
 static uint32_t count_nodes(struct raft_supervisor *supervisor,
                             const struct raft_client_request *request, node_test *is_there,
                             char late[RAFT_CHILD_TEXT])
@@ -323,7 +323,7 @@ void raft_time_note_edits(struct raft_supervisor *supervisor)
     if (raft_supervisor_write_spec(supervisor, &supervisor->spec, message, sizeof message) !=
         RAFT_OK) {
         fprintf(stderr, "supervisor: %s\n", message);
-        supervisor->spec.edited = false; /* The next look tries again. */
+        supervisor->spec.edited = false; /* The next poll retries. */
         return;
     }
     supervisor->record.edited = 1;

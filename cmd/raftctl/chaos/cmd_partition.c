@@ -131,7 +131,7 @@ static void begin_shape(const struct call *call, struct shape *shape)
 /* Adds the links that the spec cuts. */
 static int add_rows(const struct call *call, struct shape *shape)
 {
-    static const char verb[] = "partition "; /* the message begins with it, and so does ours */
+    static const char verb[] = "partition "; /* both messages would begin with it */
     char message[256] = "";
     enum raft_error error =
         raft_partition_make(&shape->spec, &shape->fault, message, sizeof message);

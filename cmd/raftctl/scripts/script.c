@@ -11,7 +11,7 @@
 #include "base/text.h"
 #include "command.h"
 
-/* A script on its way from text to lines. */
+/* The state of the parser. */
 struct parsing {
     struct script *script;
     struct script_variables variables; /* which ones are set by now, each to 0 */
@@ -19,7 +19,7 @@ struct parsing {
     struct script_line line;           /* likewise */
     size_t open[SCRIPT_DEPTH_MAX];     /* repeats without their end */
     size_t depth;
-    bool has_command; /* is there one that an expect could be about? */
+    bool has_command; /* a command came before, so `expect` is allowed */
     char *message;
     size_t message_bytes;
 };

@@ -20,8 +20,8 @@ enum {
 /* What can be requested from a node. */
 enum fetch { FETCH_LOG, FETCH_HELD, FETCH_COUNT };
 
-/* One node, by slot. */
-struct seat {
+/* The open request to one node, and its last answers. */
+struct remote {
     raft_id id;
     int fd; /* of the present request; -1 = none */
     enum fetch what;
@@ -39,12 +39,12 @@ struct seat {
 
 struct top_fetcher {
     const struct raft_paths *paths;
-    struct seat seats[RAFT_NODES_MAX];
+    struct remote remotes[RAFT_NODES_MAX];
 };
 
-static void fetch(struct top_fetcher *fetcher, struct seat *seat, const struct raft_view *view,
+static void fetch(struct top_fetcher *fetcher, struct remote *remote, const struct raft_view *view,
                   enum fetch what, const struct top_needs *needs);
-static void close_request(struct seat *seat);
+static void close_request(struct remote *remote);
 static void collect_held(const struct top_fetcher *fetcher, const struct raft_view *view,
                          struct top_details *details);
 
@@ -54,7 +54,7 @@ struct top_fetcher *top_fetcher_create(const struct raft_paths *paths)
     if (fetcher != NULL) {
         fetcher->paths = paths;
         for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
-            fetcher->seats[i].fd = -1;
+            fetcher->remotes[i].fd = -1;
         }
     }
     return fetcher;
@@ -63,39 +63,40 @@ struct top_fetcher *top_fetcher_create(const struct raft_paths *paths)
 void top_fetcher_destroy(struct top_fetcher **fetcher)
 {
     for (uint32_t i = 0; *fetcher != NULL && i < RAFT_NODES_MAX; i++) {
-        close_request(&(*fetcher)->seats[i]);
-        free((*fetcher)->seats[i].answer);
+        close_request(&(*fetcher)->remotes[i]);
+        free((*fetcher)->remotes[i].answer);
     }
     free(*fetcher);
     *fetcher = NULL;
 }
 
-static void close_request(struct seat *seat)
+static void close_request(struct remote *remote)
 {
-    if (seat->fd >= 0) {
-        close(seat->fd);
+    if (remote->fd >= 0) {
+        close(remote->fd);
     }
-    seat->fd = -1;
-    seat->length = 0;
+    remote->fd = -1;
+    remote->length = 0;
 }
 
 /* -- requests -----------------------------------------------------------------------------------*/
 
-static void read_log(struct top_fetcher *fetcher, struct seat *seat, const struct top_needs *needs,
-                     const struct raft_view_node *node, struct top_model *model)
+static void read_log(struct top_fetcher *fetcher, struct remote *remote,
+                     const struct top_needs *needs, const struct raft_view_node *node,
+                     struct top_model *model)
 {
     struct top_log *log = &model->details.logs[node->slot];
     *log = (struct top_log){.first = top_log_first(&model->view, needs->entries)};
     if (!node->has_record) {
         return;
     }
-    bool is_known = top_log_find(&seat->log, &node->node, needs->entries, log);
-    bool is_edited = node->node.edited != 0 && seat->requested_seq[FETCH_LOG] != model->view.seq;
+    bool is_known = top_log_find(&remote->log, &node->node, needs->entries, log);
+    bool is_edited = node->node.edited != 0 && remote->requested_seq[FETCH_LOG] != model->view.seq;
     if (is_known && log->count > 0) {
-        seat->log = *log;
+        remote->log = *log;
     }
     if (!is_known || is_edited) {
-        fetch(fetcher, seat, &model->view, FETCH_LOG, needs);
+        fetch(fetcher, remote, &model->view, FETCH_LOG, needs);
     }
 }
 
@@ -105,37 +106,37 @@ void top_fetcher_read(struct top_fetcher *fetcher, const struct top_needs *needs
     const struct raft_view *view = &model->view;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        struct seat *seat = &fetcher->seats[node->slot];
-        if (seat->id != node->id) {
-            close_request(seat);
-            seat->id = node->id;
-            seat->log.count = 0;
-            seat->held_count = 0;
-            seat->held_others = 0;
+        struct remote *remote = &fetcher->remotes[node->slot];
+        if (remote->id != node->id) {
+            close_request(remote);
+            remote->id = node->id;
+            remote->log.count = 0;
+            remote->held_count = 0;
+            remote->held_others = 0;
         }
         if (node->process != RAFT_SHM_PROCESS_UP) {
-            close_request(seat);
+            close_request(remote);
         }
         if (needs->held && node->frozen) {
-            fetch(fetcher, seat, view, FETCH_HELD, needs);
+            fetch(fetcher, remote, view, FETCH_HELD, needs);
         }
         if (needs->entries > 0) {
-            read_log(fetcher, seat, needs, node, model);
+            read_log(fetcher, remote, needs, node, model);
         }
     }
     collect_held(fetcher, view, &model->details);
 }
 
 /* One request at a time. A node that does not answer is asked again after its socket was closed. */
-static void fetch(struct top_fetcher *fetcher, struct seat *seat, const struct raft_view *view,
+static void fetch(struct top_fetcher *fetcher, struct remote *remote, const struct raft_view *view,
                   enum fetch what, const struct top_needs *needs)
 {
-    const struct raft_view_node *node = raft_view_find(view, seat->id);
+    const struct raft_view_node *node = raft_view_find(view, remote->id);
     uint64_t now_ms = raft_clock_ms();
-    bool has_news = seat->requested_seq[what] != view->seq && view->frozen;
-    bool is_due = has_news || now_ms >= seat->requested_ms[what] + AGAIN_MS;
+    bool has_news = remote->requested_seq[what] != view->seq && view->frozen;
+    bool is_due = has_news || now_ms >= remote->requested_ms[what] + AGAIN_MS;
     char path[PATH_MAX];
-    if (seat->fd >= 0 || !is_due || node->process != RAFT_SHM_PROCESS_UP) {
+    if (remote->fd >= 0 || !is_due || node->process != RAFT_SHM_PROCESS_UP) {
         return;
     }
     struct raft_json *request = raft_json_object();
@@ -145,29 +146,29 @@ static void fetch(struct top_fetcher *fetcher, struct seat *seat, const struct r
         raft_json_add_count(request, "first", first > node->node.first ? first : node->node.first);
         raft_json_add_count(request, "last", first + needs->entries - 1);
     }
-    raft_paths_node_socket(fetcher->paths, seat->id, path, sizeof path);
-    if (raft_control_send(path, request, &seat->fd) == RAFT_OK) {
-        seat->what = what;
-        seat->length = 0;
+    raft_paths_node_socket(fetcher->paths, remote->id, path, sizeof path);
+    if (raft_control_send(path, request, &remote->fd) == RAFT_OK) {
+        remote->what = what;
+        remote->length = 0;
     }
-    seat->requested_ms[what] = now_ms;
-    seat->requested_seq[what] = view->seq;
+    remote->requested_ms[what] = now_ms;
+    remote->requested_seq[what] = view->seq;
     raft_json_free(&request);
 }
 
 /* -- answers ------------------------------------------------------------------------------------*/
 
-static void take_log(struct seat *seat, const struct raft_json *answer)
+static void take_log(struct remote *remote, const struct raft_json *answer)
 {
     const struct raft_json *entries = raft_json_get(answer, "entries");
     size_t count = entries != NULL ? raft_json_count(entries) : 0;
-    seat->log = (struct top_log){.id = seat->id};
+    remote->log = (struct top_log){.id = remote->id};
     for (size_t i = 0; i < count && i < TOP_LOG_ENTRIES; i++) {
         const struct raft_json *entry = raft_json_at(entries, i);
         if (i == 0) {
-            seat->log.first = (raft_index)raft_json_integer(entry, "index", 0);
+            remote->log.first = (raft_index)raft_json_integer(entry, "index", 0);
         }
-        seat->log.terms[seat->log.count++] = (raft_term)raft_json_integer(entry, "term", 0);
+        remote->log.terms[remote->log.count++] = (raft_term)raft_json_integer(entry, "term", 0);
     }
 }
 
@@ -182,11 +183,11 @@ static uint32_t find_type(const char *name)
     return 0;
 }
 
-static void take_message(struct seat *seat, const struct raft_json *row)
+static void take_message(struct remote *remote, const struct raft_json *row)
 {
     const char *peer = raft_json_string(row, "peer", "");
-    struct top_held *held = &seat->held[seat->held_count++];
-    *held = (struct top_held){.node = seat->id};
+    struct top_held *held = &remote->held[remote->held_count++];
+    *held = (struct top_held){.node = remote->id};
     held->message.id = (uint64_t)raft_json_integer(row, "id", 0);
     held->message.arrived = (uint64_t)raft_json_integer(row, "arrived", 0);
     held->message.is_outgoing = raft_json_bool(row, "out", false);
@@ -198,63 +199,64 @@ static void take_message(struct seat *seat, const struct raft_json *row)
 }
 
 /* What clients have sent is only counted: they repeat it while the cluster is frozen. */
-static void take_held(struct seat *seat, const struct raft_json *answer)
+static void take_held(struct remote *remote, const struct raft_json *answer)
 {
     const struct raft_json *list = raft_json_get(answer, "held");
     size_t count = list != NULL ? raft_json_count(list) : 0;
-    seat->held_count = 0;
-    seat->held_more = 0;
-    seat->held_others = (uint64_t)(raft_json_integer(answer, "writes", 0) +
-                                   raft_json_integer(answer, "requests", 0));
+    remote->held_count = 0;
+    remote->held_more = 0;
+    remote->held_others = (uint64_t)(raft_json_integer(answer, "writes", 0) +
+                                     raft_json_integer(answer, "requests", 0));
     for (size_t i = 0; i < count; i++) {
         const struct raft_json *row = raft_json_at(list, i);
         if (strcmp(raft_json_string(row, "type", ""), "request") == 0) {
-            seat->held_others++;
-        } else if (seat->held_count < TOP_HELD_MAX) {
-            take_message(seat, row);
+            remote->held_others++;
+        } else if (remote->held_count < TOP_HELD_MAX) {
+            take_message(remote, row);
         } else {
-            seat->held_more++;
+            remote->held_more++;
         }
     }
 }
 
-static void take_answer(struct seat *seat)
+static void take_answer(struct remote *remote)
 {
     struct raft_json *answer = NULL;
     char message[128];
-    if (raft_json_parse(seat->answer, seat->length, &answer, message, sizeof message) == RAFT_OK &&
+    if (raft_json_parse(remote->answer, remote->length, &answer, message, sizeof message) ==
+            RAFT_OK &&
         raft_json_bool(answer, "ok", false)) {
-        if (seat->what == FETCH_LOG) {
-            take_log(seat, answer);
+        if (remote->what == FETCH_LOG) {
+            take_log(remote, answer);
         } else {
-            take_held(seat, answer);
+            take_held(remote, answer);
         }
     }
     raft_json_free(&answer);
-    close_request(seat);
+    close_request(remote);
 }
 
 /* Reads what has arrived. True: the answer is complete, and was taken. */
-static bool receive(struct seat *seat)
+static bool receive(struct remote *remote)
 {
     for (;;) {
-        if (seat->length >= ANSWER_BYTES_MAX) {
-            close_request(seat);
+        if (remote->length >= ANSWER_BYTES_MAX) {
+            close_request(remote);
             return false;
         }
-        seat->answer = raft_array_reserve(seat->answer, &seat->size, seat->length + READ_BYTES,
-                                          sizeof *seat->answer);
-        ssize_t got = read(seat->fd, seat->answer + seat->length, READ_BYTES);
+        remote->answer = raft_array_reserve(remote->answer, &remote->size,
+                                            remote->length + READ_BYTES, sizeof *remote->answer);
+        ssize_t got = read(remote->fd, remote->answer + remote->length, READ_BYTES);
         if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
             return false;
         }
         if (got <= 0) {
-            close_request(seat);
+            close_request(remote);
             return false;
         }
-        seat->length += (size_t)got;
-        if (seat->answer[seat->length - 1] == '\n') {
-            take_answer(seat);
+        remote->length += (size_t)got;
+        if (remote->answer[remote->length - 1] == '\n') {
+            take_answer(remote);
             return true;
         }
     }
@@ -264,8 +266,8 @@ bool top_fetcher_work(struct top_fetcher *fetcher)
 {
     bool is_news = false;
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
-        struct seat *seat = &fetcher->seats[i];
-        is_news |= seat->fd >= 0 && receive(seat);
+        struct remote *remote = &fetcher->remotes[i];
+        is_news |= remote->fd >= 0 && receive(remote);
     }
     return is_news;
 }
@@ -274,8 +276,8 @@ size_t top_fetcher_fds(const struct top_fetcher *fetcher, struct pollfd *fds)
 {
     size_t count = 0;
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
-        if (fetcher->seats[i].fd >= 0) {
-            fds[count++] = (struct pollfd){.fd = fetcher->seats[i].fd, .events = POLLIN};
+        if (fetcher->remotes[i].fd >= 0) {
+            fds[count++] = (struct pollfd){.fd = fetcher->remotes[i].fd, .events = POLLIN};
         }
     }
     return count;
@@ -294,16 +296,16 @@ static void collect_held(const struct top_fetcher *fetcher, const struct raft_vi
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         bool is_asked = node->frozen && node->process == RAFT_SHM_PROCESS_UP;
-        details->held_others += is_asked ? fetcher->seats[node->slot].held_others : 0;
+        details->held_others += is_asked ? fetcher->remotes[node->slot].held_others : 0;
     }
     for (;;) {
         const struct top_held *first = NULL;
         for (uint32_t i = 0; i < view->nodes_count; i++) {
             const struct raft_view_node *node = &view->nodes[i];
-            const struct seat *seat = &fetcher->seats[node->slot];
-            const struct top_held *held = &seat->held[next[node->slot]];
+            const struct remote *remote = &fetcher->remotes[node->slot];
+            const struct top_held *held = &remote->held[next[node->slot]];
             bool has_more = node->frozen && node->process == RAFT_SHM_PROCESS_UP &&
-                            next[node->slot] < seat->held_count;
+                            next[node->slot] < remote->held_count;
             if (has_more && (first == NULL || held->message.arrived < first->message.arrived)) {
                 first = held;
             }

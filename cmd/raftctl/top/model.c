@@ -61,7 +61,7 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
     }
 }
 
-/* Keeps the same message selected. If it has left the list, the one at its place is. */
+/* Keeps the same message selected, or else the one that now has its row. */
 static void select_held(struct top_model *model)
 {
     const struct top_details *details = &model->details;
