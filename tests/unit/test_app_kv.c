@@ -109,6 +109,11 @@ static void too_long_keys_and_values_are_not_encoded(void **state)
     assert_int_equal(raft_kv_encode(&command, command_bytes, 20), 0);
     command.value = (struct raft_span){large, sizeof large};
     assert_int_equal(raft_kv_encode(&command, command_bytes, sizeof command_bytes), 0);
+    command = (struct raft_kv_command){
+        .op = RAFT_KV_CAS, .key = text("k"), .expected = {large, sizeof large}};
+    assert_int_equal(raft_kv_encode(&command, command_bytes, sizeof command_bytes), 0);
+    command.expected.bytes--;
+    assert_true(raft_kv_encode(&command, command_bytes, sizeof command_bytes) > 0);
     command = (struct raft_kv_command){.op = RAFT_KV_GET, .key = text("k"), .value = text("v")};
     assert_int_equal(raft_kv_encode(&command, command_bytes, sizeof command_bytes), 0);
 }

@@ -426,6 +426,23 @@ static void the_queue_of_a_receiver_is_bounded(void **state)
     assert_true(put(fixture, 1, LARGE, (struct raft_bulk_append){0}));
 }
 
+static void the_places_and_bytes_of_a_queue_come_back(void **state)
+{
+    struct fixture *fixture = *state;
+    for (uint32_t round = 0; round < 2; round++) {
+        for (uint32_t i = 0; i <= RAFT_BULK_QUEUE_MAX; i++) {
+            assert_int_equal(put(fixture, i, 2 * PART, (struct raft_bulk_append){0}),
+                             i < RAFT_BULK_QUEUE_MAX);
+        }
+        run_all(fixture);
+        assert_int_equal(fixture->sides[1].received, (round + 1) * RAFT_BULK_QUEUE_MAX);
+    }
+    for (uint32_t i = 0; i < RAFT_BULK_QUEUE_BYTES_MAX / LARGE; i++) {
+        assert_true(put(fixture, i, LARGE, (struct raft_bulk_append){0}));
+    }
+    assert_false(put(fixture, 9, 4, (struct raft_bulk_append){0}));
+}
+
 static struct raft_place name_client(uint16_t port)
 {
     return (struct raft_place){.address.v4 = {.sin_family = AF_INET, .sin_port = port}};
@@ -526,6 +543,7 @@ int main(void)
         CASE(a_silent_receiver_is_given_up),
         CASE(a_receiver_that_is_back_gets_the_packet_soon),
         CASE(the_queue_of_a_receiver_is_bounded),
+        CASE(the_places_and_bytes_of_a_queue_come_back),
         CASE(unfinished_packets_of_clients_are_bounded),
         CASE(a_complete_packet_stays_valid_while_others_come),
         CASE(impossible_fragments_are_refused),

@@ -126,6 +126,40 @@ static void nodes_join_and_leave(void **state)
     }
 }
 
+static void results_commands_and_texts_have_limits(void **state)
+{
+    static const char command[(1026 << 10) + 1];
+    struct raftctl_node *node = open_node(1);
+    struct raftctl_status status = {.size = sizeof status};
+    char text[64];
+    uint32_t count = 0;
+    size_t bytes = sizeof count - 1;
+    (void)state;
+    assert_int_equal(raftctl_call(node, "a", 1, WAIT_MS, &count, &bytes), RAFTCTL_NO_ROOM);
+    bytes = sizeof count;
+    assert_int_equal(raftctl_call(node, command, sizeof command - 1, WAIT_MS, &count, &bytes),
+                     RAFTCTL_OK);
+    assert_int_equal(raftctl_call(node, command, sizeof command, WAIT_MS, NULL, NULL),
+                     RAFTCTL_TOO_LARGE);
+    assert_int_equal(raftctl_ask(node, command, sizeof command, WAIT_MS, NULL, NULL),
+                     RAFTCTL_TOO_LARGE);
+    assert_int_equal(ask(node), count);
+    size_t length = raftctl_members(node, NULL, 0);
+    assert_int_equal(length, strlen("1=") + strlen(endpoints[0]));
+    for (size_t room = length; room <= length + 1; room++) {
+        assert_int_equal(raftctl_members(node, text, room), length);
+        assert_int_equal(strlen(text), room - 1);
+    }
+    while (status.applied != 3) {
+        raftctl_get_status(node, &status);
+    }
+    assert_true(status.id == 1 && status.leader == 1 && status.term == 1 && status.committed == 3);
+    assert_true(raftctl_status_number(node, "term") == 1 && raftctl_status_number(node, "id") == 1);
+    assert_int_equal(raftctl_status_number(node, "committed"), 3);
+    assert_int_equal(raftctl_status_number(node, "applied"), 3);
+    raftctl_close(node);
+}
+
 static void the_last_voter_stays_until_another_node_votes(void **state)
 {
     struct raftctl_node *nodes[] = {open_node(1), NULL};
@@ -381,6 +415,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_new_id_takes_the_address_of_a_silent_member,
                                         make_directory, remove_nodes),
         cmocka_unit_test_setup_teardown(a_call_ends_when_the_node_fails, make_directory,
+                                        remove_nodes),
+        cmocka_unit_test_setup_teardown(results_commands_and_texts_have_limits, make_directory,
                                         remove_nodes),
         cmocka_unit_test(errors_name_the_fields_of_the_program),
         cmocka_unit_test_setup_teardown(a_callback_of_close_may_use_the_node, make_directory,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The app that lib/embed makes of a program which writes and reads its state in pieces.
+ * The app that lib/embed makes of a program which writes and reads its state in pieces, and
+ * the tables of the short interface.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -184,12 +185,133 @@ static void freeze_needs_pieces(void **state)
     assert_true(raft_embed_take(&config, &taken, why, sizeof why));
 }
 
+static void apply_in_pieces(void *context, uint64_t index, const void *command, size_t bytes,
+                            struct raftctl_output *result)
+{
+    static const char zeros[RAFT_APP_RESULT_BYTES_MAX + 1];
+    (void)context, (void)index, (void)command, (void)bytes;
+    assert_int_equal(raftctl_write(result, zeros, sizeof zeros), RAFTCTL_NO_ROOM);
+    assert_int_equal(raftctl_write(result, zeros, RAFT_APP_RESULT_BYTES_MAX - 2), RAFTCTL_OK);
+    assert_int_equal(raftctl_write(result, "abc", 3), RAFTCTL_NO_ROOM);
+    assert_int_equal(raftctl_write(result, zeros, SIZE_MAX), RAFTCTL_NO_ROOM);
+    assert_int_equal(raftctl_write(result, command, 2), RAFTCTL_OK);
+    assert_int_equal(raftctl_write(result, NULL, 0), RAFTCTL_OK);
+    assert_int_equal(raftctl_write(result, "f", 1), RAFTCTL_NO_ROOM);
+}
+
+/* The digest is one of all results. */
+static void the_limit_of_a_result_holds_for_the_sum_of_its_pieces(void **state)
+{
+    static char result[RAFT_APP_RESULT_BYTES_MAX];
+    static const char *const commands[][2] = {{"ab", "cd"}, {"ax", "cd"}, {"ab", "cd"}};
+    uint64_t digests[3];
+    (void)state;
+    for (size_t i = 0; i < 3; i++) {
+        struct raft_app *app =
+            raft_embed_machine(&(struct raftctl_config){.apply = apply_in_pieces});
+        for (size_t j = 0; j < 2; j++) {
+            const struct raft_span command = {commands[i][j], 2};
+            assert_int_equal(app->ops->apply(app, j + 1, command, result), sizeof result);
+            assert_memory_equal(result + sizeof result - 2, command.data, 2);
+        }
+        digests[i] = app->ops->digest(app);
+        raft_app_destroy(&app);
+    }
+    assert_true(digests[0] != digests[1] && digests[0] == digests[2]);
+}
+
+static void an_image_has_the_digest_of_its_moment(void **state)
+{
+    static struct program programs[2];
+    struct raft_app *taker = make_app(&programs[0], (struct raftctl_config){.context = NULL});
+    struct raft_app *loader = make_app(&programs[1], (struct raftctl_config){.context = NULL});
+    struct raft_image_buffer image;
+    (void)state;
+    (void)take((struct raftctl_config){.snapshot_piece = snapshot_piece, .freeze = freeze}, &image);
+    run_command(taker, 1);
+    assert_false(loader->ops->restore(loader, (struct raft_span){image.data, 7}));
+    assert_true(loader->ops->restore(loader, (struct raft_span){image.data, 8}));
+    assert_int_equal(loader->ops->digest(loader), taker->ops->digest(taker));
+    raft_image_buffer_finish(&image);
+    raft_app_destroy(&taker);
+    raft_app_destroy(&loader);
+}
+
+#define TEXT(name)                                                                                 \
+    {                                                                                              \
+#name, offsetof(struct raftctl_config, name), 't'                                          \
+    }
+#define NUMBER(name)                                                                               \
+    {                                                                                              \
+#name, offsetof(struct raftctl_config, name), 'n'                                          \
+    }
+#define POINTER(name)                                                                              \
+    {                                                                                              \
+#name, offsetof(struct raftctl_config, name), 'p'                                          \
+    }
+
+static void each_field_is_set_by_its_name(void **state)
+{
+    static const struct {
+        const char *name;
+        size_t offset;
+        char kind;
+    } rows[] = {TEXT(cluster),      TEXT(directory),     TEXT(members),           NUMBER(id),
+                NUMBER(joins),      TEXT(transport),     TEXT(key_file),          TEXT(http),
+                TEXT(http_token),   NUMBER(election_ms), NUMBER(heartbeat_ms),    POINTER(context),
+                POINTER(apply),     POINTER(query),      POINTER(snapshot),       POINTER(restore),
+                POINTER(applied),   POINTER(recall),     POINTER(stored),         POINTER(failed),
+                POINTER(log),       TEXT(founding),      POINTER(snapshot_piece), POINTER(freeze),
+                POINTER(load_piece)};
+    static const char value[] = "4294967295";
+    struct raftctl_config *config = raftctl_config_new();
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const char *place = (const char *)config + rows[i].offset;
+        const char *pointer;
+        assert_int_equal(raftctl_config_set(config, rows[i].name, "1"), RAFTCTL_OK);
+        assert_int_equal(raftctl_config_set(config, rows[i].name, value), RAFTCTL_OK);
+        if (rows[i].kind == 'n') {
+            assert_int_equal(raftctl_config_set(config, rows[i].name, "4294967296"),
+                             RAFTCTL_INVALID);
+            assert_int_equal(raftctl_config_set(config, rows[i].name, NULL), RAFTCTL_INVALID);
+            assert_memory_equal(place, &(uint32_t){UINT32_MAX}, sizeof(uint32_t));
+            continue;
+        }
+        memcpy(&pointer, place, sizeof pointer);
+        assert_string_equal(pointer, value);
+        assert_int_equal(pointer == value, rows[i].kind == 'p'); /* A text is copied. */
+    }
+    assert_int_equal(raftctl_config_set(config, "size", "1"), RAFTCTL_INVALID);
+    raftctl_config_free(config);
+}
+
+static void each_error_of_the_server_has_its_meaning(void **state)
+{
+    static const int rows[][2] = {
+        {RAFT_OK, RAFTCTL_OK},           {RAFT_TIMEOUT, RAFTCTL_UNKNOWN},
+        {RAFT_LIMIT, RAFTCTL_NO_ROOM},   {RAFT_TOO_LARGE, RAFTCTL_TOO_LARGE},
+        {RAFT_CLOSED, RAFTCTL_CLOSED},   {RAFT_MEMORY, RAFTCTL_BUSY},
+        {RAFT_INVALID, RAFTCTL_INVALID}, {RAFT_NOT_FOUND, RAFTCTL_INVALID}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        assert_int_equal(raft_embed_translate((enum raft_error)rows[i][0]), rows[i][1]);
+        assert_string_not_equal(raftctl_error_text((enum raftctl_error)rows[i][1]),
+                                "unknown error");
+    }
+    assert_string_equal(raftctl_error_text(RAFTCTL_CLOSED + 1), "unknown error");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_image_is_the_same_in_pieces_and_while_commands_run),
         cmocka_unit_test(an_image_is_read_in_slices_and_a_malformed_one_changes_nothing),
         cmocka_unit_test(freeze_needs_pieces),
+        cmocka_unit_test(the_limit_of_a_result_holds_for_the_sum_of_its_pieces),
+        cmocka_unit_test(an_image_has_the_digest_of_its_moment),
+        cmocka_unit_test(each_field_is_set_by_its_name),
+        cmocka_unit_test(each_error_of_the_server_has_its_meaning),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

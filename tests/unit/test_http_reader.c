@@ -261,12 +261,40 @@ static void test_100_continue_is_sent_once(void **state)
     raft_http_reader_next(&reader);
 }
 
+/* Returns the status of the refusal; 0 = there is none. */
+static int read_refusal(const char *text, size_t piece)
+{
+    struct raft_http_reader reader = {.part = RAFT_HTTP_START};
+    (void)read_pieces(&reader, text, piece);
+    int code = reader.part == RAFT_HTTP_REFUSED ? reader.refusal.code : 0;
+    raft_http_reader_next(&reader);
+    return code;
+}
+
+static void test_each_limit_is_exact(void **state)
+{
+    static char text[RAFT_HTTP_HEADER_BYTES_MAX + 2];
+    (void)state;
+    for (int more = 0; more < 2; more++) {
+        (void)snprintf(text, sizeof text, PUT "Content-Length: %d\r\n\r\n",
+                       RAFT_HTTP_BODY_BYTES_MAX + more);
+        assert_int_equal(read_refusal(text, 100), more * 413);
+        (void)snprintf(text, sizeof text, CHUNKED "3\r\none\r\n2\r\nto\r\n%x\r\n",
+                       RAFT_HTTP_BODY_BYTES_MAX - 5 + more);
+        assert_int_equal(read_refusal(text, 100), more * 413);
+        (void)snprintf(text, sizeof text, PUT "A: %0*d\r\n\r\n",
+                       RAFT_HTTP_HEADER_BYTES_MAX - (int)strlen(PUT "A: \r\n\r\n") + more, 0);
+        assert_int_equal(read_refusal(text, 1000), more * 431);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_request_is_read),
         cmocka_unit_test(test_ambiguous_requests_are_refused),
         cmocka_unit_test(test_headers_have_a_limit),
+        cmocka_unit_test(test_each_limit_is_exact),
         cmocka_unit_test(test_the_answer_does_not_depend_on_later_bytes),
         cmocka_unit_test(test_zero_bytes_are_allowed_in_a_body),
         cmocka_unit_test(test_100_continue_is_sent_once),

@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "facts_fixture.h"
+#include "program/facts_state.h"
 
 static void leader_is_seen(void **state)
 {
@@ -164,10 +165,53 @@ static void old_entries_are_forgotten(void **state)
     program_end(&p, "");
 }
 
+/* Sends one entry of 60 kB as request `id`; the program accepts it, or does not answer. */
+static void pass_large_entry(struct program *p, int id, int prev, bool answers)
+{
+    static char body[61000];
+    (void)snprintf(
+        body, sizeof body,
+        "'type': 'append_entries', 'msg_id': %d, 'term': 1, 'prev_log_index': %d, "
+        "'prev_log_term': %d, 'leader_commit': 0, 'entries': [{'term': 1, 'op': '%060000d'}]",
+        id, prev, prev > 0, 0);
+    program_gets(p, 2, body);
+    (void)snprintf(body, sizeof body,
+                   "'type': 'append_entries_res', 'in_reply_to': %d, 'term': 1, 'success': true",
+                   id);
+    if (answers) {
+        program_sends(p, 2, body);
+    }
+}
+
+/* Entries of 32 MiB may wait for an answer. They are counted, so the test need not send so many. */
+static void the_bytes_of_open_requests_come_back(void **state)
+{
+    struct program p;
+    struct raft_entry entry;
+    char body[200];
+    (void)state;
+    program_start(&p, 1, 3, NULL);
+    pass_large_entry(&p, 1, 0, false);
+    assert_in_range(p.facts->open_bytes, 60000, 61000);
+    pass_large_entry(&p, 2, 0, true);
+    assert_in_range(p.facts->open_bytes, 60000, 61000);
+    assert_int_equal(raft_facts_entries(p.facts, 1, 1, &entry, 1), 1);
+    assert_int_equal(entry.bytes, 60002);
+    for (int id = 3; id <= RAFT_PROGRAM_REQUESTS + 1; id++) {
+        assert_true(p.facts->open_bytes > 0);
+        (void)snprintf(body, sizeof body,
+                       "'type': 'heartbeat', 'msg_id': %d, 'term': 1, 'leader_commit': 0", id);
+        program_gets(&p, 2, body);
+    }
+    assert_int_equal(p.facts->open_bytes, 0); /* The first request was replaced. */
+    program_end(&p, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(leader_is_seen),
+        cmocka_unit_test(the_bytes_of_open_requests_come_back),
         cmocka_unit_test(follower_is_seen),
         cmocka_unit_test(replies_without_numbers),
         cmocka_unit_test(restart_keeps_promises),

@@ -115,6 +115,9 @@ static int make_crowded_world(void **state)
     return make_clients_world(state);
 }
 
+static const char too_many[] =
+    "{\"error\":\"the node is frozen and too many requests wait: raftctl thaw\"}\n";
+
 static bool has_all_inputs(const struct raft_shm_node *node)
 {
     return node->held_in == RAFT_CLIENTS_DEFAULT;
@@ -133,11 +136,55 @@ static void test_each_request_that_waits_is_done_after_the_thaw(void **state)
         waiting[i] = begin_call(put);
     }
     (void)wait_for(has_all_inputs);
-    end_call(begin_call(put), 503,
-             "{\"error\":\"the node is frozen and too many requests wait: raftctl thaw\"}\n");
+    end_call(begin_call(put), 503, too_many);
     (void)thaw();
     for (int i = 0; i < RAFT_CLIENTS_DEFAULT; i++) {
         end_call(waiting[i], 204, "");
+    }
+    (void)freeze(); /* The places are free again. */
+    waiting[0] = begin_call(put);
+    (void)wait_for(has_one_input);
+    (void)thaw();
+    end_call(waiting[0], 204, "");
+}
+
+static int begin_large(void)
+{
+    static const char value[1000000];
+    int fd = begin_call("PUT /kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000\r\n\r\n");
+    assert_true(say_bytes(fd, value, sizeof value));
+    return fd;
+}
+
+static bool has_eight_inputs(const struct raft_shm_node *node)
+{
+    return node->held_in == 8;
+}
+
+/* Requests of 8 MiB may wait. Their clients leave in the first round, and stay in the others. */
+static void test_the_bytes_of_waiting_requests_come_back(void **state)
+{
+    int waiting[8];
+    (void)state;
+    start_server();
+    (void)wait_for(is_leading);
+    for (int round = 0; round < 3; round++) {
+        (void)freeze();
+        for (int i = 0; i < 8; i++) {
+            waiting[i] = begin_large();
+        }
+        (void)wait_for(has_eight_inputs);
+        end_call(begin_large(), 503, too_many);
+        for (int i = 0; round == 0 && i < 8; i++) {
+            assert_int_equal(close(waiting[i]), 0);
+        }
+        (void)thaw();
+        for (int i = 0; round > 0 && i < 8; i++) {
+            struct answer answer = hear(waiting[i]); /* It may be busy. */
+            forget(&answer);
+            assert_int_equal(close(waiting[i]), 0);
+        }
+        check_code("GET", "/kv/a", "", round == 0 ? 404 : 200);
     }
 }
 
@@ -165,6 +212,7 @@ int main(void)
              end_http_world),
         TEST(test_each_request_that_waits_is_done_after_the_thaw, make_crowded_world,
              end_http_world),
+        TEST(test_the_bytes_of_waiting_requests_come_back, make_clients_world, end_http_world),
         TEST(test_a_parked_node_ends_cleanly, make_clients_world, end_http_world),
     };
 #undef TEST

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Small stores with a limit of places or bytes: each is filled exactly, refuses one more, and is
+ * emptied and filled again.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "comms/delayed.h"
+#include "node/notes.h"
+#include "node/pieces.h"
+#include "node/proposals.h"
+
+enum { ROUNDS = 3 };
+
+static uint8_t buffer[RAFT_PACKET_BYTES_MAX];
+
+static void delayed_datagrams(void **state)
+{
+    static const size_t sizes[] = {1, 1 << 20};
+    struct raft_delayed *delayed = raft_delayed_create();
+    (void)state;
+    for (size_t round = 0; round < 2 * ROUNDS; round++) {
+        const struct raft_span datagram = {buffer, sizes[round % 2]};
+        size_t count = round % 2 == 0 ? RAFT_DELAYED_MAX : RAFT_DELAYED_BYTES_MAX / datagram.bytes;
+        struct raft_delayed_item item = {.to = 2};
+        for (size_t i = 0; i < count; i++) {
+            item.due = 1 + i * 5 % count;
+            item.is_for_a_later = i == 3;
+            assert_true(raft_delayed_push(delayed, &item, datagram));
+        }
+        assert_false(raft_delayed_push(delayed, &item, (struct raft_span){buffer, 1}));
+        assert_true(raft_delayed_is_waiting(delayed, 2) && !raft_delayed_is_waiting(delayed, 3));
+        for (raft_time now = 1; now <= count; now++) {
+            assert_int_equal(raft_delayed_due(delayed), now);
+            assert_false(raft_delayed_pop(delayed, now - 1, &item, buffer));
+            assert_true(raft_delayed_pop(delayed, now, &item, buffer));
+        }
+        assert_false(raft_delayed_is_waiting(delayed, 2));
+    }
+    raft_delayed_destroy(&delayed);
+}
+
+static void gathered_commands(void **state)
+{
+    enum { ROOM = RAFT_PROPOSALS_BYTES_MAX - RAFT_SESSION_NAME_BYTES };
+    const struct raft_pending pending = {.index = 0};
+    struct raft_proposals proposals = {.count = 0};
+    (void)state;
+    for (size_t i = 0; i < RAFT_PROPOSALS_MAX; i++) {
+        size_t left = ROOM - i * (RAFT_SESSION_NAME_BYTES + 1);
+        assert_true(raft_proposals_has_room(&proposals, left));
+        assert_false(raft_proposals_has_room(&proposals, left + 1));
+        raft_proposals_add(&proposals, &pending, (struct raft_span){buffer, 1});
+    }
+    assert_false(raft_proposals_has_room(&proposals, 0));
+    raft_proposals_finish(&proposals);
+}
+
+/* The requests are answered in one round, and lost in the next. */
+static void requests_for_parts_of_an_image(void **state)
+{
+    struct raft_pieces pieces;
+    uint64_t offset;
+    (void)state;
+    raft_pieces_init(&pieces, (ROUNDS + 1) * RAFT_PIECES_REQUESTS_MAX * RAFT_PIECES_UNIT);
+    for (uint64_t round = 0; round < 2 * ROUNDS; round++) {
+        uint64_t first = raft_pieces_done(&pieces);
+        for (uint64_t i = 0; i <= RAFT_PIECES_REQUESTS_MAX; i++) {
+            assert_int_equal(raft_pieces_request(&pieces, RAFT_PIECES_UNIT, 1 + round, &offset),
+                             i < RAFT_PIECES_REQUESTS_MAX ? RAFT_PIECES_UNIT : 0);
+        }
+        for (uint64_t i = 0; round % 2 == 0 && i < RAFT_PIECES_REQUESTS_MAX; i++) {
+            assert_true(raft_pieces_take(&pieces, first + i * RAFT_PIECES_UNIT));
+        }
+        assert_int_equal(raft_pieces_expire(&pieces, 1 + round, 0),
+                         round % 2 * RAFT_PIECES_REQUESTS_MAX);
+        assert_int_equal(pieces.flying, 0);
+    }
+    raft_pieces_finish(&pieces);
+}
+
+static uint8_t read_note(const struct raft_notes *notes, raft_index index)
+{
+    const struct raft_span note = raft_notes_at(notes, index);
+    return note.bytes > 0 ? *(const uint8_t *)note.data : 0;
+}
+
+/* Each tenth entry is a configuration. The one before the newest one is applied. */
+static void notes_of_configurations(void **state)
+{
+    struct raft_notes notes = {.count = 0};
+    (void)state;
+    raft_notes_add(&notes, 10, (struct raft_span){&(uint8_t){1}, 1});
+    for (uint8_t i = 2; i < 100; i++) {
+        raft_notes_add(&notes, 10U * i, (struct raft_span){&(uint8_t){0}, 1});
+        raft_notes_truncate(&notes, 10U * i);
+        assert_int_equal(read_note(&notes, UINT64_MAX), i - 1);
+        raft_notes_add(&notes, 10U * i, (struct raft_span){&i, 1});
+        raft_notes_trim(&notes, 10U * i - 10);
+        assert_int_equal(notes.count, 2);
+        assert_int_equal(read_note(&notes, 10U * i - 11), 0);
+        assert_int_equal(read_note(&notes, 10U * i - 1), i - 1);
+        assert_int_equal(read_note(&notes, 10U * i), i);
+    }
+    raft_notes_finish(&notes);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(delayed_datagrams),
+        cmocka_unit_test(gathered_commands),
+        cmocka_unit_test(requests_for_parts_of_an_image),
+        cmocka_unit_test(notes_of_configurations),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
