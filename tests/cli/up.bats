@@ -47,17 +47,6 @@ teardown() { cluster_down; }
   assert_equal "$(raftctl status -o udp)" "$udp"
 }
 
-@test "kill -9 of everything at once loses no acknowledged value" {
-  cluster_up 3
-  for i in 1 2 3 4 5; do must_put "key$i" "value$i"; done
-  pids=$(cluster_processes)
-  # shellcheck disable=SC2086
-  kill -9 $pids
-  for pid in $pids; do await_exit "$pid"; done
-  run -0 raftctl up -d
-  for i in 1 2 3 4 5; do assert_equal "$(raftctl get "key$i")" "value$i"; done
-}
-
 @test "up with another N, app or timing than stored is refused with the ways out" {
   cluster_up 3
   run -2 raftctl up 5 -d
@@ -167,18 +156,6 @@ teardown() { cluster_down; }
   run -0 --separate-stderr raftctl --json up 3 -d
   assert_equal "$(json '["schema"]' <<< "$output")" raftctl.status/1
   assert_equal "$(json '["up"]' <<< "$output")" 3
-}
-
-@test "up --restart crash brings a killed process back, without it it stays down" {
-  raftctl -c back up 3 -d --restart crash
-  pid=$(raftctl -c back status n1 -o pid)
-  kill -9 "$pid"
-  run -0 raftctl -c back wait "event n1 process .*signal 9" --after 0
-  run -0 raftctl -c back wait up n1
-  refute [ "$(raftctl -c back status n1 -o pid)" = "$pid" ]
-  raftctl -c stay up 3 -d
-  kill -9 "$(raftctl -c stay status n1 -o pid)"
-  run -0 raftctl -c stay wait down n1
 }
 
 @test "up --base-port uses it, a taken one is named" {

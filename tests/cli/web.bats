@@ -38,21 +38,6 @@ for line in urllib.request.urlopen(request, timeout=60):
         break' "$url" "$key" "$1" "${2:-0}"
 }
 
-@test "the page commands the cluster and tells what happens" {
-  cluster_up 3
-  start_web
-  run -0 curl -s "$url"
-  assert_output --partial '<!DOCTYPE html>'
-  node=$(leader)
-  run -0 act "{\"word\": \"kill\", \"node\": \"$node\"}"
-  assert_output --partial "raftctl kill $node: killed $node"
-  run -0 wait_for_line "$node is killed."
-  run -0 act "{\"word\": \"start\", \"node\": \"$node\"}"
-  run -0 wait_for_line "$node starts, with what its disk has kept."
-  run -0 act '{"word": "write"}'
-  assert_output --partial "raftctl put written 1: ok"
-}
-
 @test "each button runs its command, also after more commands than there are places" {
   cluster_up 1
   start_web
@@ -61,6 +46,11 @@ for line in urllib.request.urlopen(request, timeout=60):
     run -0 act "{\"word\": \"${row%|*}\", \"node\": \"n1\"}"
     assert_output --partial "raftctl ${row#*|}: "
   done
+  assert_output --partial '"text":"raftctl put written 2: ok'
+  run -0 act '{"word": "kill", "node": "n1"}'
+  assert_output --partial "raftctl kill n1: killed n1"
+  run -0 act '{"word": "start", "node": "n1"}'
+  assert_output --partial "raftctl start n1: started n1"
   run -0 act '{"word": "kill", "node": "n99999999"}'
   assert_output --partial '"error":"raftctl kill n99999999: '
   for node in n n999999999 1; do

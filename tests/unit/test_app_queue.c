@@ -403,6 +403,8 @@ static void a_large_snapshot_is_written_in_pieces(void **state)
     (void)state;
     image.bytes = malloc(image.room);
     assert_non_null(image.bytes);
+    assert_int_equal(create(app, (struct raft_span){message, RAFT_QUEUE_TOPIC_BYTES_MAX}),
+                     RAFT_QUEUE_OK);
     for (int i = 0; i < SMALL; i++) {
         char name[32];
         (void)snprintf(name, sizeof name, "topic %d", i);

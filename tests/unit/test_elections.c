@@ -146,9 +146,42 @@ static void test_main_events_stay(void **state)
     unlink(path);
 }
 
+/* Two of four voters are no majority, whatever their ids are. */
+static void a_long_run_keeps_its_newest_elections(void **state)
+{
+    static const raft_id ids[] = {7, 64, 200, 4000000000};
+    struct raft_elections elections = {.count = 0};
+    struct raft_round round;
+    (void)state;
+    for (raft_term term = 1; term <= 2 * RAFT_ELECTIONS_MAX; term++) {
+        for (uint32_t i = 0; i < 2; i++) {
+            const raft_id id = ids[(term + i) % 4];
+            const struct raft_shm_event events[] = {
+                {.a = RAFT_TRACE_ELECTION_STARTED, .c = term},
+                {.a = RAFT_TRACE_VOTE_RECEIVED, .b = ids[(term + i + 2) % 4], .c = 2}};
+            for (uint32_t j = 0; j < 2; j++) {
+                struct raft_shm_event event = events[j];
+                event.type = RAFT_SHM_EVENT_TRACE;
+                event.node = id;
+                raft_elections_event(&elections, &event, term);
+            }
+        }
+        assert_in_range(elections.count, term < RAFT_ELECTIONS_MAX / 4 ? 2 : RAFT_ELECTIONS_MAX / 2,
+                        RAFT_ELECTIONS_MAX);
+        assert_int_equal(elections.list[0].term, term + 1 - elections.count / 2);
+    }
+    raft_elections_round(&elections, 2 * RAFT_ELECTIONS_MAX - 5, 4, &round);
+    assert_true(round.count == 2 && round.result == RAFT_RESULT_SPLIT);
+    assert_true(round.list[0]->id == ids[3] && round.list[1]->id == ids[0]);
+    assert_int_equal(raft_elections_votes(round.list[0], false), 2);
+    assert_non_null(raft_elections_answer(round.list[0], ids[1], false));
+    raft_elections_free(&elections);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_long_run_keeps_its_newest_elections),
         cmocka_unit_test_setup_teardown(test_a_vote_that_does_not_count, begin, finish),
         cmocka_unit_test_setup_teardown(test_rounds_of_pre_votes, begin, finish),
         cmocka_unit_test_setup_teardown(test_main_events_stay, begin, finish),
