@@ -162,6 +162,9 @@ static bool read_more(struct lines *lines)
     ASSERT(lines->read != NULL);
     ssize_t bytes = read(lines->output, lines->read + left, READ_BYTES);
     lines->read_bytes += bytes > 0 ? (size_t)bytes : 0;
+    if (bytes == 0) { /* A closed pipe is always readable. It may be removed already. */
+        (void)epoll_ctl(lines->ready, EPOLL_CTL_DEL, lines->output, NULL);
+    }
     return bytes > 0;
 }
 

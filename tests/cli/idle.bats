@@ -43,8 +43,9 @@ PYTHON
   assert_idle
 }
 
-@test "idle: the adapter of a program" {
+@test "idle: the adapter of a program, also of one that has closed its output" {
   answer='{"src": "n1", "dest": "c1", "body": {"type": "init_ok", "in_reply_to": 1}}'
   raftctl up 1 -d -- sh -c "read -r _; echo '$answer'; exec sleep 1000"
+  raftctl -c closed up 1 -d -- sh -c "read -r _; echo '$answer'; exec sleep 1000 >&-"
   assert_idle
 }
