@@ -23,8 +23,8 @@ names() { grep -oE '\bn[0-9]+\b' | sort -u | xargs; }
     # shellcheck disable=SC2086
     assert_equal "$command: $(raftctl $command | names)" "$command: n20 n50 n70 n90"
   done
-  assert_equal "$(raftctl inspect n50 | names)" "n20 n50 n70 n90"
-  assert_equal "$(raftctl status followers -o id | names)" "n20 n70 n90"
+  assert_equal "$(raftctl inspect leader | names)" "n20 n50 n70 n90"
+  assert_equal "$(raftctl status n50,n90 -o id | names)" "n50 n90"
   assert_equal "$(curl -s "$(raftctl status n70 -o http)/members" | names)" "n20 n50 n70 n90"
   raftctl pause n90
   assert_equal "$(raftctl status paused -o id | names)" n90

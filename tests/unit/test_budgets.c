@@ -7,10 +7,12 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <cmocka.h>
 
 #include "comms/delayed.h"
+#include "comms/places.h"
 #include "node/notes.h"
 #include "node/pieces.h"
 #include "node/proposals.h"
@@ -110,6 +112,26 @@ static void notes_of_configurations(void **state)
     raft_notes_finish(&notes);
 }
 
+static void addresses_of_all_nodes(void **state)
+{
+    struct raft_place places[RAFT_NODES_MAX + 1], read[RAFT_NODES_MAX + 1];
+    (void)state;
+    memset(places, 0, sizeof places);
+    for (raft_id i = 0; i < RAFT_NODES_MAX; i++) {
+        places[i].id = UINT32_MAX - i;
+        places[i].address.v6 = (struct sockaddr_in6){
+            .sin6_family = AF_INET6, .sin6_port = (uint16_t)(1 + i), .sin6_addr.s6_addr[15] = 1};
+    }
+    size_t bytes = raft_places_write(places, RAFT_NODES_MAX, buffer);
+    assert_int_equal(bytes, RAFT_PLACES_BYTES_MAX);
+    assert_int_equal(raft_places_read((struct raft_span){buffer, bytes}, read), RAFT_NODES_MAX);
+    assert_int_equal(read[RAFT_NODES_MAX - 1].id, places[RAFT_NODES_MAX - 1].id);
+    assert_memory_equal(&read[9].address.v6, &places[9].address.v6, sizeof read->address.v6);
+    assert_int_equal(raft_places_read((struct raft_span){buffer, bytes - 1}, read), 0);
+    bytes += raft_places_write(places, 1, buffer + bytes);
+    assert_int_equal(raft_places_read((struct raft_span){buffer, bytes}, read), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -117,6 +139,7 @@ int main(void)
         cmocka_unit_test(gathered_commands),
         cmocka_unit_test(requests_for_parts_of_an_image),
         cmocka_unit_test(notes_of_configurations),
+        cmocka_unit_test(addresses_of_all_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

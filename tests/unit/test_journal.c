@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 
 #include "base/hash.h"
+#include "log/frame.h"
 #include "log/log_journal.h"
 #include "unit/lmdb_fixture.h"
 
@@ -387,13 +388,16 @@ static void an_empty_entry_is_read_from_the_journal(void **state)
     assert_int_equal(entry.bytes, 0);
 }
 
-/* The journal has it until it is copied to the store. */
-static void a_small_image_survives_a_crash(void **state)
+static void check_image_after_crash(struct fixture *fixture, size_t bytes)
 {
-    struct fixture *fixture = *state;
-    const char image[] = "the state after entry 3";
-    const struct raft_snapshot snapshot = {.index = 3, .term = 4, .bytes = sizeof image};
+    static char image[RAFT_FRAME_IMAGE_MAX + 1];
+    static char read[sizeof image];
+    const struct raft_snapshot snapshot = {.index = 3, .term = 4, .bytes = bytes};
     int status;
+    for (size_t i = 0; i < bytes; i++) {
+        image[i] = (char)(i % 101);
+    }
+    assert_int_equal(raft_journal_create(fixture->directory, 1 << 20), RAFT_OK);
     pid_t child = fork();
     if (child == 0) {
         const struct raft_log_write commit = {.term = 4, .vote = 2, .commit = 3};
@@ -404,21 +408,34 @@ static void a_small_image_survives_a_crash(void **state)
         }
         error = error == RAFT_OK ? raft_log_write(fixture->log, &commit, 1) : error;
         error = error == RAFT_OK ? raft_log_compact(fixture->log, &snapshot, image, 3) : error;
-        _exit((int)error);
+        const struct raft_log_journal *log = (const struct raft_log_journal *)fixture->log;
+        bool is_in_journal = log->recent.image == 3;
+        _exit(is_in_journal == (bytes <= RAFT_FRAME_IMAGE_MAX) ? (int)error : 99);
     }
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_int_equal(status, 0);
     for (int i = 0; i < 4; i++) {
-        char read[sizeof image] = "";
+        memset(read, 0, sizeof read);
         fixture->has_journal = i % 2 == 0;
         fixture->options.read_only = i < 2;
         open_and_load(fixture);
         assert_int_equal(fixture->state.first, 3);
         assert_int_equal(fixture->state.snapshot.index, 3);
-        assert_int_equal(raft_log_read_image(fixture->log, 3, 4, sizeof image - 4, read), RAFT_OK);
-        assert_string_equal(read, image + 4);
+        assert_int_equal(raft_log_read_image(fixture->log, 3, 4, bytes - 4, read), RAFT_OK);
+        assert_memory_equal(read, image + 4, bytes - 4);
         raft_log_close(&fixture->log);
     }
+}
+
+/* The journal has it until it is copied to the store. */
+static void the_largest_image_of_the_journal_survives_a_crash(void **state)
+{
+    check_image_after_crash(*state, RAFT_FRAME_IMAGE_MAX);
+}
+
+static void a_larger_image_survives_a_crash(void **state)
+{
+    check_image_after_crash(*state, RAFT_FRAME_IMAGE_MAX + 1);
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup_journal, teardown)
@@ -467,7 +484,8 @@ int main(void)
         CASE(a_missing_journal_is_an_error),
         CASE(a_journal_in_use_can_be_read),
         CASE(an_empty_entry_is_read_from_the_journal),
-        CASE(a_small_image_survives_a_crash),
+        CASE(the_largest_image_of_the_journal_survives_a_crash),
+        CASE(a_larger_image_survives_a_crash),
         CASE(a_snapshot_for_an_app_on_disk_does_not_depend_on_the_journal),
         cmocka_unit_test_setup_teardown(a_new_journal_has_whole_blocks, setup, teardown),
     };

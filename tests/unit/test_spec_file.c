@@ -527,10 +527,47 @@ static void a_leader_needs_a_majority_with_older_logs(void **state)
                 "\"internal_port\": 9002, \"log\": [{\"term\": 1}]}]}");
 }
 
+/* Each text has one number, or one name of so many characters. */
+static void each_limit_is_exact(void **state)
+{
+    static const struct {
+        const char *before, *after;
+        bool is_name;
+        unsigned most;
+    } rows[] = {{"name: ", "", true, 32},
+                {"nodes: [{name: ", "}]", true, 15},
+                {"nodes: ", "", false, 63},
+                {"nodes: [{port: ", "}]", false, 65535},
+                {"nodes: [{http: ", "}]", false, 65535},
+                {"election_timeout_ms: ", "", false, 600000},
+                {"snapshot_every: ", "", false, RAFT_SPEC_SNAPSHOT_MAX}};
+    static char text[8192];
+    for (unsigned more = 0; more < 2; more++) {
+        for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+            unsigned number = rows[i].most + more;
+            int used = snprintf(text, sizeof text, "%s%u", rows[i].before, number);
+            if (rows[i].is_name) {
+                used = snprintf(text, sizeof text, "%sa%0*d", rows[i].before, (int)number - 1, 0);
+            }
+            snprintf(text + used, sizeof text - (size_t)used, "%s\n", rows[i].after);
+            if (load(*state, "c.yaml", text) != (more ? RAFT_INVALID : RAFT_OK)) {
+                fail_msg("%s%s", text, ((struct place *)*state)->message);
+            }
+        }
+        size_t used = (size_t)snprintf(text, sizeof text, "nodes: [{start: {term: 5000, log: [1");
+        for (unsigned term = 2; term <= RAFT_START_TERMS_MAX + more; term++) {
+            used += (size_t)snprintf(text + used, sizeof text - used, ", %u", term);
+        }
+        snprintf(text + used, sizeof text - used, "]}}]\n");
+        assert_int_equal(load(*state, "c.yaml", text), more ? RAFT_INVALID : RAFT_OK);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_file_fills_the_struct, enter_place, leave_place),
+        cmocka_unit_test_setup_teardown(each_limit_is_exact, enter_place, leave_place),
         cmocka_unit_test_setup_teardown(numbers_may_be_quoted_and_addresses_may_be_urls,
                                         enter_place, leave_place),
         cmocka_unit_test_setup_teardown(the_case_of_letters_does_not_matter, enter_place,
