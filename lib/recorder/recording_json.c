@@ -87,7 +87,7 @@ static void write_events(struct raft_recording_writer *writer, size_t begin)
     }
     for (size_t i = 0; i < recording->told; i++) {
         const struct raft_recording_change *change = &recording->changes[i];
-        if (i == begin && begin > 0) {
+        if (i == begin && (begin > 0 || recording->is_cut)) {
             raft_recording_write_state(writer, writer->begin);
         }
         if (i == begin && raft_scene_voters(writer->scene) < writer->scene->count) {

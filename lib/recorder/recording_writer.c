@@ -253,6 +253,8 @@ void raft_recording_write_change(struct raft_recording_writer *writer,
         break;
     case RAFT_RECORDING_SNAPSHOT:
         write_snapshot(writer, change->time, change->node, change->a, change->b);
+        write_commit(writer, change->time, change->node,
+                     raft_scene_find(writer->scene, change->node)->commit);
         break;
     case RAFT_RECORDING_COMMIT:
         write_commit(writer, change->time, change->node, change->a);
@@ -293,7 +295,7 @@ void raft_recording_write_change(struct raft_recording_writer *writer,
     }
 }
 
-void raft_recording_write_state(const struct raft_recording_writer *writer, uint64_t time)
+void raft_recording_write_state(struct raft_recording_writer *writer, uint64_t time)
 {
     for (uint32_t i = 0; i < writer->scene->count; i++) {
         const struct raft_scene_node *node = &writer->scene->nodes[i];
@@ -309,4 +311,7 @@ void raft_recording_write_state(const struct raft_recording_writer *writer, uint
         write_commit(writer, time, node->id, node->commit);
         write_node(writer, time, node);
     }
+    write_frozen(writer, time);
+    writer->sides_at = time;
+    raft_recording_write_sides(writer);
 }

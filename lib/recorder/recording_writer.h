@@ -27,6 +27,6 @@ void raft_recording_write_part(const struct raft_recording_writer *writer, uint6
                                const char *text);
 void raft_recording_write_members(const struct raft_recording_writer *writer, uint64_t time);
 /* Writes the whole state, for a recording that begins later. */
-void raft_recording_write_state(const struct raft_recording_writer *writer, uint64_t time);
+void raft_recording_write_state(struct raft_recording_writer *writer, uint64_t time);
 
 #endif
