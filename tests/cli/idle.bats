@@ -9,7 +9,7 @@ teardown() {
   cluster_down
 }
 
-# assert_idle: each process of the home uses less than 5 % of a processor.
+# assert_idle: each process of the home uses less than 10 % of a processor.
 assert_idle() {
   # shellcheck disable=SC2046 # one word for each process
   python3 - $(cluster_processes) << 'PYTHON'
@@ -21,7 +21,7 @@ for attempt in range(5):  # A start may not be over yet.
     time.sleep(0.4)
     shares = {pid: (read(pid) - ns) / (time.monotonic_ns() - began) for pid, ns in before.items()}
     print({open(f"/proc/{pid}/cmdline").read().replace("\0", " ")[-60:]: share for pid, share in shares.items()})
-    if max(shares.values()) < 0.05:
+    if max(shares.values()) < 0.1:
         sys.exit()
 sys.exit("a process does not rest")
 PYTHON

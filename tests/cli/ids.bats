@@ -15,8 +15,9 @@ names() { grep -oE '\bn[0-9]+\b' | sort -u | xargs; }
 @test "ids: each command names the right nodes" {
   echo 'nodes: [{id: n20}, {id: n50}, {id: n70}, {id: n90}]' > four.yaml
   raftctl up -f four.yaml -d --timing wan
-  raftctl transfer n50
   must_put key value
+  wait_for converged
+  raftctl transfer
   wait_for converged
   for command in status "status --json" "events --json" logs timeline "timeline --json" "member ls" \
     "trace --election"; do
