@@ -111,7 +111,6 @@ bool raft_player_save(const struct raft_player *player, FILE *out);
 /* A node that has started, with the log that its disk has kept. */
 struct raft_player_start {
     raft_id id;
-    enum raft_role role; /* a start state may make it a leader */
     raft_term term;
     raft_id vote;
     raft_index commit;
@@ -131,10 +130,8 @@ struct raft_player_observer {
     void (*installed)(void *context, raft_id id, const struct raft_snapshot *snapshot,
                       bool keep_suffix);
     void (*message)(void *context, bool outgoing, const struct raft_message *message);
-    void (*role)(void *context, raft_id id, enum raft_role role, raft_term term);
     void (*commit)(void *context, raft_id id, raft_index commit);
     void (*config)(void *context, raft_id id, raft_index index, const struct raft_config *config);
-    void (*process)(void *context, raft_id id, enum raft_shm_process state);
 };
 void raft_player_observe(struct raft_player *player, const struct raft_player_observer *observer);
 

@@ -19,6 +19,7 @@ static void write_command(struct raft_player *player, const char *text);
 static void set_clock(struct raft_player *player);
 static void look_at_nodes(struct raft_player *player);
 static void observe(struct raft_player_seat *seat, struct raft_sim_process *process);
+static void tell_role(struct raft_player_seat *seat, const struct raft_sim_process *process);
 static void write_cluster(struct raft_player *player);
 static void write_service(struct raft_player *player, const struct raft_sim_process *process);
 static void write_node(struct raft_player *player, struct raft_sim_process *process);
@@ -130,7 +131,6 @@ static void tell_start(struct raft_player *player, const struct raft_sim_process
     }
     raft_node_status(process->node, &status);
     struct raft_player_start start = {.id = process->id,
-                                      .role = status.core.role,
                                       .term = status.core.term,
                                       .vote = status.core.vote,
                                       .commit = status.core.commit,
@@ -172,15 +172,12 @@ static void look_at_nodes(struct raft_player *player)
                 tell_start(player, process);
             }
             raft_player_table_event(player, event);
-            if (player->observer != NULL && player->observer->process != NULL) {
-                player->observer->process(player->observer->context, process->id,
-                                          (enum raft_shm_process)event.a);
-            }
         }
         if (is_up && process->lives != seat->lives) {
             seat->player = player;
             seat->id = process->id;
             observe(seat, process);
+            tell_role(seat, process);
         }
         if (is_up && process->lives != seat->lives) {
             seat->started = sim->elapsed * 1000 + 1;
@@ -201,8 +198,15 @@ static void note_role(void *context, enum raft_role from, enum raft_role to, raf
         seat->player,
         (struct raft_shm_event){
             .type = RAFT_SHM_EVENT_ROLE, .node = seat->id, .a = from, .b = to, .c = term});
-    if (seat->player->observer != NULL && seat->player->observer->role != NULL) {
-        seat->player->observer->role(seat->player->observer->context, seat->id, to, term);
+}
+
+/* A start state may make a new process a candidate or a leader. */
+static void tell_role(struct raft_player_seat *seat, const struct raft_sim_process *process)
+{
+    struct raft_node_status status;
+    raft_node_status(process->node, &status);
+    if (status.core.role != RAFT_ROLE_FOLLOWER) {
+        note_role(seat, RAFT_ROLE_FOLLOWER, status.core.role, status.core.term);
     }
 }
 

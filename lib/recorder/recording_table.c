@@ -9,14 +9,6 @@
 #include "raft/config.h"
 #include "raft/effect.h"
 
-/* A node writes within this time after it has read the clock. */
-#define WRITTEN_NS UINT64_C(5000000)
-
-/* A message that was not received within this time is lost. */
-#define LOST_NS UINT64_C(1000000000)
-
-enum { AT_ONCE = 256 };
-
 void raft_recording_table_begin(struct raft_recording_table *table, const struct raft_shm *shm,
                                 const struct raft_view *view)
 {
@@ -29,7 +21,7 @@ void raft_recording_table_free(struct raft_recording_table *table)
 {
     raft_recording_free(&table->recording);
     free(table->events);
-    free(table->messages);
+    free(table->messages.list);
     *table = (struct raft_recording_table){.shm = NULL};
 }
 
@@ -85,38 +77,13 @@ static bool has_changes(const struct raft_recording_table *table)
 static void fetch(struct raft_recording_table *table)
 {
     struct raft_shm_event event;
-    struct raft_shm_message list[AT_ONCE];
     while (raft_shm_event_next(table->shm, &table->events_cursor, &event)) {
         table->events = raft_array_reserve(table->events, &table->events_room,
                                            table->events_count + 1, sizeof event);
         table->events[table->events_count] = event;
         table->events_count += event.type != RAFT_SHM_EVENT_SUBSTATE ? 1 : 0; /* not recorded */
     }
-    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-        uint32_t count = AT_ONCE;
-        while (count == AT_ONCE) {
-            count =
-                raft_shm_messages_read(table->shm, slot, &table->messages_cursor, list, AT_ONCE);
-            table->messages = raft_array_reserve(table->messages, &table->messages_room,
-                                                 table->messages_count + count, sizeof list[0]);
-            memcpy(&table->messages[table->messages_count], list, count * sizeof list[0]);
-            table->messages_count += count;
-        }
-    }
-}
-
-/* Of equal times the sending comes first, and of one node the smaller number. */
-static int compare_messages(const void *a, const void *b)
-{
-    const struct raft_shm_message *one = a;
-    const struct raft_shm_message *other = b;
-    if (one->real != other->real) {
-        return one->real < other->real ? -1 : 1;
-    }
-    if (one->node != other->node) {
-        return (int)other->kind - (int)one->kind;
-    }
-    return one->number < other->number ? -1 : 1;
+    raft_flows_fetch(&table->messages, table->shm);
 }
 
 static void take_message(struct raft_recording_table *table, const struct raft_shm_message *record)
@@ -149,7 +116,7 @@ static void end_lost(struct raft_recording_table *table, uint64_t now)
 {
     size_t i = 0;
     while (raft_recording_open(table->recording, i) != NULL) {
-        if (now > raft_recording_sent(table->recording, i) + LOST_NS) {
+        if (now > raft_recording_sent(table->recording, i) + RAFT_FLOWS_LOST_NS) {
             raft_recording_fate(table->recording, i, RAFT_RECORDING_LOST, now);
         } else {
             i++;
@@ -181,7 +148,7 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
                                bool is_last)
 {
     uint64_t now = raft_shm_wall(table->shm);
-    uint64_t settled = is_last ? UINT64_MAX : now - WRITTEN_NS;
+    uint64_t settled = is_last ? UINT64_MAX : now - RAFT_FLOWS_WRITTEN_NS;
     size_t event = 0;
     size_t message = 0;
     fetch(table);
@@ -189,14 +156,11 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
     if (raft_recording_present(table->recording)->count == 0) {
         find_founders(table, view);
     }
-    if (table->messages_count > 0) {
-        qsort(table->messages, table->messages_count, sizeof *table->messages, compare_messages);
-    }
     for (;;) {
         const struct raft_shm_event *one =
             event < table->events_count ? &table->events[event] : NULL;
         const struct raft_shm_message *other =
-            message < table->messages_count ? &table->messages[message] : NULL;
+            message < table->messages.count ? &table->messages.list[message] : NULL;
         bool is_event = one != NULL && (other == NULL || one->real <= other->real);
         if ((one == NULL && other == NULL) || (is_event ? one->real : other->real) > settled) {
             break;
@@ -210,12 +174,10 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
         }
     }
     table->events_count -= event;
-    table->messages_count -= message;
     if (event > 0) {
         memmove(table->events, table->events + event, table->events_count * sizeof *table->events);
     }
-    memmove(table->messages, table->messages + message,
-            table->messages_count * sizeof *table->messages);
+    raft_flows_drop(&table->messages, message);
     if (view->leader != 0 && !has_changes(table)) {
         raft_recording_hide_majorities(table->recording, view->joint);
         raft_recording_config(table->recording, view->leader, view->config_index, &view->config,

@@ -6,21 +6,18 @@
 #ifndef RAFT_RECORDER_RECORDING_TABLE_H
 #define RAFT_RECORDER_RECORDING_TABLE_H
 
+#include "recorder/flows.h"
 #include "recorder/recording.h"
-#include "shm/messages.h"
 #include "view/view.h"
 
 struct raft_recording_table {
     struct raft_recording *recording; /* owned */
     const struct raft_shm *shm;
     struct raft_shm_cursor events_cursor;
-    struct raft_shm_messages_cursor messages_cursor;
     size_t events_count;
     size_t events_room;
     struct raft_shm_event *events; /* not yet in the recording */
-    size_t messages_count;
-    size_t messages_room;
-    struct raft_shm_message *messages;
+    struct raft_flows_reader messages;
 };
 
 /* Begins with the oldest that the table has. */

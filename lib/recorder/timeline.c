@@ -185,6 +185,45 @@ static void take_leader(struct raft_timeline *timeline, struct raft_timeline_nod
     }
 }
 
+/* Is a node in one of the states from `first` to `last`? A paused node counts with its role. */
+static bool has_state(const struct raft_timeline *timeline, enum raft_timeline_state first,
+                      enum raft_timeline_state last)
+{
+    bool is_found = false;
+    for (uint32_t i = 0; i < timeline->nodes_count; i++) {
+        const struct raft_timeline_node *node = &timeline->nodes[i];
+        enum raft_timeline_state state =
+            last_state(node) == RAFT_TIMELINE_PAUSED ? node->role : last_state(node);
+        is_found |= state >= first && state <= last;
+    }
+    return is_found;
+}
+
+/* Follows the elections after a change of role or process. */
+static void note_election(struct raft_timeline *timeline, const struct raft_shm_event *event,
+                          uint64_t time)
+{
+    bool is_role = event->type == RAFT_SHM_EVENT_ROLE;
+    if (is_role && event->b != RAFT_ROLE_FOLLOWER && timeline->contested == 0) {
+        timeline->contested = time;
+    }
+    if (is_role && event->b == RAFT_ROLE_LEADER) {
+        timeline->won =
+            (struct raft_timeline_election){timeline->contested, time, event->node, event->c};
+        timeline->contested = 0;
+    } else if (!has_state(timeline, RAFT_TIMELINE_PRE_VOTE, RAFT_TIMELINE_CANDIDATE) &&
+               has_state(timeline, RAFT_TIMELINE_LEADER, RAFT_TIMELINE_LEADER)) {
+        timeline->contested = 0; /* The candidates gave up, and the leader stayed. */
+    }
+}
+
+struct raft_timeline_election raft_timeline_election(const struct raft_timeline *timeline)
+{
+    bool goes_on = timeline->contested != 0 &&
+                   !has_state(timeline, RAFT_TIMELINE_LEADER, RAFT_TIMELINE_LEADER);
+    return goes_on ? (struct raft_timeline_election){.begin = timeline->contested} : timeline->won;
+}
+
 uint64_t raft_timeline_order(const struct raft_timeline *timeline, uint64_t time)
 {
     return time > timeline->end ? time : timeline->end;
@@ -207,6 +246,7 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
     switch (event->type) {
     case RAFT_SHM_EVENT_ROLE:
         add_role(timeline, node, time, read_state(node, event->b, RAFT_SUBSTATE_COUNT), event->c);
+        note_election(timeline, event, time);
         break;
     case RAFT_SHM_EVENT_SUBSTATE:
         add_role(timeline, node, time, read_state(node, event->b, event->a), event->c);
@@ -216,9 +256,20 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
         break;
     case RAFT_SHM_EVENT_PROCESS:
         take_process(timeline, node, event->a, time);
+        note_election(timeline, event, time);
         break;
     default:
         break;
+    }
+}
+
+void raft_timeline_read(struct raft_timeline *timeline, const struct raft_shm *shm)
+{
+    struct raft_shm_cursor cursor = {.next = 1};
+    struct raft_shm_event event;
+    while (raft_shm_event_next(shm, &cursor, &event)) {
+        timeline->is_complete = cursor.lost == 0;
+        raft_timeline_event(timeline, &event, event.real);
     }
 }
 

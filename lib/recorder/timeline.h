@@ -55,12 +55,21 @@ struct raft_timeline_node {
     struct raft_timeline_span *spans;
 };
 
+struct raft_timeline_election {
+    uint64_t begin; /* of its first candidate; 0 = there is no election */
+    uint64_t won;   /* 0 = it goes on */
+    raft_id leader;
+    raft_term term;
+};
+
 struct raft_timeline {
-    bool is_complete; /* no event is missing, so a node that starts is a follower */
-    uint64_t begin;   /* of the first event */
-    uint64_t end;     /* of the last one, or raft_timeline_end() */
-    uint64_t seq;     /* of the last event */
-    raft_term term;   /* of the newest leader */
+    bool is_complete;   /* no event is missing, so a node that starts is a follower */
+    uint64_t begin;     /* of the first event */
+    uint64_t end;       /* of the last one, or raft_timeline_end() */
+    uint64_t seq;       /* of the last event */
+    raft_term term;     /* of the newest leader */
+    uint64_t contested; /* since when there are candidates; 0 = a leader was alone since */
+    struct raft_timeline_election won; /* the last one */
     uint32_t nodes_count;
     struct raft_timeline_node nodes[RAFT_NODES_MAX]; /* ascending by id */
 };
@@ -72,6 +81,12 @@ uint64_t raft_timeline_order(const struct raft_timeline *timeline, uint64_t time
 /* The timeline is all 0 before the first event. Events come in the order of seq. */
 void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_event *event,
                          uint64_t time);
+
+/* Adds all events of a table, at their real times. */
+void raft_timeline_read(struct raft_timeline *timeline, const struct raft_shm *shm);
+
+/* Returns the election that goes on while no node leads, or else the last one that was won. */
+struct raft_timeline_election raft_timeline_election(const struct raft_timeline *timeline);
 
 /* Adds the present states. A view that is older than the last event is left out. */
 void raft_timeline_sample(struct raft_timeline *timeline, const struct raft_view *view,

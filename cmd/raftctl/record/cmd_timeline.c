@@ -138,8 +138,6 @@ static void print_json(const struct call *call, const struct raft_timeline *time
 static int run_timeline(struct call *call)
 {
     struct raft_timeline timeline = {.nodes_count = 0};
-    struct raft_shm_cursor cursor = {.next = 1};
-    struct raft_shm_event event;
     uint64_t last_ns = options_number(&call->options, "last", 0) * 1000000;
     if (options_given(&call->options, "last") && last_ns == 0) {
         return complain(call, EXIT_USAGE, "--last: 0 shows nothing: give a time (10s, 5m)");
@@ -151,10 +149,7 @@ static int run_timeline(struct call *call)
     if (call->view == NULL) {
         return call_stopped(call);
     }
-    while (raft_shm_event_next(call->shm, &cursor, &event)) {
-        timeline.is_complete = cursor.lost == 0;
-        raft_timeline_event(&timeline, &event, event.real);
-    }
+    raft_timeline_read(&timeline, call->shm);
     raft_timeline_end(&timeline, call->view,
                       view_runs(call->view) ? raft_shm_wall(call->shm) : timeline.end);
     if (last_ns != 0 && timeline.end - timeline.begin > last_ns) {

@@ -15,8 +15,6 @@
 #include "gate/gate.h"
 #include "print.h"
 #include "record/diagram.h"
-#include "record/last_election.h"
-#include "record/messages.h"
 #include "ringer.h"
 #include "status/status_json.h"
 
@@ -50,14 +48,15 @@ const struct command command_trace = {
 
 struct trace {
     struct call *call;
-    struct raft_fault links;       /* its rows are the wanted links; kind "" = all */
-    raft_id ids[RAFT_NODES_MAX];   /* the nodes that the links were made for, by slot */
-    uint32_t types;                /* mask of 1 << type; 0 = all */
-    uint64_t left;                 /* messages to print */
-    bool is_empty;                 /* none came yet */
-    bool hides;                    /* but heartbeats did, which are hidden */
-    struct diagram *diagram;       /* NULL = print */
-    struct last_election election; /* --election */
+    struct raft_fault links;                /* its rows are the wanted links; kind "" = all */
+    raft_id ids[RAFT_NODES_MAX];            /* the nodes that the links were made for, by slot */
+    uint32_t types;                         /* mask of 1 << type; 0 = all */
+    uint64_t left;                          /* messages to print */
+    bool is_empty;                          /* none came yet */
+    bool hides;                             /* but heartbeats did, which are hidden */
+    struct diagram *diagram;                /* NULL = print */
+    struct raft_timeline_election election; /* --election */
+    uint64_t reached; /* --election: bit id % 64 = the new leader has sent to this node */
 };
 
 static bool is_beat(const struct raft_message *message)
@@ -85,7 +84,7 @@ static void look(struct trace *trace)
     }
 }
 
-static void print_json(const struct flow *flow, const char *text)
+static void print_json(const struct raft_flow *flow, const char *text)
 {
     struct raft_json *json = new_object("raftctl.message/1", NULL);
     char when[48];
@@ -102,7 +101,7 @@ static void print_json(const struct flow *flow, const char *text)
     print_object(json);
 }
 
-static void print_flow(const struct call *call, const struct flow *flow, const char *text)
+static void print_flow(const struct call *call, const struct raft_flow *flow, const char *text)
 {
     char when[48];
     char how[24] = "LOST";
@@ -119,7 +118,7 @@ static void print_flow(const struct call *call, const struct flow *flow, const c
            text);
 }
 
-static void take_flow(void *context, const struct flow *flow)
+static void take_flow(void *context, const struct raft_flow *flow)
 {
     struct trace *trace = context;
     const struct raft_message *message = &flow->message;
@@ -136,27 +135,45 @@ static void take_flow(void *context, const struct flow *flow)
     trace->is_empty = false;
     trace->left--;
     raft_gate_message_text(message, text, sizeof text);
+    struct raft_flow shown = *flow;
+    shown.sent = flow->is_copy ? 0 : flow->sent; /* A copy has no travel time of its own. */
     if (trace->diagram != NULL) {
-        diagram_add_message(trace->diagram, flow, text);
+        diagram_add_message(trace->diagram, flow);
     } else if (trace->call->json) {
-        print_json(flow, text);
+        print_json(&shown, text);
     } else {
-        print_flow(trace->call, flow, text);
+        print_flow(trace->call, &shown, text);
     }
 }
 
-static void take_past(void *context, const struct flow *flow)
+/* Takes the messages of the election. The last ones are the first entries of the new leader. */
+static void take_past(void *context, const struct raft_flow *flow)
 {
+    enum { SAME_STEP_NS = 2000000 }; /* between a message and an event of one step */
     struct trace *trace = context;
-    if (last_election_has(&trace->election, flow)) {
+    const struct raft_timeline_election *election = &trace->election;
+    const struct raft_message *message = &flow->message;
+    uint64_t to = UINT64_C(1) << message->to % 64;
+    if (election->begin == 0 || flow->sent + SAME_STEP_NS < election->begin) {
+        return;
+    }
+    bool is_before = election->won == 0 || flow->sent < election->won;
+    bool is_first = !is_before && message->type == RAFT_MESSAGE_APPEND &&
+                    message->from == election->leader && (trace->reached & to) == 0;
+    bool is_late_vote = message->type == RAFT_MESSAGE_VOTE_REPLY &&
+                        message->to == election->leader && message->term <= election->term;
+    trace->reached |= is_first ? to : 0;
+    if (is_before || is_first || is_late_vote) {
         take_flow(trace, flow);
     }
 }
 
 /* Takes the messages of the last election, which the nodes have recorded. */
-static int recall(struct trace *trace, struct raft_shm *shm)
+static int recall(struct trace *trace, struct raft_flows *flows, struct raft_timeline *timeline)
 {
-    messages_recall(shm, take_past, trace);
+    raft_timeline_read(timeline, trace->call->shm);
+    trace->election = raft_timeline_election(timeline);
+    raft_flows_read(flows, trace->call->shm, RAFT_FLOWS_PAST, take_past, trace);
     if (!trace->is_empty) {
         return EXIT_DONE;
     }
@@ -198,7 +215,7 @@ static bool explain_silence(const struct trace *trace, bool is_last)
 
 /* Until enough messages came, the time is over, the cluster stops or the output is closed; a
  * diagram also ends with ^C. */
-static void follow(struct trace *trace, struct messages *messages)
+static void follow(struct trace *trace, struct raft_flows *flows, struct raft_shm *shm)
 {
     uint64_t explain_ms = raft_clock_ms() + SILENCE_MS;
     uint64_t for_ms = options_number(&trace->call->options, "for", 0);
@@ -206,12 +223,15 @@ static void follow(struct trace *trace, struct messages *messages)
     struct pollfd ends[] = {
         output_reader(), {.fd = trace->diagram != NULL ? catch_signals() : -1, .events = POLLIN}};
     bool is_last = false;
+    raft_shm_messages_want(shm);
+    raft_shm_messages_skip(shm, &flows->reader.cursor);
     while (!is_last) {
         bool is_closed = poll(ends, 2, LOOK_MS) > 0;
         look(trace);
         is_last = is_closed || !view_runs(trace->call->view) || trace->left == 0 ||
                   (for_ms != 0 && raft_clock_ms() >= end);
-        messages_read(messages, is_last, take_flow, trace);
+        raft_shm_messages_want(shm);
+        raft_flows_read(flows, shm, is_last ? RAFT_FLOWS_LAST : RAFT_FLOWS_MORE, take_flow, trace);
         is_last = is_last || fflush(stdout) != 0;
         if (trace->is_empty && explain_ms != UINT64_MAX &&
             (is_last || raft_clock_ms() >= explain_ms)) {
@@ -221,9 +241,9 @@ static void follow(struct trace *trace, struct messages *messages)
     if (ends[1].fd >= 0) {
         close(ends[1].fd);
     }
-    if (messages->cursor.lost > 0) {
+    if (flows->reader.cursor.lost > 0) {
         say(trace->call, "%" PRIu64 " messages were overwritten before they were read",
-            messages->cursor.lost);
+            flows->reader.cursor.lost);
     }
 }
 
@@ -232,7 +252,8 @@ static int run_trace(struct call *call)
     const char *svg = options_text(&call->options, "svg", NULL);
     const char *link = options_text(&call->options, "link", NULL);
     struct trace trace = {.call = call, .is_empty = true};
-    struct messages messages;
+    struct raft_flows flows = {.count = 0};
+    struct raft_timeline timeline = {.nodes_count = 0};
     struct raft_shm *shm = NULL;
     char path[PATH_MAX];
     char message[PATH_MAX + 128];
@@ -260,23 +281,20 @@ static int run_trace(struct call *call)
     if (error != RAFT_OK) {
         return complain(call, exit_of(error), "%s", message);
     }
-    if (is_past) {
-        last_election_find(shm, &trace.election);
-        last_election_roles(shm, &trace.election, call->view);
-    }
     trace.diagram = svg != NULL ? diagram_create(call->view) : NULL;
     if (is_past) {
-        code = recall(&trace, shm);
+        code = recall(&trace, &flows, &timeline);
     } else {
-        messages_start(&messages, shm);
-        follow(&trace, &messages);
-        messages_free(&messages);
+        follow(&trace, &flows, shm);
+        raft_timeline_read(&timeline, shm);
     }
     if (trace.diagram != NULL && code == EXIT_DONE) {
-        diagram_add_events(trace.diagram, call->shm);
+        diagram_add_roles_of_messages(trace.diagram, &timeline);
         code = diagram_save(call, trace.diagram, svg);
     }
     diagram_free(&trace.diagram);
+    raft_flows_free(&flows);
+    raft_timeline_free(&timeline);
     raft_shm_close(&shm);
     return code;
 }

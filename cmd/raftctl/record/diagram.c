@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "gate/gate.h"
 
 struct diagram *diagram_create(const struct raft_view *view)
 {
@@ -62,7 +63,7 @@ static struct item *add_item(struct diagram *diagram, uint64_t time, enum kind k
     return item;
 }
 
-static void note_commit(struct diagram *diagram, const struct flow *flow, uint32_t lane)
+static void note_commit(struct diagram *diagram, const struct raft_flow *flow, uint32_t lane)
 {
     raft_index commit = flow->message.append.commit;
     if (commit <= diagram->commits[lane]) {
@@ -76,7 +77,7 @@ static void note_commit(struct diagram *diagram, const struct flow *flow, uint32
 }
 
 /* Counts a lost message that equals the one before, and returns true. */
-static bool is_repeated(struct diagram *diagram, const struct flow *flow, const char *text)
+static bool is_repeated(struct diagram *diagram, const struct raft_flow *flow, const char *text)
 {
     uint32_t count = diagram->arrows_count;
     struct arrow *last = count > 0 ? &diagram->arrows[count - 1] : NULL;
@@ -89,8 +90,10 @@ static bool is_repeated(struct diagram *diagram, const struct flow *flow, const 
     return true;
 }
 
-void diagram_add_message(struct diagram *diagram, const struct flow *flow, const char *text)
+void diagram_add_message(struct diagram *diagram, const struct raft_flow *flow)
 {
+    char text[RAFT_GATE_TEXT];
+    raft_gate_message_text(&flow->message, text, sizeof text);
     uint32_t from = find_lane(diagram, flow->message.from);
     uint32_t to = find_lane(diagram, flow->message.to);
     if (from == diagram->lanes || to == diagram->lanes || flow->sent == 0 ||
@@ -116,25 +119,6 @@ void diagram_add_message(struct diagram *diagram, const struct flow *flow, const
     add_item(diagram, flow->sent, SENT, from)->arrow = place;
     if (flow->received != 0) {
         add_item(diagram, flow->received, RECEIVED, to)->arrow = place;
-    }
-}
-
-void diagram_add_role(struct diagram *diagram, uint64_t time, raft_id id, enum raft_role role,
-                      raft_term term)
-{
-    uint32_t lane = find_lane(diagram, id);
-    if (lane < diagram->lanes) {
-        struct item *item = add_item(diagram, time, ROLE, lane);
-        item->role = role;
-        snprintf(item->text, sizeof item->text, "%s, term %llu", raft_role_name(role), (ull)term);
-    }
-}
-
-void diagram_add_end(struct diagram *diagram, uint64_t time, raft_id id, const char *text)
-{
-    uint32_t lane = find_lane(diagram, id);
-    if (lane < diagram->lanes) {
-        snprintf(add_item(diagram, time, END, lane)->text, TEXT, "%s", text);
     }
 }
 
@@ -171,44 +155,58 @@ void diagram_add_comment(struct diagram *diagram, uint64_t time, const char *tex
     }
 }
 
-void diagram_set_down(struct diagram *diagram, raft_id id)
+static enum raft_role role_of(enum raft_timeline_state state)
 {
-    uint32_t lane = find_lane(diagram, id);
-    if (lane < diagram->lanes) {
-        diagram->is_down[lane] = true;
+    return state >= RAFT_TIMELINE_STALE      ? RAFT_ROLE_LEADER
+           : state >= RAFT_TIMELINE_PRE_VOTE ? RAFT_ROLE_CANDIDATE
+                                             : RAFT_ROLE_FOLLOWER;
+}
+
+/* Draws each change of role, and each new term of a candidate. */
+static void add_lane(struct diagram *diagram, uint32_t lane, const struct raft_timeline_node *node,
+                     uint64_t begin, uint64_t end)
+{
+    enum { SAME_STEP_NS = 100000 }; /* Without pre-votes a candidate's term rises after its role. */
+    struct raft_timeline_span shown = {.state = RAFT_TIMELINE_UNKNOWN};
+    struct item *item = NULL;
+    for (uint32_t i = 0; i < node->count && node->spans[i].begin < end; i++) {
+        struct raft_timeline_span span = node->spans[i];
+        const char *name = raft_timeline_role_name(span.state);
+        bool is_down = span.state == RAFT_TIMELINE_DOWN || span.state == RAFT_TIMELINE_PAUSED;
+        bool is_same = strcmp(name, raft_timeline_role_name(shown.state)) == 0;
+        if (span.state == RAFT_TIMELINE_UNKNOWN ||
+            (is_same && (span.state != RAFT_TIMELINE_CANDIDATE || span.term == shown.term))) {
+            continue;
+        }
+        if (span.begin < begin) {
+            diagram->roles[lane] = role_of(span.state);
+            diagram->is_down[lane] = is_down;
+        } else {
+            if (!is_same || item == NULL || span.begin > shown.begin + SAME_STEP_NS) {
+                item = add_item(diagram, span.begin, is_down ? END : ROLE, lane);
+            }
+            item->role = role_of(span.state);
+            snprintf(item->text, TEXT, is_down || span.term == 0 ? "%s" : "%s, term %llu", name,
+                     (ull)span.term);
+        }
+        shown = span;
     }
 }
 
-/* Changes the state at the beginning. */
-static void note_former(struct diagram *diagram, uint32_t lane, const struct raft_shm_event *event)
+void diagram_add_roles(struct diagram *diagram, const struct raft_timeline *timeline,
+                       uint64_t begin, uint64_t end)
 {
-    if (event->type == RAFT_SHM_EVENT_ROLE) {
-        diagram->roles[lane] = (enum raft_role)event->b;
-    } else if (event->type == RAFT_SHM_EVENT_PROCESS) {
-        bool starts = event->a == RAFT_SHM_PROCESS_UP && diagram->is_down[lane];
-        diagram->roles[lane] = starts ? RAFT_ROLE_FOLLOWER : diagram->roles[lane];
-        diagram->is_down[lane] = event->a == RAFT_SHM_PROCESS_DOWN ||
-                                 (event->a == RAFT_SHM_PROCESS_STARTING && diagram->is_down[lane]);
+    for (uint32_t lane = 0; lane < diagram->lanes; lane++) {
+        const struct raft_timeline_node *node = raft_timeline_find(timeline, diagram->ids[lane]);
+        diagram->is_down[lane] = timeline->is_complete; /* until it starts */
+        if (node != NULL) {
+            add_lane(diagram, lane, node, begin, end);
+        }
     }
 }
 
-static void note_event(struct diagram *diagram, uint32_t lane, const struct raft_shm_event *event)
+void diagram_add_roles_of_messages(struct diagram *diagram, const struct raft_timeline *timeline)
 {
-    if (event->type == RAFT_SHM_EVENT_ROLE) {
-        diagram_add_role(diagram, event->real, event->node, (enum raft_role)event->b, event->c);
-    } else if (event->type == RAFT_SHM_EVENT_PROCESS && event->a == RAFT_SHM_PROCESS_DOWN) {
-        diagram_add_end(diagram, event->real, event->node, "down");
-    } else if (event->type == RAFT_SHM_EVENT_PROCESS && event->a == RAFT_SHM_PROCESS_UP) {
-        struct item *item = add_item(diagram, event->real, ROLE, lane);
-        item->role = RAFT_ROLE_FOLLOWER;
-        snprintf(item->text, TEXT, "up");
-    }
-}
-
-void diagram_add_events(struct diagram *diagram, const struct raft_shm *shm)
-{
-    struct raft_shm_cursor cursor = {.next = 1};
-    struct raft_shm_event event;
     uint64_t first = UINT64_MAX;
     uint64_t last = 0;
     for (uint32_t i = 0; i < diagram->items_count; i++) {
@@ -216,14 +214,7 @@ void diagram_add_events(struct diagram *diagram, const struct raft_shm *shm)
         first = time < first ? time : first;
         last = time > last ? time : last;
     }
-    while (raft_shm_event_next(shm, &cursor, &event)) {
-        uint32_t lane = find_lane(diagram, event.node);
-        if (lane < diagram->lanes && event.real < first) {
-            note_former(diagram, lane, &event);
-        } else if (lane < diagram->lanes && event.real <= last) {
-            note_event(diagram, lane, &event);
-        }
-    }
+    diagram_add_roles(diagram, timeline, first, last + 1);
 }
 
 int diagram_save(const struct call *call, struct diagram *diagram, const char *path)

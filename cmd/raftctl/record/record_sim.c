@@ -37,21 +37,14 @@ static void note_event(void *context, const struct raft_shm_event *event)
     struct record_sim *sim = context;
     uint64_t now = look_at_world(sim);
     raft_recording_event(sim->recording, event, now);
-    if (event->type == RAFT_SHM_EVENT_PROCESS && sim->role != RAFT_ROLE_FOLLOWER) {
-        const struct raft_shm_event role = {
-            .type = RAFT_SHM_EVENT_ROLE, .node = event->node, .b = sim->role};
-        raft_recording_event(sim->recording, &role, now);
-        sim->role = RAFT_ROLE_FOLLOWER;
-    }
 }
 
-/* The node is down until its event comes. A start state may give it another role then. */
+/* The node is down until its event comes. */
 static void note_start(void *context, const struct raft_player_start *start)
 {
     static struct raft_scene_node node;
     struct record_sim *sim = context;
     uint64_t now = look_at_world(sim);
-    sim->role = start->role;
     node = (struct raft_scene_node){.id = start->id,
                                     .votes = true,
                                     .term = start->term,

@@ -19,7 +19,6 @@ struct record_sim {
         *recordings[RECORD_SIM_MAX]; /* owned; a story may have several clusters */
     uint32_t cluster;                /* of the story, as a number */
     uint64_t now;
-    enum raft_role role; /* that the node has which is starting */
     struct raft_player_observer observer;
     bool is_exact; /* each step is looked at */
 };
