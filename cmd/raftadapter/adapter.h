@@ -55,7 +55,8 @@ bool adapter_send(struct raft_json **body);
 /* Reports what the program does wrong, once for each sentence. */
 void adapter_tell(const char *text);
 /* The same for a broken rule of Raft; context is not used. */
-void adapter_tell_broken(void *context, enum raft_program_rule rule, const char *text);
+void adapter_tell_broken(void *context, const struct raft_program_verdict *verdict,
+                         const char *text);
 /* Call it before the program starts. */
 void adapter_note_start(void);
 /* Describes how the program has ended, with what it wrote about that to stderr. */

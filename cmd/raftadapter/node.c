@@ -251,7 +251,7 @@ static void send_line(struct raft_program_message *message, struct raft_span lin
 static void take_line(struct raft_span line)
 {
     struct raft_program_message message;
-    char why[RAFT_SHM_TEXT];
+    char why[RAFT_SHM_DETAIL];
     enum raft_error error =
         raft_program_read(line.data, line.bytes, &adapter.names, &message, why, sizeof why);
     if (why[0] != 0) {

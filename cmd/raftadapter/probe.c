@@ -165,7 +165,7 @@ void probe_begin(raft_term term, raft_id vote)
 
 bool probe_take(const struct raft_program_message *message)
 {
-    char text[RAFT_SHM_TEXT];
+    char text[RAFT_SHM_DETAIL];
     if (probe.asked == 0 || message->reply_to != PROBE_ID) {
         return false;
     }
@@ -175,7 +175,9 @@ bool probe_take(const struct raft_program_message *message)
             "n%u forgot its vote for n%u in term %llu when it was restarted: write it to "
             "a file first",
             adapter.id, probe.voted, (unsigned long long)probe.asked);
-        adapter_tell_broken(NULL, RAFT_PROGRAM_RULE_VOTE_KEPT, text);
+        const struct raft_program_verdict verdict = {
+            RAFT_PROGRAM_RULE_VOTE_KEPT, probe.asked, {{message->to, PROBE_ID}}};
+        adapter_tell_broken(NULL, &verdict, text);
     }
     probe.asked = 0;
     return true;

@@ -39,22 +39,24 @@ static bool is_new(const char *text)
     return true;
 }
 
-static void write_event(uint64_t check, const char *text)
+static void write_event(struct raft_shm_event *event, const char *text)
 {
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROGRAM, .node = adapter.id, .a = check};
-    raft_shm_event_set_text(&event, text);
-    (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
+    event->type = RAFT_SHM_EVENT_PROGRAM;
+    event->node = adapter.id;
+    raft_shm_event_set_text(event, text);
+    (void)raft_shm_event_write(adapter.shm, adapter.slot, event);
 }
 
 void adapter_tell(const char *text)
 {
     if (is_new(text)) {
         (void)fprintf(stderr, "n%u: %s\n", adapter.id, text);
-        write_event(0, text);
+        write_event(&(struct raft_shm_event){.a = 0}, text);
     }
 }
 
-void adapter_tell_broken(void *context, enum raft_program_rule rule, const char *text)
+void adapter_tell_broken(void *context, const struct raft_program_verdict *verdict,
+                         const char *text)
 {
     static const enum raft_live_check checks[RAFT_PROGRAM_RULE_COUNT] = {
         [RAFT_PROGRAM_RULE_ONE_VOTE] = RAFT_LIVE_VOTES,
@@ -62,15 +64,22 @@ void adapter_tell_broken(void *context, enum raft_program_rule rule, const char 
         [RAFT_PROGRAM_RULE_LOG_KEPT] = RAFT_LIVE_PROMISES,
         [RAFT_PROGRAM_RULE_UP_TO_DATE] = RAFT_LIVE_COMPLETENESS,
         [RAFT_PROGRAM_RULE_MAJORITY] = RAFT_LIVE_ELECTION,
+        [RAFT_PROGRAM_RULE_APPEND_ONLY] = RAFT_LIVE_APPEND_ONLY,
         [RAFT_PROGRAM_RULE_STEP_BACK] = RAFT_LIVE_MONOTONE,
         [RAFT_PROGRAM_RULE_COMMIT_MAJORITY] = RAFT_LIVE_COMPLETENESS,
         [RAFT_PROGRAM_RULE_COMMIT_TERM] = RAFT_LIVE_COMPLETENESS,
         [RAFT_PROGRAM_RULE_COMMITTED_STAY] = RAFT_LIVE_STATE_MACHINE,
     };
+    struct raft_shm_event event = {
+        .a = checks[verdict->rule] + 1, .c = verdict->term, .data.change = RAFT_SHM_CHANGE_VERDICT};
     (void)context;
+    for (uint32_t i = 0; i < RAFT_SHM_PROOFS; i++) {
+        event.data.proofs[i].from = verdict->proofs[i].id >= 0 ? verdict->proofs[i].from : 0;
+        event.data.proofs[i].id = verdict->proofs[i].id;
+    }
     if (is_new(text)) {
         (void)fprintf(stderr, "%s\n", text);
-        write_event((uint64_t)checks[rule] + 1, text);
+        write_event(&event, text);
     }
 }
 

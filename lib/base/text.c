@@ -182,3 +182,16 @@ void raft_text_append(char *text, size_t bytes, const char *format, ...)
     (void)vsnprintf(text + used, bytes - used, format, list);
     va_end(list);
 }
+
+size_t raft_text_wrap(const char *text, size_t room)
+{
+    size_t bytes = strnlen(text, room);
+    while (text[bytes] != '\0' && bytes > 1 && text[bytes] != ' ') {
+        bytes--;
+    }
+    bytes = bytes > 1 || text[bytes] == '\0' ? bytes : strnlen(text, room);
+    while (bytes > 1 && ((unsigned char)text[bytes] & 0xc0) == 0x80) {
+        bytes--; /* not inside of a character */
+    }
+    return bytes;
+}

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/process.h"
+#include "base/text.h"
 #include "player/internal.h"
 #include "shm/event_text.h"
 #include "shm/timers.h"
@@ -73,17 +74,7 @@ static void write_command(struct raft_player *player, const char *text)
     text += text[0] == '#' ? 1 + strspn(text + 1, " ") : 0;
     while (*text != '\0') {
         struct raft_shm_event event = {.type = RAFT_SHM_EVENT_COMMAND};
-        size_t bytes = strlen(text);
-        if (bytes > COMMAND_BYTES) {
-            bytes = COMMAND_BYTES;
-            while (bytes > 1 && text[bytes] != ' ') {
-                bytes--;
-            }
-            bytes = bytes > 1 ? bytes : COMMAND_BYTES;
-            while (((unsigned char)text[bytes] & 0xc0) == 0x80) {
-                bytes--; /* not inside of a character */
-            }
-        }
+        size_t bytes = raft_text_wrap(text, COMMAND_BYTES);
         (void)snprintf(event.text, sizeof event.text, "%.*s", (int)bytes, text);
         raft_player_table_event(player, event);
         text += bytes;
@@ -348,9 +339,8 @@ void raft_player_table_event(struct raft_player *player, struct raft_shm_event e
 {
     if (!player->is_quiet) {
         set_clock(player);
-        (void)raft_shm_event_write(player->shm,
-                                   event.node == 0 ? RAFT_SHM_RING_SUPERVISOR : event.node - 1,
-                                   &event); /* Its number is not needed. */
+        event.seq = raft_shm_event_write(
+            player->shm, event.node == 0 ? RAFT_SHM_RING_SUPERVISOR : event.node - 1, &event);
         if (player->observer != NULL && player->observer->event != NULL) {
             player->observer->event(player->observer->context, &event);
         }

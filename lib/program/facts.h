@@ -41,6 +41,16 @@ enum raft_program_rule {
         RAFT_PROGRAM_RULE_COUNT
 };
 
+/* A rule that a program has broken. */
+struct raft_program_verdict {
+    enum raft_program_rule rule;
+    raft_term term;
+    struct raft_program_proof {
+        raft_id from; /* 0 = this place is not used */
+        int64_t id;   /* msg_id; -1 = not known */
+    } proofs[2];      /* the messages that show it, or whose answers do; the older one first */
+};
+
 struct raft_facts;
 
 struct raft_facts_options {
@@ -54,7 +64,7 @@ struct raft_facts_options {
     const struct raft_node_observer *observer;
     /* Is called at most once for each rule and term. text: "n1 voted twice in term 7: for n2 (its
      * answer to message 1841) and for n3 (its answer to message 1846)" */
-    void (*broken)(void *context, enum raft_program_rule rule, const char *text);
+    void (*broken)(void *context, const struct raft_program_verdict *verdict, const char *text);
     void *context; /* of broken */
 };
 

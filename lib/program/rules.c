@@ -14,19 +14,20 @@ typedef unsigned long long ull;
 enum { WORDS = 96 };
 
 /* Reports a rule once for each term: a wrong program repeats its mistake. */
-void raft_rules_report(struct raft_facts *facts, unsigned rule, raft_term term, const char *format,
-                       ...)
+void raft_rules_report(struct raft_facts *facts, const struct raft_program_verdict *verdict,
+                       const char *format, ...)
 {
     char text[400];
-    if (facts->rules.reported[rule] == term + 1 || facts->options.broken == NULL) {
+    if (facts->rules.reported[verdict->rule] == verdict->term + 1 ||
+        facts->options.broken == NULL) {
         return;
     }
-    facts->rules.reported[rule] = term + 1;
+    facts->rules.reported[verdict->rule] = verdict->term + 1;
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    facts->options.broken(facts->options.context, (enum raft_program_rule)rule, text);
+    facts->options.broken(facts->options.context, verdict, text);
 }
 
 /* -- votes --------------------------------------------------------------------------------------*/
@@ -62,11 +63,13 @@ static void note_vote(struct raft_facts *facts, raft_term term, raft_id candidat
     if (known->term < term) {
         *known = vote;
     } else if (known->candidate != candidate && known->process == vote.process) {
-        raft_rules_report(facts, RAFT_PROGRAM_RULE_ONE_VOTE, term,
+        raft_rules_report(facts,
+                          VERDICT(ONE_VOTE, term, {known->candidate, known->id}, {candidate, id}),
                           "n%u voted twice in term %llu: %s and %s", facts->options.self, (ull)term,
                           describe_vote(facts, known, first), describe_vote(facts, &vote, second));
     } else if (known->candidate != candidate) {
-        raft_rules_report(facts, RAFT_PROGRAM_RULE_VOTE_KEPT, term,
+        raft_rules_report(facts,
+                          VERDICT(VOTE_KEPT, term, {known->candidate, known->id}, {candidate, id}),
                           "n%u forgot its vote in term %llu when it was restarted: it voted %s, "
                           "then %s; store a vote before answering",
                           facts->options.self, (ull)term, describe_vote(facts, known, first),
@@ -76,13 +79,14 @@ static void note_vote(struct raft_facts *facts, raft_term term, raft_id candidat
 
 /* Is this term lower than that of a promise of a former process? `what` the program has just done
  * with this message. */
-static bool forgot_term(struct raft_facts *facts, raft_term term, const char *what, int64_t id)
+static bool forgot_term(struct raft_facts *facts, raft_term term, const char *what, raft_id from,
+                        int64_t id)
 {
     raft_term known = facts->rules.restart_term;
     if (term >= known) {
         return false;
     }
-    raft_rules_report(facts, RAFT_PROGRAM_RULE_VOTE_KEPT, known,
+    raft_rules_report(facts, VERDICT(VOTE_KEPT, known, {from, id}),
                       "n%u forgot term %llu when it was restarted: %s %lld; store the term before "
                       "answering",
                       facts->options.self, (ull)known, what, (long long)id);
@@ -95,7 +99,7 @@ void raft_rules_vote(struct raft_facts *facts, const struct raft_program_message
     const struct raft_program_had *had = &facts->rules.had;
     if (request == NULL ||
         forgot_term(facts, request->term, "it gives a vote of an older term to message",
-                    request->id)) {
+                    message->meaning.to, request->id)) {
         return;
     }
     note_vote(facts, request->term, message->meaning.to, request->id);
@@ -105,7 +109,9 @@ void raft_rules_vote(struct raft_facts *facts, const struct raft_program_message
                     !raft_facts_lacks(request->missing, RAFT_PROGRAM_LAST_LOG_TERM);
     if (is_known && raft_last_is_older(request->last, had->last)) {
         raft_rules_report(
-            facts, RAFT_PROGRAM_RULE_UP_TO_DATE, request->term,
+            facts,
+            VERDICT(UP_TO_DATE, request->term, {had->leader, had->id},
+                    {message->meaning.to, request->id}),
             "n%u voted for n%u in term %llu (its answer to message %lld), whose log is older: it "
             "ends with entry %llu of term %llu, that of n%u has entry %llu of term %llu%s",
             facts->options.self, message->meaning.to, (ull)request->term, (long long)request->id,
@@ -130,7 +136,8 @@ void raft_rules_note_had(struct raft_facts *facts, const struct raft_program_had
     }
 }
 
-static void report_lost(struct raft_facts *facts, raft_index index, const char *proof)
+static void report_lost(struct raft_facts *facts, raft_index index, const char *proof, raft_id from,
+                        int64_t id)
 {
     const struct raft_program_had *had = &facts->rules.had;
     char told[WORDS] = "";
@@ -151,8 +158,9 @@ static void report_lost(struct raft_facts *facts, raft_index index, const char *
                        "; message %lld came late: it must not cut off newer entries",
                        (long long)had->late);
     }
-    raft_rules_report(facts, RAFT_PROGRAM_RULE_LOG_KEPT, had->term, "n%u %s entry %llu%s%s: %s%s",
-                      facts->options.self, is_same ? "lost" : "forgot", (ull)index, told,
+    raft_rules_report(facts, VERDICT(LOG_KEPT, had->term, {had->leader, had->id}, {from, id}),
+                      "n%u %s entry %llu%s%s: %s%s", facts->options.self,
+                      is_same ? "lost" : "forgot", (ull)index, told,
                       is_same ? "" : ", when it was restarted", proof, advice);
 }
 
@@ -164,7 +172,7 @@ void raft_rules_campaign(struct raft_facts *facts, const struct raft_program_mes
     /* Each election begins a new term. */
     if (meaning->term == 0 ||
         forgot_term(facts, meaning->term - 1, "it begins an older term again in its message",
-                    message->id)) {
+                    facts->options.self, message->id)) {
         return;
     }
     if (facts->rules.explained == RAFT_INDEX_MAX &&
@@ -182,7 +190,7 @@ void raft_rules_campaign(struct raft_facts *facts, const struct raft_program_mes
         !raft_facts_lacks(message->missing, RAFT_PROGRAM_LAST_LOG_INDEX)) {
         (void)snprintf(proof, sizeof proof, "its message %lld says that its log ends at %llu",
                        (long long)message->id, (ull)meaning->vote.last_index);
-        report_lost(facts, had->last.index, proof);
+        report_lost(facts, had->last.index, proof, facts->options.self, message->id);
     }
 }
 
@@ -214,7 +222,7 @@ void raft_rules_answer(struct raft_facts *facts, const struct raft_program_messa
         if (is_lost(facts, &message->meaning, request)) {
             (void)snprintf(proof, sizeof proof, "it refuses message %lld of n%u, which follows it",
                            (long long)request->id, message->meaning.to);
-            report_lost(facts, request->prev.index, proof);
+            report_lost(facts, request->prev.index, proof, message->meaning.to, request->id);
         }
         return;
     }
@@ -223,7 +231,8 @@ void raft_rules_answer(struct raft_facts *facts, const struct raft_program_messa
         request->seq > had->seq) {
         had->late = request->id;
     }
-    if (!forgot_term(facts, request->term, "it accepts an older term in message", request->id) &&
+    if (!forgot_term(facts, request->term, "it accepts an older term in message",
+                     message->meaning.to, request->id) &&
         reply->index == request->last.index) {
         raft_rules_note_had(facts, &(struct raft_program_had){.term = request->term,
                                                               .last = request->last,
@@ -239,12 +248,14 @@ void raft_rules_replace(struct raft_facts *facts, raft_index index, raft_term te
     if (index <= facts->commit && message != NULL &&
         raft_program_log_term(&facts->log, index, &former) && former != term) {
         bool is_reply = message->reply_to >= 0;
-        raft_rules_report(facts, RAFT_PROGRAM_RULE_COMMITTED_STAY, facts->term,
-                          "n%u replaced entry %llu of term %llu, which was committed, by one of "
-                          "term %llu: its %s %lld",
-                          facts->options.self, (ull)index, (ull)former, (ull)term,
-                          is_reply ? "answer to message" : "message",
-                          (long long)(is_reply ? message->reply_to : message->id));
+        int64_t id = is_reply ? message->reply_to : message->id;
+        raft_rules_report(
+            facts,
+            VERDICT(COMMITTED_STAY, facts->term, {is_reply ? message->to : message->from, id}),
+            "n%u replaced entry %llu of term %llu, which was committed, by one of "
+            "term %llu: its %s %lld",
+            facts->options.self, (ull)index, (ull)former, (ull)term,
+            is_reply ? "answer to message" : "message", (long long)id);
     }
 }
 

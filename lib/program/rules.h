@@ -17,6 +17,7 @@
 enum { RAFT_PROGRAM_VOTES = 64, RAFT_PROGRAM_RULES_MAX = 16 };
 
 struct raft_facts;
+struct raft_program_verdict;
 
 struct raft_program_vote {
     raft_term term;
@@ -99,7 +100,10 @@ void raft_rules_note_had(struct raft_facts *facts, const struct raft_program_had
 /* The entry at this index is replaced by one of this term. */
 void raft_rules_replace(struct raft_facts *facts, raft_index index, raft_term term);
 
-void raft_rules_report(struct raft_facts *facts, unsigned rule, raft_term term, const char *format,
-                       ...) __attribute__((format(printf, 4, 5)));
+/* The arguments after the term are the proofs: {from, msg_id}. */
+#define VERDICT(name, term, ...)                                                                   \
+    (&(struct raft_program_verdict){RAFT_PROGRAM_RULE_##name, term, {__VA_ARGS__}})
+void raft_rules_report(struct raft_facts *facts, const struct raft_program_verdict *verdict,
+                       const char *format, ...) __attribute__((format(printf, 3, 4)));
 
 #endif

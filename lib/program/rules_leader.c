@@ -53,7 +53,10 @@ static void judge_late_leader(struct raft_facts *facts, const struct raft_progra
                        higher->is_reply ? "the answer to its message %lld to n%u"
                                         : "message %lld of n%u",
                        (long long)higher->id, higher->from);
-        raft_rules_report(facts, RAFT_PROGRAM_RULE_STEP_BACK, higher->led,
+        raft_rules_report(facts,
+                          VERDICT(STEP_BACK, higher->led,
+                                  {higher->is_reply ? message->from : higher->from, higher->id},
+                                  {message->from, message->id}),
                           "n%u still leads term %llu (its message %lld), %llu ms after it read of "
                           "term %llu in %s",
                           facts->options.self, (ull)higher->led, (long long)message->id,
@@ -179,7 +182,7 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
     }
     rules->explained = commit;
     if (commit <= quorum) {
-        raft_rules_report(facts, RAFT_PROGRAM_RULE_COMMIT_TERM, facts->term,
+        raft_rules_report(facts, VERDICT(COMMIT_TERM, facts->term, {message->from, message->id}),
                           "n%u leads term %llu and committed entry %llu of term %llu by counting "
                           "its copies (its message %lld): first a majority must have an entry of "
                           "its own term",
@@ -191,7 +194,7 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
             count += facts->peers[i].acked >= commit ? 1 : 0;
         }
         raft_rules_report(
-            facts, RAFT_PROGRAM_RULE_COMMIT_MAJORITY, facts->term,
+            facts, VERDICT(COMMIT_MAJORITY, facts->term, {message->from, message->id}),
             "n%u committed entry %llu in term %llu (its message %lld), but only %u of "
             "%u nodes have it, itself included",
             facts->options.self, (ull)commit, (ull)facts->term, (long long)message->id, count,
@@ -207,7 +210,9 @@ static void judge_length(struct raft_facts *facts, const struct raft_program_mes
     if (rules->campaign == facts->term && last.term == facts->term &&
         last.index <= rules->campaign_last) {
         raft_rules_report(
-            facts, RAFT_PROGRAM_RULE_APPEND_ONLY, facts->term,
+            facts,
+            VERDICT(APPEND_ONLY, facts->term, {message->from, rules->campaign_id},
+                    {message->from, message->id}),
             "n%u removed entries when it became leader of term %llu: its log ended "
             "with entry %llu (its message %lld), but its new entry has the index %llu "
             "(its message %lld)",
@@ -225,7 +230,7 @@ void raft_rules_lead(struct raft_facts *facts, const struct raft_program_message
     uint32_t members = facts->options.config.count;
     if (is_new && votes <= members / 2 && !rules->has_unread_votes &&
         rules->campaign == facts->term) {
-        raft_rules_report(facts, RAFT_PROGRAM_RULE_MAJORITY, facts->term,
+        raft_rules_report(facts, VERDICT(MAJORITY, facts->term, {message->from, message->id}),
                           "n%u leads term %llu (its message %lld) with %u of %u votes, its own "
                           "included",
                           facts->options.self, (ull)facts->term, (long long)message->id, votes,

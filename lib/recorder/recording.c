@@ -328,11 +328,15 @@ void raft_recording_hide_majorities(struct raft_recording *recording, bool hide)
     }
 }
 
-void raft_recording_timer(struct raft_recording *recording, raft_id id, uint64_t end)
+void raft_recording_timers(struct raft_recording *recording, const struct raft_view *view,
+                           uint64_t time)
 {
-    const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
-    if (node != NULL) {
-        recording->seats[raft_scene_place(&recording->present, node)].timer = end;
+    for (uint32_t i = 0; i < recording->present.count; i++) {
+        const struct raft_view_node *node = raft_view_find(view, recording->present.nodes[i].id);
+        uint64_t end = node != NULL ? node->node.election_deadline : 0;
+        bool runs = end > view->now || (end != 0 && recording->is_simulated);
+        recording->seats[i].timer =
+            runs ? time + (end > view->now ? end - view->now : 0) * 1000 : 0;
     }
 }
 

@@ -16,7 +16,7 @@
 #define RAFT_RECORDER_RECORDING_H
 
 #include "recorder/scene.h"
-#include "shm/shm.h"
+#include "view/view.h"
 #include "json/json.h"
 
 struct raft_recording;
@@ -75,8 +75,9 @@ void raft_recording_fate(struct raft_recording *recording, size_t i, enum raft_r
 void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is_frozen,
                            uint64_t time);
 
-/* When the election timeout of a node ends; 0 = it has none. */
-void raft_recording_timer(struct raft_recording *recording, raft_id id, uint64_t end);
+/* Notes when the election timeouts of the nodes end. Those of former times are not recorded. */
+void raft_recording_timers(struct raft_recording *recording, const struct raft_view *view,
+                           uint64_t time);
 
 /* Adds a sentence about the whole run. */
 void raft_recording_about(struct raft_recording *recording, const char *text);

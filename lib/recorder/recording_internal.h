@@ -52,7 +52,6 @@ struct raft_recording_change {
 enum raft_fact_kind {
     RAFT_FACT_NONE,
     RAFT_FACT_START,
-    RAFT_FACT_RUNNING, /* at the beginning of a recording */
     RAFT_FACT_PROCESS, /* limit: the signal that has ended it */
     RAFT_FACT_NETWORK, /* text: a fault; without it the sides have changed, number: 1 = links are
                           cut */

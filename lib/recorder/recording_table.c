@@ -132,18 +132,6 @@ static void hold_all(struct raft_recording_table *table, uint64_t now)
     }
 }
 
-/* The present timers. Those of former times are not recorded. */
-static void look_at_timers(struct raft_recording_table *table, const struct raft_view *view,
-                           uint64_t now)
-{
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        const struct raft_view_node *node = &view->nodes[i];
-        uint64_t end = node->node.election_deadline;
-        uint64_t left = end > view->now ? end - view->now : 0;
-        raft_recording_timer(table->recording, node->id, left > 0 ? now + left * 1000 : 0);
-    }
-}
-
 void raft_recording_table_read(struct raft_recording_table *table, const struct raft_view *view,
                                bool is_last)
 {
@@ -188,7 +176,7 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
     } else {
         end_lost(table, now);
     }
-    look_at_timers(table, view, now);
+    raft_recording_timers(table->recording, view, now);
     raft_recording_rest(table->recording, now);
     if (is_last) {
         raft_recording_end(table->recording, now);

@@ -3,10 +3,10 @@
  * Sentences that follow from the logs, roles and terms of one moment.
  */
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "recorder/scene.h"
 
 /* Each one writes a sentence, or returns false if it does not apply. */
@@ -35,15 +35,7 @@ void raft_scene_explain(const struct raft_scene *scene, struct raft_scene_senten
     }
 }
 
-__attribute__((format(printf, 2, 3))) static void write(struct raft_scene_sentence *sentence,
-                                                        const char *format, ...)
-{
-    size_t used = strlen(sentence->text);
-    va_list list;
-    va_start(list, format);
-    (void)vsnprintf(sentence->text + used, sizeof sentence->text - used, format, list);
-    va_end(list);
-}
+#define WRITE(sentence, ...) raft_text_append((sentence)->text, RAFT_SCENE_TEXT, __VA_ARGS__)
 
 void raft_scene_names(const struct raft_scene *scene, uint64_t places, char *text, size_t bytes)
 {
@@ -73,7 +65,7 @@ static void explain_no_leader(const struct raft_scene *scene, struct raft_scene_
         running += node->votes && node->role >= RAFT_SCENE_FOLLOWER ? 1 : 0;
     }
     if (running < raft_scene_quorum(scene) && !scene->is_joint) {
-        write(sentence, "Only %u of %u nodes run%s. A leader needs %u votes.", running, voters,
+        WRITE(sentence, "Only %u of %u nodes run%s. A leader needs %u votes.", running, voters,
               running == 1 ? "s" : "", raft_scene_quorum(scene));
     }
 }
@@ -98,20 +90,20 @@ static bool explain_old_term(const struct raft_scene *scene, const struct raft_s
     sentence->focus = (struct raft_scene_focus){.index = index, .term = term};
     switch (raft_scene_is_committed(scene, leader, index)) {
     case RAFT_SCENE_NO:
-        write(sentence,
+        WRITE(sentence,
               "Entry %" PRIu64
               " is on %u of %u nodes and still not committed: it is of term %" PRIu64
               ", and n%u may count copies only of entries of its own term, %" PRIu64 ".",
               index, copies, raft_scene_voters(scene), term, leader->id, leader->term);
         break;
     case RAFT_SCENE_UNKNOWN:
-        write(sentence,
+        WRITE(sentence,
               "n%u cannot know yet whether entry %" PRIu64 ", of term %" PRIu64
               ", is committed: it may count copies only of entries of its own term, %" PRIu64 ".",
               leader->id, index, term, leader->term);
         break;
     case RAFT_SCENE_YES:
-        write(sentence,
+        WRITE(sentence,
               "Entry %" PRIu64 " is committed, but n%u learns that only when an entry of its own "
               "term, %" PRIu64 ", is on a majority.",
               index, leader->id, leader->term);
@@ -168,13 +160,13 @@ static bool explain_conflict(const struct raft_scene *scene, const struct raft_s
     uint32_t copies = count_places(raft_scene_holders(scene, index, term));
     raft_scene_names(scene, losers, names, sizeof names);
     sentence->focus = (struct raft_scene_focus){.index = index, .term = term, .is_doomed = true};
-    write(sentence,
+    WRITE(sentence,
           "%s %s another entry %" PRIu64 ", of term %" PRIu64
           ". n%u will overwrite it with its own, of term %" PRIu64 ", if n%u goes on leading.",
           names, is_one ? "has" : "have", index, term, leader->id,
           raft_trail_term(&leader->log, index), leader->id);
     if (copies >= raft_scene_quorum(scene)) {
-        write(sentence, " A majority has stored it, but it was never committed.");
+        WRITE(sentence, " A majority has stored it, but it was never committed.");
     }
     return true;
 }
@@ -192,10 +184,10 @@ static bool explain_waiting(const struct raft_scene *scene, const struct raft_sc
     uint32_t voters = raft_scene_voters(scene);
     sentence->focus = (struct raft_scene_focus){.index = index, .term = leader->term};
     if (copies >= raft_scene_quorum(scene)) {
-        write(sentence, "%u of %u nodes have entry %" PRIu64 ". n%u commits it when it hears that.",
+        WRITE(sentence, "%u of %u nodes have entry %" PRIu64 ". n%u commits it when it hears that.",
               copies, voters, index, leader->id);
     } else {
-        write(sentence,
+        WRITE(sentence,
               "Entry %" PRIu64 " is not committed yet: %u of %u nodes %s it, and %u must.", index,
               copies, voters, copies == 1 ? "has" : "have", raft_scene_quorum(scene));
     }
@@ -221,13 +213,13 @@ static bool explain_behind(const struct raft_scene *scene, const struct raft_sce
     bool is_one = count_places(places) == 1;
     raft_scene_names(scene, places, names, sizeof names);
     if (apart != 0) {
-        write(sentence, "%s %s cut off, and %s not know that entry %" PRIu64 " is committed.",
+        WRITE(sentence, "%s %s cut off, and %s not know that entry %" PRIu64 " is committed.",
               names, is_one ? "is" : "are", is_one ? "does" : "do", leader->commit);
     } else if (lacking != 0) {
-        write(sentence, "%s still %s committed entries. The last one is entry %" PRIu64 ".", names,
+        WRITE(sentence, "%s still %s committed entries. The last one is entry %" PRIu64 ".", names,
               is_one ? "lacks" : "lack", leader->commit);
     } else if (behind != 0) {
-        write(sentence, "%s %s with the next message of n%u that entry %" PRIu64 " is committed.",
+        WRITE(sentence, "%s %s with the next message of n%u that entry %" PRIu64 " is committed.",
               names, is_one ? "learns" : "learn", leader->id, leader->commit);
     }
     return places != 0;

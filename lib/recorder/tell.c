@@ -11,15 +11,15 @@
 bool raft_tell_step(const struct raft_recording *recording, struct raft_tell *tell)
 {
     static raft_tell_function *const functions[] = {
-        [RAFT_FACT_START] = raft_tell_start,     [RAFT_FACT_RUNNING] = raft_tell_running,
-        [RAFT_FACT_PROCESS] = raft_tell_process, [RAFT_FACT_NETWORK] = raft_tell_network,
-        [RAFT_FACT_ASK] = raft_tell_ask,         [RAFT_FACT_ANSWER] = raft_tell_answer,
-        [RAFT_FACT_SPLIT] = raft_tell_split,     [RAFT_FACT_WON] = raft_tell_won,
-        [RAFT_FACT_LEAVE] = raft_tell_leave,     [RAFT_FACT_WRITE] = raft_tell_write,
-        [RAFT_FACT_MISFIT] = raft_tell_misfit,   [RAFT_FACT_STORE] = raft_tell_store,
-        [RAFT_FACT_COMMIT] = raft_tell_commit,   [RAFT_FACT_LEARN] = raft_tell_learn,
-        [RAFT_FACT_MEMBERS] = raft_tell_members, [RAFT_FACT_SNAPSHOT] = raft_tell_snapshot,
-        [RAFT_FACT_BUSY] = raft_tell_busy,       [RAFT_FACT_TIME] = raft_tell_time,
+        [RAFT_FACT_START] = raft_tell_start,       [RAFT_FACT_PROCESS] = raft_tell_process,
+        [RAFT_FACT_NETWORK] = raft_tell_network,   [RAFT_FACT_ASK] = raft_tell_ask,
+        [RAFT_FACT_ANSWER] = raft_tell_answer,     [RAFT_FACT_SPLIT] = raft_tell_split,
+        [RAFT_FACT_WON] = raft_tell_won,           [RAFT_FACT_LEAVE] = raft_tell_leave,
+        [RAFT_FACT_WRITE] = raft_tell_write,       [RAFT_FACT_MISFIT] = raft_tell_misfit,
+        [RAFT_FACT_STORE] = raft_tell_store,       [RAFT_FACT_COMMIT] = raft_tell_commit,
+        [RAFT_FACT_LEARN] = raft_tell_learn,       [RAFT_FACT_MEMBERS] = raft_tell_members,
+        [RAFT_FACT_SNAPSHOT] = raft_tell_snapshot, [RAFT_FACT_BUSY] = raft_tell_busy,
+        [RAFT_FACT_TIME] = raft_tell_time,
     };
     *tell = (struct raft_tell){.text = ""};
     functions[recording->facts.list[0].kind](recording, tell);

@@ -11,8 +11,8 @@
 
 typedef void raft_tell_function(const struct raft_recording *recording, struct raft_tell *tell);
 /* tell_cluster.c */
-raft_tell_function raft_tell_start, raft_tell_running, raft_tell_process, raft_tell_network,
-    raft_tell_members, raft_tell_time;
+raft_tell_function raft_tell_start, raft_tell_process, raft_tell_network, raft_tell_members,
+    raft_tell_time;
 /* tell_elections.c */
 raft_tell_function raft_tell_ask, raft_tell_answer, raft_tell_split, raft_tell_won, raft_tell_leave;
 /* tell_logs.c */

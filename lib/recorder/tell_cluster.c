@@ -63,22 +63,6 @@ void raft_tell_start(const struct raft_recording *recording, struct raft_tell *t
     }
 }
 
-void raft_tell_running(const struct raft_recording *recording, struct raft_tell *tell)
-{
-    char word[16];
-    uint32_t running = 0;
-    const struct raft_scene_node *leader = raft_scene_leader(&recording->past);
-    for (uint32_t i = 0; i < recording->past.count; i++) {
-        running += recording->past.nodes[i].role >= RAFT_SCENE_FOLLOWER ? 1 : 0;
-    }
-    SAY("%s node%s run%s.", number_word(running, word), running == 1 ? "" : "s",
-        running == 1 ? "s" : "");
-    if (leader != NULL) {
-        SAY(" n%u leads term %" PRIu64 ".", leader->id, leader->term);
-    }
-    raft_tell_state(recording, tell);
-}
-
 void raft_tell_process(const struct raft_recording *recording, struct raft_tell *tell)
 {
     bool led = false;

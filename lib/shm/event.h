@@ -45,9 +45,9 @@ const char *raft_shm_event_type_name(uint32_t type);
 /* What happened, for the types that have data: its name, and its words in a sentence. */
 #define RAFT_SHM_CHANGES(X)                                                                        \
     X(NONE, "none", "")                                                                            \
-    X(MADE, "made", "made") /* FAULT; also CLUSTER for EXTENDED */                                 \
-    X(EXTENDED, "extended", "holds for")                                                           \
-    X(HEALED, "healed", "healed")                                                                  \
+    X(MADE, "made", "made")              /* FAULT */                                               \
+    X(EXTENDED, "extended", "holds for") /* CLUSTER: fault a holds for this new node too */        \
+    X(HEALED, "healed", "healed")        /* FAULT */                                               \
     X(REPLACED, "replaced", "replaced")                                                            \
     X(EXPIRED, "expired", "ended by itself")                                                       \
     X(NODE_LEFT, "node_left", "ended with its node") /* FAULT and BREAK */                         \
@@ -59,7 +59,7 @@ const char *raft_shm_event_type_name(uint32_t type);
     X(THAWED, "thawed", "thawed")                                                                  \
     X(MEMBER, "member", "")     /* CLUSTER: a change of this node is committed */                  \
     X(CAMPAIGN, "campaign", "") /* COMMAND: this node is told to begin an election */              \
-    X(VERDICT, "verdict", "")   /* PROGRAM: it has broken a rule of Raft */
+    X(VERDICT, "verdict", "")   /* PROGRAM: it has broken a rule of Raft in term c */
 
 enum raft_shm_change {
 #define X(name, text, words) RAFT_SHM_CHANGE_##name,

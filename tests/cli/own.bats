@@ -168,4 +168,6 @@ print(node.makefile().readline())' "$RAFTCTL_HOME/run/default/n1.sock" "{\"verb\
     raftctl "${words[@]}" >> told || true
   done < typed
   grep 'UNSAFE after .* forgot its vote for n[1-3] in term' told
+  run -0 raftctl events --json --type program
+  assert_output --regexp '"change":"verdict","check":"promises","term":[1-9][0-9]*,"messages":\[\{"from":"n[1-3]","msg_id":[0-9]+'
 }

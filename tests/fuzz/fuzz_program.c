@@ -14,10 +14,11 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);
 
-static void ignore_broken(void *context, enum raft_program_rule rule, const char *text)
+static void ignore_broken(void *context, const struct raft_program_verdict *verdict,
+                          const char *text)
 {
     (void)context;
-    ASSERT(rule < RAFT_PROGRAM_RULE_COUNT && text[0] != '\0');
+    ASSERT(verdict->rule < RAFT_PROGRAM_RULE_COUNT && text[0] != '\0');
 }
 
 static void read_line(struct raft_facts *facts, const char *line, size_t bytes, bool is_sent)

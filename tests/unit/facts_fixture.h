@@ -19,8 +19,9 @@ struct program {
     raft_id self;
     raft_time now;
     struct raft_node_observer observer;
-    char broken[1024]; /* the texts of the broken rules, one a line */
-    char seen[4096];   /* what the observers were told, one word each */
+    char broken[1024];                   /* the texts of the broken rules, one a line */
+    struct raft_program_verdict verdict; /* the last one */
+    char seen[4096];                     /* what the observers were told, one word each */
 };
 
 static inline void program_note(struct program *p, const char *format, ...)
@@ -35,11 +36,17 @@ static inline void program_note(struct program *p, const char *format, ...)
     va_end(arguments);
 }
 
-static void note_broken(void *context, enum raft_program_rule rule, const char *text)
+static void note_broken(void *context, const struct raft_program_verdict *verdict, const char *text)
 {
     struct program *p = context;
     size_t used = strlen(p->broken);
-    (void)rule;
+    for (size_t i = 0; i < 2; i++) { /* The text names the same messages as the data. */
+        char words[32];
+        (void)snprintf(words, sizeof words, "message %lld", (long long)verdict->proofs[i].id);
+        assert_true(verdict->proofs[i].from == 0 || verdict->proofs[i].id < 0 ||
+                    verdict->rule == RAFT_PROGRAM_RULE_UP_TO_DATE || strstr(text, words) != NULL);
+    }
+    p->verdict = *verdict;
     (void)snprintf(p->broken + used, sizeof p->broken - used, "%s\n", text);
 }
 

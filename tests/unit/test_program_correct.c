@@ -190,11 +190,12 @@ static void note_applied(void *context, const struct raft_entry *entry, uint64_t
     program->applied = entry->index;
 }
 
-static void note_broken(void *context, enum raft_program_rule rule, const char *text)
+static void note_broken(void *context, const struct raft_program_verdict *verdict, const char *text)
 {
     struct world *world = context;
     if (world->broken[0] == '\0') {
-        (void)snprintf(world->broken, sizeof world->broken, "rule %d: %s", (int)rule, text);
+        (void)snprintf(world->broken, sizeof world->broken, "rule %d: %s", (int)verdict->rule,
+                       text);
     }
 }
 

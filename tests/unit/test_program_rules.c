@@ -65,6 +65,10 @@ static void second_vote_in_a_term(void **state)
         &p, 3, "'type': 'request_vote_res', 'in_reply_to': 1846, 'term': 7, 'vote_granted': true");
     program_end(&p, "n1 voted twice in term 7: for n2 (its answer to message 1841) and for n3 (its "
                     "answer to message 1846)\n");
+    assert_int_equal(p.verdict.rule, RAFT_PROGRAM_RULE_ONE_VOTE);
+    assert_int_equal(p.verdict.term, 7);
+    assert_true(p.verdict.proofs[0].from == 2 && p.verdict.proofs[0].id == 1841);
+    assert_true(p.verdict.proofs[1].from == 3 && p.verdict.proofs[1].id == 1846);
 }
 
 static void candidate_votes_for_another(void **state)

@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/assert.h"
+#include "base/text.h"
 #include "gate/gate.h"
 
 struct diagram *diagram_create(const struct raft_view *view)
@@ -52,11 +54,8 @@ static uint32_t find_lane(const struct diagram *diagram, raft_id id)
 
 static struct item *add_item(struct diagram *diagram, uint64_t time, enum kind kind, uint32_t lane)
 {
-    if (diagram->items_count == diagram->items_room) {
-        diagram->items_room = 2 * diagram->items_room + 64;
-        diagram->items = realloc(diagram->items, diagram->items_room * sizeof *diagram->items);
-        ASSERT(diagram->items != NULL);
-    }
+    diagram->items = raft_array_reserve(diagram->items, &diagram->items_room,
+                                        diagram->items_count + 1, sizeof *diagram->items);
     uint32_t order = diagram->items_count++;
     struct item *item = &diagram->items[order];
     *item = (struct item){.time = time, .order = order, .kind = kind, .lane = lane};
@@ -103,11 +102,8 @@ void diagram_add_message(struct diagram *diagram, const struct raft_flow *flow)
     if (flow->message.type == RAFT_MESSAGE_APPEND && !diagram->has_commits) {
         note_commit(diagram, flow, from);
     }
-    if (diagram->arrows_count == diagram->arrows_room) {
-        diagram->arrows_room = 2 * diagram->arrows_room + 64;
-        diagram->arrows = realloc(diagram->arrows, diagram->arrows_room * sizeof *diagram->arrows);
-        ASSERT(diagram->arrows != NULL);
-    }
+    diagram->arrows = raft_array_reserve(diagram->arrows, &diagram->arrows_room,
+                                         diagram->arrows_count + 1, sizeof *diagram->arrows);
     uint32_t place = diagram->arrows_count++;
     struct arrow *arrow = &diagram->arrows[place];
     *arrow = (struct arrow){.from = from,
@@ -137,17 +133,7 @@ void diagram_add_comment(struct diagram *diagram, uint64_t time, const char *tex
     size_t room = diagram->lanes * LANE / LETTER;
     room = room < TEXT ? room : TEXT - 1;
     while (*text != '\0') {
-        size_t bytes = strlen(text);
-        if (bytes > room) {
-            bytes = room;
-            while (bytes > 1 && text[bytes] != ' ') {
-                bytes--;
-            }
-            bytes = bytes > 1 ? bytes : room;
-            while (((unsigned char)text[bytes] & 0xc0) == 0x80) {
-                bytes--; /* not inside of a character */
-            }
-        }
+        size_t bytes = raft_text_wrap(text, room);
         snprintf(add_item(diagram, time, COMMENT, diagram->lanes)->text, TEXT, "%.*s", (int)bytes,
                  text);
         text += bytes;

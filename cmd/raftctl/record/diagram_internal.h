@@ -63,10 +63,10 @@ struct diagram {
     bool has_commits;                     /* they were added by themselves */
     struct item *items;
     uint32_t items_count;
-    uint32_t items_room;
+    size_t items_room;
     struct arrow *arrows;
     uint32_t arrows_count;
-    uint32_t arrows_room;
+    size_t arrows_room;
     uint32_t row_height;
     bool is_tight; /* on one line, messages can come in and then others go out in one row */
 };

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "record/report.h"
 
 uint64_t record_sim_time(const struct raft_player *player)
 {
@@ -37,6 +38,9 @@ static void note_event(void *context, const struct raft_shm_event *event)
     struct record_sim *sim = context;
     uint64_t now = look_at_world(sim);
     raft_recording_event(sim->recording, event, now);
+    if (sim->report != NULL) {
+        report_event(sim->report, event, now);
+    }
 }
 
 /* The node is down until its event comes. */
@@ -189,12 +193,7 @@ void record_sim_step(struct record_sim *sim, const struct raft_view *view)
         }
     }
     look_at_time(sim, now);
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        const struct raft_view_node *node = &view->nodes[i];
-        uint64_t end = node->node.election_deadline;
-        uint64_t left = end > view->now ? end - view->now : 0;
-        raft_recording_timer(sim->recording, node->id, end != 0 ? now + left * 1000 : 0);
-    }
+    raft_recording_timers(sim->recording, view, now);
     if (sim->is_exact) {
         look_at_messages(sim);
     }

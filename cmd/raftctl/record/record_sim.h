@@ -19,6 +19,7 @@ struct record_sim {
         *recordings[RECORD_SIM_MAX]; /* owned; a story may have several clusters */
     uint32_t cluster;                /* of the story, as a number */
     uint64_t now;
+    struct report *report; /* gets the events too; NULL = none */
     struct raft_player_observer observer;
     bool is_exact; /* each step is looked at */
 };

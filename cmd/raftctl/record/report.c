@@ -10,7 +10,6 @@
 #include "base/assert.h"
 #include "print.h"
 #include "record/elections_json.h"
-#include "record/leaderless.h"
 #include "report_page.h"
 #include "shm/event_text.h"
 #include "status/status_json.h"
@@ -269,6 +268,29 @@ static struct raft_json *list_faults(const struct report *report)
     return faults;
 }
 
+static struct raft_json *list_leaderless(const struct report *report, const struct raft_view *view)
+{
+    static struct raft_leaderless list[RAFT_LEADERLESS_MAX];
+    const struct raft_leaderless_run run = {.timeline = &report->timeline,
+                                            .elections = &report->elections,
+                                            .view = view,
+                                            .faults_count = report->faults_count,
+                                            .faults = report->faults};
+    struct raft_json *json = raft_json_array();
+    memset(list, 0, sizeof list);
+    uint32_t count = raft_leaderless_find(&run, list);
+    for (uint32_t i = 0; i < count; i++) {
+        struct raft_json *one = raft_json_add_object(json, NULL);
+        raft_json_add_number(one, "begin_ms", ms_of(report, list[i].begin));
+        raft_json_add_number(one, "end_ms", ms_of(report, list[i].end));
+        struct raft_json *reasons = raft_json_add_array(one, "reasons");
+        for (uint32_t r = 0; r < list[i].count; r++) {
+            raft_json_add_string(reasons, NULL, list[i].reasons[r]);
+        }
+    }
+    return json;
+}
+
 static struct raft_json *make_data(const struct report *report, const struct raft_view *view,
                                    const char *title, struct raft_json *checks)
 {
@@ -285,7 +307,7 @@ static struct raft_json *make_data(const struct report *report, const struct raf
     raft_json_add_number(json, "election_timeout_ms",
                          (double)view->cluster.election_timeout / 1000);
     raft_json_add(json, "nodes", list_nodes(report));
-    raft_json_add(json, "leaderless", leaderless_json(report, view));
+    raft_json_add(json, "leaderless", list_leaderless(report, view));
     raft_json_add(json, "elections", elections_json(&report->elections, view, &report->timeline));
     raft_json_add(json, "samples", list_samples(report));
     raft_json_add(json, "faults", list_faults(report));

@@ -12,23 +12,14 @@
 /* Election timeouts that a story without events of its own runs for. */
 enum { IDLE_TIMEOUTS = 10 };
 
-/* Of a seed between two looks at the table, which take time. Meanwhile the table keeps all events.
- */
+/* Of a seed between two looks at the table, which take time. */
 enum { STEPS_AT_ONCE = 50 };
 
-static void read_table(struct report *report, struct record_sim *sim,
-                       struct raft_shm_cursor *cursor, struct raft_view *view)
+static void read_table(struct record_sim *sim, struct raft_view *view)
 {
-    struct raft_player *player = sim->player;
     uint64_t life;
-    struct raft_shm_event event;
-    const struct raft_shm *shm = raft_player_table(player, &life);
-    raft_time begin = raft_shm_now(shm) - raft_player_time(player);
-    while (raft_shm_event_next(shm, cursor, &event)) {
-        report_event(report, &event, 1 + (event.time > begin ? event.time - begin : 0) * 1000);
-    }
-    raft_view_read(shm, view);
-    report_look(report, view, record_sim_time(player));
+    raft_view_read(raft_player_table(sim->player, &life), view);
+    report_look(sim->report, view, record_sim_time(sim->player));
     record_sim_step(sim, view);
 }
 
@@ -54,28 +45,26 @@ int report_sim(const struct call *call, struct raft_player *player, const char *
 {
     struct report report;
     struct record_sim sim;
-    struct raft_shm_cursor cursor = {.next = 1};
     struct raft_view *view = calloc(1, sizeof *view);
     ASSERT(view != NULL);
     uint64_t end = raft_player_end(player);
-    uint64_t life;
     report_begin(&report, true);
     (void)raft_player_go(player, 0);
     record_sim_begin(&sim, player);
-    raft_view_read(raft_player_table(player, &life), view);
+    sim.report = &report;
     while ((raft_player_position(player) < end || raft_player_is_trial(player)) &&
            raft_player_next(player)) {
         uint64_t steps = raft_player_is_trial(player) ? STEPS_AT_ONCE : 1;
         if (raft_player_position(player) % steps == 0) {
-            read_table(&report, &sim, &cursor, view);
+            read_table(&sim, view);
         }
     }
-    read_table(&report, &sim, &cursor, view);
+    read_table(&sim, view);
     raft_time idle = raft_player_time(player) == 0
                          ? (raft_time)IDLE_TIMEOUTS * view->cluster.election_timeout
                          : 0;
     while (raft_player_time(player) < idle && raft_player_next(player)) {
-        read_table(&report, &sim, &cursor, view);
+        read_table(&sim, view);
     }
     raft_timeline_end(&report.timeline, view, record_sim_time(player));
     record_sim_end(&sim);

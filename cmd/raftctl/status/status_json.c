@@ -208,6 +208,17 @@ static void add_event_data(struct raft_json *json, const struct raft_shm_event *
     } else if (data->change == RAFT_SHM_CHANGE_MEMBER) {
         raft_json_add_string(json, "was", raft_shm_member_name(data->member_was));
         raft_json_add_string(json, "now", raft_shm_member_name(data->member_now));
+    } else if (data->change == RAFT_SHM_CHANGE_VERDICT && event->a - 1 < RAFT_LIVE_COUNT) {
+        raft_json_add_string(json, "check", raft_live_name((enum raft_live_check)(event->a - 1)));
+        raft_json_add_count(json, "term", event->c);
+        struct raft_json *messages = raft_json_add_array(json, "messages");
+        for (uint32_t i = 0; i < RAFT_SHM_PROOFS; i++) {
+            if (data->proofs[i].from != 0) {
+                struct raft_json *message = raft_json_add_object(messages, NULL);
+                raft_json_add_id(message, "from", 'n', data->proofs[i].from);
+                raft_json_add_integer(message, "msg_id", data->proofs[i].id);
+            }
+        }
     }
 }
 
