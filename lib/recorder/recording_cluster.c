@@ -2,11 +2,10 @@
  *
  * Faults, frozen nodes and members: what happens to a cluster from outside.
  */
-#include <stdio.h>
-
 #include "faults/split.h"
 #include "raft/config.h"
 #include "recorder/recording_internal.h"
+#include "shm/event_text.h"
 
 /* -- faults -------------------------------------------------------------------------------------*/
 
@@ -46,12 +45,9 @@ static void take_fault(struct raft_recording *recording, const struct raft_shm_e
     recording->sides = data->network;
     recording->has_cuts = data->has_cuts != 0;
     raft_recording_take_sides(recording);
-    if (data->change == RAFT_SHM_CHANGE_MADE && !recording->is_simulated &&
+    if (event->b == 1 && !recording->is_simulated &&
         (data->nodes.count == 0 || data->network.count == 0)) {
-        if (snprintf(fact.text, sizeof fact.text, "%s %s", data->kind, data->detail) >=
-            RAFT_SHM_TEXT) {
-            (void)snprintf(fact.text, sizeof fact.text, "%s, of many nodes", data->kind);
-        }
+        raft_shm_event_fault_text(event, fact.text, sizeof fact.text);
         raft_facts_add(recording, &fact);
         raft_facts_more(recording);
     }

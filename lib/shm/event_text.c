@@ -135,3 +135,13 @@ void raft_shm_event_text(const struct raft_shm_event *event, char *text, size_t 
         SAY("%s", event->data.detail[0] != '\0' ? event->data.detail : event->text);
     }
 }
+
+void raft_shm_event_fault_text(const struct raft_shm_event *event, char *text, size_t bytes)
+{
+    int length = event->data.change != 0 /* An older supervisor writes only the text. */
+                     ? snprintf(text, bytes, "%s %s", event->data.kind, event->data.detail)
+                     : snprintf(text, bytes, "%s", event->text);
+    if ((size_t)length >= bytes) {
+        memcpy(text + bytes - sizeof "..", "..", sizeof "..");
+    }
+}

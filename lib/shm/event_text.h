@@ -12,6 +12,9 @@ enum { RAFT_SHM_SENTENCE = RAFT_SHM_DETAIL + 128 }; /* holds the sentence of any
 /* Writes what happened, without the name of the event's node. */
 void raft_shm_event_text(const struct raft_shm_event *event, char *text, size_t bytes);
 
+/* Writes only the fault of such an event: "halves n1 n2 | n3". A text that is cut ends in "..". */
+void raft_shm_event_fault_text(const struct raft_shm_event *event, char *text, size_t bytes);
+
 /* Sets the text of an event whose sentence does not follow from its data. */
 void raft_shm_event_set_text(struct raft_shm_event *event, const char *text);
 

@@ -58,8 +58,7 @@ static void take_fault(struct report *report, const struct raft_shm_event *event
         struct raft_leaderless_fault *fault = &report->faults[report->faults_count++];
         *fault = (struct raft_leaderless_fault){
             .id = event->a, .begin = time, .sides = event->data.nodes};
-        (void)snprintf(fault->text, sizeof fault->text, "%s %s", event->data.kind,
-                       event->data.detail[0] != '\0' ? event->data.detail : event->text);
+        raft_shm_event_fault_text(event, fault->text, sizeof fault->text);
     }
 }
 
