@@ -58,6 +58,9 @@ static size_t load_piece(void *context, const void *rest, size_t bytes, uint64_t
 {
     struct program *program = context;
     program->discards += offset == 0;
+    if (bytes > 0) { /* One image lacks a byte. */
+        assert_in_range(offset + bytes, sizeof program->state - 1, sizeof program->state);
+    }
     if (bytes < sizeof(uint64_t)) {
         return 0;
     }
@@ -185,6 +188,43 @@ static void freeze_needs_pieces(void **state)
     assert_true(raft_embed_take(&config, &taken, why, sizeof why));
 }
 
+static uint64_t applied(void *context)
+{
+    return context != NULL;
+}
+
+static void recall(void *context, uint64_t index, struct raftctl_output *result)
+{
+    (void)context, (void)index, (void)result;
+}
+
+static void stored(void *context, uint64_t index)
+{
+    (void)context, (void)index;
+}
+
+/* The program is from before the field `founding`. */
+static void a_state_on_disk_needs_three_functions(void **state)
+{
+    struct raftctl_config taken;
+    char why[128];
+    (void)state;
+    for (unsigned others = 0; others < 4; others++) {
+        const struct raftctl_config config = {.size = offsetof(struct raftctl_config, founding),
+                                              .apply = apply,
+                                              .query = query,
+                                              .snapshot = snapshot,
+                                              .restore = restore,
+                                              .applied = applied,
+                                              .recall = others % 2 == 1 ? recall : NULL,
+                                              .stored = others / 2 == 1 ? stored : NULL,
+                                              .founding = "not given"};
+        memset(&taken, 1, sizeof taken);
+        assert_int_equal(raft_embed_take(&config, &taken, why, sizeof why), others == 3);
+        assert_null(taken.founding);
+    }
+}
+
 static void apply_in_pieces(void *context, uint64_t index, const void *command, size_t bytes,
                             struct raftctl_output *result)
 {
@@ -308,6 +348,7 @@ int main(void)
         cmocka_unit_test(the_image_is_the_same_in_pieces_and_while_commands_run),
         cmocka_unit_test(an_image_is_read_in_slices_and_a_malformed_one_changes_nothing),
         cmocka_unit_test(freeze_needs_pieces),
+        cmocka_unit_test(a_state_on_disk_needs_three_functions),
         cmocka_unit_test(the_limit_of_a_result_holds_for_the_sum_of_its_pieces),
         cmocka_unit_test(an_image_has_the_digest_of_its_moment),
         cmocka_unit_test(each_field_is_set_by_its_name),

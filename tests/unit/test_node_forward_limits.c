@@ -18,6 +18,8 @@ enum {
 
 static struct fixture *f;
 static raft_time now;
+static raft_term term;           /* of n2 */
+static uint64_t own_process = 5; /* of the node */
 static unsigned answers[RAFT_REPLY_EXPIRED + 1];
 static const uint8_t zeros[1 << 20];
 
@@ -26,6 +28,7 @@ static void adjust(struct raft_node_options *options)
     options->forwards = true;
     options->compares = true;
     options->fresh = true;
+    options->incarnation = own_process;
     options->clients_max = COMMANDS_MAX;
     options->core.election_timeout = SECOND;
 }
@@ -46,7 +49,7 @@ static void pass(raft_time time)
     raft_node_advance(f->node, now);
     deliver((struct raft_packet){
         .kind = RAFT_PACKET_MESSAGE,
-        .message = {.type = RAFT_MESSAGE_APPEND, .from = 2, .to = 1, .term = 1}});
+        .message = {.type = RAFT_MESSAGE_APPEND, .from = 2, .to = 1, .term = term}});
     f->sent_count = 0;
     raft_node_run(f->node);
 }
@@ -57,6 +60,7 @@ static int begin(void **state)
     f = *state;
     f->adjust = adjust;
     now = 0;
+    term = 1;
     build(f, 3, 0);
     memset(answers, 0, sizeof answers);
     return failed;
@@ -267,6 +271,61 @@ static void an_expired_command_gets_a_new_name_only_after_one_copy(void **state)
     assert_int_equal(answers[RAFT_REPLY_UNKNOWN], 1);
 }
 
+/* The first command may have run, although the leader has refused the second one. */
+static void a_refusal_says_nothing_of_earlier_commands(void **state)
+{
+    (void)state;
+    send_commands(2, 0);
+    const struct raft_packet batch = await_batch(0);
+    answer(&batch, 1, RAFT_REPLY_DISK_FULL, 0);
+    assert_int_equal(await_batch(20000).request.command.bytes, 2 * PART_HEAD);
+    pass(PATIENCE);
+    assert_int_equal(answers[RAFT_REPLY_UNKNOWN], 2);
+}
+
+/* Else the leader would answer the first commands of a new process with the former results. */
+static void each_process_has_names_of_its_own(void **state)
+{
+    send_commands(1, 0);
+    const struct raft_packet former = await_batch(0);
+    own_process++;
+    assert_int_equal(tear_down(state) | begin_follower(state), 0);
+    send_commands(1, 0);
+    const struct raft_packet batch = await_batch(0);
+    assert_int_equal(batch.request.seq, former.request.seq);
+    answer(&former, 0, RAFT_REPLY_OK, 0);
+    assert_int_equal(answers[RAFT_REPLY_OK], 0);
+}
+
+static void a_read_waits_for_a_leader_as_long_as_a_command(void **state)
+{
+    (void)state;
+    raft_node_query(f->node, (struct raft_span){zeros, 1}, note_answer, NULL);
+    for (now = PATIENCE - 1; now <= PATIENCE; now++) {
+        assert_true(answers[RAFT_REPLY_NO_LEADER] == 0 && raft_node_deadline(f->node) <= PATIENCE);
+        raft_node_advance(f->node, now);
+        raft_node_run(f->node);
+        complete_all(f);
+    }
+    assert_int_equal(answers[RAFT_REPLY_NO_LEADER], 1);
+}
+
+/* The next leader may have its command. */
+static void a_former_leader_waits_for_the_outcome_of_its_command(void **state)
+{
+    (void)state;
+    lead_and_settle(f);
+    send_commands(1, 1);
+    term = 2;
+    pass(0);
+    pass(PATIENCE - 1);
+    assert_int_equal(answers[RAFT_REPLY_UNKNOWN], 0);
+    assert_int_equal(raft_node_deadline(f->node), PATIENCE);
+    pass(1);
+    assert_int_equal(answers[RAFT_REPLY_UNKNOWN], 1);
+    assert_true(raft_node_deadline(f->node) > now);
+}
+
 static void a_leader_of_an_older_version_gets_nothing(void **state)
 {
     (void)state;
@@ -275,6 +334,7 @@ static void a_leader_of_an_older_version_gets_nothing(void **state)
     pass(0);
     pass(SECOND - 1);
     assert_false(has_sent());
+    assert_true(raft_node_deadline(f->node) > now);
     assert_int_equal(answers[RAFT_REPLY_NOT_LEADER], 0);
     pass(20000);
     assert_int_equal(answers[RAFT_REPLY_NOT_LEADER], 1);
@@ -324,6 +384,12 @@ int main(void)
         FOLLOWER(only_the_batch_after_a_large_result_is_small),
         FOLLOWER(copies_become_rarer_and_the_next_batch_begins_anew),
         FOLLOWER(only_commands_that_were_sent_end_as_unknown),
+        FOLLOWER(a_refusal_says_nothing_of_earlier_commands),
+        FOLLOWER(each_process_has_names_of_its_own),
+        cmocka_unit_test_setup_teardown(a_read_waits_for_a_leader_as_long_as_a_command, begin,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_former_leader_waits_for_the_outcome_of_its_command, begin,
+                                        tear_down),
         FOLLOWER(each_reply_has_its_outcome),
         FOLLOWER(an_expired_command_gets_a_new_name_only_after_one_copy),
         cmocka_unit_test_setup_teardown(a_leader_of_an_older_version_gets_nothing, begin,

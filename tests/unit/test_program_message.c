@@ -185,6 +185,22 @@ static void each_entry_has_its_own_command(void **state)
     raft_program_message_finish(&message);
 }
 
+static void a_request_for_a_vote_may_show_a_log_from_entry_0(void **state)
+{
+    struct raft_program_message message;
+    (void)state;
+    const struct raft_message *meaning =
+        read_body(&message, "request_vote",
+                  "\"term\": 1, \"last_index\": -1, \"last_term\": -1, \"a\": true");
+    assert_true(message.counts_from_zero && message.missing == 0 && !meaning->vote.pre);
+    raft_program_message_finish(&message);
+    (void)read_body(
+        &message, "append_entries",
+        "\"term\": 1, \"prev_index\": 0, \"prev_term\": -2, \"commit\": -1, \"entries\": []");
+    assert_true(!message.counts_from_zero && message.missing == 1 << RAFT_PROGRAM_PREV_LOG_TERM);
+    raft_program_message_finish(&message);
+}
+
 static void names_have_limits(void **state)
 {
     static const struct {
@@ -393,6 +409,7 @@ int main(void)
         cmocka_unit_test(each_name_of_a_field_is_read),
         cmocka_unit_test(each_entry_has_its_own_command),
         cmocka_unit_test(names_have_limits),
+        cmocka_unit_test(a_request_for_a_vote_may_show_a_log_from_entry_0),
         cmocka_unit_test(other_messages_mean_nothing),
         cmocka_unit_test(names_of_a_cluster_file),
         cmocka_unit_test(logs_that_begin_with_entry_0),

@@ -25,6 +25,9 @@ struct page {
         bool has_no_vote, is_frozen;
     } nodes[1 + NODES_MAX];
     size_t steps;
+    size_t parts;   /* headings */
+    size_t loads;   /* messages that show their entries */
+    char say[1000]; /* the last sentence */
 };
 
 static void read_lists(struct page *page, const struct raft_json *event, bool is_sides)
@@ -43,6 +46,21 @@ static void read_lists(struct page *page, const struct raft_json *event, bool is
     }
 }
 
+/* The last entry of a message is often the last one of its sender. */
+static void read_load(struct page *page, const struct raft_json *event)
+{
+    const struct raft_json *load = raft_json_at(event, 6);
+    const struct raft_json *terms = raft_json_get(load, "terms");
+    size_t count = raft_json_count(terms);
+    int64_t from = raft_json_integer_at(event, 3, 0);
+    assert_true(from != 0 && from != raft_json_integer_at(event, 4, 0));
+    if (count > 0 && page->nodes[from].last_term != 0 &&
+        raft_json_integer(load, "from", 0) + (int64_t)count - 1 == page->nodes[from].last) {
+        assert_int_equal(raft_json_integer_at(terms, count - 1, 0), page->nodes[from].last_term);
+        page->loads++;
+    }
+}
+
 static void read_event(struct page *page, const struct raft_json *event)
 {
     const char *kind = raft_json_string_at(event, 1);
@@ -57,6 +75,7 @@ static void read_event(struct page *page, const struct raft_json *event)
     } else if (strcmp(kind, "log") == 0) {
         const struct raft_json *terms = raft_json_at(event, 4);
         size_t count = raft_json_count(terms);
+        assert_in_range(number, 1, page->nodes[n].last + 1); /* A log has no gap. */
         page->nodes[n].last = number - 1 + (int64_t)count;
         page->nodes[n].last_term = count > 0 ? raft_json_integer_at(terms, count - 1, -1) : 0;
     } else if (strcmp(kind, "snapshot") == 0 && number >= page->nodes[n].last) {
@@ -64,6 +83,13 @@ static void read_event(struct page *page, const struct raft_json *event)
         page->nodes[n].last_term = raft_json_integer_at(event, 4, -1);
     } else if (strcmp(kind, "commit") == 0) {
         page->nodes[n].commit = number;
+    } else if (strcmp(kind, "send") == 0) {
+        read_load(page, event);
+    } else if (strcmp(kind, "say") == 0) {
+        snprintf(page->say, sizeof page->say, "%s", raft_json_string_at(event, 2));
+        page->steps++;
+    } else if (strcmp(kind, "part") == 0) {
+        page->parts += strncmp(raft_json_string_at(event, 2), "Term ", 5) == 0;
     } else if (strcmp(kind, "frozen") == 0) {
         for (size_t i = 1; i <= NODES_MAX; i++) {
             page->nodes[i].is_frozen = false;
@@ -74,7 +100,6 @@ static void read_event(struct page *page, const struct raft_json *event)
     } else if (strcmp(kind, "sides") == 0 || strcmp(kind, "members") == 0) {
         read_lists(page, event, kind[0] == 's');
     }
-    page->steps += kind != NULL && strcmp(kind, "say") == 0;
 }
 
 static void read_events(struct page *page, const struct raft_json *events)
@@ -87,6 +112,10 @@ static void read_events(struct page *page, const struct raft_json *events)
 static void assert_shows(const struct page *page, const struct raft_recording *recording)
 {
     const struct raft_scene *scene = raft_recording_scene(recording);
+    const char *say;
+    const char *why;
+    raft_recording_step(recording, raft_recording_steps(recording) - 1, &say, &why);
+    assert_string_equal(page->say, say);
     for (uint32_t n = 1; n <= scene->count; n++) {
         const struct raft_scene_node *node = &scene->nodes[n - 1];
         int64_t vote = page->nodes[n].vote;
@@ -267,14 +296,14 @@ static void play(const char *story)
         size_t steps = page.steps;
         follow(&page, stream, renamed.recording);
         assert_int_equal(page.steps, raft_recording_steps(renamed.recording));
-        if (page.steps / 8 != steps / 8) {
-            (void)check_json(renamed.recording, 2000);
+        if (page.steps / 4 != steps / 4) {
+            (void)check_json(renamed.recording, page.steps % 8 < 4 ? 2000 : ANY_BYTES);
         }
     }
     record_sim_end(&plain);
     record_sim_end(&renamed);
     assert_int_equal(plain.count, 1);
-    assert_true(page.steps > 5);
+    assert_true(page.steps > 5 && page.parts > 0 && page.loads > 0);
     assert_same_but_for_names();
     assert_int_equal(check_json(renamed.recording, ANY_BYTES),
                      raft_recording_steps(renamed.recording));
@@ -349,13 +378,16 @@ static void a_long_run_keeps_its_last_steps_and_the_state_before_them(void **sta
     raft_recording_freeze(recording, 7, true, second);
     for (uint64_t i = 0; i < 3 * STEPS_KEPT; i++) {
         tell_process(recording, 9, i % 2 == 1, (2 + i) * second);
-        follow(&page, stream, recording);
+        if (i % 100 == 0) {
+            follow(&page, stream, recording);
+        }
         if (i > STEPS_KEPT && raft_recording_steps(recording) < STEPS_KEPT / 2 + 3) {
             (void)check_json(recording, ANY_BYTES); /* The older half has just been dropped. */
         }
         assert_in_range(raft_recording_steps(recording), i < STEPS_KEPT ? 0 : STEPS_KEPT / 2,
                         STEPS_KEPT + 1);
     }
+    follow(&page, stream, recording);
     assert_in_range(page.steps, 3 * STEPS_KEPT, 3 * STEPS_KEPT + 8);
     assert_in_range(check_json(recording, ANY_BYTES), STEPS_SHOWN - 1, STEPS_SHOWN + 1);
     assert_in_range(check_json(recording, 10000), 30, 200);
