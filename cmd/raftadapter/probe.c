@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "adapter.h"
+#include "base/file.h"
 #include "program/meaning.h"
 
 enum { PROBE_ID = 1000000007 }; /* larger than any msg_id of a program */
@@ -61,11 +62,7 @@ static struct raft_json *read_file(void)
     char why[128];
     struct raft_json *request = NULL;
     name_file(path, sizeof path);
-    FILE *file = fopen(path, "re");
-    size_t bytes = file != NULL ? fread(text, 1, sizeof text, file) : 0;
-    if (file != NULL) {
-        (void)fclose(file); /* It was only read. */
-    }
+    size_t bytes = raft_file_read(path, text, sizeof text);
     if (raft_json_parse(text, bytes, &request, why, sizeof why) != RAFT_OK) {
         raft_json_free(&request);
     }

@@ -134,11 +134,9 @@ static int read_command_line(struct call *call, int argc, char **argv)
 /* Keeps the words from the command's name on, for its event. */
 static void store_typed(struct call *call, int argc, char **argv)
 {
-    size_t used = 0;
-    for (int i = 0; i < argc && used < sizeof call->typed; i++) {
-        int n = snprintf(call->typed + used, sizeof call->typed - used, "%s%s", i == 0 ? "" : " ",
-                         argv[i]);
-        used += n < 0 ? 0 : (size_t)n;
+    call->typed[0] = '\0';
+    for (int i = 0; i < argc; i++) {
+        append(call->typed, sizeof call->typed, "%s%s", i == 0 ? "" : " ", argv[i]);
     }
 }
 

@@ -3,14 +3,14 @@
 
 #include "base/assert.h"
 
-enum { MS_PER_S = 1000, NS_PER_MS = 1000000, NS_PER_S = 1000000000 };
+enum { NS_PER_MS = 1000000, NS_PER_S = 1000000000 };
 
-static struct timespec read_clock(void)
+uint64_t raft_clock_read(clockid_t clock)
 {
     struct timespec now;
-    int failed = clock_gettime(CLOCK_MONOTONIC, &now);
+    int failed = clock_gettime(clock, &now);
     ASSERT(failed == 0);
-    return now;
+    return (uint64_t)now.tv_sec * NS_PER_S + (uint64_t)now.tv_nsec;
 }
 
 uint64_t raft_clock_ms(void)
@@ -20,17 +20,13 @@ uint64_t raft_clock_ms(void)
 
 uint64_t raft_clock_ns(void)
 {
-    struct timespec now = read_clock();
-    return (uint64_t)now.tv_sec * NS_PER_S + (uint64_t)now.tv_nsec;
+    return raft_clock_read(CLOCK_MONOTONIC);
 }
 
 struct timespec raft_clock_after(uint32_t ms)
 {
-    struct timespec then = read_clock();
-    then.tv_nsec += (long)(ms % MS_PER_S) * NS_PER_MS;
-    then.tv_sec += ms / MS_PER_S + then.tv_nsec / NS_PER_S;
-    then.tv_nsec %= NS_PER_S;
-    return then;
+    uint64_t then = raft_clock_ns() + (uint64_t)ms * NS_PER_MS;
+    return (struct timespec){(time_t)(then / NS_PER_S), (long)(then % NS_PER_S)};
 }
 
 void raft_clock_condition(pthread_cond_t *condition)

@@ -13,6 +13,9 @@
 uint64_t raft_clock_ms(void);
 uint64_t raft_clock_ns(void);
 
+/* Reads another clock of the kernel, in nanoseconds. */
+uint64_t raft_clock_read(clockid_t clock);
+
 /* Returns the time that is `ms` milliseconds from now, as pthread_cond_timedwait() takes it. */
 struct timespec raft_clock_after(uint32_t ms);
 /* Makes a condition for these times. */

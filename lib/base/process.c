@@ -11,30 +11,25 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/file.h"
+
 /* System call numbers that older headers lack. They are equal on all architectures but Alpha. */
 enum { CALL_PIDFD_SEND_SIGNAL = 424, CALL_PIDFD_OPEN = 434, CALL_CLOSE_RANGE = 436 };
 
 enum { STAT_BYTES = 1024, FIELD_STATE = 3, FIELD_START = 22, WORK_MS = 100 };
 
-/* Reads /proc/PID/NAME and adds a NUL byte; -1 if it cannot be read. */
-static ssize_t read_file(int64_t pid, const char *name, char *text, size_t bytes)
+/* Reads /proc/PID/NAME and adds a NUL byte; 0 if it cannot be read. */
+static size_t read_file(int64_t pid, const char *name, char *text, size_t bytes)
 {
     char path[64];
     snprintf(path, sizeof path, "/proc/%lld/%s", (long long)pid, name);
-    int fd = pid <= 0 ? -1 : open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0) {
-        return -1;
-    }
-    ssize_t got = read(fd, text, bytes - 1);
-    close(fd);
-    text[got > 0 ? got : 0] = 0;
-    return got;
+    return raft_file_read(path, text, bytes);
 }
 
 bool raft_process_look(int64_t pid, char *state, uint64_t *start_ticks)
 {
     char text[STAT_BYTES];
-    if (read_file(pid, "stat", text, sizeof text) <= 0) {
+    if (read_file(pid, "stat", text, sizeof text) == 0) {
         return false;
     }
     const char *field = strrchr(text, ')'); /* The name before it may contain anything. */
@@ -77,7 +72,7 @@ bool raft_process_works(int64_t pid, uint64_t *used_ms)
 
 bool raft_process_words(int64_t pid, char *words, size_t bytes)
 {
-    ssize_t got = read_file(pid, "cmdline", words, bytes - 1);
+    size_t got = read_file(pid, "cmdline", words, bytes - 1);
     words[got > 0 ? got + 1 : 0] = 0;
     return got > 0;
 }

@@ -36,15 +36,21 @@ void raft_text_escape(struct raft_span bytes, char *text, size_t room)
     text[used] = '\0';
 }
 
-bool raft_text_number(const char *text, uint64_t *number)
+bool raft_text_digits(const char **text, uint64_t *number)
 {
     char *end = NULL;
-    if (text[0] < '0' || text[0] > '9') { /* strtoull() accepts a sign and blanks in front. */
+    if (**text < '0' || **text > '9') { /* strtoull() accepts a sign and blanks in front. */
         return false;
     }
     errno = 0;
-    *number = strtoull(text, &end, 10);
-    return errno == 0 && *end == '\0';
+    *number = strtoull(*text, &end, 10);
+    *text = end;
+    return errno == 0;
+}
+
+bool raft_text_number(const char *text, uint64_t *number)
+{
+    return raft_text_digits(&text, number) && *text == '\0';
 }
 
 void raft_text_print(FILE *file, const char *text)

@@ -43,6 +43,10 @@ void raft_text_append(char *text, size_t bytes, const char *format, ...)
 /* Reads decimal digits and nothing else. Returns false for other text and for too large numbers. */
 bool raft_text_number(const char *text, uint64_t *number);
 
+/* Reads decimal digits and moves *text behind them. Returns false if there are none or the number
+ * is too large. */
+bool raft_text_digits(const char **text, uint64_t *number);
+
 /* Returns the number of typing mistakes (a character too many, too few or wrong, two neighbours
  * swapped) between two words: optimal string alignment. 24 if a word is longer than that. */
 size_t raft_text_mistakes(const char *a, const char *b);

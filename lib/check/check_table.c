@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "check/check.h"
 
 enum { WORD_BYTES = 40 };
@@ -21,10 +22,9 @@ void raft_check_text(uint32_t mask, char *text, size_t bytes)
     char word[WORD_BYTES];
     (void)snprintf(text, bytes, "%s", mask == 0 ? "none" : "");
     for (uint32_t i = 0; raft_check_list[i] != NULL; i++) {
-        size_t length = strlen(text);
         write_word(raft_check_list[i]->name, word);
         if ((mask >> i & 1) != 0) {
-            (void)snprintf(text + length, bytes - length, "%s%s", length > 0 ? "," : "", word);
+            raft_text_append(text, bytes, "%s%s", text[0] != 0 ? "," : "", word);
         }
     }
 }

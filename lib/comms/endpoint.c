@@ -7,6 +7,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text.h"
+
 enum raft_error raft_endpoint_parse(const struct raft_endpoint *endpoint,
                                     union raft_socket_address *address)
 {
@@ -98,11 +100,9 @@ void raft_endpoint_text(const struct raft_endpoint *endpoint, char *text, size_t
 /* Reads a port from 1 to 65535; returns 0 if it is malformed. */
 static uint16_t read_port(const char *text)
 {
-    size_t digits = strspn(text, "0123456789");
-    unsigned long port = digits >= 1 && digits <= 5 && text[digits] == '\0' && text[0] != '0'
-                             ? strtoul(text, NULL, 10)
-                             : 0;
-    return port <= UINT16_MAX ? (uint16_t)port : 0;
+    uint64_t port = 0;
+    return text[0] != '0' && raft_text_number(text, &port) && port <= UINT16_MAX ? (uint16_t)port
+                                                                                 : 0;
 }
 
 bool raft_endpoint_is_name(const char *text)

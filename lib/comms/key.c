@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "comms/cipher.h"
 
 enum { READ_BYTES = RAFT_KEYS_MAX * RAFT_KEY_BYTES + 3 };
@@ -103,53 +104,17 @@ enum raft_error raft_key_read(const char *path, struct raft_keys *keys, char *me
     return error;
 }
 
-/* Syncs the folder, so that the new name is durable. */
-static bool sync_folder(const char *path)
-{
-    char folder[PATH_MAX];
-    const char *slash = strrchr(path, '/');
-    snprintf(folder, sizeof folder, "%.*s", slash != NULL ? (int)(slash - path) + 1 : 1,
-             slash != NULL ? path : ".");
-    int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool is_synced = fd >= 0 && fsync(fd) == 0;
-    if (fd >= 0) {
-        close(fd);
-    }
-    return is_synced;
-}
-
-/* A file that a crash left behind is removed first: its mode may be another one. */
-static bool write_key(const char *path, const uint8_t key[RAFT_KEY_BYTES])
-{
-    (void)unlink(path);
-    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (fd < 0) {
-        return false;
-    }
-    ssize_t written = write(fd, key, RAFT_KEY_BYTES);
-    if (written >= 0 && written < RAFT_KEY_BYTES) {
-        errno = ENOSPC;
-    }
-    bool is_written = written == RAFT_KEY_BYTES && fsync(fd) == 0;
-    int reason = errno;
-    is_written = close(fd) == 0 && is_written;
-    errno = reason;
-    return is_written;
-}
-
 enum raft_error raft_key_create(const char *path, char *message, size_t message_bytes)
 {
-    char temporary[PATH_MAX + 8];
     uint8_t key[RAFT_KEY_BYTES];
     raft_cipher_make_key(key);
-    snprintf(temporary, sizeof temporary, "%s.new", path);
-    bool is_written = write_key(temporary, key);
+    bool is_written = raft_file_replace(path, (struct raft_span){key, sizeof key},
+                                        RAFT_FILE_DURABLE | RAFT_FILE_SECRET);
+    int reason = errno;
     explicit_bzero(key, sizeof key);
-    if (is_written && rename(temporary, path) == 0 && sync_folder(path)) {
+    if (is_written) {
         return RAFT_OK;
     }
-    int reason = errno;
-    (void)unlink(temporary); /* It may not be there. */
     snprintf(message, message_bytes, "cannot write the key %s: %s", path, strerror(reason));
     return raft_error_of_errno(reason);
 }

@@ -303,7 +303,6 @@ static bool refuse_word(const struct word_set *words, const char *word,
     const char *nearest = NULL;
     const char *lookalike = raft_text_find_lookalike(word);
     size_t best = strlen(word) > 3 ? 3 : 2; /* the least edit distance that is too large */
-    size_t used = 0;
     for (uint32_t value = 0; value < words->end; value++) {
         const char *name = words->name(value);
         size_t mistakes = name != NULL ? raft_text_mistakes(word, name) : best;
@@ -311,9 +310,8 @@ static bool refuse_word(const struct word_set *words, const char *word,
             best = mistakes;
             nearest = name;
         }
-        if (name != NULL && used < sizeof all) {
-            used +=
-                (size_t)snprintf(all + used, sizeof all - used, "%s%s", used > 0 ? ", " : "", name);
+        if (name != NULL) {
+            raft_text_append(all, sizeof all, "%s%s", all[0] != 0 ? ", " : "", name);
         }
     }
     if (lookalike != NULL) {

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
+
 enum kind { SHARE, TIME };
 
 enum { MILLION = 1000000, DECIMALS_MAX = 6, WHOLE_MAX = 100000000 };
@@ -152,9 +154,8 @@ static void write_number(uint32_t value, uint32_t one, char *text, size_t bytes)
 
 void raft_link_text(const struct raft_link *link, char *text, size_t bytes)
 {
-    size_t used = 0;
     text[0] = '\0';
-    for (uint32_t i = 0; i < RAFT_LINK_QUALITY_COUNT && used < bytes; i++) {
+    for (uint32_t i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
         bool is_share = qualities[i].kind == SHARE;
         char number[24];
         if (link->quality[i] == 0) {
@@ -162,8 +163,7 @@ void raft_link_text(const struct raft_link *link, char *text, size_t bytes)
         }
         write_number(link->quality[i], is_share ? RAFT_LINK_SHARE_MAX / 100 : 1000, number,
                      sizeof number);
-        int added = snprintf(text + used, bytes - used, "%s%s=%s%s", used > 0 ? " " : "",
-                             qualities[i].name, number, is_share ? "%" : "ms");
-        used += added > 0 ? (size_t)added : 0;
+        raft_text_append(text, bytes, "%s%s=%s%s", text[0] != 0 ? " " : "", qualities[i].name,
+                         number, is_share ? "%" : "ms");
     }
 }

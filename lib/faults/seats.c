@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "faults/faults.h"
 
 #define BIT(n) (UINT64_C(1) << (n))
@@ -41,9 +42,8 @@ static void add_side(const struct raft_partition_spec *spec, const raft_id *ids,
 {
     const char *before = text[0] == '\0' ? "" : " | ";
     for (uint32_t i = 0; i < spec->slots_count; i++) {
-        size_t used = strlen(text);
         if ((side & BIT(spec->slots[i])) != 0) {
-            (void)snprintf(text + used, bytes - used, "%sn%u", before, ids[spec->slots[i]]);
+            raft_text_append(text, bytes, "%sn%u", before, ids[spec->slots[i]]);
             before = " ";
         }
     }

@@ -10,18 +10,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { STATUS_BYTES = 4096, CHILDREN_BYTES = 4096, PROCESSES_MAX = 256 };
+#include "base/file.h"
 
-bool raft_family_read(const char *path, char *text, size_t bytes)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t got = fd < 0 ? -1 : read(fd, text, bytes - 1);
-    if (fd >= 0) {
-        close(fd);
-    }
-    text[got > 0 ? got : 0] = 0;
-    return got > 0;
-}
+enum { STATUS_BYTES = 4096, CHILDREN_BYTES = 4096, PROCESSES_MAX = 256 };
 
 /* Takes the next pid from a list in which a space follows each; 0 = the end. */
 static pid_t next_pid(char **list)
@@ -41,7 +32,7 @@ void raft_family_kill(pid_t leader)
         if (ended > 0) {
             continue;
         }
-        if (!raft_family_read("/proc/thread-self/children", children, sizeof children)) {
+        if (!raft_file_read("/proc/thread-self/children", children, sizeof children)) {
             break; /* A kernel without this file */
         }
         while ((child = next_pid(&list)) > 0) {
@@ -72,7 +63,7 @@ static bool visit_thread(struct process_list *search, pid_t pid, const char *thr
     char *list = text;
     pid_t child;
     snprintf(path, sizeof path, "/proc/%d/task/%s/status", pid, thread);
-    if (!raft_family_read(path, text, sizeof text)) {
+    if (!raft_file_read(path, text, sizeof text)) {
         return true; /* It has ended. */
     }
     const char *state = strstr(text, "\nState:\t");
@@ -82,7 +73,7 @@ static bool visit_thread(struct process_list *search, pid_t pid, const char *thr
     search->work += 1 + read_field(text, "\nvoluntary_ctxt_switches:") +
                     read_field(text, "\nnonvoluntary_ctxt_switches:");
     snprintf(path, sizeof path, "/proc/%d/task/%s/children", pid, thread);
-    raft_family_read(path, text, sizeof text);
+    raft_file_read(path, text, sizeof text);
     while ((child = next_pid(&list)) > 0 && search->count < PROCESSES_MAX) {
         search->pids[search->count++] = child;
     }

@@ -10,9 +10,6 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* Reads a short file of /proc as text. Returns false if it is empty or does not exist. */
-bool raft_family_read(const char *path, char *text, size_t bytes);
-
 /* Kills the process group of this leader, then all children of this process, and reaps them. A
  * subreaper (PR_SET_CHILD_SUBREAPER) so reaches all that its children have started. */
 void raft_family_kill(pid_t leader);

@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/file.h"
 #include "program/family.h"
 #include "program/keeper.h"
 
@@ -194,7 +195,7 @@ void raft_program_end(struct raft_program **program)
 static long read_number(const char *path, const char *name)
 {
     char text[4096];
-    const char *line = raft_family_read(path, text, sizeof text) ? strstr(text, name) : NULL;
+    const char *line = raft_file_read(path, text, sizeof text) ? strstr(text, name) : NULL;
     return line == NULL ? 0 : strtol(line + strlen(name), NULL, 10);
 }
 

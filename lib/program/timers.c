@@ -10,7 +10,8 @@
 #include <sys/ioctl.h>
 #include <sys/syscall.h>
 
-#include "program/family.h"
+#include "base/clock.h"
+#include "base/file.h"
 
 enum { RATE_SHIFT = 32, INFO_BYTES = 1024 };
 
@@ -44,17 +45,10 @@ uint64_t raft_timers_left(const struct raft_inside *clock, uint64_t real, uint64
     return left < RAFT_TIMERS_NEVER ? (uint64_t)left : RAFT_TIMERS_NEVER;
 }
 
-static uint64_t read_real(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_BOOTTIME, &now);
-    return ns_of(&now);
-}
-
 /* Converts a timer to real time, for the kernel. */
 static struct itimerspec convert(const struct raft_timer_fd *timer, const struct raft_inside *clock)
 {
-    uint64_t left = raft_timers_left(clock, read_real(), timer->next);
+    uint64_t left = raft_timers_left(clock, raft_clock_read(CLOCK_BOOTTIME), timer->next);
     uint64_t interval = timer->interval;
     if (clock->rate != 0) {
         interval =
@@ -102,7 +96,7 @@ static bool read_timer(const struct raft_timer_fd *timer, uint64_t *left, uint64
     char info[INFO_BYTES];
     char *end;
     snprintf(path, sizeof path, "/proc/%d/fdinfo/%d", timer->pid, timer->fd);
-    raft_family_read(path, info, sizeof info);
+    raft_file_read(path, info, sizeof info);
     const char *count = strstr(info, ticks_name);
     const char *value = strstr(info, left_name);
     if (count == NULL || value == NULL) {
@@ -122,7 +116,7 @@ static uint64_t find_next(const struct raft_timer_fd *timer, const struct raft_i
         return timer->next;
     }
     /* Some time has passed since `left` was read, so it rounds to the nearest interval. */
-    uint64_t shown = raft_inside_shown(former, read_real() + left);
+    uint64_t shown = raft_inside_shown(former, raft_clock_read(CLOCK_BOOTTIME) + left);
     uint64_t passed = shown > timer->next ? shown - timer->next : 0;
     uint64_t times =
         left > 0 ? (passed + timer->interval / 2) / timer->interval : passed / timer->interval + 1;
@@ -161,7 +155,8 @@ void raft_timers_change(struct raft_timer_fds *timers, int number, struct raft_t
     uint64_t ticks;
     bool is_on = read_timer(timer, &left, &ticks);
     timer->next = is_on ? find_next(timer, former, left) : 0;
-    if (!is_on || !adjust_to_clock(timer, raft_inside_shown(clock, read_real()), left, &ticks)) {
+    if (!is_on || !adjust_to_clock(timer, raft_inside_shown(clock, raft_clock_read(CLOCK_BOOTTIME)),
+                                   left, &ticks)) {
         timer->pid = 0;
         return;
     }

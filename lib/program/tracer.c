@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <time.h>
 
+#include "base/clock.h"
 #include "program/inject.h"
 #include "program/timers.h"
 #include "program/waits.h"
@@ -25,13 +26,6 @@ struct raft_tracer {
     int count; /* threads from here on are unused */
     struct raft_tracee threads[THREADS_MAX];
 };
-
-static uint64_t read_clock(clockid_t id)
-{
-    struct timespec now;
-    clock_gettime(id, &now);
-    return (uint64_t)now.tv_sec * UINT64_C(1000000000) + (uint64_t)now.tv_nsec;
-}
 
 static struct raft_tracee *find(struct raft_tracer *tracer, pid_t tid)
 {
@@ -78,8 +72,8 @@ struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_tim
     tracer->clock = (struct raft_inside){
         .real = time->real, .shown = time->shown, .rate = time->rate, .date = date};
     if (date == 0) {
-        tracer->clock.date = read_clock(CLOCK_REALTIME) -
-                             raft_inside_shown(&tracer->clock, read_clock(CLOCK_BOOTTIME));
+        tracer->clock.date = raft_clock_read(CLOCK_REALTIME) -
+                             raft_inside_shown(&tracer->clock, raft_clock_read(CLOCK_BOOTTIME));
     }
     find_or_add(tracer, child)->is_known = true;
     return tracer;
@@ -231,7 +225,7 @@ void raft_tracer_set(struct raft_tracer *tracer, const struct raft_program_time 
     struct raft_inside *clock = &tracer->clock;
     clock->begin++;
     clock->end++;
-    clock->least = raft_inside_shown(&former, read_clock(CLOCK_BOOTTIME));
+    clock->least = raft_inside_shown(&former, raft_clock_read(CLOCK_BOOTTIME));
     clock->real = time->real;
     clock->shown = time->shown;
     clock->rate = time->rate;

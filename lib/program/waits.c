@@ -14,8 +14,8 @@
 #include <sys/syscall.h>
 #include <sys/timerfd.h>
 
+#include "base/file.h"
 #include "program/calls.h"
-#include "program/family.h"
 
 enum {
     VDSO_BYTES = 16384,
@@ -66,7 +66,7 @@ static int read_timer_clock(pid_t pid, int fd)
     char path[64];
     char info[STATUS_BYTES];
     snprintf(path, sizeof path, "/proc/%d/fdinfo/%d", pid, fd);
-    raft_family_read(path, info, sizeof info);
+    raft_file_read(path, info, sizeof info);
     const char *clock = strstr(info, "clockid: ");
     return clock == NULL ? CLOCK_MONOTONIC : (int)strtol(clock + strlen("clockid: "), NULL, 10);
 }
@@ -330,7 +330,7 @@ static bool has_handler(const struct raft_tracee *thread, int signal)
     char path[64];
     char status[STATUS_BYTES];
     snprintf(path, sizeof path, "/proc/%d/status", thread->tid);
-    raft_family_read(path, status, sizeof status);
+    raft_file_read(path, status, sizeof status);
     const char *mask = strstr(status, caught);
     return mask != NULL && (strtoull(mask + strlen(caught), NULL, 16) >> (signal - 1) & 1) != 0;
 }

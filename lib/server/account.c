@@ -13,6 +13,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "comms/endpoint.h"
 
 /* Lines read of /proc/net/tcp, 150 bytes each: the kernel writes some 10,000 in 10 ms. */
@@ -85,12 +86,9 @@ bool raft_account_find(int diag, int fd, uid_t *uid)
  */
 static unsigned long read_number(const char *path, int column, unsigned long otherwise)
 {
-    char line[128] = "";
-    FILE *file = fopen(path, "re");
-    if (file != NULL) {
-        (void)!fgets(line, sizeof line, file); /* After an error the line is empty. */
-        (void)fclose(file);
-    }
+    char line[128];
+    (void)raft_file_read(path, line, sizeof line); /* After an error it is empty. */
+    line[strcspn(line, "\n")] = '\0';
     char *at = line;
     char *end = line;
     unsigned long number = otherwise;

@@ -36,10 +36,7 @@ struct raft_http;
 struct raft_http_call;
 struct raft_http_connection;
 
-enum {
-    RAFT_HTTP_INPUT_BYTES = 64 * 1024, /* read at once */
-    RAFT_HTTP_PIECE_BYTES = 64 * 1024  /* of an answer that is sent in pieces */
-};
+enum { RAFT_HTTP_INPUT_BYTES = 64 * 1024 }; /* read at once */
 
 /* -- routes -------------------------------------------------------------------------------------*/
 

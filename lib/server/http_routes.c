@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "server/http.h"
 
 enum { METHODS_BYTES = 64 };
@@ -67,11 +68,9 @@ static bool fits(const struct raft_http_route *route, const struct raft_http_cal
 static void refuse_method(struct raft_http_call *call, unsigned allowed)
 {
     char list[METHODS_BYTES] = "";
-    size_t used = 0;
     for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++) {
         if ((allowed & methods[i].method) != 0) {
-            used += (size_t)snprintf(list + used, sizeof list - used, "%s%s", used > 0 ? ", " : "",
-                                     methods[i].name);
+            raft_text_append(list, sizeof list, "%s%s", list[0] != 0 ? ", " : "", methods[i].name);
         }
     }
     raft_http_header(call, "Allow", list);

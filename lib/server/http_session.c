@@ -7,10 +7,10 @@
  * of the command, from 1 upwards, the same in each repetition. X-Raft-Known: an X-Raft-Index that
  * the client received before it first sent the command; 0 if missing.
  */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "server/http.h"
 
 enum { CLIENT_DIGITS = 32 };
@@ -36,10 +36,7 @@ static bool read_client(const char *text, uint8_t client[16])
 
 static bool read_number(const char *text, uint64_t *number)
 {
-    size_t digits = strspn(text, "0123456789");
-    errno = 0;
-    *number = strtoull(text, NULL, 10);
-    return digits > 0 && text[digits] == '\0' && errno == 0 && *number <= INT64_MAX;
+    return raft_text_number(text, number) && *number <= INT64_MAX;
 }
 
 bool raft_http_session_name(const struct raft_http_call *call, struct raft_session_name *name)

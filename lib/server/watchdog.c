@@ -8,7 +8,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 
-enum { BOUND_MS = 50, NS_PER_MS = 1000000, NS_PER_S = 1000000000 };
+enum { BOUND_MS = 50, NS_PER_MS = 1000000 };
 
 /* From this limit on, the coarse clock is exact enough: it is at most 10 ms late. */
 enum { COARSE_BOUND_MS = 20 };
@@ -31,11 +31,8 @@ static uint64_t read_clock(void *context)
 /* Costs a fifth of the exact clock. It is read four times for each command. */
 static uint64_t read_coarse_clock(void *context)
 {
-    struct timespec now;
     (void)context;
-    int failed = clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
-    ASSERT(failed == 0);
-    return (uint64_t)now.tv_sec * NS_PER_S + (uint64_t)now.tv_nsec;
+    return raft_clock_read(CLOCK_MONOTONIC_COARSE);
 }
 
 void raft_watchdog_init(struct raft_server_watchdog *watchdog,

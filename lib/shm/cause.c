@@ -18,12 +18,6 @@ enum {
     SEND_RECENT_US = 1000000 /* so long after the last refused datagram the network is fine */
 };
 
-static const char *const names[RAFT_SHM_CAUSE_COUNT] = {
-#define X(name, text) [RAFT_SHM_CAUSE_##name] = text,
-    RAFT_SHM_CAUSES(X)
-#undef X
-};
-
 /* -- the writes ---------------------------------------------------------------------------------*/
 
 static uint64_t load(const raft_shm_word *word)
@@ -88,11 +82,6 @@ void raft_shm_disk_read(const struct raft_shm *shm, uint32_t slot, struct raft_s
 }
 
 /* -- the cause ----------------------------------------------------------------------------------*/
-
-const char *raft_shm_cause_name(enum raft_shm_cause_kind kind)
-{
-    return (uint32_t)kind < RAFT_SHM_CAUSE_COUNT ? names[kind] : NULL;
-}
 
 /* Writes a text, which may be cut. */
 __attribute__((format(printf, 2, 3))) static void write_text(char text[RAFT_SHM_CAUSE_TEXT],

@@ -12,21 +12,16 @@
 #include "shm/shm.h"
 
 /* Worst first. */
-#define RAFT_SHM_CAUSES(X)                                                                         \
-    X(DISK_HANGS, "disk_hangs") /* a write does not finish */                                      \
-    X(DISK_FULL, "disk_full")                                                                      \
-    X(NETWORK, "network")     /* the kernel refuses to send */                                     \
-    X(WAITS, "waits")         /* it leads, and has committed nothing for long */                   \
-    X(REPAIRS, "repairs")     /* it has lost entries, and waits for them */                        \
-    X(DISK_SLOW, "disk_slow") /* each write takes so long that elections may fail */               \
-    X(NO_VOTE, "no_vote")     /* it came back without its data */
-
 enum raft_shm_cause_kind {
     RAFT_SHM_CAUSE_NONE,
-#define X(name, text) RAFT_SHM_CAUSE_##name,
-    RAFT_SHM_CAUSES(X)
-#undef X
-        RAFT_SHM_CAUSE_COUNT
+    RAFT_SHM_CAUSE_DISK_HANGS, /* a write does not finish */
+    RAFT_SHM_CAUSE_DISK_FULL,
+    RAFT_SHM_CAUSE_NETWORK,   /* the kernel refuses to send */
+    RAFT_SHM_CAUSE_WAITS,     /* it leads, and has committed nothing for long */
+    RAFT_SHM_CAUSE_REPAIRS,   /* it has lost entries, and waits for them */
+    RAFT_SHM_CAUSE_DISK_SLOW, /* each write takes so long that elections may fail */
+    RAFT_SHM_CAUSE_NO_VOTE,   /* it came back without its data */
+    RAFT_SHM_CAUSE_COUNT
 };
 
 /* `waiting` of a node whose new data folder has no vote yet. For readers of earlier versions it is
@@ -45,8 +40,6 @@ struct raft_shm_cause {
 /* Finds what keeps the node in this slot from its work; `record` is its last one. */
 void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft_shm_node *record,
                     struct raft_shm_cause *cause);
-
-const char *raft_shm_cause_name(enum raft_shm_cause_kind kind); /* "disk_slow"; NULL for NONE */
 
 /* The writes of a node to its log; times in microseconds of real time. */
 enum { RAFT_SHM_WRITES = 3 };

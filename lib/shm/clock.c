@@ -2,6 +2,7 @@
 #include <time.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "shm/layout.h"
 
 /* Q32.32 times nanoseconds needs more than 64 bits within minutes. */
@@ -18,22 +19,14 @@ enum {
  * the two clocks at another moment. The columns of the history stay columns. */
 #define SHIFT_NS (UINT64_C(1000000) * RAFT_SHM_HISTORY_MS)
 
-static uint64_t read_clock_ns(clockid_t clock)
-{
-    struct timespec now;
-    int failed = clock_gettime(clock, &now);
-    ASSERT(failed == 0);
-    return (uint64_t)now.tv_sec * UINT64_C(1000000000) + (uint64_t)now.tv_nsec;
-}
-
 uint64_t raft_shm_boottime(void)
 {
-    return read_clock_ns(CLOCK_BOOTTIME);
+    return raft_clock_read(CLOCK_BOOTTIME);
 }
 
 uint64_t raft_shm_realtime(void)
 {
-    return read_clock_ns(CLOCK_REALTIME);
+    return raft_clock_read(CLOCK_REALTIME);
 }
 
 /* CLOCK_REALTIME - CLOCK_BOOTTIME. Of several tries the quickest is the most exact. */

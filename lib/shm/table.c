@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/file.h"
 #include "shm/layout.h"
 
 /* The first cluster time. It is not 0, which means never. */
@@ -32,14 +33,7 @@ explain(enum raft_error error, char *message, size_t bytes, const char *format, 
 static void read_boot_id(char boot_id[RAFT_SHM_BOOT_ID_BYTES])
 {
     memset(boot_id, 0, RAFT_SHM_BOOT_ID_BYTES);
-    int fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
-    if (fd < 0) {
-        return;
-    }
-    ssize_t got = read(fd, boot_id, RAFT_SHM_BOOT_ID_BYTES - 1);
-    (void)close(fd); /* nothing was written */
-    size_t bytes = got > 0 ? (size_t)got : 0;
-    boot_id[bytes] = '\0';
+    (void)raft_file_read("/proc/sys/kernel/random/boot_id", boot_id, RAFT_SHM_BOOT_ID_BYTES);
     boot_id[strcspn(boot_id, "\n")] = '\0';
 }
 

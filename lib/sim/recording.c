@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/text.h"
 #include "sim/choices.h"
 
 enum { PER_LINE = 8, CHOICES_MAX = 64 * 1024 * 1024 };
@@ -27,7 +28,6 @@ static const char *read_track(struct raft_sim_recording *recording, const char *
 static bool read_stream(const char **text, uint32_t *stream);
 static bool read_value(struct raft_sim_recording *recording, uint32_t stream, const char **text,
                        uint64_t *left);
-static bool read_number(const char **text, uint64_t *number);
 
 uint32_t raft_sim_stream(enum raft_sim_stream_kind kind, uint32_t number)
 {
@@ -125,7 +125,7 @@ static const char *read_title(struct raft_sim_recording *recording, const char *
 {
     bool good = strncmp(*text, title, strlen(title)) == 0;
     *text += good ? strlen(title) : 0;
-    return good && read_number(text, &recording->version) && (**text == '\n' || **text == '\0')
+    return good && raft_text_digits(text, &recording->version) && (**text == '\n' || **text == '\0')
                ? NULL
                : "this is no choice log: it does not begin with raft-choices";
 }
@@ -137,7 +137,7 @@ static const char *read_part(struct raft_sim_recording *recording, const char **
     int length = (int)strcspn(line, "\n");
     if (strncmp(line, "seed ", 5) == 0) {
         *text += 5;
-        bool good = read_number(text, &recording->seed) && *text == line + length;
+        bool good = raft_text_digits(text, &recording->seed) && *text == line + length;
         return good ? NULL : "seed wants a number";
     }
     if (strncmp(line, "note ", 5) == 0) {
@@ -160,7 +160,8 @@ static const char *read_track(struct raft_sim_recording *recording, const char *
     if (!read_stream(text, &stream)) {
         return "no such track";
     }
-    if (!read_number(text, &left) || (**text != '\n' && **text != '\0') || left > CHOICES_MAX) {
+    if (!raft_text_digits(text, &left) || (**text != '\n' && **text != '\0') ||
+        left > CHOICES_MAX) {
         return "how many answers does the track have?";
     }
     if (recording->tracks[stream].count > 0) {
@@ -177,12 +178,12 @@ static const char *read_track(struct raft_sim_recording *recording, const char *
 /* "network.3 " */
 static bool read_stream(const char **text, uint32_t *stream)
 {
-    uint64_t number;
+    uint64_t number = 0;
     for (uint32_t kind = 0; kind < RAFT_SIM_STREAM_KINDS; kind++) {
         size_t length = strlen(stream_names[kind]);
         if (strncmp(*text, stream_names[kind], length) == 0 && (*text)[length] == '.') {
             *text += length + 1;
-            bool good = read_number(text, &number) && number < RAFT_SIM_STREAM_NUMBERS;
+            bool good = raft_text_digits(text, &number) && number < RAFT_SIM_STREAM_NUMBERS;
             *stream = raft_sim_stream((enum raft_sim_stream_kind)kind, (uint32_t)number);
             return good && *(*text)++ == ' ';
         }
@@ -197,12 +198,12 @@ static bool read_value(struct raft_sim_recording *recording, uint32_t stream, co
     uint64_t value;
     uint64_t times = 1;
     *text += strspn(*text, " \n");
-    if (!read_number(text, &value)) {
+    if (!raft_text_digits(text, &value)) {
         return false;
     }
     if (**text == '*') {
         ++*text;
-        if (!read_number(text, &times)) {
+        if (!raft_text_digits(text, &times)) {
             return false;
         }
     }
@@ -214,17 +215,4 @@ static bool read_value(struct raft_sim_recording *recording, uint32_t stream, co
         raft_sim_recording_push(recording, stream, value);
     }
     return true;
-}
-
-static bool read_number(const char **text, uint64_t *number)
-{
-    char *end;
-    *number = 0;
-    if (**text < '0' || **text > '9') {
-        return false;
-    }
-    errno = 0;
-    *number = strtoull(*text, &end, 10);
-    *text = end;
-    return errno == 0;
 }

@@ -7,6 +7,8 @@
 
 #include <stdio.h>
 
+#include "base/text.h"
+
 enum { MS = 1000, SECOND = 1000 * 1000, SLOW_PAUSE = 300 * 1000, SPARES = 6 };
 
 #define BIT(fault) (UINT64_C(1) << RAFT_SIM_FAULT_##fault)
@@ -55,7 +57,7 @@ void raft_sim_swarm_draw(struct raft_sim_swarm *swarm, struct raft_sim_choices *
 void raft_sim_swarm_text(const struct raft_sim_swarm *swarm, char *text, size_t bytes)
 {
     const struct raft_sim_options *options = &swarm->options;
-    int length = snprintf(
+    (void)snprintf(
         text, bytes, "T %u ms, net %u..%u us, disk ..%u us, %u clients%s%s%s%s, founding %s:",
         (unsigned)(options->election_timeout / MS), (unsigned)options->delay_min,
         (unsigned)options->delay_max, (unsigned)options->disk_max, swarm->workload.clients,
@@ -64,9 +66,8 @@ void raft_sim_swarm_text(const struct raft_sim_swarm *swarm, char *text, size_t 
         swarm->workload.bursts_permille > 0 ? ", bursts" : "",
         raft_sim_founding_name(options->founding));
     for (uint32_t fault = 0; fault < RAFT_SIM_FAULT_COUNT; fault++) {
-        if (length >= 0 && (size_t)length < bytes && (swarm->faults >> fault & 1) != 0) {
-            length += snprintf(text + length, bytes - (size_t)length, " %s",
-                               raft_sim_fault_name((enum raft_sim_fault)fault));
+        if ((swarm->faults >> fault & 1) != 0) {
+            raft_text_append(text, bytes, " %s", raft_sim_fault_name((enum raft_sim_fault)fault));
         }
     }
 }

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
+
 enum { WORD_BYTES = 32 };
 
 static const uint64_t all_faults = (UINT64_C(1) << RAFT_SIM_FAULT_COUNT) - 1;
@@ -36,10 +38,9 @@ void raft_sim_faults_text(uint64_t mask, char *text, size_t bytes)
     }
     text[0] = '\0';
     for (uint32_t fault = 0; fault < RAFT_SIM_FAULT_COUNT; fault++) {
-        size_t length = strlen(text);
         if ((mask >> fault & 1) != 0) {
-            (void)snprintf(text + length, bytes - length, "%s%s", length > 0 ? "," : "",
-                           raft_sim_fault_name((enum raft_sim_fault)fault));
+            raft_text_append(text, bytes, "%s%s", text[0] != 0 ? "," : "",
+                             raft_sim_fault_name((enum raft_sim_fault)fault));
         }
     }
 }

@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/random.h"
 #include "spec/processes.h"
 
@@ -29,11 +30,7 @@ static bool read_record(const struct raft_paths *paths, char place[PATH_MAX])
 {
     char path[PATH_MAX];
     format_record_path(paths, path, sizeof path);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t bytes = fd >= 0 ? read(fd, place, PATH_MAX - 1) : -1;
-    if (fd >= 0) {
-        close(fd);
-    }
+    size_t bytes = raft_file_read(path, place, PATH_MAX);
     place[bytes > 0 ? bytes - 1 : 0] = 0; /* removes the final newline */
     return place[0] == '/';
 }
@@ -41,19 +38,15 @@ static bool read_record(const struct raft_paths *paths, char place[PATH_MAX])
 void raft_place_write(const struct raft_paths *paths)
 {
     char path[PATH_MAX];
-    char temporary[PATH_MAX + 8];
-    char place[PATH_MAX];
+    char place[PATH_MAX + 1];
     if (read_record(paths, place) && strcmp(place, paths->data) == 0) {
         return;
     }
     format_record_path(paths, path, sizeof path);
-    snprintf(temporary, sizeof temporary, "%s.new", path);
-    FILE *file = fopen(temporary, "we");
-    bool is_written = file != NULL && fprintf(file, "%s\n", paths->data) > 0;
-    is_written = file != NULL && fclose(file) == 0 && is_written;
-    if (!is_written || rename(temporary, path) != 0) { /* The next start retries. */
+    snprintf(place, sizeof place, "%s\n", paths->data);
+    /* After an error the next start retries. */
+    if (!raft_file_replace(path, (struct raft_span){place, strlen(place)}, 0)) {
         fprintf(stderr, "cannot write %s: %s\n", path, strerror(errno));
-        (void)unlink(temporary); /* it may not be there */
     }
 }
 

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/process.h"
 #include "shm/shm.h"
 #include "spec/lock.h"
@@ -82,28 +83,22 @@ enum raft_error raft_running_write(const struct raft_paths *paths,
                                    size_t message_bytes)
 {
     char path[PATH_MAX];
-    char fresh[PATH_MAX + 8];
-    struct stat data = {0};
+    char text[3 * PATH_MAX];
+    struct stat data;
     snprintf(path, sizeof path, "%.*s/running", PATH_MAX - 16, paths->data);
-    snprintf(fresh, sizeof fresh, "%s.new", path);
-    FILE *file = stat(paths->data, &data) == 0 ? fopen(fresh, "we") : NULL;
-    bool is_written = file != NULL;
-    if (file != NULL) {
-        fprintf(file, "data %" PRIu64 " %" PRIu64 "\n", (uint64_t)data.st_dev,
-                (uint64_t)data.st_ino);
-        fprintf(file, "supervisor %" PRIu32 " %" PRIu64 "\n", running->pid, running->start_ticks);
-        fprintf(file, "table %" PRIu64 " %" PRIu64 "\n", running->device, running->inode);
-        fprintf(file, "run %s\nsockets %s\n", running->run, running->sockets);
-        is_written = ferror(file) == 0;
-        is_written = fclose(file) == 0 && is_written;
+    if (stat(paths->data, &data) == 0) {
+        snprintf(text, sizeof text,
+                 "data %" PRIu64 " %" PRIu64 "\nsupervisor %" PRIu32 " %" PRIu64 "\n"
+                 "table %" PRIu64 " %" PRIu64 "\nrun %s\nsockets %s\n",
+                 (uint64_t)data.st_dev, (uint64_t)data.st_ino, running->pid, running->start_ticks,
+                 running->device, running->inode, running->run, running->sockets);
+        if (raft_file_replace(path, (struct raft_span){text, strlen(text)}, 0)) {
+            return RAFT_OK;
+        }
     }
-    if (!is_written || rename(fresh, path) != 0) {
-        int cause = errno;
-        (void)unlink(fresh); /* it may not be there */
-        snprintf(message, message_bytes, "cannot write %s: %s", path, strerror(cause));
-        return raft_error_of_errno(cause);
-    }
-    return RAFT_OK;
+    int cause = errno;
+    snprintf(message, message_bytes, "cannot write %s: %s", path, strerror(cause));
+    return raft_error_of_errno(cause);
 }
 
 void raft_running_forget(const struct raft_paths *paths)
@@ -418,19 +413,25 @@ bool raft_running_has_open(uint32_t pid, const char *table)
            ours.st_ino == theirs.st_ino;
 }
 
+bool raft_running_has_nodes(const struct raft_shm *shm, const char *table)
+{
+    struct raft_shm_service record;
+    bool is_found = false;
+    for (uint32_t slot = 0; !is_found && slot < RAFT_NODES_MAX; slot++) {
+        is_found = raft_shm_service_read(shm, slot, &record) &&
+                   raft_process_state(record.pid, record.start_ticks) != 0 &&
+                   (table == NULL || raft_running_has_open(record.pid, table));
+    }
+    return is_found;
+}
+
 /* Has a process of the table's cluster this very file open? */
 static bool is_in_use(const struct raft_shm *shm, const char *table,
                       const struct raft_shm_cluster *cluster)
 {
-    struct raft_shm_service record;
-    bool is_found = raft_process_state(cluster->supervisor_pid, cluster->supervisor_start_ticks) &&
-                    raft_running_has_open(cluster->supervisor_pid, table);
-    for (uint32_t slot = 0; !is_found && slot < RAFT_NODES_MAX; slot++) {
-        is_found = raft_shm_service_read(shm, slot, &record) &&
-                   raft_process_state(record.pid, record.start_ticks) != 0 &&
-                   raft_running_has_open(record.pid, table);
-    }
-    return is_found;
+    return (raft_process_state(cluster->supervisor_pid, cluster->supervisor_start_ticks) &&
+            raft_running_has_open(cluster->supervisor_pid, table)) ||
+           raft_running_has_nodes(shm, table);
 }
 
 bool raft_running_is_left(const struct raft_paths *paths)

@@ -20,6 +20,8 @@
 
 #include "spec/paths.h"
 
+#include "shm/shm.h"
+
 struct raft_running {
     char run[PATH_MAX];     /* folder of the status table */
     char sockets[PATH_MAX]; /* folder of ctl, n1.sock ..; it does not exist if nothing runs */
@@ -36,6 +38,9 @@ void raft_running_find(const struct raft_paths *paths, struct raft_running *runn
 
 /* Has this process mapped the status table at this path? */
 bool raft_running_has_open(uint32_t pid, const char *table);
+
+/* Does a node run that uses this status table? table: its path if it may be a copy, else NULL. */
+bool raft_running_has_nodes(const struct raft_shm *shm, const char *table);
 
 /* Does the run folder of the environment hold a table of this stopped cluster that nobody uses? */
 bool raft_running_is_left(const struct raft_paths *paths);

@@ -5,16 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tree/fields.h"
+
 /* Reads an id, n2 or 2; 0 if it is not one. */
 static raft_id read_id(const char *word)
 {
     uint64_t id = 0;
     const char *digits = word + (word[0] == 'n' ? 1 : 0);
-    const char *at = digits;
-    for (; *at >= '0' && *at <= '9' && id < UINT32_MAX; at++) {
-        id = id * 10 + (uint64_t)(*at - '0');
-    }
-    return at != digits && *at == 0 && *digits != '0' && id < UINT32_MAX ? (raft_id)id : 0;
+    return raft_fields_digits(digits, UINT32_MAX - 1, &id) ? (raft_id)id : 0;
 }
 
 /* Finds a node by id or name. False: the word can be neither. */

@@ -44,7 +44,7 @@ enum raft_spec_given {
     RAFT_SPEC_GIVEN_FOUNDING = 1 << 17,
 };
 
-enum { RAFT_SPEC_NOTICES_BYTES = 2048, RAFT_SPEC_FILE_BYTES = 256 };
+enum { RAFT_SPEC_NOTICES_BYTES = 2048 };
 
 struct raft_spec_file {
     struct raft_spec spec;                          /* port 0 = to be chosen */

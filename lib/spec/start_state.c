@@ -2,13 +2,13 @@
 #include "spec/start_state.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
 #include "base/assert.h"
+#include "base/text.h"
 
 const char *raft_start_role_name(enum raft_start_role role)
 {
@@ -57,36 +57,23 @@ void raft_start_finish(struct raft_start_state *state)
     memset(state, 0, sizeof *state);
 }
 
-static size_t add_text(char *text, size_t bytes, size_t used, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
-
-static size_t add_text(char *text, size_t bytes, size_t used, const char *format, ...)
-{
-    va_list list;
-    int more;
-    va_start(list, format);
-    more = used < bytes ? vsnprintf(text + used, bytes - used, format, list) : 0;
-    va_end(list);
-    return more < 0 ? used : used + (size_t)more;
-}
-
 void raft_start_text(const struct raft_start_state *state, char *text, size_t bytes)
 {
     enum { TERMS_SHOWN = 12 };
     size_t count = state->entries_count;
-    size_t used = add_text(
-        text, bytes, 0, "%s of term %" PRIu64,
+    (void)snprintf(
+        text, bytes, "%s of term %" PRIu64,
         raft_start_role_name(state->role == RAFT_START_NONE ? RAFT_START_FOLLOWER : state->role),
         state->term);
     if (state->voted_for != 0) {
-        used = add_text(text, bytes, used, ", voted for n%u", state->voted_for);
+        raft_text_append(text, bytes, ", voted for n%u", state->voted_for);
     }
-    used = add_text(text, bytes, used, count == 0 ? ", empty log" : ", log of %zu %s (terms", count,
-                    count == 1 ? "entry" : "entries");
+    raft_text_append(text, bytes, count == 0 ? ", empty log" : ", log of %zu %s (terms", count,
+                     count == 1 ? "entry" : "entries");
     for (size_t i = 0; i < count && i < TERMS_SHOWN; i++) {
-        used = add_text(text, bytes, used, " %" PRIu64, state->entries[i].term);
+        raft_text_append(text, bytes, " %" PRIu64, state->entries[i].term);
     }
     if (count > 0) {
-        (void)add_text(text, bytes, used, count > TERMS_SHOWN ? " ...)" : ")");
+        raft_text_append(text, bytes, count > TERMS_SHOWN ? " ...)" : ")");
     }
 }

@@ -2,13 +2,12 @@
 #include "spec/stored.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "base/assert.h"
+#include "base/file.h"
 #include "base/input.h"
 
 enum raft_error raft_stored_read(const char *path, struct raft_tree **tree, char *message,
@@ -27,49 +26,23 @@ enum raft_error raft_stored_read(const char *path, struct raft_tree **tree, char
     return error == RAFT_MALFORMED || error == RAFT_TOO_LARGE ? RAFT_CORRUPT : error;
 }
 
-/* Syncs the folder that holds path, so that the rename itself is durable. */
-static bool sync_folder(const char *path)
-{
-    char folder[PATH_MAX];
-    const char *slash = strrchr(path, '/');
-    snprintf(folder, sizeof folder, "%.*s", slash != NULL ? (int)(slash - path) : 1,
-             slash != NULL ? path : ".");
-    int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0) {
-        return false;
-    }
-    bool is_synced = fsync(fd) == 0;
-    close(fd);
-    return is_synced;
-}
-
-/* Writes and syncs a file; returns 0 or errno, EFBIG for one that could not be read again. */
-static int write_file(const char *path, const struct raft_json *json)
-{
-    FILE *file = fopen(path, "we");
-    if (file == NULL) {
-        return errno;
-    }
-    raft_json_print(json, file, true);
-    int reason = fflush(file) != 0 || ferror(file) || fsync(fileno(file)) != 0 ? errno : 0;
-    if (reason == 0 && ftell(file) > RAFT_STORED_BYTES_MAX) {
-        reason = EFBIG;
-    }
-    return fclose(file) != 0 && reason == 0 ? errno : reason;
-}
-
 enum raft_error raft_stored_write(const char *path, struct raft_json **json, char *message,
                                   size_t message_bytes)
 {
-    char temporary[PATH_MAX + 8];
-    snprintf(temporary, sizeof temporary, "%s.new", path);
-    int reason = write_file(temporary, *json);
+    char *text = NULL;
+    size_t bytes = 0;
+    FILE *file = open_memstream(&text, &bytes);
+    ASSERT(file != NULL);
+    raft_json_print(*json, file, true);
     raft_json_free(json);
-    if (reason == 0 && (rename(temporary, path) != 0 || !sync_folder(path))) {
+    int reason = fclose(file) != 0 ? ENOMEM : 0;
+    reason = bytes > RAFT_STORED_BYTES_MAX ? EFBIG : reason; /* It could not be read again. */
+    if (reason == 0 &&
+        !raft_file_replace(path, (struct raft_span){text, bytes}, RAFT_FILE_DURABLE)) {
         reason = errno;
     }
+    free(text);
     if (reason != 0) {
-        (void)unlink(temporary); /* it may not be there */
         snprintf(message, message_bytes, "cannot write %s: %s", path, strerror(reason));
         return reason == EFBIG ? RAFT_TOO_LARGE : raft_error_of_errno(reason);
     }

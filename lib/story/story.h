@@ -77,9 +77,10 @@ bool raft_story_restart(struct raft_story *story);
 bool raft_story_stop(struct raft_story *story);
 bool raft_story_kill(struct raft_story *story);
 bool raft_story_pause(struct raft_story *story);
-bool raft_story_resume(struct raft_story *story);
 bool raft_story_campaign(struct raft_story *story);
 bool raft_story_transfer(struct raft_story *story);
+bool raft_story_wipe(struct raft_story *story);
+bool raft_story_freeze(struct raft_story *story); /* and thaw, continue */
 
 /* story_data.c */
 bool raft_story_command(struct raft_story *story); /* put, get, del, cas */
@@ -90,11 +91,9 @@ bool raft_story_seed(struct raft_story *story);
 bool raft_story_replay(struct raft_story *story);
 
 /* story_pause.c */
-bool raft_story_freeze(struct raft_story *story); /* and thaw, continue */
 bool raft_story_input(struct raft_story *story);
 bool raft_story_break(struct raft_story *story);
 bool raft_story_poke(struct raft_story *story);
-bool raft_story_wipe(struct raft_story *story);
 bool raft_story_decay(struct raft_story *story);
 bool raft_story_timer(struct raft_story *story);
 
@@ -171,9 +170,6 @@ bool raft_story_options(struct raft_story *story, unsigned first, const char *op
 
 /* story_words.c: each fails the story if it cannot read the word. */
 bool raft_story_number(struct raft_story *story, const char *word, uint64_t *number);
-/* Reads digits and moves *text behind them. Returns false if there are none or the number is too
- * large, and does not fail the story. */
-bool raft_story_digits(const char **text, uint64_t *number);
 bool raft_story_duration(struct raft_story *story, const char *word, raft_time *duration);
 bool raft_story_node(struct raft_story *story, const char *word, raft_id *id);
 bool raft_story_nodes(struct raft_story *story, const char *word, raft_story_set *set);

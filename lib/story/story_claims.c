@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "base/text.h"
 #include "story/story.h"
 
 enum { TERMS_MAX = 4096 };
@@ -244,7 +245,7 @@ static bool judge_number(struct raft_story *story, struct claim *claim, const ch
 {
     const char *end = value;
     uint64_t wanted;
-    bool good = raft_story_digits(&end, &wanted);
+    bool good = raft_text_digits(&end, &wanted);
     bool or_more = strcmp(end, "+") == 0;
     if (!good || (!or_more && *end != '\0')) {
         return raft_story_number(story, value, &wanted);
@@ -279,23 +280,20 @@ static bool judge_members(struct raft_story *story, struct claim *claim, const c
     struct raft_node_status status;
     raft_story_set wanted = 0;
     raft_story_set real = 0;
-    size_t used = 0;
     if (strcmp(value, "none") != 0 && !raft_story_nodes(story, value, &wanted)) {
         return false;
     }
     raft_node_status(raft_sim_node(story->sim, claim->id), &status);
-    (void)snprintf(claim->real, sizeof claim->real, "none");
     for (uint32_t i = 0; i < status.core.config.count; i++) {
         const struct raft_member *member = &status.core.config.members[i];
         if ((member->flags & flags) == 0) {
             continue;
         }
+        raft_text_append(claim->real, sizeof claim->real, "%sn%u", real == 0 ? "" : ",",
+                         member->id);
         real |= UINT64_C(1) << (member->id - 1);
-        if (used + 8 < sizeof claim->real) {
-            used += (size_t)snprintf(claim->real + used, sizeof claim->real - used, "%sn%u",
-                                     used == 0 ? "" : ",", member->id);
-        }
     }
+    raft_text_append(claim->real, sizeof claim->real, "%s", real == 0 ? "none" : "");
     claim->holds = wanted == real;
     return true;
 }

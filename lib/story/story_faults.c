@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "story/story.h"
 
 static raft_story_set all_nodes(const struct raft_story *story)
@@ -34,10 +35,10 @@ static bool add_fault(struct raft_story *story, struct raft_fault *fault, unsign
         fault->row[from - 1] &= ~(UINT64_C(1) << (from - 1));
     }
     for (unsigned i = first; i < story->words_count; i++) {
-        size_t length = strlen(fault->target);
-        bool is_link = strchr(story->words[i], '=') == NULL;
-        (void)snprintf(fault->target + length, sizeof fault->target - length, "%s%s",
-                       length > 0 && is_link ? " " : "", is_link ? story->words[i] : "");
+        if (strchr(story->words[i], '=') == NULL) {
+            raft_text_append(fault->target, sizeof fault->target, "%s%s",
+                             fault->target[0] != 0 ? " " : "", story->words[i]);
+        }
     }
     (void)raft_faults_expire(raft_sim_faults(sim), fault->made); /* The number does not matter. */
     return raft_faults_add(raft_sim_faults(sim), fault, replace, &id) == RAFT_OK ||

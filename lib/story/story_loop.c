@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "base/text.h"
 #include "story/story.h"
 
 enum { ROUNDS_MAX = 10000 };
@@ -73,11 +74,11 @@ static bool play_value(struct raft_story *story, struct loop *loop, const char *
     uint64_t first;
     uint64_t last;
     story->line = loop->line;
-    if (!raft_story_digits(&rest, &first) || strncmp(rest, "..", 2) != 0) {
+    if (!raft_text_digits(&rest, &first) || strncmp(rest, "..", 2) != 0) {
         return play_round(story, loop, value);
     }
     rest += 2;
-    if (!raft_story_digits(&rest, &last) || *rest != '\0' || last > UINT32_MAX || first > last) {
+    if (!raft_text_digits(&rest, &last) || *rest != '\0' || last > UINT32_MAX || first > last) {
         return raft_story_fail(story, "not a range: %s", value);
     }
     for (uint64_t i = first; i <= last; i++) {

@@ -65,11 +65,6 @@ bool raft_story_pause(struct raft_story *story)
     return each_node(story, pause_node);
 }
 
-bool raft_story_resume(struct raft_story *story)
-{
-    return each_node(story, raft_sim_resume);
-}
-
 /* "kill n1 keep=2", "kill -TERM n1" */
 bool raft_story_kill(struct raft_story *story)
 {
@@ -133,4 +128,19 @@ bool raft_story_transfer(struct raft_story *story)
     }
     (void)raft_sim_transfer(sim, asked, next); /* The trace shows a refusal. */
     return true;
+}
+
+bool raft_story_wipe(struct raft_story *story)
+{
+    return each_node(story, raft_sim_wipe);
+}
+
+/* "freeze", "thaw n2": without a set, the whole cluster */
+bool raft_story_freeze(struct raft_story *story)
+{
+    node_action *action = story->words[0][0] == 'f' ? raft_sim_freeze : raft_sim_thaw;
+    if (story->words_count == 1) {
+        action(raft_story_world(story), RAFT_SIM_ALL);
+    }
+    return story->words_count == 1 || each_node(story, action);
 }

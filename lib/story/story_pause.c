@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "story/story.h"
 
 enum { TERMS_MAX = 1024, STEPS_MAX = 10000 };
@@ -14,28 +15,6 @@ static bool add_break(struct raft_story *story);
 static bool remove_break(struct raft_story *story);
 static bool read_log(struct raft_story *story, raft_id id, struct raft_edit *edit,
                      raft_term terms[TERMS_MAX]);
-
-/* "freeze", "thaw n2": without a set, the whole cluster */
-bool raft_story_freeze(struct raft_story *story)
-{
-    struct raft_sim *sim = raft_story_world(story);
-    void (*act)(struct raft_sim *, raft_id) =
-        story->words[0][0] == 'f' ? raft_sim_freeze : raft_sim_thaw;
-    raft_story_set set;
-    if (story->words_count == 1) {
-        act(sim, RAFT_SIM_ALL);
-        return true;
-    }
-    if (!raft_story_sets(story, 1, &set)) {
-        return false;
-    }
-    for (raft_id id = 1; id <= story->options.nodes; id++) {
-        if ((set >> (id - 1) & 1) != 0) {
-            act(sim, id);
-        }
-    }
-    return true;
-}
 
 /* "step", "step n2 count=3" */
 bool raft_story_input(struct raft_story *story)
@@ -124,20 +103,6 @@ bool raft_story_poke(struct raft_story *story)
     return refusal == NULL || raft_story_fail(story, "n%u cannot be like this: %s", id, refusal);
 }
 
-bool raft_story_wipe(struct raft_story *story)
-{
-    raft_story_set set;
-    if (!raft_story_sets(story, 1, &set)) {
-        return false;
-    }
-    for (raft_id id = 1; id <= story->options.nodes; id++) {
-        if ((set >> (id - 1) & 1) != 0) {
-            raft_sim_wipe(raft_story_world(story), id);
-        }
-    }
-    return true;
-}
-
 /* "decay n1 4": the disk loses the entries from 4 on, and the node will know it. */
 bool raft_story_decay(struct raft_story *story)
 {
@@ -176,7 +141,7 @@ static bool read_log(struct raft_story *story, raft_id id, struct raft_edit *edi
     const char *colon = strchr(value, ':');
     if (colon != NULL) {
         list = value;
-        if (!raft_story_digits(&list, &first) || list != colon || first == 0) {
+        if (!raft_text_digits(&list, &first) || list != colon || first == 0) {
             return raft_story_fail(story, "not a log: %s", value);
         }
         list = colon + 1;

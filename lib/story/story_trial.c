@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/input.h"
+#include "base/text.h"
 #include "story/story.h"
 
 enum { CHOICES_BYTES_MAX = 64 * 1024 * 1024 };
@@ -20,14 +21,12 @@ bool raft_story_seed(struct raft_story *story)
     struct raft_sim_trial trial = {.nodes = 0};
     char note[RAFT_STORY_LINE_MAX] = "";
     char message[200] = "";
-    size_t used = 0;
     uint64_t seed;
     if (!raft_story_number(story, story->words[1], &seed)) {
         return false;
     }
     for (unsigned i = 2; i < story->words_count; i++) {
-        used += (size_t)snprintf(note + used, sizeof note - used, "%s%s", i == 2 ? "" : " ",
-                                 story->words[i]);
+        raft_text_append(note, sizeof note, "%s%s", i == 2 ? "" : " ", story->words[i]);
     }
     if (!raft_sim_trial_parse(&trial, note, message, sizeof message)) {
         return raft_story_fail(story, "%s", message);

@@ -2,32 +2,16 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "faults/link.h"
 #include "story/story.h"
 
 /* A year: the sum of two times never overflows. */
 static const raft_time TIME_MAX_US = UINT64_C(366) * 24 * 3600 * 1000 * 1000;
 
-bool raft_story_digits(const char **text, uint64_t *number)
-{
-    const char *at = *text;
-    *number = 0;
-    for (; *at >= '0' && *at <= '9'; at++) {
-        uint64_t digit = (uint64_t)(*at - '0');
-        if (*number > (UINT64_MAX - digit) / 10) {
-            return false;
-        }
-        *number = *number * 10 + digit;
-    }
-    bool any = at > *text;
-    *text = at;
-    return any;
-}
-
 bool raft_story_number(struct raft_story *story, const char *word, uint64_t *number)
 {
-    const char *end = word;
-    if (raft_story_digits(&end, number) && *end == '\0') {
+    if (raft_text_number(word, number)) {
         return true;
     }
     bool is_large = word[0] != '\0' && word[strspn(word, "0123456789")] == '\0';
@@ -41,7 +25,7 @@ bool raft_story_duration(struct raft_story *story, const char *word, raft_time *
         raft_time us;
     } units[] = {{"s", 1000 * 1000}, {"ms", 1000}, {"us", 1}};
     const char *end = word;
-    bool good = raft_story_digits(&end, duration);
+    bool good = raft_text_digits(&end, duration);
     for (size_t i = 0; good && i < sizeof units / sizeof units[0]; i++) {
         if (strcmp(end, units[i].unit) == 0) {
             bool fits = *duration <= TIME_MAX_US / units[i].us;
@@ -60,7 +44,7 @@ bool raft_story_node(struct raft_story *story, const char *word, raft_id *id)
         *id = raft_sim_leader(raft_story_world(story));
         return *id != 0 || raft_story_fail(story, "there is no leader");
     }
-    if (!raft_story_digits(&end, &number) || number < 1 || number > story->options.nodes ||
+    if (!raft_text_digits(&end, &number) || number < 1 || number > story->options.nodes ||
         *end != '\0') {
         return raft_story_fail(story, "no such node: %s", word);
     }
@@ -177,7 +161,7 @@ bool raft_story_position(struct raft_story *story, const char *word, raft_index 
                          raft_term *term)
 {
     const char *end = word;
-    if (!raft_story_digits(&end, index) || *end != '^') {
+    if (!raft_text_digits(&end, index) || *end != '^') {
         return raft_story_fail(story, "not index^term: %s", word);
     }
     return raft_story_number(story, end + 1, term);
@@ -191,10 +175,10 @@ bool raft_story_terms(struct raft_story *story, const char *word, raft_term *ter
         const char *end = word;
         raft_term term;
         uint64_t times = 1;
-        bool good = raft_story_digits(&end, &term);
+        bool good = raft_text_digits(&end, &term);
         if (good && *end == 'x') {
             end++;
-            good = raft_story_digits(&end, &times);
+            good = raft_text_digits(&end, &times);
         }
         if (!good || (*end != ',' && *end != '\0')) {
             return raft_story_fail(story, "not terms (1,1,2 or 1x2,2): %s", word);

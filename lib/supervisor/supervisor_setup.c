@@ -14,6 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/process.h"
 #include "base/random.h"
 #include "spec/lock.h"
@@ -60,9 +61,7 @@ static int watch_data(const struct raft_paths *paths)
 static void start_clock(struct raft_supervisor *supervisor)
 {
     struct raft_shm_clock clock;
-    struct timespec boot;
-    clock_gettime(CLOCK_BOOTTIME, &boot);
-    uint64_t now = (uint64_t)boot.tv_sec * 1000000000 + (uint64_t)boot.tv_nsec;
+    uint64_t now = raft_clock_read(CLOCK_BOOTTIME);
     raft_shm_clock_read(supervisor->shm, &clock);
     if (clock.epoch != 0 && clock.base_real <= now) {
         return;
@@ -165,26 +164,13 @@ static enum raft_error take_data(struct raft_supervisor *supervisor, char *messa
     return error;
 }
 
-/* Does a node run that uses this status table? path: of a table that may be a copy. */
-static bool has_nodes(const struct raft_shm *shm, const char *path)
-{
-    struct raft_shm_service record;
-    bool is_found = false;
-    for (uint32_t slot = 0; !is_found && slot < RAFT_NODES_MAX; slot++) {
-        is_found = raft_shm_service_read(shm, slot, &record) &&
-                   raft_process_state(record.pid, record.start_ticks) != 0 &&
-                   (path == NULL || raft_running_has_open(record.pid, path));
-    }
-    return is_found;
-}
-
 static bool has_living_nodes(const char *table)
 {
     struct raft_shm *shm = NULL;
     char message[256];
     enum raft_error error = raft_shm_open(table, false, &shm, message, sizeof message);
     /* If it cannot be read, a node may run. */
-    bool is_found = error == RAFT_VERSION || (shm != NULL && has_nodes(shm, table));
+    bool is_found = error == RAFT_VERSION || (shm != NULL && raft_running_has_nodes(shm, table));
     raft_shm_close(&shm);
     return is_found;
 }
@@ -281,7 +267,7 @@ static enum raft_error prepare_clients(const struct raft_supervisor *supervisor,
 {
     char path[PATH_MAX];
     struct raft_keys keys;
-    if (has_nodes(supervisor->shm, NULL)) {
+    if (raft_running_has_nodes(supervisor->shm, NULL)) {
         return RAFT_OK;
     }
     raft_paths_clients(&supervisor->paths, path, sizeof path);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/lookalike.h"
+#include "base/text.h"
 #include "tree/fields.h"
 
 enum { PATH_BYTES = 128, SHOWN_BYTES = 80, LINE_BYTES = 512 };
@@ -71,18 +72,11 @@ void raft_fields_notice(struct raft_fields *fields, const struct raft_tree *valu
 bool raft_fields_digits(const char *text, uint64_t max, uint64_t *number)
 {
     uint64_t value = 0;
-    if (text[0] == 0 || (text[0] == '0' && text[1] != 0)) {
+    if ((text[0] == '0' && text[1] != 0) || !raft_text_number(text, &value) || value > max) {
         return false;
     }
-    for (const char *at = text; *at != 0; at++) {
-        uint64_t digit = (uint64_t)(*at - '0');
-        if (*at < '0' || *at > '9' || digit > max || value > (max - digit) / 10) {
-            return false;
-        }
-        value = value * 10 + digit;
-    }
     *number = value;
-    return value <= max;
+    return true;
 }
 
 /* Adds the limit to the message if the number is too large and `what` does not name the limit. */

@@ -295,13 +295,11 @@ static const char *find_nearest(const struct raft_fields *fields, struct raft_fi
 static void list_names(const struct raft_fields *fields, struct raft_fields_rows rows, char *text,
                        size_t bytes)
 {
-    size_t used = 0;
     text[0] = 0;
-    for (size_t i = 0; i < rows.count && used < bytes; i++) {
+    for (size_t i = 0; i < rows.count; i++) {
         const char *name = rows.rows[i].name;
         if (name[0] != '_' && is_of_form(&rows.rows[i], fields->form)) {
-            used +=
-                (size_t)snprintf(text + used, bytes - used, "%s%s", used == 0 ? "" : ", ", name);
+            raft_text_append(text, bytes, "%s%s", text[0] == 0 ? "" : ", ", name);
         }
     }
 }

@@ -43,23 +43,20 @@ void raft_tree_path(const struct raft_tree *value, char *text, size_t bytes)
 {
     const struct raft_tree *chain[RAFT_TREE_DEPTH_MAX + 1];
     uint32_t depth = 0;
-    size_t used = 0;
     text[0] = 0;
     for (const struct raft_tree *at = value; at->parent != NULL; at = at->parent) {
         ASSERT(depth <= RAFT_TREE_DEPTH_MAX);
         chain[depth++] = at;
     }
-    while (depth > 0 && used < bytes) {
+    while (depth > 0) {
         const struct raft_tree *at = chain[--depth];
         char key[SHOWN_BYTES];
-        int more;
         if (at->key == NULL) {
-            more = snprintf(text + used, bytes - used, "[%u]", at->position);
+            raft_text_append(text, bytes, "[%u]", at->position);
         } else {
             raft_text_escape((struct raft_span){at->key, strlen(at->key)}, key, sizeof key);
-            more = snprintf(text + used, bytes - used, "%s%s", used > 0 ? "." : "", key);
+            raft_text_append(text, bytes, "%s%s", text[0] != 0 ? "." : "", key);
         }
-        used += more > 0 ? (size_t)more : 0;
     }
 }
 

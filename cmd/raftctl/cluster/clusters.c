@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/array.h"
+#include "base/file.h"
 
 static int compare_names(const void *left, const void *right)
 {
@@ -90,12 +91,9 @@ void clusters_free(struct clusters *clusters)
 
 int clusters_use(const struct call *call)
 {
-    char fresh[PATH_MAX + 8];
-    snprintf(fresh, sizeof fresh, "%s.new", call->paths.current);
-    FILE *file = fopen(fresh, "we");
-    bool ok = file != NULL && fprintf(file, "%s\n", call->paths.name) > 0;
-    ok = file != NULL && fclose(file) == 0 && ok;
-    ok = ok && rename(fresh, call->paths.current) == 0;
+    char line[sizeof call->paths.name + 1];
+    snprintf(line, sizeof line, "%s\n", call->paths.name);
+    bool ok = raft_file_replace(call->paths.current, (struct raft_span){line, strlen(line)}, 0);
     return ok ? EXIT_DONE
               : complain(call, exit_of_errno(errno), "cannot write %s: %s", call->paths.current,
                          strerror(errno));
@@ -103,13 +101,8 @@ int clusters_use(const struct call *call)
 
 void clusters_forget(const struct call *call)
 {
-    char text[RAFT_CLUSTER_NAME_MAX + 2] = "";
-    FILE *file = fopen(call->paths.current, "re");
-    if (file == NULL) {
-        return;
-    }
-    bool is_read = fgets(text, sizeof text, file) != NULL;
-    fclose(file);
+    char text[RAFT_CLUSTER_NAME_MAX + 2];
+    bool is_read = raft_file_read(call->paths.current, text, sizeof text) > 0;
     text[strcspn(text, "\n")] = 0;
     if (is_read && strcmp(text, call->paths.name) == 0) {
         (void)unlink(call->paths.current); /* A name of nothing left behind is no harm. */

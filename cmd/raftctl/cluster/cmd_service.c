@@ -293,11 +293,9 @@ static int run_kill(struct call *call)
     if (signal == 0) {
         return complain(call, EXIT_USAGE, "no signal \"%s\" (KILL, TERM, 15, ..)", text);
     }
-    char done[48];
-    snprintf(done, sizeof done, "%s%s", signal == SIGKILL ? "killed" : "sent SIG",
-             signal == SIGKILL ? "" : signal_name(signal));
+    char done[48] = "killed";
     if (signal != SIGKILL) {
-        snprintf(done + strlen(done), sizeof done - strlen(done), " to");
+        snprintf(done, sizeof done, "sent SIG%s to", signal_name(signal));
     }
     return change_now(call, done, signal);
 }

@@ -31,8 +31,7 @@ enum {
     SCRIPT_BYTES_MAX = 1 << 20,
     SCRIPT_NAME_BYTES = RAFT_WORDS_NAME_BYTES,
     SCRIPT_DEPTH_MAX = 8,
-    SCRIPT_ROUNDS_MAX = 1000000,
-    SCRIPT_EXITS_MAX = 8
+    SCRIPT_ROUNDS_MAX = 1000000
 };
 
 /* -- words (script_words.c) -- */

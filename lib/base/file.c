@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: MIT */
+#include "base/file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <unistd.h>
+
+size_t raft_file_read(const char *path, char *text, size_t bytes)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t got = fd < 0 ? -1 : read(fd, text, bytes - 1);
+    size_t length = got > 0 ? (size_t)got : 0;
+    if (fd >= 0) {
+        (void)close(fd); /* Nothing was written. */
+    }
+    text[length] = '\0';
+    return length;
+}
+
+/* Writes all bytes, syncs them if asked, and closes the descriptor, which may be -1. */
+static bool write_and_close(int fd, struct raft_span content, bool syncs)
+{
+    if (fd < 0) {
+        return false;
+    }
+    ssize_t written = 0;
+    for (size_t done = 0; written >= 0 && done < content.bytes; done += (size_t)written) {
+        written = write(fd, (const char *)content.data + done, content.bytes - done);
+    }
+    int reason = written < 0 || (syncs && fsync(fd) != 0) ? errno : 0;
+    errno = close(fd) != 0 && reason == 0 ? errno : reason;
+    return errno == 0;
+}
+
+bool raft_file_replace(const char *path, struct raft_span content, unsigned flags)
+{
+    char fresh[PATH_MAX + 8];
+    bool is_durable = (flags & RAFT_FILE_DURABLE) != 0;
+    bool is_secret = (flags & RAFT_FILE_SECRET) != 0;
+    (void)snprintf(fresh, sizeof fresh, "%s.new", path);
+    if (is_secret) {
+        (void)unlink(fresh); /* One that a crash has left may have another mode. */
+    }
+    int fd = open(fresh, O_WRONLY | O_CREAT | O_CLOEXEC | (is_secret ? O_EXCL : O_TRUNC),
+                  is_secret ? 0600 : 0666);
+    if (!write_and_close(fd, content, is_durable) || rename(fresh, path) != 0) {
+        int reason = errno;
+        (void)unlink(fresh); /* It may not be there. */
+        errno = reason;
+        return false;
+    }
+    return !is_durable || write_and_close(open(dirname(fresh), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+                                          (struct raft_span){0}, true);
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Short files that the programs or the kernel write. Files that people write are read by input.h.
+ */
+#ifndef RAFT_BASE_FILE_H
+#define RAFT_BASE_FILE_H
+
+#include <stdbool.h>
+
+#include "base/span.h"
+
+/* Reads less than `bytes` and adds a NUL byte. Returns the length; 0 if the file is empty or cannot
+ * be read. Allocates no memory, so that a fork may call it. */
+size_t raft_file_read(const char *path, char *text, size_t bytes);
+
+enum raft_file_flags {
+    RAFT_FILE_DURABLE = 1, /* syncs the file, and then its folder */
+    RAFT_FILE_SECRET = 2   /* only the user can read it */
+};
+
+/* Writes PATH.new and renames it to PATH, so that a reader never sees a part of it. False: errno
+ * has the reason. */
+bool raft_file_replace(const char *path, struct raft_span content, unsigned flags);
+
+#endif
