@@ -143,7 +143,11 @@ print(node.makefile().readline())' "$RAFTCTL_HOME/run/default/n1.sock" "{\"verb\
 @test "own nodes: chaos names the rule that a program breaks, and the messages" {
   raftctl up 3 -d -- python3 "$root/tests/own/mistake.py" own_vote_twice
   run -10 raftctl chaos --for 60 --seed 1
-  assert_output --regexp 'UNSAFE after .* leads term [0-9]+ \(its message [0-9]+\) with 1 of 3 votes'
+  local rule='leads term [0-9]+ \(its message [0-9]+\) with 1 of 3 votes'
+  # If two timers end together, the check may first find that two nodes lead.
+  assert_output --regexp "UNSAFE after .* ($rule|both lead term)"
+  run -0 raftctl events
+  assert_output --regexp "$rule"
 }
 
 @test "own nodes: a cluster file names the program and its fields" {
