@@ -175,6 +175,76 @@ static void a_repairable_log_goes_on_without_lost_entries(void **state)
     assert_int_equal(fixture->state.lost.index, 0);
 }
 
+static struct raft_store *find_store(const struct fixture *fixture)
+{
+    return ((struct raft_log_journal *)fixture->log)->store;
+}
+
+/* Returns the number of the format that an older version would find now. */
+static uint64_t read_format(const struct fixture *fixture)
+{
+    struct raft_record_identity record;
+    struct raft_table_view *view;
+    struct raft_span bytes;
+    assert_int_equal(raft_table_view_open(find_store(fixture)->table, &view), RAFT_OK);
+    assert_int_equal(raft_table_view_named(view, "identity", &bytes), RAFT_OK);
+    assert_int_equal(raft_record_open(bytes, &record, sizeof record), RAFT_OK);
+    raft_table_view_close(&view);
+    return record.format & 0xff;
+}
+
+static void set_label(struct fixture *fixture, uint64_t founding)
+{
+    struct raft_log_label label = {.folder = 11, .founding = founding};
+    assert_int_equal(raft_log_label(fixture->log, &label), RAFT_OK);
+}
+
+static void reopen(struct fixture *fixture)
+{
+    raft_log_close(&fixture->log);
+    open_and_load(fixture);
+}
+
+/* A version that does not know foundings or lost entries must refuse the store. */
+static void the_format_shows_a_founding_and_a_loss(void **state)
+{
+    struct fixture *fixture = *state;
+    append_and_die(fixture, ENTRIES);
+    damage_frames(fixture, 3, ENTRIES - 2);
+    fixture->options.repairable = true;
+    open_and_load(fixture);
+    set_label(fixture, 0);
+    assert_int_equal(read_format(fixture), 5);
+    set_label(fixture, 77);
+    assert_int_equal(read_format(fixture), 7);
+    reopen(fixture);
+    assert_int_equal(fixture->state.lost.index, ENTRIES);
+    for (raft_index index = 4; index <= ENTRIES; index++) {
+        assert_int_equal(read_format(fixture), 7);
+        assert_int_equal(append_one(fixture->log, index), RAFT_OK);
+        reopen(fixture);
+    }
+    assert_int_equal(read_format(fixture), 6);
+    assert_int_equal(fixture->state.lost.index, 0);
+}
+
+/* With a new label, the node would not know its cluster's founding. */
+static void only_a_store_with_a_founding_needs_its_label(void **state)
+{
+    struct fixture *fixture = *state;
+    for (uint64_t founding = 0; founding < 2; founding++) {
+        open_and_load(fixture);
+        set_label(fixture, founding);
+        assert_int_equal(read_format(fixture), founding != 0 ? 6 : 3);
+        struct raft_table *table = find_store(fixture)->table;
+        assert_int_equal(raft_table_begin(table), RAFT_OK);
+        assert_int_equal(raft_table_remove(table, "label"), RAFT_OK);
+        assert_int_equal(raft_table_commit(table), RAFT_OK);
+        raft_log_close(&fixture->log);
+    }
+    assert_int_equal(open_log(fixture), RAFT_CORRUPT);
+}
+
 /* A reader finds out what is lost, and changes nothing. */
 static void a_loss_can_be_accepted(void **state)
 {
@@ -476,6 +546,8 @@ int main(void)
         CASE(a_damaged_last_frame_was_never_acknowledged),
         CASE(a_damaged_frame_before_a_valid_one_is_an_error),
         CASE(a_repairable_log_goes_on_without_lost_entries),
+        CASE(the_format_shows_a_founding_and_a_loss),
+        CASE(only_a_store_with_a_founding_needs_its_label),
         CASE(a_loss_can_be_accepted),
         CASE(a_killed_repair_goes_on),
         CASE(damage_is_found_while_the_node_runs),
