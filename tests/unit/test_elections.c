@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "record/elections_json.h"
-#include "record/leaderless.h"
+#include "record/report.h"
 
 static struct report report;
 static struct raft_view view;
@@ -96,12 +96,6 @@ static void test_rounds_of_pre_votes(void **state)
     raft_json_free(&json);
 }
 
-static void expect_reason(const struct raft_json *gaps, size_t gap, size_t reason, const char *text)
-{
-    const struct raft_json *reasons = raft_json_get(raft_json_at(gaps, gap), "reasons");
-    assert_string_equal(raft_json_string_at(reasons, reason), text);
-}
-
 /* n1 leads, n2 dies and then n1: no majority is left until n2 starts again. */
 static void test_too_few_nodes(void **state)
 {
@@ -115,13 +109,15 @@ static void test_too_few_nodes(void **state)
     turn(2, RAFT_ROLE_LEADER, 2, 900);
     turn(2, RAFT_ROLE_FOLLOWER, 3, 950);
     raft_timeline_end(&report.timeline, &view, 1000);
-    struct raft_json *gaps = leaderless_json(&report, &view);
-    assert_int_equal(raft_json_count(gaps), 2);
-    expect_reason(gaps, 0, 0, "n1 had led term 1. Why that ended: killed by signal 9.");
-    expect_reason(gaps, 0, 1, "1 of 3 nodes were up, a quorum is 2.");
-    expect_reason(gaps, 0, 2, "Then n2 became the leader of term 2.");
-    expect_reason(gaps, 1, 2, "This lasted until the end.");
-    raft_json_free(&gaps);
+    static struct raft_leaderless gaps[RAFT_LEADERLESS_MAX];
+    const struct raft_leaderless_run run = {
+        .timeline = &report.timeline, .elections = &report.elections, .view = &view};
+    assert_int_equal(raft_leaderless_find(&run, gaps), 2);
+    assert_string_equal(gaps[0].reasons[0],
+                        "n1 had led term 1. Why that ended: killed by signal 9.");
+    assert_string_equal(gaps[0].reasons[1], "1 of 3 nodes were up, a quorum is 2.");
+    assert_string_equal(gaps[0].reasons[2], "Then n2 became the leader of term 2.");
+    assert_string_equal(gaps[1].reasons[2], "This lasted until the end.");
 }
 
 /* An hour of commits does not push out what matters. */
