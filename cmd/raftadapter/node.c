@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "probe.h"
+#include "raft/known.h"
 
 enum { STEP_MS = 200 }; /* the time in which a frozen program must answer one message */
 
@@ -296,13 +297,12 @@ static int get_fd(const struct raft_node *node)
 static void copy_status(const struct raft_node *node, struct raft_node_status *status)
 {
     (void)node;
-    *status = (struct raft_node_status){.core = {.id = adapter.id}};
     raft_facts_status(adapter.facts, status);
-    status->digest = 0; /* After a restart only the newest entries are known. */
     if (is_alone()) {
         status->core.role = RAFT_ROLE_LEADER;
         status->core.leader = status->core.id;
         status->core.term = 1;
+        status->unknown &= ~(uint32_t)(RAFT_KNOWN_ROLE | RAFT_KNOWN_LEADER);
     }
 }
 

@@ -146,7 +146,7 @@ _Noreturn void adapter_end(const char *text)
     (void)fprintf(stderr, "n%u: %s\n", adapter.id, text);
     if (raft_shm_node_read(adapter.shm, adapter.slot, &record)) {
         record.exit_reason = RAFT_SHM_EXIT_PROGRAM;
-        (void)snprintf(record.exit_text, sizeof record.exit_text, "%s", text);
+        (void)snprintf(record.exit_text, sizeof record.exit_text, "%.115s", text);
         raft_shm_node_write(adapter.shm, adapter.slot, &record);
     }
     lines_end(&adapter.lines);

@@ -247,7 +247,7 @@ static int open_table(struct call *call, bool stopped_is_fine)
 
 int call_own_nodes(const struct call *call)
 {
-    return call->view != NULL && call->view->cluster.has_program != 0
+    return call->view != NULL && !raft_view_can(call->view, RAFT_CAN_MANAGE)
                ? complain(call, EXIT_USAGE,
                           "cluster %s runs a program of yours, and this needs raftctl's own nodes "
                           "(man raftctl-own-nodes lists what works)",
@@ -259,7 +259,7 @@ int call_stoppable(const struct call *call)
 {
     char why[256] = "Freeze is off: the cluster file says program_real_time.";
     struct raft_spec spec;
-    if (call->view->cluster.has_program == 0) {
+    if (raft_view_can(call->view, RAFT_CAN_FREEZE)) {
         return EXIT_DONE;
     }
     int code = call_spec(call, &spec);
@@ -326,9 +326,8 @@ int call_target(const struct call *call, const char *text, struct raft_target *t
     enum raft_error error =
         raft_target_parse(text, call->view, &random, target, message, sizeof message);
     if (error != RAFT_OK) {
-        bool leaderless = error == RAFT_NOT_FOUND && call->view->leader == 0 &&
-                          strstr(message, RAFT_TARGET_NO_LEADER) != NULL;
-        return complain(call, leaderless ? EXIT_NO_LEADER : exit_of(error), "%s", message);
+        return complain(call, target->lacks_leader ? EXIT_NO_LEADER : exit_of(error), "%s",
+                        message);
     }
     if (target->picked) {
         char names[512];

@@ -38,6 +38,19 @@ struct raft_live {
     bool is_edited;
 };
 
+/* The fields that each check needs of every node. */
+static const uint32_t needs[RAFT_LIVE_COUNT] = {
+    [RAFT_LIVE_ELECTION] = RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM,
+    [RAFT_LIVE_VOTES] = RAFT_KNOWN_TERM | RAFT_KNOWN_VOTE,
+    [RAFT_LIVE_APPEND_ONLY] = RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM | RAFT_KNOWN_LOG,
+    [RAFT_LIVE_LOG_MATCHING] = RAFT_KNOWN_LOG,
+    [RAFT_LIVE_COMPLETENESS] =
+        RAFT_KNOWN_ROLE | RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT | RAFT_KNOWN_MATCH,
+    [RAFT_LIVE_STATE_MACHINE] = RAFT_KNOWN_APPLIED,
+    [RAFT_LIVE_MONOTONE] = RAFT_KNOWN_TERM | RAFT_KNOWN_COMMIT,
+    [RAFT_LIVE_PROMISES] = RAFT_KNOWN_TERM | RAFT_KNOWN_VOTE | RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT,
+    [RAFT_LIVE_SELF] = RAFT_KNOWN_INVARIANTS};
+
 static struct raft_live_node *find_node(struct raft_live *live, raft_id id);
 static struct term *find_term(struct raft_live *live, raft_term term);
 static void judge_progress(struct raft_live *live, const struct raft_live_node *before,
@@ -49,6 +62,9 @@ struct raft_live *raft_live_create(void)
 {
     struct raft_live *live = calloc(1, sizeof *live);
     ASSERT(live != NULL);
+    for (uint32_t i = 0; i < RAFT_LIVE_COUNT; i++) {
+        live->results[i].state = RAFT_LIVE_OK;
+    }
     return live;
 }
 
@@ -89,6 +105,14 @@ void raft_live_vote(struct raft_live *live, raft_id id, raft_id candidate, raft_
     *vote = candidate;
 }
 
+/* Counts a comparison. Returns false if the check needs one of the unknown fields. */
+static bool compare(struct raft_live *live, enum raft_live_check check, uint32_t unknown)
+{
+    bool is_known = (unknown & needs[check]) == 0;
+    live->results[check].judged += is_known ? 1 : 0;
+    return is_known;
+}
+
 void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
 {
     struct raft_live_node *before = find_node(live, node->id);
@@ -98,8 +122,8 @@ void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
     if (before->incarnation != 0) {
         judge_progress(live, before, node);
     }
-    live->results[RAFT_LIVE_SELF].judged++;
-    if (node->role == RAFT_ROLE_LEADER) {
+    (void)compare(live, RAFT_LIVE_SELF, node->unknown); /* The node has done it. */
+    if (node->role == RAFT_ROLE_LEADER && (node->unknown & needs[RAFT_LIVE_ELECTION]) == 0) {
         raft_live_leader(live, node->id, node->term);
     }
     *before = *node;
@@ -110,27 +134,28 @@ static void judge_progress(struct raft_live *live, const struct raft_live_node *
 {
     bool is_same_process = before->incarnation == node->incarnation;
     bool is_same_term = node->term == before->term;
-    live->results[RAFT_LIVE_MONOTONE].judged++;
-    if (is_same_process && node->term < before->term) {
+    uint32_t unknown = before->unknown | node->unknown;
+    bool has_indexes = compare(live, RAFT_LIVE_MONOTONE, unknown);
+    if (is_same_process && (unknown & RAFT_KNOWN_TERM) == 0 && node->term < before->term) {
         fail(live, RAFT_LIVE_MONOTONE, "the term of n%u goes back from %llu to %llu", node->id,
              (ull)before->term, (ull)node->term);
     }
-    if (is_same_process && node->commit < before->commit) {
+    if (is_same_process && has_indexes && node->commit < before->commit) {
         fail(live, RAFT_LIVE_MONOTONE, "the commit index of n%u goes back from %llu to %llu",
              node->id, (ull)before->commit, (ull)node->commit);
     }
     if (is_same_process && is_same_term && before->role == RAFT_ROLE_LEADER &&
-        node->role == RAFT_ROLE_LEADER) {
-        live->results[RAFT_LIVE_APPEND_ONLY].judged++;
-        if (node->last < before->last) {
-            fail(live, RAFT_LIVE_APPEND_ONLY, "the log of leader n%u shrinks from %llu to %llu",
-                 node->id, (ull)before->last, (ull)node->last);
-        }
+        node->role == RAFT_ROLE_LEADER && compare(live, RAFT_LIVE_APPEND_ONLY, unknown) &&
+        node->last < before->last) {
+        fail(live, RAFT_LIVE_APPEND_ONLY, "the log of leader n%u shrinks from %llu to %llu",
+             node->id, (ull)before->last, (ull)node->last);
     }
     if (is_same_process || (node->boots != 0 && node->boots <= before->boots)) {
         return; /* A new store has promised nothing, and has no vote. */
     }
-    live->results[RAFT_LIVE_PROMISES].judged++;
+    if (!compare(live, RAFT_LIVE_PROMISES, node->unknown)) {
+        return;
+    }
     bool is_vote_lost = node->term == before->promised_term && before->promised_vote != 0 &&
                         node->vote != before->promised_vote;
     bool is_log_lost = node->term == before->promised_term && node->last < before->promised_index &&
@@ -206,6 +231,25 @@ void raft_live_edited(struct raft_live *live)
     live->is_edited = true;
 }
 
+/* Names the first field that a node lacked when it was last seen. */
+static void explain_unchecked(const struct raft_live *live, enum raft_live_check check,
+                              struct raft_live_result *result)
+{
+    static const char *const names[] = {
+#define X(name, bit, text) [bit] = text,
+        RAFT_KNOWN_FIELDS(X)
+#undef X
+    };
+    for (uint32_t i = 0; i < RAFT_NODES_MAX && result->state == RAFT_LIVE_OK; i++) {
+        uint32_t lacked = live->nodes[i].unknown & needs[check];
+        if (lacked != 0) {
+            result->state = RAFT_LIVE_UNCHECKED;
+            (void)snprintf(result->text, sizeof result->text, "the %s of n%u is not known",
+                           names[__builtin_ctz(lacked)], live->nodes[i].id);
+        }
+    }
+}
+
 void raft_live_result(const struct raft_live *live, enum raft_live_check check,
                       struct raft_live_result *result)
 {
@@ -221,6 +265,7 @@ void raft_live_result(const struct raft_live *live, enum raft_live_check check,
         (void)snprintf(result->text, sizeof result->text,
                        "%llu events were overwritten before they were read", (ull)live->lost);
     }
+    explain_unchecked(live, check, result);
 }
 
 const char *raft_live_name(enum raft_live_check check)

@@ -6,13 +6,15 @@
  * changes of roles, votes, the state of each node, and marks. A mark is one entry of a log, or the
  * digest of an app's state after one entry. These checks need no order between nodes and no
  * complete history, so events that were overwritten before they were read make a result weaker,
- * never wrong: its state is then "unknown".
+ * never wrong: its state is then "unknown". A check compares only fields that are known, and is
+ * "not checked" while a node lacks one that it needs.
  *
  * Memory is fixed: the newest terms and marks are remembered.
  */
 #ifndef RAFT_CHECK_LIVE_H
 #define RAFT_CHECK_LIVE_H
 
+#include "raft/known.h"
 #include "raft/types.h"
 
 /* The invariants, in the words of Raft paper figure 3 where it has them. */
@@ -34,7 +36,9 @@ enum raft_live_check {
         RAFT_LIVE_COUNT
 };
 
+/* The result of several checks is the highest of their states. */
 enum raft_live_state {
+    RAFT_LIVE_UNCHECKED, /* a field that it needs is unknown */
     RAFT_LIVE_OK,
     RAFT_LIVE_UNKNOWN, /* events were lost, or a node was edited by hand */
     RAFT_LIVE_BROKEN
@@ -43,7 +47,7 @@ enum raft_live_state {
 struct raft_live_result {
     enum raft_live_state state;
     uint64_t judged; /* facts that were compared */
-    char text[512];  /* broken: what was found; unknown: why */
+    char text[512];  /* broken: what was found; unchecked, unknown: why */
 };
 
 /* The state of one node, as it published it. */
@@ -58,6 +62,7 @@ struct raft_live_node {
     raft_id promised_vote;
     raft_index promised_index;
     raft_id vote;
+    uint32_t unknown;  /* mask of fields (raft/known.h) */
     bool is_repairing; /* the leader sends again what its disk has lost */
     uint64_t boots;    /* starts on its present store; 0 = not known */
 };

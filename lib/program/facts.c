@@ -136,9 +136,30 @@ void raft_facts_restart(struct raft_facts *facts, const struct raft_program_prom
     facts->vote = facts->promised.term == facts->term ? facts->promised.vote : 0;
     facts->votes = 0;
     facts->assumed_last = facts->promised.last;
+    facts->known = 0;
 }
 
 /* -- what the program sends ---------------------------------------------------------------------*/
+
+/* Notes which fields a message with a term shows. */
+static void note_known(struct raft_facts *facts, const struct raft_program_message *message,
+                       const struct raft_program_request *request)
+{
+    const struct raft_message *meaning = &message->meaning;
+    uint32_t missing = request != NULL ? request->missing : message->missing;
+    bool is_accepted = meaning->type == RAFT_MESSAGE_APPEND_REPLY && meaning->append_reply.ok;
+    if (request == NULL && raft_facts_lacks(missing, RAFT_PROGRAM_TERM)) {
+        return;
+    }
+    facts->known |= RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_TERM | RAFT_KNOWN_VOTE |
+                    RAFT_KNOWN_LEADER;
+    if ((meaning->type == RAFT_MESSAGE_APPEND || (is_accepted && request != NULL)) &&
+        meaning->term == facts->term && raft_facts_has_prev(missing)) {
+        facts->known |= RAFT_KNOWN_LOG;
+        facts->known |=
+            raft_facts_lacks(missing, RAFT_PROGRAM_LEADER_COMMIT) ? 0 : RAFT_KNOWN_COMMIT;
+    }
+}
 
 static void send_vote(struct raft_facts *facts, const struct raft_program_message *message)
 {
@@ -152,7 +173,7 @@ static void send_vote(struct raft_facts *facts, const struct raft_program_messag
     raft_rules_campaign(facts, message);
     if (is_new) {
         NOTIFY(facts, trace, RAFT_TRACE_ELECTION_STARTED, 0, meaning->term, 0);
-        if (!raft_facts_lacks(message->missing, RAFT_PROGRAM_LAST_LOG_INDEX)) {
+        if (raft_facts_has_last(message->missing)) {
             raft_facts_take_last(
                 facts, (struct raft_last){meaning->vote.last_index, meaning->vote.last_term});
         }
@@ -174,7 +195,7 @@ static void send_append(struct raft_facts *facts, const struct raft_program_mess
         return; /* It was printed late, or the program has not noticed the new term. */
     }
     raise_term(facts, meaning->term, RAFT_ROLE_FOLLOWER);
-    if (!raft_facts_lacks(message->missing, RAFT_PROGRAM_PREV_LOG_INDEX)) {
+    if (raft_facts_has_prev(message->missing)) {
         raft_facts_take_entries(facts, (struct raft_last){append->prev_index, append->prev_term},
                                 append->entries, append->count);
     }
@@ -204,7 +225,8 @@ static bool find_reason(const struct raft_facts *facts, const struct raft_progra
         return true;
     }
     *reason = facts->vote != 0 ? RAFT_VOTE_REASON_VOTED : RAFT_VOTE_REASON_LOG;
-    return facts->vote != 0 || (raft_program_log_term(&facts->log, index, &term) &&
+    return facts->vote != 0 || (raft_facts_has_last(request->missing) &&
+                                raft_program_log_term(&facts->log, index, &term) &&
                                 raft_last_is_older(request->last, (struct raft_last){index, term}));
 }
 
@@ -233,7 +255,9 @@ static void answer_vote(struct raft_facts *facts, const struct raft_program_mess
 static void accept_entries(struct raft_facts *facts, struct raft_program_request *request,
                            raft_index match)
 {
-    if (match - request->prev.index <= request->count) {
+    if (!raft_facts_has_prev(request->missing)) {
+        match = 0;
+    } else if (match - request->prev.index <= request->count) {
         raft_facts_take_entries(facts, request->prev, request->entries,
                                 (uint32_t)(match - request->prev.index));
     } else if (match == request->last.index) {
@@ -330,6 +354,7 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *mess
         answer_append(facts, message, request);
     }
     facts->present = NULL;
+    note_known(facts, message, request);
     report_leader(facts);
     NOTIFY(facts, message, true, meaning);
 }

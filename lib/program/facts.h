@@ -89,7 +89,8 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *mess
 void raft_facts_received(struct raft_facts *facts, struct raft_program_message *message,
                          raft_time now);
 
-/* Fills what an own node would report. What cannot be known is 0. */
+/* Fills what an own node would report. status->unknown has what the messages of the
+ * present process have not shown. */
 void raft_facts_status(const struct raft_facts *facts, struct raft_node_status *status);
 
 /* Finds entries of the log; they are borrowed until the next message. Returns their number. */

@@ -88,9 +88,7 @@ void raft_facts_take_last(struct raft_facts *facts, struct raft_last last)
 static void apply(struct raft_facts *facts, const struct raft_entry *entry)
 {
     uint64_t hash = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, entry->term), entry->type);
-    facts->digest = raft_hash_bytes(hash, entry->data, entry->bytes);
-    facts->applied_term = entry->term;
-    NOTIFY(facts, applied, entry, facts->digest);
+    NOTIFY(facts, applied, entry, raft_hash_bytes(hash, entry->data, entry->bytes));
 }
 
 void raft_facts_take_commit(struct raft_facts *facts, raft_index commit)

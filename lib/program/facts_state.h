@@ -9,6 +9,7 @@
 #include "program/log.h"
 #include "program/requests.h"
 #include "program/rules.h"
+#include "raft/known.h"
 
 struct raft_program_peer {
     raft_id id;
@@ -31,9 +32,8 @@ struct raft_facts {
     raft_id leader;
     uint64_t votes; /* bit i = member i has granted its vote in this term */
     raft_index commit;
-    raft_term applied_term;
-    uint64_t digest;
     raft_time heard;
+    uint32_t known; /* fields (raft/known.h) that the present process has shown */
     struct {
         raft_id leader;
         raft_term term;
@@ -68,6 +68,18 @@ void raft_facts_take_commit(struct raft_facts *facts, raft_index commit);
 static inline bool raft_facts_lacks(uint32_t missing, enum raft_program_field field)
 {
     return (missing & UINT32_C(1) << field) != 0;
+}
+
+/* Has an append the index and the term of the entry before its own? One alone says nothing. */
+static inline bool raft_facts_has_prev(uint32_t missing)
+{
+    return (missing & (1U << RAFT_PROGRAM_PREV_LOG_INDEX | 1U << RAFT_PROGRAM_PREV_LOG_TERM)) == 0;
+}
+
+/* The same for the last entry of a candidate. */
+static inline bool raft_facts_has_last(uint32_t missing)
+{
+    return (missing & (1U << RAFT_PROGRAM_LAST_LOG_INDEX | 1U << RAFT_PROGRAM_LAST_LOG_TERM)) == 0;
 }
 
 #endif

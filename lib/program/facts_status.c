@@ -30,6 +30,22 @@ static void copy_peers(const struct raft_facts *facts, struct raft_status *core)
     }
 }
 
+/* Messages that were not understood may be votes, acknowledgements, or the only kind of append. */
+static uint32_t find_unknown(const struct raft_facts *facts)
+{
+    const struct raft_program_rules *rules = &facts->rules;
+    bool has_log = (facts->known & RAFT_KNOWN_LOG) != 0;
+    bool has_appends = facts->role == RAFT_ROLE_LEADER || rules->appends_seq != 0;
+    uint32_t unknown = RAFT_KNOWN_ALL & ~facts->known;
+    unknown &= has_log && facts->log.base == 0 ? ~(uint32_t)RAFT_KNOWN_FIRST : UINT32_MAX;
+    unknown &= has_log && !rules->has_other_messages ? ~(uint32_t)RAFT_KNOWN_MATCH : UINT32_MAX;
+    unknown |= rules->has_unread_votes ? RAFT_KNOWN_VOTE : 0;
+    if (rules->has_other_messages && !has_appends) {
+        unknown |= RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_LEADER;
+    }
+    return unknown;
+}
+
 void raft_facts_status(const struct raft_facts *facts, struct raft_node_status *status)
 {
     const struct raft_program_log *log = &facts->log;
@@ -57,8 +73,7 @@ void raft_facts_status(const struct raft_facts *facts, struct raft_node_status *
     }
     status->first = core->first;
     status->applied = facts->commit;
-    status->applied_term = facts->applied_term;
-    status->digest = facts->digest;
+    status->unknown = find_unknown(facts);
     status->tail_bytes = log->bytes;
 }
 

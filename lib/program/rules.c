@@ -104,9 +104,7 @@ void raft_rules_vote(struct raft_facts *facts, const struct raft_program_message
     }
     note_vote(facts, request->term, message->meaning.to, request->id);
     bool is_known = had->term < request->term && facts->rules.appends_term <= had->term &&
-                    had->last.term != 0 &&
-                    !raft_facts_lacks(request->missing, RAFT_PROGRAM_LAST_LOG_INDEX) &&
-                    !raft_facts_lacks(request->missing, RAFT_PROGRAM_LAST_LOG_TERM);
+                    had->last.term != 0 && raft_facts_has_last(request->missing);
     if (is_known && raft_last_is_older(request->last, had->last)) {
         raft_rules_report(
             facts,
@@ -205,6 +203,7 @@ static bool is_lost(const struct raft_facts *facts, const struct raft_message *m
     return had->term == request->term && had->term == meaning->term &&
            had->leader != facts->options.self && request->seq > had->seq &&
            request->seq == rules->appends_seq && request->prev.index <= had->last.index &&
+           !raft_facts_lacks(request->missing, RAFT_PROGRAM_LEADER_COMMIT) &&
            request->prev.index >= request->bound && request->prev.index > 0 &&
            (!raft_program_log_term(&facts->log, request->prev.index, &term) ||
             term == request->prev.term);
@@ -215,7 +214,7 @@ void raft_rules_answer(struct raft_facts *facts, const struct raft_program_messa
 {
     const struct raft_append_reply *reply = &message->meaning.append_reply;
     char proof[WORDS];
-    if (message->reply_to < 0 || raft_facts_lacks(request->missing, RAFT_PROGRAM_PREV_LOG_INDEX)) {
+    if (message->reply_to < 0 || !raft_facts_has_prev(request->missing)) {
         return; /* It may belong to another request. */
     }
     if (!reply->ok) {

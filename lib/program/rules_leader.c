@@ -83,6 +83,15 @@ void raft_rules_unknown(struct raft_facts *facts, const struct raft_program_mess
     facts->rules.has_unread_votes = facts->rules.has_unread_votes || request == RAFT_MESSAGE_VOTE;
 }
 
+/* The same for a message of Raft that lacks the field with its result or its entries. */
+static void note_unread(struct raft_program_rules *rules,
+                        const struct raft_program_message *message)
+{
+    rules->has_other_messages |= raft_facts_lacks(message->missing, RAFT_PROGRAM_ENTRIES) ||
+                                 raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS);
+    rules->has_unread_votes |= raft_facts_lacks(message->missing, RAFT_PROGRAM_VOTE_GRANTED);
+}
+
 void raft_rules_sent(struct raft_facts *facts, const struct raft_program_message *message,
                      const struct raft_program_request *request)
 {
@@ -100,9 +109,8 @@ void raft_rules_sent(struct raft_facts *facts, const struct raft_program_message
     }
     if (meaning->type == RAFT_MESSAGE_APPEND) {
         judge_late_leader(facts, message);
-        facts->rules.has_other_messages = facts->rules.has_other_messages ||
-                                          raft_facts_lacks(message->missing, RAFT_PROGRAM_ENTRIES);
     }
+    note_unread(&facts->rules, message);
 }
 
 static void note_append(struct raft_facts *facts, const struct raft_program_message *message)
@@ -114,8 +122,6 @@ static void note_append(struct raft_facts *facts, const struct raft_program_mess
     raft_index commit = append->commit < last ? append->commit : last;
     rules->appends_term = meaning->term > rules->appends_term ? meaning->term : rules->appends_term;
     rules->appends_seq = facts->seq;
-    rules->has_other_messages =
-        rules->has_other_messages || raft_facts_lacks(message->missing, RAFT_PROGRAM_ENTRIES);
     rules->bound = commit > rules->bound ? commit : rules->bound;
     rules->explained = append->commit > rules->explained ? append->commit : rules->explained;
 }
@@ -134,10 +140,7 @@ void raft_rules_received(struct raft_facts *facts, const struct raft_program_mes
             rules->higher.refused |= raft_facts_bit(facts, message->from);
         }
     }
-    if (meaning->type == RAFT_MESSAGE_VOTE_REPLY &&
-        raft_facts_lacks(message->missing, RAFT_PROGRAM_VOTE_GRANTED)) {
-        rules->has_unread_votes = true;
-    }
+    note_unread(rules, message);
 }
 
 /* -- commits ------------------------------------------------------------------------------------*/
@@ -228,6 +231,7 @@ void raft_rules_lead(struct raft_facts *facts, const struct raft_program_message
     struct raft_program_rules *rules = &facts->rules;
     uint32_t votes = (uint32_t)__builtin_popcountll(facts->votes);
     uint32_t members = facts->options.config.count;
+    rules->has_unread_votes |= rules->campaign == 0; /* Its election had other messages. */
     if (is_new && votes <= members / 2 && !rules->has_unread_votes &&
         rules->campaign == facts->term) {
         raft_rules_report(facts, VERDICT(MAJORITY, facts->term, {message->from, message->id}),
@@ -236,7 +240,7 @@ void raft_rules_lead(struct raft_facts *facts, const struct raft_program_message
                           facts->options.self, (ull)facts->term, (long long)message->id, votes,
                           members);
     }
-    if (raft_facts_lacks(message->missing, RAFT_PROGRAM_PREV_LOG_INDEX)) {
+    if (!raft_facts_has_prev(message->missing)) {
         return;
     }
     struct raft_last last = {append->prev_index, append->prev_term};

@@ -20,7 +20,7 @@ struct present {
 
 /* Each one writes the reason, or returns false if it does not apply. There is no leader. */
 typedef bool explain_function(const struct present *present, struct raft_reason *reason);
-static explain_function explain_split, explain_candidate, explain_timeout;
+static explain_function explain_unknown, explain_split, explain_candidate, explain_timeout;
 
 bool raft_reasons_find(const struct raft_view *view, const struct raft_elections *elections,
                        struct raft_reason *reason)
@@ -33,13 +33,25 @@ bool raft_reasons_find(const struct raft_view *view, const struct raft_elections
         return raft_reasons_frozen(view, reason);
     }
     present.count = raft_elections_newest(elections, present.list);
-    return explain_split(&present, reason) || explain_candidate(&present, reason) ||
-           explain_timeout(&present, reason);
+    return explain_unknown(&present, reason) || explain_split(&present, reason) ||
+           explain_candidate(&present, reason) || explain_timeout(&present, reason);
 }
 
 static bool is_up(const struct raft_view_node *node)
 {
     return node->process == RAFT_SHM_PROCESS_UP;
+}
+
+static bool explain_unknown(const struct present *present, struct raft_reason *reason)
+{
+    if (present->view->health != RAFT_HEALTH_UNKNOWN) {
+        return false;
+    }
+    *reason = (struct raft_reason){.kind = RAFT_REASON_STARTING,
+                                   .text = "It is not known who leads: no message has shown it.",
+                                   .more = "Roles are read from request_vote and append_entries; "
+                                           "program_fields in a cluster file gives other names."};
+    return true;
 }
 
 /* Counts the votes that a candidate has got, also those whose messages have not arrived. */
@@ -170,8 +182,10 @@ static bool explain_timeout(const struct present *present, struct raft_reason *r
 {
     const struct raft_view *view = present->view;
     const struct raft_view_node *first = NULL;
+    bool has_timers = true;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
+        has_timers &= !is_up(node) || raft_view_knows(node, RAFT_KNOWN_TIMER);
         bool waits = is_up(node) && node->has_record && raft_view_is_voter(node) &&
                      node->node.election_deadline != 0 && node->node.election_deadline < NEVER;
         if (waits && (!first || node->node.election_deadline < first->node.election_deadline)) {
@@ -179,16 +193,10 @@ static bool explain_timeout(const struct present *present, struct raft_reason *r
         }
     }
     if (first == NULL) {
-        bool has_program = view->cluster.has_program != 0;
         reason->kind = RAFT_REASON_STARTING;
         (void)snprintf(reason->text, sizeof reason->text, "%s",
-                       has_program ? "No node has asked for votes yet."
-                                   : "The nodes are starting.");
-        if (has_program) {
-            (void)snprintf(
-                reason->more, sizeof reason->more,
-                "Your program must send request_vote when its election timeout has ended.");
-        }
+                       has_timers ? "The nodes are starting."
+                                  : "No leader is heard, and no node asks for votes.");
         return true;
     }
     uint64_t deadline = first->node.election_deadline;

@@ -101,6 +101,9 @@ void raft_recording_apply(struct raft_scene *scene, const struct raft_recording_
     case RAFT_RECORDING_JOINT:
         scene->is_joint = change->a != 0;
         break;
+    case RAFT_RECORDING_UNKNOWN:
+        node->unknown = (uint32_t)change->a;
+        break;
     case RAFT_RECORDING_OLD:
         raft_scene_forget_terms(node);
         break;
@@ -324,6 +327,17 @@ void raft_recording_hide_majorities(struct raft_recording *recording, bool hide)
         recording->past.is_joint = hide;
         recording->present.is_joint = hide;
     } else if (recording->present.is_joint != hide) {
+        raft_recording_change(recording, &change);
+    }
+}
+
+void raft_recording_unknown(struct raft_recording *recording, raft_id id, uint32_t unknown)
+{
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
+    const struct raft_recording_change change = {
+        .kind = RAFT_RECORDING_UNKNOWN, .node = id, .a = unknown};
+    if (unknown != (node != NULL ? node->unknown : 0) &&
+        raft_recording_seat(recording, id) != NULL) {
         raft_recording_change(recording, &change);
     }
 }

@@ -75,6 +75,9 @@ void raft_recording_fate(struct raft_recording *recording, size_t i, enum raft_r
 void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is_frozen,
                            uint64_t time);
 
+/* The fields that the record of a node lacks (raft/known.h). */
+void raft_recording_unknown(struct raft_recording *recording, raft_id id, uint32_t unknown);
+
 /* Notes when the election timeouts of the nodes end. Those of former times are not recorded. */
 void raft_recording_timers(struct raft_recording *recording, const struct raft_view *view,
                            uint64_t time);

@@ -25,6 +25,7 @@ enum raft_recording_kind {
     RAFT_RECORDING_FROZEN,   /* a: 1 = it is frozen */
     RAFT_RECORDING_JOINT,    /* a: 1 = majorities of two halves are needed; node: any */
     RAFT_RECORDING_OLD,      /* its entries are from before the recording */
+    RAFT_RECORDING_UNKNOWN,  /* a: mask of fields */
     RAFT_RECORDING_PART,     /* text */
     RAFT_RECORDING_SAY /* text, why; the entry that it is about: a: index, b: term, c: 1 = it will
                      be overwritten. term: for which an election begins or ends here; count: id of

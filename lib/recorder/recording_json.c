@@ -10,7 +10,8 @@
  * terms} got | lost | held number   sides [[n, ..], ..]     part text               say text why
  * entry
  *
- * Nodes are numbers from 1, in the order of `nodes`. A reader ignores kinds that it does not know.
+ * Nodes are numbers from 1, in the order of `nodes`. A role, term or commit index that is unknown
+ * is null. A reader ignores kinds that it does not know.
  */
 #include <inttypes.h>
 #include <stdio.h>

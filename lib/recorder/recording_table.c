@@ -144,6 +144,9 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
     if (raft_recording_present(table->recording)->count == 0) {
         find_founders(table, view);
     }
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        raft_recording_unknown(table->recording, view->nodes[i].id, view->nodes[i].node.unknown);
+    }
     for (;;) {
         const struct raft_shm_event *one =
             event < table->events_count ? &table->events[event] : NULL;

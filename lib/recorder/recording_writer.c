@@ -49,8 +49,9 @@ static void write_node(const struct raft_recording_writer *writer, uint64_t time
 {
     struct raft_json *event = begin_event(writer, time, "node");
     add_node(writer, event, node->id);
-    raft_json_add_string(event, NULL, raft_scene_role_name(node->role));
-    add_number(event, node->term);
+    bool has_role = node->role != RAFT_SCENE_FOLLOWER || raft_scene_knows(node, RAFT_KNOWN_ROLE);
+    raft_json_add_string(event, NULL, has_role ? raft_scene_role_name(node->role) : NULL);
+    raft_json_add_known(event, NULL, raft_scene_knows(node, RAFT_KNOWN_TERM), (int64_t)node->term);
     add_node(writer, event, node->vote);
     end_event(writer, event);
 }
@@ -84,12 +85,13 @@ static void write_log(const struct raft_recording_writer *writer, uint64_t time,
     end_event(writer, event);
 }
 
-static void write_commit(const struct raft_recording_writer *writer, uint64_t time, raft_id id,
-                         raft_index commit)
+static void write_commit(const struct raft_recording_writer *writer, uint64_t time,
+                         const struct raft_scene_node *node)
 {
     struct raft_json *event = begin_event(writer, time, "commit");
-    add_node(writer, event, id);
-    add_number(event, commit);
+    add_node(writer, event, node->id);
+    raft_json_add_known(event, NULL, raft_scene_knows(node, RAFT_KNOWN_COMMIT),
+                        (int64_t)node->commit);
     end_event(writer, event);
 }
 
@@ -253,11 +255,14 @@ void raft_recording_write_change(struct raft_recording_writer *writer,
         break;
     case RAFT_RECORDING_SNAPSHOT:
         write_snapshot(writer, change->time, change->node, change->a, change->b);
-        write_commit(writer, change->time, change->node,
-                     raft_scene_find(writer->scene, change->node)->commit);
+        write_commit(writer, change->time, raft_scene_find(writer->scene, change->node));
         break;
     case RAFT_RECORDING_COMMIT:
-        write_commit(writer, change->time, change->node, change->a);
+        write_commit(writer, change->time, raft_scene_find(writer->scene, change->node));
+        break;
+    case RAFT_RECORDING_UNKNOWN:
+        write_node(writer, change->time, raft_scene_find(writer->scene, change->node));
+        write_commit(writer, change->time, raft_scene_find(writer->scene, change->node));
         break;
     case RAFT_RECORDING_TIMER:
         write_timer(writer, change);
@@ -308,7 +313,7 @@ void raft_recording_write_state(struct raft_recording_writer *writer, uint64_t t
             raft_index last = r + 1 < node->log.count ? run[1].first - 1 : node->log.last;
             write_log(writer, time, node->id, run->first, run->term, last + 1 - run->first);
         }
-        write_commit(writer, time, node->id, node->commit);
+        write_commit(writer, time, node);
         write_node(writer, time, node);
     }
     write_frozen(writer, time);

@@ -25,6 +25,14 @@ struct raft_scene_node *raft_scene_find(struct raft_scene *scene, raft_id id)
     return NULL;
 }
 
+bool raft_scene_knows(const struct raft_scene_node *node, uint32_t fields)
+{
+    uint32_t shown = (node->term > 0 ? RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM : 0) |
+                     (node->log.last > 0 ? RAFT_KNOWN_LOG : 0) |
+                     (node->commit > 0 ? RAFT_KNOWN_COMMIT : 0);
+    return (node->unknown & fields & ~shown) == 0;
+}
+
 /* The trails point to the runs beside them. */
 static void connect(struct raft_scene_node *node)
 {

@@ -9,6 +9,7 @@
 #ifndef RAFT_RECORDER_SCENE_H
 #define RAFT_RECORDER_SCENE_H
 
+#include "raft/known.h"
 #include "raft/trail.h"
 
 enum { RAFT_SCENE_RUNS = 24, RAFT_SCENE_TEXT = 400 };
@@ -25,9 +26,10 @@ const char *raft_scene_role_name(enum raft_scene_role role); /* "leader" */
 struct raft_scene_node {
     raft_id id;
     enum raft_scene_role role;
-    bool votes;     /* it is a voter .. */
-    bool learns;    /* .. or a learner; else it is no member */
-    bool is_frozen; /* it processes nothing, and its timer stands still */
+    bool votes;       /* it is a voter .. */
+    bool learns;      /* .. or a learner; else it is no member */
+    bool is_frozen;   /* it processes nothing, and its timer stands still */
+    uint32_t unknown; /* mask of fields in its record; see raft_scene_knows() */
     raft_term term;
     raft_id vote;      /* in this term; 0 = none */
     uint32_t side;     /* of a partition; nodes with different numbers do not reach each other */
@@ -65,6 +67,10 @@ struct raft_scene_node *raft_scene_take(struct raft_scene *scene, raft_id id);
 /* Returns NULL if there is none. */
 struct raft_scene_node *raft_scene_find(struct raft_scene *scene, raft_id id);
 uint32_t raft_scene_place(const struct raft_scene *scene, const struct raft_scene_node *node);
+
+/* Are these of role, term, log and commit index known? What a run has shown of a node is known,
+ * even if its present record lacks it. */
+bool raft_scene_knows(const struct raft_scene_node *node, uint32_t fields);
 
 /* The node has had its entries since before the recording. */
 void raft_scene_forget_terms(struct raft_scene_node *node);

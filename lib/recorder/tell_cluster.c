@@ -26,12 +26,16 @@ void raft_tell_start(const struct raft_recording *recording, struct raft_tell *t
     uint64_t first = UINT64_MAX;
     uint64_t earliest = 0;
     bool is_same = true;
+    bool has_logs = true;
+    bool has_roles = true;
     raft_tell_gather(recording, &group);
     const struct raft_trail *log = &recording->past.nodes[0].log;
     for (uint32_t i = 0; i < recording->past.count; i++) {
         const struct raft_trail *other = &recording->past.nodes[i].log;
         uint64_t timer = recording->seats[i].timer;
         uint64_t place = (group.places >> i & 1) != 0 && timer != 0 ? UINT64_C(1) << i : 0;
+        has_logs &= raft_scene_knows(&recording->past.nodes[i], RAFT_KNOWN_LOG);
+        has_roles &= raft_scene_knows(&recording->past.nodes[i], RAFT_KNOWN_ROLE);
         is_same &=
             other->last == log->last && raft_scene_common(log, other, log->last) == log->last;
         earliest = place == 0 || timer > first ? earliest
@@ -41,7 +45,9 @@ void raft_tell_start(const struct raft_recording *recording, struct raft_tell *t
     }
     SAY("%s node%s start%s.", number_word(group.count, word), group.count == 1 ? "" : "s",
         group.count == 1 ? "s" : "");
-    if (is_same && log->last == 0) {
+    if (!has_logs) {
+        SAY(group.count == 1 ? " Its log is not known." : " Their logs are not known.");
+    } else if (is_same && log->last == 0) {
         SAY(group.count == 1 ? " Its log is empty." : " Their logs are empty.");
     } else if (is_same && group.count > 1) {
         SAY(log->last == 1 ? " Each has the same entry in its log."
@@ -49,7 +55,7 @@ void raft_tell_start(const struct raft_recording *recording, struct raft_tell *t
     } else if (group.count > 1) {
         SAY(" Their logs differ.");
     }
-    if (raft_scene_leader(&recording->past) != NULL) {
+    if (!has_roles || raft_scene_leader(&recording->past) != NULL) {
         raft_tell_state(recording, tell);
         return;
     }

@@ -47,8 +47,8 @@ enum raft_timeline_state raft_timeline_state(const struct raft_view_node *node)
     if (node->process != RAFT_SHM_PROCESS_UP && node->process != RAFT_SHM_PROCESS_STOPPING) {
         return RAFT_TIMELINE_DOWN;
     }
-    return !node->has_record    ? RAFT_TIMELINE_FOLLOWER
-           : node->stale_leader ? RAFT_TIMELINE_STALE
+    return !raft_view_knows(node, RAFT_KNOWN_ROLE) ? RAFT_TIMELINE_UNKNOWN
+           : node->stale_leader                    ? RAFT_TIMELINE_STALE
                                 : name_role(node->node.role, node->node.substate);
 }
 
@@ -291,7 +291,8 @@ void raft_timeline_sample(struct raft_timeline *timeline, const struct raft_view
             if (state == RAFT_TIMELINE_PAUSED && last_state(node) != RAFT_TIMELINE_PAUSED) {
                 node->role = last_state(node);
             }
-            add_span(node, time, state, seen->has_record ? seen->node.term : last_term(node));
+            add_span(node, time, state,
+                     raft_view_knows(seen, RAFT_KNOWN_TERM) ? seen->node.term : last_term(node));
         }
     }
     timeline->begin = timeline->begin == 0 ? time : timeline->begin;
@@ -307,6 +308,13 @@ void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *v
         struct raft_timeline_node *node = is_spare(seen) ? NULL : take_node(timeline, seen->id);
         if (node != NULL && node->count == 0) {
             add_span(node, timeline->begin, raft_timeline_state(seen), seen->node.term);
+        }
+        /* A start alone does not show that such a node follows. */
+        for (uint32_t s = 0;
+             node != NULL && !raft_view_knows(seen, RAFT_KNOWN_ROLE) && s < node->count; s++) {
+            if (node->spans[s].state == RAFT_TIMELINE_FOLLOWER && node->spans[s].term == 0) {
+                node->spans[s].state = RAFT_TIMELINE_UNKNOWN;
+            }
         }
     }
 }

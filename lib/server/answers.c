@@ -8,6 +8,7 @@
 #include "base/quote.h"
 #include "base/text.h"
 #include "control/control.h"
+#include "raft/known.h"
 #include "server/internal.h"
 
 enum { TEXT_BYTES_MAX = 96 };
@@ -48,7 +49,8 @@ static void add_self(struct raft_json *answer, struct raft_server *server,
     struct raft_comms_counters counters;
     struct raft_json *self = raft_json_add_object(answer, "self");
     raft_server_add_node(self, "transferee", status->core.transferee);
-    raft_json_add_count(self, "applied_term", status->applied_term);
+    raft_json_add_known(self, "applied_term", (status->unknown & RAFT_KNOWN_APPLIED) == 0,
+                        (int64_t)status->applied_term);
     raft_json_add_count(self, "uncommitted_bytes", status->core.uncommitted_bytes);
     raft_json_add_count(self, "clients", status->clients);
     raft_json_add_count(self, "accepts_failed",

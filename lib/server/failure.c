@@ -13,7 +13,7 @@ void raft_server_end_unhandled(struct raft_server *server, enum raft_server_trou
         server->is_lost = true;
         raft_errors_unhandled(server->errors, trouble, text);
         (void)snprintf(server->publisher.record.exit_text,
-                       sizeof server->publisher.record.exit_text, "%.*s", RAFT_SHM_TEXT - 1, text);
+                       sizeof server->publisher.record.exit_text, "%.115s", text);
         server->app->ops->unrecoverable(server->app, error, text);
     }
 }

@@ -2,6 +2,7 @@
  *
  * The routes that every node serves, whatever its app and its role.
  */
+#include "raft/known.h"
 #include "server/finder.h"
 #include "server/http.h"
 
@@ -100,19 +101,23 @@ static void answer_status(struct raft_http_call *call)
     const char *text = find_cause(server, &cause);
     raft_node_status(server->node, &status);
     bool is_known = raft_http_find_peer(call, status.core.leader, leader, sizeof leader);
-    raft_json_add_string(json, "role", name_role(status.core.role));
-    raft_json_add_integer(json, "term", (int64_t)status.core.term);
+    uint32_t known = ~status.unknown;
+    raft_json_add_string(json, "role",
+                         known & RAFT_KNOWN_ROLE ? name_role(status.core.role) : NULL);
+    raft_json_add_known(json, "term", known & RAFT_KNOWN_TERM, (int64_t)status.core.term);
     raft_server_add_node(json, "id", status.core.id);
     raft_server_add_node(json, "leader", status.core.leader);
     raft_json_add_string(json, "leader_http", is_known ? leader : NULL);
     raft_json_add_string(json, "app", call->http->options.app);
-    raft_json_add_string(json, "substate", raft_substate_name(status.core.substate));
+    raft_json_add_string(json, "substate",
+                         known & RAFT_KNOWN_SUBSTATE ? raft_substate_name(status.core.substate)
+                                                     : NULL);
     raft_server_add_node(json, "voted_for", status.core.vote);
-    raft_json_add_integer(json, "commit", (int64_t)status.core.commit);
-    raft_json_add_integer(json, "applied", (int64_t)status.applied);
-    raft_json_add_integer(json, "first", (int64_t)status.first);
-    raft_json_add_integer(json, "last", (int64_t)status.core.last);
-    raft_json_add_integer(json, "durable", (int64_t)status.core.durable);
+    raft_json_add_known(json, "commit", known & RAFT_KNOWN_COMMIT, (int64_t)status.core.commit);
+    raft_json_add_known(json, "applied", known & RAFT_KNOWN_APPLIED, (int64_t)status.applied);
+    raft_json_add_known(json, "first", known & RAFT_KNOWN_FIRST, (int64_t)status.first);
+    raft_json_add_known(json, "last", known & RAFT_KNOWN_LOG, (int64_t)status.core.last);
+    raft_json_add_known(json, "durable", known & RAFT_KNOWN_STORE, (int64_t)status.core.durable);
     add_members(json, &status.core.config);
     add_differences(call, json);
     raft_json_add_string(json, "cause",

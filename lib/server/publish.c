@@ -5,6 +5,7 @@
 
 #include "comms/datagram.h"
 #include "comms/endpoint.h"
+#include "raft/known.h"
 #include "server/internal.h"
 #include "shm/event_text.h"
 #include "shm/timers.h"
@@ -182,7 +183,8 @@ void raft_server_publish_init(struct raft_server_publisher *publisher, struct ra
         .record = {.incarnation = options->incarnation,
                    .id = options->core.id,
                    .election_timeout = options->core.election_timeout,
-                   .pid = (uint32_t)getpid()},
+                   .pid = (uint32_t)getpid(),
+                   .unknown = RAFT_KNOWN_ALL},
     };
     struct raft_shm_node former;
     raft_shm_disk_clear(shm, slot);
@@ -379,6 +381,7 @@ static void fill_record(struct raft_server_publisher *publisher, raft_time now)
         counters.dropped[RAFT_DROP_KEY] != record->dropped[RAFT_DROP_KEY];
     note_refusals(publisher, &counters, now);
     note_waiting(publisher, &status.core, now);
+    record->unknown = status.unknown;
     record->role = status.core.role;
     record->substate = status.core.substate;
     record->term = status.core.term;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "shm/abilities.h"
 #include "shm/layout.h"
 
 /* A read fails only if the writer publishes twice in the meantime. After a few tries the reader
@@ -127,7 +128,10 @@ bool raft_shm_node_read(const struct raft_shm *shm, uint32_t slot, struct raft_s
     }
     record->role = clamp(record->role, RAFT_ROLE_LEADER + 1);
     record->substate = clamp(record->substate, RAFT_SUBSTATE_COUNT);
-    record->exit_text[sizeof record->exit_text - 1] = '\0';
+    if (record->exit_text[sizeof record->exit_text - 1] != '\0') {
+        record->exit_text[sizeof record->exit_text - 1] = '\0';
+        record->unknown = 0; /* The text of an older version is longer, and covers the mask. */
+    }
     if (record->peers_count > RAFT_NODES_MAX) {
         record->peers_count = RAFT_NODES_MAX;
     }
@@ -163,6 +167,7 @@ bool raft_shm_cluster_read(const struct raft_shm *shm, struct raft_shm_cluster *
         return false;
     }
     record->created = raft_shm_wall_load(shm, record->created);
+    record->lacks |= record->has_program != 0 ? RAFT_CAN_ALL : 0;
     record->name[sizeof record->name - 1] = '\0';
     record->app[sizeof record->app - 1] = '\0';
     record->timing[sizeof record->timing - 1] = '\0';

@@ -54,12 +54,12 @@ struct raft_shm_node {
     uint64_t written;           /* when this record was published */
     uint64_t heard;             /* when the leader was last heard; 0 = never */
     uint64_t election_deadline; /* follower, candidate; 0 = none */
-    uint64_t
-        promised_term; /* published before a vote or acknowledgement is sent: the state after */
-    uint64_t promised_index; /* a restart must be at least this */
+    uint64_t promised_term;     /* published before a vote or acknowledgement is sent: */
+    uint64_t promised_index;    /* the state after a restart must be at least this */
     raft_id promised_vote;
-    uint32_t exit_reason;          /* enum raft_shm_exit, set before the process ends by itself */
-    char exit_text[RAFT_SHM_TEXT]; /* why it ends; "" = see the reason */
+    uint32_t exit_reason; /* enum raft_shm_exit, set before the process ends by itself */
+    char exit_text[116];  /* why it ends; "" = see the reason */
+    uint32_t unknown;     /* mask of the fields without a value (raft/known.h) */
     uint64_t votes_granted;
     uint64_t boots;
     uint64_t sent;
@@ -165,6 +165,7 @@ struct raft_shm_cluster {
     uint32_t going_down;  /* 1 while `down` runs */
     uint32_t edited;      /* 1: `poke` has changed the state of a node, as in cluster.json */
     uint32_t has_program; /* 1: the nodes run a program of the user */
+    uint32_t lacks;       /* mask of what the nodes cannot do (shm/abilities.h) */
 };
 
 struct raft_shm_clock {
@@ -188,7 +189,6 @@ enum raft_error raft_shm_open(const char *path, bool writable, struct raft_shm *
 
 /* Creates a table in anonymous memory, for a node without supervisor and for tests. */
 struct raft_shm *raft_shm_private(uint64_t cluster);
-
 void raft_shm_close(struct raft_shm **shm); /* NULL is allowed */
 
 /* -- records ------------------------------------------------------------------------------------*/

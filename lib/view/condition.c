@@ -10,6 +10,7 @@
 
 static bool evaluate(struct raft_condition *condition, struct raft_condition_term *term,
                      const struct raft_view *view);
+static bool is_known(const struct raft_condition_term *term, const struct raft_view *view);
 static void note_leader(struct raft_condition *condition, const struct raft_view *view);
 
 /* A hit counts until the next thaw, also if it was before condition->after. */
@@ -101,7 +102,7 @@ bool raft_condition_holds(struct raft_condition *condition, const struct raft_vi
     bool run = true;  /* the terms of this run so far */
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         struct raft_condition_term *term = &condition->terms[i];
-        bool value = evaluate(condition, term, view) != term->negated;
+        bool value = is_known(term, view) && evaluate(condition, term, view) != term->negated;
         term->holds = value;
         if (i == 0 || term->join == RAFT_CONDITION_AND) {
             run = run && value;
@@ -187,7 +188,8 @@ static bool is_leader_wanted(const struct raft_condition_term *term, const struc
            (term->comparison != RAFT_CONDITION_DIFFERENT || !is_wanted(term, view));
 }
 
-/* Do all running voters have the same term, leader, commit index, applied index and digest? */
+/* Do all running voters have the same term, leader and commit index, and where they are known the
+ * same applied index and digest? */
 static bool is_converged(const struct raft_view *view)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
@@ -206,9 +208,11 @@ static bool is_converged(const struct raft_view *view)
             continue;
         }
         const struct raft_shm_node *mine = &node->node;
+        bool has_state = raft_view_knows(node, RAFT_KNOWN_APPLIED) &&
+                         raft_view_knows(leader, RAFT_KNOWN_APPLIED);
         if (!raft_view_is_current(node) || mine->term != leader->node.term ||
-            (node != leader && mine->leader != leader->id) || mine->commit != mine->applied ||
-            mine->commit != leader->node.commit || mine->digest != leader->node.digest) {
+            (node != leader && mine->leader != leader->id) || mine->commit != leader->node.commit ||
+            (has_state && (mine->commit != mine->applied || mine->digest != leader->node.digest))) {
             return false;
         }
     }
@@ -277,10 +281,10 @@ static bool node_meets(const struct raft_condition_term *term, const struct raft
         return node->parked;
     }
     if (term->kind == RAFT_CONDITION_LAST) {
-        return node->has_record && compare(term->comparison, node->node.last, term->number);
+        return compare(term->comparison, node->node.last, term->number);
     }
     if (term->kind == RAFT_CONDITION_STATE) {
-        return is_current && node->node.role == term->number;
+        return raft_view_has_role(node, (enum raft_role)term->number);
     }
     return (is_current && node->node.substate == term->number) || was_seen(term, node->id);
 }
@@ -300,6 +304,42 @@ static bool all_meet(const struct raft_condition_term *term, const struct raft_v
     return true;
 }
 
+/* A term about an unknown field does not hold, and neither does its negation. */
+static bool is_known(const struct raft_condition_term *term, const struct raft_view *view)
+{
+    static const struct {
+        uint32_t cluster;
+        uint32_t nodes; /* of its target, or of all voters; only those that are up */
+    } needs[RAFT_CONDITION_KINDS] = {
+        [RAFT_CONDITION_LEADER] = {.cluster = RAFT_KNOWN_LEADER},
+        [RAFT_CONDITION_NO_LEADER] = {.cluster = RAFT_KNOWN_LEADER},
+        [RAFT_CONDITION_STABLE] = {.cluster = RAFT_KNOWN_LEADER},
+        [RAFT_CONDITION_TERM] = {.cluster = RAFT_KNOWN_TERM},
+        [RAFT_CONDITION_COMMIT] = {.cluster = RAFT_KNOWN_COMMIT},
+        [RAFT_CONDITION_CONVERGED] = {.nodes = RAFT_KNOWN_TERM | RAFT_KNOWN_LEADER |
+                                               RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT},
+        [RAFT_CONDITION_STATE] = {.nodes = RAFT_KNOWN_ROLE},
+        [RAFT_CONDITION_SUBSTATE] = {.nodes = RAFT_KNOWN_SUBSTATE},
+        [RAFT_CONDITION_LAST] = {.nodes = RAFT_KNOWN_LOG}};
+    struct raft_target target = {.count = 0};
+    char message[160];
+    uint32_t fields = needs[term->kind].nodes;
+    bool is_last = term->kind == RAFT_CONDITION_LAST; /* A node that is down has a log too. */
+    if (fields != 0 && (term->target[0] != 0 || view->voters > 1)) { /* One voter has converged. */
+        const char *text = term->target[0] != 0 ? term->target : "voters";
+        if (raft_target_parse(text, view, NULL, &target, message, sizeof message) != RAFT_OK) {
+            return view->health != RAFT_HEALTH_UNKNOWN; /* Else it may name a role. */
+        }
+    }
+    for (uint32_t i = 0; i < target.count; i++) {
+        const struct raft_view_node *node = raft_view_find(view, target.ids[i]);
+        if ((is_last || node->process == RAFT_SHM_PROCESS_UP) && !raft_view_knows(node, fields)) {
+            return false;
+        }
+    }
+    return (view->unknown & needs[term->kind].cluster) == 0;
+}
+
 static bool evaluate(struct raft_condition *condition, struct raft_condition_term *term,
                      const struct raft_view *view)
 {
@@ -313,7 +353,8 @@ static bool evaluate(struct raft_condition *condition, struct raft_condition_ter
     case RAFT_CONDITION_TERM:
         return compare(term->comparison, view->term, term->number);
     case RAFT_CONDITION_COMMIT:
-        if (term->comparison == RAFT_CONDITION_PLUS && !condition->looked) {
+        if (term->comparison == RAFT_CONDITION_PLUS && !term->seen) {
+            term->seen = true;
             term->base = view->commit;
         }
         return compare(term->comparison, view->commit, term->base + term->number);

@@ -2,23 +2,28 @@
 #include <inttypes.h>
 
 #include "view/condition_term.h"
+#include "view/fields.h"
 #include "view/target.h"
 
 /* Without a leader also prints the candidates and stale leaders. */
 static void print_leader(const struct raft_view *view, FILE *file)
 {
+    char term[RAFT_FIELD_NUMBER_BYTES];
+    raft_field_highest(view, RAFT_KNOWN_TERM, term);
     if (view->leader != 0) {
-        fprintf(file, "n%u (term %" PRIu64 ")", view->leader, view->term);
+        fprintf(file, "n%u (term %s)", view->leader, term);
         return;
     }
-    fprintf(file, "none (term %" PRIu64 ", %u of %u up", view->term, view->voters_up, view->voters);
+    fprintf(file, "%s (term %s, %u of %u up",
+            view->health == RAFT_HEALTH_UNKNOWN ? "not known" : "none", term, view->voters_up,
+            view->voters);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (node->process == RAFT_SHM_PROCESS_PAUSED) {
             fprintf(file, ", n%u paused", node->id);
         } else if (node->stale_leader) {
             fprintf(file, ", n%u stale leader", node->id);
-        } else if (node->process == RAFT_SHM_PROCESS_UP && node->node.role == RAFT_ROLE_CANDIDATE) {
+        } else if (raft_view_has_role(node, RAFT_ROLE_CANDIDATE)) {
             fprintf(file, ", n%u candidate", node->id);
         }
     }
@@ -30,14 +35,13 @@ static void print_converged(const struct raft_view *view, FILE *file)
     print_leader(view, file);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        const char *process = raft_shm_process_name(node->process);
-        fprintf(file, "; n%u %s", node->id, process);
+        char text[RAFT_FIELD_TEXT_BYTES];
+        fprintf(file, "; n%u %s", node->id, raft_shm_process_name(node->process));
         if (node->process == RAFT_SHM_PROCESS_UP) {
-            fprintf(file,
-                    " term %" PRIu64 " leader n%u commit %" PRIu64 " applied %" PRIu64
-                    " digest %016" PRIx64,
-                    node->node.term, node->node.leader, node->node.commit, node->node.applied,
-                    node->node.digest);
+            fputs(raft_fields_format(" term {term} leader {leader} commit {commit} applied "
+                                     "{applied} digest {digest}",
+                                     view, node, text),
+                  file);
         }
     }
 }
@@ -47,7 +51,9 @@ static void print_node(const struct raft_condition_term *term, const struct raft
 {
     fprintf(file, "n%u %s", node->id, raft_shm_process_name(node->process));
     if (term->kind == RAFT_CONDITION_LAST) {
-        fprintf(file, ", last entry %" PRIu64, node->node.last);
+        fprintf(file,
+                raft_view_knows(node, RAFT_KNOWN_LOG) ? ", last entry %" PRIu64 : ", last entry -",
+                node->node.last);
         return;
     }
     if (!node->has_record || node->process == RAFT_SHM_PROCESS_DOWN) {
@@ -56,11 +62,17 @@ static void print_node(const struct raft_condition_term *term, const struct raft
     if (term->kind == RAFT_CONDITION_FROZEN) {
         fprintf(file, "%s", node->parked ? " frozen" : node->frozen ? " still works" : " runs");
     }
-    if (term->kind == RAFT_CONDITION_STATE && node->node.role <= RAFT_ROLE_LEADER) {
-        fprintf(file, " %s", raft_role_name((enum raft_role)node->node.role));
+    if (term->kind == RAFT_CONDITION_STATE) {
+        fprintf(file, " %s",
+                raft_view_knows(node, RAFT_KNOWN_ROLE)
+                    ? raft_role_name((enum raft_role)node->node.role)
+                    : "-");
     }
-    if (term->kind == RAFT_CONDITION_SUBSTATE && node->node.substate < RAFT_SUBSTATE_COUNT) {
-        fprintf(file, " %s", raft_substate_name((enum raft_substate)node->node.substate));
+    if (term->kind == RAFT_CONDITION_SUBSTATE) {
+        fprintf(file, " %s",
+                raft_view_knows(node, RAFT_KNOWN_SUBSTATE)
+                    ? raft_substate_name((enum raft_substate)node->node.substate)
+                    : "-");
     }
 }
 
@@ -117,6 +129,7 @@ void raft_condition_print_value(const struct raft_condition *condition,
                                 const struct raft_condition_term *term,
                                 const struct raft_view *view, FILE *file)
 {
+    char number[RAFT_FIELD_NUMBER_BYTES];
     switch (term->kind) {
     case RAFT_CONDITION_LEADER:
     case RAFT_CONDITION_NO_LEADER:
@@ -132,11 +145,11 @@ void raft_condition_print_value(const struct raft_condition *condition,
                 view->joint ? ", and a majority of the outgoing members" : "");
         break;
     case RAFT_CONDITION_TERM:
-        fprintf(file, "%" PRIu64, view->term);
+        fputs(raft_field_highest(view, RAFT_KNOWN_TERM, number), file);
         break;
     case RAFT_CONDITION_COMMIT:
-        fprintf(file, "%" PRIu64, view->commit);
-        if (term->comparison == RAFT_CONDITION_PLUS) {
+        fputs(raft_field_highest(view, RAFT_KNOWN_COMMIT, number), file);
+        if (term->comparison == RAFT_CONDITION_PLUS && term->seen) {
             fprintf(file, " (began at %" PRIu64 ")", term->base);
         }
         break;

@@ -71,13 +71,14 @@ struct raft_condition_term {
     raft_id id;                       /* leader=n3; 0 = by its name */
     uint64_t number;                  /* term, commit; the role of state, the substate; the id of
                                          a breakpoint, 0 = any */
-    uint64_t base;                    /* commit+N: commit index at the first look */
+    uint64_t base;                    /* commit+N: commit index when it was first known */
     int first;                        /* EXTENSION: its arguments are [first, end) */
     int end;
     bool holds; /* at the last look, with its negation */
     bool has_regex;
     regex_t regex;
-    bool seen;           /* event: one has matched; break: it has acted since the last thaw */
+    bool seen; /* event: one has matched; break: it has acted since the last thaw; commit+N: base is
+                  set */
     uint32_t seen_count; /* substate: nodes that were in it */
     raft_id seen_ids[RAFT_NODES_MAX];
 };

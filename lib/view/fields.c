@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "comms/endpoint.h"
 
 static raft_field_function print_name, print_process, print_state, print_substate, print_log;
@@ -17,6 +18,7 @@ static raft_field_function print_faults, print_held, print_cause;
 #define COLUMN(place, title, when) .column = (place), .heading = (title), .shown = RAFT_FIELD_##when
 #define VALUE(type, member)                                                                        \
     .kind = RAFT_FIELD_##type, .offset = offsetof(struct raft_view_node, member)
+#define NEEDS(field) .needs = RAFT_KNOWN_##field
 
 static const struct raft_field fields[] = {
     {"id", "id", COLUMN(1, "ID", ALWAYS), VALUE(NODE, id)},
@@ -26,18 +28,18 @@ static const struct raft_field fields[] = {
      .add = raft_field_add_process},
     {"member", "member", COLUMN(19, "MEMBER", WIDE), .print = print_member},
     {"state", "state", COLUMN(4, "STATE", ALWAYS), .print = print_state,
-     .add = raft_field_add_state},
+     .add = raft_field_add_state, NEEDS(ROLE)},
     {"substate", "substate", COLUMN(5, "SUBSTATE", ALWAYS), .print = print_substate,
-     .add = raft_field_add_substate},
+     .add = raft_field_add_substate, NEEDS(SUBSTATE)},
     {"stale_leader", VALUE(BOOL, stale_leader)},
-    {"term", "term", COLUMN(6, "TERM", ALWAYS), VALUE(U64, node.term)},
-    {"voted_for", "vote", COLUMN(7, "VOTE", SPARE), VALUE(NODE, node.vote)},
-    {"leader", VALUE(NODE, node.leader)},
-    {"commit", "commit", COLUMN(8, "COMMIT", ALWAYS), VALUE(U64, node.commit)},
-    {"applied", "applied", COLUMN(9, "APPLIED", WIDE), VALUE(U64, node.applied)},
-    {"lag", "lag", COLUMN(10, "LAG", SPARE), VALUE(I64, lag)},
+    {"term", "term", COLUMN(6, "TERM", ALWAYS), VALUE(U64, node.term), NEEDS(TERM)},
+    {"voted_for", "vote", COLUMN(7, "VOTE", SPARE), VALUE(NODE, node.vote), NEEDS(VOTE)},
+    {"leader", VALUE(NODE, node.leader), NEEDS(LEADER)},
+    {"commit", "commit", COLUMN(8, "COMMIT", ALWAYS), VALUE(U64, node.commit), NEEDS(COMMIT)},
+    {"applied", "applied", COLUMN(9, "APPLIED", WIDE), VALUE(U64, node.applied), NEEDS(APPLIED)},
+    {"lag", "lag", COLUMN(10, "LAG", SPARE), VALUE(I64, lag), NEEDS(COMMIT)},
     {"log", "log", COLUMN(11, "LOG", ALWAYS), .print = print_log, .add = raft_field_add_log},
-    {"snapshot", .add = raft_field_add_snapshot},
+    {"snapshot", .add = raft_field_add_snapshot, NEEDS(STORE)},
     {"heartbeat_age_ms", "heartbeat", COLUMN(12, "HEARTBEAT", SPARE), VALUE(I64, heartbeat_age_ms),
      .print = print_heartbeat},
     {"udp", "udp", COLUMN(14, "UDP", WIDE), .print = print_udp},
@@ -54,19 +56,20 @@ static const struct raft_field fields[] = {
     /* inspect */
     {"slot", .is_extra = true, VALUE(U32, slot)},
     {"desired_up", .is_extra = true, VALUE(FLAG, service.desired_up)},
-    {"last_term", .is_extra = true, VALUE(U64, node.last_term)},
-    {"durable", .is_extra = true, VALUE(U64, node.durable)},
-    {"digest", "digest", .is_extra = true, COLUMN(18, "DIGEST", WIDE), VALUE(HEX, node.digest)},
+    {"last_term", .is_extra = true, VALUE(U64, node.last_term), NEEDS(LOG)},
+    {"durable", .is_extra = true, VALUE(U64, node.durable), NEEDS(STORE)},
+    {"digest", "digest", .is_extra = true, COLUMN(18, "DIGEST", WIDE), VALUE(HEX, node.digest),
+     NEEDS(APPLIED)},
     {"incarnation", .is_extra = true, VALUE(HEX, node.incarnation)},
     {"record_age_ms", .is_extra = true, .add = raft_field_add_record_age},
-    {"election_in_ms", .is_extra = true, .add = raft_field_add_election},
+    {"election_in_ms", .is_extra = true, .add = raft_field_add_election, NEEDS(TIMER)},
     {"promised_term", .is_extra = true, VALUE(U64, node.promised_term)},
     {"promised_index", .is_extra = true, VALUE(U64, node.promised_index)},
     {"promised_vote", .is_extra = true, VALUE(NODE, node.promised_vote)},
-    {"votes_granted", .is_extra = true, .add = raft_field_add_votes},
-    {"boots", .is_extra = true, VALUE(U64, node.boots)},
-    {"disk_full", .is_extra = true, VALUE(FLAG, node.disk_full)},
-    {"write_us", .is_extra = true, VALUE(U64, disk.last)},
+    {"votes_granted", .is_extra = true, .add = raft_field_add_votes, NEEDS(VOTE)},
+    {"boots", .is_extra = true, VALUE(U64, node.boots), NEEDS(STORE)},
+    {"disk_full", .is_extra = true, VALUE(FLAG, node.disk_full), NEEDS(STORE)},
+    {"write_us", .is_extra = true, VALUE(U64, disk.last), NEEDS(STORE)},
     {"transport", .is_extra = true, .print = print_transport},
     {"sent", .is_extra = true, VALUE(U64, node.sent)},
     {"received", .is_extra = true, VALUE(U64, node.received)},
@@ -77,15 +80,20 @@ static const struct raft_field fields[] = {
 
 enum { FIELDS_COUNT = sizeof fields / sizeof fields[0] };
 
-const struct raft_field *raft_field_find(const char *name, size_t bytes)
+static const struct raft_field *find_field(const char *name, size_t bytes, bool is_key)
 {
     for (size_t i = 0; i < FIELDS_COUNT; i++) {
-        const char *own = fields[i].name;
+        const char *own = is_key ? fields[i].key : fields[i].name;
         if (own != NULL && strlen(own) == bytes && strncmp(own, name, bytes) == 0) {
             return &fields[i];
         }
     }
     return NULL;
+}
+
+const struct raft_field *raft_field_find(const char *name, size_t bytes)
+{
+    return find_field(name, bytes, false);
 }
 
 const struct raft_field *raft_field_column(uint32_t column)
@@ -131,27 +139,58 @@ static uint64_t read_value(const struct raft_field *field, const struct raft_vie
     return 0;
 }
 
+/* What a node has written is unknown without its record. */
+static bool is_known(const struct raft_field *field, const struct raft_view_node *node)
+{
+    bool is_in_record = field->needs != 0 || field->offset >= offsetof(struct raft_view_node, node);
+    return !is_in_record || raft_view_knows(node, field->needs);
+}
+
 /* -- text ----------------------------------------------------------------------------------------
  */
 
 void raft_field_print(const struct raft_field *field, const struct raft_view *view,
                       const struct raft_view_node *node, char *text, size_t bytes)
 {
-    if (field->print != NULL) {
-        const struct raft_field_cell cell = {
-            .view = view, .node = node, .text = text, .bytes = bytes};
-        field->print(&cell);
-        return;
-    }
+    const struct raft_field_cell cell = {.view = view, .node = node, .text = text, .bytes = bytes};
     uint64_t value = read_value(field, node);
-    bool is_in_record = field->offset >= offsetof(struct raft_view_node, node);
-    if ((is_in_record && !node->has_record) || (field->kind == RAFT_FIELD_NODE && value == 0)) {
+    if (!is_known(field, node) || (field->kind == RAFT_FIELD_NODE && value == 0)) {
         snprintf(text, bytes, "-");
+    } else if (field->print != NULL) {
+        field->print(&cell);
     } else if (field->kind == RAFT_FIELD_HEX) {
         snprintf(text, bytes, "%016" PRIx64, value);
     } else {
         snprintf(text, bytes, "%s%" PRIu64, field->kind == RAFT_FIELD_NODE ? "n" : "", value);
     }
+}
+
+const char *raft_fields_format(const char *format, const struct raft_view *view,
+                               const struct raft_view_node *node, char text[RAFT_FIELD_TEXT_BYTES])
+{
+    size_t used = 0;
+    for (const char *at = format; *at != '\0' && used + 1 < RAFT_FIELD_TEXT_BYTES; at++) {
+        if (*at != '{') {
+            text[used++] = *at;
+            continue;
+        }
+        size_t bytes = strcspn(at + 1, "}");
+        const struct raft_field *field = find_field(at + 1, bytes, true);
+        ASSERT(field != NULL && at[bytes + 1] == '}');
+        raft_field_print(field, view, node, text + used, RAFT_FIELD_TEXT_BYTES - used);
+        used += strlen(text + used);
+        at += bytes + 1;
+    }
+    text[used] = '\0';
+    return text;
+}
+
+const char *raft_field_highest(const struct raft_view *view, enum raft_known field,
+                               char text[RAFT_FIELD_NUMBER_BYTES])
+{
+    snprintf(text, RAFT_FIELD_NUMBER_BYTES, (view->unknown & field) == 0 ? "%" PRIu64 : "-",
+             field == RAFT_KNOWN_TERM ? view->term : view->commit);
+    return text;
 }
 
 __attribute__((format(printf, 2, 3))) static void write_text(const struct raft_field_cell *cell,
@@ -203,7 +242,7 @@ static bool has_role(const struct raft_view_node *node)
 
 static const char *name_state(const struct raft_view *view, const struct raft_view_node *node)
 {
-    if (!has_role(node) || node->node.role > RAFT_ROLE_LEADER) {
+    if (!has_role(node)) {
         return "-";
     }
     if (node->id == view->leader) {
@@ -225,16 +264,20 @@ static void print_state(const struct raft_field_cell *cell)
 
 static void print_substate(const struct raft_field_cell *cell)
 {
-    uint32_t substate = cell->node->node.substate;
-    bool is_known = has_role(cell->node) && substate < RAFT_SUBSTATE_COUNT;
-    write_text(cell, "%s", is_known ? raft_substate_name((enum raft_substate)substate) : "-");
+    enum raft_substate substate = (enum raft_substate)cell->node->node.substate;
+    write_text(cell, "%s", has_role(cell->node) ? raft_substate_name(substate) : "-");
 }
 
+/* "1-7", or "..7" if the first entry is unknown. */
 static void print_log(const struct raft_field_cell *cell)
 {
     const struct raft_shm_node *record = &cell->node->node;
-    write_text(cell, cell->node->has_record ? "%" PRIu64 "-%" PRIu64 : "-", record->first,
-               record->last);
+    if (raft_view_knows(cell->node, RAFT_KNOWN_LOG | RAFT_KNOWN_FIRST)) {
+        write_text(cell, "%" PRIu64 "-%" PRIu64, record->first, record->last);
+    } else {
+        write_text(cell, raft_view_knows(cell->node, RAFT_KNOWN_LOG) ? "..%" PRIu64 : "-",
+                   record->last);
+    }
 }
 
 static void print_heartbeat(const struct raft_field_cell *cell)
@@ -344,6 +387,10 @@ static void add_field(const struct raft_field *field, struct raft_json *json,
 {
     char text[RAFT_FIELD_TEXT_BYTES];
     uint64_t value = read_value(field, node);
+    if (!is_known(field, node)) {
+        raft_json_add_null(json, field->key);
+        return;
+    }
     if (field->add != NULL) {
         const struct raft_field_cell cell = {
             .view = view, .node = node, .json = json, .key = field->key};
@@ -360,20 +407,15 @@ static void add_field(const struct raft_field *field, struct raft_json *json,
         raft_json_add_id(json, field->key, 'n', (raft_id)value);
         break;
     case RAFT_FIELD_HEX:
-        snprintf(text, sizeof text, "%016" PRIx64, value);
-        raft_json_add_string(json, field->key, text);
-        break;
     case RAFT_FIELD_TEXT:
         raft_json_add_string(json, field->key, strcmp(text, "-") == 0 ? NULL : text);
         break;
     case RAFT_FIELD_U32:
-        raft_json_add_known(json, field->key, strcmp(text, "-") != 0, (int64_t)value);
-        break;
     case RAFT_FIELD_U64:
-        raft_json_add_integer(json, field->key, (int64_t)value);
-        break;
     case RAFT_FIELD_I64:
-        raft_json_add_known(json, field->key, (int64_t)value >= 0, (int64_t)value);
+        raft_json_add_known(json, field->key,
+                            field->kind == RAFT_FIELD_I64 ? (int64_t)value >= 0 : text[0] != '-',
+                            (int64_t)value);
         break;
     }
 }

@@ -49,12 +49,13 @@ struct raft_field {
     enum raft_field_shown shown;
     enum raft_field_kind kind;
     size_t offset;              /* of the value in struct raft_view_node */
+    uint32_t needs;             /* it is unknown if one of these is (raft/known.h) */
     bool is_extra;              /* in the JSON of `inspect` only */
     raft_field_function *print; /* NULL: the text follows from the kind */
     raft_field_function *add;   /* NULL: the JSON value follows from the kind */
 };
 
-enum { RAFT_FIELD_TEXT_BYTES = 160 };
+enum { RAFT_FIELD_TEXT_BYTES = 160, RAFT_FIELD_NUMBER_BYTES = 24 };
 
 /* Finds a field by its name for `-o`; NULL if there is none. */
 const struct raft_field *raft_field_find(const char *name, size_t bytes);
@@ -65,6 +66,14 @@ const struct raft_field *raft_field_column(uint32_t column);
 /* Writes the value as a person reads it, "-" if it is unknown. */
 void raft_field_print(const struct raft_field *field, const struct raft_view *view,
                       const struct raft_view_node *node, char *text, size_t bytes);
+
+/* Copies a text, with each {KEY} replaced by the field that has this key in JSON. Returns text. */
+const char *raft_fields_format(const char *format, const struct raft_view *view,
+                               const struct raft_view_node *node, char text[RAFT_FIELD_TEXT_BYTES]);
+
+/* Writes the cluster's RAFT_KNOWN_TERM or RAFT_KNOWN_COMMIT, "-" if it is unknown. Returns text. */
+const char *raft_field_highest(const struct raft_view *view, enum raft_known field,
+                               char text[RAFT_FIELD_NUMBER_BYTES]);
 
 /* Is it a number, which tables align to the right? */
 bool raft_field_is_number(const struct raft_field *field);

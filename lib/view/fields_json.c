@@ -18,25 +18,23 @@ void raft_field_add_process(const struct raft_field_cell *cell)
 
 void raft_field_add_state(const struct raft_field_cell *cell)
 {
-    uint32_t role = cell->node->node.role;
-    bool is_known = cell->node->has_record && role <= RAFT_ROLE_LEADER;
     raft_json_add_string(cell->json, cell->key,
-                         is_known ? raft_role_name((enum raft_role)role) : NULL);
+                         raft_role_name((enum raft_role)cell->node->node.role));
 }
 
 void raft_field_add_substate(const struct raft_field_cell *cell)
 {
-    uint32_t substate = cell->node->node.substate;
-    bool is_known = cell->node->has_record && substate < RAFT_SUBSTATE_COUNT;
     raft_json_add_string(cell->json, cell->key,
-                         is_known ? raft_substate_name((enum raft_substate)substate) : NULL);
+                         raft_substate_name((enum raft_substate)cell->node->node.substate));
 }
 
 void raft_field_add_log(const struct raft_field_cell *cell)
 {
     struct raft_json *log = raft_json_add_object(cell->json, cell->key);
-    raft_json_add_count(log, "first", cell->node->node.first);
-    raft_json_add_count(log, "last", cell->node->node.last);
+    raft_json_add_known(log, "first", raft_view_knows(cell->node, RAFT_KNOWN_FIRST),
+                        (int64_t)cell->node->node.first);
+    raft_json_add_known(log, "last", raft_view_knows(cell->node, RAFT_KNOWN_LOG),
+                        (int64_t)cell->node->node.last);
 }
 
 void raft_field_add_snapshot(const struct raft_field_cell *cell)
@@ -119,15 +117,16 @@ void raft_field_add_shaped(const struct raft_field_cell *cell)
 void raft_field_add_peers(const struct raft_field_cell *cell)
 {
     const struct raft_shm_node *record = &cell->node->node;
+    bool has_match = raft_view_knows(cell->node, RAFT_KNOWN_MATCH);
     struct raft_json *peers = raft_json_add_array(cell->json, cell->key);
     for (uint32_t i = 0; i < record->peers_count && i < RAFT_NODES_MAX; i++) {
         struct raft_json *peer = raft_json_object();
         enum raft_progress_state state = (enum raft_progress_state)record->peers[i].state;
         raft_time heard = record->peers[i].heard;
         raft_json_add_id(peer, "id", 'n', record->peers[i].id);
-        raft_json_add_string(peer, "state", raft_progress_state_name(state));
-        raft_json_add_count(peer, "match", record->peers[i].match);
-        raft_json_add_count(peer, "next", record->peers[i].next);
+        raft_json_add_string(peer, "state", has_match ? raft_progress_state_name(state) : NULL);
+        raft_json_add_known(peer, "match", has_match, (int64_t)record->peers[i].match);
+        raft_json_add_known(peer, "next", has_match, (int64_t)record->peers[i].next);
         raft_json_add_integer(peer, "inflight", record->peers[i].inflight);
         raft_json_add_known(peer, "heard_age_ms", heard != 0,
                             (int64_t)(cell->view->now - heard) / 1000);

@@ -109,6 +109,7 @@ enum raft_error raft_target_parse(const char *text, const struct raft_view *view
         bool in[RAFT_NODES_MAX] = {false};
         enum raft_error error = resolve_item(&choice, &item, in);
         if (error != RAFT_OK) {
+            target->lacks_leader = item.word == WORD_LEADER;
             return error;
         }
         bool is_all = item.word == WORD_ALL;
@@ -212,12 +213,6 @@ static void pick(struct choice *choice, bool in[RAFT_NODES_MAX], uint32_t count)
     choice->picked = true;
 }
 
-static bool is_follower(const struct raft_view *view, const struct raft_view_node *node)
-{
-    return node->process == RAFT_SHM_PROCESS_UP && node->id != view->leader &&
-           node->node.role == RAFT_ROLE_FOLLOWER && raft_view_is_voter(node);
-}
-
 static bool is_in(const struct raft_view *view, uint32_t i, const struct item *item)
 {
     const struct raft_view_node *node = &view->nodes[i];
@@ -234,9 +229,9 @@ static bool is_in(const struct raft_view *view, uint32_t i, const struct item *i
         return node->id == view->leader;
     case WORD_FOLLOWERS:
     case WORD_FOLLOWER:
-        return is_follower(view, node);
+        return raft_view_has_role(node, RAFT_ROLE_FOLLOWER) && raft_view_is_voter(node);
     case WORD_CANDIDATE:
-        return node->process == RAFT_SHM_PROCESS_UP && node->node.role == RAFT_ROLE_CANDIDATE;
+        return raft_view_has_role(node, RAFT_ROLE_CANDIDATE);
     case WORD_UP:
         return node->process == RAFT_SHM_PROCESS_UP;
     case WORD_DOWN:
@@ -279,7 +274,7 @@ static const char *explain_empty(enum word word)
 {
     switch (word) {
     case WORD_LEADER:
-        return RAFT_TARGET_NO_LEADER;
+        return "there is no leader";
     case WORD_FOLLOWERS:
     case WORD_FOLLOWER:
         return "no node is a follower";
@@ -321,6 +316,8 @@ static enum raft_error resolve_item(struct choice *choice, const struct item *it
                  "\"%s\" is a random choice, which makes no sense here", item->text);
         return RAFT_INVALID;
     }
+    bool is_role = item->word == WORD_LEADER || item->word == WORD_FOLLOWERS ||
+                   item->word == WORD_FOLLOWER || item->word == WORD_CANDIDATE;
     uint32_t count = 0;
     for (uint32_t i = 0; i < choice->view->nodes_count; i++) {
         in[i] = is_in(choice->view, i, item);
@@ -330,6 +327,9 @@ static enum raft_error resolve_item(struct choice *choice, const struct item *it
     uint32_t wanted = item->word == WORD_MINORITY   ? (voters - (voters > 0 ? 1 : 0)) / 2
                       : item->word == WORD_MAJORITY ? voters / 2 + 1
                                                     : 1;
+    if (count == 0 && is_role && choice->view->health == RAFT_HEALTH_UNKNOWN) {
+        return refuse(choice, RAFT_NOT_FOUND, "the roles are not known");
+    }
     if (count == 0 || (random && wanted == 0)) {
         return item->minus ? RAFT_OK : refuse(choice, RAFT_NOT_FOUND, explain_empty(item->word));
     }

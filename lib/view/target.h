@@ -12,13 +12,11 @@
 #include "base/random.h"
 #include "view/view.h"
 
-/* The message if a target is the leader and there is none. */
-#define RAFT_TARGET_NO_LEADER "there is no leader"
-
 struct raft_target {
     uint32_t count;
     raft_id ids[RAFT_NODES_MAX]; /* ascending */
     bool picked;                 /* the choice was random: print it */
+    bool lacks_leader;           /* after an error: the text names the leader, and none is known */
     bool later;                  /* nodes that are added later belong to it: "all", "!n2" */
 };
 

@@ -66,23 +66,30 @@ bool raft_view_is_current(const struct raft_view_node *node)
     return node->has_record && node->node.incarnation == node->service.incarnation;
 }
 
+bool raft_view_knows(const struct raft_view_node *node, uint32_t fields)
+{
+    return node->has_record && (node->node.unknown & fields) == 0;
+}
+
+bool raft_view_has_role(const struct raft_view_node *node, enum raft_role role)
+{
+    return node->process == RAFT_SHM_PROCESS_UP && raft_view_is_current(node) &&
+           raft_view_knows(node, RAFT_KNOWN_ROLE) && node->node.role == role;
+}
+
+bool raft_view_can(const struct raft_view *view, enum raft_ability ability)
+{
+    return (view->cluster.lacks & ability) == 0;
+}
+
 const char *raft_health_name(enum raft_health health)
 {
-    switch (health) {
-    case RAFT_HEALTH_HEALTHY:
-        return "healthy";
-    case RAFT_HEALTH_DEGRADED:
-        return "degraded";
-    case RAFT_HEALTH_DIVERGED:
-        return "diverged";
-    case RAFT_HEALTH_NO_LEADER:
-        return "no_leader";
-    case RAFT_HEALTH_NO_QUORUM:
-        return "no_quorum";
-    case RAFT_HEALTH_DOWN:
-        return "down";
-    }
-    return "unknown";
+    static const char *const names[] = {
+        [RAFT_HEALTH_HEALTHY] = "healthy",   [RAFT_HEALTH_DEGRADED] = "degraded",
+        [RAFT_HEALTH_DIVERGED] = "diverged", [RAFT_HEALTH_NO_LEADER] = "no_leader",
+        [RAFT_HEALTH_UNKNOWN] = "unknown",   [RAFT_HEALTH_NO_QUORUM] = "no_quorum",
+        [RAFT_HEALTH_DOWN] = "down"};
+    return names[health];
 }
 
 const char *raft_health_text(enum raft_health health)
@@ -244,19 +251,14 @@ static raft_time majority_heard_at(const struct raft_view *view,
     return new_half < old_half ? new_half : old_half;
 }
 
-static bool claims_to_lead(const struct raft_view_node *node)
-{
-    return node->process == RAFT_SHM_PROCESS_UP && raft_view_is_current(node) &&
-           node->node.role == RAFT_ROLE_LEADER;
-}
-
 /* Returns the node in the role leader with the highest term; NULL if there is none. */
 static const struct raft_view_node *find_claimant(const struct raft_view *view)
 {
     const struct raft_view_node *best = NULL;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        if (claims_to_lead(node) && (best == NULL || node->node.term > best->node.term)) {
+        if (raft_view_has_role(node, RAFT_ROLE_LEADER) &&
+            (best == NULL || node->node.term > best->node.term)) {
             best = node;
         }
     }
@@ -330,18 +332,38 @@ static void find_leader(struct raft_view *view)
     }
 }
 
-static void judge_nodes(struct raft_view *view)
+/* Without a leader it is unknown who leads, as long as the role of a running voter is. */
+static void find_highest(struct raft_view *view)
 {
+    view->unknown = RAFT_KNOWN_TERM | RAFT_KNOWN_COMMIT;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        view->term = node->node.term > view->term ? node->node.term : view->term;
-        view->commit = node->node.commit > view->commit ? node->node.commit : view->commit;
+        if (raft_view_knows(node, RAFT_KNOWN_TERM)) {
+            view->term = node->node.term > view->term ? node->node.term : view->term;
+            view->unknown &= ~(uint32_t)RAFT_KNOWN_TERM;
+        }
+        if (raft_view_knows(node, RAFT_KNOWN_COMMIT)) {
+            view->commit = node->node.commit > view->commit ? node->node.commit : view->commit;
+            view->unknown &= ~(uint32_t)RAFT_KNOWN_COMMIT;
+        }
+        if (view->leader == 0 && view->has_quorum && node->process == RAFT_SHM_PROCESS_UP &&
+            raft_view_is_voter(node) && !raft_view_knows(node, RAFT_KNOWN_ROLE)) {
+            view->unknown |= RAFT_KNOWN_LEADER;
+            look_again(view, view->now + view->cluster.heartbeat_interval);
+        }
     }
+}
+
+static void judge_nodes(struct raft_view *view)
+{
+    find_highest(view);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_view_node *node = &view->nodes[i];
-        bool leads = claims_to_lead(node);
+        bool leads = raft_view_has_role(node, RAFT_ROLE_LEADER);
         node->stale_leader = leads && node->id != view->leader;
-        node->lag = (int64_t)(view->commit - node->node.commit);
+        node->lag = raft_view_knows(node, RAFT_KNOWN_COMMIT)
+                        ? (int64_t)(view->commit - node->node.commit)
+                        : -1;
         node->heartbeat_age_ms = -1;
         if (!leads && raft_view_is_current(node) && node->node.heard != 0) {
             raft_time age = view->now > node->node.heard ? view->now - node->node.heard : 0;
@@ -454,7 +476,8 @@ static enum raft_health judge_health(const struct raft_view *view)
         return RAFT_HEALTH_NO_QUORUM;
     }
     if (view->leader == 0) {
-        return RAFT_HEALTH_NO_LEADER;
+        return (view->unknown & RAFT_KNOWN_LEADER) != 0 ? RAFT_HEALTH_UNKNOWN
+                                                        : RAFT_HEALTH_NO_LEADER;
     }
     if (has_diverged(view)) {
         return RAFT_HEALTH_DIVERGED;

@@ -17,6 +17,8 @@
 #define RAFT_VIEW_H
 
 #include "faults/faults.h"
+#include "raft/known.h"
+#include "shm/abilities.h"
 #include "shm/cause.h"
 #include "shm/shm.h"
 #include "spec/paths.h"
@@ -36,7 +38,7 @@ struct raft_view_node {
     int64_t heartbeat_age_ms; /* since the leader was heard, real-rate cluster time; -1 = unknown or
                                  itself */
     bool overdue;             /* age above T, not a leader, process up */
-    int64_t lag;              /* commit behind the highest commit known, >= 0 */
+    int64_t lag;              /* commit behind the highest commit known; -1 = unknown */
     struct raft_shm_disk disk;
     struct raft_shm_cause cause; /* what keeps it from its work while it is up */
 };
@@ -46,6 +48,7 @@ enum raft_health {
     RAFT_HEALTH_DEGRADED,  /* leader, but something is down, paused, cut or behind */
     RAFT_HEALTH_DIVERGED,  /* leader, but two nodes applied the same entries and have other data */
     RAFT_HEALTH_NO_LEADER, /* a majority is up, but there is no leader */
+    RAFT_HEALTH_UNKNOWN,   /* a majority is up, and a node whose role is unknown may lead */
     RAFT_HEALTH_NO_QUORUM, /* no majority is up */
     RAFT_HEALTH_DOWN       /* nothing runs */
 };
@@ -64,6 +67,7 @@ struct raft_view {
     raft_id leader;            /* 0 = none */
     raft_term term;            /* highest known */
     raft_index commit;         /* highest known */
+    uint32_t unknown;          /* which of leader, term and commit are unknown (raft/known.h) */
     uint32_t up;               /* processes up */
     struct raft_config config; /* the members: from the leader, else the newest one */
     raft_index config_index;
@@ -105,6 +109,15 @@ bool raft_view_lacks_vote(const struct raft_view_node *node);
 
 /* Would enough voters of this configuration be up, in both halves? */
 bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft_config *config);
+
+/* Has the node a record in which all these fields are known? */
+bool raft_view_knows(const struct raft_view_node *node, uint32_t fields);
+
+/* Is the node up, and known to have this role in its present process? */
+bool raft_view_has_role(const struct raft_view_node *node, enum raft_role role);
+
+/* Can the nodes of the cluster do this? */
+bool raft_view_can(const struct raft_view *view, enum raft_ability ability);
 
 /* Did the present process write the node's record, not a former one? */
 bool raft_view_is_current(const struct raft_view_node *node);

@@ -127,25 +127,21 @@ static uint64_t read_count(const struct raft_json *answer, const char *key)
     return count > 0 ? (uint64_t)count : 0;
 }
 
-static uint32_t read_role(const struct raft_json *answer)
+/* Another version may have other roles and substates. */
+static void read_state(const struct raft_json *answer, struct raft_shm_node *record)
 {
-    const char *name = raft_json_string(answer, "state", "");
-    uint32_t role = 0;
-    while (role <= RAFT_ROLE_LEADER && strcmp(raft_role_name((enum raft_role)role), name) != 0) {
-        role++;
+    for (enum raft_role role = 0; role <= RAFT_ROLE_LEADER; role++) {
+        if (strcmp(raft_role_name(role), raft_json_string(answer, "state", "")) == 0) {
+            record->role = role;
+            record->unknown &= ~(uint32_t)RAFT_KNOWN_ROLE;
+        }
     }
-    return role;
-}
-
-static uint32_t read_substate(const struct raft_json *answer)
-{
-    const char *name = raft_json_string(answer, "substate", "");
-    uint32_t substate = 0;
-    while (substate < RAFT_SUBSTATE_COUNT &&
-           strcmp(raft_substate_name((enum raft_substate)substate), name) != 0) {
-        substate++;
+    for (enum raft_substate one = 0; one < RAFT_SUBSTATE_COUNT; one++) {
+        if (strcmp(raft_substate_name(one), raft_json_string(answer, "substate", "")) == 0) {
+            record->substate = one;
+            record->unknown &= ~(uint32_t)RAFT_KNOWN_SUBSTATE;
+        }
     }
-    return substate;
 }
 
 /* Reads the members that this node knows; none if its answer is not valid. */
@@ -193,8 +189,9 @@ static void ask_node(struct raft_view_node *node)
         const struct raft_json *log = raft_json_get(answer, "log");
         node->has_record = true;
         record->id = node->id;
-        record->role = read_role(answer);
-        record->substate = read_substate(answer);
+        record->unknown = RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_MATCH |
+                          RAFT_KNOWN_STORE | RAFT_KNOWN_TIMER;
+        read_state(answer, record);
         record->term = read_count(answer, "term");
         record->vote = read_id(answer, "voted_for");
         record->leader = read_id(answer, "leader");

@@ -60,7 +60,9 @@ step_until() {
   assert_equal "$(raftctl get colour --timeout 60)" green
   run -0 raftctl log leader
   assert_output --partial '"colour"'
-  raftctl check
+  run -0 raftctl check
+  assert_line --regexp '^election_safety +ok '
+  assert_line --regexp '^self_checks +not checked '
 }
 
 @test "own nodes: time stands still, and a step is one message" {
@@ -135,6 +137,12 @@ print(node.makefile().readline())' "$RAFTCTL_HOME/run/default/n1.sock" "{\"verb\
     assert_output --partial "$verb: this kind of node cannot do it"
   done
   run -2 raftctl break add before-persist
+  # A node without peers sends nothing that shows its term or its log.
+  assert_equal "$(raftctl status -o state,term,commit,log)" $'LEADER\t-\t-\t-'
+  run -11 raftctl check
+  refute_output --regexp ' ok '
+  raftctl report r.html
+  grep -q '"commit",1,null' r.html
   run -2 raftctl queue ls
   run -2 raftctl up 1 -- python3 my_raft.py
   assert_output --partial "cluster default has the program python3 "

@@ -20,6 +20,7 @@
 #include "base/random.h"
 #include "program/facts.h"
 #include "raft/config.h"
+#include "raft/known.h"
 #include "sim/sim.h"
 
 enum { NODES_MAX = 5, LINES_MAX = 4096, MS = 1000, SEEDS = 16, SECONDS = 8 };
@@ -52,6 +53,9 @@ struct world {
     uint32_t read;
     struct program programs[NODES_MAX + 1]; /* by id */
     char broken[512];
+    const char *renamed; /* a name that the programs spell differently; NULL = none */
+    uint32_t known;      /* fields that a leader has had at some time .. */
+    uint32_t lost;       /* .. and has lacked at some time */
 };
 
 /* -- the node's messages as lines ---------------------------------------------------------------*/
@@ -102,7 +106,7 @@ static int write_fields(char *text, size_t room, const struct raft_message *mess
     return snprintf(text, room, "\"type\":\"%s\"", raft_message_type_name(message->type));
 }
 
-static char *write_line(const struct raft_message *message)
+static char *write_line(const struct world *world, const struct raft_message *message)
 {
     static char text[1 << 18];
     bool is_reply =
@@ -113,6 +117,9 @@ static char *write_line(const struct raft_message *message)
     end += snprintf(text + end, sizeof text - (size_t)end, ",\"term\":%d,\"%s\":%lld}}",
                     (int)message->term, is_reply ? "in_reply_to" : "msg_id",
                     (long long)(message->id & INT64_MAX));
+    for (char *at = text; world->renamed != NULL && (at = strstr(at, world->renamed)) != NULL;) {
+        at[1] = 'X';
+    }
     char *copy = malloc((size_t)end + 1);
     assert_non_null(copy);
     memcpy(copy, text, (size_t)end + 1);
@@ -132,11 +139,17 @@ static void read_line(struct program *program, const char *text, bool is_sent)
     }
     assert_int_equal(raft_program_read(text, strlen(text), &names, &message, why, sizeof why),
                      RAFT_OK);
-    assert_string_equal(why, "");
+    assert_true(why[0] == '\0' || program->world->renamed != NULL);
     if (is_sent) {
         raft_facts_sent(program->facts, &message, now);
     } else {
         raft_facts_received(program->facts, &message, now);
+    }
+    if (program->world->renamed != NULL) {
+        struct raft_node_status status;
+        raft_facts_status(program->facts, &status);
+        program->world->known |= status.core.role == RAFT_ROLE_LEADER ? ~status.unknown : 0;
+        program->world->lost |= status.core.role == RAFT_ROLE_LEADER ? status.unknown : 0;
     }
     raft_program_message_finish(&message);
     program->world->read++;
@@ -165,7 +178,7 @@ static void note_message(void *context, bool outgoing, const struct raft_message
     struct program *program = context;
     struct world *world = program->world;
     raft_time now = raft_sim_now(world->sim);
-    char *text = write_line(message);
+    char *text = write_line(world, message);
     if (outgoing) {
         assert_true(program->count < LINES_MAX);
         program->lines[program->count++] =
@@ -267,12 +280,14 @@ static void disturb(struct world *world)
     }
 }
 
-static void run_world(uint64_t seed, bool tell, struct world *world)
+static void run_world(uint64_t seed, bool tell, const char *renamed, struct world *world)
 {
     struct raft_sim_options options;
+    raft_time seconds = renamed != NULL ? SECONDS / 4 : SECONDS;
     memset(world, 0, sizeof *world);
     raft_random_seed(&world->random, seed);
     world->tell = tell;
+    world->renamed = renamed;
     world->nodes = raft_random_below(&world->random, 2) == 0 ? 3 : 5;
     world->late_max = raft_random_below(&world->random, 2) == 0 ? 0 : 8 * MS;
     raft_sim_options_init(&options, world->nodes, seed);
@@ -291,7 +306,7 @@ static void run_world(uint64_t seed, bool tell, struct world *world)
         make_facts(&world->programs[id]);
         start(&world->programs[id]);
     }
-    while (raft_sim_now(world->sim) < (raft_time)SECONDS * 1000 * MS && world->broken[0] == '\0') {
+    while (raft_sim_now(world->sim) < seconds * 1000 * MS && world->broken[0] == '\0') {
         raft_sim_run(world->sim,
                      raft_sim_now(world->sim) + raft_random_below(&world->random, 60 * MS));
         disturb(world);
@@ -323,7 +338,7 @@ static void correct_programs_break_no_rule(void **state)
     uint64_t count = only != 0 ? 1 : read_option("SEEDS", SEEDS);
     uint64_t applied = 0;
     for (uint64_t seed = first; seed < first + count; seed++) {
-        run_world(seed, only != 0, &world);
+        run_world(seed, only != 0, NULL, &world);
         if (world.broken[0] != '\0') {
             fail_msg("seed %llu: %s", (unsigned long long)seed, world.broken);
         }
@@ -332,8 +347,48 @@ static void correct_programs_break_no_rule(void **state)
     assert_true(only != 0 || applied > count); /* The worlds did something. */
 }
 
+/* Each name in turn is not understood. What depends on it is unknown, and no rule is broken. */
+static void unread_names_accuse_no_program(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *name;
+        uint32_t never; /* known of a leader */
+        uint32_t lost;  /* by a leader */
+    } rows[] = {
+        {"\"term\"", RAFT_KNOWN_ALL, 0},
+        {"\"request_vote", 0, RAFT_KNOWN_VOTE},
+        {"\"request_vote_res", 0, RAFT_KNOWN_VOTE},
+        {"\"vote_granted", 0, RAFT_KNOWN_VOTE},
+        {"\"last_log_index", 0, 0},
+        {"\"last_log_term", 0, 0},
+        {"\"append_entries", RAFT_KNOWN_ALL, 0},
+        {"\"append_entries_res", 0, RAFT_KNOWN_MATCH},
+        {"\"prev_log_index", RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT | RAFT_KNOWN_MATCH, 0},
+        {"\"prev_log_term", RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT | RAFT_KNOWN_MATCH, 0},
+        {"\"entries", RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT | RAFT_KNOWN_MATCH, 0},
+        {"\"leader_commit", RAFT_KNOWN_COMMIT, 0},
+        {"\"success", 0, RAFT_KNOWN_MATCH},
+        {"\"match_index", 0, 0},
+    };
+    static struct world world;
+    uint64_t first = read_option("FIRST", 1);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        for (uint64_t seed = first; seed < first + read_option("SEEDS", 1); seed++) {
+            run_world(seed, false, rows[i].name, &world);
+            bool has_led = world.known != 0 || rows[i].never == RAFT_KNOWN_ALL;
+            if (world.broken[0] != '\0' || (world.known & rows[i].never) != 0 ||
+                (seed == 1 && (!has_led || (world.lost & rows[i].lost) != rows[i].lost))) {
+                fail_msg("%s, seed %llu: known %x, lost %x. %s", rows[i].name,
+                         (unsigned long long)seed, world.known, world.lost, world.broken);
+            }
+        }
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(correct_programs_break_no_rule)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(correct_programs_break_no_rule),
+                                       cmocka_unit_test(unread_names_accuse_no_program)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -19,6 +19,7 @@
 #include <cmocka.h>
 
 #include "base/random.h"
+#include "shm/abilities.h"
 #include "shm/layout.h"
 
 enum { KILLS = 320, SLOT = 4 };
@@ -31,6 +32,7 @@ static void make_node(uint64_t counter, struct raft_shm_node *node)
         words[i] = counter * 1000003 + i;
     }
     node->term = counter;
+    node->exit_text[sizeof node->exit_text - 1] = '\0';
     node->role = (uint32_t)(counter % 3);
     node->substate = (uint32_t)(counter % RAFT_SUBSTATE_COUNT);
     node->peers_count = RAFT_NODES_MAX;
@@ -310,10 +312,31 @@ static void test_history(void **state)
     raft_shm_close(&shm);
 }
 
+/* An older version has no masks: its exit text may cover one, and its supervisor sets none. */
+static void test_records_of_an_older_version(void **state)
+{
+    (void)state;
+    struct raft_shm *shm = raft_shm_private(1);
+    struct raft_shm_cluster cluster = {.has_program = 1};
+    for (size_t length = 115; length <= 119; length += 4) {
+        struct raft_shm_node node = {.id = 1, .unknown = 5};
+        memset((char *)&node + offsetof(struct raft_shm_node, exit_text), 'x', length);
+        raft_shm_node_write(shm, 0, &node);
+        assert_true(raft_shm_node_read(shm, 0, &node));
+        assert_int_equal(strlen(node.exit_text), 115);
+        assert_int_equal(node.unknown, length == 115 ? 5 : 0);
+    }
+    raft_shm_cluster_write(shm, &cluster);
+    assert_true(raft_shm_cluster_read(shm, &cluster));
+    assert_int_equal(cluster.lacks, RAFT_CAN_ALL);
+    raft_shm_close(&shm);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_history),
+        cmocka_unit_test(test_records_of_an_older_version),
         cmocka_unit_test(test_readers_survive_writers_killed_in_a_loop),
         cmocka_unit_test(test_after_a_half_write_the_previous_record_is_readable),
         cmocka_unit_test(test_a_first_write_that_was_killed_gives_no_record),

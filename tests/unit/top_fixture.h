@@ -256,6 +256,7 @@ static inline void tf_checks(void)
 {
     tf_model.has_checks = true;
     for (uint32_t i = 0; i < RAFT_LIVE_COUNT; i++) {
+        tf_model.checks[i].state = RAFT_LIVE_OK;
         tf_model.checks[i].judged = 1000 + i;
     }
 }

@@ -66,6 +66,7 @@ struct chaos {
     uint64_t seed;
     uint64_t faults;    /* made so far */
     uint64_t broken_ms; /* when a check failed */
+    uint32_t known;     /* which of leader and commit index were ever known (raft/known.h) */
     struct {
         uint64_t until_ms;   /* when it runs again; 0 = it runs */
         bool is_killed;      /* else it is paused */
@@ -197,6 +198,7 @@ static int play(struct chaos *chaos, uint64_t for_ms)
         }
         rest(chaos);
         call_look(chaos->call);
+        chaos->known |= chaos->call->view->has_quorum ? ~chaos->call->view->unknown : 0;
         raft_view_checks_read(&chaos->checks, chaos->call->shm);
         judge_answers(chaos);
         if (!view_runs(chaos->call->view) || chaos->call->view->cluster.going_down != 0) {
@@ -211,12 +213,22 @@ static int play(struct chaos *chaos, uint64_t for_ms)
     return code;
 }
 
-/* Does the healed cluster elect a leader and commit? */
+/* Does the healed cluster elect a leader and commit? What is unknown is not demanded. */
 static int demand_work(struct chaos *chaos)
 {
-    int code = chaos_command(chaos->call, &chaos->child,
-                             "wait --timeout 60 'leader & converged | leader & commit+1'");
-    raft_view_checks_read(&chaos->checks, chaos->call->shm);
+    struct call *call = chaos->call;
+    const char *wait = (chaos->known & RAFT_KNOWN_COMMIT) != 0
+                           ? "wait --timeout 60 'leader & converged | leader & commit+1'"
+                           : "wait --timeout 60 leader";
+    bool is_readable = (chaos->known & RAFT_KNOWN_LEADER) != 0;
+    int code = is_readable ? chaos_command(call, &chaos->child, wait) : EXIT_INCONCLUSIVE;
+    raft_view_checks_read(&chaos->checks, call->shm);
+    call_look(call);
+    if (code != EXIT_DONE && (!is_readable || call->view->health == RAFT_HEALTH_UNKNOWN)) {
+        return complain(call, EXIT_INCONCLUSIVE,
+                        "not checked whether the cluster works: it is not known who leads (raftctl "
+                        "status says why)");
+    }
     return code == EXIT_DONE ? EXIT_DONE : EXIT_NOT_LIVE;
 }
 
@@ -338,9 +350,10 @@ static int run_chaos(struct call *call)
     raft_view_checks_init(&chaos.checks);
     chaos_plan_begin(&chaos.plan, chaos.seed, call->view->cluster.election_timeout / 1000);
     chaos_plan_next(&chaos.plan, &chaos.next);
-    if (call->view->cluster.has_program != 0) {
+    if (!raft_view_can(call->view, RAFT_CAN_DIGEST)) {
         code = chaos_clients_start(call, &chaos.clients);
     }
+    chaos.known = ~call->view->unknown;
     chaos.begin_ms = raft_clock_ms();
     code = finish(&chaos, code == EXIT_DONE ? play(&chaos, for_ms) : code);
     chaos_clients_stop(&chaos.clients);

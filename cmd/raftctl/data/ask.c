@@ -70,7 +70,7 @@ int ask_open_client(struct call *call, const struct client_id *id, struct raft_c
                         message);
     }
     options.keys = &keys;
-    options.is_once = call->view->cluster.has_program != 0;
+    options.is_once = !raft_view_can(call->view, RAFT_CAN_DEDUPLICATE);
     memcpy(options.client, id->client, sizeof options.client);
     options.seq = id->seq;
     options.known = find_known(call->view);

@@ -163,11 +163,11 @@ static int allow_files(const struct call *call, uint32_t sessions)
 static int open_workers(struct call *call, struct bench *bench)
 {
     int code = allow_files(call, bench->count);
-    bool has_program = call->view->cluster.has_program != 0; /* Some know only numbers. */
+    bool has_text = raft_view_can(call->view, RAFT_CAN_STORE_TEXT);
     for (uint32_t i = 0; i < bench->count && code == EXIT_DONE; i++) {
         struct bench_worker *worker = &bench->workers[i];
         struct client_id id;
-        snprintf(worker->name, sizeof worker->name, "%s%u", has_program ? "" : "bench-",
+        snprintf(worker->name, sizeof worker->name, "%s%u", has_text ? "bench-" : "",
                  i % bench->plan.clients + 1);
         worker->bench = bench;
         worker->workload = (struct workload){.app = bench->app,
@@ -259,7 +259,8 @@ int bench_start(struct call *call, const struct asking *asking, const struct ben
     bench->workers = calloc(bench->count, sizeof *bench->workers);
     ASSERT(bench->workers != NULL);
     snprintf(bench->app, sizeof bench->app, "%s", call->view->cluster.app);
-    memset(bench->value, call->view->cluster.has_program != 0 ? '1' : 'x', sizeof bench->value);
+    memset(bench->value, raft_view_can(call->view, RAFT_CAN_STORE_TEXT) ? 'x' : '1',
+           sizeof bench->value);
     (void)pthread_mutex_init(&bench->lock, NULL); /* Without attributes it cannot fail. */
     bench->stop = eventfd(0, EFD_CLOEXEC);
     if (bench->stop < 0) {

@@ -19,7 +19,7 @@ enum {
     CLIENTS = 8,
     OUTSTANDING = 1,
     VALUE_BYTES = 128,
-    DIGITS = 8, /* instead, if the nodes are a program of the user: some know only numbers */
+    DIGITS = 8, /* instead, if the nodes may know only numbers */
     FOR_MS = 10000,
     TIMEOUT_MS = 2000,
     RATE_MAX = 1000000,
@@ -337,7 +337,7 @@ static int run_bench(struct call *call)
                         "values: leave it out",
                         call->paths.name);
     }
-    if (code == EXIT_DONE && call->view->cluster.has_program != 0 &&
+    if (code == EXIT_DONE && !raft_view_can(call->view, RAFT_CAN_STORE_TEXT) &&
         !options_given(&call->options, "size")) {
         plan.value_bytes = DIGITS;
     }

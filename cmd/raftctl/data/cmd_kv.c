@@ -114,7 +114,7 @@ static int explain_state(const struct call *call, bool mismatch, struct raft_spa
     }
     raft_text_escape(value, present, sizeof present);
     raft_text_escape(ask_span(call->argv[1]), expected, sizeof expected);
-    if (call->view->cluster.has_program != 0) { /* It has a text instead of the value. */
+    if (!raft_view_can(call->view, RAFT_CAN_SHOW_VALUE)) {
         return complain(call, EXIT_FALSE, "\"%s\" is not \"%s\"%s%s", key, expected,
                         present[0] != 0 ? ": " : "", present);
     }

@@ -55,8 +55,7 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
     char value[24];
     struct raft_client_answer answer;
     snprintf(value, sizeof value, "%" PRIu64, number);
-    /* Some programs know only numbers. */
-    const char *name = call->view->cluster.has_program != 0 ? "1" : "load";
+    const char *name = raft_view_can(call->view, RAFT_CAN_STORE_TEXT) ? "load" : "1";
     const struct workload workload = {
         .app = call->view->cluster.app, .name = name, .value = ask_span(value)};
     struct raft_span command = workload_change(&workload, number, buffer, sizeof buffer);

@@ -104,7 +104,7 @@ function ballots(film, m, node, x, y, quorum) {
 function roleText(world, node, i) {
   const isVoter = !world.voters || world.voters.includes(i + 1);
   const role = isVoter || node.role === "down" && world.learners.includes(i + 1) ? node.role : world.learners.includes(i + 1) ? "learner" : "no member";
-  return role + (node.side > 0 ? ", cut off" : !world.frozen && world.still.includes(i + 1) ? ", frozen" : "");
+  return (role ?? "-") + (node.side > 0 ? ", cut off" : !world.frozen && world.still.includes(i + 1) ? ", frozen" : "");
 }
 
 function drawNode(film, m, node, i, view) {
@@ -117,7 +117,7 @@ function drawNode(film, m, node, i, view) {
   const isAsking = node.role === "candidate" && node.vote === i + 1 || node.role === "leader" && view.at - node.since < 1;
   const hasBallots = isAsking && view.quorum <= 5;
   const vote = node.vote && node.role === "follower" ? `voted ${film.nodes[node.vote - 1]}` : isAsking && !hasBallots ? `${node.votes.length} of ${view.quorum} votes` : "";
-  const about = [node.role === "down" && !node.term ? "" : `term ${node.term}`, vote, film.names?.[i]].filter(Boolean);
+  const about = [node.role === "down" && !node.term ? "" : `term ${node.term ?? "-"}`, vote, film.names?.[i]].filter(Boolean);
   const whole = roleText(view.world, node, i);
   const [role, cut] = m.isNarrow ? whole.split(", ") : [whole];
   const lines = m.isNarrow ? [about[0] || "", hasBallots ? "" : cut || about.slice(1).join(", ")] : [about.join(", ")];

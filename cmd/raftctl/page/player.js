@@ -53,10 +53,11 @@ function fillTable(parent, rows) {
 function tabulate(film, place) {
   const world = worldAt(film, place);
   const rows = world.nodes.map((node, i) => {
+    const none = (text) => node.commit === null ? "-" : text;
     const terms = node.log.slice(-30).map((item) => item.term || "?").join(" ");
     const before = node.begin + max(0, node.log.length - 30);
-    return [[node.name, film.names?.[i]].filter(Boolean).join(" "), roleText(world, node, i), node.term || "", node.vote ? film.nodes[node.vote - 1] : "",
-      `${before > 0 ? `after entry ${before}: ` : ""}${terms}`, node.commit ? `up to ${node.commit}` : "nothing"].map((text) => ["td", text]);
+    return [[node.name, film.names?.[i]].filter(Boolean).join(" "), roleText(world, node, i), node.term === null ? "-" : node.term || "", node.vote ? film.nodes[node.vote - 1] : "",
+      `${before > 0 ? `after entry ${before}: ` : ""}${terms}` || none(""), node.commit ? `up to ${node.commit}` : none("nothing")].map((text) => ["td", text]);
   });
   $("state").replaceChildren();
   fillTable($("state"), [["Node", "Role", "Term", "Voted for", "Terms of its log", "Committed"].map((text) => ["th", text]), ...rows]);

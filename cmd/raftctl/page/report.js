@@ -56,12 +56,15 @@ function showSummary() {
   $("run-title").textContent = data.title;
   $("run-about").textContent = [data.simulated ? "simulated cluster" : `cluster on real processes, from ${data.begin}`,
     count(data.nodes.length, "node"), duration(data.length_ms), `raftctl ${data.version}`].join(" · ");
+  const unchecked = data.checks.filter((check) => check.state === "not_checked");
   if (failed.length > 0) add(parent, "p", `Not safe: ${failed.map((check) => `${check.name}: ${check.text}`).join("; ")}`, "bad");
   else if (unknown.length > 0) add(parent, "p", `No check failed, but ${unknown.length} of ${data.checks.length} could not see all events.`);
+  else if (unchecked.length > 0) add(parent, "p", `No check failed, but ${unchecked.length} of ${data.checks.length} were not checked.`);
   else add(parent, "p", `Safe: all ${data.checks.length} checks held.`, "good");
   const parts = sums.slice(0, 3).map(([id, ms]) => `${id} for ${duration(ms)}`);
   if (sums.length > 3) parts.push(`and ${sums.length - 3} more`);
-  add(parent, "p", `${parts.length > 0 ? `Leaders: ${parts.join(", ")}.` : "No node became leader."} No leader for ${duration(none)}.`);
+  const isUnknown = parts.length === 0 && data.nodes.some((node) => node.spans.at(-1)?.[1] === "unknown");
+  add(parent, "p", isUnknown ? "It is not known who led." : `${parts.length > 0 ? `Leaders: ${parts.join(", ")}.` : "No node became leader."} No leader for ${duration(none)}.`);
   const won = data.elections.filter((election) => election.result === "elected").length;
   if (data.elections.length > 0) add(parent, "p", `Elections: ${won} of ${data.elections.length} ended with a leader.`);
 }
@@ -289,11 +292,11 @@ function showTerms(parent) {
 }
 
 function showCharts() {
-  const { samples } = data;
+  const samples = data.samples.filter((sample) => sample.commit !== null);
   if (samples.length < 3) {
     const section = add($("charts"), "section");
     add(section, "h2", "Commits and latency");
-    add(section, "p", "They are recorded while the report watches the cluster: raftctl report --for 30s FILE.html");
+    add(section, "p", data.samples.length >= 3 ? "The commit index is not known." : "They are recorded while the report watches the cluster: raftctl report --for 30s FILE.html");
     return;
   }
   const width = max(1, ceil(samples.length / 100));
@@ -334,10 +337,10 @@ function showFaults() {
 }
 
 function showChecks() {
-  const states = { held: "✓ held", broken: "✗ broken", unknown: "? unknown" };
+  const states = { held: "✓ held", broken: "✗ broken", unknown: "? unknown", not_checked: "- not checked" };
   for (const check of data.checks) {
     const line = add($("checks"), "p");
-    add(line, "span", states[check.state], check.state === "held" ? "good" : "bad");
+    add(line, "span", states[check.state], { held: "good", not_checked: "" }[check.state] ?? "bad");
     add(line, "b", ` ${check.name.replace(/[_-]/g, " ")} `);
     line.append(check.text || check.meaning || "");
   }

@@ -123,14 +123,15 @@ void report_look(struct report *report, const struct raft_view *view, uint64_t t
         thin_out(report);
     }
     struct report_sample *sample = &report->samples[report->samples_count++];
-    *sample = (struct report_sample){.time = time, .commit = view->commit};
+    *sample = (struct report_sample){.time = time,
+                                     .commit = view->commit,
+                                     .has_commit = (view->unknown & RAFT_KNOWN_COMMIT) == 0};
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        bool leads = node->process == RAFT_SHM_PROCESS_UP && node->node.role == RAFT_ROLE_LEADER;
-        sample->ids[i] = node->id;
+        sample->ids[i] = raft_view_knows(node, RAFT_KNOWN_LOG) ? node->id : 0;
         sample->last[i] = node->node.last;
         sample->last_term[i] = node->node.last_term;
-        if (leads && node->node.term > sample->term) {
+        if (raft_view_has_role(node, RAFT_ROLE_LEADER) && node->node.term > sample->term) {
             sample->term = node->node.term;
             sample->rtt_us = find_rtt(&node->node);
         }
@@ -215,7 +216,7 @@ static struct raft_json *list_events(const struct report *report)
     return events;
 }
 
-/* Adds the last entry of each node, in the order of list_nodes(); null: it was no member. */
+/* Adds the last entry of each node, in the order of list_nodes(); null: no member, or unknown. */
 static void add_logs(const struct report *report, const struct report_sample *sample,
                      struct raft_json *json)
 {
@@ -243,7 +244,7 @@ static struct raft_json *list_samples(const struct report *report)
         const struct report_sample *sample = &report->samples[i];
         struct raft_json *json = raft_json_add_object(samples, NULL);
         raft_json_add_number(json, "ms", ms_of(report, sample->time));
-        raft_json_add_count(json, "commit", sample->commit);
+        raft_json_add_known(json, "commit", sample->has_commit, (int64_t)sample->commit);
         raft_json_add_count(json, "term", sample->term);
         raft_json_add_number(json, "rtt_ms", (double)sample->rtt_us / 1000);
         add_logs(report, sample, json);

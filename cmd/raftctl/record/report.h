@@ -20,10 +20,11 @@ enum { REPORT_SAMPLES = 1000, REPORT_EVENTS = 20000 };
 struct report_sample {
     uint64_t time;
     raft_index commit;
-    raft_term term;  /* of the leader; 0 = there is none */
-    uint32_t rtt_us; /* median of the leader's round trips; 0 = unknown */
-    uint32_t count;  /* of the nodes below */
-    raft_id ids[RAFT_NODES_MAX];
+    bool has_commit;             /* it is known */
+    raft_term term;              /* of the leader; 0 = there is none */
+    uint32_t rtt_us;             /* median of the leader's round trips; 0 = unknown */
+    uint32_t count;              /* of the nodes below */
+    raft_id ids[RAFT_NODES_MAX]; /* 0 = its log is unknown */
     raft_index last[RAFT_NODES_MAX];
     raft_term last_term[RAFT_NODES_MAX];
 };

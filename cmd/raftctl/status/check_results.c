@@ -9,7 +9,7 @@
 
 enum raft_live_state check_worst(const struct raft_view_checks *checks)
 {
-    enum raft_live_state worst = RAFT_LIVE_OK;
+    enum raft_live_state worst = RAFT_LIVE_UNCHECKED;
     for (uint32_t i = 0; i < RAFT_LIVE_COUNT; i++) {
         struct raft_live_result result;
         raft_live_result(checks->live, (enum raft_live_check)i, &result);
@@ -20,7 +20,8 @@ enum raft_live_state check_worst(const struct raft_view_checks *checks)
 
 int check_exit(enum raft_live_state worst)
 {
-    static const int codes[] = {[RAFT_LIVE_OK] = EXIT_DONE,
+    static const int codes[] = {[RAFT_LIVE_UNCHECKED] = EXIT_INCONCLUSIVE,
+                                [RAFT_LIVE_OK] = EXIT_DONE,
                                 [RAFT_LIVE_UNKNOWN] = EXIT_INCONCLUSIVE,
                                 [RAFT_LIVE_BROKEN] = EXIT_VIOLATED};
     return codes[worst];
@@ -28,10 +29,14 @@ int check_exit(enum raft_live_state worst)
 
 void check_print(const struct call *call, const struct raft_view_checks *checks)
 {
-    static const char *const words[] = {
-        [RAFT_LIVE_OK] = "ok", [RAFT_LIVE_UNKNOWN] = "unknown", [RAFT_LIVE_BROKEN] = "FAILED"};
-    static const enum colour colours[] = {
-        [RAFT_LIVE_OK] = GREEN, [RAFT_LIVE_UNKNOWN] = YELLOW, [RAFT_LIVE_BROKEN] = RED};
+    static const char *const words[] = {[RAFT_LIVE_UNCHECKED] = "not checked",
+                                        [RAFT_LIVE_OK] = "ok",
+                                        [RAFT_LIVE_UNKNOWN] = "unknown",
+                                        [RAFT_LIVE_BROKEN] = "FAILED"};
+    static const enum colour colours[] = {[RAFT_LIVE_UNCHECKED] = YELLOW,
+                                          [RAFT_LIVE_OK] = GREEN,
+                                          [RAFT_LIVE_UNKNOWN] = YELLOW,
+                                          [RAFT_LIVE_BROKEN] = RED};
     struct table table;
     table_init(&table, 4);
     table.right = 1 << 2;

@@ -29,7 +29,8 @@ const struct command command_check = {
     .usage = "",
     .details = "Compares what the nodes publish: roles, votes, entries, states. Reading delays\n"
                "no node. Exit code: 0 all checks held, 10 one failed, 11 unknown: events were\n"
-               "lost, or a node was edited by hand.\n"
+               "lost, or a node was edited by hand. A check that needs an unknown field is\n"
+               "\"not checked\"; the exit code is 11 if that is true of all checks.\n"
                "\n"
                "--history tells whether the answers of put, get, del, cas, queue and bank are\n"
                "linearizable. RAFTCTL_HISTORY=FILE makes these commands record them:\n"

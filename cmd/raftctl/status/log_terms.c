@@ -110,7 +110,8 @@ static void print_table(const struct call *call, const struct logs *logs)
         }
         const char *name = node != NULL ? node->service.name : "";
         table_add(&table, PLAIN, "n%u%s%s", logs->ids[i], name[0] != 0 ? " " : "", name);
-        table_add(&table, PLAIN, "%" PRIu64, node != NULL ? node->node.commit : 0);
+        bool is_known = node != NULL && raft_view_knows(node, RAFT_KNOWN_COMMIT);
+        table_add(&table, PLAIN, is_known ? "%" PRIu64 : "-", is_known ? node->node.commit : 0);
         table_add(&table, PLAIN, "%s", text);
     }
     table_print(&table, stdout, call->colour);

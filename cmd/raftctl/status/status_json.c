@@ -154,8 +154,9 @@ struct raft_json *status_json(const struct raft_view *view, const struct raft_ta
     raft_json_add_bool(json, "frozen", view->frozen);
     raft_json_add_bool(json, "edited", view->edited);
     raft_json_add_id(json, "leader", 'n', view->leader);
-    raft_json_add_count(json, "term", view->term);
-    raft_json_add_count(json, "commit", view->commit);
+    raft_json_add_known(json, "term", (view->unknown & RAFT_KNOWN_TERM) == 0, (int64_t)view->term);
+    raft_json_add_known(json, "commit", (view->unknown & RAFT_KNOWN_COMMIT) == 0,
+                        (int64_t)view->commit);
     raft_json_add_integer(json, "voters", view->voters);
     raft_json_add_integer(json, "up", view->up);
     raft_json_add_integer(json, "quorum", view->quorum);
@@ -248,8 +249,10 @@ struct raft_json *status_json_event(const struct raft_shm_event *event)
 
 struct raft_json *status_json_checks(const struct raft_view_checks *checks)
 {
-    static const char *const states[] = {
-        [RAFT_LIVE_OK] = "held", [RAFT_LIVE_UNKNOWN] = "unknown", [RAFT_LIVE_BROKEN] = "broken"};
+    static const char *const states[] = {[RAFT_LIVE_UNCHECKED] = "not_checked",
+                                         [RAFT_LIVE_OK] = "held",
+                                         [RAFT_LIVE_UNKNOWN] = "unknown",
+                                         [RAFT_LIVE_BROKEN] = "broken"};
     struct raft_json *list = raft_json_array();
     for (uint32_t i = 0; i < RAFT_LIVE_COUNT; i++) {
         struct raft_live_result result;

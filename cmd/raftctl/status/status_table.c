@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "status/status_table.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "print.h"
@@ -62,12 +61,18 @@ static void print_headline(const struct call *call)
     printf(", ");
     if (view->leader != 0) {
         printf("leader n%u, ", view->leader);
+    } else if (view->health == RAFT_HEALTH_UNKNOWN) {
+        printf("leader -, ");
     } else if (view->health != RAFT_HEALTH_NO_LEADER) {
         printf("no leader, ");
     }
-    printf("term %" PRIu64 ", commit %" PRIu64 ", %u/%u up, quorum %u%s%s\n", view->term,
-           view->commit, view->up, view->nodes_count, view->quorum,
-           view->joint ? " of both halves (joint)" : "", view->supervised ? "" : ", no supervisor");
+    char term[RAFT_FIELD_NUMBER_BYTES];
+    char commit[RAFT_FIELD_NUMBER_BYTES];
+    printf("term %s, commit %s, %u/%u up, quorum %u%s%s\n",
+           raft_field_highest(view, RAFT_KNOWN_TERM, term),
+           raft_field_highest(view, RAFT_KNOWN_COMMIT, commit), view->up, view->nodes_count,
+           view->quorum, view->joint ? " of both halves (joint)" : "",
+           view->supervised ? "" : ", no supervisor");
 }
 
 static bool has_names(const struct raft_view *view)

@@ -52,8 +52,8 @@ static int check_texts(const struct call *call);
 static int add_nodes(const struct call *call, struct raft_json *request, const char *option,
                      const char *key);
 
-/* A user's program shows its messages, and what they tell of its state. */
-static int check_program(const struct call *call)
+/* Refuses a breakpoint at which these nodes cannot stop. */
+static int check_point(const struct call *call)
 {
     static const uint64_t inside =
         UINT64_C(1) << RAFT_POINT_BEFORE_PERSIST | UINT64_C(1) << RAFT_POINT_AFTER_PERSIST |
@@ -61,10 +61,8 @@ static int check_program(const struct call *call)
         UINT64_C(1) << RAFT_POINT_SNAPSHOT;
     struct raft_break one = {.id = 0};
     char message[512];
-    if (call->view->cluster.has_program == 0) {
-        return EXIT_DONE;
-    }
-    if (raft_break_read_point(&one, call->argv[1], message, sizeof message) == RAFT_OK &&
+    if (!raft_view_can(call->view, RAFT_CAN_BREAK_INSIDE) &&
+        raft_break_read_point(&one, call->argv[1], message, sizeof message) == RAFT_OK &&
         (inside >> one.point & 1) != 0) {
         return complain(call, EXIT_USAGE,
                         "%s is inside of a node, and this cluster runs a program of yours: use "
@@ -85,7 +83,7 @@ static int add_break(struct call *call)
         code = call_open(call, false);
     }
     if (code == EXIT_DONE) {
-        code = check_program(call);
+        code = check_point(call);
     }
     if (code != EXIT_DONE) {
         return code;

@@ -53,8 +53,8 @@ static void write_substate(const struct cell_context *context, char *text)
 
 static void write_lag(const struct cell_context *context, char *text)
 {
-    if (context->node->has_record) {
-        uint64_t lag = context->node->lag > 0 ? (uint64_t)context->node->lag : 0;
+    if (context->node->lag >= 0) {
+        uint64_t lag = (uint64_t)context->node->lag;
         char number[24];
         top_words_number(lag, context->width - 1, number, sizeof number);
         snprintf(text, TEXT_BYTES, "%s%s", lag ? "-" : "", number);
@@ -64,7 +64,8 @@ static void write_lag(const struct cell_context *context, char *text)
 static void write_range(const struct cell_context *context, char *text)
 {
     const struct raft_shm_node *node = &context->node->node;
-    if (!context->node->has_record) {
+    if (!raft_view_knows(context->node, RAFT_KNOWN_LOG | RAFT_KNOWN_FIRST)) {
+        raft_fields_format("{log}", &context->model->view, context->node, text);
         return;
     }
     if (node->last < node->first || node->last == 0) {
@@ -102,7 +103,8 @@ static void write_next(const struct cell_context *context, char *text)
 static void write_timer(const struct cell_context *context, char *text)
 {
     const struct raft_shm_node *node = &context->node->node;
-    bool runs = context->node->process == RAFT_SHM_PROCESS_UP && context->node->has_record;
+    bool runs = context->node->process == RAFT_SHM_PROCESS_UP &&
+                raft_view_knows(context->node, RAFT_KNOWN_TIMER);
     if (!runs || node->election_deadline == 0 || node->role == RAFT_ROLE_LEADER) {
         return;
     }

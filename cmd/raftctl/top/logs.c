@@ -18,6 +18,7 @@ static void add_node(const struct top_model *model, const struct raft_view_node 
     const struct top_log *log = &model->details.logs[node->slot];
     struct raft_scene_node *one = raft_scene_take(scene, node->id);
     one->votes = (node->member & RAFT_MEMBER_VOTER) != 0;
+    one->unknown = node->node.unknown;
     one->term = node->node.term;
     one->vote = node->node.vote;
     one->commit = node->node.commit;

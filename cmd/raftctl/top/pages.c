@@ -6,6 +6,7 @@
 #include "top/keys.h"
 #include "top/panels.h"
 #include "top/words.h"
+#include "view/fields.h"
 
 enum { LINES_MAX = 160, LINE_BYTES = 200 };
 
@@ -200,28 +201,27 @@ static void add_service(struct page_lines *lines, const struct raft_view *view,
 static void add_raft(struct page_lines *lines, const struct raft_view *view,
                      const struct raft_view_node *node)
 {
+    static const char *const formats[] = {
+        "log {log} (last term {last_term})  durable {durable}",
+        "commit {commit}  applied {applied}  behind {lag}  digest {digest}",
+        "promised: term {promised_term}  vote {promised_vote}  index {promised_index}"};
     const struct raft_shm_node *r = &node->node;
     add_line(lines, TOP_BOLD, "raft%s", raft_view_is_current(node) ? "" : " (before it stopped)");
-    add_line(lines, TOP_PLAIN, "  %s  %s  term %llu  vote %s%u  leader %s%u", top_words_state(node),
-             r->substate < RAFT_SUBSTATE_COUNT ? raft_substate_name((enum raft_substate)r->substate)
-                                               : "?",
-             (unsigned long long)r->term, r->vote ? "n" : "", r->vote, r->leader ? "n" : "",
-             r->leader);
-    add_line(lines, TOP_PLAIN, "  log %llu-%llu (last term %llu)  durable %llu",
-             (unsigned long long)r->first, (unsigned long long)r->last,
-             (unsigned long long)r->last_term, (unsigned long long)r->durable);
-    add_line(lines, TOP_PLAIN, "  commit %llu  applied %llu  behind %lld  digest %016llx",
-             (unsigned long long)r->commit, (unsigned long long)r->applied, (long long)node->lag,
-             (unsigned long long)r->digest);
-    add_line(lines, TOP_PLAIN, "  promised: term %llu  vote %s%u  index %llu",
-             (unsigned long long)r->promised_term, r->promised_vote ? "n" : "", r->promised_vote,
-             (unsigned long long)r->promised_index);
+    char text[RAFT_FIELD_TEXT_BYTES];
+    bool has_substate = raft_view_knows(node, RAFT_KNOWN_SUBSTATE);
+    add_line(
+        lines, TOP_PLAIN, "  %s  %s  %s", top_words_state(node),
+        has_substate ? raft_substate_name((enum raft_substate)r->substate) : "-",
+        raft_fields_format("term {term}  vote {voted_for}  leader {leader}", view, node, text));
+    for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
+        add_line(lines, TOP_PLAIN, "  %s", raft_fields_format(formats[i], view, node, text));
+    }
     long long left =
         r->election_deadline ? ((long long)r->election_deadline - (long long)view->now) / 1000 : 0;
     if (r->election_deadline && r->role != RAFT_ROLE_LEADER) {
         add_line(lines, TOP_PLAIN, "  election timer fires in %lld ms", left < 0 ? 0 : left);
     }
-    add_line(lines, TOP_PLAIN, "  boots %llu%s", (unsigned long long)r->boots,
+    add_line(lines, TOP_PLAIN, "  boots %s%s", raft_fields_format("{boots}", view, node, text),
              r->disk_full ? "  DISK FULL" : "");
 }
 
@@ -246,7 +246,7 @@ static void add_traffic(struct page_lines *lines, const struct raft_shm_node *re
 
 static void add_peers(struct page_lines *lines, const struct raft_shm_node *record)
 {
-    if (record->peers_count == 0) {
+    if (record->peers_count == 0 || (record->unknown & RAFT_KNOWN_MATCH) != 0) {
         return;
     }
     add_line(lines, TOP_BOLD, "peers of this leader");

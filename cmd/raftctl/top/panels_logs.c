@@ -54,7 +54,7 @@ static void draw_entries(const struct top_model *model, const struct raft_view_n
     const struct top_log *log = &model->details.logs[node->slot];
     int digits = count_digits(&model->view);
     struct top_peer peer = {0};
-    (void)top_words_peer(&model->view, node->id, &peer); /* Else it is all 0. */
+    raft_index match = top_words_peer(&model->view, node->id, &peer) ? peer.match : 0;
     for (uint32_t i = 0; i < log->count; i++) {
         raft_index index = log->first + i;
         raft_term term = log->terms[i];
@@ -66,7 +66,7 @@ static void draw_entries(const struct top_model *model, const struct raft_view_n
                                       : text + strlen(text) - (size_t)digits;
         top_pen_field(pen, style, shown, -digits);
         bool is_doomed = top_logs_is_doomed(model, index, term);
-        char mark = is_doomed ? 'x' : choose_mark(node, peer.match, index);
+        char mark = is_doomed ? 'x' : choose_mark(node, match, index);
         top_pen_rune(pen, style | (mark != ' ' ? TOP_BOLD : 0), (uint32_t)mark);
     }
 }
@@ -83,7 +83,9 @@ static void draw_log(const struct top_model *model, const struct raft_view_node 
     top_pen_field(pen, style, name, top_columns_name_width(&model->view));
     top_pen_rune(pen, TOP_PLAIN, ' ');
     const struct top_log *log = &model->details.logs[node->slot];
-    if (!node->has_record || node->node.last == 0) {
+    if (!raft_view_knows(node, RAFT_KNOWN_LOG)) {
+        top_pen_text(pen, TOP_DIM, "-");
+    } else if (node->node.last == 0) {
         top_pen_text(pen, TOP_DIM, "empty");
     } else if (log->count == 0) {
         top_pen_format(pen, TOP_DIM, "ends at %llu, term %llu", (unsigned long long)node->node.last,

@@ -79,8 +79,9 @@ static void draw_line(const struct top_model *model, const struct raft_view_node
     char commit[24];
     char faults[256];
     char substate[32];
-    top_words_number(node->node.term, 4, term, sizeof term);
-    top_words_number(node->node.commit, 9, commit, sizeof commit);
+    top_words_known(raft_view_knows(node, RAFT_KNOWN_TERM), node->node.term, 4, term, sizeof term);
+    top_words_known(raft_view_knows(node, RAFT_KNOWN_COMMIT), node->node.commit, 9, commit,
+                    sizeof commit);
     top_words_faults(model, node, faults, sizeof faults);
     top_words_substate(node, false, substate, sizeof substate);
     if (pen->end >= 16) {

@@ -7,6 +7,7 @@ static const struct {
     const char *word;
     uint8_t style;
 } states[] = {
+    [RAFT_LIVE_UNCHECKED] = {"not checked:", TOP_YELLOW},
     [RAFT_LIVE_OK] = {"ok", TOP_GREEN},
     [RAFT_LIVE_UNKNOWN] = {"??", TOP_YELLOW},
     [RAFT_LIVE_BROKEN] = {"NO", TOP_RED | TOP_BOLD | TOP_REVERSE},

@@ -55,10 +55,11 @@ static void add_cluster(const struct top_model *model, struct pieces *pieces)
     }
     add_piece(pieces, 80, view->up < view->nodes_count ? TOP_YELLOW : TOP_PLAIN, "%u/%u up",
               view->up, view->nodes_count);
+    const char *none = view->health == RAFT_HEALTH_UNKNOWN ? "leader -" : "NO LEADER";
     add_piece(pieces, 85, view->leader ? TOP_GREEN : TOP_RED | TOP_BOLD,
-              view->leader ? "leader n%u" : "NO LEADER", view->leader);
+              view->leader ? "leader n%u" : none, view->leader);
     char term[24];
-    top_words_number(view->term, 9, term, sizeof term);
+    top_words_known((view->unknown & RAFT_KNOWN_TERM) == 0, view->term, 9, term, sizeof term);
     add_piece(pieces, 70, TOP_PLAIN, "term %s", term);
     add_piece(pieces, 30, TOP_PLAIN, "quorum %u/%u%s", view->quorum, view->voters,
               view->joint ? " joint" : "");
@@ -108,7 +109,7 @@ static void add_checks(const struct top_model *model, struct pieces *pieces)
     uint32_t unknown = 0;
     for (uint32_t i = 0; i < RAFT_LIVE_COUNT && model->has_checks; i++) {
         enum raft_live_state state = model->checks[i].state;
-        unknown += state == RAFT_LIVE_UNKNOWN ? 1 : 0;
+        unknown += state != RAFT_LIVE_OK ? 1 : 0;
         if (state == RAFT_LIVE_BROKEN) {
             add_piece(pieces, 97, TOP_RED | TOP_BOLD, "FAILED %s",
                       raft_live_name((enum raft_live_check)i));
@@ -211,9 +212,10 @@ void top_panel_rate(const struct top_model *model, struct top_frame *frame, int 
     char now[24];
     char peak[24];
     char commit[24];
-    top_words_number(top_rates_now(&model->rates), 5, now, sizeof now);
-    top_words_number(top_rates_peak(&model->rates), 5, peak, sizeof peak);
-    top_words_number(model->view.commit, 7, commit, sizeof commit);
+    bool is_known = (model->view.unknown & RAFT_KNOWN_COMMIT) == 0;
+    top_words_known(is_known, top_rates_now(&model->rates), 5, now, sizeof now);
+    top_words_known(is_known, top_rates_peak(&model->rates), 5, peak, sizeof peak);
+    top_words_known(is_known, model->view.commit, 7, commit, sizeof commit);
     top_pen_text(&pen, TOP_PLAIN, "] ");
     top_pen_format(&pen, TOP_BOLD, "%s", now);
     top_pen_format(&pen, TOP_PLAIN, "  peak %s  commit %s", peak, commit);
@@ -271,7 +273,8 @@ static void detail_leader(const struct raft_view_node *node, struct top_pen *pen
                  node->node.peers_count ? "match" : "the only node, a majority by itself");
     for (uint32_t i = 0; i < node->node.peers_count && i < RAFT_NODES_MAX; i++) {
         char match[24];
-        top_words_number(node->node.peers[i].match, 7, match, sizeof match);
+        top_words_known(raft_view_knows(node, RAFT_KNOWN_MATCH), node->node.peers[i].match, 7,
+                        match, sizeof match);
         top_pen_format(pen, TOP_PLAIN, " n%u %s", node->node.peers[i].id, match);
     }
 }
@@ -294,8 +297,8 @@ static void detail_follower(const struct raft_view_node *node, struct top_pen *p
     top_words_number(record->sent, 5, sent, sizeof sent);
     top_words_number(record->received, 5, received, sizeof received);
     top_words_number(count_dropped(record), 5, dropped, sizeof dropped);
-    top_pen_format(pen, TOP_PLAIN, record->leader ? "follows n%u" : "knows no leader",
-                   record->leader);
+    const char *none = raft_view_knows(node, RAFT_KNOWN_LEADER) ? "knows no leader" : "leader -";
+    top_pen_format(pen, TOP_PLAIN, record->leader ? "follows n%u" : none, record->leader);
     top_pen_format(pen, TOP_PLAIN, " | sent %s received %s dropped %s", sent, received, dropped);
 }
 

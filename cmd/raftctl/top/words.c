@@ -46,6 +46,14 @@ void top_words_span(uint64_t seconds, char *text, size_t bytes)
     }
 }
 
+void top_words_known(bool is_known, uint64_t value, int width, char *text, size_t bytes)
+{
+    snprintf(text, bytes, "-");
+    if (is_known) {
+        top_words_number(value, width, text, bytes);
+    }
+}
+
 bool top_words_is_running(const struct raft_view_node *node)
 {
     return node->process == RAFT_SHM_PROCESS_UP || node->process == RAFT_SHM_PROCESS_PAUSED ||
@@ -54,7 +62,7 @@ bool top_words_is_running(const struct raft_view_node *node)
 
 static const char *name_role(const struct raft_view_node *node)
 {
-    if (!node->has_record) {
+    if (!raft_view_knows(node, RAFT_KNOWN_ROLE)) {
         return "-";
     }
     if (node->stale_leader) {
@@ -129,7 +137,7 @@ void top_words_substate(const struct raft_view_node *node, bool wide, char *text
         snprintf(text, bytes, "%s", name_role(node));
     } else if (!top_words_is_running(node)) {
         top_words_exit(node, text, bytes);
-    } else if (!node->has_record) {
+    } else if (!raft_view_knows(node, RAFT_KNOWN_SUBSTATE)) {
         snprintf(text, bytes, "-");
     } else {
         name_substate(node->node.substate, wide, text, bytes);
@@ -322,7 +330,7 @@ bool top_words_peer(const struct raft_view *view, raft_id id, struct top_peer *p
         if (leader->node.peers[i].id == id) {
             *peer = (struct top_peer){leader->node.peers[i].match, leader->node.peers[i].next,
                                       leader->node.peers[i].rtt_us};
-            return true;
+            return raft_view_knows(leader, RAFT_KNOWN_MATCH);
         }
     }
     return false;

@@ -10,6 +10,8 @@
 /* Writes a number in at most `width` characters, if necessary with a unit k M G T P E ("48213k").
  */
 void top_words_number(uint64_t value, int width, char *text, size_t bytes);
+/* The same, or "-". */
+void top_words_known(bool is_known, uint64_t value, int width, char *text, size_t bytes);
 
 /* Writes milliseconds in at most `width` characters: "38", "9s", "12m", "3h", "40d". */
 void top_words_age(uint64_t ms, int width, char *text, size_t bytes);

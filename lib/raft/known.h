@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The fields of a node that may be unknown.
+ *
+ * The status of a node, its record in the status table and its place in a recording each have a
+ * mask `unknown` of these bits. The writer of the fields sets it; 0 means that all are known. The
+ * value of an unknown field is 0 or outdated: readers show "-" or null, and conclude nothing.
+ */
+#ifndef RAFT_RAFT_KNOWN_H
+#define RAFT_RAFT_KNOWN_H
+
+/* Name, bit, and the words for people. */
+#define RAFT_KNOWN_FIELDS(X)                                                                       \
+    X(ROLE, 0, "role")                                                                             \
+    X(TERM, 1, "term")                                                                             \
+    X(VOTE, 2, "vote") /* also the votes that it has got */                                        \
+    X(LEADER, 3, "leader")                                                                         \
+    X(SUBSTATE, 4, "substate")                                                                     \
+    X(LOG, 5, "log") /* the index and the term of its last entry */                                \
+    X(FIRST, 6, "first entry")                                                                     \
+    X(COMMIT, 7, "commit index")                                                                   \
+    X(MATCH, 8, "match index")     /* and the next index, of each peer */                          \
+    X(APPLIED, 9, "applied state") /* index and digest */                                          \
+    X(STORE, 10, "store") /* durable index, snapshot, boots, free space, time of a write */        \
+    X(TIMER, 11, "election timer")                                                                 \
+    X(INVARIANTS, 12, "inner state") /* the node checks it, and ends if it is wrong */
+
+enum raft_known {
+#define X(name, bit, text) RAFT_KNOWN_##name = 1 << (bit),
+    RAFT_KNOWN_FIELDS(X)
+#undef X
+        RAFT_KNOWN_ALL = 2 * RAFT_KNOWN_INVARIANTS - 1
+};
+
+#endif

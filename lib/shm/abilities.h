@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What the nodes of a cluster can do. `lacks` in the cluster's record has what they cannot do; for
+ * a user's program that is all of it. Commands ask for an ability, never for the kind of the nodes.
+ */
+#ifndef RAFT_SHM_ABILITIES_H
+#define RAFT_SHM_ABILITIES_H
+
+enum raft_ability {
+    RAFT_CAN_MANAGE = 1 << 0,       /* poke, snapshot, transfer, campaign, member, del */
+    RAFT_CAN_BREAK_INSIDE = 1 << 1, /* stop at a write, a timer or an applied entry */
+    RAFT_CAN_FREEZE = 1 << 2,       /* follow the cluster's clock without a tracer */
+    RAFT_CAN_DEDUPLICATE = 1 << 3,  /* apply a repeated command only once */
+    RAFT_CAN_STORE_TEXT = 1 << 4,   /* keys and values need not be numbers */
+    RAFT_CAN_SHOW_VALUE = 1 << 5,   /* a failed cas returns the present value, not a text */
+    RAFT_CAN_DIGEST = 1 << 6,       /* publish digests, by which their states are compared */
+    RAFT_CAN_ALL = 2 * RAFT_CAN_DIGEST - 1
+};
+
+#endif

@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A field that is unknown is shown as "-" or null, and no condition, target or check uses its
+ * value.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+#include "recorder/timeline.h"
+#include "unit/view_fixture.h"
+#include "view/checks.h"
+#include "view/condition.h"
+#include "view/fields.h"
+#include "view/target.h"
+
+static struct fixture fixture;
+
+/* Changes the record of each node; the values stay as fixture_open() wrote them. */
+static const struct raft_view *set_unknown(uint32_t unknown)
+{
+    for (uint32_t slot = 0; slot < fixture.nodes; slot++) {
+        struct raft_shm_node record;
+        assert_true(raft_shm_node_read(fixture.shm, slot, &record));
+        record.unknown = unknown;
+        record.written = 1;
+        record.vote = 1;
+        raft_shm_node_write(fixture.shm, slot, &record);
+    }
+    return fixture_look(&fixture);
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    fixture_open(&fixture, 3);
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    fixture_close(&fixture);
+    return 0;
+}
+
+static bool is_null(const struct raft_view *view, const char *key)
+{
+    struct raft_json *json = raft_json_object();
+    raft_fields_add(json, view, &view->nodes[1], false);
+    raft_fields_add(json, view, &view->nodes[1], true);
+    bool is_in_log = strcmp(key, "first") == 0 || strcmp(key, "last") == 0;
+    const struct raft_json *value =
+        raft_json_get(is_in_log ? raft_json_get(json, "log") : json, key);
+    assert_non_null(value);
+    bool result = raft_json_kind(value) == RAFT_JSON_NULL;
+    raft_json_free(&json);
+    return result;
+}
+
+static void each_field_depends_on_its_own_bit(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *key;
+        uint32_t bit;
+    } rows[] = {{"state", RAFT_KNOWN_ROLE},         {"substate", RAFT_KNOWN_SUBSTATE},
+                {"term", RAFT_KNOWN_TERM},          {"voted_for", RAFT_KNOWN_VOTE},
+                {"votes_granted", RAFT_KNOWN_VOTE}, {"leader", RAFT_KNOWN_LEADER},
+                {"commit", RAFT_KNOWN_COMMIT},      {"lag", RAFT_KNOWN_COMMIT},
+                {"applied", RAFT_KNOWN_APPLIED},    {"digest", RAFT_KNOWN_APPLIED},
+                {"first", RAFT_KNOWN_FIRST},        {"last", RAFT_KNOWN_LOG},
+                {"last_term", RAFT_KNOWN_LOG},      {"durable", RAFT_KNOWN_STORE},
+                {"boots", RAFT_KNOWN_STORE},        {"disk_full", RAFT_KNOWN_STORE},
+                {"write_us", RAFT_KNOWN_STORE}};
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        assert_true(is_null(set_unknown(rows[i].bit), rows[i].key));
+        assert_false(is_null(set_unknown(RAFT_KNOWN_ALL & ~rows[i].bit), rows[i].key));
+    }
+}
+
+static void assert_shown(uint32_t unknown, const char *expected)
+{
+    char text[RAFT_FIELD_TEXT_BYTES];
+    const struct raft_view *view = set_unknown(unknown);
+    const char *format = "{id}: {state} {term} {commit} {lag} {log}.";
+    assert_string_equal(raft_fields_format(format, view, &view->nodes[1], text), expected);
+}
+
+static void unknown_is_a_dash(void **state)
+{
+    (void)state;
+    char text[RAFT_FIELD_NUMBER_BYTES];
+    assert_shown(0, "n2: follower 3 10 0 1-10.");
+    assert_shown(RAFT_KNOWN_FIRST | RAFT_KNOWN_COMMIT, "n2: follower 3 - - ..10.");
+    assert_string_equal(raft_field_highest(&fixture.view, RAFT_KNOWN_TERM, text), "3");
+    assert_string_equal(raft_field_highest(&fixture.view, RAFT_KNOWN_COMMIT, text), "-");
+    assert_shown(RAFT_KNOWN_ALL, "n2: - - - - -.");
+    assert_int_equal(fixture.view.health, RAFT_HEALTH_UNKNOWN);
+    assert_int_equal(raft_timeline_state(&fixture.view.nodes[1]), RAFT_TIMELINE_UNKNOWN);
+}
+
+static struct raft_condition *parse(const char *text)
+{
+    char message[200];
+    struct raft_condition *condition = NULL;
+    assert_int_equal(raft_condition_parse(1, &text, 0, &condition, message, sizeof message),
+                     RAFT_OK);
+    return condition;
+}
+
+static bool holds(const char *prefix, const char *text, uint32_t unknown)
+{
+    char whole[64];
+    snprintf(whole, sizeof whole, "%s%s", prefix, text);
+    struct raft_condition *condition = parse(whole);
+    bool value = raft_condition_holds(condition, set_unknown(unknown));
+    raft_condition_free(&condition);
+    return value;
+}
+
+static void a_condition_on_an_unknown_field_is_false_both_ways(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        uint32_t bit;
+    } rows[] = {{"leader", RAFT_KNOWN_ROLE},
+                {"no-leader", RAFT_KNOWN_ROLE},
+                {"stable", RAFT_KNOWN_ROLE},
+                {"term<5", RAFT_KNOWN_TERM},
+                {"commit=0", RAFT_KNOWN_COMMIT},
+                {"converged", RAFT_KNOWN_COMMIT},
+                {"converged", RAFT_KNOWN_LOG},
+                {"state n2=follower", RAFT_KNOWN_ROLE},
+                {"substate n2=synced", RAFT_KNOWN_SUBSTATE},
+                {"last n2<11", RAFT_KNOWN_LOG}};
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        assert_true(holds("", rows[i].text, 0) != holds("not ", rows[i].text, 0));
+        assert_false(holds("", rows[i].text, rows[i].bit));
+        assert_false(holds("not ", rows[i].text, rows[i].bit));
+    }
+    assert_true(holds("", "converged", RAFT_KNOWN_APPLIED));
+}
+
+static void commit_plus_counts_from_the_first_known_index(void **state)
+{
+    (void)state;
+    struct raft_condition *condition = parse("commit+1");
+    assert_false(raft_condition_holds(condition, set_unknown(RAFT_KNOWN_COMMIT)));
+    assert_false(raft_condition_holds(condition, set_unknown(0)));
+    fixture.view.commit++;
+    assert_true(raft_condition_holds(condition, &fixture.view));
+    raft_condition_free(&condition);
+}
+
+static void a_target_needs_known_roles(void **state)
+{
+    (void)state;
+    static const char *const texts[] = {"leader", "!leader", "followers", "!candidate"};
+    struct raft_target target;
+    char message[160];
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        assert_int_equal(
+            raft_target_parse(texts[i], set_unknown(0), NULL, &target, message, sizeof message),
+            RAFT_OK);
+        assert_int_equal(raft_target_parse(texts[i], set_unknown(RAFT_KNOWN_ROLE), NULL, &target,
+                                           message, sizeof message),
+                         RAFT_NOT_FOUND);
+        assert_non_null(strstr(message, "not known"));
+        assert_int_equal(target.lacks_leader, i < 2);
+    }
+}
+
+/* Writes one letter for each check: ok, not checked, or broken. */
+static void assert_checks(struct raft_view_checks *checks, const char *expected)
+{
+    char states[RAFT_LIVE_COUNT + 1] = "";
+    raft_view_checks_read(checks, fixture.shm);
+    for (uint32_t i = 0; i < RAFT_LIVE_COUNT; i++) {
+        struct raft_live_result result;
+        raft_live_result(checks->live, (enum raft_live_check)i, &result);
+        states[i] = result.state == RAFT_LIVE_OK          ? 'o'
+                    : result.state == RAFT_LIVE_UNCHECKED ? '-'
+                                                          : 'B';
+        assert_true(states[i] != '-' || strstr(result.text, "of n1 is not known") != NULL);
+    }
+    assert_string_equal(states, expected);
+}
+
+static void a_check_without_its_fields_is_not_made(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t unknown;
+        const char *states;
+    } rows[] = {{0, "ooooooooo"},
+                {RAFT_KNOWN_ROLE, "-o-o-oooo"},
+                {RAFT_KNOWN_TERM, "---ooo--o"},
+                {RAFT_KNOWN_VOTE, "o-ooooo-o"},
+                {RAFT_KNOWN_LOG, "oo---oo-o"},
+                {RAFT_KNOWN_COMMIT, "oooo-o--o"},
+                {RAFT_KNOWN_MATCH, "oooo-oooo"},
+                {RAFT_KNOWN_APPLIED, "ooooo-ooo"},
+                {RAFT_KNOWN_INVARIANTS, "oooooooo-"},
+                {RAFT_KNOWN_ALL, "---------"}};
+    struct raft_view_checks checks;
+    raft_view_checks_init(&checks);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        set_unknown(rows[i].unknown);
+        assert_checks(&checks, rows[i].states);
+    }
+    raft_view_checks_finish(&checks);
+}
+
+/* The log, the term and the commit index of the leader go back, and so does a promise. */
+static void values_of_unknown_fields_accuse_no_node(void **state)
+{
+    (void)state;
+    for (int is_known = 0; is_known <= 1; is_known++) {
+        struct raft_live *live = raft_live_create();
+        struct raft_live_node node = {.id = 1,
+                                      .incarnation = 1,
+                                      .role = RAFT_ROLE_LEADER,
+                                      .term = 3,
+                                      .commit = 9,
+                                      .last = 9,
+                                      .promised_term = 3};
+        raft_live_node(live, &node);
+        node.unknown = is_known ? 0 : RAFT_KNOWN_ALL;
+        node.commit = node.last = 0;
+        raft_live_node(live, &node);
+        node.term = 0;
+        raft_live_node(live, &node);
+        node.incarnation++;
+        raft_live_node(live, &node);
+        uint32_t broken = 0;
+        for (uint32_t i = 0; i < RAFT_LIVE_COUNT; i++) {
+            struct raft_live_result result;
+            raft_live_result(live, (enum raft_live_check)i, &result);
+            broken += result.state == RAFT_LIVE_BROKEN ? 1 : 0;
+        }
+        assert_int_equal(broken, is_known ? 3 : 0);
+        raft_live_destroy(&live);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(each_field_depends_on_its_own_bit, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(unknown_is_a_dash, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_condition_on_an_unknown_field_is_false_both_ways, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(commit_plus_counts_from_the_first_known_index, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_target_needs_known_roles, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_check_without_its_fields_is_not_made, set_up, tear_down),
+        cmocka_unit_test(values_of_unknown_fields_accuse_no_node),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
