@@ -44,11 +44,12 @@ void raft_flows_drop(struct raft_flows_reader *reader, size_t count)
 }
 
 /* Finds the newest flow of a message, if possible one that has not arrived. */
-static struct raft_flow *find(const struct raft_flows *flows, const struct raft_message *message)
+static struct raft_message_flow *find(const struct raft_flows *flows,
+                                      const struct raft_message *message)
 {
-    struct raft_flow *found = NULL;
+    struct raft_message_flow *found = NULL;
     for (size_t i = flows->count; i > 0 && flows->count - i < SEARCH_MAX; i--) {
-        struct raft_flow *flow = &flows->list[i - 1];
+        struct raft_message_flow *flow = &flows->list[i - 1];
         if (raft_shm_is_same_message(&flow->message, message)) {
             if (flow->received == 0) {
                 return flow;
@@ -59,14 +60,15 @@ static struct raft_flow *find(const struct raft_flows *flows, const struct raft_
     return found;
 }
 
-struct raft_flow *raft_flows_add(struct raft_flows *flows, bool is_outgoing,
-                                 const struct raft_message *message, uint64_t time)
+struct raft_message_flow *raft_flows_add(struct raft_flows *flows, bool is_outgoing,
+                                         const struct raft_message *message, uint64_t time)
 {
     flows->list =
         raft_array_reserve(flows->list, &flows->room, flows->count + 1, sizeof *flows->list);
-    struct raft_flow *flow = is_outgoing ? NULL : find(flows, message);
+    struct raft_message_flow *flow = is_outgoing ? NULL : find(flows, message);
     if (flow == NULL || flow->received != 0) {
-        flows->list[flows->count] = flow != NULL ? *flow : (struct raft_flow){.message = *message};
+        flows->list[flows->count] =
+            flow != NULL ? *flow : (struct raft_message_flow){.message = *message};
         flows->list[flows->count].is_copy = flow != NULL;
         flow = &flows->list[flows->count++];
     }
@@ -74,8 +76,8 @@ struct raft_flow *raft_flows_add(struct raft_flows *flows, bool is_outgoing,
     return flow;
 }
 
-struct raft_flow *raft_flows_request(const struct raft_flows *flows,
-                                     const struct raft_message *reply)
+struct raft_message_flow *raft_flows_request(const struct raft_flows *flows,
+                                             const struct raft_message *reply)
 {
     for (size_t i = flows->count; i > 0 && flows->count - i < SEARCH_MAX; i--) {
         const struct raft_message *one = &flows->list[i - 1].message;

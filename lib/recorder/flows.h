@@ -21,7 +21,7 @@ void raft_flows_fetch(struct raft_flows_reader *reader, const struct raft_shm *s
 /* Removes the first records. */
 void raft_flows_drop(struct raft_flows_reader *reader, size_t count);
 
-struct raft_flow {
+struct raft_message_flow {
     uint64_t sent;     /* 0 = unknown: it was before the first record */
     uint64_t received; /* 0 = it has not arrived */
     bool is_copy;      /* a fault has repeated it */
@@ -33,17 +33,17 @@ struct raft_flow {
 struct raft_flows {
     size_t count;
     size_t room;
-    struct raft_flow *list; /* in the order of sending */
+    struct raft_message_flow *list; /* in the order of sending */
     struct raft_flows_reader reader;
 };
 
 /* Notes that a message was sent or received. Returns its flow, which is valid until the next call.
  */
-struct raft_flow *raft_flows_add(struct raft_flows *flows, bool is_outgoing,
-                                 const struct raft_message *message, uint64_t time);
+struct raft_message_flow *raft_flows_add(struct raft_flows *flows, bool is_outgoing,
+                                         const struct raft_message *message, uint64_t time);
 /* Returns the append that this reply answers; NULL = it is not known. */
-struct raft_flow *raft_flows_request(const struct raft_flows *flows,
-                                     const struct raft_message *reply);
+struct raft_message_flow *raft_flows_request(const struct raft_flows *flows,
+                                             const struct raft_message *reply);
 void raft_flows_free(struct raft_flows *flows);
 
 enum raft_flows_end {
@@ -54,7 +54,7 @@ enum raft_flows_end {
 
 /* Reads what is new in a table. The handler gets each message when it has arrived, or when it is
  * known to be lost. Old messages are then forgotten. */
-typedef void raft_flows_handler(void *context, const struct raft_flow *flow);
+typedef void raft_flows_handler(void *context, const struct raft_message_flow *flow);
 void raft_flows_read(struct raft_flows *flows, const struct raft_shm *shm, enum raft_flows_end end,
                      raft_flows_handler *handler, void *context);
 

@@ -25,13 +25,13 @@ static void test_messages_are_paired(void **state)
     assert_int_equal(raft_flows_add(&flows, false, &vote, 22)->sent, 20);
     assert_int_equal(raft_flows_add(&flows, false, &vote, 23)->sent, 10);
     assert_false(flows.list[0].is_copy || flows.list[1].is_copy);
-    const struct raft_flow *copy = raft_flows_add(&flows, false, &vote, 24);
+    const struct raft_message_flow *copy = raft_flows_add(&flows, false, &vote, 24);
     assert_true(copy->is_copy && copy->sent == 20 && copy->received == 24);
     assert_int_equal(flows.list[1].received, 22);
     raft_flows_free(&flows);
 }
 
-static void count_flow(void *context, const struct raft_flow *flow)
+static void count_flow(void *context, const struct raft_message_flow *flow)
 {
     uint32_t *counts = context;
     counts[flow->received != 0]++;

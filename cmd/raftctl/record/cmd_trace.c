@@ -84,7 +84,7 @@ static void look(struct trace *trace)
     }
 }
 
-static void print_json(const struct raft_flow *flow, const char *text)
+static void print_json(const struct raft_message_flow *flow, const char *text)
 {
     struct raft_json *json = new_object("raftctl.message/1", NULL);
     char when[48];
@@ -101,7 +101,8 @@ static void print_json(const struct raft_flow *flow, const char *text)
     print_object(json);
 }
 
-static void print_flow(const struct call *call, const struct raft_flow *flow, const char *text)
+static void print_flow(const struct call *call, const struct raft_message_flow *flow,
+                       const char *text)
 {
     char when[48];
     char how[24] = "LOST";
@@ -118,7 +119,7 @@ static void print_flow(const struct call *call, const struct raft_flow *flow, co
            text);
 }
 
-static void take_flow(void *context, const struct raft_flow *flow)
+static void take_flow(void *context, const struct raft_message_flow *flow)
 {
     struct trace *trace = context;
     const struct raft_message *message = &flow->message;
@@ -135,7 +136,7 @@ static void take_flow(void *context, const struct raft_flow *flow)
     trace->is_empty = false;
     trace->left--;
     raft_gate_message_text(message, text, sizeof text);
-    struct raft_flow shown = *flow;
+    struct raft_message_flow shown = *flow;
     shown.sent = flow->is_copy ? 0 : flow->sent; /* A copy has no travel time of its own. */
     if (trace->diagram != NULL) {
         diagram_add_message(trace->diagram, flow);
@@ -147,7 +148,7 @@ static void take_flow(void *context, const struct raft_flow *flow)
 }
 
 /* Takes the messages of the election. The last ones are the first entries of the new leader. */
-static void take_past(void *context, const struct raft_flow *flow)
+static void take_past(void *context, const struct raft_message_flow *flow)
 {
     enum { SAME_STEP_NS = 2000000 }; /* between a message and an event of one step */
     struct trace *trace = context;

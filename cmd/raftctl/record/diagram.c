@@ -52,31 +52,34 @@ static uint32_t find_lane(const struct diagram *diagram, raft_id id)
     return lane;
 }
 
-static struct item *add_item(struct diagram *diagram, uint64_t time, enum kind kind, uint32_t lane)
+static struct drawn_item *add_item(struct diagram *diagram, uint64_t time, enum kind kind,
+                                   uint32_t lane)
 {
     diagram->items = raft_array_reserve(diagram->items, &diagram->items_room,
                                         diagram->items_count + 1, sizeof *diagram->items);
     uint32_t order = diagram->items_count++;
-    struct item *item = &diagram->items[order];
-    *item = (struct item){.time = time, .order = order, .kind = kind, .lane = lane};
+    struct drawn_item *item = &diagram->items[order];
+    *item = (struct drawn_item){.time = time, .order = order, .kind = kind, .lane = lane};
     return item;
 }
 
-static void note_commit(struct diagram *diagram, const struct raft_flow *flow, uint32_t lane)
+static void note_commit(struct diagram *diagram, const struct raft_message_flow *flow,
+                        uint32_t lane)
 {
     raft_index commit = flow->message.append.commit;
     if (commit <= diagram->commits[lane]) {
         return;
     }
     if (diagram->commits[lane] > 0) { /* The first one was known before. */
-        struct item *item = add_item(diagram, flow->sent - 1, COMMIT, lane);
+        struct drawn_item *item = add_item(diagram, flow->sent - 1, COMMIT, lane);
         snprintf(item->text, sizeof item->text, "commit %llu", (ull)commit);
     }
     diagram->commits[lane] = commit;
 }
 
 /* Counts a lost message that equals the one before, and returns true. */
-static bool is_repeated(struct diagram *diagram, const struct raft_flow *flow, const char *text)
+static bool is_repeated(struct diagram *diagram, const struct raft_message_flow *flow,
+                        const char *text)
 {
     uint32_t count = diagram->arrows_count;
     struct arrow *last = count > 0 ? &diagram->arrows[count - 1] : NULL;
@@ -89,7 +92,7 @@ static bool is_repeated(struct diagram *diagram, const struct raft_flow *flow, c
     return true;
 }
 
-void diagram_add_message(struct diagram *diagram, const struct raft_flow *flow)
+void diagram_add_message(struct diagram *diagram, const struct raft_message_flow *flow)
 {
     char text[RAFT_GATE_TEXT];
     raft_gate_message_text(&flow->message, text, sizeof text);
@@ -154,7 +157,7 @@ static void add_lane(struct diagram *diagram, uint32_t lane, const struct raft_t
 {
     enum { SAME_STEP_NS = 100000 }; /* Without pre-votes a candidate's term rises after its role. */
     struct raft_timeline_span shown = {.state = RAFT_TIMELINE_UNKNOWN};
-    struct item *item = NULL;
+    struct drawn_item *item = NULL;
     for (uint32_t i = 0; i < node->count && node->spans[i].begin < end; i++) {
         struct raft_timeline_span span = node->spans[i];
         const char *name = raft_timeline_role_name(span.state);

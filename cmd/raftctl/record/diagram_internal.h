@@ -29,7 +29,7 @@ typedef unsigned long long ull;
 enum kind { SENT, RECEIVED, LOST, ROLE, END, COMMIT, COMMENT };
 
 /* Something that happens on the line of a node. */
-struct item {
+struct drawn_item {
     uint64_t time;
     uint32_t order; /* in which it was added: decides between equal times */
     enum kind kind;
@@ -61,7 +61,7 @@ struct diagram {
     bool is_down[RAFT_NODES_MAX];         /* at the beginning */
     raft_index commits[RAFT_NODES_MAX];   /* highest that was sent */
     bool has_commits;                     /* they were added by themselves */
-    struct item *items;
+    struct drawn_item *items;
     uint32_t items_count;
     size_t items_room;
     struct arrow *arrows;

@@ -6,8 +6,8 @@
 
 static int compare_items(const void *a, const void *b)
 {
-    const struct item *one = a;
-    const struct item *other = b;
+    const struct drawn_item *one = a;
+    const struct drawn_item *other = b;
     if (one->time != other->time) {
         return one->time < other->time ? -1 : 1;
     }
@@ -16,13 +16,14 @@ static int compare_items(const void *a, const void *b)
 
 /* What is in one row: an item on each line, and a text in each gap beside the lines. */
 struct row {
-    const struct item *lanes[RAFT_NODES_MAX];
-    const struct item *gaps[RAFT_NODES_MAX + 1]; /* left of the first line, .., right of the last */
+    const struct drawn_item *lanes[RAFT_NODES_MAX];
+    const struct drawn_item
+        *gaps[RAFT_NODES_MAX + 1]; /* left of the first line, .., right of the last */
 };
 
 /* Is it the same message to another node? */
-static bool is_broadcast(const struct diagram *diagram, const struct item *one,
-                         const struct item *other)
+static bool is_broadcast(const struct diagram *diagram, const struct drawn_item *one,
+                         const struct drawn_item *other)
 {
     const struct arrow *a = &diagram->arrows[one->arrow];
     const struct arrow *b = &diagram->arrows[other->arrow];
@@ -31,8 +32,8 @@ static bool is_broadcast(const struct diagram *diagram, const struct item *one,
 }
 
 /* Returns the place of its text. */
-static const struct item **find_gap(const struct diagram *diagram, struct row *row,
-                                    const struct item *item)
+static const struct drawn_item **find_gap(const struct diagram *diagram, struct row *row,
+                                          const struct drawn_item *item)
 {
     const struct arrow *arrow = &diagram->arrows[item->arrow];
     bool is_left = item->kind == SENT && arrow->to < arrow->from;
@@ -40,10 +41,10 @@ static const struct item **find_gap(const struct diagram *diagram, struct row *r
 }
 
 static bool has_room(const struct diagram *diagram, struct row *row, uint32_t place,
-                     const struct item *item)
+                     const struct drawn_item *item)
 {
-    const struct item *lane = row->lanes[item->lane];
-    const struct item *gap = *find_gap(diagram, row, item);
+    const struct drawn_item *lane = row->lanes[item->lane];
+    const struct drawn_item *gap = *find_gap(diagram, row, item);
     bool is_first = lane == NULL || (diagram->is_tight && lane->kind == RECEIVED);
     if (item->kind == RECEIVED) {
         return is_first && diagram->arrows[item->arrow].begin < place;
@@ -59,7 +60,7 @@ static uint32_t place_items(struct diagram *diagram)
     struct row row = {.lanes = {NULL}};
     uint32_t place = 0;
     for (uint32_t i = 0; i < diagram->items_count; i++) {
-        struct item *item = &diagram->items[i];
+        struct drawn_item *item = &diagram->items[i];
         bool is_alone = item->kind == COMMENT || (i > 0 && item[-1].kind == COMMENT);
         if (i > 0 && (is_alone || !has_room(diagram, &row, place, item))) {
             row = (struct row){.lanes = {NULL}};
@@ -182,7 +183,7 @@ static void write_lane(const struct diagram *diagram, uint32_t lane, uint32_t ro
     fprintf(file, "</text>\n<text x=\"%u\" y=\"%d\" class=\"label\">%s</text>\n", x, TOP - 10,
             is_down ? "down" : raft_role_name(diagram->roles[lane]));
     for (uint32_t i = 0; i <= diagram->items_count; i++) {
-        const struct item *item = i < diagram->items_count ? &diagram->items[i] : NULL;
+        const struct drawn_item *item = i < diagram->items_count ? &diagram->items[i] : NULL;
         bool is_role = item != NULL && (item->kind == ROLE || item->kind == END);
         bool is_up_again = item != NULL && is_down && item->kind <= RECEIVED;
         if (item != NULL && (item->lane != lane || (!is_role && !is_up_again))) {
@@ -254,7 +255,7 @@ static void write_label(const struct diagram *diagram, const struct arrow *arrow
 
 static void write_item(const struct diagram *diagram, uint32_t i, FILE *file)
 {
-    const struct item *item = &diagram->items[i];
+    const struct drawn_item *item = &diagram->items[i];
     uint64_t begin = diagram->begin != UINT64_MAX ? diagram->begin : diagram->items[0].time;
     uint32_t y = row_y(diagram, item->row) + 4;
     if (item->kind == COMMENT) {

@@ -38,7 +38,7 @@ struct drawing {
 };
 
 /* The part that is drawn. */
-struct part {
+struct drawn_part {
     size_t first; /* flow */
     size_t end;
     uint64_t begin; /* time: what happened before is the state at the top */
@@ -50,9 +50,9 @@ static void note_message(void *context, bool outgoing, const struct raft_message
 static void note_commit(void *context, raft_id id, raft_index commit);
 static void note_event(void *context, const struct raft_shm_event *event);
 static void run_player(struct drawing *drawing);
-static struct part choose_part(const struct drawing *drawing, bool is_end);
-static uint64_t find_part(const struct drawing *drawing, uint64_t number, struct part *part);
-static struct diagram *make_diagram(struct drawing *drawing, const struct part *part,
+static struct drawn_part choose_part(const struct drawing *drawing, bool is_end);
+static uint64_t find_part(const struct drawing *drawing, uint64_t number, struct drawn_part *part);
+static struct diagram *make_diagram(struct drawing *drawing, const struct drawn_part *part,
                                     const char *title);
 
 int sim_draw(const struct call *call, struct raft_player *player, const char *title,
@@ -71,7 +71,7 @@ int sim_draw(const struct call *call, struct raft_player *player, const char *ti
     run_player(&drawing);
     raft_player_observe(player, NULL);
     bool has_failed = raft_player_failure(player) != NULL && !options_given(&call->options, "at");
-    struct part part = choose_part(&drawing, has_failed);
+    struct drawn_part part = choose_part(&drawing, has_failed);
     uint64_t parts = number > 0 ? find_part(&drawing, number, &part) : 0;
     int code = EXIT_DONE;
     if (parts < number) {
@@ -146,7 +146,8 @@ static void note_commit(void *context, raft_id id, raft_index commit)
 static void note_message(void *context, bool outgoing, const struct raft_message *message)
 {
     struct drawing *drawing = context;
-    struct raft_flow *flow = raft_flows_add(&drawing->flows, outgoing, message, next_time(drawing));
+    struct raft_message_flow *flow =
+        raft_flows_add(&drawing->flows, outgoing, message, next_time(drawing));
     drawing->last_id = message->to > drawing->last_id ? message->to : drawing->last_id;
     if (!outgoing) {
         flow->is_hidden |= flow->sent == 0; /* It was sent before the drawing begins. */
@@ -154,7 +155,7 @@ static void note_message(void *context, bool outgoing, const struct raft_message
     } else if (message->type == RAFT_MESSAGE_APPEND) {
         flow->is_hidden = message->append.count == 0;
     } else if (message->type == RAFT_MESSAGE_APPEND_REPLY) {
-        struct raft_flow *request = raft_flows_request(&drawing->flows, message);
+        struct raft_message_flow *request = raft_flows_request(&drawing->flows, message);
         if (request != NULL && request->sent != 0 && request->message.append.count == 0) {
             flow->is_hidden = message->append_reply.ok;
             request->is_hidden &= message->append_reply.ok;
@@ -221,7 +222,7 @@ static void run_player(struct drawing *drawing)
         add_comment(drawing, text);
     }
     for (size_t i = 0; i < drawing->flows.count; i++) { /* What is on its way is not lost. */
-        struct raft_flow *flow = &drawing->flows.list[i];
+        struct raft_message_flow *flow = &drawing->flows.list[i];
         flow->is_hidden = flow->is_hidden ||
                           (flow->received == 0 && raft_player_arrival(player, &flow->message) != 0);
     }
@@ -230,9 +231,9 @@ static void run_player(struct drawing *drawing)
 /* -- drawing ------------------------------------------------------------------------------------*/
 
 /* Chooses the first messages, or the last ones. */
-static struct part choose_part(const struct drawing *drawing, bool is_end)
+static struct drawn_part choose_part(const struct drawing *drawing, bool is_end)
 {
-    struct part part = {.end = drawing->flows.count, .until = UINT64_MAX};
+    struct drawn_part part = {.end = drawing->flows.count, .until = UINT64_MAX};
     size_t shown = 0;
     for (size_t i = 0; i < drawing->flows.count; i++) {
         size_t place = is_end ? drawing->flows.count - 1 - i : i;
@@ -254,7 +255,7 @@ static struct part choose_part(const struct drawing *drawing, bool is_end)
 
 /* Finds the part with this number: a comment and what follows up to the next one. A comment without
  * messages begins none. Returns the number, or how many parts there are if it is too high. */
-static uint64_t find_part(const struct drawing *drawing, uint64_t number, struct part *part)
+static uint64_t find_part(const struct drawing *drawing, uint64_t number, struct drawn_part *part)
 {
     uint64_t parts = 0;
     size_t flow = 0;
@@ -273,19 +274,19 @@ static uint64_t find_part(const struct drawing *drawing, uint64_t number, struct
         if (comment < drawing->notes_count && shown > 0) {
             uint64_t begin = drawing->notes[comment].time;
             parts++;
-            *part =
-                (struct part){.first = first,
-                              .end = flow,
-                              .begin = begin < 1000 ? 1000 : begin, /* The nodes have started. */
-                              .until = time,
-                              .comment = comment + 1};
+            *part = (struct drawn_part){.first = first,
+                                        .end = flow,
+                                        .begin = begin < 1000 ? 1000
+                                                              : begin, /* The nodes have started. */
+                                        .until = time,
+                                        .comment = comment + 1};
         }
         comment = i;
     }
     return parts;
 }
 
-static struct diagram *make_diagram(struct drawing *drawing, const struct part *part,
+static struct diagram *make_diagram(struct drawing *drawing, const struct drawn_part *part,
                                     const char *title)
 {
     static struct raft_view view;

@@ -2,27 +2,60 @@
 # SPDX-License-Identifier: MIT
 # Each external symbol of lib/ starts with raft_ and the name of its folder, the first word of one of its files, or, for
 # X_name and X_text, the name of its enum. Those of lib/embed/raftctl_node.h start with raftctl_.
+# No program has two definitions of a symbol: the linker would silently take the first one of two archives. No name of a
+# struct or union means two types in lib/ and cmd/, nor does that of an enum that starts with raft_.
 # shellcheck source=tests/house/common.bash
 source "$(dirname "$0")/../common.bash"
 
-for archive in "$build"/libraft_*.a; do
-  module=${archive##*/libraft_}
-  module=${module%.a}
-  stems=$(cd "lib/$module" && printf '%s\n' *.[ch])
-  nm -g --defined-only "$archive" 2>/dev/null | awk -v module="$module" -v stems="$stems" '
-    # A word is accepted if a file of the folder starts with it: child_ready in children.c.
-    function is_known(word, list, i, n) {
-      if (module == "raft" || word == module) return 1
-      n = split(stems, list, "\n")
-      for (i = 1; i <= n; i++) if (length(word) > 1 && index(list[i], word) == 1) return 1
-      return 0
-    }
-    /\.o:$/ { file = $1; sub(/(\.c)?\.o:$/, ".c", file) }
-    # AddressSanitizer adds a symbol for each exported object.
-    NF == 3 && $3 !~ /^(raft_[a-z_]+_(name|text)$|__odr_asan\.)/ {
-      if (module == "embed" && $3 ~ /^raftctl_/) next
-      split($3, part, "_")
-      if (part[1] != "raft" || !is_known(part[2]))
-        print "lib/" module "/" file ":1: external symbol without the prefix of its module: " $3
+check_prefixes() {
+  for archive in "$build"/libraft_*.a; do
+    module=${archive##*/libraft_}
+    module=${module%.a}
+    stems=$(cd "lib/$module" && printf '%s\n' *.[ch])
+    nm -g --defined-only "$archive" 2>/dev/null | awk -v module="$module" -v stems="$stems" '
+      # A word is accepted if a file of the folder starts with it: child_ready in children.c.
+      function is_known(word, list, i, n) {
+        if (module == "raft" || word == module) return 1
+        n = split(stems, list, "\n")
+        for (i = 1; i <= n; i++) if (length(word) > 1 && index(list[i], word) == 1) return 1
+        return 0
+      }
+      /\.o:$/ { file = $1; sub(/(\.c)?\.o:$/, ".c", file) }
+      # AddressSanitizer adds a symbol for each exported object.
+      NF == 3 && $3 !~ /^(raft_[a-z_]+_(name|text)$|__odr_asan\.)/ {
+        if (module == "embed" && $3 ~ /^raftctl_/) next
+        split($3, part, "_")
+        if (part[1] != "raft" || !is_known(part[2]))
+          print "lib/" module "/" file ":1: external symbol without the prefix of its module: " $3
+      }'
+  done
+}
+
+# check_program NAME [OTHER]: the program has the files of cmd/NAME, those of cmd/OTHER but main.c, and any of lib/.
+check_program() {
+  local part files=("$build"/libraft_*.a "$build/CMakeFiles/$1.dir/cmd/$1/main.c.o")
+  for part in "$@"; do
+    files+=("$build/lib${part}_parts.a")
+  done
+  { nm -A -g --defined-only "${files[@]}" 2>/dev/null || true; } | awk -v program="$1" '
+    NF == 3 && $2 !~ /[VWu]/ && $3 !~ /^__/ {
+      sub(/:[0-9a-f]*$/, "", $1)
+      sub(/.*\//, "", $1)
+      if ($3 in first) print "cmd/" program ":1: " $3 " is defined in " first[$3] " and in " $1
+      else first[$3] = $1
     }'
-done | conclude
+}
+
+check_types() {
+  list_sources '\.[ch]' lib cmd | xargs -r grep -HnoE '\b((struct|union) |enum raft_)\w+ \{' | awk -F '[: ]' '
+    $4 in first { print $1 ":" $2 ": " $3 " " $4 " is another type in " first[$4]; next }
+    { first[$4] = $1 }'
+}
+
+{
+  check_prefixes
+  check_program raftctl
+  check_program raftnode
+  check_program raftadapter raftnode
+  check_types
+} | conclude
