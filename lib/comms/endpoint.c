@@ -49,14 +49,9 @@ socklen_t raft_endpoint_bytes(const union raft_socket_address *address)
 
 bool raft_endpoint_equals(const union raft_socket_address *a, const union raft_socket_address *b)
 {
-    if (a->any.sa_family != b->any.sa_family) {
-        return false;
-    }
-    if (a->any.sa_family == AF_INET) {
-        return a->v4.sin_port == b->v4.sin_port && a->v4.sin_addr.s_addr == b->v4.sin_addr.s_addr;
-    }
-    return a->any.sa_family == AF_INET6 && a->v6.sin6_port == b->v6.sin6_port &&
-           memcmp(&a->v6.sin6_addr, &b->v6.sin6_addr, sizeof a->v6.sin6_addr) == 0;
+    return raft_endpoint_has_host(a, b) &&
+           (a->any.sa_family == AF_INET ? a->v4.sin_port == b->v4.sin_port
+                                        : a->v6.sin6_port == b->v6.sin6_port);
 }
 
 bool raft_endpoint_has_host(const union raft_socket_address *a, const union raft_socket_address *b)

@@ -4,8 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
-
 static uint32_t count_entries(const struct raft_packet *packet);
 static struct raft_span *find_payload(struct raft_packet *packet);
 static bool is_ready(const struct raft_gate_input *input);

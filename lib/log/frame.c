@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/array.h"
-#include "base/assert.h"
 #include "base/bytes.h"
 
 const char raft_frame_image[1];

@@ -9,8 +9,6 @@ enum { FEW_ENTRIES = 8 }; /* so many of one write need no allocation */
 
 static void execute_send(struct raft_native *node, const struct raft_effect *effect);
 static void execute_persist(struct raft_native *node, const struct raft_effect *effect);
-static struct raft_entry find_source(struct raft_native *node, const struct raft_effect *effect,
-                                     raft_index index);
 static void append_entries(struct raft_native *node, const struct raft_effect *effect);
 static void submit_write(struct raft_native *node, const struct raft_effect *effect);
 static void execute_apply(struct raft_native *node, const struct raft_effect *effect);

@@ -24,7 +24,6 @@ enum {
 };
 
 static void begin_batch(struct raft_native *node);
-static void close_batch(struct raft_native *node);
 static bool find_leader(struct raft_native *node);
 static void send_batch(struct raft_native *node);
 static void answer_command(struct raft_native *node, struct raft_forward *forward,

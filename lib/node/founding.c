@@ -30,7 +30,6 @@ struct founder_answers {
 
 static raft_time find_listening(const struct raft_native *node);
 static raft_time find_silence(const struct raft_native *node);
-static void ask_all(struct raft_native *node, const struct raft_config *nodes);
 static void ask_members(struct raft_native *node);
 static enum raft_extent find_extent(const struct raft_packet *packet);
 static struct founder_answers count_answers(struct raft_native *node);

@@ -9,7 +9,6 @@
 
 #include "base/assert.h"
 #include "node/internal.h"
-#include "node/wait.h"
 
 /* So that a lost datagram or a change of the leader need not fail a probe. */
 enum { PROBE_REPEATS = 2 };
@@ -19,7 +18,6 @@ static void add_read(struct raft_native *node, const struct raft_waiting_read *r
 static void request_index(struct raft_native *node);
 static bool waits_for_leader(struct raft_native *node, enum raft_refusal refusal);
 static void refuse_reads(struct raft_native *node, const struct raft_reply *reply, bool is_final);
-static void send_away(struct raft_native *node, const struct raft_waiting_read *read);
 static void answer(struct raft_native *node, const struct raft_waiting_read *read,
                    struct raft_span command);
 

@@ -18,7 +18,6 @@ static const uint32_t none = RAFT_SESSIONS_NONE;
 
 enum { ROOM_KEPT_MAX = 256 }; /* larger result blocks are freed */
 
-static uint32_t *find_bucket(const struct raft_sessions *sessions, const uint8_t client[16]);
 static uint32_t find_session(const struct raft_sessions *sessions, const uint8_t client[16]);
 static uint32_t add_session(struct raft_sessions *sessions, const uint8_t client[16]);
 static void evict_oldest(struct raft_sessions *sessions);

@@ -25,8 +25,6 @@ _Static_assert(RAFT_STATE_DIGESTS == 1 + RAFT_NODE_STEPS, "one for each step, an
 
 static void tell_removed(struct raft_native *node, struct raft_node_partner *partner);
 static void note_proof(struct raft_node_partner *partner, const struct raft_packet *packet);
-static raft_index find_former(const struct raft_native *node,
-                              const struct raft_node_partner *partner);
 static bool must_ignore(struct raft_native *node, const struct raft_message *message);
 static bool is_in_doubt(struct raft_native *node);
 static uint32_t ask_members(struct raft_native *node);

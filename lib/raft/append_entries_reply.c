@@ -10,8 +10,6 @@ static bool is_of_this_leadership(const struct raft *r, const struct raft_messag
 static void note_heard(struct raft *r, struct raft_peer *peer, uint64_t number);
 static bool is_only_slow(const struct raft *r, const struct raft_peer *peer,
                          const struct raft_append_reply *reply);
-static bool has_lost(const struct raft *r, const struct raft_peer *peer,
-                     const struct raft_message *message, raft_index hint);
 static void step_back(struct raft *r, struct raft_peer *peer, const struct raft_message *message);
 
 void raft_receive_append_reply(struct raft *r, const struct raft_message *message)

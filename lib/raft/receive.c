@@ -11,7 +11,6 @@ static bool is_possible(const struct raft *r, const struct raft_message *message
 static bool is_possible_vote(const struct raft_message *message);
 static bool is_possible_offer(const struct raft_message *message);
 static bool is_possible_append(const struct raft *r, const struct raft_message *message);
-static bool is_possible_entry(const struct raft_entry *entry);
 static bool is_from_removed_peer(const struct raft *r, const struct raft_message *message);
 static bool has_future_term(const struct raft_message *message);
 static bool adopt_term(struct raft *r, const struct raft_message *message);

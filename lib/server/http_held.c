@@ -21,7 +21,6 @@ enum { HELD_MAX = RAFT_CLIENTS_DEFAULT, HELD_BYTES_MAX = 8 << 20 };
 enum { PATH_TEXT = 120 };
 
 static bool has_room(const struct raft_http *http, size_t bytes);
-static struct raft_http_call *call_of(const struct raft_gate_input *input);
 static void deliver(struct raft_gate_input *input);
 static void drop(struct raft_gate_input *input);
 static void *end_holding(struct raft_http_call *call);

@@ -9,7 +9,6 @@
  * Choice 0 is the harmless one (for the minimiser): no fault, and the next one is far away.
  */
 #include "sim/inject.h"
-#include "base/assert.h"
 
 enum {
     ALL_AT_ONCE_PERMILLE = 40,

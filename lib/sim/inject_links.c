@@ -3,7 +3,6 @@
  * Faults of links: partitions in every shape that faults.h knows, some of them in one direction
  * only, slow links, and links that hold everything back for a while.
  */
-#include "base/assert.h"
 #include "base/random.h"
 #include "sim/inject.h"
 

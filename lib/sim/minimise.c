@@ -24,7 +24,6 @@ struct work {
 };
 
 static void attempt(struct work *work);
-static bool keeps_failing(struct work *work);
 static void count_line(void *lines, const char *text);
 static void zero_tracks(struct work *work);
 static void edit_spans(struct work *work, size_t chunk_min);

@@ -26,8 +26,6 @@ static bool wait_for_link(struct raft_sim *sim, const struct raft_sim_datagram *
 static raft_time draw_delay(struct raft_sim *sim, const struct raft_sim_datagram *datagram);
 static uint64_t hash_head(const struct raft_sim_datagram *datagram);
 static struct raft_sim_link *find_link(struct raft_sim *sim, raft_id from, raft_id to);
-static unsigned type_of(const struct raft_sim_datagram *datagram);
-static uint32_t stream_of(const struct raft_sim_datagram *datagram);
 static bool is_lost(struct raft_sim *sim, const struct raft_sim_datagram *datagram);
 static bool is_held(struct raft_sim *sim, const struct raft_sim_datagram *datagram);
 static size_t find_held(const struct raft_sim *sim, raft_id from, raft_id to, uint32_t nth);

@@ -34,7 +34,6 @@ struct raft_sim_play {
 
 static struct raft_sim_choices *make_choices(const struct raft_sim_trial *trial);
 static bool is_cut_short(const struct raft_sim_play *play);
-static bool has_changes(const struct raft_sim_swarm *swarm);
 static bool end_phase(struct raft_sim_play *play);
 static void heal(struct raft_sim_play *play, uint64_t set, raft_time end);
 static bool settle(struct raft_sim_play *play);

@@ -14,8 +14,6 @@ enum { MS = 1000, SECOND = 1000 * 1000, SLOW_PAUSE = 300 * 1000, SPARES = 6 };
 #define BIT(fault) (UINT64_C(1) << RAFT_SIM_FAULT_##fault)
 
 static uint64_t choose(struct raft_sim_swarm *swarm, uint64_t n);
-static uint64_t spread(struct raft_sim_swarm *swarm, uint64_t least, uint64_t doublings);
-static uint64_t spread_down(struct raft_sim_swarm *swarm, uint64_t least, uint64_t doublings);
 static uint64_t draw_faults(struct raft_sim_swarm *swarm);
 static void draw_members(struct raft_sim_swarm *swarm, uint32_t nodes);
 static void draw_times(struct raft_sim_swarm *swarm);
@@ -30,7 +28,6 @@ static void draw_founding(struct raft_sim_swarm *swarm);
 static void keep_faults(struct raft_sim_swarm *swarm, uint64_t faults);
 static raft_time draw_start(struct raft_sim_swarm *swarm);
 static uint32_t draw_share(struct raft_sim_swarm *swarm, enum raft_sim_fault fault, uint32_t most);
-static bool has(const struct raft_sim_swarm *swarm, enum raft_sim_fault fault);
 
 void raft_sim_swarm_draw(struct raft_sim_swarm *swarm, struct raft_sim_choices *choices,
                          uint32_t nodes, uint64_t faults, bool churn)

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "base/hash.h"
-#include "comms/endpoint.h"
 #include "spec/program.h"
 #include "spec/spec_reading.h"
 

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "story/story.h"
 
 enum { ENTRIES_MAX = 64 };

@@ -4,7 +4,6 @@
  */
 #include <string.h>
 
-#include "base/text.h"
 #include "story/story.h"
 
 typedef void node_action(struct raft_sim *sim, raft_id id);

@@ -4,7 +4,6 @@
  */
 #include <string.h>
 
-#include "base/assert.h"
 #include "story/story.h"
 
 enum { CLIENT_TIMEOUT_US = 200 * 1000 };

@@ -70,25 +70,3 @@ struct raft_service_edge raft_service_edge(enum raft_shm_process state,
     ASSERT((size_t)event < RAFT_SERVICE_EVENT_COUNT);
     return table[state][event];
 }
-
-const char *raft_service_event_name(enum raft_service_event event)
-{
-    static const char *const names[] = {
-#define X(name, text) text,
-        RAFT_SERVICE_EVENTS(X)
-#undef X
-    };
-    ASSERT((size_t)event < RAFT_SERVICE_EVENT_COUNT);
-    return names[event];
-}
-
-const char *raft_service_action_name(enum raft_service_action action)
-{
-    static const char *const names[] = {
-#define X(name, text) text,
-        RAFT_SERVICE_ACTIONS(X)
-#undef X
-    };
-    ASSERT((size_t)action < sizeof names / sizeof names[0]);
-    return names[action];
-}

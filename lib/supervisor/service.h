@@ -74,7 +74,4 @@ struct raft_service_edge {
 struct raft_service_edge raft_service_edge(enum raft_shm_process state,
                                            enum raft_service_event event);
 
-const char *raft_service_event_name(enum raft_service_event event);
-const char *raft_service_action_name(enum raft_service_action action);
-
 #endif

@@ -16,6 +16,11 @@
 #include "supervisor/children.h"
 #include "supervisor/service.h"
 
+#define X(name, text) text,
+static const char *const event_names[] = {RAFT_SERVICE_EVENTS(X)};
+static const char *const action_names[] = {RAFT_SERVICE_ACTIONS(X)};
+#undef X
+
 /* state, event -> next state, action; a pair that is not here is illegal. */
 static const char golden[] = "down ask_start -> starting spawn\n"
                              "down ask_stop -> down -\n"
@@ -59,11 +64,10 @@ static void the_table_has_exactly_these_cells(void **state)
             struct raft_service_edge edge =
                 raft_service_edge((enum raft_shm_process)from, (enum raft_service_event)on);
             if (edge.legal) {
-                used += (size_t)snprintf(text + used, sizeof text - used, "%s %s -> %s %s\n",
-                                         raft_shm_process_name(from),
-                                         raft_service_event_name((enum raft_service_event)on),
-                                         raft_shm_process_name(edge.next),
-                                         raft_service_action_name(edge.action));
+                used +=
+                    (size_t)snprintf(text + used, sizeof text - used, "%s %s -> %s %s\n",
+                                     raft_shm_process_name(from), event_names[on],
+                                     raft_shm_process_name(edge.next), action_names[edge.action]);
             }
         }
     }

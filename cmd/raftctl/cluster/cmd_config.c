@@ -5,7 +5,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "app/apps.h"
 #include "cluster/cluster_file.h"
 #include "cluster/export.h"
 #include "comms/endpoint.h"

@@ -5,7 +5,6 @@
 #include "cluster/cluster_file.h"
 #include "cluster/clusters.h"
 #include "print.h"
-#include "status/status_json.h"
 
 static int run_ls(struct call *call);
 

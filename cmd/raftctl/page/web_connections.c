@@ -16,8 +16,6 @@
 #include "live_page.h"
 #include "page/web.h"
 
-static void route(struct web *web, struct web_connection *connection);
-
 void web_close(struct web *web, struct web_connection *connection)
 {
     web_act_leave(web, connection);

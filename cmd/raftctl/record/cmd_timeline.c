@@ -10,7 +10,6 @@
 #include "command.h"
 #include "print.h"
 #include "recorder/timeline.h"
-#include "status/status_json.h"
 
 /* A terminal has 80 columns. */
 enum { NAME_COLUMNS = 5, STRIP_COLUMNS = 74, CLOCK_COLUMNS = 12 };

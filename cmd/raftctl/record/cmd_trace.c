@@ -16,7 +16,6 @@
 #include "print.h"
 #include "record/diagram.h"
 #include "ringer.h"
-#include "status/status_json.h"
 
 enum { LOOK_MS = 20, SILENCE_MS = 2000, DIAGRAM_MESSAGES = 60 };
 

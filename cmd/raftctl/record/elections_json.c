@@ -6,7 +6,6 @@
 #include "command.h"
 #include "record/elections_json.h"
 #include "recorder/reasons.h"
-#include "status/status_json.h"
 
 enum { NS_PER_MS = 1000000, TEXT = 320 };
 

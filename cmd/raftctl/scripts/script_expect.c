@@ -10,7 +10,6 @@
 
 #include "base/assert.h"
 #include "base/text.h"
-#include "options.h"
 #include "scripts/script.h"
 
 /* TEXT, ~REGEX or =TEXT. */

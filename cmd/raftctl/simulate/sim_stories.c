@@ -8,7 +8,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/assert.h"
 #include "base/input.h"
 #include "base/process.h"
 #include "record/record_sim.h"
