@@ -112,7 +112,7 @@ static void set_clock(struct raft_player *player)
     raft_shm_clock_write(player->shm, &clock);
 }
 
-/* Tells the observer of the player what a new process begins with. */
+/* Reports the start state of a new process to the player's observer. */
 static void tell_start(struct raft_player *player, const struct raft_sim_process *process)
 {
     struct raft_node_status status;

@@ -90,14 +90,14 @@ static int act(struct chaos *chaos, const char *text)
     } else if (!chaos->call->quiet) {
         printf("%8.3f s  %s\n", (double)ms / 1000, text);
     }
-    (void)fflush(stdout); /* A reader that has left does not end the faults' healing. */
+    (void)fflush(stdout); /* Faults are healed even if the output is closed. */
     chaos->child.guard = &chaos->guard;
     int code = chaos_command(chaos->call, &chaos->child, text);
     chaos->child.guard = NULL;
     return code;
 }
 
-/* Lets the nodes go on whose time has come. */
+/* Starts or resumes the nodes whose fault has ended. */
 static int end_due(struct chaos *chaos)
 {
     int code = EXIT_DONE;
@@ -163,7 +163,7 @@ static int look_for_deaths(const struct chaos *chaos)
     return EXIT_DONE;
 }
 
-/* Sleeps a moment. A signal ends the run, and so does the end of the output's reader. */
+/* Sleeps briefly. A signal or a closed output ends the run. */
 static void rest(struct chaos *chaos)
 {
     struct signalfd_siginfo info;
@@ -264,7 +264,7 @@ static void print_end(const struct chaos *chaos, int code, const char *again)
     printf("%" PRIu64 " faults; the same ones again: %s\n", chaos->faults, again);
 }
 
-/* The guard stays if something could not be undone: it tries once more after our end. */
+/* If something could not be undone, the guard process tries again after this one ends. */
 static int finish(struct chaos *chaos, int code)
 {
     char again[256];

@@ -105,6 +105,6 @@ void clusters_forget(const struct call *call)
     bool is_read = raft_file_read(call->paths.current, text, sizeof text) > 0;
     text[strcspn(text, "\n")] = 0;
     if (is_read && strcmp(text, call->paths.name) == 0) {
-        (void)unlink(call->paths.current); /* A name of nothing left behind is no harm. */
+        (void)unlink(call->paths.current); /* A stale name does no harm. */
     }
 }

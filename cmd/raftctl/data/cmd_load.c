@@ -104,7 +104,7 @@ static uint64_t write_entries(const struct call *call, const struct asking *aski
             break;
         }
         write_entry(call, asking, ++number, &tally);
-        next = next + SECOND_US < now ? now : next + period; /* It does not catch up a pause. */
+        next = next + SECOND_US < now ? now : next + period; /* no burst after a stall */
         if (read_us() >= tally.begun_us + SECOND_US) {
             sum += tally.written;
             print_tally(call, &tally);

@@ -77,8 +77,8 @@ bool top_logs_explain(const struct top_model *model, struct raft_reason *reason)
     return true;
 }
 
-/* Terms never decrease in a log, and a term has one leader: an entry that the leader lacks and that
- * is not of its own term goes. */
+/* An entry will be overwritten if the leader lacks it and it is not of the leader's term: terms
+ * never decrease in a log, and a term has one leader. */
 bool top_logs_is_doomed(const struct top_model *model, raft_index index, raft_term term)
 {
     const struct raft_view_node *leader = raft_view_find(&model->view, model->view.leader);
