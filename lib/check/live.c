@@ -34,6 +34,7 @@ struct raft_live {
     struct mark entries[MARKS];
     struct raft_live_applied applied[MARKS];     /* the first report of each */
     struct raft_live_node nodes[RAFT_NODES_MAX]; /* as last seen; id 0 = free */
+    uint32_t lacks[RAFT_NODES_MAX]; /* their unknown fields, as last seen with a known one */
     uint64_t lost;
     bool is_edited;
 };
@@ -118,6 +119,10 @@ void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
     struct raft_live_node *before = find_node(live, node->id);
     if (before == NULL) {
         return;
+    }
+    /* A restarted node that has shown nothing yet does not undo what was checked. */
+    if (before->incarnation == 0 || node->unknown != RAFT_KNOWN_ALL) {
+        live->lacks[before - live->nodes] = node->unknown;
     }
     if (before->incarnation != 0) {
         judge_progress(live, before, node);
@@ -241,7 +246,7 @@ static void explain_unchecked(const struct raft_live *live, enum raft_live_check
 #undef X
     };
     for (uint32_t i = 0; i < RAFT_NODES_MAX && result->state == RAFT_LIVE_OK; i++) {
-        uint32_t lacked = live->nodes[i].unknown & needs[check];
+        uint32_t lacked = live->lacks[i] & needs[check];
         if (lacked != 0) {
             result->state = RAFT_LIVE_UNCHECKED;
             (void)snprintf(result->text, sizeof result->text, "the %s of n%u is not known",

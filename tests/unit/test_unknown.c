@@ -198,16 +198,12 @@ static void a_check_without_its_fields_is_not_made(void **state)
     static const struct {
         uint32_t unknown;
         const char *states;
-    } rows[] = {{0, "ooooooooo"},
-                {RAFT_KNOWN_ROLE, "-o-o-oooo"},
-                {RAFT_KNOWN_TERM, "---ooo--o"},
-                {RAFT_KNOWN_VOTE, "o-ooooo-o"},
-                {RAFT_KNOWN_LOG, "oo---oo-o"},
-                {RAFT_KNOWN_COMMIT, "oooo-o--o"},
-                {RAFT_KNOWN_MATCH, "oooo-oooo"},
-                {RAFT_KNOWN_APPLIED, "ooooo-ooo"},
-                {RAFT_KNOWN_INVARIANTS, "oooooooo-"},
-                {RAFT_KNOWN_ALL, "---------"}};
+    } rows[] = {{RAFT_KNOWN_ALL, "---------"},     {0, "ooooooooo"},
+                {RAFT_KNOWN_ROLE, "-o-o-oooo"},    {RAFT_KNOWN_TERM, "---ooo--o"},
+                {RAFT_KNOWN_VOTE, "o-ooooo-o"},    {RAFT_KNOWN_LOG, "oo---oo-o"},
+                {RAFT_KNOWN_COMMIT, "oooo-o--o"},  {RAFT_KNOWN_MATCH, "oooo-oooo"},
+                {RAFT_KNOWN_APPLIED, "ooooo-ooo"}, {RAFT_KNOWN_INVARIANTS, "oooooooo-"},
+                {RAFT_KNOWN_ALL, "oooooooo-"} /* after a restart */};
     struct raft_view_checks checks;
     raft_view_checks_init(&checks);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
