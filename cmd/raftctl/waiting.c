@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "waiting.h"
 
-#include <string.h>
-
 #include "base/clock.h"
 #include "ringer.h"
 #include "status/explain.h"

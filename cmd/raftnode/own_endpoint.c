@@ -6,16 +6,6 @@
 
 #include "comms/endpoint.h"
 
-static bool is_slot_taken(const struct raft_spec *spec, uint32_t slot)
-{
-    for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        if (spec->nodes[i].slot == slot) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Returns the node, which is added if it is missing; NULL: there is no room. */
 static struct raft_spec_node *take_node(struct raft_spec *spec, raft_id id)
 {
@@ -27,10 +17,7 @@ static struct raft_spec_node *take_node(struct raft_spec *spec, raft_id id)
     if (spec->nodes_count == RAFT_NODES_MAX) {
         return NULL;
     }
-    uint32_t slot = 0;
-    while (is_slot_taken(spec, slot)) {
-        slot++;
-    }
+    uint32_t slot = raft_spec_free_slot(spec);
     struct raft_spec_node *node = &spec->nodes[spec->nodes_count++];
     raft_spec_node_init(node, id, slot);
     node->http.port = spec->nodes[0].http.port;

@@ -22,12 +22,6 @@ static void add_block(struct raft_fifo *fifo, uint32_t bytes);
 static size_t free_kept(struct raft_fifo_frozen *frozen);
 static struct raft_span read_message(const struct raft_fifo_block *block, uint32_t at);
 
-void raft_fifo_clear(struct raft_fifo *fifo)
-{
-    while (raft_fifo_shrink(fifo) > 0) {
-    }
-}
-
 size_t raft_fifo_shrink(struct raft_fifo *fifo)
 {
     if (fifo->frozen != NULL && fifo->frozen->kept > 0) {

@@ -42,10 +42,7 @@ struct raft_fifo_walk {
     uint32_t at;
 };
 
-/* Removes all messages; `taken` stays. */
-void raft_fifo_clear(struct raft_fifo *fifo);
-
-/* The same in parts: frees one block. Returns its bytes; 0 = there are no more. */
+/* Removes the messages of one block; `taken` stays. Returns its bytes; 0 = there are no more. */
 size_t raft_fifo_shrink(struct raft_fifo *fifo);
 
 /* Adds a copy of a message. */

@@ -21,3 +21,11 @@ void *raft_array_reserve(void *array, size_t *capacity, size_t count, size_t ite
     *capacity = room;
     return grown;
 }
+
+void *raft_array_grow_ring(void *ring, size_t *capacity, size_t head, size_t item_bytes)
+{
+    size_t former = *capacity;
+    char *grown = raft_array_reserve(ring, capacity, former + 1, item_bytes);
+    memcpy(grown + former * item_bytes, grown, head * item_bytes);
+    return grown;
+}

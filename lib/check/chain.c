@@ -2,7 +2,6 @@
 #include "check/chain.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/array.h"
 #include "base/assert.h"

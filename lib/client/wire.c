@@ -8,7 +8,6 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/clock.h"
-#include "comms/fragment.h"
 
 /* Small enough that several clients together do not fill the socket buffer of a node. */
 enum { PART_BYTES = 16 * 1024 };

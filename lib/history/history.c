@@ -2,14 +2,14 @@
 #include "history/history.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/array.h"
 #include "base/assert.h"
 #include "history/internal.h"
 
-enum { STATES_DEFAULT = 4 * 1024 * 1024, LINE_BYTES = 200 };
+enum { STATES_DEFAULT = 4 * 1024 * 1024 };
 
 static int compare_objects(const void *a, const void *b, void *history);
 static void search_part(const struct raft_history_part *part, uint64_t states_max,
@@ -95,37 +95,6 @@ void raft_history_search(const struct raft_history *history, uint64_t object, ui
     }
     search_part(&part, states_max, report);
     raft_history_part_finish(&part);
-}
-
-void raft_history_print(FILE *out, const struct raft_history *history,
-                        const struct raft_history_report *report,
-                        const char *(*name)(void *context, uint64_t value), void *context)
-{
-    static const char *const words[] = {
-        [RAFT_HISTORY_LINEARIZABLE] = "linearizable",
-        [RAFT_HISTORY_ILLEGAL] = "not linearizable",
-        [RAFT_HISTORY_UNDECIDED] = "undecided: the search met its bound",
-    };
-    fprintf(out, "%s: %" PRIu32 " operations, %" PRIu32 " objects, %" PRIu32 " of them by witness",
-            words[report->verdict], history->count, report->objects, report->witnessed);
-    if (report->verdict == RAFT_HISTORY_LINEARIZABLE) {
-        fputc('\n', out);
-        return;
-    }
-    if (name != NULL) {
-        fprintf(out, "; %s\n", name(context, report->object));
-    } else {
-        fprintf(out, "; object %" PRIu64 "\n", report->object);
-    }
-    for (uint32_t i = 0; i < report->conflict_count && i < RAFT_HISTORY_CONFLICT_MAX; i++) {
-        char text[LINE_BYTES];
-        raft_history_text(&history->operations[report->conflict[i]], text, sizeof text);
-        fprintf(out, "  %s\n", text);
-    }
-    if (report->conflict_count > RAFT_HISTORY_CONFLICT_MAX) {
-        fprintf(out, "  and %" PRIu32 " more\n",
-                report->conflict_count - (uint32_t)RAFT_HISTORY_CONFLICT_MAX);
-    }
 }
 
 void raft_history_text(const struct raft_history_operation *operation, char *text, size_t bytes)

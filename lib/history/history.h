@@ -16,8 +16,7 @@
  * case and gives up at a bound: then the verdict is "undecided", never a wrong one.
  *
  * Values are numbers here: callers hash or number them, 0 = none; a bank's are amounts. Times are
- * any growing numbers; equal ones count as concurrent. No clock, and no I/O except in
- * raft_history_print. One thread.
+ * any growing numbers; equal ones count as concurrent. No clock and no I/O. One thread.
  */
 #ifndef RAFT_HISTORY_HISTORY_H
 #define RAFT_HISTORY_HISTORY_H
@@ -25,7 +24,6 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <stdio.h>
 
 #define RAFT_HISTORY_NEVER UINT64_MAX
 
@@ -127,12 +125,6 @@ void raft_history_check(const struct raft_history *history, uint64_t states_max,
 /* Judges one object by a search, without the order that its operations give. */
 void raft_history_search(const struct raft_history *history, uint64_t object, uint64_t states_max,
                          struct raft_history_report *report);
-
-/* Writes the verdict and the conflict, a line each. name makes a value or object readable (into
- * buffer, or any string); NULL = as numbers. */
-void raft_history_print(FILE *out, const struct raft_history *history,
-                        const struct raft_history_report *report,
-                        const char *(*name)(void *context, uint64_t value), void *context);
 
 /* One operation as text: "client 3: get -> 7 [12, 15]". */
 void raft_history_text(const struct raft_history_operation *operation, char *text, size_t bytes);

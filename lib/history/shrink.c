@@ -6,7 +6,6 @@
  * stays illegal is illegal because of the operations that remain.
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "history/internal.h"

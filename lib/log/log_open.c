@@ -4,7 +4,6 @@
  * first copied to the store. Readers see both.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "log/frame.h"
 #include "log/log_journal.h"

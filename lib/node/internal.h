@@ -67,8 +67,8 @@ struct raft_native {
     raft_term term;   /* of the newest write */
 
     struct raft_event *queue; /* events that arose during a step: a ring */
-    uint32_t queue_room;      /* a power of two, or 0 */
-    uint32_t queue_head;
+    size_t queue_room;        /* a power of two, or 0 */
+    size_t queue_head;
     uint32_t queue_count;
 
     /* The entries of the present event, which a persist refers to. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/hash.h"
 #include "node/internal.h"
@@ -14,14 +15,12 @@ enum {
     SNAPSHOT_DEFAULT = 8192,
     SNAPSHOT_TRAILING_DEFAULT = 1024,
     OUTBOX_MAX = 1024,
-    EVENTS_AT_FIRST = 4, /* queued while effects are executed; a power of two */
-    EVENTS_MAX = 1024
+    EVENTS_MAX = 1024 /* queued while effects are executed */
 };
 
 static enum raft_error load_log(struct raft_native *node, struct raft_event *start,
                                 struct raft_run *runs, struct raft_config_at **configs);
 static enum raft_error force_role(const struct raft_native *node, struct raft_event *start);
-static void grow_queue(struct raft_native *node);
 static void run_event(struct raft_native *node, struct raft_event *event);
 static uint64_t draw_entropy(struct raft_native *node);
 static void read_clock(struct raft_native *node);
@@ -171,9 +170,11 @@ void raft_node_step(struct raft_native *node, struct raft_event *event)
                event->type == RAFT_EVENT_DIFFERS || event->type == RAFT_EVENT_READ ||
                event->type == RAFT_EVENT_SNAPSHOT_RECEIVED);
         if (node->queue_count == node->queue_room) {
-            grow_queue(node);
+            node->queue = raft_array_grow_ring(node->queue, &node->queue_room, node->queue_head,
+                                               sizeof *node->queue);
+            ASSERT(node->queue_room <= EVENTS_MAX);
         }
-        uint32_t place = node->queue_head + node->queue_count++;
+        size_t place = node->queue_head + node->queue_count++;
         node->queue[place & (node->queue_room - 1)] = *event;
         return;
     }
@@ -188,20 +189,6 @@ void raft_node_step(struct raft_native *node, struct raft_event *event)
     node->queue_head = 0; /* Reuses the same memory. */
     node->busy = false;
     raft_tail_trim(&node->tail, node->applied, node->options.tail_bytes_max);
-}
-
-static void grow_queue(struct raft_native *node)
-{
-    uint32_t room = node->queue_room == 0 ? EVENTS_AT_FIRST : 2 * node->queue_room;
-    struct raft_event *queue = calloc(room, sizeof *queue);
-    ASSERT(queue != NULL && room <= EVENTS_MAX);
-    for (uint32_t i = 0; i < node->queue_count; i++) {
-        queue[i] = node->queue[(node->queue_head + i) & (node->queue_room - 1)];
-    }
-    free(node->queue);
-    node->queue = queue;
-    node->queue_room = room;
-    node->queue_head = 0;
 }
 
 static enum raft_error load_log(struct raft_native *node, struct raft_event *start,

@@ -3,11 +3,11 @@
 
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 
 enum { CAPACITY_AT_FIRST = 64 };
 
-static void grow_ring(struct raft_node_persists *persists);
 static void release_blocks(struct raft_node_persist *persist, struct raft_tail *tail);
 
 void raft_node_persists_init(struct raft_node_persists *persists)
@@ -29,7 +29,8 @@ void raft_node_persists_push(struct raft_node_persists *persists, struct raft_ta
 {
     struct raft_node_persist persist = {.seq = seq};
     if (persists->count == persists->capacity) {
-        grow_ring(persists);
+        persists->ring = raft_array_grow_ring(persists->ring, &persists->capacity, persists->head,
+                                              sizeof *persists->ring);
     }
     if (first > 0) {
         persist.count = (uint32_t)(last - first + 1);
@@ -55,19 +56,6 @@ void raft_node_persists_complete(struct raft_node_persists *persists, struct raf
         persists->head = (persists->head + 1) & (persists->capacity - 1);
         persists->count--;
     }
-}
-
-static void grow_ring(struct raft_node_persists *persists)
-{
-    struct raft_node_persist *ring = calloc(persists->capacity * 2, sizeof *ring);
-    ASSERT(ring != NULL);
-    for (size_t i = 0; i < persists->count; i++) {
-        ring[i] = persists->ring[(persists->head + i) & (persists->capacity - 1)];
-    }
-    free(persists->ring);
-    persists->ring = ring;
-    persists->capacity *= 2;
-    persists->head = 0;
 }
 
 static void release_blocks(struct raft_node_persist *persist, struct raft_tail *tail)

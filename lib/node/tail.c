@@ -4,13 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 
 enum { CAPACITY_AT_FIRST = 256 };
 
 static struct raft_tail_block **find_place(const struct raft_tail *tail, size_t offset);
 static struct raft_tail_block *copy_entry(const struct raft_entry *entry);
-static void grow_ring(struct raft_tail *tail);
 
 void raft_tail_init(struct raft_tail *tail, raft_index next)
 {
@@ -44,7 +44,8 @@ void raft_tail_append(struct raft_tail *tail, const struct raft_entry *entry)
 {
     ASSERT(entry->index == raft_tail_next(tail));
     if (tail->count == tail->capacity) {
-        grow_ring(tail);
+        tail->ring =
+            raft_array_grow_ring(tail->ring, &tail->capacity, tail->head, sizeof *tail->ring);
     }
     struct raft_tail_block *block = copy_entry(entry);
     tail->count++;
@@ -120,17 +121,4 @@ static struct raft_tail_block *copy_entry(const struct raft_entry *entry)
         memcpy(block + 1, entry->data, entry->bytes);
     }
     return block;
-}
-
-static void grow_ring(struct raft_tail *tail)
-{
-    struct raft_tail_block **ring = calloc(tail->capacity * 2, sizeof *ring);
-    ASSERT(ring != NULL);
-    for (size_t i = 0; i < tail->count; i++) {
-        ring[i] = *find_place(tail, i);
-    }
-    free(tail->ring);
-    tail->ring = ring;
-    tail->capacity *= 2;
-    tail->head = 0;
 }

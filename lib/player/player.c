@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "check/audit.h"
 #include "shm/messages.h"
 
 enum { HISTORY_STEPS = 2000, SEARCH_US = 60 * 1000 * 1000 };

@@ -2,7 +2,6 @@
 #include "program/facts.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "program/facts_state.h"

@@ -3,7 +3,6 @@
 
 #ifdef __x86_64__
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

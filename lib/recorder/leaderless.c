@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/text.h"
 #include "faults/split.h"
 #include "recorder/reasons.h"
 
@@ -214,10 +215,9 @@ static bool explain_faults(const struct raft_leaderless_run *run, uint32_t voter
             add_reason(gap, "%s The sides were %s.", text, sides);
             return true;
         }
-        size_t used = strlen(list);
         if (count++ < FAULTS_NAMED) {
-            (void)snprintf(list + used, sizeof list - used, "%s%.150s%s", count > 1 ? "; " : "",
-                           fault->text, strlen(fault->text) > 150 ? ".." : "");
+            raft_text_append(list, sizeof list, "%s%.150s%s", count > 1 ? "; " : "", fault->text,
+                             strlen(fault->text) > 150 ? ".." : "");
         }
     }
     if (count > FAULTS_NAMED) {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
+#include "base/text.h"
 #include "recorder/reasons.h"
 
 void raft_reasons_start(const struct raft_candidacy *one, char *text, size_t bytes)
@@ -94,12 +94,10 @@ void raft_reasons_tell_split(const struct raft_candidacy *const list[], const ui
 {
     char each[RAFT_REASONS_TEXT / 2] = "";
     for (uint32_t i = 0; i < count; i++) {
-        size_t used = strlen(each);
-        (void)snprintf(each + used, sizeof each - used, "%sn%u %u%s", i > 0 ? ", " : "",
-                       list[i]->id, votes[i],
-                       i > 0           ? ""
-                       : votes[i] == 1 ? " vote"
-                                       : " votes");
+        raft_text_append(each, sizeof each, "%sn%u %u%s", i > 0 ? ", " : "", list[i]->id, votes[i],
+                         i > 0           ? ""
+                         : votes[i] == 1 ? " vote"
+                                         : " votes");
     }
     (void)snprintf(text, RAFT_REASONS_TEXT,
                    "Split vote in term %" PRIu64 ": %s; a leader needs %u.",
@@ -112,11 +110,10 @@ static void add_refusals(const struct raft_elections *elections, const struct ra
 {
     for (uint32_t i = 0; i < one->answers_count; i++) {
         const struct raft_answered *answer = &one->answers[i];
-        size_t used = strlen(text);
         char why[RAFT_REASONS_TEXT];
         raft_reasons_refusal(elections, one, answer, why, sizeof why);
-        if (answer->is_pre != one->has_votes && why[0] != '\0' && used < bytes) {
-            (void)snprintf(text + used, bytes - used, " n%u refused: %s.", answer->voter, why);
+        if (answer->is_pre != one->has_votes && why[0] != '\0') {
+            raft_text_append(text, bytes, " n%u refused: %s.", answer->voter, why);
         }
     }
 }

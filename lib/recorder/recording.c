@@ -5,7 +5,6 @@
 
 #include "base/array.h"
 #include "base/assert.h"
-#include "raft/config.h"
 #include "recorder/recording_internal.h"
 
 /* Beyond one of these, the first half of a recording is dropped. */

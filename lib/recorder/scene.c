@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 const char *raft_scene_role_name(enum raft_scene_role role)
 {

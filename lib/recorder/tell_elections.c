@@ -3,8 +3,6 @@
  * Sentences about elections.
  */
 #include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "raft/effect.h"
 #include "recorder/tell.h"

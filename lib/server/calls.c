@@ -2,7 +2,6 @@
  *
  * raft_server_call and raft_server_ask: send a command to the loop and wait for the answer.
  */
-#include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>

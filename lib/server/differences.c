@@ -8,7 +8,6 @@
  * of the nodes that it has led.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "raft/config.h"
 #include "server/internal.h"

@@ -2,7 +2,6 @@
  *
  * The breakpoints of a world: one list for all nodes, whose gates compare it with what happens.
  */
-#include <string.h>
 
 #include "base/assert.h"
 #include "sim/internal.h"

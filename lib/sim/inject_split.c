@@ -5,7 +5,6 @@
  * leaders each change the same configuration by one step. One such change is safe; two together are
  * not.
  */
-#include <string.h>
 
 #include "sim/inject.h"
 

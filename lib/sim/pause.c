@@ -2,7 +2,6 @@
 #include "sim/pause.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "sim/internal.h"

@@ -2,7 +2,6 @@
  *
  * The recorded random choices of a simulated run, and their text format.
  */
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>

@@ -166,6 +166,9 @@ uint16_t raft_spec_base_port(const struct raft_spec *spec);
 /* Makes a node on 127.0.0.1 without ports. */
 void raft_spec_node_init(struct raft_spec_node *node, raft_id id, uint32_t slot);
 
+/* Returns the lowest slot that no node has. */
+uint32_t raft_spec_free_slot(const struct raft_spec *spec);
+
 /* Adds a node as NEW, with the next id, a free slot and free ports, whose sockets are appended to
  * sockets. RAFT_LIMIT: there is no room. */
 enum raft_error raft_spec_add(struct raft_spec *spec, raft_id *id,

@@ -212,14 +212,17 @@ enum raft_error raft_spec_complete(struct raft_spec *spec, const struct raft_spe
     return error;
 }
 
-static bool is_slot_taken(const struct raft_spec *spec, uint32_t slot)
+uint32_t raft_spec_free_slot(const struct raft_spec *spec)
 {
-    for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        if (spec->nodes[i].slot == slot) {
-            return true;
+    for (uint32_t slot = 0;; slot++) {
+        bool is_taken = false;
+        for (uint32_t i = 0; i < spec->nodes_count; i++) {
+            is_taken = is_taken || spec->nodes[i].slot == slot;
+        }
+        if (!is_taken) {
+            return slot;
         }
     }
-    return false;
 }
 
 enum raft_error raft_spec_add(struct raft_spec *spec, raft_id *id,
@@ -227,17 +230,13 @@ enum raft_error raft_spec_add(struct raft_spec *spec, raft_id *id,
                               size_t message_bytes)
 {
     struct raft_spec_node node;
-    uint32_t slot = 0;
     enum raft_error error;
     if (spec->nodes_count == RAFT_NODES_MAX || spec->next_id == UINT32_MAX) {
         snprintf(message, message_bytes, "cluster %s has %u nodes, and there is room for no more",
                  spec->name, spec->nodes_count);
         return RAFT_LIMIT;
     }
-    while (is_slot_taken(spec, slot)) {
-        slot++;
-    }
-    raft_spec_node_init(&node, spec->next_id, slot);
+    raft_spec_node_init(&node, spec->next_id, raft_spec_free_slot(spec));
     node.member = RAFT_SPEC_NEW;
     error = choose_ports(spec, &node, true, sockets, message, message_bytes);
     if (error != RAFT_OK) {

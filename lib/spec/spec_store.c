@@ -3,7 +3,6 @@
  * cluster.json: a cluster's description as the supervisor keeps it with the data.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "spec/spec_reading.h"
 #include "spec/stored.h"

@@ -2,7 +2,6 @@
  *
  * The commands of a story for single messages, and for those of a link.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "story/story.h"

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "supervisor/breaks.h"
 
-#include <string.h>
-
 void raft_supervisor_take_breaks(struct raft_supervisor *supervisor)
 {
     struct raft_breaks *breaks = &supervisor->breaks;

@@ -5,9 +5,9 @@
  * for good.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "control/control.h"
 #include "supervisor/breaks.h"
 #include "supervisor/children.h"
@@ -208,8 +208,7 @@ static uint32_t count_nodes(struct raft_supervisor *supervisor,
         }
         raft_child_look(supervisor, child); /* It may be paused: an adopted one sends no signal. */
         if (child->state == RAFT_SHM_PROCESS_UP) {
-            size_t used = strlen(late);
-            snprintf(late + used, RAFT_CHILD_TEXT - used, "%sn%u", used > 0 ? ", " : "", child->id);
+            raft_text_append(late, RAFT_CHILD_TEXT, "%sn%u", late[0] != 0 ? ", " : "", child->id);
         }
     }
     return count;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "view/condition.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "shm/event_text.h"

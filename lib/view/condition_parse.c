@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -268,8 +267,7 @@ static bool parse_node(struct parser *parser, struct raft_condition_term *term)
     if (!next_word(parser, &new_argument) || !take_word(parser, word, sizeof word)) {
         return refuse(parser, "needs a node:", term->text);
     }
-    size_t used = strlen(term->text);
-    snprintf(term->text + used, sizeof term->text - used, " %s", word);
+    raft_text_append(term->text, sizeof term->text, " %s", word);
     if (kinds[term->kind].follows == NODE_VALUE) {
         char *value = strchr(word, '=');
         if (value == NULL) {
@@ -349,8 +347,7 @@ static bool parse_regex(struct parser *parser, struct raft_condition_term *term)
     memcpy(regex, parser->at, bytes);
     regex[bytes] = 0;
     parser->at = end;
-    size_t used = strlen(term->text);
-    snprintf(term->text + used, sizeof term->text - used, " %.100s", regex);
+    raft_text_append(term->text, sizeof term->text, " %.100s", regex);
     int error = regcomp(&term->regex, regex, REG_EXTENDED | REG_NOSUB);
     if (error != 0) {
         char why[80];

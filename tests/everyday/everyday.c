@@ -21,6 +21,7 @@
 #include "base/assert.h"
 #include "data.h"
 #include "open.h"
+#include "verdict.h"
 
 enum { CLIENTS = 64, TIMEOUT_MS = 10000, NODES = 3 };
 
@@ -259,7 +260,7 @@ static bool judge(struct test *test)
     struct raft_history_report report;
     raft_history_check(test->history, 0, &report);
     if (report.verdict != RAFT_HISTORY_LINEARIZABLE) {
-        raft_history_print(stderr, test->history, &report, NULL, NULL);
+        print_verdict(stderr, test->history, &report);
     }
     (void)printf(report.verdict == RAFT_HISTORY_ILLEGAL
                      ? "WRONG answers: no order of %" PRIu32 " operations explains object %" PRIu64

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "history/history.h"
+#include "verdict.h"
 
 enum { CLIENTS_MAX = 4096, WORDS_MAX = 4 };
 
@@ -151,7 +152,7 @@ static int judge(const struct check *check)
            " delivered_twice %" PRIu32 "\n",
            raft_history_count(check->history), check->unknown, report.objects, report.witnessed,
            count_twice(check->history));
-    raft_history_print(stdout, check->history, &report, NULL, NULL);
+    print_verdict(stdout, check->history, &report);
     return status[report.verdict];
 }
 

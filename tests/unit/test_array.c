@@ -29,9 +29,29 @@ static void an_array_keeps_its_items_and_adds_zeros(void **state)
     free(items);
 }
 
+static void a_ring_keeps_its_order_when_it_grows(void **state)
+{
+    (void)state;
+    for (size_t head = 0; head < 16; head++) {
+        size_t capacity = 0;
+        size_t *ring = raft_array_grow_ring(NULL, &capacity, 0, sizeof *ring);
+        assert_int_equal(capacity, 16);
+        for (size_t i = 0; i < 16; i++) {
+            ring[(head + i) % capacity] = i + 1;
+        }
+        ring = raft_array_grow_ring(ring, &capacity, head, sizeof *ring);
+        assert_int_equal(capacity, 32);
+        for (size_t i = 0; i < 16; i++) {
+            assert_int_equal(ring[(head + i) % capacity], i + 1);
+        }
+        free(ring);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_ring_keeps_its_order_when_it_grows),
         cmocka_unit_test(an_array_keeps_its_items_and_adds_zeros),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

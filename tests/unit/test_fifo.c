@@ -94,7 +94,8 @@ static void a_walk_can_start_at_any_message(void **state)
     }
     raft_fifo_seek(&fifo, UINT64_MAX, &walk);
     assert_false(raft_fifo_next(&walk, &message));
-    raft_fifo_clear(&fifo);
+    while (raft_fifo_shrink(&fifo) > 0) {
+    }
     assert_null(fifo.first);
     assert_int_equal(fifo.count, 0);
     assert_int_equal(fifo.taken, 123);
@@ -128,7 +129,8 @@ static void a_frozen_queue_keeps_what_is_not_read(void **state)
         take(&fifo);
     }
     raft_fifo_thaw(&fifo);
-    raft_fifo_clear(&fifo);
+    while (raft_fifo_shrink(&fifo) > 0) {
+    }
 }
 
 int main(void)

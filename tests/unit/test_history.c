@@ -432,12 +432,6 @@ static void a_search_stops_at_its_limit(void **state)
     raft_history_destroy(&history);
 }
 
-static const char *name_value(void *context, uint64_t value)
-{
-    (void)context;
-    return value == 3 ? "key k" : "?";
-}
-
 static void a_conflict_is_printed(void **state)
 {
     static const operation operations[] = {
@@ -460,12 +454,13 @@ static void a_conflict_is_printed(void **state)
         (void)raft_history_add(history, &operations[i]);
     }
     raft_history_check(history, 0, &report);
-    FILE *out = fmemopen(text, sizeof text, "w");
-    assert_non_null(out);
-    raft_history_print(out, history, &report, name_value, NULL);
-    assert_int_equal(fclose(out), 0);
-    assert_string_equal(text, "not linearizable: 2 operations, 1 objects, 0 of them by witness; "
-                              "key k\n  client 2: cas 7 by 8 -> found 9 [3, 4]\n");
+    assert_int_equal(report.verdict, RAFT_HISTORY_ILLEGAL);
+    assert_int_equal(report.object, 3);
+    assert_int_equal(report.objects, 1);
+    assert_int_equal(report.witnessed, 0);
+    assert_int_equal(report.conflict_count, 1);
+    raft_history_text(raft_history_at(history, report.conflict[0]), text, sizeof text);
+    assert_string_equal(text, "client 2: cas 7 by 8 -> found 9 [3, 4]");
     raft_history_destroy(&history);
 }
 

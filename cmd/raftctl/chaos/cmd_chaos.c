@@ -17,7 +17,6 @@
 #include "chaos/chaos_plan.h"
 #include "chaos/chaos_restore.h"
 #include "ringer.h"
-#include "shm/gate.h"
 #include "status/check_results.h"
 #include "status/status_json.h"
 

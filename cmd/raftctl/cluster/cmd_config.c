@@ -3,7 +3,6 @@
  * config: checks a cluster file and prints what it means.
  */
 #include <inttypes.h>
-#include <string.h>
 
 #include "cluster/cluster_file.h"
 #include "cluster/export.h"

@@ -2,7 +2,6 @@
  *
  * The parts of `export` that compose and Kubernetes share: addresses, commands, the update script.
  */
-#include <string.h>
 #include <sys/stat.h>
 
 #include "cluster/export.h"

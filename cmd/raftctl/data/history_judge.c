@@ -18,7 +18,6 @@
 #include "base/text.h"
 #include "data/history.h"
 #include "history/history.h"
-#include "print.h"
 
 enum { LINE_TEXT = 160, STATES_IN_MEMORY = 200000 }; /* clients wait during such a search */
 

@@ -3,7 +3,6 @@
  * web: accepts HTTP connections, and checks and routes their requests.
  */
 #include <errno.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>

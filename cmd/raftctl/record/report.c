@@ -12,7 +12,6 @@
 #include "record/elections_json.h"
 #include "report_page.h"
 #include "shm/event_text.h"
-#include "status/status_json.h"
 #include "top/eventlog.h"
 
 enum { NS_PER_MS = 1000000, INTERVAL_NS = NS_PER_MS };

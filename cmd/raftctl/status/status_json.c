@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "status/status_json.h"
 
-#include <inttypes.h>
-
 #include "faults/split.h"
 #include "print.h"
 #include "recorder/reasons.h"

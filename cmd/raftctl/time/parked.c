@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "time/parked.h"
 
-#include <string.h>
-
 #include "waiting.h"
 
 static bool is_frozen(const struct call *call, raft_id id)

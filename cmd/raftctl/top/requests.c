@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
+
 void top_request_refuse(struct top_model *model, const char *what, const char *why)
 {
     top_model_ran(model, model->real, what);
@@ -146,8 +148,7 @@ static void request_write(struct top_model *model, const struct top_key *key,
         snprintf(request->text, sizeof request->text, "put top%u w%llu", model->writes, commit);
     }
     if (top_model_is_frozen(model) && !model->simulated) {
-        size_t length = strlen(request->text);
-        snprintf(request->text + length, sizeof request->text - length, " --timeout 1h");
+        raft_text_append(request->text, sizeof request->text, " --timeout 1h");
     }
     request->want = TOP_WANT_RUN;
 }
