@@ -29,6 +29,7 @@ struct raft_reason {
     enum raft_reason_kind kind;
     char text[RAFT_REASONS_TEXT];     /* at most 60 characters, except for long names of causes */
     char more[RAFT_SHM_FAILURE + 16]; /* a second sentence, what helps; "" = nothing */
+    raft_id node;                     /* whose failure (DOWN) or cause it quotes; 0 = none */
 };
 
 /* -- the present --------------------------------------------------------------------------------*/

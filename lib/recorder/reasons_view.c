@@ -105,6 +105,7 @@ static bool explain_down(const struct raft_view *view, struct raft_reason *reaso
         if (!is_up(node) && raft_view_is_voter(node) && node->service.failure[0] != '\0') {
             (void)snprintf(reason->more, sizeof reason->more, "n%u: %s", node->id,
                            node->service.failure);
+            reason->node = node->id;
         }
     }
     if (view->nodes_count != view->voters) {
@@ -165,6 +166,7 @@ static bool name_nodes(const struct raft_view *view, enum raft_reason_kind kind,
         return false;
     }
     advise(reason, worst->cause.more);
+    reason->node = worst->id;
     return tell(reason, kind, "%s%s: %s", names, count > 3 ? " .." : "", worst->cause.text);
 }
 

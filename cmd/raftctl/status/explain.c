@@ -35,9 +35,9 @@ void explain_cause(const struct call *call)
     }
 }
 
-/* Tells why a node is down, unless the reason of the whole cluster says it. */
+/* Tells why a node is down, unless the same was told of the node `told`, which may be NULL. */
 static void explain_down(const struct call *call, const struct raft_view_node *node,
-                         const struct raft_reason *reason)
+                         const struct raft_view_node *told)
 {
     const char *failure = node->service.failure;
     if (raft_view_is_voter(node) && node->service.exit_code == RAFT_SHM_EXIT_CORRUPT &&
@@ -46,7 +46,7 @@ static void explain_down(const struct call *call, const struct raft_view_node *n
             "n%u cannot use its data, and must not vote without it. A new node gets the data from "
             "the leader and takes its place: raftctl member replace n%u",
             node->id, node->id);
-    } else if (failure[0] != 0 && strstr(reason->more, failure) == NULL) {
+    } else if (failure[0] != 0 && (told == NULL || strcmp(told->service.failure, failure) != 0)) {
         say(call, "n%u: %s", node->id, failure);
     }
 }
@@ -62,6 +62,7 @@ void explain_status(const struct call *call, const struct raft_target *only)
             say(call, "  %s", reason.more);
         }
     }
+    const struct raft_view_node *told = raft_view_find(call->view, reason.node);
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
         bool is_down =
@@ -70,9 +71,10 @@ void explain_status(const struct call *call, const struct raft_target *only)
             continue;
         }
         if (is_down) {
-            explain_down(call, node, &reason);
+            explain_down(call, node, told);
         } else if (node->cause.kind != RAFT_SHM_CAUSE_NONE &&
-                   strstr(reason.text, node->cause.text) == NULL) {
+                   (told == NULL || reason.kind == RAFT_REASON_DOWN ||
+                    strcmp(told->cause.text, node->cause.text) != 0)) {
             say(call, "n%u: %s", node->id, node->cause.text);
         }
     }
