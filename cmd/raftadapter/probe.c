@@ -173,7 +173,7 @@ bool probe_take(const struct raft_program_message *message)
             "a file first",
             adapter.id, probe.voted, (unsigned long long)probe.asked);
         const struct raft_program_verdict verdict = {
-            RAFT_PROGRAM_RULE_VOTE_KEPT, probe.asked, {{message->to, PROBE_ID}}};
+            RAFT_PROGRAM_RULE_VOTE_KEPT, probe.asked, {{message->to, PROBE_ID}}, .way = 2};
         adapter_tell_broken(NULL, &verdict, text);
     }
     probe.asked = 0;

@@ -17,9 +17,10 @@ enum { TOLD_MAX = 32, TAIL_BYTES = 1 << 16, LINE_BYTES = 80 };
 
 static long log_start; /* where the output of the present program begins; -1 = there is no log */
 
-/* The sentences that were reported, without their numbers; each once. */
+/* The notices that were shown, without their numbers; each once. They quote the program. */
 static uint64_t told[TOLD_MAX];
 static uint32_t told_count;
+static uint32_t told_ways[RAFT_PROGRAM_RULE_COUNT]; /* a bit for each verdict that was reported */
 
 static bool is_new(const char *text)
 {
@@ -77,7 +78,8 @@ void adapter_tell_broken(void *context, const struct raft_program_verdict *verdi
         event.data.proofs[i].from = verdict->proofs[i].id >= 0 ? verdict->proofs[i].from : 0;
         event.data.proofs[i].id = verdict->proofs[i].id;
     }
-    if (is_new(text)) {
+    if ((told_ways[verdict->rule] >> verdict->way & 1) == 0) {
+        told_ways[verdict->rule] |= UINT32_C(1) << verdict->way;
         (void)fprintf(stderr, "%s\n", text);
         write_event(&event, text);
     }

@@ -49,6 +49,7 @@ struct raft_program_verdict {
         raft_id from; /* 0 = this place is not used */
         int64_t id;   /* msg_id; -1 = not known */
     } proofs[2];      /* the messages that show it, or whose answers do; the older one first */
+    uint32_t way;     /* below 32: tells apart the mistakes that break the same rule */
 };
 
 struct raft_facts;

@@ -86,7 +86,7 @@ static bool forgot_term(struct raft_facts *facts, raft_term term, const char *wh
     if (term >= known) {
         return false;
     }
-    raft_rules_report(facts, VERDICT(VOTE_KEPT, known, {from, id}),
+    raft_rules_report(facts, VERDICT_OF_WAY(VOTE_KEPT, 1, known, {from, id}),
                       "n%u forgot term %llu when it was restarted: %s %lld; store the term before "
                       "answering",
                       facts->options.self, (ull)known, what, (long long)id);
@@ -156,10 +156,11 @@ static void report_lost(struct raft_facts *facts, raft_index index, const char *
                        "; message %lld came late: it must not cut off newer entries",
                        (long long)had->late);
     }
-    raft_rules_report(facts, VERDICT(LOG_KEPT, had->term, {had->leader, had->id}, {from, id}),
-                      "n%u %s entry %llu%s%s: %s%s", facts->options.self,
-                      is_same ? "lost" : "forgot", (ull)index, told,
-                      is_same ? "" : ", when it was restarted", proof, advice);
+    raft_rules_report(
+        facts,
+        VERDICT_OF_WAY(LOG_KEPT, is_same ? 1 : 0, had->term, {had->leader, had->id}, {from, id}),
+        "n%u %s entry %llu%s%s: %s%s", facts->options.self, is_same ? "lost" : "forgot", (ull)index,
+        told, is_same ? "" : ", when it was restarted", proof, advice);
 }
 
 void raft_rules_campaign(struct raft_facts *facts, const struct raft_program_message *message)

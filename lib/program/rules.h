@@ -101,8 +101,9 @@ void raft_rules_note_had(struct raft_facts *facts, const struct raft_program_had
 void raft_rules_replace(struct raft_facts *facts, raft_index index, raft_term term);
 
 /* The arguments after the term are the proofs: {from, msg_id}. */
-#define VERDICT(name, term, ...)                                                                   \
-    (&(struct raft_program_verdict){RAFT_PROGRAM_RULE_##name, term, {__VA_ARGS__}})
+#define VERDICT(name, term, ...) VERDICT_OF_WAY(name, 0, term, __VA_ARGS__)
+#define VERDICT_OF_WAY(name, way, term, ...)                                                       \
+    (&(struct raft_program_verdict){RAFT_PROGRAM_RULE_##name, term, {__VA_ARGS__}, way})
 void raft_rules_report(struct raft_facts *facts, const struct raft_program_verdict *verdict,
                        const char *format, ...) __attribute__((format(printf, 3, 4)));
 

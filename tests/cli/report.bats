@@ -179,4 +179,34 @@ with open(sys.argv[1], "r+b") as file, mmap.mmap(file.fileno(), 0) as table:
   quoted='s/@@[^@]*@@|n1>n2 loss=1%|killed by signal 9|n1 n2 \| n3 n4/WORDS/g'
   assert_equal "$(sed -E "$quoted" <<< "$after")" "$(sed -E "$quoted" <<< "$before")"
   assert_equal "$(json '["checks"]' < after.json)" "$(json '["checks"]' < before.json)"
+
+  # A program whose leader has 3 entries and writes entry 2. Its debug lines use up the limit of notices first.
+  raftctl down --wipe --yes
+  cat > my.py << 'EOF'
+import json, sys
+def send(dest, **body):
+    print(json.dumps({"src": message["dest"], "dest": dest, "body": body}), flush=True)
+for line in sys.stdin:
+    message = json.loads(line)
+    body = message["body"]
+    if body["type"] == "init":
+        send(message["src"], type="init_ok", in_reply_to=body["msg_id"])
+    if body["type"] == "init" and message["dest"] == "n1":
+        print(*("x" * n for n in range(1, 40)), sep="\n")
+        send("n2", type="request_vote", msg_id=1, term=4, last_log_index=3, last_log_term=2)
+        send("n2", type="append_entries", msg_id=2, term=4, prev_log_index=1, prev_log_term=2,
+             entries=[{"term": 4}], leader_commit=0)
+EOF
+  raftctl up 2 -d --frozen -- python3 my.py
+  raftctl thaw
+  raftctl wait --after 0 --timeout 60 'event removed entries'
+  raftctl kill all
+  verdict='and [check for check in data["checks"] if check["name"] == "leader_append_only"]'
+  raftctl report before.html
+  [[ $(data before.html " $verdict") == *"'broken'"*"n1 removed entries"* ]]
+  reword_events
+  raftctl report after.html
+  [[ $(data after.html " $verdict") == *"'broken'"*"@@ campaign"* ]]
+  states='and [(check["name"], check["state"], check["compared"]) for check in data["checks"]]'
+  assert_equal "$(data after.html " $states")" "$(data before.html " $states")"
 }
