@@ -209,6 +209,9 @@ struct raft_json *request_new(const struct call *call, const char *verb);
 /* Adds "nodes": [ids]. */
 void request_add_nodes(struct raft_json *request, const struct raft_target *target);
 
+/* Prints "what  seq N", or only N with -q. */
+void print_seq(const struct call *call, const char *what, uint64_t seq);
+
 /* Prints the result of a change: "what  seq N", JSON with --json, only the seq with -q. answer
  * NULL: there was nothing to change, and seq is null. */
 void print_change(const struct call *call, const struct raft_json *answer,

@@ -11,6 +11,7 @@
 #include "base/process.h"
 #include "command.h"
 #include "control/control.h"
+#include "supervisor/spawn.h"
 #include "supervisor/supervisor.h"
 
 static int start_adopter(struct call *call);
@@ -190,6 +191,15 @@ static void add_details(struct raft_json *json, const struct raft_json *answer)
     }
 }
 
+void print_seq(const struct call *call, const char *what, uint64_t seq)
+{
+    printf("%s%s%llu\n", call->quiet ? "" : what, call->quiet ? "" : "  seq ",
+           (unsigned long long)seq);
+    if (!call->quiet) {
+        raft_spawn_result_write((struct raft_spawn_result){.seq = seq, .has_seq = true});
+    }
+}
+
 void print_change(const struct call *call, const struct raft_json *answer,
                   const struct raft_target *target, const char *format, ...)
 {
@@ -213,11 +223,7 @@ void print_change(const struct call *call, const struct raft_json *answer,
         print_object(json);
         return;
     }
-    if (call->quiet) {
-        printf("%lld\n", (long long)seq);
-        return;
-    }
-    printf("%s  seq %lld\n", what, (long long)seq);
+    print_seq(call, what, (uint64_t)seq);
 }
 
 /* Starts a supervisor for live nodes without one. */

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -201,6 +202,31 @@ enum raft_error raft_spawn_self(char *const *argv, int kept, struct raft_process
     close(ends[1]);
     process->ready = ends[0];
     return hold_child(process, message, message_bytes);
+}
+
+int raft_spawn_result_open(void)
+{
+    int file = memfd_create("raftctl-result", MFD_CLOEXEC);
+    ASSERT(file >= 0);
+    return file;
+}
+
+void raft_spawn_result_write(struct raft_spawn_result result)
+{
+    char name[64] = "";
+    if (readlink("/proc/self/fd/3", name, sizeof name - 1) > 0 &&
+        strcmp(name, "/memfd:raftctl-result (deleted)") == 0 &&
+        pwrite(3, &result, sizeof result, 0) < 0) {
+        perror("raftctl: cannot pass on the result");
+    }
+}
+
+struct raft_spawn_result raft_spawn_result_take(int file)
+{
+    struct raft_spawn_result result = {.seq = 0};
+    bool is_taken = pread(file, &result, sizeof result, 0) >= 0 && ftruncate(file, 0) == 0;
+    ASSERT(is_taken);
+    return result;
 }
 
 /* As PID 1: ends with the program, with its exit code. */

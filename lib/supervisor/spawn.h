@@ -49,6 +49,19 @@ enum raft_error raft_spawn_daemon(const struct raft_spawn *spawn, struct raft_pr
 enum raft_error raft_spawn_self(char *const *argv, int kept, struct raft_process *process,
                                 char *message, size_t message_bytes) RAFT_MUST_USE;
 
+/* What a command tells the raftctl that started it, beside its output and its exit code. */
+struct raft_spawn_result {
+    uint64_t seq; /* the last one that it has printed */
+    bool has_seq;
+    bool can_force; /* it has refused something that --force would do */
+};
+
+/* The parent opens a file and passes it as `kept`. A child that has this file writes its result to
+ * it. Taking the result empties the file. */
+int raft_spawn_result_open(void);
+void raft_spawn_result_write(struct raft_spawn_result result);
+struct raft_spawn_result raft_spawn_result_take(int file);
+
 /* Call it at the start of main. The first process of a container is PID 1: the kernel drops signals
  * that it has no handler for, and it must reap orphans. In that case the program continues in a
  * child, and PID 1 forwards signals and reaps. Any other process returns at once. */

@@ -40,6 +40,19 @@ EOF
   assert_equal "$stderr" ""
 }
 
+@test "the variable seq comes from the last change, not from a value that looks like it" {
+  raftctl up 1 -d
+  cat > seq.raft << 'END'
+put a "seq 999999"
+let last = put b 1
+get a
+put c "$seq $last"
+END
+  raftctl run seq.raft
+  read -r seq line < <(raftctl get c)
+  assert_equal "$seq" "${line##* seq }"
+}
+
 @test "run stops at the first failure with file, line, command and what was seen" {
   cat > bad.raft << 'EOF'
 up 1

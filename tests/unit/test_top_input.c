@@ -5,6 +5,7 @@
 #include "command.h"
 #include "top/actions.h"
 #include "top/edit.h"
+#include "top/results.h"
 #include "unit/top_fixture.h"
 
 /* Every row is complete, and every key finds its own row. */
@@ -240,7 +241,14 @@ static void test_refusal_asks_for_force(void **state)
     (void)state;
     tf_begin(3);
     tf_update();
-    top_model_ask_force(&tf_model, "kill n1,n2", "raftctl: kill: a majority would be lost\n");
+    struct top_outcome refused = {.command = "kill n1,n2",
+                                  .has_ended = true,
+                                  .output = "no --force\n",
+                                  .exit_code = EXIT_REFUSED};
+    top_results_take(&tf_model, TF_NOW, &refused);
+    assert_int_equal(tf_model.mode, TOP_MODE_NODES);
+    refused.result.can_force = true;
+    top_results_take(&tf_model, TF_NOW, &refused);
     assert_int_equal(tf_model.mode, TOP_MODE_DIALOG);
     expect_run('y', "kill n1,n2 --force");
 }
@@ -470,7 +478,7 @@ static void test_escape_stops_a_running_command(void **state)
     tf_update();
     top_model_ran(&tf_model, TF_NOW, "wait leader=n9");
     assert_int_equal(tf_press(TOP_KEY_ESCAPE).want, TOP_WANT_CANCEL);
-    top_model_result(&tf_model, TF_NOW, 143, "ended by Esc");
+    top_model_result(&tf_model, TF_NOW, 143, false, "ended by Esc");
     expect_nothing(TOP_KEY_ESCAPE);
     assert_int_equal(tf_model.prompt.state, TOP_RUN_NONE);
 }
@@ -482,17 +490,18 @@ static void test_result_disappears(void **state)
     tf_begin(3);
     tf_update();
     top_model_ran(&tf_model, TF_NOW, "kill n9");
-    top_model_result(&tf_model, TF_NOW, 4, "raftctl: kill: no node n9\n");
+    top_model_result(&tf_model, TF_NOW, 4, false, "raftctl: kill: no node n9\n");
     top_model_tick(&tf_model, TF_NOW + 5 * TF_SECOND);
     assert_int_equal(tf_model.prompt.state, TOP_RUN_FAILED);
     top_model_tick(&tf_model, TF_NOW + (TOP_RESULT_SECONDS + 1) * TF_SECOND);
     assert_int_equal(tf_model.prompt.state, TOP_RUN_NONE);
     assert_int_equal(count_shown("no node n9 (exit 4)"), 1);
     top_model_ran(&tf_model, TF_NOW, "events -f");
-    top_model_result(&tf_model, TF_NOW, 143, "ended by Esc");
+    top_model_result(&tf_model, TF_NOW, 143, false, "ended by Esc");
     assert_int_equal(count_shown("events -f: ended by Esc (exit 143)"), 1);
     top_model_ran(&tf_model, TF_NOW, "kill n1");
-    top_model_result(&tf_model, TF_NOW, 0, "killed n1  seq 12\n"); /* there is an event for it */
+    top_model_result(&tf_model, TF_NOW, 0, true,
+                     "killed n1  seq 12\n"); /* there is an event for it */
     assert_int_equal(count_shown("killed n1"), 0);
 }
 

@@ -61,6 +61,7 @@ static void test_write(void **state)
     assert_int_equal(tf_press(TOP_KEY_ESCAPE).want, TOP_WANT_CANCEL);
     top_results_take(&tf_model, TF_NOW, &(struct top_outcome){.command = "continue"});
     write.has_ended = true;
+    write.result.has_seq = true;
     write.output = "cluster demo is FROZEN: the request waits\nok  n1 index 5\n";
     top_results_take(&tf_model, TF_NOW, &write);
     assert_int_equal(tf_model.mode, TOP_MODE_NODES);

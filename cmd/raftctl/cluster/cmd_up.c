@@ -483,11 +483,11 @@ static int finish(struct call *call, uint64_t seq, bool resumed)
         return up_explain_nodes(call);
     }
     if (call->quiet) {
-        printf("%llu\n", (unsigned long long)seq);
+        print_seq(call, "", seq);
         return up_explain_nodes(call);
     }
     status_print(call, NULL, false);
-    printf("%s  seq %llu\n", resumed ? "runs" : "up", (unsigned long long)seq);
+    print_seq(call, resumed ? "runs" : "up", seq);
     int code = up_explain_nodes(call);
     if (options_given(&call->options, "detach") || isatty(STDOUT_FILENO) != 1 ||
         tcgetpgrp(STDIN_FILENO) != getpgrp()) { /* no terminal, or `up &` */

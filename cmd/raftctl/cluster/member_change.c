@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "control/control.h"
 #include "raft/config.h"
+#include "supervisor/spawn.h"
 
 /* The pause before a refused request is repeated, and the timeout for one node's answer. */
 enum { RETRY_MS = 100, ANSWER_MS = 2000 };
@@ -103,6 +104,7 @@ static int refuse_for_quorum(const struct member_change *change)
         return complain(change->call, EXIT_REFUSED, "n%u is the last voter of cluster %s",
                         change->goals[0].id, change->call->paths.name);
     }
+    raft_spawn_result_write((struct raft_spawn_result){.can_force = true});
     return complain(change->call, EXIT_REFUSED,
                     "too few of the %u voter%s left would be up for a quorum of %u (--force "
                     "does it all the same)",

@@ -235,13 +235,10 @@ int ask_input(const struct call *call, char *buffer, size_t bytes, struct raft_s
 
 void ask_done(const struct call *call, const struct raft_client_answer *answer, const char *what)
 {
-    if (call->quiet) {
-        printf("%llu\n", (unsigned long long)raft_shm_seq(call->shm));
-        return;
-    }
-    printf("%s  n%u index %llu term %llu  seq %llu\n", what, answer->node,
-           (unsigned long long)answer->index, (unsigned long long)answer->term,
-           (unsigned long long)raft_shm_seq(call->shm));
+    char text[256];
+    snprintf(text, sizeof text, "%s  n%u index %llu term %llu", what, answer->node,
+             (unsigned long long)answer->index, (unsigned long long)answer->term);
+    print_seq(call, text, raft_shm_seq(call->shm));
 }
 
 bool ask_is_text(struct raft_span bytes)

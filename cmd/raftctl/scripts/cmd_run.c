@@ -116,23 +116,6 @@ static int fail(const struct script_run *run, const struct script_line *line, co
     return EXIT_FALSE;
 }
 
-/* $seq: the number behind the last "seq" of the output. */
-static void take_seq(struct script_run *run)
-{
-    uint64_t seq = 0;
-    bool is_found = false;
-    for (const char *at = run->child.output; (at = strstr(at, "seq ")) != NULL; at++) {
-        bool begins = at == run->child.output || at[-1] == ' ' || at[-1] == '\n';
-        if (begins && at[4] >= '0' && at[4] <= '9') {
-            seq = strtoull(at + 4, NULL, 10);
-            is_found = true;
-        }
-    }
-    if (is_found) {
-        script_set_number(&run->variables, "seq", seq);
-    }
-}
-
 static void take_output(struct script_run *run, const char *name)
 {
     size_t bytes = run->child.bytes;
@@ -172,6 +155,7 @@ static int play_command(struct script_run *run, const struct script_line *line)
         fflush(run->child.shown);
     }
     run->exit = start_command(run, line, why, sizeof why);
+    struct raft_spawn_result result = raft_spawn_result_take(run->child.result);
     run->last = line;
     run->commands++;
     if (run->child.signal != 0) {
@@ -181,7 +165,9 @@ static int play_command(struct script_run *run, const struct script_line *line)
     bool ended = run->exit >= 0 && run->exit < EXIT_SIGNAL;
     bool is_good = ended && (run->exit != EXIT_DONE) == line->shall_fail;
     if (is_good) {
-        take_seq(run);
+        if (result.has_seq) {
+            script_set_number(&run->variables, "seq", result.seq);
+        }
         if (line->name[0] != 0) {
             take_output(run, line->name);
         }

@@ -25,6 +25,7 @@ bool script_child_open(struct script_child *child)
     child->output = malloc(OUTPUT_BYTES_MAX + 1);
     ASSERT(child->output != NULL);
     child->output[0] = 0;
+    child->result = raft_spawn_result_open();
     if (sigprocmask(SIG_BLOCK, &set, NULL) == 0) {
         child->signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
     }
@@ -35,6 +36,9 @@ void script_child_close(struct script_child *child)
 {
     if (child->signals >= 0) {
         close(child->signals);
+    }
+    if (child->output != NULL) {
+        close(child->result);
     }
     free(child->output);
     child->output = NULL;
@@ -108,7 +112,7 @@ int script_child_run(struct script_child *child, char *const *argv, char *messag
     struct raft_process process;
     child->bytes = 0;
     child->output[0] = 0;
-    int kept = child->guard != NULL ? child->guard->ready : -1;
+    int kept = child->guard != NULL ? child->guard->ready : child->result;
     if (raft_spawn_self(argv, kept, &process, message, message_bytes) != RAFT_OK) {
         return -1;
     }

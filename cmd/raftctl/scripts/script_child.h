@@ -20,6 +20,7 @@ struct script_child {
     FILE *shown;  /* where output goes as it comes; NULL = nowhere */
     char *output; /* of the last command, terminated; what is beyond the bound is left out */
     size_t bytes;
+    int result; /* for raft_spawn_result_take() */
     /* If set, the command does not get the first signal, and keeps this process's output open. So
      * its effect is complete before anything undoes it. */
     const struct raft_process *guard;

@@ -27,6 +27,7 @@ struct top_actions {
     size_t next_step; /* in words */
     int pidfd;        /* -1 = no child */
     int output_fd;    /* -1 = at its end */
+    int result_fd;
     bool cancelled;
     int exit_code;
     size_t output_length;
@@ -40,6 +41,7 @@ struct top_actions *top_actions_create(const char *cluster)
         snprintf(actions->cluster, sizeof actions->cluster, "%s", cluster);
         actions->pidfd = -1;
         actions->output_fd = -1;
+        actions->result_fd = raft_spawn_result_open();
     }
     return actions;
 }
@@ -70,6 +72,7 @@ void top_actions_destroy(struct top_actions **actions)
     }
     close_fd(&destroyed->pidfd);
     close_fd(&destroyed->output_fd);
+    close_fd(&destroyed->result_fd);
     free(destroyed);
 }
 
@@ -174,7 +177,7 @@ static void start_step(struct top_actions *actions)
     actions->next_step++;
     struct raft_process process;
     char message[256];
-    if (raft_spawn_self(argv, -1, &process, message, sizeof message) != RAFT_OK) {
+    if (raft_spawn_self(argv, actions->result_fd, &process, message, sizeof message) != RAFT_OK) {
         fail_step(actions, message);
         return;
     }
@@ -267,6 +270,7 @@ bool top_actions_work(struct top_actions *actions, struct top_outcome *outcome)
         .output_bytes = actions->output_length,
         .exit_code = actions->exit_code,
         .was_killed = actions->cancelled,
+        .result = raft_spawn_result_take(actions->result_fd),
     };
     return true;
 }

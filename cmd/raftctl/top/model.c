@@ -285,7 +285,8 @@ static void note_steps(struct top_model *model, uint64_t real, const char *outpu
     }
 }
 
-void top_model_result(struct top_model *model, uint64_t real, int exit_code, const char *output)
+void top_model_result(struct top_model *model, uint64_t real, int exit_code, bool has_event,
+                      const char *output)
 {
     struct top_prompt *prompt = &model->prompt;
     static const char prefix[] = "raftctl: ";
@@ -296,7 +297,7 @@ void top_model_result(struct top_model *model, uint64_t real, int exit_code, con
     prompt->state = exit_code == 0 ? TOP_RUN_DONE : TOP_RUN_FAILED;
     snprintf(prompt->result, sizeof prompt->result, exit_code == 0 ? "%.*s" : "%.*s (exit %d)",
              TOP_TITLE_BYTES - 16, line, exit_code);
-    if (exit_code == 0 && (model->simulated || strstr(line, "seq"))) {
+    if (exit_code == 0 && (model->simulated || has_event)) {
         return; /* The cluster's events contain this command if it has changed something. */
     }
     if (exit_code == 0 && top_model_is_step(prompt->command)) {

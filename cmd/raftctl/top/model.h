@@ -164,7 +164,8 @@ void top_model_undo(const struct top_model *model, char *command, size_t bytes);
 
 /* A command has started; a command has ended. */
 void top_model_ran(struct top_model *model, uint64_t real, const char *command);
-void top_model_result(struct top_model *model, uint64_t real, int exit_code, const char *output);
+void top_model_result(struct top_model *model, uint64_t real, int exit_code, bool has_event,
+                      const char *output);
 
 /* True for `step` and for `held deliver` and the like: each line of their output becomes an event.
  */

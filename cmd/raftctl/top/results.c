@@ -22,22 +22,6 @@ static bool is_page(const char *output)
     return end != NULL && end[strspn(end, " \t\r\n")] != '\0';
 }
 
-static bool can_force(const struct top_outcome *outcome)
-{
-    return outcome->exit_code == EXIT_REFUSED && strstr(outcome->output, "--force") &&
-           !strstr(outcome->command, "--force") && !strchr(outcome->command, ';');
-}
-
-/* The events of the cluster hide the writes of clients, and other results replace this one. */
-static void note_answer(struct top_model *model, uint64_t real)
-{
-    char text[TOP_EVENT_TEXT];
-    if (model->prompt.state == TOP_RUN_DONE && strstr(model->prompt.result, "seq")) {
-        snprintf(text, sizeof text, "%.60s: %.120s", model->prompt.command, model->prompt.result);
-        top_eventlog_note(&model->log, real, "you", ':', text);
-    }
-}
-
 /* After these commands the caption shows where the cluster is. */
 static bool is_told_by_caption(const struct top_model *model, const struct top_outcome *outcome)
 {
@@ -52,10 +36,11 @@ static void show_end(struct top_model *model, uint64_t real, const struct top_ou
     const char *output = skip_frozen(outcome->output);
     struct top_prompt running = model->prompt;
     top_model_ran(model, real, outcome->command);
-    top_model_result(model, real, outcome->exit_code,
+    /* Other results replace that of a write which ran beside them, and it has no event. */
+    bool has_event = outcome->result.has_seq && !outcome->is_beside;
+    top_model_result(model, real, outcome->exit_code, has_event,
                      outcome->was_killed ? "ended by Esc" : output);
     if (outcome->is_beside) {
-        note_answer(model, real);
         model->prompt = running.state == TOP_RUN_RUNNING ? running : model->prompt;
     }
     if (is_told_by_caption(model, outcome)) {
@@ -66,7 +51,7 @@ static void show_end(struct top_model *model, uint64_t real, const struct top_ou
     if (top_model_is_step(outcome->command) && outcome->exit_code == 0) {
         return; /* The events show it. */
     }
-    if (free_to_show && can_force(outcome)) {
+    if (free_to_show && outcome->result.can_force && !strchr(outcome->command, ';')) {
         top_model_ask_force(model, outcome->command, outcome->output);
     } else if (free_to_show && outcome->exit_code == EXIT_DONE && is_page(output)) {
         char title[TOP_TITLE_BYTES];

@@ -23,6 +23,7 @@
 
 #include <poll.h>
 
+#include "supervisor/spawn.h"
 #include "top/model.h"
 
 enum { TOP_SOURCE_FDS = 6 + RAFT_NODES_MAX };
@@ -36,6 +37,7 @@ struct top_outcome {
     size_t output_bytes;
     int exit_code; /* exits.h; 128 + n after signal n */
     bool was_killed;
+    struct raft_spawn_result result;
 };
 
 struct top_source {

@@ -140,7 +140,7 @@ static void save_session(struct top *top, const char *line)
         code = top_session_save(&top->session, top->model.name, path, message, sizeof message);
     }
     top_model_ran(&top->model, read_clock(top), line);
-    top_model_result(&top->model, read_clock(top), code, message);
+    top_model_result(&top->model, read_clock(top), code, false, message);
 }
 
 static void run_line(struct top *top, const char *line)
@@ -152,7 +152,7 @@ static void run_line(struct top *top, const char *line)
     }
     if (!top->source.run(top->source.context, line, message, sizeof message)) {
         top_model_ran(&top->model, read_clock(top), line);
-        top_model_result(&top->model, read_clock(top), EXIT_USAGE, message);
+        top_model_result(&top->model, read_clock(top), EXIT_USAGE, false, message);
     }
 }
 
