@@ -199,6 +199,14 @@ static int recover(struct node_options *options)
     char file[PATH_MAX];
     uid_t owner;
     gid_t group;
+    (void)snprintf(file, sizeof file, "%s", options->data);
+    if (options->spec == NULL && strcmp(basename(file), "log") != 0) {
+        return finish(&copy, "recover",
+                      REFUSE(&copy, RAFT_INVALID,
+                             "a program that embeds a node reads the folder log in its data "
+                             "folder: give --data %s/log, or --spec for raftnode",
+                             options->data));
+    }
     enum raft_error error = options->spec != NULL ? open_table(options, &parts) : RAFT_OK;
     close_parts(&parts);
     find_owner(options, &owner, &group);

@@ -82,6 +82,9 @@ static void remove_folder(const char *folder)
 
 enum raft_error copy_open_folder(struct copy *copy, const char *folder)
 {
+    char inner[PATH_MAX]; /* The node of a program keeps its log there. */
+    (void)snprintf(inner, sizeof inner, "%s/log/owner.lock", folder);
+    folder = access(inner, F_OK) == 0 ? dirname(inner) : folder;
     enum raft_error error = raft_log_open_fixed(folder, &copy->from, &copy->identity, copy->message,
                                                 sizeof copy->message);
     if (error != RAFT_OK) {

@@ -23,8 +23,9 @@ enum {
 /* The answers of the founders, this node included. */
 struct founder_answers {
     uint32_t empty;
-    raft_id first;   /* the empty one with the lowest id */
-    raft_id missing; /* one that has not reported to be empty; 0 = none */
+    raft_id first; /* the empty one with the lowest id */
+    raft_id
+        missing; /* one that has not reported to be empty, or else such a later node; 0 = none */
     bool has_older;
 };
 
@@ -140,6 +141,11 @@ void raft_node_founding_run(struct raft_native *node)
     } else {
         ask_members(node);
     }
+    struct raft_status status;
+    raft_status(node->core, &status);
+    if (status.leader != 0 && status.election_deadline == UINT64_MAX) {
+        raft_node_campaign(&node->base); /* No voter: this only forgets a silent leader. */
+    }
 }
 
 struct raft_node_wait raft_native_wait(struct raft_node *base)
@@ -200,8 +206,7 @@ static void ask_all(struct raft_native *node, const struct raft_config *nodes)
     }
 }
 
-/* The leader is silent, and may have restarted without its data: asks all known nodes. A node that
- * is no voter has no election timeout, so it forgets the leader here. */
+/* The leader is silent, and may have restarted without its data: asks all known nodes. */
 static void ask_members(struct raft_native *node)
 {
     struct raft_status status;
@@ -209,9 +214,6 @@ static void ask_members(struct raft_native *node)
     node->founding.due = node->now + find_silence(node) / 2;
     ask_all(node, &status.config);
     ask_all(node, &node->options.others);
-    if (status.leader != 0 && status.election_deadline == UINT64_MAX) {
-        raft_node_campaign(&node->base);
-    }
 }
 
 /* Returns what the packet shows of the sender's log. For older versions a digest proves a
@@ -244,6 +246,14 @@ static struct founder_answers count_answers(struct raft_native *node)
             answers.missing = answers.missing != 0 ? answers.missing : id;
         } else if (answers.empty++ == 0) {
             answers.first = id;
+        }
+    }
+    /* The cluster has grown, and the later nodes may have the only data. */
+    const struct raft_config *others = &node->options.others;
+    for (uint32_t i = 0; answers.missing == 0 && i < others->count; i++) {
+        raft_id id = others->members[i].id;
+        if (id != node->options.core.id && !raft_node_partner(node, id)->is_empty) {
+            answers.missing = id;
         }
     }
     return answers;

@@ -64,6 +64,10 @@ bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet 
         }
         return false;
     }
+    if (node->founding.foreigner == packet->from &&
+        stamp->founding == node->folders.named.founding) {
+        node->founding.foreigner = 0; /* It was emptied, and has joined this cluster. */
+    }
     if (node->folders.has_failed || !adopt_founding(node, packet)) {
         return false;
     }

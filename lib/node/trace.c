@@ -169,7 +169,7 @@ void raft_node_wait_text(const struct raft_node_wait *wait, char *text, size_t b
         [RAFT_WAIT_LISTENS] = "this node is empty, and listens for a cluster before it founds one",
         [RAFT_WAIT_MAJORITY] = "this node is empty, and founds a cluster when a majority of the "
                                "founders says the same: $n has not",
-        [RAFT_WAIT_ALL] = "this node is empty, and founds a cluster when all founders say the "
+        [RAFT_WAIT_ALL] = "this node is empty, and founds a cluster when all nodes say the "
                           "same: $n has not",
         [RAFT_WAIT_LEADER] = "this node's data folder has no vote. It waits for a leader: start "
                              "the nodes that have data. If most have lost it, restore the cluster",

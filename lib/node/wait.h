@@ -12,7 +12,7 @@ enum raft_wait_kind {
     RAFT_WAIT_NOTHING,
     RAFT_WAIT_LISTENS,  /* it is empty, and listens for a cluster that exists */
     RAFT_WAIT_MAJORITY, /* it is empty; peer is a founder that has not said the same */
-    RAFT_WAIT_ALL,      /* the same, where all founders must */
+    RAFT_WAIT_ALL,      /* the same, where all known nodes must */
     RAFT_WAIT_LEADER,   /* its folder has no vote, and no leader is known */
     RAFT_WAIT_VOTE,     /* its folder has no vote, and peer leads */
     RAFT_WAIT_VOTERS,   /* no leader is known, and the folder of peer has no vote */

@@ -128,6 +128,7 @@ static bool is_unable(const struct raft_view *view, const struct raft_view_node 
     case RAFT_SHM_CAUSE_DISK_FULL:
     case RAFT_SHM_CAUSE_NETWORK:
     case RAFT_SHM_CAUSE_NO_VOTE:
+    case RAFT_SHM_CAUSE_FOREIGN:
         return true;
     case RAFT_SHM_CAUSE_DISK_SLOW:
         return view->leader == 0;

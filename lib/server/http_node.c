@@ -77,7 +77,8 @@ static const char *find_doubt(const struct raft_server *server, raft_id leader,
 static const char *find_cause(const struct raft_server *server, struct raft_shm_cause *cause)
 {
     raft_shm_cause(server->options.shm, server->options.slot, &server->publisher.record, cause);
-    bool is_doubt = cause->kind == RAFT_SHM_CAUSE_NO_VOTE; /* find_doubt() says more. */
+    /* Of these, find_doubt() says more. */
+    bool is_doubt = cause->kind == RAFT_SHM_CAUSE_NO_VOTE || cause->kind == RAFT_SHM_CAUSE_FOREIGN;
     return cause->kind != RAFT_SHM_CAUSE_NONE && !is_doubt ? cause->text : NULL;
 }
 

@@ -318,13 +318,19 @@ static void note_refusals(struct raft_server_publisher *publisher,
     publisher->refused = counters->refused;
 }
 
-static bool lacks_vote(struct raft_node *node)
+/* Returns the record's field `waiting` for a node that is kept out by its data folder, else 0. */
+static uint64_t find_folder_wait(struct raft_node *node, raft_id leader)
 {
-    if (!raft_node_is_stranger(node)) {
-        return false;
+    bool is_stranger = raft_node_is_stranger(node);
+    if (!is_stranger && leader != 0) {
+        return 0;
     }
     enum raft_wait_kind kind = raft_node_wait(node).kind;
-    return kind == RAFT_WAIT_LEADER || kind == RAFT_WAIT_VOTE;
+    if (kind == RAFT_WAIT_FOREIGN && leader == 0) {
+        return RAFT_SHM_WAITS_FOREIGN;
+    }
+    bool lacks_vote = is_stranger && (kind == RAFT_WAIT_LEADER || kind == RAFT_WAIT_VOTE);
+    return lacks_vote ? RAFT_SHM_WAITS_FOR_VOTE : 0;
 }
 
 /* Notes since when the oldest uncommitted entry of a leader waits for the others, or that an
@@ -335,9 +341,8 @@ static void note_waiting(struct raft_server_publisher *publisher, const struct r
     uint64_t *waiting = &publisher->record.waiting;
     bool has_open = core->role == RAFT_ROLE_LEADER && core->last > core->commit;
     bool has_moved = *waiting == 0 || *waiting > now || publisher->waiting != core->commit;
-    *waiting = has_open                      ? (has_moved ? now : *waiting)
-               : lacks_vote(publisher->node) ? RAFT_SHM_WAITS_FOR_VOTE
-                                             : 0;
+    *waiting =
+        has_open ? (has_moved ? now : *waiting) : find_folder_wait(publisher->node, core->leader);
     publisher->waiting = core->commit;
 }
 

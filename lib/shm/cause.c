@@ -151,6 +151,10 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
         cause->kind = RAFT_SHM_CAUSE_NO_VOTE;
         write_text(cause->text, "its data was lost, and its new folder has no vote");
         write_text(cause->more, "It votes again when a leader has sent it all entries.");
+    } else if (record->waiting == RAFT_SHM_WAITS_FOREIGN) {
+        cause->kind = RAFT_SHM_CAUSE_FOREIGN;
+        write_text(cause->text, "it and another node have the data of different foundings");
+        write_text(cause->more, "See WHEN A NODE NEEDS YOU in raftctl-hosts(7).");
     } else if (record->waiting != 0 && now > record->waiting + patience) {
         cause->kind = RAFT_SHM_CAUSE_WAITS;
         write_text(cause->text, "it leads, but has committed nothing for %" PRIu64 " s",

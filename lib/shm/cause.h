@@ -21,12 +21,14 @@ enum raft_shm_cause_kind {
     RAFT_SHM_CAUSE_REPAIRS,   /* it has lost entries, and waits for them */
     RAFT_SHM_CAUSE_DISK_SLOW, /* each write takes so long that elections may fail */
     RAFT_SHM_CAUSE_NO_VOTE,   /* it came back without its data */
+    RAFT_SHM_CAUSE_FOREIGN,   /* it has no leader, and hears a node of another founding */
     RAFT_SHM_CAUSE_COUNT
 };
 
 /* `waiting` of a node whose new data folder has no vote yet. For readers of earlier versions it is
  * a time that never comes. */
 #define RAFT_SHM_WAITS_FOR_VOTE (UINT64_C(1) << 62)
+#define RAFT_SHM_WAITS_FOREIGN  (RAFT_SHM_WAITS_FOR_VOTE + 1) /* the same for another founding */
 
 enum { RAFT_SHM_CAUSE_TEXT = 64 };
 

@@ -143,7 +143,8 @@ static uint64_t read_value(const struct raft_field *field, const struct raft_vie
 static bool is_known(const struct raft_field *field, const struct raft_view_node *node)
 {
     bool is_in_record = field->needs != 0 || field->offset >= offsetof(struct raft_view_node, node);
-    return !is_in_record || raft_view_knows(node, field->needs);
+    bool is_missing = field->offset == offsetof(struct raft_view_node, lag) && node->lag < 0;
+    return !is_missing && (!is_in_record || raft_view_knows(node, field->needs));
 }
 
 /* -- text ----------------------------------------------------------------------------------------

@@ -338,6 +338,9 @@ static void find_highest(struct raft_view *view)
     view->unknown = RAFT_KNOWN_TERM | RAFT_KNOWN_COMMIT;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
+        if (view->leader != 0 && node->cause.kind == RAFT_SHM_CAUSE_FOREIGN) {
+            continue; /* Its log is not that of the leader. */
+        }
         if (raft_view_knows(node, RAFT_KNOWN_TERM)) {
             view->term = node->node.term > view->term ? node->node.term : view->term;
             view->unknown &= ~(uint32_t)RAFT_KNOWN_TERM;
@@ -361,9 +364,10 @@ static void judge_nodes(struct raft_view *view)
         struct raft_view_node *node = &view->nodes[i];
         bool leads = raft_view_has_role(node, RAFT_ROLE_LEADER);
         node->stale_leader = leads && node->id != view->leader;
-        node->lag = raft_view_knows(node, RAFT_KNOWN_COMMIT)
-                        ? (int64_t)(view->commit - node->node.commit)
-                        : -1;
+        node->lag =
+            raft_view_knows(node, RAFT_KNOWN_COMMIT) && node->cause.kind != RAFT_SHM_CAUSE_FOREIGN
+                ? (int64_t)(view->commit - node->node.commit)
+                : -1;
         node->heartbeat_age_ms = -1;
         if (!leads && raft_view_is_current(node) && node->node.heard != 0) {
             raft_time age = view->now > node->node.heard ? view->now - node->node.heard : 0;

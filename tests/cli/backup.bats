@@ -42,7 +42,9 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   recover a file
   raftnode --data "$DATA" --backup - | recover b -
   recover c "$DATA"
-  raftnode --id 7 --data deep/er/log --recover a
+  run -64 raftnode --id 7 --data deep/er --recover a
+  assert_output --partial "give --data deep/er/log"
+  raftnode --id 7 --data deep/er/log/ --recover a
   for folder in a b c; do diff <(raftnode --dump "$DATA") <(raftnode --dump "$folder" --last -2); done
   diff <(raftnode --dump a) <(raftnode --dump deep/er/log --last -2)
   assert_equal "$(last_entry a '["term"]')" $(($(last_entry "$DATA" '["term"]') + 1))

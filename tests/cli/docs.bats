@@ -56,7 +56,7 @@ run_lines() {
   cd "$RAFTCTL_HOME"
   examples raftctl-own-nodes.7 "YOUR OWN RAFT" > my_raft.py
   run -124 raftctl up 3 -d -t 1 -- python3 my_raft.py
-  assert_line --partial "leader: none"
+  assert_line --regexp "leader: (not known|none)" # none: no majority is up yet
   wait_for up all
   cp "$BATS_TEST_DIRNAME/../../clusters/own/raft.py" my_raft.py
   raftctl restart all

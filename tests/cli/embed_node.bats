@@ -75,7 +75,7 @@ say() {
   assert_output "ok: 1"
   run ./count "$RAFTCTL_HOME/count" "1=127.0.0.1:$((16000 - RANDOM % 6000))"
   assert_output "ok: 2"
-  run -0 "$build/bin/raftnode" --id 1 --data "$RAFTCTL_HOME/recovered/log" --recover "$RAFTCTL_HOME/count/log"
+  run -0 "$build/bin/raftnode" --id 1 --data "$RAFTCTL_HOME/recovered/log" --recover "$RAFTCTL_HOME/count"
   assert_output --partial "add each one again"
   run ./count "$RAFTCTL_HOME/recovered" "1=127.0.0.1:$((16000 - RANDOM % 6000))"
   assert_output "ok: 3"

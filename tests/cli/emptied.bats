@@ -112,15 +112,34 @@ await_vote() {
   assert_output --partial "0 of 3 voters are up"
   raftctl down
   cd "$(folder .)"
-  mkdir kept
-  mv n*/ kept
+  kept=$(mktemp -d kept.XXXXXX)
+  mv n*/ "$kept"
   "$(dirname "$(realpath "$RAFTCTL_BIN")")/raftnode" --spec cluster.json --id 1 --data n1 \
-    --recover kept/n4
+    --recover "$kept/n4"
   run raftctl up -d
   wait_for leader
   raftctl start all
   wait_for converged
   assert_equal "$(raftctl get a --stale --at n4)" precious
+}
+
+@test "status names a node that has kept its data from before a recovery" {
+  cluster_up 3 --timing fast
+  for key in a b c d e f; do must_put $key 1; done
+  wait_for converged
+  raftctl down
+  cd "$(folder .)"
+  mv n1 former
+  rm -r n2
+  "$(dirname "$(realpath "$RAFTCTL_BIN")")/raftnode" --spec cluster.json --id 1 --data n1 --recover former
+  run raftctl up -d
+  wait_for leader
+  until [[ $(raftctl status 2>&1) == *"n3: it and another node have the data of different foundings"* ]]; do
+    raftctl assert 'up n1,n3'
+  done
+  run raftctl status
+  refute_output --partial healthy
+  assert_equal "$(raftctl status n3 -o lag 2> /dev/null)" -
 }
 
 @test "commands name an emptied node that has no vote" {

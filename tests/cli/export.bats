@@ -251,6 +251,13 @@ founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
   cmp first/key units/key
 }
 
+@test "export --update: in a cluster that has grown, emptied founders wait for all nodes" {
+  raftctl export systemd -f shop.yaml -o units
+  echo '  - {host: 10.9.0.3, port: 9100}' >> shop.yaml
+  raftctl export systemd -f shop.yaml -o units --update
+  assert_equal "$(json '["founding"]' < units/cluster.json)" all
+}
+
 @test "export --update: the same cluster file changes no field of the description" {
   raftctl export systemd -f shop.yaml -o units
   sed -Ei 's/("(stores|founded)":\s*"0+)00"/\1aa"/' units/cluster.json

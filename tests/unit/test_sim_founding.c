@@ -423,6 +423,47 @@ static void start_awaiting(raft_id id, raft_id founder)
     raft_native_of(raft_sim_node(sim, id))->options.founder = founder;
 }
 
+static void an_emptied_later_node_forgets_a_silent_leader(void **state)
+{
+    (void)state;
+    create(RAFT_SIM_FOUNDING_ALL, 1);
+    start(1, 1);
+    run_for(SECOND);
+    grow(2, 2);
+    raft_sim_wipe(sim, 2);
+    start_awaiting(2, 1);
+    for (int i = 0; i < 1000 && status_of(2).leader == 0; i++) {
+        run_for(100);
+    }
+    assert_int_equal(status_of(2).leader, 1);
+    raft_sim_crash(sim, 1, UINT32_MAX);
+    run_for(SECOND);
+    assert_int_equal(status_of(2).last, 0);
+    assert_int_equal(status_of(2).leader, 0);
+}
+
+static void the_strict_founding_waits_for_later_nodes_too(void **state)
+{
+    (void)state;
+    create(RAFT_SIM_FOUNDING_ALL, 1);
+    start(1, 1);
+    run_for(SECOND);
+    grow(2, 3);
+    raft_index written = write_one();
+    raft_sim_partition(sim, 1);
+    raft_sim_wipe(sim, 1);
+    start(1, 1);
+    assert_true(raft_config_set(&raft_native_of(raft_sim_node(sim, 1))->options.others, 2,
+                                RAFT_MEMBER_LEARNER));
+    run_for(3 * SECOND);
+    assert_int_equal(status_of(1).term, 0);
+    assert_int_equal(wait_of(1), RAFT_WAIT_ALL);
+    raft_sim_partition(sim, 0);
+    run_for(3 * SECOND);
+    assert_all_vote(3);
+    assert_true(status_of(1).commit > written);
+}
+
 /* n1 has missed that n3 votes again, so n2 is the only other voter that it knows. */
 static void a_founder_that_is_behind_restores_nothing(void **state)
 {
@@ -502,6 +543,8 @@ int main(void)
         cmocka_unit_test(a_removed_id_does_not_come_back),
         cmocka_unit_test(a_voter_that_was_never_heard_joins_first),
         cmocka_unit_test(an_older_cluster_is_founded_after_its_last_upgrade),
+        cmocka_unit_test(an_emptied_later_node_forgets_a_silent_leader),
+        cmocka_unit_test(the_strict_founding_waits_for_later_nodes_too),
         cmocka_unit_test(a_founder_that_is_behind_restores_nothing),
         cmocka_unit_test(a_follower_calls_its_silent_leader),
         cmocka_unit_test(a_removed_founder_asks_the_other_nodes_of_its_file),

@@ -79,5 +79,10 @@ int export_continue(struct export_plan *plan, const struct export_format *format
     spec->next_id = spec->next_id > former.next_id ? spec->next_id : former.next_id;
     spec->founders_count = former.founders_count;
     memcpy(spec->founders, former.founders, sizeof spec->founders);
+    for (uint32_t i = 0; !plan->has_founding && i < spec->nodes_count; i++) {
+        if (!raft_spec_is_founder(spec, spec->nodes[i].id)) {
+            spec->founding = RAFT_FOUNDING_ALL; /* Emptied founders must ask the later nodes. */
+        }
+    }
     return code;
 }
