@@ -119,6 +119,11 @@ static const char *read_place(const struct raft_server *server, const struct raf
     bool is_new = place->endpoint.port != 0 || place->http.port != 0;
     for (uint32_t i = 0; i < count; i++) {
         if (known[i].id == id) {
+            if (place->http.port == 0 && place->endpoint.port != 0 && known[i].http.port != 0 &&
+                strcmp(known[i].http.host, known[i].endpoint.host) == 0) {
+                place->http = place->endpoint; /* Its HTTP port moves with the host. */
+                place->http.port = known[i].http.port;
+            }
             is_new =
                 (place->endpoint.port != 0 &&
                  !raft_endpoint_is_same(&place->endpoint, &known[i].endpoint)) ||

@@ -271,6 +271,10 @@ move_host() {
   until_true is_voter "$1"
 }
 
+has_moved_http() {
+  on 0 curl -s -m 2 -L --location-trusted -H "$TOKEN" "http://${ADDRESS[1]}:9100/members" | grep -E '"http": ?"10.9.0.22:9100"'
+}
+
 # back_up HOST: afterwards no client writes, and host 0 has the file.
 back_up() {
   touch "$DIR/stop"
@@ -338,6 +342,8 @@ restore() {
     type_on "$host" "START A CLUSTER" 3 "s/n1/n$host/; /restart/d"
   done
   restore 1 2 3 4
+  move_host 2 10.9.0.22
+  until_true has_moved_http
 }
 
 # Scripts may have the commands that the page had before it had --update and --recover.
