@@ -90,9 +90,9 @@ fill_journal() {
   cd "$CLUSTER_HOME/data/default"
   raftnode=$(dirname "$(realpath "$RAFTCTL_BIN")")/raftnode
   run -65 "$raftnode" --data n1 --backup file
-  run -65 "$raftnode" --id 1 --data new --recover n1
+  run -65 "$raftnode" --id 1 --data new/log --recover n1
   assert_output --regexp "the disk has lost the entries after [0-9]+, up to [0-9]+"
-  "$raftnode" --id 1 --data new --recover n1 --accept-loss
-  run -0 "$raftnode" --dump new --lost
+  "$raftnode" --id 1 --data new/log --recover n1 --accept-loss
+  run -0 "$raftnode" --dump new/log --lost
   assert_equal "$(json '["lost"]' <<< "$output")" 0
 }
