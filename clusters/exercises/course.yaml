@@ -30,7 +30,7 @@
     - "get x  # is the value lost?"
     - put x 2
     - "kill followers  # one node is left"
-    - "put x 3 -t 3  # this gets no answer; read why"
+    - "put x 3 -t 5  # this gets no answer; read why"
     - start down
     - wait converged
     - "get x  # was the write lost?"
@@ -40,11 +40,11 @@
     Two nodes have been down at the same time.:
       - events --type process
       - 'expect ~"process +(killed|exit|stopped).*([[:space:]].*stopping.*)?[[:space:]].*process +(killed|exit|stopped)"'
-    The log of n2 has x=3, and n2 or n3 has stored an entry after one of them went down. Write x=3 while only the leader is up.:
-      - log n2
-      - 'expect ~" put x 3$"'
-      - events --type process,substate
-      - 'expect ~"n[23] +process +(killed|exit|stopped)(.|[[:space:]])*n[23] +substate +prepared"'
+    After a node went down, a write has waited at the leader for 2 seconds without a majority. Write x=3 while only the leader is up.:
+      # The leader has committed in its term before, so the entry that waits is not its first, empty one.
+      - events --type role,process,substate,cause
+      - 'expect ~"sent_commit([[:space:]].* (substate|cause|process) .*)*[[:space:]].* process +(killed|exit|stopped).*([[:space:]].* (substate|cause) .*)*[[:space:]].* cause .*has committed nothing"'
+    The log of n2 has x=3.: [log n2, 'expect ~" put x 3$"']
     All nodes are up, follow one leader, and have applied its whole log.: [assert converged "up all"]
   lesson: >-
     Two of three nodes are a majority: they can elect a leader and commit writes. One node alone can do neither.
