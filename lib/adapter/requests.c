@@ -349,10 +349,12 @@ void raft_adapter_expire(struct raft_adapter *adapter)
 
 void raft_adapter_requests_end(struct raft_adapter *adapter)
 {
+    char text[64];
+    (void)snprintf(text, sizeof text, "n%u ended before it answered", adapter->id);
     for (uint32_t i = 0; i < REQUESTS_MAX && i < adapter->requests->next; i++) {
         struct adapter_request *request = &adapter->requests->list[i];
         if (request->id != 0 && !request->is_answered) {
-            finish(adapter, request, RAFT_REPLY_UNKNOWN, (struct raft_span){0});
+            finish(adapter, request, RAFT_REPLY_UNKNOWN, (struct raft_span){text, strlen(text)});
         }
         free(request->result);
         *request = (struct adapter_request){.id = 0};

@@ -94,6 +94,7 @@ teardown() { cluster_down; }
 @test "own answers: status and check tell of a dead program, and chaos starts it" {
   echo 'no JSON' > answer
   run -7 raftctl put 1 7
+  assert_line --index 0 --regexp 'outcome unknown, .*: n1 ended before it answered$'
   raftctl wait 'down n1' --timeout 60
   run raftctl status
   assert_line --regexp '^n1 +down: program ended '
