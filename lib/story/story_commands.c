@@ -295,6 +295,9 @@ static bool run_trace(struct raft_story *story)
     for (unsigned i = 1; i < story->words_count; i++) {
         const char *word = story->words[i];
         size_t t = 0;
+        if (word[0] == '\0') {
+            return raft_story_fail(story, "a topic is empty: write +TOPIC, -TOPIC or off");
+        }
         while (t < sizeof topics / sizeof topics[0] && strcmp(word + 1, topics[t].name) != 0) {
             t++;
         }

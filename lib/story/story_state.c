@@ -48,6 +48,9 @@ bool raft_story_state(struct raft_story *story)
         if (raft_sim_process(sim, id)->lives > 0) {
             return raft_story_fail(story, "n%u was started already", id);
         }
+        if (raft_sim_process(sim, id)->disk.full) {
+            return raft_story_fail(story, "the disk of n%u is full: put state before disk", id);
+        }
         raft_sim_past(sim, id, &given.state, given.terms, given.count);
         if (given.role != RAFT_ROLE_FOLLOWER) {
             raft_sim_force(sim, id, given.role, given.peers, given.peers_count);
