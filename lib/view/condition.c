@@ -291,6 +291,25 @@ static bool all_meet(const struct raft_condition_term *term, const struct raft_v
     return true;
 }
 
+/* Without a leader, a server whose number is old or unknown may have a higher one than all others.
+ * Then a comparison is known only if every higher number gives the same result. */
+static bool is_decided(const struct raft_condition_term *term, const struct raft_view *view,
+                       uint32_t field)
+{
+    uint64_t highest = field == RAFT_KNOWN_TERM ? view->term : view->commit;
+    uint64_t wanted = term->base + term->number;
+    bool may_be_higher = false;
+    for (uint32_t i = 0; i < view->nodes_count && view->leader == 0; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        may_be_higher |=
+            node->is_silent || (node->process == RAFT_SHM_PROCESS_UP && raft_view_is_polled(node) &&
+                                !raft_view_knows(node, field));
+    }
+    return !may_be_higher || ((term->seen || !term->is_relative) && highest >= wanted &&
+                              raft_compare(highest, term->test, wanted) ==
+                                  raft_compare(UINT64_MAX, term->test, wanted));
+}
+
 /* A term about an unknown field does not hold, and neither does its negation. */
 static bool is_known(const struct raft_condition_term *term, const struct raft_view *view)
 {
@@ -303,7 +322,8 @@ static bool is_known(const struct raft_condition_term *term, const struct raft_v
         [RAFT_CONDITION_STABLE] = {.cluster = RAFT_KNOWN_LEADER},
         [RAFT_CONDITION_TERM] = {.cluster = RAFT_KNOWN_TERM},
         [RAFT_CONDITION_COMMIT] = {.cluster = RAFT_KNOWN_COMMIT},
-        [RAFT_CONDITION_CONVERGED] = {.nodes = RAFT_KNOWN_TERM | RAFT_KNOWN_LEADER |
+        [RAFT_CONDITION_CONVERGED] = {.cluster = RAFT_KNOWN_LEADER,
+                                      .nodes = RAFT_KNOWN_TERM | RAFT_KNOWN_LEADER |
                                                RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT},
         [RAFT_CONDITION_STATE] = {.nodes = RAFT_KNOWN_ROLE},
         [RAFT_CONDITION_SUBSTATE] = {.nodes = RAFT_KNOWN_SUBSTATE},
@@ -311,11 +331,15 @@ static bool is_known(const struct raft_condition_term *term, const struct raft_v
     struct raft_target target = {.count = 0};
     char message[160];
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    bool is_polled = leader != NULL && raft_view_is_polled(leader);
-    uint32_t fields = is_polled && term->kind == RAFT_CONDITION_CONVERGED ? RAFT_KNOWN_ROLE
-                                                                          : needs[term->kind].nodes;
+    uint32_t cluster = needs[term->kind].cluster;
+    uint32_t fields = needs[term->kind].nodes;
+    bool is_agreement = term->kind == RAFT_CONDITION_CONVERGED;
     bool is_last = term->kind == RAFT_CONDITION_LAST; /* A node that is down has a log too. */
-    if (fields != 0 && (term->target[0] != 0 || view->voters > 1)) {
+    if (is_agreement && leader != NULL && raft_view_is_polled(leader)) {
+        fields = RAFT_KNOWN_ROLE | (RAFT_KNOWN_COMMIT & ~leader->node.unknown);
+    }
+    if (is_agreement ? view->voters > 1
+                     : term->target[0] != 0 && term->kind != RAFT_CONDITION_LEADER) {
         /* A single voter always agrees. */
         const char *text = term->target[0] != 0 ? term->target : "voters";
         if (raft_target_parse(text, view, NULL, &target, message, sizeof message) != RAFT_OK) {
@@ -324,11 +348,17 @@ static bool is_known(const struct raft_condition_term *term, const struct raft_v
     }
     for (uint32_t i = 0; i < target.count; i++) {
         const struct raft_view_node *node = raft_view_find(view, target.ids[i]);
-        if ((is_last || node->process == RAFT_SHM_PROCESS_UP) && !raft_view_knows(node, fields)) {
+        bool needs_fields = fields != 0 && (is_last || node->process == RAFT_SHM_PROCESS_UP);
+        /* For a node that runs elsewhere, `up` means that it answers. */
+        if ((needs_fields && !raft_view_knows(node, fields)) ||
+            (node->is_silent && term->kind != RAFT_CONDITION_UP)) {
             return false;
         }
     }
-    return (view->unknown & needs[term->kind].cluster) == 0;
+    return (view->unknown & cluster) == 0 &&
+           (term->kind != RAFT_CONDITION_QUORUM || view->has_quorum == view->has_seen_quorum) &&
+           ((cluster & (RAFT_KNOWN_TERM | RAFT_KNOWN_COMMIT)) == 0 ||
+            is_decided(term, view, cluster));
 }
 
 static bool evaluate(struct raft_condition *condition, struct raft_condition_term *term,
@@ -340,7 +370,7 @@ static bool evaluate(struct raft_condition *condition, struct raft_condition_ter
     case RAFT_CONDITION_NO_LEADER:
         return view->leader == 0;
     case RAFT_CONDITION_QUORUM:
-        return view->voters_up >= view->quorum && view->has_quorum;
+        return view->voters > 0 && view->has_seen_quorum;
     case RAFT_CONDITION_TERM:
         return raft_compare(view->term, term->test, term->number);
     case RAFT_CONDITION_COMMIT:

@@ -150,7 +150,7 @@ bool raft_view_lacks_vote(const struct raft_view_node *node)
 
 /* Is a majority of the voters in one half up? True for an empty half. */
 static bool has_majority_up(const struct raft_view *view, const struct raft_config *config,
-                            uint32_t half)
+                            uint32_t half, bool counts_silent)
 {
     uint32_t voters = raft_config_count(config, half);
     uint32_t up = 0;
@@ -158,15 +158,15 @@ static bool has_majority_up(const struct raft_view *view, const struct raft_conf
         const struct raft_view_node *node = &view->nodes[i];
         bool votes =
             (raft_config_flags(config, node->id) & half) != 0 && !raft_view_lacks_vote(node);
-        up += votes && node->process == RAFT_SHM_PROCESS_UP ? 1 : 0;
+        up += votes && (node->is_silent ? counts_silent : node->process == RAFT_SHM_PROCESS_UP);
     }
     return voters == 0 || up > voters / 2;
 }
 
 bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft_config *config)
 {
-    return has_majority_up(view, config, RAFT_MEMBER_VOTER) &&
-           has_majority_up(view, config, RAFT_MEMBER_OLD_VOTER);
+    return has_majority_up(view, config, RAFT_MEMBER_VOTER, true) &&
+           has_majority_up(view, config, RAFT_MEMBER_OLD_VOTER, true);
 }
 
 static void read_nodes(const struct raft_shm *shm, struct raft_view *view)
@@ -259,6 +259,8 @@ static void find_members(struct raft_view *view)
     view->voters = raft_config_count(&view->config, RAFT_MEMBER_VOTER);
     view->quorum = view->voters / 2 + 1;
     view->has_quorum = raft_view_would_have_quorum(view, &view->config);
+    view->has_seen_quorum = has_majority_up(view, &view->config, RAFT_MEMBER_VOTER, false) &&
+                            has_majority_up(view, &view->config, RAFT_MEMBER_OLD_VOTER, false);
 }
 
 /* A user's program does not publish its timer; its adapter estimates the election timeout from its
@@ -321,9 +323,11 @@ static void find_highest(struct raft_view *view)
             view->commit = node->node.commit > view->commit ? node->node.commit : view->commit;
             view->unknown &= ~(uint32_t)RAFT_KNOWN_COMMIT;
         }
-        if (view->leader == 0 && view->has_quorum && node->process == RAFT_SHM_PROCESS_UP &&
-            raft_view_is_voter(node) && !raft_view_knows(node, RAFT_KNOWN_ROLE) &&
-            !(raft_view_is_polled(node) && raft_view_knows(node, RAFT_KNOWN_LEADER))) {
+        bool may_lead = node->process == RAFT_SHM_PROCESS_UP &&
+                        !raft_view_knows(node, RAFT_KNOWN_ROLE) &&
+                        !(raft_view_is_polled(node) && raft_view_knows(node, RAFT_KNOWN_LEADER));
+        if (view->leader == 0 && view->has_quorum && raft_view_is_voter(node) &&
+            (may_lead || node->is_silent)) {
             view->unknown |= RAFT_KNOWN_LEADER;
             expect_change_at(view, view->now + view->cluster.heartbeat_interval);
         }

@@ -77,8 +77,9 @@ struct raft_view {
     bool joint;      /* majorities of two halves are needed */
     uint32_t voters; /* of the new half */
     uint32_t voters_up;
-    uint32_t quorum; /* of the voters */
-    bool has_quorum; /* enough voters are up, of both halves */
+    uint32_t quorum;      /* of the voters */
+    bool has_quorum;      /* enough voters are up or silent, of both halves */
+    bool has_seen_quorum; /* the same without the silent ones */
     uint32_t nodes_count;
     struct raft_view_node nodes[RAFT_NODES_MAX]; /* ascending by id */
     struct raft_faults faults;                   /* expired ones left out */

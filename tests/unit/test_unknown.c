@@ -161,6 +161,46 @@ static void a_condition_on_an_unknown_field_is_false_both_ways(void **state)
     assert_true(holds("", "converged", RAFT_KNOWN_APPLIED));
 }
 
+/* In term 3 with commit index 10. 'y' = true, 'n' = its negation is true, '-' = neither. */
+static void a_silent_host_decides_no_condition(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        const char *values; /* with 0 to 3 silent nodes, from n3 down */
+    } rows[] = {{"up n3", "ynnn"},     {"down n3", "n---"},   {"paused n3", "n---"},
+                {"frozen n3", "n---"}, {"down n1", "nnn-"},   {"state n3=leader", "n---"},
+                {"quorum", "yy--"},    {"leader", "yy--"},    {"leader!=n3", "yy--"},
+                {"up leader", "yy--"}, {"converged", "y---"}, {"term>=3", "yyyy"},
+                {"term>3", "nn--"},    {"term=3", "yy--"},    {"term=4", "nn--"},
+                {"term<3", "nnnn"},    {"commit<11", "yy--"}, {"commit+1", "nn--"}};
+    struct raft_shm_cluster cluster;
+    assert_true(raft_shm_cluster_read(fixture.shm, &cluster));
+    cluster.lacks = RAFT_CAN_CONTROL;
+    raft_shm_cluster_write(fixture.shm, &cluster);
+    for (uint32_t silent = 0; silent <= 3; silent++) {
+        for (raft_id id = 1; id <= 3; id++) {
+            struct raft_shm_node record = fixture_record(&fixture, id);
+            record.role = id == 1 ? RAFT_ROLE_LEADER : RAFT_ROLE_FOLLOWER;
+            record.heard = 0;
+            record.unknown = RAFT_SHM_POLLED;
+            record.unknown |=
+                id + silent > 3 ? RAFT_SHM_SILENT | RAFT_KNOWN_ROLE | RAFT_KNOWN_LEADER : 0;
+            raft_shm_node_write(fixture.shm, id - 1, &record);
+        }
+        for (size_t i = 0; i < 2 * (sizeof rows / sizeof rows[0]); i++) {
+            char text[64];
+            snprintf(text, sizeof text, "%s%s", i % 2 == 0 ? "" : "not ", rows[i / 2].text);
+            struct raft_condition *condition = parse(text);
+            bool value = raft_condition_holds(condition, fixture_look(&fixture));
+            raft_condition_free(&condition);
+            if (value != (rows[i / 2].values[silent] == "yn"[i % 2])) {
+                fail_msg("%s is %d with %u silent nodes", text, value, silent);
+            }
+        }
+    }
+}
+
 static void commit_plus_counts_from_the_first_known_index(void **state)
 {
     (void)state;
@@ -297,6 +337,7 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(commit_plus_counts_from_the_first_known_index, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(a_silent_host_decides_no_condition, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_target_needs_known_roles, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_check_without_its_fields_is_not_made, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_leader_with_an_unknown_timer_has_its_own_timing, set_up,
