@@ -205,7 +205,7 @@ static void print_text(const struct call *call, const char *path, const struct r
         raft_link_text(&spec->faults[i].link, text, sizeof text);
         printf("from the start: link %s %s\n", spec->faults[i].links, text);
     }
-    if (!export_is_local(spec)) {
+    if (!export_is_local(spec) && !raft_spec_is_watched(spec)) {
         printf("for other hosts: use raftctl export, not up (raftctl-hosts(7))\n");
     }
 }
@@ -230,7 +230,7 @@ static int run_config(struct call *call)
                         CLUSTER_FILE_DEFAULT);
     }
     const struct raft_spec_file *file = cluster_file_read(call, path, true);
-    if (export_is_local(&file->spec)) {
+    if (export_is_local(&file->spec) || raft_spec_is_watched(&file->spec)) {
         export_fill(&plan, file); /* the checks of `up` */
     } else {
         export_take_file(&plan, file); /* those of `export systemd` */

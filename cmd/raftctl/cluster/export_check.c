@@ -87,7 +87,11 @@ static bool is_own_machine(const struct raft_endpoint *endpoint, bool with_any)
 bool export_is_local(const struct raft_spec *spec)
 {
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        if (!is_own_machine(&spec->nodes[i].endpoint, false)) {
+        struct raft_endpoint endpoint = spec->nodes[i].endpoint;
+        if (raft_spec_is_watched(spec)) { /* The endpoint is that of its watcher. */
+            snprintf(endpoint.host, sizeof endpoint.host, "%s", spec->nodes[i].server.host);
+        }
+        if (!is_own_machine(&endpoint, false)) {
             return false;
         }
     }
