@@ -96,8 +96,10 @@ enum raft_error raft_members_add(struct raft_supervisor *supervisor, raft_id *id
 }
 
 /* Starts a watcher for a new member on another host. A watcher whose host is silent gets the
- * address that the other members use, because the node may have moved. */
-static void watch_host(struct raft_supervisor *supervisor, const struct raft_endpoint *http)
+ * address that the other members use, because the node may have moved. A failure is reported only
+ * for a new configuration. */
+static void watch_host(struct raft_supervisor *supervisor, const struct raft_endpoint *http,
+                       bool is_new)
 {
     struct raft_spec spec = supervisor->spec;
     const struct raft_spec_node *node = raft_spec_find(&spec, http->id);
@@ -106,7 +108,8 @@ static void watch_host(struct raft_supervisor *supervisor, const struct raft_end
     char message[256];
     snprintf(server.host, sizeof server.host, "%s", http->host);
     if (node == NULL &&
-        add_node(supervisor, &server, &(raft_id){http->id}, message, sizeof message) != RAFT_OK) {
+        add_node(supervisor, &server, &(raft_id){http->id}, message, sizeof message) != RAFT_OK &&
+        is_new) {
         const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
         raft_supervisor_report(supervisor, &event, "cannot watch n%u: %s", http->id, message);
     }
@@ -126,7 +129,7 @@ static void watch_host(struct raft_supervisor *supervisor, const struct raft_end
 
 /* The note of the watcher in this slot has the HTTP endpoints of the members. */
 static void watch_hosts(struct raft_supervisor *supervisor, uint32_t slot,
-                        const struct raft_config *config)
+                        const struct raft_config *config, bool is_new)
 {
     struct raft_json *note = raft_view_note(supervisor->shm, RAFT_SHM_NOTE_PROBED, slot);
     for (uint32_t i = 0; i < config->count; i++) {
@@ -136,7 +139,7 @@ static void watch_hosts(struct raft_supervisor *supervisor, uint32_t slot,
         if (raft_endpoint_read_name(raft_json_string(raft_json_get(note, "http"), name, ""),
                                     &http) == RAFT_OK) {
             http.id = config->members[i].id;
-            watch_host(supervisor, &http);
+            watch_host(supervisor, &http, is_new);
         }
     }
     raft_json_free(&note);
@@ -217,7 +220,8 @@ static void remove_gone(struct raft_supervisor *supervisor)
  */
 
 /* Finds the newest configuration that a running node reports as committed and that is not joint;
- * false if none is newer than the one in cluster.json. */
+ * false if none is newer than the one in cluster.json. For watched hosts the same one counts too:
+ * a watcher may be missing, or a host may become silent later than its new address is known. */
 static bool find_committed(const struct raft_supervisor *supervisor, struct raft_config *config,
                            raft_index *index, uint32_t *slot)
 {
@@ -228,8 +232,10 @@ static bool find_committed(const struct raft_supervisor *supervisor, struct raft
         struct raft_shm_node record;
         if (child->process.pidfd >= 0 && raft_child_read(supervisor, child, &record) &&
             record.id == child->id && record.config_committed != 0 &&
-            record.config_index > *index && raft_config_is_valid(&record.config) &&
-            !raft_config_is_joint(&record.config)) {
+            (record.unknown & RAFT_SHM_SILENT) == 0 &&
+            (record.config_index > *index ||
+             (record.config_index == *index && raft_spec_is_watched(&supervisor->spec))) &&
+            raft_config_is_valid(&record.config) && !raft_config_is_joint(&record.config)) {
             *config = record.config;
             *index = record.config_index;
             *slot = child->slot;
@@ -275,8 +281,9 @@ void raft_members_copy(struct raft_supervisor *supervisor)
     if (!find_committed(supervisor, &config, &index, &slot)) {
         return;
     }
+    bool is_changed = index != supervisor->spec.members_index;
     if (raft_spec_is_watched(&supervisor->spec)) {
-        watch_hosts(supervisor, slot, &config);
+        watch_hosts(supervisor, slot, &config, is_changed);
     }
     const struct raft_spec former = supervisor->spec;
     struct raft_spec spec = former;
@@ -289,8 +296,9 @@ void raft_members_copy(struct raft_supervisor *supervisor)
         } else if (node->member != RAFT_SPEC_NEW) {
             node->member = RAFT_SPEC_GONE;
         }
+        is_changed |= node->member != former.nodes[i].member;
     }
-    if (raft_supervisor_set_spec(supervisor, &spec, NULL, 0) == RAFT_OK) {
+    if (is_changed && raft_supervisor_set_spec(supervisor, &spec, NULL, 0) == RAFT_OK) {
         report_changes(supervisor, &former);
     }
 }

@@ -24,6 +24,7 @@ teardown() { cluster_down; }
   raftctl kill n3
   raftctl -c far wait not up n3
   run -1 raftctl -c far assert down n3
+  run -1 raftctl -c far assert not down n3
   raftctl -c far down
   run -0 raftctl get colour
   assert_output blue
@@ -55,4 +56,39 @@ teardown() { cluster_down; }
   raftctl -c far down
   run -3 raftctl -c far status
   assert_output --partial "connect FILE"
+}
+
+@test "connect: config says whether the hosts of a recipe are local" {
+  for row in 127.0.0.1=True 10.9.0.1=False db.example.org=False; do
+    printf '%s\n' "probe: $STATUS" "nodes: [{host: 127.0.0.1, port: 9100}, {host: ${row%=*}, port: 9101}]" > far.yaml
+    assert_equal "$(raftctl config far.yaml --json | json '["local"]')" "${row#*=}"
+  done
+  run -0 raftctl config far.yaml
+  refute_output --partial "raftctl export"
+}
+
+@test "connect: watches a member whose address comes late, and follows one that moves" {
+  # write_members HTTP: the address of n2, always in the same configuration.
+  write_members() {
+    echo '{"index": 5, "committed": true, "members": [{"id": "n1", "as": "voter"},
+      {"id": "n2", "as": "learner", "http": '"$1"'}, {"id": "n3", "as": "learner", "http": "'"${at[3]}"'"}]}' > new
+    mv new n1/members
+  }
+  mkdir n1 n2 n3 n4
+  echo '{"id": "n1", "role": "leader", "term": 1}' > n1/status
+  echo '{"id": "n2", "role": "follower", "term": 1}' > n2/status
+  echo '{"id": "n2", "role": "candidate", "term": 1}' > n3/status
+  raftctl up 4 -d -- python3 -m http.server -b 127.0.0.1 -d "$PWD/n{id}" '{port}'
+  IFS=, read -ra at <<< "$(raftctl port)"
+  printf '%s\n' "name: far" "nodes: [{host: 127.0.0.1, port: 9100, http: '${at[0]}'}]" > far.yaml
+  raftctl export systemd -f far.yaml -o far
+  write_members null
+  raftctl -c far connect far/cluster.json -t 60
+  raftctl -c far wait event 'n3 process' --after 0 -t 60 # The configuration was read.
+  write_members "\"${at[1]}\""
+  raftctl -c far wait state n2=follower -t 60
+  write_members "\"${at[2]}\""
+  rm n2/status
+  raftctl -c far wait state n2=candidate -t 60
+  raftctl -c far down
 }
