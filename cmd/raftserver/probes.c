@@ -90,7 +90,8 @@ static void tell_observers(void)
     }
     probes_status(&now);
     const struct raft_status *core = &now.core;
-    raft_term term = (now.unknown & RAFT_SHM_LOOSE_TERM) == 0 ? core->term : 0;
+    bool is_old = reading.is_term_old && core->role == RAFT_ROLE_FOLLOWER;
+    raft_term term = (now.unknown & RAFT_SHM_LOOSE_TERM) == 0 && !is_old ? core->term : 0;
     bool is_new_term = term != told.core.term && term != 0;
     bool is_new_role = /* The event of the role also carries a new term. */
         (now.unknown & RAFT_KNOWN_ROLE) == 0 && (core->role != told.core.role || is_new_term);
@@ -312,6 +313,9 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
                      : NULL;
     if (self != NULL && raft_text_node(self) != reading.id) {
         answer->failure = "another node answers at its HTTP address";
+    } else if (probes.recipe.has_rest && self == NULL && answer->failure == NULL &&
+               answer->text.status != 401 && answer->text.status != 403) {
+        answer->failure = "the answer at its HTTP address names no node";
     }
     free(self);
     if (answer->failure != NULL) {

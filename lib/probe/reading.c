@@ -147,6 +147,14 @@ static uint32_t read_values(const struct raft_recipe *recipe, struct raft_probe_
     return found;
 }
 
+/* Does `next` change this field, and is it the probe that gives the field? */
+static bool is_changed(const struct raft_probe_reading *reading, uint32_t index,
+                       const struct raft_probe_source *next, enum raft_recipe_rule rule)
+{
+    return raft_probe_find(reading, rule) == index &&
+           strcmp(next->values[rule], reading->sources[index].values[rule]) != 0;
+}
+
 bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
                      struct raft_probe_text *text)
 {
@@ -168,6 +176,14 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
         term != source->led_term) {
         source->led_term = term;
         return false;
+    }
+    bool has_term = (found & BIT(TERM)) != 0 && raft_probe_find(reading, RAFT_RECIPE_TERM) == index;
+    if (is_changed(reading, index, &next, RAFT_RECIPE_ROLE) ||
+        is_changed(reading, index, &next, RAFT_RECIPE_LEADER)) {
+        reading->is_term_old =
+            !has_term || raft_probe_find(reading, RAFT_RECIPE_ROLE) == RAFT_RECIPE_STEPS_MAX;
+    } else if (has_term) {
+        reading->is_term_old = false;
     }
     /* After a line with a new role, the leader of an older line may be wrong. */
     next.has = found | (is_line ? source->has & ~(has_role ? BIT(LEADER) : 0) : 0);

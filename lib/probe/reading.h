@@ -48,6 +48,7 @@ struct raft_probe_reading {
     raft_id id;
     struct raft_probe_source sources[RAFT_RECIPE_STEPS_MAX];
     char selves[RAFT_NODES_MAX][RAFT_PROBE_VALUE_BYTES]; /* `self` of spec->nodes; "" = unknown */
+    bool is_term_old; /* the term may be from before the last change of the role or the leader */
 };
 
 /* Takes an answer to the probe with this index, or a line of its file. Returns false if nothing was
