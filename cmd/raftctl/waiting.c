@@ -65,14 +65,16 @@ int waiting_for(struct call *call, struct waiting *waiting, const char *conditio
     return code;
 }
 
-void waiting_settle(struct call *call)
+int waiting_settle(struct call *call, struct waiting *waiting, int code)
 {
+    bool had_leader = code == EXIT_DONE && call->view->leader != 0;
     uint64_t end = raft_clock_ms() + SETTLE_MS;
     while (!raft_view_can(call->view, RAFT_CAN_CUT) && !call->view->frozen &&
            call->view->health == RAFT_HEALTH_DEGRADED && raft_clock_ms() < end) {
         (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), LOOK_NS);
         call_refresh(call);
     }
+    return had_leader && call->view->leader == 0 ? waiting_for(call, waiting, "leader") : code;
 }
 
 void waiting_parse(const struct call *call, int argc, const char *const *argv, uint64_t after,
@@ -192,7 +194,8 @@ static int judge(struct wait_run *run)
     if (waiting->or_fail != NULL && raft_condition_holds(waiting->or_fail, view)) {
         return explain(run, EXIT_FALSE, "the condition of --or-fail came true");
     }
-    if (run->dead != 0 && waiting->deaths_matter) {
+    /* The end of a watcher says nothing about its host. */
+    if (run->dead != 0 && waiting->deaths_matter && raft_view_can(view, RAFT_CAN_CONTROL)) {
         char text[64];
         snprintf(text, sizeof text, "n%u died unexpectedly", run->dead);
         return explain(run, EXIT_NODE_DIED, text);

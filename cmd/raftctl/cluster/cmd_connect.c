@@ -164,8 +164,7 @@ static int run_connect(struct call *call)
         say(call, "%s is the current cluster now (raftctl use chooses another)", call->paths.name);
     }
     struct waiting waiting = {.timeout_ms = call_timeout(call, LEADER_MS)};
-    int code = waiting_for(call, &waiting, "leader");
-    waiting_settle(call);
+    int code = waiting_settle(call, &waiting, waiting_for(call, &waiting, "leader"));
     if (call->json) {
         print_object(status_json(call->view, NULL));
     } else if (!call->quiet) {

@@ -155,7 +155,7 @@ static int wait_for_leader(struct call *call, uint64_t before)
     } else if (code == EXIT_DONE && is_timeout_long) {
         code = waiting_for(call, &waiting, "leader");
     }
-    waiting_settle(call);
+    code = waiting_settle(call, &waiting, code);
     report_unread(call, before);
     if (code == EXIT_FALSE) {
         (void)up_explain_nodes(call); /* only adds the reasons */
