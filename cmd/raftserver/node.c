@@ -41,6 +41,23 @@ void server_wait(int ms)
     (void)server_poll_relay();
 }
 
+/* Writes a log line in JSON as "msg: error", which is shorter. Returns the end of the text. */
+static char *copy_line(char *to, const char *line, size_t length)
+{
+    struct raft_json *json = NULL;
+    char why[128];
+    bool is_json = *line == '{' && raft_json_parse(line, length, &json, why, sizeof why) == RAFT_OK;
+    const char *message = is_json ? raft_json_string(json, "msg", "") : "";
+    const char *error = raft_json_string(json, "error", "");
+    if (*message != 0) {
+        (void)snprintf(to, length + 1, "%s%s%s\n", message, *error != 0 ? ": " : "", error);
+    } else {
+        (void)snprintf(to, length + 1, "%.*s", (int)length, line);
+    }
+    raft_json_free(&json);
+    return to + strlen(to);
+}
+
 /* Copies the lines without a beginning such as "2026-01-31 12:00:00.5 C | ". Free the result. */
 static char *drop_time_stamps(const char *lines)
 {
@@ -54,7 +71,7 @@ static char *drop_time_stamps(const char *lines)
         lines += stamp;
         size_t length = strcspn(lines, "\n");
         length += lines[length] != 0 ? 1 : 0;
-        end = mempcpy(end, lines, length);
+        end = copy_line(end, lines, length);
         lines += length;
     }
     *end = 0;

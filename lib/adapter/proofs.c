@@ -14,9 +14,10 @@
 
 /* A long line keeps its beginning and its end. */
 enum { LINES = 4096, HEAD_BYTES = 300, TAIL_BYTES = 150, TEXT_BYTES = HEAD_BYTES + TAIL_BYTES + 8 };
-enum { TYPES = RAFT_MESSAGE_APPEND_REPLY + 1, LINE_BYTES = 80 };
+enum { TYPES = RAFT_MESSAGE_APPEND_REPLY + 1, LINE_BYTES = 240 };
 enum { COUNTED_MAX = 12 }; /* messages that a node had to count, in a verdict */
 enum { ANSWERS_MAX = 4 };
+enum { SPARE_BYTES = 4 }; /* the status table keeps so much less of a text */
 
 struct seen {
     raft_id from;
@@ -301,7 +302,10 @@ void raft_adapter_add_cause(const char *errors, const char *before, char *text, 
         }
         line += length + (line[length] != 0);
     }
-    raft_text_escape((struct raft_span){found, strcspn(found, "\n")}, cause, sizeof cause);
+    size_t used = strlen(text) + strlen(before) + SPARE_BYTES;
+    size_t room = bytes > used + SPARE_BYTES ? bytes - used : SPARE_BYTES;
+    raft_text_escape((struct raft_span){found, strcspn(found, "\n")}, cause,
+                     room < sizeof cause ? room : sizeof cause);
     raft_text_append(text, bytes, "%s%s", cause[0] != 0 ? before : "", cause);
 }
 

@@ -113,6 +113,13 @@ END
   assert_output --partial "exit code 1: main: no data"
 }
 
+@test "probes: a log line in JSON gives its message and its error as the reason of an end" {
+  local cause="cannot open the data of this member in the folder that it was given: permission denied"
+  echo '{"level":"fatal","ts":"2026-01-31T12:00:00Z","msg":"no start","error":"'"$cause"'","stacktrace":"a\n\tb"}' > line
+  run ! raftctl up 1 -d -- sh -c "cat $PWD/line; exit 1" '{port}'
+  assert_output --partial "exit code 1: no start: $cause"
+}
+
 @test "probes: a leader counts if the others show no role, and does not get their term" {
   cat > recipe.yaml << 'END'
 run: sh -c 'if [ {id} = 2 ]; then echo leader; else echo term 3; fi; exec sleep 600' {port}
@@ -176,4 +183,37 @@ END
   wait_for state n1=leader state n2=leader
   run -10 raftctl check
   assert_output --regexp "n[12] and n[12] both lead term 1"
+}
+
+@test "probes: the event of a new follower has no term from before" {
+  cat > recipe.yaml << END
+run: sh -c 'echo leader 2; exec cat $PWD/lines' {port}
+probe: {file: log, role: '^([a-z]+)', term: ' (\d+)'}
+END
+  mkfifo lines
+  cluster_up 1 -f recipe.yaml
+  exec {lines}> lines
+  printf '%s\n' follower 'Term 3' >&"$lines"
+  wait_for event 'follower in term 3' --after 0
+  run -0 raftctl events
+  assert_line --regexp 'leader -> follower$'
+  refute_output --partial "follower in term 2"
+}
+
+@test "probes: up waits again if the leader is lost before the others follow" {
+  cat > recipe.yaml << END
+run: sh -c 'exec sleep 600' {port}
+probe: {command: 'cat $PWD/n{id}', role: '^(\w+)', term: ' (\d+)'}
+END
+  set_state() { echo "$2" > new && mv new "$1"; }
+  set_state n1 'leader 2'
+  set_state n2 'follower 2'
+  set_state n3 'candidate 2'
+  raftctl up 3 -d -f recipe.yaml > result 3>&- &
+  until raftctl wait leader; do kill -0 $!; done
+  set_state n1 'candidate 2'
+  wait_for no-leader
+  set_state n1 'leader 2'
+  wait $!
+  grep 'leader n1' result
 }
