@@ -45,13 +45,18 @@ bool raft_story_state(struct raft_story *story)
         if ((set >> (id - 1) & 1) == 0) {
             continue;
         }
-        if (raft_sim_process(sim, id)->lives > 0) {
+        const struct raft_sim_process *process = raft_sim_process(sim, id);
+        if (process->lives > 0) {
             return raft_story_fail(story, "n%u was started already", id);
         }
-        if (raft_sim_process(sim, id)->disk.full) {
+        if (process->disk.full) {
             return raft_story_fail(story, "the disk of n%u is full: put state before disk", id);
         }
         raft_sim_past(sim, id, &given.state, given.terms, given.count);
+        if (process->facts->disk.term != given.state.term ||
+            process->facts->disk.vote != given.state.vote) {
+            return raft_story_fail(story, "n%u has another state already: give it only one", id);
+        }
         if (given.role != RAFT_ROLE_FOLLOWER) {
             raft_sim_force(sim, id, given.role, given.peers, given.peers_count);
         }

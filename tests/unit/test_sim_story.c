@@ -67,6 +67,7 @@ static const struct wrong wrongs[] = {
     {"nodes 3\ndisk n1 full\nstate n1 term=1 vote=n1 role=leader", "3: the disk of n1 is full"},
     {"nodes 3\ndisk n2 full\nstate all log=1", "3: the disk of n2 is full"},
     {"nodes 3\ntrace \"\"", "2: a topic is empty"},
+    {"nodes 3\nstate n1 term=2\nstate n1 term=1 vote=n1 role=leader", "3: n1 has another state"},
     {"nodes 3\ntrace loud", "2: no such topic: loud"},
     {"nodes 3 prevote off", "1: not understood: prevote; usage: nodes N"},
     {"nodes 3 T=50ms T=60ms", "1: it stands here twice: T="},
