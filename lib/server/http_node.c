@@ -66,9 +66,11 @@ static const char *find_warning(const struct raft_server *server, raft_id leader
 static const char *find_cause(const struct raft_server *server, struct raft_shm_cause *cause)
 {
     raft_shm_cause(server->options.shm, server->options.slot, &server->publisher.record, cause);
-    /* find_warning() explains these two causes in more detail. */
+    /* find_warning() explains these causes in more detail. */
+    char words[RAFT_NODE_WAIT_TEXT];
     bool is_warning =
-        cause->kind == RAFT_SHM_CAUSE_NO_VOTE || cause->kind == RAFT_SHM_CAUSE_FOREIGN;
+        cause->kind == RAFT_SHM_CAUSE_NO_VOTE || cause->kind == RAFT_SHM_CAUSE_FOREIGN ||
+        (cause->kind == RAFT_SHM_CAUSE_JOINS && find_warning(server, 0, words) != NULL);
     return cause->kind != RAFT_SHM_CAUSE_NONE && !is_warning ? cause->text : NULL;
 }
 

@@ -169,6 +169,11 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
         cause->kind = RAFT_SHM_CAUSE_REPAIRS;
         write_text(cause->text, "the disk has lost entries up to %" PRIu64, record->lost);
         write_text(cause->more, "The leader sends them again.");
+    } else if (record->unknown == 0 && record->election_timeout != 0 && record->last == 0 &&
+               record->config.count == 0 && record->leader == 0) {
+        cause->kind = RAFT_SHM_CAUSE_JOINS;
+        write_text(cause->text, "it is empty, and waits for a leader to send it the log");
+        write_text(cause->more, "A leader must have it as a member, and reach it.");
     }
     diagnose_disk(shm, slot, record, cause);
 }

@@ -25,6 +25,7 @@ enum raft_shm_cause_kind {
     RAFT_SHM_CAUSE_SILENT,    /* a server does not answer its probe */
     RAFT_SHM_CAUSE_TOLD,      /* the answer to its probe names a cause; set by lib/view */
     RAFT_SHM_CAUSE_APART,     /* a server is not seen to follow the leader; set by lib/view */
+    RAFT_SHM_CAUSE_JOINS,     /* it is empty, is no founder, and knows no leader */
     RAFT_SHM_CAUSE_COUNT
 };
 

@@ -142,6 +142,22 @@ await_vote() {
   assert_equal "$(raftctl status n3 -o lag 2> /dev/null)" -
 }
 
+@test "an empty node that was added later says what it waits for" {
+  cluster_up 3 --timing fast
+  raftctl member add
+  wait_for converged
+  raftctl kill all
+  rm -r "$(folder n4)"
+  raftctl start n4
+  run -1 --separate-stderr raftctl status --json
+  assert_regex "$(json '["nodes"][3]["cause"]' <<< "$output")" "waits for a leader"
+  run -0 curl -s "http://$(json '["nodes"][3]["http"]' <<< "$output")/status"
+  assert_regex "$(json '["cause"]' <<< "$output")" "waits for a leader"
+  raftctl start down
+  wait_for converged
+  assert_equal "$(raftctl status --json | json '["nodes"][3]["cause"]')" None
+}
+
 @test "commands name an emptied node that has no vote" {
   cluster_up 3 --timing fast
   must_put a 1
