@@ -115,7 +115,7 @@ END
 
 @test "probes: a log line in JSON gives its message and its error as the reason of an end" {
   local cause="cannot open the data of this member in the folder that it was given: permission denied"
-  echo '{"level":"fatal","ts":"2026-01-31T12:00:00Z","msg":"no start","error":"'"$cause"'","stacktrace":"a\n\tb"}' > line
+  printf '%s\n' '{"level":"fatal","ts":"2026-01-31T12:00:00Z","msg":"no start","error":"'"$cause"'","stacktrace":"a\n\tb"}' > line
   run ! raftctl up 1 -d -- sh -c "cat $PWD/line; exit 1" '{port}'
   assert_output --partial "exit code 1: no start: $cause"
 }
