@@ -87,7 +87,7 @@ void raft_guest_unchecked(const struct raft_guest *guest, enum raft_live_check c
         }
     }
     raft_live_result(guest->live, RAFT_LIVE_LOG_MATCHING, &result);
-    const char *lack = !guest->has_leader ? "no message of a leader was understood"
+    const char *lack = !guest->report.has_leader ? "no message of a leader was understood"
                        : check == RAFT_LIVE_VOTES && !guest->has_vote
                            ? "no message was understood as a vote"
                        : check == RAFT_LIVE_STATE_MACHINE
@@ -104,6 +104,11 @@ bool raft_guest_is_silent(const struct raft_guest *guest)
         is_silent = !guest->list[i].adapter.has_sent;
     }
     return is_silent;
+}
+
+bool raft_guest_has_file(const struct raft_guest *guest)
+{
+    return raft_virtual_has_file(guest->cluster);
 }
 
 void raft_guest_stop(struct raft_guest *guest, enum raft_guest_stop stop, const char *check,
@@ -239,7 +244,6 @@ static void begin_world(void *context, struct raft_sim *sim)
     guest->live = raft_live_create();
     raft_live_program(guest->live, false);
     guest->has_compared = false;
-    guest->has_leader = false;
     guest->has_vote = false;
     guest->id = 0;
     guest->unread = 0;
@@ -291,7 +295,7 @@ static void note_role(void *context, enum raft_role from, enum raft_role to, raf
     if (to != RAFT_ROLE_LEADER) {
         return;
     }
-    node->guest->has_leader = true;
+    node->guest->report.has_leader = true;
     raft_facts_status(node->adapter.facts, &status);
     for (raft_index index = status.first;
          raft_facts_entries(node->adapter.facts, index, index, &entry, 1) == 1; index++) {
@@ -316,6 +320,7 @@ static void note_appended(void *context, const struct raft_entry *entry)
     while (seen->chain.count + 1 < entry->index && seen->chain.count < LOG_MAX) {
         raft_chain_push(&seen->chain, (struct raft_chain_entry){.term = 0});
     }
+    node->guest->report.has_entry |= entry->term != 0;
     compare_entry(node, entry, 0);
 }
 
@@ -327,6 +332,7 @@ static void note_applied(void *context, const struct raft_entry *entry, uint64_t
                                               .term = entry->term,
                                               .digest = digest,
                                               .present = node->term};
+    node->guest->report.has_commit |= entry->term != 0;
     raft_live_apply(node->guest->live, &applied);
 }
 

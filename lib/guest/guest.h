@@ -58,6 +58,9 @@ struct raft_guest_report {
     char errors[RAFT_GUEST_TEXT];  /* ENDED: stderr of the program's last turn */
     char notices[RAFT_GUEST_TEXT]; /* lines about output that was not understood */
     const struct raft_program_names *names; /* with the learnt ones */
+    bool has_leader;
+    bool has_entry;  /* in an append; one of term 0 does not count */
+    bool has_commit; /* of such an entry */
     /* Measured times; 0 = not seen. */
     raft_time silence_min; /* before a node asks for votes */
     raft_time silence_max;
@@ -68,6 +71,9 @@ const struct raft_guest_report *raft_guest_report(const struct raft_guest *guest
 
 /* Has no node of the newest world sent a message to another node? NULL gives false. */
 bool raft_guest_is_silent(const struct raft_guest *guest);
+
+/* Has a node of the newest world written a file? */
+bool raft_guest_has_file(const struct raft_guest *guest);
 
 /* Says why the newest world could not make this check; "" if it could. */
 void raft_guest_unchecked(const struct raft_guest *guest, enum raft_live_check check, char *why,

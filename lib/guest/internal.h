@@ -51,7 +51,6 @@ struct raft_guest {
     struct raft_live *live;
     bool has_compared; /* what two nodes have applied */
     uint32_t unread;   /* mask of the fields that have a notice */
-    bool has_leader;
     bool has_vote;
     struct raft_guest_lead leads[RAFT_GUEST_TERMS];          /* by term */
     struct raft_program_applied applied[RAFT_GUEST_APPLIED]; /* the first report, by index */

@@ -4,6 +4,7 @@
  */
 #include "virtual/virtual.h"
 
+#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -276,6 +277,17 @@ void raft_virtual_kill(struct raft_virtual *cluster, uint32_t index)
         node->is_up = false;
         node->end = (struct raft_virtual_end){.cause = RAFT_VIRTUAL_ALIVE};
     }
+}
+
+static int find_file(const char *path, const struct stat *about, int kind, struct FTW *place)
+{
+    (void)path, (void)place;
+    return kind == FTW_F && about->st_size > 0;
+}
+
+bool raft_virtual_has_file(const struct raft_virtual *cluster)
+{
+    return nftw(cluster->folder.path, find_file, 8, FTW_PHYS | FTW_MOUNT) == 1;
 }
 
 void raft_virtual_wipe(struct raft_virtual *cluster, uint32_t index)

@@ -131,6 +131,9 @@ const struct raft_virtual_end *raft_virtual_end(const struct raft_virtual *clust
 /* Like kill -9: all that it has written stays in its folder. Does nothing if the node is down. */
 void raft_virtual_kill(struct raft_virtual *cluster, uint32_t node);
 
+/* Returns whether the folder of any node has a file that is not empty. */
+bool raft_virtual_has_file(const struct raft_virtual *cluster);
+
 /* Empties the folder of a node that is down. */
 void raft_virtual_wipe(struct raft_virtual *cluster, uint32_t node);
 

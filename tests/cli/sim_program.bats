@@ -89,6 +89,31 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   assert_output --partial 'there is no program "no-such-program"'
 }
 
+@test "sim PROGRAM: a hint names the first step that was not seen" {
+  variant count_votes 'return'
+  run -12 raftctl sim -- "$python" my.py
+  assert_line --partial "hint:    no leader was seen"
+  variant append 'return self.send_entries()'
+  run -12 raftctl sim -- "$python" my.py
+  assert_line --partial "hint:    no log entry was seen"
+  variant commit_entries 'return'
+  run -12 raftctl sim -- "$python" my.py
+  assert_line --partial "hint:    no commit was seen"
+  variant apply_entries 'return'
+  run -12 raftctl sim -- "$python" my.py
+  assert_line --partial "hint:    a node must apply committed entries"
+}
+
+@test "sim PROGRAM: only one that writes no file is told to leave out crashes" {
+  "$python" "$root/tests/own/mistake.py" --print forgotten_vote > my.py
+  run -10 raftctl sim --seed 1 --for 600 --faults crash -- "$python" my.py
+  assert_output --partial "forgot its vote"
+  refute_output --partial "stores nothing"
+  variant save_and_send 'self.unsaved = type(self.unsaved)()'
+  run -10 raftctl sim --seed 1 --for 600 --faults crash -- "$python" my.py
+  assert_line "  hint:    if the program stores nothing yet, add --faults all,-crash"
+}
+
 @test "sim PROGRAM: one without Raft does not pass; wrong answers are told in their order" {
   cat > my.py << 'END'
 import json, sys

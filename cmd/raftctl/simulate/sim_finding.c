@@ -212,15 +212,16 @@ static void print_hints(const struct sim_search *search, const char *story)
         printf("  hint:    a node must send request_vote when its election timer runs out; see man "
                "raftctl-own-nodes\n");
     } else if (search->failed_basic_run && run->verdict == SIM_NOT_LIVE) {
-        printf("  hint:    a node must apply committed entries (in the lab: applyCh), and answer "
-               "read and write; see man raftctl-own-nodes\n");
+        printf("  hint:    %s; see man raftctl-own-nodes\n", search->lack);
     } else if (search->failed_basic_run && run->verdict == SIM_CRASHED) {
         printf("  hint:    " OWN_FOLDER "\n");
     }
     bool bad_answer = strcmp(run->checker, "linearizability") == 0;
     bool lost_state = strcmp(run->checker, raft_live_name(RAFT_LIVE_PROMISES)) == 0 &&
                       run->rule != 1 + RAFT_PROGRAM_RULE_LOG_CUT;
-    if ((bad_answer || lost_state) && (strstr(story, "\nrestart ") || strstr(story, "\nkill "))) {
+    bool has_file = search->has_file || raft_guest_has_file(search->guest);
+    if ((bad_answer || lost_state) && !has_file &&
+        (strstr(story, "\nrestart ") || strstr(story, "\nkill "))) {
         printf("  hint:    if the program stores nothing yet, add --faults all,-crash\n");
     }
     if (bad_answer && (strstr(story, "\nclock ") || strstr(story, "\nelect "))) {

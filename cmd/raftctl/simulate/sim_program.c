@@ -195,6 +195,25 @@ static raft_time measure_timeout(struct sim_search *search)
     return timeout > least ? timeout : least;
 }
 
+/* Names the first step from an election to an answer that was not seen. A single node sends no
+ * message, so its steps cannot be seen. */
+static const char *find_lack(const struct sim_search *search)
+{
+    const struct raft_guest_report *report = raft_guest_report(search->guest);
+    if (search->plan.nodes == 1 || report->has_commit) {
+        return "a node must apply committed entries (in the lab: applyCh), and answer read and "
+               "write";
+    }
+    if (report->has_entry) {
+        return "no commit was seen: followers must confirm entries, and the leader must raise its "
+               "commit index when a majority has them";
+    }
+    return report->has_leader ? "no log entry was seen: a leader must append each request to its "
+                                "log (in the lab: Start), and send it with append_entries"
+                              : "no leader was seen: a candidate with the votes of a majority must "
+                                "send append_entries";
+}
+
 /* Plays a story without faults twice, and learns the program's timers. Its T=1s only limits the
  * waits. Returns true if the search can begin; else *code is the result. */
 static bool run_without_faults(struct sim_search *search, int *code)
@@ -219,6 +238,8 @@ static bool run_without_faults(struct sim_search *search, int *code)
         sim_play(search, story, NULL, &again);
     }
     alarm(0);
+    search->has_file = raft_guest_has_file(search->guest);
+    search->lack = find_lack(search);
     sim_show_progress(search, "");
     print_notices(search);
     if (raft_program_from_zero(report->names, "unknown")) { /* Busy runs may not show it. */

@@ -77,6 +77,8 @@ struct sim_search {
     uint64_t verdicts[SIM_FAILED + 1];
     struct sim_run worst;  /* of the runs with the worst verdict, that with the lowest seed */
     bool failed_basic_run; /* the one without faults */
+    bool has_file;         /* a program has written one in that run */
+    const char *lack;      /* the hint about the first step that this run has not shown */
     bool is_traced;        /* --trace has been printed */
     bool is_interrupted;
 };
