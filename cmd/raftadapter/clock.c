@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The program's clock follows the clock of the cluster. It stops while the node is frozen.
+ * The program's clock follows the clock of the cluster. It stops while the node is frozen. If
+ * the cluster's clock goes on meanwhile, the program's clock jumps to it at the thaw: with a clock
+ * that stays behind, a former leader would trust a lease that has ended.
  */
 #include "adapter.h"
 #include "shm/gate.h"
@@ -12,11 +14,24 @@ bool adapter_is_frozen(void)
     return adapter.time.rate == 0;
 }
 
+/* The clock of a node that is frozen alone moves only by the steps of a frozen cluster. */
+static uint64_t find_frozen_time(void)
+{
+    static uint64_t stood; /* the time of the frozen cluster at the last call; 0 = it ran */
+    bool is_alone = (raft_shm_frozen_slots(adapter.shm) >> adapter.slot & 1) != 0;
+    bool stands = raft_shm_is_frozen(adapter.shm);
+    uint64_t now = raft_shm_now(adapter.shm) * NS_PER_US;
+    uint64_t step = stands && stood != 0 ? now - stood : 0;
+    bool is_held = is_alone && adapter_is_frozen() && adapter.time.shown != 0;
+    stood = stands ? now : 0;
+    return is_held ? adapter.time.shown + step : now;
+}
+
 static void find_time(struct raft_program_time *time)
 {
     struct raft_shm_clock clock;
     if (raft_shm_is_gated(adapter.shm, adapter.slot)) {
-        *time = (struct raft_program_time){.shown = raft_shm_now(adapter.shm) * NS_PER_US};
+        *time = (struct raft_program_time){.shown = find_frozen_time()};
         return;
     }
     raft_shm_clock_read(adapter.shm, &clock);

@@ -180,7 +180,7 @@ void raft_describe_time(const struct raft_recording *recording, struct raft_desc
     if (fact->number != 0) {
         WHY("%s, and messages wait until somebody lets them pass.",
             is_all   ? "No timer runs"
-            : is_one ? "Its timer stands still"
-                     : "Their timers stand still");
+            : is_one ? "Its timer does not fire"
+                     : "Their timers do not fire");
     }
 }

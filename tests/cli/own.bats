@@ -88,6 +88,19 @@ step_until() {
   wait $! || true
 }
 
+@test "own nodes: a follower that is frozen alone begins no elections" {
+  raftctl up 3 -d -- python3 "$root/clusters/own/raft.py"
+  node=$(raftctl status '!leader' -o id | sed -n 1p)
+  if ! raftctl freeze "$node" 2> "$RAFTCTL_HOME/why"; then
+    grep -q 'Freeze is off' "$RAFTCTL_HOME/why"
+    skip "$(cat "$RAFTCTL_HOME/why")"
+  fi
+  term=$(raftctl status "$node" -o term)
+  raftctl wait stable --hold 3s --timeout 60
+  # An election that began before the freeze may show later.
+  (($(raftctl status "$node" -o term | tr - 0) <= ${term/-/0} + 1))
+}
+
 @test "own nodes: a program that does not start says why" {
   run -2 raftctl up 2 -d -- nosuch
   assert_output 'raftctl: up: there is no program "nosuch"'
