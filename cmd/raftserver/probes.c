@@ -31,6 +31,7 @@ struct probe_run {
     bool is_asking;
     uint64_t began_ms;
     uint64_t due_ms;
+    uint64_t read_ms;                /* when the request began that gave the reading or failure */
     char failure[160];               /* of the last request that failed */
     char cause[RAFT_SHM_CAUSE_TEXT]; /* of trouble, by the last answer; "" = none */
     char answer[SHOWN_BYTES]; /* the beginning of the last answer, or the last line with a value */
@@ -127,6 +128,7 @@ void probes_write_note(void)
     struct raft_json *note = raft_json_object();
     struct raft_json *list = raft_json_add_array(note, "probes");
     const char *cause = "";
+    uint64_t read_ms = raft_clock_ms(); /* No reading is older. */
     raft_json_add_bool(note, "set_up", probes.is_set_up);
     struct raft_json *hosts = raft_json_add_object(note, "http");
     for (size_t i = 0; i < raft_json_count(probes.members); i++) {
@@ -139,6 +141,8 @@ void probes_write_note(void)
         const struct probe_run *run = &runs[i];
         struct raft_json *probe = raft_json_add_object(list, NULL);
         struct raft_json *read = raft_json_add_object(probe, "read");
+        bool is_request = probes.recipe.probes[i].source != RAFT_RECIPE_FILE;
+        read_ms = is_request && run->read_ms < read_ms ? run->read_ms : read_ms;
         cause = cause[0] != 0 ? cause : run->cause;
         raft_json_add_count(probe, "line", probes.recipe.probes[i].line);
         raft_json_add_string(probe, "failure", source->has_failed ? run->failure : NULL);
@@ -155,6 +159,7 @@ void probes_write_note(void)
         }
     }
     raft_json_add_string(note, "cause", cause);
+    raft_json_add_count(note, "read_ms", read_ms);
     (void)adapter_write_note(RAFT_SHM_NOTE_PROBED, adapter.slot, note); /* The next one follows. */
 }
 
@@ -319,9 +324,11 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     }
     free(self);
     if (answer->failure != NULL) {
+        run->read_ms = run->began_ms;
         reading.sources[index].has_failed = true;
         (void)snprintf(run->failure, sizeof run->failure, "%s", answer->failure);
     } else if (raft_probe_take(&reading, index, &answer->text)) {
+        run->read_ms = run->began_ms;
         reading.sources[index].is_error = !answer->is_success;
         keep_answer(run, answer->text.bytes);
         pause = slow_pause < pause ? pause : slow_pause < PROBE_MS ? slow_pause : PROBE_MS;

@@ -322,6 +322,20 @@ static void append_tree(struct raft_spec *spec, const struct raft_tree *top, uin
     }
 }
 
+/* A write that does not send its value would make a correct server look unsafe. */
+static void check_write(struct raft_fields *fields, const struct raft_tree *map)
+{
+    bool has_value = map == NULL;
+    for (const struct raft_tree *at = has_value ? NULL : map->first; at != NULL; at = at->next) {
+        has_value |= at->kind == RAFT_TREE_TEXT &&
+                     (strstr(at->text, "{value}") != NULL || strstr(at->text, "{value64}") != NULL);
+    }
+    if (!has_value) {
+        raft_fields_complain(
+            fields, map, "it does not send the value: write {value} or {value64} in its request");
+    }
+}
+
 void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *root,
                            struct raft_recipe *recipe)
 {
@@ -345,6 +359,8 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
     fields->failed = raft_recipe_read(spec, fields->file, recipe, fields->message,
                                       fields->message_bytes) != RAFT_OK;
     check_words(fields, raft_tree_find(root, "run"), RAFT_RECIPE_IN_NODE);
+    check_write(fields, raft_tree_find(root, "put"));
+    check_write(fields, raft_tree_find(root, "cas"));
     for (uint32_t i = 0; i < spec->nodes_count; i++) { /* The file gives the server's address. */
         struct raft_spec_node *node = &spec->nodes[i];
         if (spec->program[0] != 0 && strcmp(node->endpoint.host, "127.0.0.1") != 0) {

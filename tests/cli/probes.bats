@@ -54,6 +54,25 @@ END
   until_true config_has 'line 4: it fails: a signal has ended the command'
 }
 
+@test "probes: config shows a reading that is newer than its start" {
+  cat > recipe.yaml << END
+run: sh -c 'exec sleep 600' {port}
+probe: {command: cat $PWD/state, role: '^(\w+) \d', term: '^\w+ (\d+)'}
+END
+  echo leader 1 > state
+  cluster_up 1 -f recipe.yaml
+  echo leader 2 > new && mv new state
+  run -0 raftctl config
+  [[ $output == *"role=leader, term=2"* || $output == *"its reading is an old one"* ]]
+}
+
+@test "probes: a write that does not send its value is refused" {
+  write_recipe "$STATUS"
+  sed -i '/^put/s/{value}/x/' recipe.yaml
+  run -2 raftctl up 3 -d -f recipe.yaml
+  assert_output --partial "recipe.yaml:6: put: it does not send the value"
+}
+
 @test "probes: the report shows a follower's new term" {
   cat > recipe.yaml << END
 run: sh -c 'exec sleep 600' {port}

@@ -1,10 +1,33 @@
 /* SPDX-License-Identifier: MIT */
 #include "status/probes_print.h"
 
+#include <poll.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "view/checks.h"
+
+enum { FRESH_MS = 3000, POLL_MS = 20 };
+
+/* Returns the node's note when all its readings are newer than `began`, or after FRESH_MS. */
+static struct raft_json *await_note(struct call *call, const struct raft_view_node *node,
+                                    uint64_t began)
+{
+    for (;;) {
+        struct raft_json *note = raft_view_note(call->shm, RAFT_SHM_NOTE_PROBED, node->slot);
+        if (note != NULL && raft_json_integer(note, "read_ms", INT64_MAX) > (int64_t)began) {
+            return note;
+        }
+        if (raft_clock_ms() >= began + FRESH_MS) {
+            say(call, "a probe of n%u has no new answer after %d s: its reading is an old one",
+                node->id, FRESH_MS / 1000);
+            return note;
+        }
+        raft_json_free(&note);
+        (void)poll(NULL, 0, POLL_MS);
+    }
+}
 
 struct raft_json *probes_fetch(struct call *call, const struct raft_spec *spec,
                                const char *own_name)
@@ -28,14 +51,16 @@ struct raft_json *probes_fetch(struct call *call, const struct raft_spec *spec,
             call->paths.name);
         return list;
     }
+    uint64_t began = raft_clock_ms();
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
-        struct raft_json *note = raft_view_note(call->shm, RAFT_SHM_NOTE_PROBED, node->slot);
+        struct raft_json *note =
+            node->process == RAFT_SHM_PROCESS_UP ? await_note(call, node, began) : NULL;
         struct raft_json *probes = raft_json_get(note, "probes");
         for (size_t k = 0; k < raft_json_count(probes); k++) {
             raft_json_add_id(raft_json_at(probes, k), "node", 'n', node->id);
         }
-        if (probes != NULL && node->process == RAFT_SHM_PROCESS_UP) {
+        if (probes != NULL) {
             raft_json_extend(list, raft_json_take(note, "probes"));
         }
         raft_json_free(&note);
