@@ -3,7 +3,7 @@ state n1 term=1 vote=n1 role=leader
 state n2,n3 term=1 vote=n1
 start all
 run for 5ms
-# > A client sends x=1 to the leader, n1. Each box in a log will be one write. Every node has a log of its own.
+# > A client sends x=1 to the leader, n1. Each write will be one box in a log. Every node has a log of its own.
 put x 1
 run until n1 applied=1
 # > n1 answers the client: ok. A majority has stored the write, so it survives the failure of any one node.

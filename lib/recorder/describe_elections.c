@@ -123,7 +123,9 @@ void raft_describe_answer(const struct raft_recording *recording, struct raft_de
     const char *verb = fact->is_pre        ? (fact->number == 0 ? "would vote" : "would not vote")
                        : fact->number == 0 ? (is_one ? "votes" : "vote")
                                            : (is_one ? "refuses to vote" : "refuse to vote");
-    SAY("%s %s for n%u.", group.names, verb, fact->peer);
+    bool is_vote = fact->number == 0 && !fact->is_pre; /* A refusal does not name its term. */
+    SAY("%s %s for n%u", group.names, verb, fact->peer);
+    SAY(is_vote && fact->term != 0 ? " in term %" PRIu64 "." : ".", fact->term);
     if (fact->number == 0 && fact->is_pre) {
         WHY("These answers are not votes, and promise nothing.");
     } else if (fact->way != 0 && fact->number != 1 + RAFT_VOTE_REASON_VOTED) {

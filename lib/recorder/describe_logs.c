@@ -126,8 +126,11 @@ void raft_describe_commit(const struct raft_recording *recording, struct raft_de
     raft_term term = raft_terms_at(&leader->log, fact->last);
     uint32_t copies =
         (uint32_t)__builtin_popcountll(raft_scene_holders(&recording->past, fact->last, term));
-    SAY("n%u commits its log up to %s.", fact->node,
+    bool is_seen = raft_scene_knows(leader, RAFT_KNOWN_INVARIANTS); /* Else only messages are. */
+    SAY("n%u %s its log up to %s.", fact->node,
+        is_seen ? "commits" : "shows in a message that it has committed",
         raft_scene_entries(&leader->log, fact->last, fact->last, text));
+    WHY("%s", is_seen ? "" : "The commit itself may have been earlier. ");
     if (term == 0 || term != leader->term || recording->past.is_joint ||
         copies < raft_scene_quorum(&recording->past)) {
         return;
@@ -173,5 +176,5 @@ void raft_describe_busy(const struct raft_recording *recording, struct raft_desc
     }
     SAY("The log of n%u grows to %s.", node->id,
         raft_scene_entries(&node->log, node->log.last, node->log.last, text));
-    WHY("This step stands for many writes. Their messages are not shown.");
+    WHY("This step shows the result of one or more writes. Their messages are not shown.");
 }

@@ -215,18 +215,21 @@ static bool reaches_majority(const struct raft_view *view, const struct raft_vie
 
 static bool explain_cut(const struct raft_view *view, struct raft_reason *reason)
 {
+    uint32_t running = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
+        bool votes = (node->member & RAFT_MEMBER_VOTER) != 0;
+        running += votes && is_up(node) && !node->is_silent && !is_frozen_alone(view, node) ? 1 : 0;
         bool can_lead = view->leader == 0 ? raft_view_is_voter(node) : node->id == view->leader;
         if (can_lead && reaches_majority(view, node)) {
             return false;
         }
     }
     reason->more[0] = '\0';
-    if (view->voters_up < view->voters) {
-        (void)snprintf(reason->more, sizeof reason->more, "%s%u of %u voters run.",
-                       view->voters_up < view->quorum ? "Only " : "", view->voters_up,
-                       view->voters);
+    if (running < view->voters) {
+        (void)snprintf(reason->more, sizeof reason->more, "%s%u of %u voters run%s.",
+                       running < view->quorum ? "Only " : "", running, view->voters,
+                       running == 1 ? "s" : "");
     }
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     const char *noun = view->nodes_count != view->voters ? "voters" : "nodes";

@@ -251,6 +251,9 @@ static void take_request(struct raft_recording *recording, const struct raft_shm
     fact.way = fact.way == RAFT_FACT_UNSEEN && seat->is_asking ? RAFT_FACT_PRE_VOTES : fact.way;
     seat->timeout = (struct raft_fact){.way = RAFT_FACT_UNSEEN};
     seat->is_asking = is_pre;
+    for (uint32_t i = 0; i < recording->present.count; i++) {
+        recording->seats[i].peers[event->node % RAFT_NODES_MAX].answer.peer = 0;
+    }
     raft_facts_add(recording, &fact);
     set_node(recording, event->node, RAFT_SCENE_CANDIDATE, is_pre ? node->term : event->c,
              is_pre ? node->vote : event->node);
@@ -283,6 +286,12 @@ static uint32_t explain_answer(const struct raft_fact *fact, const struct raft_s
                : RAFT_FACT_LOGS_UNKNOWN;
 }
 
+static bool is_repeated(const struct raft_fact *before, const struct raft_fact *answer)
+{
+    return before->peer == answer->peer && before->term == answer->term &&
+           before->number == answer->number && before->is_pre == answer->is_pre;
+}
+
 static void take_answer(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     raft_id id = (raft_id)event->b; /* of the candidate */
@@ -298,13 +307,14 @@ static void take_answer(struct raft_recording *recording, const struct raft_shm_
                                                          : node->term,
                              .number = is_yes ? 0 : 1 + (uint32_t)event->c,
                              .limit = is_yes ? 0 : event->c >> 32};
-    struct raft_fact *before = &raft_recording_seat(recording, event->node)->answer;
-    if (before->peer == fact.peer && before->term == fact.term && before->number == fact.number &&
-        before->is_pre == fact.is_pre) {
+    struct raft_recording_seat *seat = raft_recording_seat(recording, event->node);
+    struct raft_fact *queued = &seat->peers[id % RAFT_NODES_MAX].answer;
+    if (is_repeated(&seat->answer, &fact) || (fact.is_pre && is_repeated(queued, &fact))) {
         return; /* to a repeated question */
     }
     fact.way = explain_answer(&fact, node, candidate);
-    *before = fact;
+    seat->answer = fact;
+    *queued = fact;
     raft_facts_add(recording, &fact);
     if (is_yes && !fact.is_pre && event->c >= node->term) {       /* A program may print it late. */
         bool still_asks = node->is_pre && event->c == node->term; /* for pre-votes */

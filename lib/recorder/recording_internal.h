@@ -161,9 +161,10 @@ struct raft_recording_seat {
         raft_index commit; /* the last one that it has sent */
         raft_index first;  /* of the entries that it has sent last .. */
         raft_index last;
-        uint64_t asked;      /* 2 * term + pre of the last request for a vote */
-        uint64_t processed;  /* id of the last request from there that is shown */
-    } peers[RAFT_NODES_MAX]; /* by id modulo the size */
+        uint64_t asked;          /* 2 * term + pre of the last request for a vote */
+        struct raft_fact answer; /* the last one, if that peer has not asked anew since */
+        uint64_t processed;      /* id of the last request from there that is shown */
+    } peers[RAFT_NODES_MAX];     /* by id modulo the size */
 };
 
 /* What a step says: its fact, and the reason for it or what follows from it. */

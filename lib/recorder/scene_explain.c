@@ -115,13 +115,13 @@ void raft_scene_explain_majority(const struct raft_scene *scene,
         WRITE("%u of %u voters run%s. An election or a commit needs %u.", count_places(running),
               voters, voters == 1 ? "s" : "", quorum);
     } else if (sentence->places != 0) {
-        WRITE("Only %s can elect and commit: that takes %u of %u voters on one side.", names,
-              quorum, voters);
+        WRITE("Only the side of %s has a majority: that takes %u of %u voters.", names, quorum,
+              voters);
     } else if (count_places(running) < quorum) {
         WRITE("Only %u of %u voters run%s. An election or a commit needs %u.",
               count_places(running), voters, count_places(running) == 1 ? "s" : "", quorum);
     } else {
-        WRITE("No side has %u running voters, so none can elect or commit.", quorum);
+        WRITE("No side has %u running voters, so none has a majority.", quorum);
     }
 }
 

@@ -146,6 +146,12 @@
     check("who voted for whom", /Votes for.*✓ itself.*✗ no: it had voted for itself/.test(text("elections")), true);
     check("the entries of each term", /Committed entries by termTermEntries2\d/.test(text("charts")), true);
     check("the next term", /n\d led term 2/.test(text("elections")), true);
+    const led = listSpans().find((span) => span.role === "leader");
+    check("a leader's time begins with its win", text("elections").includes(`led term 2 · ${moment(led.from)} · for`), true);
+    check("its election began earlier", moment(election.candidates[0].begin_ms) !== moment(led.from), true);
+    const frozen = [[1, 0, [2]], [3, 1, [1, 2]], [4, 0, []]].map(([ms, ...rest]) => ({ kind: "frozen", ms, rest }));
+    const freezes = listFreezes([{ changes: frozen, film: { nodes: ["n1", "n2"], steps: [{ ms: 4 }] }, i: 0, ms: 14 }]);
+    check("freezes are faults", freezes.map(Object.values).join(" "), "n2: frozen,11,13 all nodes: frozen,13,14");
     check("why there was no leader", /Split vote in term 1: n1 gets 2 votes, n2 gets 2 votes.*Then n\d led term 2/.test(text("leaderless")), true);
     [...document.querySelectorAll("#elections button")].filter((button) => button.textContent === "Play it")[1].click();
     check("the recording of the report", now.film.title, data.title);

@@ -204,6 +204,29 @@ static void a_candidate_has_no_entry_of_its_own_term(void **state)
     assert_int_equal(raft_recording_scene(recording)->nodes[2].log.last, 0);
 }
 
+static void the_commit_of_a_program_is_told_as_its_message(void **state)
+{
+    (void)state;
+    begin(RAFT_KNOWN_INVARIANTS);
+    append(1, 2, 1);
+    raft_recording_commit(recording, 1, 2, ++now);
+    expect("n1 shows in a message that it has committed its log up to index 2 (term 1).",
+           "The commit itself may have been earlier.");
+}
+
+static void queued_pre_votes_are_told_once_for_each_candidate(void **state)
+{
+    (void)state;
+    begin(0);
+    raft_recording_end(recording, ++now);
+    size_t steps = raft_recording_steps(recording);
+    for (raft_id i = 0; i < 20; i++) {
+        trace(1, RAFT_TRACE_VOTE_REFUSED, 2 + i % 2, RAFT_VOTE_REASON_LEADER, 1);
+    }
+    expect("n1 would not vote for n3.", "It is a leader itself.");
+    assert_int_equal(raft_recording_steps(recording), steps + 2);
+}
+
 static int finish(void **state)
 {
     (void)state;
@@ -222,6 +245,8 @@ int main(void)
         cmocka_unit_test(the_wrong_act_is_in_the_step_of_its_verdict),
         cmocka_unit_test(a_node_that_is_down_is_not_called_frozen),
         cmocka_unit_test(a_candidate_has_no_entry_of_its_own_term),
+        cmocka_unit_test(the_commit_of_a_program_is_told_as_its_message),
+        cmocka_unit_test(queued_pre_votes_are_told_once_for_each_candidate),
     };
     return cmocka_run_group_tests(tests, NULL, finish);
 }

@@ -141,7 +141,7 @@ static void test_no_leader(void **state)
     expect("5 of 5 voters run. An election or a commit needs 3.", 0, false);
     raft_scene_find(&scene, 1)->side = raft_scene_find(&scene, 2)->side = 1;
     set(4, RAFT_SCENE_DOWN, 1);
-    expect("No side has 3 running voters, so none can elect or commit.", 0, false);
+    expect("No side has 3 running voters, so none has a majority.", 0, false);
     for (raft_id id = 1; id <= 4; id++) {
         set(id, RAFT_SCENE_DOWN, 1);
     }

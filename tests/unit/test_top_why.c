@@ -153,7 +153,7 @@ static void test_sides(void **state)
     tf_begin(3);
     tf_cut(1, 2, 1);
     tf_cut(1, 3, 2);
-    expect_leader("Only n2 and n3 can elect and commit: that takes 2 of 3 voters on one side.");
+    expect_leader("Only the side of n2 and n3 has a majority: that takes 2 of 3 voters.");
     tf_freeze();
     tf_model.simulated = true;
     tf_node(3)->node.last--;
@@ -208,6 +208,9 @@ static void test_frozen(void **state)
     tf_node(2)->frozen = true;
     expect_why("No node reaches 2 of 3 nodes, as a leader must.",
                "Type :thaw for the frozen nodes.");
+    struct top_why why;
+    top_why_find(&tf_model, &why);
+    assert_string_equal(why.more, "Only 1 of 3 voters runs.");
 }
 
 static void test_election(void **state)

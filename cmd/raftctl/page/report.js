@@ -255,7 +255,7 @@ function showElection(term, spans, steps, isOpen) {
   const details = add($("elections"), "details");
   const head = add(details, "summary");
   add(head, "b", leaders.length > 0 ? `${names(leaders)} led term ${term}` : election?.title ?? `No leader of term ${term} was seen`);
-  add(head, "span", ` · ${moment(from)}${leaders.length > 0 ? ` · for ${duration(sumTime(leaders))}` : ""}`, "dim");
+  add(head, "span", ` · ${moment(leaders[0]?.from ?? from)}${leaders.length > 0 ? ` · for ${duration(sumTime(leaders))}` : ""}`, "dim");
   const asking = spans.filter((span) => span.role === "candidate");
   add(details, "p", election?.text ?? `${asking.length > 0 ? `Seen as a candidate: ${names(asking)}. ` : ""}Its votes are not recorded.`);
   showVotes(details, candidates, "votes");
@@ -357,9 +357,18 @@ function showCharts() {
 
 /* -- faults and checks */
 
+// Each time in which the same nodes were frozen, as far as the steps show it.
+function listFreezes(steps) {
+  const changes = steps.flatMap(({ changes: own, film, i, ms }) => own.filter((one) => one.kind === "frozen").map(({ ms: at, rest: [isAll, nodes] }) =>
+    ({ ms: at + ms - film.steps[i].ms, who: isAll ? "all nodes" : (nodes ?? []).map((n) => film.nodes[n - 1]).join(", ") })));
+  return changes.map(({ ms, who }, i) => ({ text: who && `${who}: frozen`, begin_ms: ms, end_ms: changes[i + 1]?.ms ?? null }))
+    .filter((one) => one.text && one.end_ms !== one.begin_ms);
+}
+
 function showFaults() {
   const parent = $("faults");
-  const rows = [...data.faults.map(({ text, begin_ms: from, end_ms: to }) => [from, to === null ? "until the end" : `for ${duration(to - from)}`, text]),
+  const rows = [...[...data.faults, ...listFreezes(listStepsOfRun())]
+    .map(({ text, begin_ms: from, end_ms: to }) => [from, to === null ? "until the end" : `for ${duration(to - from)}`, text]),
     ...data.failures.map(([ms, node, , text]) => [ms, "", `${node}: ${text}`])].sort((a, b) => a[0] - b[0]);
   if (rows.length === 0) {
     add(parent, "p", "None is recorded.");

@@ -49,7 +49,7 @@ static void add_news(struct web_stream *stream, const struct raft_view *view)
         view->commit > stream->commit + BUSY_ENTRIES && raft_clock_ms() > stream->beat + BUSY_MS;
     if (stream->table.shm != NULL) {
         raft_view_checks_read(&stream->checks, stream->table.shm);
-        raft_recording_table_read(&stream->table, view, false);
+        raft_recording_table_read(&stream->table, view, !view_runs(view)); /* The table may go. */
     }
     if (is_busy || stream->table.shm == NULL) {
         raft_recording_rest(stream->table.recording, UINT64_MAX);
