@@ -14,7 +14,8 @@
 
 /* A long line keeps its beginning and its end. */
 enum { LINES = 4096, HEAD_BYTES = 300, TAIL_BYTES = 150, TEXT_BYTES = HEAD_BYTES + TAIL_BYTES + 8 };
-enum { TYPES = RAFT_MESSAGE_APPEND_REPLY + 1, LINE_BYTES = 240 };
+enum { TYPES = RAFT_MESSAGE_APPEND_REPLY + 1 };
+enum { LINE_BYTES = 150 }; /* of a cause: the advice after it must fit into RAFT_SHM_FAILURE */
 enum { COUNTED_MAX = 12 }; /* messages that a node had to count, in a verdict */
 enum { ANSWERS_MAX = 4 };
 enum { SPARE_BYTES = 4 }; /* the status table keeps so much less of a text */
