@@ -32,6 +32,9 @@ void raft_describe_write(const struct raft_recording *recording, struct raft_des
         : fact->number == 1 + RAFT_ENTRY_CONFIG ? "the members"
                                                 : "an entry",
         raft_scene_entries(&node->log, fact->first, fact->last, text));
+    if (!raft_scene_knows(node, RAFT_KNOWN_INVARIANTS)) {
+        WHY("A message shows this. The write itself may have been earlier. ");
+    }
     WHY("AppendEntries carries new entries to the followers. ");
     if (is_empty && !raft_scene_explain_conflict(&recording->past, node, &tell->why)) {
         WHY("A new leader needs an entry of its own term before it can commit.");

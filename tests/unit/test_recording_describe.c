@@ -207,8 +207,11 @@ static void a_candidate_has_no_entry_of_its_own_term(void **state)
 static void the_commit_of_a_program_is_told_as_its_message(void **state)
 {
     (void)state;
-    begin(RAFT_KNOWN_INVARIANTS);
+    begin(RAFT_KNOWN_INVARIANTS | RAFT_KNOWN_TIMER);
     append(1, 2, 1);
+    expect("n1 appends an entry at index 2 (term 1).",
+           "A message shows this. The write itself may have been earlier. AppendEntries carries "
+           "new entries to the followers.");
     raft_recording_commit(recording, 1, 2, ++now);
     expect("n1 shows in a message that it has committed its log up to index 2 (term 1).",
            "The commit itself may have been earlier.");
