@@ -69,6 +69,8 @@ void adapter_tell_broken(void *context, const struct raft_program_verdict *verdi
                          const char *text);
 /* Looks for a second leader of a term. */
 void adapter_compare_leaders(struct raft_adapter *common, int64_t id);
+/* Keeps the message with an entry for the commands that compare logs. */
+void adapter_note_entry(struct raft_adapter *common, uint64_t hash, const char *note);
 /* Takes a message that the program has addressed to raftctl. */
 void adapter_take_applied(struct raft_adapter *common, const struct raft_program_message *message);
 

@@ -178,6 +178,7 @@ const struct raft_adapter_host adapter_host = {
     .lesson = adapter_take_lesson,
     .unread = adapter_publish_checked,
     .leads = adapter_compare_leaders,
+    .entry = adapter_note_entry,
     .applied = adapter_take_applied,
     .broken = adapter_tell_broken,
 };

@@ -113,6 +113,13 @@ void adapter_compare_leaders(struct raft_adapter *common, int64_t id)
     }
 }
 
+void adapter_note_entry(struct raft_adapter *common, uint64_t hash, const char *note)
+{
+    (void)common;
+    /* Without the note, a verdict still names the entry. */
+    (void)raft_shm_note_write(adapter.shm, RAFT_SHM_NOTE_ENTRY, hash, note);
+}
+
 /* -- applied commands -------------------------------------------------------------------------- */
 
 /* Returns what a node has applied first at this index; NULL if that is not known. */

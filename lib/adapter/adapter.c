@@ -274,6 +274,7 @@ static bool send_line(struct raft_adapter *adapter, struct raft_program_message 
         adapter->has_sent = true;
         is_reusable = study(adapter, message);
         raft_adapter_probe_note(adapter, message, line);
+        raft_adapter_tell_entries(adapter, message);
         raft_facts_sent(adapter->facts, message, adapter->now);
     }
     if (message->meaning.type == RAFT_MESSAGE_APPEND && message->meaning.term > adapter->led &&

@@ -17,7 +17,7 @@
 #include "node/kind.h"
 #include "program/facts.h"
 
-enum { RAFT_ADAPTER_INIT_ID = 1, RAFT_ADAPTER_PARSED = 256 };
+enum { RAFT_ADAPTER_INIT_ID = 1, RAFT_ADAPTER_PARSED = 256, RAFT_ADAPTER_NOTE_BYTES = 800 };
 
 /* What a program does wrong without breaking a rule of Raft. */
 enum raft_adapter_notice {
@@ -43,6 +43,9 @@ struct raft_adapter_host {
     void (*unread)(struct raft_adapter *adapter);
     /* The program has sent its first append of the term `led`, with this msg_id. */
     void (*leads)(struct raft_adapter *adapter, int64_t id);
+    /* Gets the first append in which the program sends an entry, as a note for raft_live_proof().
+     * The hash is of the entry's index, term and command. */
+    void (*entry)(struct raft_adapter *adapter, uint64_t hash, const char *note);
     /* Gets a message that the program has addressed to raftctl. */
     void (*applied)(struct raft_adapter *adapter, const struct raft_program_message *message);
     /* Gets a broken rule of Raft. */

@@ -36,5 +36,8 @@ struct raft_adapter_proofs *raft_adapter_proofs_create(void);
 /* Keeps a message as a proof. Call it for each one, before the facts get it. */
 void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_program_message *message,
                            struct raft_span line);
+/* Gives the host the new entries of the newest message, which the program has sent. */
+void raft_adapter_tell_entries(struct raft_adapter *adapter,
+                               const struct raft_program_message *message);
 
 #endif

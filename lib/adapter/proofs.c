@@ -3,11 +3,13 @@
  * What users read about their program: the messages that prove a verdict, the checks that cannot
  * be made, and why it has ended.
  */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "adapter/internal.h"
 #include "base/assert.h"
+#include "base/hash.h"
 #include "base/text.h"
 
 #define BIT RAFT_PROGRAM_BIT
@@ -17,7 +19,7 @@ enum { LINES = 4096, HEAD_BYTES = 300, TAIL_BYTES = 150, TEXT_BYTES = HEAD_BYTES
 enum { TYPES = RAFT_MESSAGE_APPEND_REPLY + 1 };
 enum { LINE_BYTES = 150 }; /* of a cause: the advice after it must fit into RAFT_SHM_FAILURE */
 enum { COUNTED_MAX = 12 }; /* messages that a node had to count, in a verdict */
-enum { ANSWERS_MAX = 4 };
+enum { ANSWERS_MAX = 4, TOLD = 1024 };
 enum { SPARE_BYTES = 4 }; /* the status table keeps so much less of a text */
 
 struct seen {
@@ -40,6 +42,7 @@ struct raft_adapter_proofs {
     char vote_keys[sizeof((struct raft_program_message *)0)->unread_keys]; /* may mark a pre-vote */
     const char *vote_message; /* that has them; NULL = none */
     bool doubts_commits;      /* as last told to the host */
+    uint64_t told[TOLD];      /* hashes of the entries that the host has got, by index */
     struct seen seen[LINES];  /* only `count` of them are set */
 };
 
@@ -264,6 +267,33 @@ void raft_adapter_newest(const struct raft_adapter *adapter, char *text, size_t 
     const struct raft_adapter_proofs *proofs = adapter->proofs;
     const char *line = proofs->count > 0 ? proofs->seen[(proofs->count - 1) % LINES].text : "";
     raft_text_escape((struct raft_span){line, strcspn(line, "\r\n")}, text, bytes);
+}
+
+/* A long line has lost its middle, so the entry's command is added to it. */
+void raft_adapter_tell_entries(struct raft_adapter *adapter,
+                               const struct raft_program_message *message)
+{
+    struct raft_adapter_proofs *proofs = adapter->proofs;
+    const struct raft_append *append = &message->meaning.append;
+    for (uint32_t i = 0; message->meaning.type == RAFT_MESSAGE_APPEND && i < append->count; i++) {
+        const struct raft_entry *entry = &append->entries[i];
+        char note[RAFT_ADAPTER_NOTE_BYTES];
+        char data[LINE_BYTES];
+        uint64_t hash = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, entry->index), entry->term);
+        hash = raft_hash_words(hash, entry->data, entry->bytes);
+        if (proofs->told[entry->index % TOLD] == hash) {
+            continue;
+        }
+        proofs->told[entry->index % TOLD] = hash;
+        int used =
+            snprintf(note, sizeof note, "%" PRIu64 " %" PRIu64 " ", entry->index, entry->term);
+        raft_adapter_newest(adapter, note + used, sizeof note - (size_t)used);
+        if (strlen(note + used) > HEAD_BYTES + TAIL_BYTES) {
+            raft_text_escape((struct raft_span){entry->data, entry->bytes}, data, sizeof data);
+            raft_text_append(note, sizeof note, " (entry %" PRIu64 ": %s)", entry->index, data);
+        }
+        adapter->host->entry(adapter, hash, note);
+    }
 }
 
 /* -- the end of a program ---------------------------------------------------------------------- */

@@ -185,13 +185,34 @@ static void judge_progress(struct raft_live *live, const struct raft_live_node *
     }
 }
 
+/* Counts a comparison of two entries, and keeps their place until one breaks the check. */
+static void count_pair(struct raft_live_result *result, raft_index index, raft_term one,
+                       raft_term other)
+{
+    result->judged++;
+    if (result->state != RAFT_LIVE_BROKEN) {
+        result->index = index;
+        result->terms[0] = one;
+        result->terms[1] = other;
+    }
+}
+
+const char *raft_live_proof(const struct raft_live_result *result, const char *note)
+{
+    char *rest;
+    raft_index index = strtoull(note, &rest, 10);
+    raft_term term = strtoull(rest, &rest, 10);
+    bool has_term = term == result->terms[0] || term == result->terms[1];
+    return index != 0 && index == result->index && has_term && *rest == ' ' ? rest + 1 : NULL;
+}
+
 void raft_live_entry(struct raft_live *live, raft_id id, raft_index index, raft_term term,
                      uint64_t hash, raft_term leading)
 {
     struct mark *known = &live->entries[index % MARKS];
     const struct raft_live_applied *applied = &live->applied[index % MARKS];
     if (known->index == index && known->term == term) {
-        live->results[RAFT_LIVE_LOG_MATCHING].judged++;
+        count_pair(&live->results[RAFT_LIVE_LOG_MATCHING], index, term, term);
         if (known->hash != hash && known->id == id) {
             fail(live, RAFT_LIVE_LOG_MATCHING,
                  "n%u has had two different entries %llu of term %llu", id, (ull)index, (ull)term);
@@ -203,7 +224,7 @@ void raft_live_entry(struct raft_live *live, raft_id id, raft_index index, raft_
         *known = (struct mark){.index = index, .term = term, .hash = hash, .id = id};
     }
     if (leading != 0 && applied->index == index && leading > applied->present) {
-        live->results[RAFT_LIVE_COMPLETENESS].judged++;
+        count_pair(&live->results[RAFT_LIVE_COMPLETENESS], index, term, applied->term);
         if (applied->term != term) {
             fail(live, RAFT_LIVE_COMPLETENESS,
                  "leader n%u of term %llu has entry %llu of term %llu; committed is that of term "
@@ -220,7 +241,7 @@ void raft_live_apply(struct raft_live *live, const struct raft_live_applied *app
         *known = applied->index > known->index ? *applied : *known;
         return;
     }
-    live->results[RAFT_LIVE_STATE_MACHINE].judged++;
+    count_pair(&live->results[RAFT_LIVE_STATE_MACHINE], known->index, known->term, applied->term);
     if (known->term != applied->term) {
         fail(live, RAFT_LIVE_STATE_MACHINE,
              live->has_programs ? "n%u has entry %llu of term %llu, n%u that of term %llu; leaders "
@@ -238,6 +259,7 @@ void raft_live_apply(struct raft_live *live, const struct raft_live_applied *app
 void raft_live_found(struct raft_live *live, enum raft_live_check check, const char *text)
 {
     live->results[check].state = RAFT_LIVE_OK;
+    live->results[check].index = 0;
     fail(live, check, "%s", text);
 }
 

@@ -50,7 +50,14 @@ struct raft_live_result {
     enum raft_live_state state;
     uint64_t judged; /* facts that were compared */
     char text[512];  /* broken: what was found; unchecked, unknown: why */
+    /* Broken: the place of the two entries that differ; index 0 = it is not about entries. */
+    raft_index index;
+    raft_term terms[2];
 };
+
+/* Takes a broken result and a note "INDEX TERM MESSAGE" of an adapter. Returns the message if that
+ * entry is one of those that differ, else NULL. */
+const char *raft_live_proof(const struct raft_live_result *result, const char *note);
 
 /* The state of one node, as it published it. */
 struct raft_live_node {

@@ -191,6 +191,14 @@ static void check_single_leader(struct raft_adapter *adapter, int64_t id)
     raft_adapter_newest(adapter, first->line, sizeof first->line);
 }
 
+static void keep_entry(struct raft_adapter *adapter, uint64_t hash, const char *note)
+{
+    struct raft_guest *guest = guest_of(adapter);
+    char *place = guest->entries[guest->entry_count++ % RAFT_GUEST_ENTRIES];
+    (void)hash;
+    (void)snprintf(place, sizeof guest->entries[0], "%s", note);
+}
+
 static void take_applied(struct raft_adapter *adapter, const struct raft_program_message *message)
 {
     struct raft_guest *guest = guest_of(adapter);
@@ -233,6 +241,7 @@ static void begin_world(void *context, struct raft_sim *sim)
                                                   .notice = take_notice,
                                                   .lesson = note_unread_fields,
                                                   .leads = check_single_leader,
+                                                  .entry = keep_entry,
                                                   .applied = take_applied,
                                                   .broken = take_broken};
     struct raft_guest *guest = context;
@@ -246,6 +255,7 @@ static void begin_world(void *context, struct raft_sim *sim)
     guest->has_compared = false;
     guest->has_vote = false;
     guest->id = 0;
+    guest->entry_count = 0;
     guest->unread = 0;
     memset(guest->leads, 0, sizeof guest->leads);
     memset(guest->applied, 0, sizeof guest->applied);
@@ -263,6 +273,19 @@ static void begin_world(void *context, struct raft_sim *sim)
 
 /* -- the comparison of nodes ------------------------------------------------------------------- */
 
+/* Adds the appends that have carried the entries which differ. */
+static void add_messages(const struct raft_guest *guest, const struct raft_live_result *result)
+{
+    struct raft_json *messages = raft_json_add_array(guest->report.verdict, "messages");
+    uint64_t count = guest->entry_count;
+    for (uint64_t i = count > RAFT_GUEST_ENTRIES ? count - RAFT_GUEST_ENTRIES : 0; i < count; i++) {
+        const char *line = raft_live_proof(result, guest->entries[i % RAFT_GUEST_ENTRIES]);
+        if (line != NULL) {
+            raft_json_add_string(messages, NULL, line);
+        }
+    }
+}
+
 void raft_guest_judge(struct raft_guest *guest)
 {
     static const enum raft_live_check checks[] = {RAFT_LIVE_VOTES, RAFT_LIVE_LOG_MATCHING,
@@ -273,6 +296,7 @@ void raft_guest_judge(struct raft_guest *guest)
         if (result.state == RAFT_LIVE_BROKEN && raft_sim_failure(guest->sim) == NULL) {
             guest->report.verdict = raft_json_object();
             raft_json_add_string(guest->report.verdict, "rule", raft_live_meaning(checks[i]));
+            add_messages(guest, &result);
             raft_guest_stop(guest, RAFT_GUEST_BROKEN, raft_live_name(checks[i]), result.text);
         }
     }

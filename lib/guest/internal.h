@@ -11,6 +11,7 @@
 #include "sim/internal.h"
 
 enum { RAFT_GUEST_APPLIED = 1024, RAFT_GUEST_TERMS = 64, RAFT_GUEST_ERRORS_BYTES = 1 << 15 };
+enum { RAFT_GUEST_ENTRIES = 2048 };
 
 struct raft_guest_node {
     struct raft_adapter adapter;
@@ -55,6 +56,8 @@ struct raft_guest {
     struct raft_guest_lead leads[RAFT_GUEST_TERMS];          /* by term */
     struct raft_program_applied applied[RAFT_GUEST_APPLIED]; /* the first report, by index */
     char applied_lines[RAFT_GUEST_APPLIED][300];
+    uint64_t entry_count;
+    char entries[RAFT_GUEST_ENTRIES][RAFT_ADAPTER_NOTE_BYTES]; /* a ring of the newest notes */
     struct raft_guest_node list[RAFT_NODES_MAX];
     char errors[RAFT_GUEST_ERRORS_BYTES]; /* stderr of the present turn */
 };

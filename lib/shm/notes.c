@@ -11,17 +11,18 @@
 #include "base/hash.h"
 #include "shm/layout.h"
 
-enum { SLOTS = 64, APPLIED_SLOTS = 4096 };
+enum { SLOTS = 64 };
 
 static size_t find_size(enum raft_shm_note_kind kind)
 {
-    return kind == RAFT_SHM_NOTE_APPLIED ? RAFT_SHM_NOTE_APPLIED_BYTES : RAFT_SHM_NOTE_BYTES;
+    bool is_small = kind == RAFT_SHM_NOTE_APPLIED || kind == RAFT_SHM_NOTE_ENTRY;
+    return is_small ? RAFT_SHM_NOTE_SMALL_BYTES : RAFT_SHM_NOTE_BYTES;
 }
 
 static off_t find_offset(enum raft_shm_note_kind kind, uint64_t number)
 {
     size_t first = sizeof(struct raft_shm_table) + (size_t)kind * SLOTS * RAFT_SHM_NOTE_BYTES;
-    number %= kind == RAFT_SHM_NOTE_APPLIED ? APPLIED_SLOTS : SLOTS;
+    number %= find_size(kind) == RAFT_SHM_NOTE_SMALL_BYTES ? RAFT_SHM_NOTE_SMALL_SLOTS : SLOTS;
     return (off_t)(first + number * find_size(kind));
 }
 

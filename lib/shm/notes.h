@@ -19,10 +19,17 @@ enum raft_shm_note_kind {
     RAFT_SHM_NOTE_CHECKED, /* a node's slot: the checks that lack facts, and when the node led */
     RAFT_SHM_NOTE_APPLIED, /* a log index: the first command that any node applied there */
     /* A node's slot: what its probes have read. The applied notes take the room of four kinds. */
-    RAFT_SHM_NOTE_PROBED = RAFT_SHM_NOTE_APPLIED + 4
+    RAFT_SHM_NOTE_PROBED = RAFT_SHM_NOTE_APPLIED + 4,
+    /* The hash of an entry: "INDEX TERM MESSAGE", with an append that has carried it. */
+    RAFT_SHM_NOTE_ENTRY
 };
 
-enum { RAFT_SHM_NOTE_BYTES = 16384, RAFT_SHM_NOTE_APPLIED_BYTES = 1024 };
+/* The notes of applied commands and of entries are small and many. */
+enum {
+    RAFT_SHM_NOTE_BYTES = 16384,
+    RAFT_SHM_NOTE_SMALL_BYTES = 1024,
+    RAFT_SHM_NOTE_SMALL_SLOTS = 4096
+};
 
 /* Returns false if the text is too long or cannot be written. */
 bool raft_shm_note_write(const struct raft_shm *shm, enum raft_shm_note_kind kind, uint64_t number,

@@ -37,6 +37,21 @@ struct raft_json *raft_view_note(const struct raft_shm *shm, enum raft_shm_note_
                                                                                         : NULL;
 }
 
+/* Adds the appends that have carried the entries which differ. Only programs have such notes. */
+static void add_messages(struct raft_json *messages, const struct raft_shm *shm,
+                         const struct raft_live_result *result)
+{
+    enum { SHOWN_MAX = 6 }; /* The verdict must fit into a note. */
+    for (uint32_t i = 0; i < RAFT_SHM_NOTE_SMALL_SLOTS && result->state == RAFT_LIVE_BROKEN; i++) {
+        char text[RAFT_SHM_NOTE_BYTES];
+        bool is_read = raft_shm_note_read(shm, RAFT_SHM_NOTE_ENTRY, i, text) > 0;
+        const char *line = is_read ? raft_live_proof(result, text) : NULL;
+        if (line != NULL && raft_json_count(messages) < SHOWN_MAX) {
+            raft_json_add_string(messages, NULL, line);
+        }
+    }
+}
+
 void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_shm *shm,
                              enum raft_live_check check, const char *text,
                              const struct raft_view_rule *rule)
@@ -44,11 +59,14 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
     struct raft_json *verdict = raft_view_note(shm, RAFT_SHM_NOTE_PROVED, check);
     verdict = verdict != NULL ? verdict : raft_view_note(shm, RAFT_SHM_NOTE_FOUND, check);
     if (verdict == NULL && text != NULL && checks->verdicts[check] == NULL) {
+        struct raft_live_result result;
+        raft_live_result(checks->live, check, &result);
         verdict = raft_json_object();
         raft_json_add_string(verdict, "text", text);
         raft_json_add_count(verdict, "cluster_time_ms", raft_shm_now(shm) / 1000);
         raft_json_add_string(verdict, "rule", rule != NULL ? rule->words : NULL);
         raft_json_add_string(verdict, "causes", rule != NULL ? rule->causes : NULL);
+        add_messages(raft_json_add_array(verdict, "messages"), shm, &result);
         char *note = raft_json_text(verdict);
         (void)raft_shm_note_write(shm, RAFT_SHM_NOTE_FOUND, check, note); /* It is printed too. */
         free(note);

@@ -114,6 +114,22 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   assert_line "  hint:    if the program stores nothing yet, add --faults all,-crash"
 }
 
+@test "sim PROGRAM: entries that differ are shown in their messages, as check shows them" {
+  # Each follower gets another command as entry 1, which long messages do not show.
+  variant send 'if body.get("entries"): body = {"a": "a" * 300, **body, "z": "z" * 300, "entries": [{**e, "command": e["command"] or {"type": "read", "key": "for " + dest}} for e in body["entries"]]}'
+  run -10 raftctl sim -- "$python" my.py
+  assert_line --regexp '^UNSAFE .*entry 1 of term [0-9]+ differs on n'
+  assert_equal "$(grep -o '^  message: {"src".* (entry 1: .*for n.' <<< "$output" | grep -o 'for n.' | sort -u | wc -l)" 2
+  sed -i 's/ \* 300//g' my.py
+  raftctl up 3 -d -- "$python" my.py
+  raftctl put a b --timeout 60
+  raftctl wait converged --timeout 60
+  run -10 raftctl check
+  assert_line --regexp 'entry 1 of term [0-9]+ differs on n'
+  assert_line --regexp '^    \{"src": .*"append_entries".*"key": "for n[1-3]".*\}$'
+  assert [ "$(grep -o '"for n."' <<< "$output" | sort -u | wc -l)" -ge 2 ]
+}
+
 @test "sim PROGRAM: one without Raft does not pass; wrong answers are told in their order" {
   cat > my.py << 'END'
 import json, sys
