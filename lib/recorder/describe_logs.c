@@ -68,11 +68,14 @@ void raft_describe_misfit(const struct raft_recording *recording, struct raft_de
 void raft_describe_delete(const struct raft_recording *recording, struct raft_describe *tell)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    const struct raft_scene_node *leader =
-        find_leader(recording, raft_describe_find(recording, fact->node));
+    const struct raft_scene_node *node = raft_describe_find(recording, fact->node);
+    const struct raft_scene_node *leader = find_leader(recording, node);
     raft_term other = leader != NULL ? raft_terms_at(&leader->log, fact->first) : 0;
     bool is_one = fact->first == fact->last;
-    SAY("n%u deletes its %s at %s.", fact->node, is_one ? "entry" : "entries", fact->text);
+    SAY(raft_scene_is_seen(node) ? "n%u deletes its %s at %s."
+                                 : "By the rules, a message of n%u means that it has deleted its "
+                                   "%s at %s.",
+        fact->node, is_one ? "entry" : "entries", fact->text);
     tell->why.focus = (struct raft_scene_focus){fact->first, fact->term, .is_doomed = true};
     if (fact->way == RAFT_SCENE_YES) {
         tell->why.claim = RAFT_CLAIM_COMMITTED;
@@ -113,9 +116,10 @@ void raft_describe_store(const struct raft_recording *recording, struct raft_des
     raft_index last = find_last(recording);
     struct raft_describe_group group;
     raft_describe_gather(recording, &group);
-    SAY("%s store%s the %s at %s.", group.names, group.count == 1 ? "s" : "",
-        fact->first < last ? "entries" : "entry",
+    SAY("%s %s%s the %s at %s.", group.names, raft_scene_is_seen(node) ? "store" : "confirm",
+        group.count == 1 ? "s" : "", fact->first < last ? "entries" : "entry",
         raft_scene_entries(&node->log, fact->first, last, text));
+    WHY("%s", raft_scene_is_seen(node) ? "" : "Only messages are seen, not what a node stores.");
     if (leader != NULL && raft_scene_common(&leader->log, &node->log, last) == last) {
         (void)raft_scene_explain_entry(&recording->past, leader, last, &tell->why);
     }

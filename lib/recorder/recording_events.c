@@ -207,8 +207,9 @@ static void take_process(struct raft_recording *recording, const struct raft_shm
 {
     const struct raft_scene_node *node = find(recording, event->node);
     struct raft_recording_seat *seat = raft_recording_seat(recording, event->node);
+    bool sends_heartbeats = node->role == RAFT_SCENE_LEADER && !node->is_frozen;
     struct raft_fact fact = {
-        .kind = RAFT_FACT_PROCESS, .node = event->node, .limit = node->role == RAFT_SCENE_LEADER};
+        .kind = RAFT_FACT_PROCESS, .node = event->node, .limit = sends_heartbeats};
     enum raft_scene_role role = node->role;
     bool is_up = event->a == RAFT_SHM_PROCESS_STARTING || event->a == RAFT_SHM_PROCESS_UP;
     if (is_up && role == RAFT_SCENE_PAUSED) {

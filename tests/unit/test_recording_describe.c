@@ -142,6 +142,19 @@ static void a_leader_still_leads_after_a_pause(void **state)
            "nodes: a commit needs 2.");
 }
 
+static void a_frozen_leader_has_no_heartbeats_that_end(void **state)
+{
+    (void)state;
+    begin(0);
+    process(1, RAFT_SHM_PROCESS_DOWN);
+    expect("n1 goes down.", "The heartbeats of the leader end. 2 of 3 voters run. An election or a "
+                            "commit needs 2.");
+    begin(0);
+    raft_recording_freeze(recording, 1, true, ++now);
+    process(1, RAFT_SHM_PROCESS_DOWN);
+    expect("n1 goes down.", "2 of 3 voters run. An election or a commit needs 2.");
+}
+
 static void a_program_gets_no_reason_that_was_not_seen(void **state)
 {
     (void)state;
@@ -152,7 +165,11 @@ static void a_program_gets_no_reason_that_was_not_seen(void **state)
            "AppendEntries carries new entries to the followers.");
     trace(1, RAFT_TRACE_TRUNCATED, 0, 2, 2);
     raft_recording_truncate(recording, 1, 2, ++now);
-    expect("n1 deletes its entry at index 2 (term 1).", "");
+    expect("By the rules, a message of n1 means that it has deleted its entry at index 2 (term 1).",
+           "");
+    append(3, 1, 1);
+    expect("n3 confirms the entry at index 1 (term 1).",
+           "Only messages are seen, not what a node stores.");
     trace(3, RAFT_TRACE_ELECTION_STARTED, 0, 2, 0);
     expect("n3 begins an election for term 2.",
            "A candidate votes for itself and asks the others with RequestVote. It needs 2 of 3 "
@@ -163,7 +180,7 @@ static void a_program_gets_no_reason_that_was_not_seen(void **state)
     expect("n3 becomes the leader of term 2.", "Only 1 of 3 votes for it were seen.");
     trace(1, RAFT_TRACE_TRUNCATED, 0, 1, 1);
     raft_recording_truncate(recording, 1, 1, ++now);
-    expect("n1 deletes its entry at index 1 (term 1).",
+    expect("By the rules, a message of n1 means that it has deleted its entry at index 1 (term 1).",
            "Index 1 was committed. Raft must never delete such an entry.");
 }
 
@@ -244,6 +261,7 @@ int main(void)
         cmocka_unit_test(copies_are_not_counted_while_a_log_is_unknown),
         cmocka_unit_test(a_stream_that_has_missed_changes_begins_again),
         cmocka_unit_test(a_leader_still_leads_after_a_pause),
+        cmocka_unit_test(a_frozen_leader_has_no_heartbeats_that_end),
         cmocka_unit_test(a_program_gets_no_reason_that_was_not_seen),
         cmocka_unit_test(the_wrong_act_is_in_the_step_of_its_verdict),
         cmocka_unit_test(a_node_that_is_down_is_not_called_frozen),
