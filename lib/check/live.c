@@ -318,6 +318,22 @@ static void explain_unchecked(const struct raft_live *live, enum raft_live_check
     }
 }
 
+/* The logs of programs and servers are not seen. The text of a check that holds then says what was
+ * compared, and is shown in place of its meaning. */
+static void explain_held(const struct raft_live *live, enum raft_live_check check,
+                         struct raft_live_result *result)
+{
+    static const char *const texts[RAFT_LIVE_COUNT] = {
+        [RAFT_LIVE_APPEND_ONLY] = "no message shows that a leader removed entries",
+        [RAFT_LIVE_LOG_MATCHING] = "entries in messages match",
+        [RAFT_LIVE_COMPLETENESS] = "in messages, leaders have the committed entries",
+        [RAFT_LIVE_PROMISES] = "no message shows a lost vote or a lost entry"};
+    if (result->state == RAFT_LIVE_OK && live->has_programs && texts[check] != NULL) {
+        (void)snprintf(result->text, sizeof result->text, "%s; stored logs are not seen",
+                       texts[check]);
+    }
+}
+
 void raft_live_result(const struct raft_live *live, enum raft_live_check check,
                       struct raft_live_result *result)
 {
@@ -334,6 +350,7 @@ void raft_live_result(const struct raft_live *live, enum raft_live_check check,
                        "%llu events were overwritten before they were read", (ull)live->lost);
     }
     explain_unchecked(live, check, result);
+    explain_held(live, check, result);
 }
 
 const char *raft_live_name(enum raft_live_check check)

@@ -210,6 +210,20 @@ static void test_programs_pass_by_what_was_compared(void **state)
     assert_int_equal(find_state(live, RAFT_LIVE_PROMISES), RAFT_LIVE_OK);
 }
 
+static void test_programs_pass_by_their_messages(void **state)
+{
+    struct raft_live *live = *state;
+    struct raft_live_result result;
+    raft_live_entry(live, 1, 1, 1, 7, 0);
+    raft_live_entry(live, 2, 1, 1, 7, 0);
+    raft_live_result(live, RAFT_LIVE_LOG_MATCHING, &result);
+    assert_string_equal(result.text, "");
+    raft_live_program(live, false);
+    raft_live_result(live, RAFT_LIVE_LOG_MATCHING, &result);
+    assert_int_equal(result.state, RAFT_LIVE_OK);
+    assert_string_equal(result.text, "entries in messages match; stored logs are not seen");
+}
+
 static void test_lost_events_are_no_failure(void **state)
 {
     struct raft_live *live = *state;
@@ -235,6 +249,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_leader_without_a_committed_entry, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_what_goes_back, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_promises_after_a_restart, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_programs_pass_by_their_messages, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_programs_pass_by_what_was_compared, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_lost_events_are_no_failure, set_up, tear_down),
     };

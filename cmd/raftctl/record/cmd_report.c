@@ -60,8 +60,11 @@ static struct raft_json *list_checks(const struct raft_view_checks *checks)
 {
     struct raft_json *list = status_json_checks(checks);
     for (uint32_t i = 0; i < RAFT_LIVE_COUNT; i++) {
+        struct raft_live_result result;
+        raft_live_result(checks->live, (enum raft_live_check)i, &result);
+        bool has_own = result.state == RAFT_LIVE_OK && result.text[0] != 0;
         raft_json_add_string(raft_json_at(list, i), "meaning",
-                             raft_live_meaning((enum raft_live_check)i));
+                             has_own ? result.text : raft_live_meaning((enum raft_live_check)i));
     }
     return list;
 }

@@ -41,7 +41,7 @@ void check_print(const struct call *call, const struct raft_view_checks *checks)
         table_add(&table, PLAIN, "%llu", (unsigned long long)result.judged);
         result.text[strcspn(result.text, "\n")] = 0;
         table_add(&table, PLAIN, "%s",
-                  result.state == RAFT_LIVE_OK ? raft_live_meaning(check) : result.text);
+                  result.text[0] == 0 ? raft_live_meaning(check) : result.text);
     }
     table_print(&table, stdout, call->colour);
 }

@@ -269,7 +269,8 @@ struct raft_json *status_json_checks(const struct raft_view_checks *checks)
         raft_json_add_string(json, "name", raft_live_name((enum raft_live_check)i));
         raft_json_add_string(json, "state", states[result.state]);
         raft_json_add_count(json, "compared", result.judged);
-        raft_json_add_string(json, "text", result.text[0] != 0 ? result.text : NULL);
+        bool has_text = result.state != RAFT_LIVE_OK && result.text[0] != 0;
+        raft_json_add_string(json, "text", has_text ? result.text : NULL);
         if (result.state == RAFT_LIVE_BROKEN) {
             add_verdict(json, checks->verdicts[i], (enum raft_live_check)i);
         }

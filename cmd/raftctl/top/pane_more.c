@@ -115,7 +115,9 @@ void top_pane_checks(const struct top_model *model, struct top_frame *frame,
         const struct raft_live_result *result = &model->checks[i];
         struct top_pen pen = top_pane_row(frame, box, i);
         top_pen_format(&pen, states[result->state].style, "%s  ", states[result->state].word);
-        top_pen_text(&pen, TOP_PLAIN, raft_live_meaning((enum raft_live_check)i));
+        bool has_own = result->state == RAFT_LIVE_OK && result->text[0] != 0;
+        top_pen_text(&pen, TOP_PLAIN,
+                     has_own ? result->text : raft_live_meaning((enum raft_live_check)i));
         if (result->state != RAFT_LIVE_OK) {
             top_pen_format(&pen, TOP_DIM, ": %s", result->text);
         }
