@@ -209,9 +209,11 @@ static void note_leader(void *context, raft_id leader, raft_term term)
 {
     struct raft_player_node *shown = context;
     shown->has_led = leader != 0 ? leader == shown->id : shown->has_led;
-    add_event(shown->player,
-              (struct raft_shm_event){
-                  .type = RAFT_SHM_EVENT_LEADER, .node = shown->id, .a = leader, .c = term});
+    add_event(shown->player, (struct raft_shm_event){.type = RAFT_SHM_EVENT_LEADER,
+                                                     .node = shown->id,
+                                                     .a = leader,
+                                                     .c = term,
+                                                     .d = term == 0});
 }
 
 /* Adds what some traces tell about timers (shm.h). */

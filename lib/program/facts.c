@@ -123,7 +123,11 @@ void raft_facts_restart(struct raft_facts *facts, const struct raft_program_prom
     raft_facts_raise_term(facts, promised->term, RAFT_ROLE_FOLLOWER);
     raft_facts_set_role(facts, RAFT_ROLE_FOLLOWER);
     facts->leader = 0;
-    raft_facts_report_leader(facts);
+    if (facts->reported.leader != 0 || facts->reported.term != facts->term) {
+        facts->reported.leader = 0;
+        facts->reported.term = facts->term;
+        NOTIFY(facts, leader, 0, 0); /* Its term is not known: it may be above the promised one. */
+    }
     facts->vote = facts->promised.term == facts->term ? facts->promised.vote : 0;
     /* The votes that it has got in this term stay: a program may store them, or its role. */
     facts->assumed_last = facts->promised.last;

@@ -39,6 +39,9 @@ static void on_substate(void *context, enum raft_substate substate)
 static void on_leader(void *context, raft_id leader, raft_term term)
 {
     struct raft_sim_process *process = context;
+    if (term == 0 && leader == 0 && process->sim->guest != NULL) {
+        return; /* The term of a restarted program is not known. */
+    }
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_TERM, .term = term});
     if (leader != 0 && leader != process->id) {
         raft_sim_trace(process->sim, RAFT_SIM_ROLES, process->id, "follows n%u (term %llu)", leader,

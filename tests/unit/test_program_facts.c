@@ -117,6 +117,7 @@ static void restart_keeps_promises(void **state)
     struct raft_entry entry;
     const struct raft_program_promise promised = {.term = 7, .vote = 2, .last = 40};
     program_start(&p, 1, 3, &promised);
+    assert_non_null(strstr(p.seen, "leader:0@0 ")); /* Its present term is not known. */
     raft_facts_status(p.facts, &status);
     assert_int_equal(status.core.role, RAFT_ROLE_FOLLOWER);
     assert_int_equal(status.core.term, 7);
