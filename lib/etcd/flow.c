@@ -171,6 +171,9 @@ static size_t take_http(struct raft_etcd_flow *flow, const char *data, size_t by
     }
     head = (size_t)(end - data) + 4;
     const char *length = FIND("\nContent-Length: ");
+    if (length != NULL && (length[17] < '0' || length[17] > '9')) {
+        return stop(flow, UNKNOWN); /* strtoul() would skip the line ends and read the body. */
+    }
     size_t body = length != NULL ? strtoul(length + 17, NULL, 10) : 0;
     bool is_post = FIND("POST /raft HTTP/") == data;
     bool has_appends = strncmp(flow->request, "GET /raft/stream/msgapp/", 24) == 0;

@@ -3,7 +3,7 @@
  * Feeds what an etcd writes to the decoder. The first line of the input is the peer's request. If
  * all is understood, the same messages must come from the bytes in small parts, and from the
  * decoder's own output. The facts take each message as sent and as received. The seeds were
- * recorded from etcd 3.4.23 and 3.5.16.
+ * recorded from etcd 3.4.23 and 3.5.16; empty-length is a damaged one.
  */
 #include <stdlib.h>
 #include <string.h>
