@@ -19,6 +19,7 @@ teardown() {
   raftctl held | grep -E 'vote from n[123]: term [0-9]+( pre)?, log ends with [0-9]+\^[0-9]+'
   run -0 raftctl step --until leader --count 5000
   [[ $output == *"processed vote_reply from"*granted* ]]
+  [[ ! $output =~ "clock for "[0-9.]+" ms"$'\n'[^\ ] ]] # A timer step is shown only with its effect.
   raftctl continue
   [ "$(raftctl get colour)" = blue ]
   raftctl check | grep -E '^one_vote +ok'

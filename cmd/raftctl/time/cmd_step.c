@@ -132,8 +132,19 @@ static int step_all(struct call *call, const struct raft_target *nodes)
     }
 }
 
+/* Prints one line for the timer steps that were left out, and resets their count. */
+static void print_silent(uint64_t *count)
+{
+    if (*count > 0) {
+        printf("time passed: %llu timer step%s without an effect\n", (unsigned long long)*count,
+               *count == 1 ? "" : "s");
+    }
+    *count = 0;
+}
+
 /* Heartbeats never end, so steps that change nothing are limited. The limit allows for an election
- * timeout, which is ten or twenty heartbeats. Requests of clients do not count. */
+ * timeout, which is ten or twenty heartbeats. Requests of clients do not count, nor timers that
+ * send nothing. */
 static int step_until(struct call *call, const struct raft_target *nodes, const char *text)
 {
     struct raft_condition *condition = NULL;
@@ -143,9 +154,11 @@ static int step_until(struct call *call, const struct raft_target *nodes, const 
                              ? UINT64_MAX
                              : 20 * ((uint64_t)call->view->nodes_count + 1);
     uint64_t idle = 0;
+    uint64_t silent = 0;
     waiting_parse(call, 1, &text, call->view->seq, "--until: ", &condition);
     for (uint64_t steps = 0; !waiting_test(call, condition, &cursor); steps++) {
         if (steps == most || idle == idle_most) {
+            print_silent(&silent);
             (void)complain(call, EXIT_FALSE, "not true after %llu steps%s",
                            (unsigned long long)steps,
                            idle == idle_most ? ", of which the last ones changed nothing (--count "
@@ -155,8 +168,19 @@ static int step_until(struct call *call, const struct raft_target *nodes, const 
             end_program(EXIT_FALSE);
         }
         struct next_step choice = choose(call, nodes);
-        idle = step_node(call, choice.id) ? 0 : idle + !choice.is_client;
+        struct raft_json *answer = parked_ask(call, choice.id, "step");
+        bool has_changed = raft_json_count(raft_json_get(answer, "changes")) > 0;
+        bool is_silent = choice.next.kind == RAFT_GATE_TIMER && !has_changed &&
+                         raft_json_count(raft_json_get(answer, "sent")) == 0;
+        idle = has_changed ? 0 : idle + (!choice.is_client && !is_silent);
+        if (is_silent && !call->json && !call->quiet) {
+            silent++;
+        } else {
+            print_silent(&silent);
+            parked_print(call, choice.id, answer);
+        }
     }
+    print_silent(&silent);
     raft_condition_free(&condition);
     return EXIT_DONE;
 }
