@@ -161,6 +161,8 @@ void probes_write_note(void)
     raft_json_add_string(note, "cause", cause);
     raft_json_add_count(note, "read_ms", read_ms);
     (void)adapter_write_note(RAFT_SHM_NOTE_PROBED, adapter.slot, note); /* The next one follows. */
+
+    (void)raft_shm_ring(adapter.shm); /* for `config`; it also reads after any later ring */
 }
 
 /* Learns from the notes of all nodes their `self`, and whether `setup` has succeeded. */

@@ -1,31 +1,32 @@
 /* SPDX-License-Identifier: MIT */
 #include "status/probes_print.h"
 
-#include <poll.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/text.h"
 #include "view/checks.h"
 
-enum { FRESH_MS = 3000, POLL_MS = 20 };
+enum { FRESH_MS = 3000 };
 
 /* Returns the node's note when all its readings are newer than `began`, or after FRESH_MS. */
 static struct raft_json *await_note(struct call *call, const struct raft_view_node *node,
                                     uint64_t began)
 {
     for (;;) {
+        uint32_t bell = raft_shm_bell(call->shm);
+        uint64_t now = raft_clock_ms();
         struct raft_json *note = raft_view_note(call->shm, RAFT_SHM_NOTE_PROBED, node->slot);
         if (note != NULL && raft_json_integer(note, "read_ms", INT64_MAX) > (int64_t)began) {
             return note;
         }
-        if (raft_clock_ms() >= began + FRESH_MS) {
+        if (now >= began + FRESH_MS) {
             say(call, "a probe of n%u has no new answer after %d s: its reading is an old one",
                 node->id, FRESH_MS / 1000);
             return note;
         }
         raft_json_free(&note);
-        (void)poll(NULL, 0, POLL_MS);
+        (void)raft_shm_bell_wait(call->shm, bell, (began + FRESH_MS - now) * 1000000);
     }
 }
 
