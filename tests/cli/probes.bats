@@ -185,7 +185,22 @@ END
   run -0 raftctl chaos --seed 1 --for 2 --faults partition
   assert_line --partial "not checked: reads: the recipe does not say reads: linearizable"
   assert_line "not checked: cas: the recipe has none"
-  assert_line --partial "PASSED: no check failed, and the healed cluster accepts writes;"
+  assert_line --partial "PASSED: no check failed, and the healed cluster accepts writes; reads were not judged;"
+}
+
+@test "probes: chaos refuses a recipe whose put, get and cas do not fit together" {
+  local put="put: {command: 'sh -c \"echo {value} > {key}; echo ok\"', ok: ok}" mistake
+  local get="get: {command: 'cat {key}', value: '(.+)', missing: No such}"
+  local cas="cas: {command: 'echo {key} {old} {value}', ok: .}"
+  for mistake in "${get/(.+)/(.)}|get [0-9]+ at n1: 1" "$get"$'\n'"$cas|cas [0-9]+ 101 103 at n1: ok"; do
+    printf '%s\n' "run: sh -c 'echo leader; exec sleep 600' {port}" "probe: {file: log, role: '(leader)'}" \
+      "election_timeout_ms: 100" "reads: linearizable" "$put" "${mistake%|*}" > recipe.yaml
+    cluster_up 1 -f recipe.yaml
+    run -2 raftctl chaos
+    assert_line --partial "no fault was made, because the answers do not fit together: a rule of put, get or cas"
+    assert_line --regexp "^  ${mistake#*|}$"
+    raftctl down --wipe --yes
+  done
 }
 
 @test "probes: chaos finds a server that reads from its own store" {

@@ -71,9 +71,8 @@ struct raft_history_operation chaos_answers_begin(struct chaos_answers *answers,
     return facts;
 }
 
-/* Returns whether the request was executed. A failed cas does not return the present value, so it
- * only counts as refused. */
-static bool read_answer(struct chaos_request *request, const struct raft_client_answer *answer)
+/* A failed cas does not return the present value, so it only counts as refused. */
+bool chaos_answers_read(struct chaos_request *request, const struct raft_client_answer *answer)
 {
     struct raft_history_operation *facts = &request->facts;
     struct raft_kv_result result = {.status = RAFT_KV_BAD};
@@ -122,7 +121,7 @@ bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
     struct chaos_key *key = &answers->keys[request.facts.object % CHAOS_KEYS];
     answers->open[client].facts.object = 0;
     request.end_ms = ms;
-    bool is_done = read_answer(&request, answer);
+    bool is_done = chaos_answers_read(&request, answer);
     request.facts.done = is_done ? ++answers->moment : RAFT_HISTORY_NEVER;
     answers->succeeded[request.facts.action] += is_done;
     /* A node that only does not lead has not tried the request. */

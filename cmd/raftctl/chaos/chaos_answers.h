@@ -65,6 +65,9 @@ struct raft_history_operation chaos_answers_begin(struct chaos_answers *answers,
 bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
                        const struct raft_client_answer *answer, uint64_t ms);
 
+/* Puts the outcome into a request that is not recorded. Returns the same. */
+bool chaos_answers_read(struct chaos_request *request, const struct raft_client_answer *answer);
+
 /* Demands a new write, and a new read of each key that has a value. */
 void chaos_answers_demand(struct chaos_answers *answers);
 /* Returns how many of the demanded answers are missing. */

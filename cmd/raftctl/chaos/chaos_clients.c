@@ -35,8 +35,8 @@ static uint32_t choose_node(const struct chaos_worker *worker)
     return (uint32_t)raft_random_below(random, clients->nodes.count);
 }
 
-static void send_request(struct raft_client *client, const struct raft_history_operation *request,
-                         const struct raft_client_target *target, struct raft_client_answer *answer)
+void chaos_clients_send(struct raft_client *client, const struct raft_history_operation *request,
+                        const struct raft_client_target *target, struct raft_client_answer *answer)
 {
     const uint64_t numbers[] = {request->object, request->expected, request->argument};
     char words[3][NUMBER_BYTES] = {""};
@@ -58,7 +58,7 @@ static void send_request(struct raft_client *client, const struct raft_history_o
     }
 }
 
-static void note_last(char *text, bool is_done, const struct raft_client_answer *answer)
+void chaos_clients_describe(char *text, bool is_done, const struct raft_client_answer *answer)
 {
     if (is_done) {
         (void)snprintf(text, CHAOS_SAID_BYTES, "ok");
@@ -86,12 +86,13 @@ static void run_request(struct chaos_worker *worker)
         &clients->answers, number, target.only, raft_clock_ms() - clients->begin_ms);
     bool is_healed = clients->is_healed;
     pthread_mutex_unlock(&clients->lock);
-    send_request(worker->client, &request, &target, &answer);
+    chaos_clients_send(worker->client, &request, &target, &answer);
     pthread_mutex_lock(&clients->lock);
     bool is_done =
         chaos_answers_end(&clients->answers, number, &answer, raft_clock_ms() - clients->begin_ms);
     if (is_healed && request.action != RAFT_HISTORY_CAS) {
-        note_last(clients->last[place][request.action == RAFT_HISTORY_GET], is_done, &answer);
+        chaos_clients_describe(clients->last[place][request.action == RAFT_HISTORY_GET], is_done,
+                               &answer);
         atomic_store(&clients->has_last, true);
     }
     if (is_done ? request.argument != 0 : target.only == worker->node) {
@@ -111,6 +112,12 @@ static void *run_worker(void *context)
     return NULL;
 }
 
+/* Not from the seed: an earlier run with the same seed has left its keys. */
+uint64_t chaos_clients_draw_key(void)
+{
+    return FIRST_KEY_MIN + raft_random_system() % FIRST_KEYS;
+}
+
 int chaos_clients_start(struct call *call, const struct raft_target *nodes,
                         const struct raft_recipe *recipe, struct chaos_clients **clients)
 {
@@ -124,8 +131,7 @@ int chaos_clients_start(struct call *call, const struct raft_target *nodes,
         made->answers.lacks_cas = recipe->cas.source == RAFT_RECIPE_NONE;
         made->answers.has_stale_reads = !recipe->is_linearizable;
     }
-    /* Not from the seed: an earlier run with the same seed has left its keys. */
-    made->answers.first_key = FIRST_KEY_MIN + raft_random_system() % FIRST_KEYS;
+    made->answers.first_key = chaos_clients_draw_key();
     raft_random_seed(&made->answers.random, raft_random_system());
     int failed = pthread_mutex_init(&made->lock, NULL);
     ASSERT(failed == 0);

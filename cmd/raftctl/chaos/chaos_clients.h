@@ -45,4 +45,11 @@ int chaos_clients_start(struct call *call, const struct raft_target *nodes,
 
 void chaos_clients_stop(struct chaos_clients **clients); /* NULL is allowed */
 
+/* Returns the first of many keys that do not exist. */
+uint64_t chaos_clients_draw_key(void);
+void chaos_clients_send(struct raft_client *client, const struct raft_history_operation *request,
+                        const struct raft_client_target *target, struct raft_client_answer *answer);
+/* Writes "ok", or why the request was not executed. text has CHAOS_SAID_BYTES. */
+void chaos_clients_describe(char *text, bool is_done, const struct raft_client_answer *answer);
+
 #endif

@@ -128,6 +128,7 @@ static void print_passed(const struct chaos *chaos, uint64_t faults)
            is_judged && has_killed ? "accepts writes and still has its data"
            : has_clients           ? "accepts writes"
                                    : "has a leader");
+    printf("%s", has_clients && !is_judged ? "; reads were not judged" : "");
     printf("%s", chaos->lacks_files ? "; no node was killed" : "");
     printf("%s", chaos->lacks_links ? "; no link was cut" : "");
     printf(unchecked == 0 ? "\n" : "; not checked: %u of %d rules of Raft\n", unchecked,

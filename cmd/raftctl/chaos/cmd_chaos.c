@@ -14,7 +14,7 @@
 
 #include "base/clock.h"
 #include "chaos/chaos_choose.h"
-#include "chaos/chaos_report.h"
+#include "chaos/chaos_trial.h"
 #include "exit_watcher.h"
 #include "status/explain.h"
 
@@ -486,9 +486,11 @@ static int run_chaos(struct call *call)
         chaos_plan_next(&chaos.plan, chaos_choose_faults(&chaos), &chaos.next);
     }
     chaos.begin_ms = raft_clock_ms();
-    int code = is_program && (chaos.recipe == NULL || chaos_has_data(chaos.recipe))
-                   ? chaos_clients_start(call, &chaos.before.nodes, chaos.recipe, &chaos.clients)
-                   : EXIT_DONE;
+    int code = end_due(&chaos);
+    if (code == EXIT_DONE && is_program && (chaos.recipe == NULL || chaos_has_data(chaos.recipe))) {
+        code = chaos.recipe != NULL ? chaos_trial(&chaos, watch, find_patience_ms(&chaos)) : code;
+        must(chaos_clients_start(call, &chaos.before.nodes, chaos.recipe, &chaos.clients));
+    }
     code = finish(&chaos, code == EXIT_DONE ? play(&chaos, for_ms) : code);
     chaos_clients_stop(&chaos.clients);
     raft_view_checks_finish(&chaos.checks);

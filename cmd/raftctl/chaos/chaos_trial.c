@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: MIT */
+#include "chaos/chaos_trial.h"
+
+#include <inttypes.h>
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "data/ask.h"
+
+enum { ANSWER_MS = 30 * 1000, KEYS = 2 };
+enum { LATE_MS = 2000 }; /* A get may show an old value for this time and two election timeouts. */
+
+/* The requests of one trial. `object` is added to a new key. */
+static const struct raft_history_operation steps[] = {
+    {.action = RAFT_HISTORY_PUT, .argument = 101},
+    {.action = RAFT_HISTORY_GET, .result = 101},
+    {.action = RAFT_HISTORY_GET, .object = 1, .status = RAFT_HISTORY_ABSENT},
+    {.action = RAFT_HISTORY_PUT, .argument = 102},
+    {.action = RAFT_HISTORY_GET, .result = 102},
+    {.action = RAFT_HISTORY_CAS, .expected = 101, .argument = 103, .status = RAFT_HISTORY_ABSENT},
+    {.action = RAFT_HISTORY_GET, .result = 102},
+    {.action = RAFT_HISTORY_CAS, .expected = 102, .argument = 104},
+    {.action = RAFT_HISTORY_GET, .result = 104}};
+enum { STEPS = sizeof steps / sizeof steps[0] };
+
+enum trial_outcome { FITS, WRONG, UNANSWERED };
+
+/* Sends one step. `line` gets the request, its answer, and the answer that fits. */
+static enum trial_outcome try_step(struct raft_client *client, struct raft_history_operation step,
+                                   raft_id node, char *line, size_t line_bytes)
+{
+    const struct raft_client_target target = {.only = node, .timeout_ms = ANSWER_MS};
+    struct raft_client_answer answer;
+    struct chaos_request seen = {.facts = step};
+    bool must_fail = step.status == RAFT_HISTORY_ABSENT;
+    char said[CHAOS_SAID_BYTES];
+    seen.facts.result = seen.facts.status = 0;
+    chaos_clients_send(client, &step, &target, &answer);
+    bool is_done = chaos_answers_read(&seen, &answer);
+    chaos_clients_describe(said, is_done, &answer);
+    (void)snprintf(line, line_bytes, "%s %" PRIu64 "%s%.0" PRIu64 "%s%.0" PRIu64 " at n%u: %s",
+                   raft_history_action_name(step.action), step.object, step.expected ? " " : "",
+                   step.expected, step.argument ? " " : "", step.argument, node,
+                   is_done || (answer.outcome == RAFT_CLIENT_OK && answer.result.bytes == 1)
+                       ? (seen.result[0] != 0 ? seen.result : "an empty value")
+                       : said);
+    if (must_fail) { /* A recipe needs no rule for a missing key or another value. */
+        return is_done && seen.facts.status != RAFT_HISTORY_ABSENT ? WRONG : FITS;
+    }
+    if (answer.outcome != RAFT_CLIENT_OK) {
+        return UNANSWERED;
+    }
+    return is_done && seen.facts.result == step.result ? FITS : WRONG;
+}
+
+static _Noreturn void refuse(struct chaos *chaos, enum trial_outcome outcome, const char *lines)
+{
+    chaos_guard_end(&chaos->guard);
+    complain(chaos->call, outcome == WRONG ? EXIT_USAGE : EXIT_NOT_LIVE,
+             "no fault was made, because %s: a rule of put, get or cas in the recipe is wrong, or "
+             "the server fails without faults (man raftctl-servers)",
+             outcome == WRONG ? "the answers do not fit together" : "a request does not succeed");
+    fputs(lines, stderr);
+    end_program(outcome == WRONG ? EXIT_USAGE : EXIT_NOT_LIVE);
+}
+
+/* A write without an answer may take effect later, so the trial begins again with new keys. */
+int chaos_trial(struct chaos *chaos, int (*watch)(struct chaos *chaos), uint64_t patience_ms)
+{
+    const struct raft_target *nodes = &chaos->before.nodes;
+    struct raft_client *client = NULL;
+    struct client_id id;
+    char lines[STEPS * 2 * CHAOS_SAID_BYTES] = "";
+    uint64_t key = chaos_clients_draw_key();
+    uint64_t began = raft_clock_ms();
+    uint64_t fitted = began; /* when the last step has fitted */
+    uint32_t trials = 0;
+    client_id_make(&id);
+    int code = ask_open_client(chaos->call, &id, &client);
+    for (size_t i = 0; code == EXIT_DONE && chaos->child.signal == 0 && i < STEPS;) {
+        struct raft_history_operation step = steps[i];
+        char line[CHAOS_SAID_BYTES + 64];
+        char shown[sizeof line];
+        if (step.action == RAFT_HISTORY_CAS && chaos->recipe->cas.source == RAFT_RECIPE_NONE) {
+            break;
+        }
+        step.object += key + (uint64_t)trials * KEYS;
+        enum trial_outcome outcome =
+            try_step(client, step, nodes->ids[trials % nodes->count], line, sizeof line);
+        uint64_t now = raft_clock_ms();
+        uint64_t late_ms = LATE_MS + chaos->call->view->cluster.election_timeout / 500;
+        if (outcome == WRONG && step.action == RAFT_HISTORY_GET && now < fitted + late_ms) {
+            code = watch(chaos);
+            continue;
+        }
+        raft_text_escape(ask_span(line), shown, sizeof shown);
+        append(lines, sizeof lines, "  %s\n", shown);
+        if (outcome == WRONG || (outcome == UNANSWERED && now > began + patience_ms)) {
+            refuse(chaos, outcome, lines);
+        }
+        fitted = now;
+        i++;
+        if (outcome == UNANSWERED) {
+            code = watch(chaos);
+            trials++;
+            i = 0;
+            lines[0] = 0;
+        }
+    }
+    raft_client_close(&client);
+    chaos->begin_ms = raft_clock_ms();
+    return code;
+}

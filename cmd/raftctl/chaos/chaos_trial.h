@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Tries put, get and cas of a recipe before the first fault. A wrong rule gives wrong answers, and
+ * these would be taken for a mistake of the server.
+ */
+#ifndef RAFTCTL_CHAOS_TRIAL_H
+#define RAFTCTL_CHAOS_TRIAL_H
+
+#include "chaos/chaos_report.h"
+
+/* Ends the program if the answers do not fit together, or if none comes in patience_ms. `watch`
+ * waits briefly between two requests; its exit code is returned. The time of the run begins
+ * afterwards. */
+int chaos_trial(struct chaos *chaos, int (*watch)(struct chaos *chaos), uint64_t patience_ms);
+
+#endif
