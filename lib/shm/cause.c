@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "raft/known.h"
 #include "raft/persist.h"
 #include "shm/layout.h"
 
@@ -161,7 +162,8 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
         cause->kind = RAFT_SHM_CAUSE_FOREIGN;
         write_text(cause->text, "it and another node have the data of different foundings");
         write_text(cause->more, "See WHEN A NODE NEEDS YOU in raftctl-hosts(7).");
-    } else if (record->waiting != 0 && now > record->waiting + commit_timeout) {
+    } else if (record->waiting != 0 && now > record->waiting + commit_timeout &&
+               (record->unknown & RAFT_KNOWN_COMMIT) == 0) {
         cause->kind = RAFT_SHM_CAUSE_WAITS;
         write_text(cause->text, "it leads, but has committed nothing for %" PRIu64 " s",
                    (now - record->waiting) / US_PER_S);

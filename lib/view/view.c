@@ -334,18 +334,22 @@ static void find_highest(struct raft_view *view)
     }
 }
 
-/* A server that runs may still take no part, and does not say so. */
+/* A server or a program that runs may still take no part, and does not say so. */
 static void judge_following(struct raft_view *view, struct raft_view_node *node)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    if (leader != NULL && node != leader && !raft_view_can(view, RAFT_CAN_CUT) &&
-        node->process == RAFT_SHM_PROCESS_UP && node->cause.kind == RAFT_SHM_CAUSE_NONE &&
-        !raft_view_follows(leader, node)) {
+    bool refuses =
+        node->node.substate == RAFT_SUBSTATE_OUT_OF_SYNC && !raft_view_can(view, RAFT_CAN_DIGEST);
+    if (leader != NULL && node != leader && node->process == RAFT_SHM_PROCESS_UP &&
+        node->cause.kind == RAFT_SHM_CAUSE_NONE &&
+        (raft_view_follows(leader, node) ? refuses : !raft_view_can(view, RAFT_CAN_CUT))) {
         bool is_known =
             raft_view_knows(node, RAFT_KNOWN_ROLE) || raft_view_knows(node, RAFT_KNOWN_LEADER);
         node->cause.kind = RAFT_SHM_CAUSE_APART;
         snprintf(node->cause.text, sizeof node->cause.text, "%s",
-                 is_known ? "it is not seen to follow the leader" : "its role is not known");
+                 refuses    ? "its last answer to an append of the leader was a refusal"
+                 : is_known ? "it is not seen to follow the leader"
+                            : "its role is not known");
     }
 }
 
@@ -445,10 +449,7 @@ static bool has_diverged(const struct raft_view *view)
 {
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        if (!raft_view_is_current(node) || node->node.digest == 0) {
-            continue;
-        }
-        for (uint32_t j = 0; j < i; j++) {
+        for (uint32_t j = 0; j < i && raft_view_is_current(node) && node->node.digest != 0; j++) {
             const struct raft_view_node *other = &view->nodes[j];
             if (raft_view_is_current(other) && other->node.digest != 0 &&
                 node->node.applied == other->node.applied &&

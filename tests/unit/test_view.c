@@ -306,6 +306,39 @@ static void lag_counts_from_the_highest_commit(void **state)
     fixture_close(&fixture);
 }
 
+static void a_program_that_refuses_appends_is_not_healthy(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    fixture_open(&fixture, 3);
+    struct raft_shm_node record = fixture_record(&fixture, 3);
+    record.substate = RAFT_SUBSTATE_OUT_OF_SYNC;
+    raft_shm_node_write(fixture.shm, 2, &record);
+    struct raft_shm_cluster cluster = fixture_look(&fixture)->cluster;
+    assert_int_equal(fixture.view.health, RAFT_HEALTH_HEALTHY);
+    cluster.lacks = RAFT_PROGRAM_LACKS;
+    raft_shm_cluster_write(fixture.shm, &cluster);
+    assert_int_equal(fixture_look(&fixture)->health, RAFT_HEALTH_DEGRADED);
+    assert_int_equal(fixture.view.nodes[2].cause.kind, RAFT_SHM_CAUSE_APART);
+    fixture_close(&fixture);
+}
+
+static void an_unknown_commit_index_does_not_stand_still(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    struct raft_shm_cause cause;
+    fixture_open(&fixture, 3);
+    struct raft_shm_node record = {.waiting = 1};
+    fixture_pass(&fixture, 10000000);
+    raft_shm_cause(fixture.shm, 0, &record, &cause);
+    assert_int_equal(cause.kind, RAFT_SHM_CAUSE_WAITS);
+    record.unknown = RAFT_KNOWN_COMMIT;
+    raft_shm_cause(fixture.shm, 0, &record, &cause);
+    assert_int_equal(cause.kind, RAFT_SHM_CAUSE_NONE);
+    fixture_close(&fixture);
+}
+
 /* The configuration of the leader counts. */
 static void tell_config(struct fixture *fixture, const struct raft_config *config)
 {
@@ -418,6 +451,8 @@ int main(void)
         cmocka_unit_test(faults_show_until_they_expire),
         cmocka_unit_test(a_view_shows_how_time_goes_and_what_was_edited),
         cmocka_unit_test(lag_counts_from_the_highest_commit),
+        cmocka_unit_test(a_program_that_refuses_appends_is_not_healthy),
+        cmocka_unit_test(an_unknown_commit_index_does_not_stand_still),
         cmocka_unit_test(learners_do_not_count_for_the_quorum),
         cmocka_unit_test(joint_configuration_needs_both_halves),
         cmocka_unit_test(a_leader_needs_a_majority_of_both_halves),
