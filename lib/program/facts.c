@@ -384,6 +384,10 @@ static void receive_request(struct raft_facts *facts, const struct raft_program_
         facts->leader = meaning->from; /* Some programs do not answer heartbeats. */
         raft_facts_report_leader(facts);
         follow_commit(facts, meaning->append.commit, 0);
+        if (facts->following == RAFT_SUBSTATE_SYNCED && meaning->append.commit > facts->commit &&
+            meaning->append.commit <= raft_program_log_last(&facts->log)) {
+            facts->is_commit_doubted = true; /* It has these entries, and may commit them now. */
+        }
     }
     peer->is_waiting = true;
     if (facts->open_bytes < OPEN_BYTES_MAX) {

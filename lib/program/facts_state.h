@@ -50,7 +50,7 @@ struct raft_facts {
     raft_id leader;
     uint64_t votes; /* bit i = member i has granted its vote in this term */
     raft_index commit;
-    bool is_commit_doubted; /* later messages contradict it, and none has confirmed it since */
+    bool is_commit_doubted; /* later messages put it in doubt, and none has confirmed it since */
     raft_time heard;
     enum raft_substate following; /* what its last answer to its leader has shown */
     uint32_t known;               /* fields (raft/known.h) that the present process has shown */

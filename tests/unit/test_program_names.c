@@ -236,6 +236,19 @@ static void heartbeats_bring_the_commit_index(void **state)
     program_end(&p, "");
 }
 
+static void a_commit_index_that_may_be_too_low_is_unknown(void **state)
+{
+    (void)state;
+    start("");
+    program_gets(&p, 2, APPEND TWO "'msg_id': 1, 'leader_commit': 0");
+    program_sends(&p, 2, ANSWER "'success': true");
+    program_gets(&p, 2, "'type': 'heartbeat', 'term': 1, 'commit': 2");
+    assert_int_equal(look().unknown & RAFT_KNOWN_COMMIT, 0);
+    program_gets(&p, 2, "'type': 'heartbeat', 'term': 1, 'commit': 2");
+    assert_int_equal(look().unknown & RAFT_KNOWN_COMMIT, RAFT_KNOWN_COMMIT);
+    program_end(&p, "");
+}
+
 #define SNAPSHOT                                                                                   \
     "'type': 'install_snapshot', 'msg_id': 1, 'Term': 2, 'LastIncludedIndex': 30, "                \
     "'LastIncludedTerm': 1, 'Data': 'AA=='"
@@ -388,6 +401,7 @@ int main(void)
         cmocka_unit_test(a_log_from_one_may_have_indexes_of_minus_one),
         cmocka_unit_test(a_snapshot_may_have_a_longer_name),
         cmocka_unit_test(heartbeats_bring_the_commit_index),
+        cmocka_unit_test(a_commit_index_that_may_be_too_low_is_unknown),
         cmocka_unit_test(snapshots_are_understood),
         cmocka_unit_test(unread_fields_are_not_shown_as_values),
         cmocka_unit_test(unread_votes_are_not_counted),
