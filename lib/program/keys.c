@@ -57,7 +57,8 @@ bool raft_program_matches(const char *patterns, const char *simple)
         size_t bytes = strcspn(patterns, " ");
         memcpy(pattern, patterns, bytes);
         pattern[bytes] = '\0';
-        if (fnmatch(pattern + (pattern[0] == '!' ? 1 : 0), simple, 0) == 0) {
+        bool may_match = pattern[0] < 'a' || pattern[0] == simple[0]; /* saves most calls */
+        if (may_match && fnmatch(pattern + (pattern[0] == '!' ? 1 : 0), simple, 0) == 0) {
             return pattern[0] != '!';
         }
         patterns += bytes + (patterns[bytes] == ' ' ? 1 : 0);

@@ -50,7 +50,7 @@ bool raft_program_names_has(const struct raft_program_names *names, enum raft_pr
     char simple[RAFT_PROGRAM_TYPE_BYTES];
     char value[RAFT_PROGRAM_LIST_BYTES];
     const char *list = names->list[field];
-    raft_program_simplify(name, strlen(name), wanted);
+    raft_program_simplify(name, *list != '\0' ? strlen(name) : 0, wanted);
     while (*list != '\0' && raft_program_names_next(&list, simple, value)) {
         if (strcmp(simple, wanted) == 0 && wanted[0] != '\0') {
             return true;
