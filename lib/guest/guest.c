@@ -345,6 +345,8 @@ static void note_appended(void *context, const struct raft_entry *entry)
         raft_chain_push(&seen->chain, (struct raft_chain_entry){.term = 0});
     }
     node->guest->report.has_entry |= entry->term != 0;
+    node->guest->report.has_logged_read |=
+        entry->bytes > 0 && memmem(entry->data, entry->bytes, "\"read\"", 6) != NULL;
     compare_entry(node, entry, 0);
 }
 

@@ -60,8 +60,9 @@ struct raft_guest_report {
     char notices[RAFT_GUEST_TEXT]; /* lines about output that was not understood */
     const struct raft_program_names *names; /* with the learnt ones */
     bool has_leader;
-    bool has_entry;  /* in an append; one of term 0 does not count */
-    bool has_commit; /* of such an entry */
+    bool has_entry;       /* in an append; one of term 0 does not count */
+    bool has_commit;      /* of such an entry */
+    bool has_logged_read; /* an entry has the read of a client */
     /* Measured times; 0 = not seen. */
     raft_time silence_min; /* before a node asks for votes */
     raft_time silence_max;

@@ -56,6 +56,7 @@ teardown() { cluster_down; }
   assert_line --regexp '^  to test restarts: raftctl chaos --seed 1 .* --faults all$'
   refute_output --partial 'has its data'
   assert_line --regexp '^seed 1, 1 node$'
+  assert_line --regexp '^  a pass can miss a rare bug, .* raftctl sim -- PROGRAM'
   assert_line --regexp '^  but little was tried: [0-9] faults?, 0 changes of the leader'
   raftctl --json chaos --seed 1 --for 0.1 > out
   assert_equal "$(tail -n 1 out | json '["tried"]["crash"]')" 0
@@ -66,6 +67,10 @@ teardown() { cluster_down; }
   run -10 raftctl chaos
   assert_line --partial 'UNSAFE (found before this run): wrong answers for key '
   refute_output --partial ' again: raftctl'
+  echo earlier > chaos-7.json
+  run -10 raftctl chaos --seed 7
+  assert_line --partial 'the evidence is in chaos-7-2.json'
+  assert_equal "$(cat chaos-7.json)" earlier
 }
 
 @test "own answers: chaos kills a program that has written a file" {

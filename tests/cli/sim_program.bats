@@ -114,6 +114,14 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   assert_line "  hint:    if the program stores nothing yet, add --faults all,-crash"
 }
 
+@test "sim PROGRAM: wrong answers name the causes, and a lease only if reads may use one" {
+  variant apply 'if self.role != "leader": return None'
+  run -10 raftctl sim --seed 8 --faults partition,clock -- "$python" my.py
+  assert_line --partial 'causes:  a follower stores or applies other entries than it was sent'
+  assert_line --regexp '^    (elect|clock) '
+  refute_output --partial 'rely on a lease'
+}
+
 @test "sim PROGRAM: entries that differ are shown in their messages, as check shows them" {
   # Each follower gets another command as entry 1, which long messages do not show.
   variant send 'if body.get("entries"): body = {"a": "a" * 300, **body, "z": "z" * 300, "entries": [{**e, "command": e["command"] or {"type": "read", "key": "for " + dest}} for e in body["entries"]]}'

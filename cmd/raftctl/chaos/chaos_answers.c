@@ -17,6 +17,17 @@ enum {
     STATES_MAX = 200000 /* of a search; the clients wait meanwhile */
 };
 
+const struct raft_view_rule chaos_wrong_answers = {
+    "each request takes effect once, at one moment between its call and its answer "
+    "(linearizability, section 8)",
+    "a write is answered before it is committed, or after its entry was replaced\n"
+    "a read does not go through the log, so a follower or an old leader answers it\n"
+    "a follower stores or applies other entries than it was sent, and leads later\n"
+    "a restarted node does not apply its whole log again\n"
+    "a request is applied twice: a node passes it on, and the node or the link repeats it "
+    "(Maelstrom's links never do; --faults all,-duplicate leaves that out)\n"
+    "a request is refused but applied later: if that can happen, answer with error 0"};
+
 /* Picks a random key that has a value. With is_due, picks a key that must be read again instead.
  * Returns NULL if no key fits. */
 static struct chaos_key *find_old(struct chaos_answers *answers, bool is_due)

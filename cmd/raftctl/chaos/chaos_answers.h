@@ -15,7 +15,11 @@
 #include "base/random.h"
 #include "client/client.h"
 #include "history/history.h"
+#include "view/checks.h"
 #include "json/json.h"
+
+/* The rule that wrong answers of a program break, and the usual causes. */
+extern const struct raft_view_rule chaos_wrong_answers;
 
 enum {
     CHAOS_CLIENTS = 3,

@@ -156,7 +156,8 @@ static void print_passed(const struct chaos *chaos, uint64_t faults)
                faults, faults == 1 ? "" : "s", chaos->changes, chaos->changes == 1 ? "" : "s");
     }
     if (has_clients && chaos->recipe == NULL) {
-        printf("  raftctl sim searches a program for rarer bugs: see raftctl-own-nodes(7)\n");
+        printf("  a pass can miss a rare bug, such as a vote that is lost in a restart. raftctl "
+               "sim -- PROGRAM searches for those: see raftctl-own-nodes(7)\n");
     }
 }
 

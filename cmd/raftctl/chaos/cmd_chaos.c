@@ -30,16 +30,6 @@ enum { LEAST_MS = 5000, LEAST_SERVER_MS = 30 * 1000, LEAST_TIMEOUTS = 10 };
 /* Clients wait for an answer for this time and two election timeouts. */
 enum { ANSWER_MS = 1000, HEALED_ANSWER_MS = 5000 };
 
-static const struct raft_view_rule wrong_answers = {
-    "each request takes effect once, at one moment between its call and its answer "
-    "(linearizability, section 8)",
-    "a write is answered before it is committed, or after its entry was replaced\n"
-    "a read does not go through the log, so a follower or an old leader answers it\n"
-    "a restarted node does not apply its whole log again\n"
-    "a request is applied twice: a node passes it on, and the node or the link repeats it "
-    "(Maelstrom's links never do; --faults all,-duplicate leaves that out)\n"
-    "a request is refused but applied later: if that can happen, answer with error 0"};
-
 static const char server_causes[] =
     "a write is answered before it is committed, or is lost in a restart\n"
     "a follower or an old leader answers a read; if that is allowed, write reads: stale\n"
@@ -240,7 +230,7 @@ static void judge_answers(struct chaos *chaos)
     }
     pthread_mutex_unlock(&clients->lock);
     if (chaos->wrong != NULL) {
-        struct raft_view_rule rule = wrong_answers;
+        struct raft_view_rule rule = chaos_wrong_answers;
         rule.causes = chaos->recipe != NULL ? server_causes : rule.causes;
         raft_view_checks_accuse(&chaos->checks, chaos->call->shm, RAFT_LIVE_STATE_MACHINE, text,
                                 &rule);
@@ -265,6 +255,9 @@ static int watch(struct chaos *chaos)
     }
     char path[64];
     (void)snprintf(path, sizeof path, "chaos-%" PRIu64 ".json", chaos->seed);
+    for (unsigned i = 2; access(path, F_OK) == 0; i++) { /* Earlier evidence is kept. */
+        (void)snprintf(path, sizeof path, "chaos-%" PRIu64 "-%u.json", chaos->seed, i);
+    }
     (void)check_save(chaos->call, &chaos->checks, /* It prints its error. */
                      options_text(&chaos->call->options, "save", path));
     return EXIT_VIOLATED;

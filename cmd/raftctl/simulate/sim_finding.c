@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "chaos/chaos_answers.h"
 #include "player/player.h"
 #include "simulate/sim_open.h"
 #include "simulate/sim_report.h"
@@ -204,6 +205,14 @@ static const struct raft_guest_report *find_report(const struct sim_search *sear
     return has_one && !search->is_interrupted ? raft_guest_report(search->guest) : &none;
 }
 
+static const char *find_causes(const struct sim_search *search)
+{
+    bool bad_answer =
+        search->guest != NULL && strcmp(search->worst.checker, "linearizability") == 0;
+    return raft_json_string(find_report(search)->verdict, "causes",
+                            bad_answer ? chaos_wrong_answers.causes : "");
+}
+
 /* Prints likely causes, and how to leave out faults that the program does not handle yet. */
 static void print_hints(const struct sim_search *search, const char *story)
 {
@@ -224,7 +233,8 @@ static void print_hints(const struct sim_search *search, const char *story)
         (strstr(story, "\nrestart ") || strstr(story, "\nkill "))) {
         printf("  hint:    if the program stores nothing yet, add --faults all,-crash\n");
     }
-    if (bad_answer && (strstr(story, "\nclock ") || strstr(story, "\nelect "))) {
+    if (bad_answer && !find_report(search)->has_logged_read &&
+        (strstr(story, "\nclock ") || strstr(story, "\nelect "))) {
         printf("  hint:    if reads rely on a lease, add --faults all,-clock\n");
     }
     if (bad_answer && (strstr(story, " dup=") || strstr(story, "=duplicate"))) {
@@ -242,7 +252,7 @@ static void print_finding(const struct finding *finding)
            verdicts[search->worst.verdict].word, finding->found_after);
     print_lines(stdout, head, search->worst.text, 1);
     print_lines(stdout, "  rule:    ", raft_json_string(report->verdict, "rule", ""), 1);
-    print_lines(stdout, "  causes:  ", raft_json_string(report->verdict, "causes", ""), 1);
+    print_lines(stdout, "  causes:  ", find_causes(search), ERROR_LINES);
     for (size_t i = 0; i < raft_json_count(messages); i++) {
         print_lines(stdout, "  message: ", raft_json_string_at(messages, i), 1);
     }
@@ -339,7 +349,7 @@ static void print_json(const struct finding *finding)
     add_text(json, "checker", search->worst.checker);
     add_text(json, "broken", search->worst.text);
     add_text(json, "rule", raft_json_string(report->verdict, "rule", NULL));
-    add_text(json, "causes", raft_json_string(report->verdict, "causes", NULL));
+    add_text(json, "causes", find_causes(search));
     struct raft_json *messages = raft_json_add_array(json, "messages");
     for (size_t i = 0; i < raft_json_count(proofs); i++) {
         raft_json_add_string(messages, NULL, raft_json_string_at(proofs, i));
