@@ -3,11 +3,15 @@
 import ctypes
 import json
 import os
+import pty
+import re
 import resource
+import select
 import statistics
 import subprocess
 import sys
 import tempfile
+import termios
 import time
 from pathlib import Path
 from typing import Any
@@ -66,6 +70,28 @@ def measure_correct(name: str, program: list[str]) -> None:
     print(f"{name:18} {run['held']} of {run['runs']} runs held, {run['runs'] / seconds:.0f} runs a CPU s")
 
 
+def time_step_back(story: str, program: list[str]) -> float:
+    """Returns the seconds from the key until the dashboard shows the step before the story's last."""
+    screen, terminal = pty.openpty()
+    termios.tcsetwinsize(terminal, (40, 200))
+    command = [os.environ["RAFTCTL"], "sim", "--story", story, "--top", *program]
+    environment = {**os.environ, "TERM": "xterm"}
+    with subprocess.Popen(command, stdin=terminal, stdout=terminal, stderr=terminal, env=environment) as top:
+        try:
+            for keys, answer in ("", "detach"), (":", ""), ("go end", "end"), ("\r", r"#\d+"), (",", "next: "):
+                begin, seen = time.monotonic(), ""
+                os.write(screen, keys.encode())
+                while not seen or not re.search(answer, seen):
+                    if not select.select([screen], [], [], 60)[0]:
+                        sys.exit(f"the dashboard does not answer {keys!r}")
+                    seen += os.read(screen, 1 << 16).decode(errors="replace")
+            return time.monotonic() - begin
+        finally:
+            top.terminate()
+            os.close(screen)
+            os.close(terminal)
+
+
 def measure_mistake(name: str) -> None:
     source = subprocess.run([*MISTAKE, "--print", name], stdout=subprocess.PIPE, check=True).stdout
     Path(f"{name}.py").write_bytes(source)
@@ -76,14 +102,13 @@ def measure_mistake(name: str) -> None:
     if not found:
         print(f"{name:18} not found in {hunts} searches")
         return
-    begin = time.monotonic()
-    sim("-q", "--story", found[0][0]["story"], *program)
-    again = time.monotonic() - begin
+    back = time_step_back(found[0][0]["story"], program)
     print(
         f"{name:18} {len(found)} of {hunts} found after",
         spread([run["search_seconds"] for run, _ in found], "s") + ", shrunk to",
-        spread([run["steps"] for run, _ in found], "steps", 0) + ", in all",
-        spread([seconds for _, seconds in found], "CPU s") + f", played again in {again:.1f} s",
+        spread([run["steps"] for run, _ in found], "steps", 0) + " in",
+        spread([run["seconds"] - run["search_seconds"] for run, _ in found], "s") + ", in all",
+        spread([seconds for _, seconds in found], "CPU s") + f", a step back in {back:.2f} s",
     )
 
 
