@@ -71,13 +71,9 @@ static struct next_step choose(struct call *call, const struct raft_target *node
     return best;
 }
 
-/* Processes and prints the next input of a node. Returns whether it has changed anything. */
-static bool step_node(struct call *call, raft_id id)
+static void step_node(struct call *call, raft_id id)
 {
-    struct raft_json *answer = parked_ask(call, id, "step");
-    bool has_changed = raft_json_count(raft_json_get(answer, "changes")) > 0;
-    parked_print(call, id, answer);
-    return has_changed;
+    parked_print(call, id, parked_ask(call, id, "step"));
 }
 
 /* Processes an input of a client, or the write that it has caused. */
@@ -111,7 +107,7 @@ static void step_message(struct call *call, const struct raft_target *nodes)
                passed.count == 1 ? "" : "s", passed.text);
     }
     if (passed.count == 0 || choice.next.kind < RAFT_GATE_TIMER) {
-        (void)step_node(call, choice.id);
+        step_node(call, choice.id);
     }
 }
 
@@ -128,7 +124,7 @@ static int step_all(struct call *call, const struct raft_target *nodes)
             return complain(call, EXIT_FALSE, "inputs still wait after %llu steps",
                             (unsigned long long)most);
         }
-        (void)step_node(call, choice.id);
+        step_node(call, choice.id);
     }
 }
 
@@ -205,7 +201,7 @@ static int run_step(struct call *call)
         if (to_message) {
             step_message(call, &nodes);
         } else {
-            (void)step_node(call, choose(call, &nodes).id);
+            step_node(call, choose(call, &nodes).id);
         }
     }
     return EXIT_DONE;
