@@ -2,7 +2,7 @@
 """chatter.py ID PORT: a server without Raft that talks to its peers in many ways, for faults.py.
 
 A client sends commands to PORT as JSON lines. It gets the node's addresses first, and then each message that the node
-hears: [sender, way, word, when it was sent, when it was heard].
+hears: [sender, way, word, when it was sent, when it was heard, the same as a date].
 """
 import contextlib
 import ctypes
@@ -33,7 +33,7 @@ def hear(line, answer, source=None):
         routes[sender, way + "-answer"] = answer
     if way == "udp" and list(source) != peers[sender]["udp"]:
         way = "wrong source"
-    tell([sender, way, word if isinstance(word, int) else word[:20], sent, time.monotonic_ns()])
+    tell([sender, way, word if isinstance(word, int) else word[:20], sent, time.monotonic_ns(), time.time()])
 
 
 def read_lines(connection, take):
@@ -89,6 +89,13 @@ def once(family, address, kind=SOCK_STREAM, timeout=None):
     return send
 
 
+def send_urgent(connection, data):
+    """A read ends before the urgent byte, although more has arrived."""
+    connection.sendall(data[:5])
+    connection.send(b"!", socket.MSG_OOB)
+    connection.sendall(data[5:])
+
+
 def open_fast(address, data):
     with socket.socket() as s:
         try:
@@ -124,6 +131,8 @@ def meet(peer, at):
     unbound = read_datagrams(socket.socket(type=SOCK_DGRAM))
     connected = read_datagrams(socket.socket(type=SOCK_DGRAM))
     connected.connect(to["udp"])
+    urgent = socket.create_connection(to["tcp"])
+    urgent.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     ways = {
         "tcp": read_lines(socket.create_connection(to["tcp"]), hear).sendall,
         "tcp-once": once(AF_INET, to["tcp"], timeout=60),
@@ -131,6 +140,7 @@ def meet(peer, at):
         "tcp-unbound": once(AF_INET, ("127.0.0.1", to["unbound"][1])),
         "tcp-own-address": once(AF_INET, to["own"]),
         "tcp-fast-open": lambda data: open_fast(to["tcp"], data),
+        "tcp-urgent": lambda data: send_urgent(urgent, data),
         "udp": lambda data: udp.sendto(data, to["udp"]),
         "udp-unbound": lambda data: unbound.sendmsg([data[:5], data[5:]], [], 0, to["udp"]),
         "udp-connected": connected.send,

@@ -5,6 +5,8 @@
 The receivers are the witnesses. A check waits for messages, never for a time. RAFTCTL_BIN names raftctl.
 """
 import collections
+import concurrent.futures
+import datetime
 import itertools
 import json
 import os
@@ -31,6 +33,7 @@ class Cluster:
     def __init__(self):
         self.heard = collections.defaultdict(list)  # ms on the way, by sender, receiver, way and word
         self.order = collections.defaultdict(list)  # words, by sender, receiver and way
+        self.latest = {}  # the date when the last message was heard, by sender, receiver and way
         self.answers = {}
         self.rest = collections.defaultdict(bytes)
         ports = {n: int(raftctl("port", f"n{n}", "--format", "{port}")) for n in NODES}
@@ -55,9 +58,10 @@ class Cluster:
             if isinstance(value, dict):
                 self.answers[node] = value
             else:
-                sender, way, word, sent, heard = value
+                sender, way, word, sent, heard, date = value
                 self.heard[sender, node, way, word].append((heard - sent) / 1e6)
                 self.order[sender, node, way].append(word)
+                self.latest[sender, node, way] = date
 
     def ask(self, command, nodes=NODES):
         self.answers = {}
@@ -85,13 +89,11 @@ def leaks(cluster, rounds=10):
     """Random sets of one-way cuts. Nothing crosses them, all crosses the other links, and a stream loses nothing."""
     seed = int(os.environ.get("SEED", 1))
     dice = random.Random(seed)
-    crossed, passed, took = collections.Counter(), 0, []
+    crossed, passed = collections.Counter(), 0
     for word in range(rounds):
         cut = dice.sample(LINKS, dice.randint(1, 4))
         for sender, receiver in cut:
-            began = time.monotonic()
             raftctl("partition", "--add", "one-way", f"n{sender}:n{receiver}")
-            took.append(1000 * (time.monotonic() - began))
         cluster.say(word, set(LINKS) - set(cut))
         cluster.expect(word, cut, [CONTROL])
         cluster.ask({})
@@ -104,8 +106,36 @@ def leaks(cluster, rounds=10):
     control = crossed.pop(CONTROL)
     print(f"{rounds} sets of cuts (seed {seed}), {len(cluster.ways) - 1} ways: {sum(crossed.values())} messages crossed, "
           f"{passed} used open links; the control leaked {control}")
-    print(f"raftctl partition takes {statistics.median(took):.1f} ms, 99 %: {sorted(took)[len(took) * 99 // 100]:.1f} ms")
     assert not crossed, crossed
+
+
+def onset(cluster, rounds=2):
+    """How long a cut takes to hold, while n1 sends to n2 without a pause. The time of an event is rounded down to 1 ms."""
+    def cut():
+        began = time.monotonic()
+        answer = raftctl("--json", "partition", "one-way", "n1:n2")
+        took.append(time.monotonic() - began)
+        return json.loads(answer)["seq"]
+
+    words, late, took = itertools.count(), [], []
+    for _ in range(rounds):
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            command = pool.submit(cut)
+            while not command.done():
+                cluster.send(next(words), ["tcp", "udp"])
+        cluster.send(word := next(words), ["tcp", "udp", CONTROL])
+        cluster.expect(word, [(1, 2)], [CONTROL])
+        events = raftctl("events", "--json", "--type", "fault", "--since", command.result())
+        made = json.loads(events.splitlines()[-1])["time"]
+        made = datetime.datetime.strptime(made, "%Y-%m-%dT%H:%M:%S.%f%z").timestamp()
+        cluster.ask({})
+        late.append(max(0, *(cluster.latest[1, 2, way] - made for way in ("tcp", "udp"))))
+        assert not any(cluster.heard.get((1, 2, way, word)) for way in ("tcp", "udp"))
+        raftctl("heal")
+        cluster.expect(word, [(1, 2)], ["tcp"])
+    for name, times in [("the last message arrives after the fault is set", late), ("raftctl partition takes", took)]:
+        print(f"{rounds} cuts, {name}: median {1000 * statistics.median(times):.1f} ms, "
+              f"99 %: {1000 * sorted(times)[(len(times) * 99 - 1) // 100]:.1f} ms")
 
 
 def delay(cluster, rounds=1):
@@ -115,8 +145,8 @@ def delay(cluster, rounds=1):
         cluster.say(word)
     slow, back = ([ms for way in cluster.ways if way != CONTROL for word in range(rounds)
                    for ms in cluster.heard[(*link, way, word)]] for link in [(1, 2), (2, 1)])
-    print(f"delay 200 ms: least {min(slow):.1f}, median {statistics.median(slow):.1f}; "
-          f"the other direction: median {statistics.median(back):.1f}")
+    print(f"delay 200 ms: least {min(slow):.1f} ms, median excess {statistics.median(slow) - 200:.1f} ms; "
+          f"the other direction takes {statistics.median(back):.1f} ms (median)")
     assert min(slow) >= 200
 
 
@@ -211,5 +241,5 @@ def restart(cluster):
 
 
 if __name__ == "__main__":
-    checks = {check.__name__: check for check in (leaks, delay, shares, held, backlog, large, restart)}
+    checks = {check.__name__: check for check in (leaks, onset, delay, shares, held, backlog, large, restart)}
     checks[sys.argv[1]](Cluster(), *map(int, sys.argv[2:]))

@@ -8,6 +8,7 @@
 
 RAFTCTL_BIN names raftctl. These tests take real time, so they sleep.
 """
+import collections
 import contextlib
 import http.client
 import json
@@ -134,13 +135,14 @@ def leases():
 
 
 def read_cpu():
-    """Returns the CPU seconds of all processes of this home but this one."""
-    ticks = 0
+    """Returns the CPU seconds of all processes of this home but this one, and of those that are not etcd."""
+    ticks = collections.Counter()
     for process in pathlib.Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError):
             if f"RAFTCTL_HOME={WORK}/home\0".encode() in (process / "environ").read_bytes():
-                ticks += sum(map(int, (process / "stat").read_text().rsplit(")", 1)[1].split()[11:13]))
-    return ticks / os.sysconf("SC_CLK_TCK")
+                name, numbers = (process / "stat").read_text().rsplit(")", 1)
+                ticks[name.endswith("(etcd")] += sum(map(int, numbers.split()[11:13]))
+    return [count / os.sysconf("SC_CLK_TCK") for count in (ticks[True] + ticks[False], ticks[False])]
 
 
 @contextlib.contextmanager
@@ -160,7 +162,7 @@ def etcd_by_hand():
 
 
 def measure_etcd(urls, puts):
-    """Returns puts a second, CPU ms for a put, and % of a core when it is idle."""
+    """Returns puts a second, CPU ms for a put, and % of a core when it is idle; the last two also for raftctl alone."""
     time.sleep(5)
     clients = [connect(url) for url in urls or raftctl("port").split(",")]
     states = [post(client, "/v3/maintenance/status", {}) for client in clients]
@@ -171,7 +173,8 @@ def measure_etcd(urls, puts):
     seconds = time.monotonic()
     for _ in range(puts):
         assert "header" in post(client, "/v3/kv/put", {"key": "a2V5", "value": "dmFsdWU="})
-    return puts / (time.monotonic() - seconds), (read_cpu() - idle) * 1000 / puts, (idle - began) * 10
+    return (puts / (time.monotonic() - seconds), *((b - a) * 1000 / puts for a, b in zip(idle, read_cpu())),
+            *((b - a) * 10 for a, b in zip(began, idle)))
 
 
 def cost(puts=2000):
@@ -184,9 +187,9 @@ def cost(puts=2000):
         for name, start in kinds.items():
             with start() as urls:
                 results[name].append(measure_etcd(urls, int(puts)))
-    print(f"{'medians of 3':14} puts/s  CPU ms a put  idle, % of a core")
+    print(f"{'medians of 3':14} puts/s  CPU ms a put  (raftctl)  idle, % of a core  (raftctl)")
     for name, runs in results.items():
-        print("{:14} {:6.0f}  {:12.2f}  {:17.1f}".format(name, *map(statistics.median, zip(*runs))))
+        print("{:14} {:6.0f}  {:12.2f}  {:9.2f}  {:17.1f}  {:9.1f}".format(name, *map(statistics.median, zip(*runs))))
 
 
 if __name__ == "__main__":
