@@ -187,7 +187,9 @@ static void poll_parts(struct raft_node *node)
     char text[RAFT_SHM_TEXT];
     (void)node;
     (void)server_poll_relay();
-    if (adapter.lines.program != NULL && server_read_output(text, sizeof text)) {
+    /* epoll learns late of output to a terminal, and a step must show it. */
+    if (adapter.lines.program != NULL && (adapter_is_frozen() || lines_wait(&adapter.lines, 0)) &&
+        server_read_output(text, sizeof text)) {
         if (!is_terminated) {
             adapter_publish_end(text);
             adapter_end();

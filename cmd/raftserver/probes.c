@@ -18,9 +18,9 @@
 #include "shm/cause.h"
 #include "shm/notes.h"
 
-/* The time between two requests of a probe: without a leader, with one, and as a multiple of the
- * time that its answer took. */
-enum { QUICK_MS = 50, CALM_MS = 250, PAUSE_FACTOR = 4 };
+/* The time between two requests of a probe: without a leader, with one, while messages show the
+ * state, and as a multiple of the time that its answer took. */
+enum { QUICK_MS = 50, CALM_MS = 250, WIRE_MS = 1000, PAUSE_FACTOR = 4 };
 enum { PROBE_MS = 2000, CLIENT_MS = 10000, COMMAND_MS = 30000 }; /* limits for an answer */
 enum { START_MS = 10000 }; /* a server may take so long until its first answer */
 enum { NOTE_MS = 250, SHOWN_BYTES = 2000, LINE_BYTES = 4096, READ_BYTES = 1 << 16 };
@@ -312,7 +312,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     uint32_t index = (uint32_t)(run - runs);
     uint64_t now = raft_clock_ms();
     bool has_no_leader = (told.unknown & RAFT_KNOWN_LEADER) == 0 && told.core.leader == 0;
-    uint64_t pause = has_no_leader ? QUICK_MS : CALM_MS;
+    uint64_t pause = has_no_leader ? QUICK_MS : probes.has_wire_facts ? WIRE_MS : CALM_MS;
     uint64_t slow_pause = PAUSE_FACTOR * (now - run->began_ms);
     char *self = probes.recipe.has_rest
                      ? raft_probe_field_read(reading.sources[index].rules.fields[RAFT_RECIPE_SELF],

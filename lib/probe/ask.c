@@ -301,11 +301,9 @@ static void finish(struct raft_probe *probe, struct ask *ask)
     free(ask);
 }
 
-static void run_transfers(struct raft_probe *probe)
+static void run_transfers(struct raft_probe *probe, const struct epoll_event *events, int count)
 {
-    struct epoll_event events[EVENTS];
     int left = 0;
-    int count = epoll_wait(probe->epoll, events, EVENTS, 0);
     for (int i = 0; i < count; i++) {
         if ((events[i].data.u64 & OF_CURL) != 0) {
             curl_multi_socket_action(probe->multi, (int)(uint32_t)events[i].data.u64, 0, &left);
@@ -319,10 +317,15 @@ static void run_transfers(struct raft_probe *probe)
 
 void raft_probe_poll(struct raft_probe *probe, bool is_frozen)
 {
+    struct epoll_event events[EVENTS];
     long curl_ms = -1;
+    int count = epoll_wait(probe->epoll, events, EVENTS, 0);
+    if (count == 0 && !is_frozen && raft_clock_ms() < probe->wake_ms) {
+        return;
+    }
     probe->wake_ms = UINT64_MAX;
     (void)timerfd_settime(probe->timer, 0, &(struct itimerspec){0}, NULL); /* Clears it. */
-    run_transfers(probe);
+    run_transfers(probe, events, count);
     for (struct ask **link = &probe->asks; *link != NULL;) {
         struct ask *ask = *link;
         uint64_t now = raft_clock_ms();

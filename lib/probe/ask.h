@@ -46,7 +46,7 @@ void raft_probe_ask(struct raft_probe *probe, const struct raft_probe_request *r
 
 /* This descriptor is readable when raft_probe_poll() has work. */
 int raft_probe_fd(const struct raft_probe *probe);
-/* Makes it readable after this time at the latest. Each poll forgets that. */
+/* Makes it readable after this time at the latest. A poll may forget that. */
 void raft_probe_wake(struct raft_probe *probe, uint32_t ms);
 /* With is_frozen, the time limit of each request begins again. */
 void raft_probe_poll(struct raft_probe *probe, bool is_frozen);

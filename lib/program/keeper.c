@@ -29,7 +29,7 @@ struct keeper {
     int socket;
     pid_t program;
     struct raft_tracer *tracer; /* NULL: the program has real time */
-    sigset_t signals;           /* SIGCHLD, and SIGIO for a request */
+    sigset_t signals;           /* SIGCHLD, and SIGUSR1 for a request, which is taken first */
 };
 
 /* In the child: reports why the program cannot run. */
@@ -179,15 +179,16 @@ _Noreturn static void serve(struct keeper *keeper)
 {
     int ended = SIGKILL;
     int events;
+    int woken_by = 0;
     sigemptyset(&keeper->signals);
     sigaddset(&keeper->signals, SIGCHLD);
-    sigaddset(&keeper->signals, SIGIO);
+    sigaddset(&keeper->signals, SIGUSR1);
+    fcntl(keeper->socket, F_SETSIG, SIGUSR1);
     fcntl(keeper->socket, F_SETOWN, getpid());
     fcntl(keeper->socket, F_SETFL, O_ASYNC);
-    while ((events = reap_events(keeper, &ended)) >= 0 && take_requests(keeper, &ended)) {
-        if (events < EVENTS_MAX) {
-            sigwaitinfo(&keeper->signals, NULL);
-        }
+    while ((events = reap_events(keeper, &ended)) >= 0 &&
+           (woken_by == SIGCHLD || take_requests(keeper, &ended))) {
+        woken_by = events < EVENTS_MAX ? sigwaitinfo(&keeper->signals, NULL) : 0;
     }
     raft_family_kill(keeper->program);
     send_event(keeper, RAFT_KEEPER_ENDED, ended);

@@ -38,10 +38,11 @@ struct stream_socket {
     struct raft_relay_watch watch;
     bool is_readable;
     bool is_hung_up;
-    bool has_ended; /* its end was read */
-    bool must_end;  /* the end follows the output */
-    bool is_shut;   /* nothing more can be written */
-    char *output;   /* not written yet */
+    bool must_drain; /* a short read may leave something: the end, or bytes after urgent data */
+    bool has_ended;  /* its end was read */
+    bool must_end;   /* the end follows the output */
+    bool is_shut;    /* nothing more can be written */
+    char *output;    /* not written yet */
     size_t output_bytes, output_room;
 };
 
@@ -67,6 +68,7 @@ static void note_events(struct raft_relay *relay, struct raft_relay_watch *watch
     (void)relay;
     end->is_readable = true;
     end->is_hung_up |= (events & (EPOLLRDHUP | EPOLLHUP)) != 0;
+    end->must_drain |= (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR | EPOLLPRI)) != 0;
 }
 
 /* Reads into relay->buffer. Returns 0 at the end or after an error, -1 if nothing waits. */
@@ -76,8 +78,8 @@ static ssize_t read_socket(struct raft_relay *relay, struct stream_socket *end)
         return -1;
     }
     ssize_t got = recv(end->watch.fd, relay->buffer, sizeof relay->buffer, MSG_DONTWAIT);
+    end->is_readable = got == sizeof relay->buffer || (got > 0 && end->must_drain);
     if (got < 0 && errno == EAGAIN) {
-        end->is_readable = false;
         return -1;
     }
     end->has_ended = got <= 0;
@@ -134,7 +136,7 @@ static struct raft_relay_connection *add_connection(struct raft_relay *relay, ui
                                                  .peer = *peer,
                                                  .local.watch = {note_events, local},
                                                  .remote.watch = {note_events, -1}};
-    uint32_t input = relay->options.decoder != NULL ? EPOLLIN : 0;
+    uint32_t input = relay->options.decoder != NULL ? EPOLLIN | EPOLLPRI : 0;
     setsockopt(local, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
     raft_relay_watch(relay, &connection->local.watch, input | EPOLLOUT | EPOLLRDHUP | EPOLLET);
     relay->connections = connection;
@@ -146,7 +148,7 @@ static void set_remote(struct raft_relay_connection *connection, int remote, boo
     const struct raft_relay_decoder *decoder = connection->relay->options.decoder;
     connection->remote.watch.fd = remote;
     raft_relay_watch(connection->relay, &connection->remote.watch,
-                     (decoder != NULL ? EPOLLOUT : 0) | EPOLLIN | EPOLLET);
+                     (decoder != NULL ? EPOLLOUT : 0) | EPOLLIN | EPOLLPRI | EPOLLRDHUP | EPOLLET);
     if (decoder != NULL) {
         connection->decoding =
             decoder->open(connection, connection->peer.node, connection->peer.port.port, is_opener);
