@@ -44,7 +44,13 @@
       # The leader has committed in its term before, so the entry that waits is not its first, empty one.
       - events --type role,process,substate,cause
       - 'expect ~"sent_commit([[:space:]].* (substate|cause|process) .*)*[[:space:]].* process +(killed|exit|stopped).*([[:space:]].* (substate|cause) .*)*[[:space:]].* cause .*has committed nothing"'
-    The log of n2 has x=3.: [log n2, 'expect ~" put x 3$"']
+    That write was x=3. The log of n2 has x=1, then x=2, then no other write than x=3.:
+      # No event names a key. But the follower had index 3, which is x=2, and all later writes are x=3.
+      - events --type trace,cause
+      - 'expect ~"from entry ([4-9]|[1-9][0-9]+)([[:space:]].*)*has committed nothing"'
+      - log n2
+      - 'expect ~" put x 1([[:space:]].* noop)*[[:space:]].* put x 2([[:space:]].* noop)*[[:space:]].* put x 3$"'
+      - 'expect 2 times ~" command +[0-9]+ +([^p ]|p[^u]|put [^x]|put x[^ ]|put x [^3]|put x 3.)"'
     All nodes are up, follow one leader, and have applied its whole log.: [assert converged "up all"]
   lesson: >-
     Two of three nodes are a majority: they can elect a leader and commit writes. One node alone can do neither.

@@ -122,6 +122,11 @@ after() {
   assert_line --partial "MISSING: n1 has had an entry"
 }
 
+@test "exercise 1: the write that has waited must be x=3" {
+  after 1 1 thaw "put x 2" "kill followers" "put y 3 -t 3 || true" "start down" "wait converged" "put x 3" "wait converged"
+  assert_line --partial "MISSING: That write was x=3."
+}
+
 @test "the repeats of a request wait as one input, which is answered" {
   raftctl lab 4
   raftctl put x 2 --at n1 -t 60 3>&- &
