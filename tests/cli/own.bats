@@ -96,6 +96,8 @@ step_until() {
     skip "$(cat "$RAFTCTL_HOME/why")"
   fi
   term=$(raftctl status "$node" -o term)
+  run -0 raftctl held
+  refute_output --partial timer
   run ! raftctl wait down "$node" --timeout 3 # Several election timeouts pass.
   # An election that began before the freeze may show later.
   (($(raftctl status "$node" -o term | tr - 0) <= ${term/-/0} + 1))

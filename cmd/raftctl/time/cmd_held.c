@@ -221,6 +221,9 @@ static void list(struct call *call)
     table_begin(&table, (const char *[]){"ID", "WAY", "INPUT", NULL});
     for (uint32_t i = 0; i < nodes.count; i++) {
         struct raft_json *answer = parked_ask(call, nodes.ids[i], "held");
+        if (!raft_view_knows(raft_view_find(call->view, nodes.ids[i]), RAFT_KNOWN_TIMER)) {
+            raft_json_add_null(answer, "timer"); /* It is the next step of a program's clock. */
+        }
         add_node(&table, nodes.ids[i], answer);
         raft_json_add(all, NULL, render_node(nodes.ids[i], answer));
     }
