@@ -31,6 +31,21 @@ static void test_trouble(void **state)
     tf_golden("top_1x1_trouble", 1, 1);
 }
 
+static void test_narrow_legend(void **state)
+{
+    (void)state;
+    tf_begin(5);
+    tf_node(1)->process = RAFT_SHM_PROCESS_PAUSED;
+    tf_node(2)->stale_leader = true;
+    tf_node(5)->process = RAFT_SHM_PROCESS_DOWN;
+    tf_update();
+    for (int width = 80; width <= 240; width += 160) {
+        char *frame = tf_draw(width, 24);
+        assert_int_equal(strstr(frame, " ? more ") != NULL, width == 80);
+        free(frame);
+    }
+}
+
 static void test_unicode(void **state)
 {
     (void)state;
@@ -390,6 +405,7 @@ int main(void)
         cmocka_unit_test(test_healthy),
         cmocka_unit_test(test_trouble),
         cmocka_unit_test(test_unicode),
+        cmocka_unit_test(test_narrow_legend),
         cmocka_unit_test(test_more),
         cmocka_unit_test(test_red_is_for_trouble),
         cmocka_unit_test(test_huge_numbers),

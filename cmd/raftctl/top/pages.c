@@ -55,6 +55,8 @@ int top_page_help(const struct top_model *model, struct top_frame *frame, int y)
         {"commit", "the commit index: up to here the node knows its log to be committed"},
         {"match", "the match index: up to here the leader knows that the node has its log"},
         {"timeout", "the node starts an election then, unless it hears a leader"},
+        {"letters", "of roles: L leader, l stale leader, c candidate, p pre-vote, x down,"},
+        {"", "z paused, s gets a snapshot, a dot for a follower"},
         {"-", "not known, or none"},
     };
     struct top_pen pen = top_pen_at(frame, 1, y);

@@ -99,14 +99,21 @@ void top_pane_roles(const struct top_model *model, struct top_frame *frame,
     pen = top_pane_row(frame, box, row);
     pen.x--;
     pen.end++;
+    int needed = 0;
+    for (int state = 0; state < RAFT_TIMELINE_STATES_COUNT; state++) {
+        needed += (letters >> state & 1) != 0 ? (int)strlen(top_roles[state].name) + 4 : 0;
+    }
+    const char *more = pen.x + needed > pen.end ? " ? more " : ""; /* The help has all letters. */
     for (int i = 0; i < RAFT_TIMELINE_STATES_COUNT; i++) {
         /* The letters that are easiest to guess come last. */
         int state = (RAFT_TIMELINE_INSTALLING + i) % RAFT_TIMELINE_STATES_COUNT;
         const char *name = top_roles[state].name;
-        if ((letters >> state & 1) != 0 && pen.x + (int)strlen(name) + 4 <= pen.end) {
+        if ((letters >> state & 1) != 0 &&
+            pen.x + (int)(strlen(name) + strlen(more)) + 4 <= pen.end) {
             top_pen_rune(&pen, TOP_PLAIN, ' ');
             (void)draw_stretch((enum raft_timeline_state)state, 1, &pen); /* its letter */
             top_pen_format(&pen, TOP_DIM, " %s ", name);
         }
     }
+    top_pen_text(&pen, TOP_DIM, more);
 }
