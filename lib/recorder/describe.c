@@ -9,6 +9,21 @@ static void describe_broken(const struct raft_recording *recording, struct raft_
     *tell = recording->verdict;
 }
 
+/* Only a node that reports its timer reports its log too. Of others, all is inferred. */
+static void name_source(const struct raft_recording *recording, struct raft_describe *tell)
+{
+    const struct raft_fact *fact = &recording->facts.list[0];
+    const struct raft_scene_node *node = raft_describe_find(recording, fact->node);
+    bool is_log = fact->kind == RAFT_FACT_BUSY ||
+                  (fact->kind >= RAFT_FACT_WRITE && fact->kind <= RAFT_FACT_LEARN &&
+                   fact->kind != RAFT_FACT_MISFIT);
+    if (is_log && !raft_scene_knows(node, RAFT_KNOWN_TIMER)) {
+        const char *source = (node->unknown & RAFT_SHM_POLLED) != 0 ? "probes" : "messages";
+        SAY("According to the %s, ", source);
+        WHY("Only %s are seen, not what a node does or when. ", source);
+    }
+}
+
 bool raft_describe_step(const struct raft_recording *recording, struct raft_describe *tell)
 {
     static raft_describe_function *const functions[] = {
@@ -24,6 +39,7 @@ bool raft_describe_step(const struct raft_recording *recording, struct raft_desc
         [RAFT_FACT_BROKEN] = describe_broken,          [RAFT_FACT_ROLE] = raft_describe_role,
     };
     *tell = (struct raft_describe){.text = ""};
+    name_source(recording, tell);
     functions[recording->facts.list[0].kind](recording, tell);
     return tell->text[0] != '\0';
 }

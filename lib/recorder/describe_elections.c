@@ -86,9 +86,13 @@ static void compare_logs(const struct raft_fact *fact, const struct raft_scene_n
     }
 }
 
-static void explain_refusal(const struct raft_fact *fact, bool is_one, struct raft_describe *tell)
+/* A program does not tell why it refuses. */
+static void explain_refusal(const struct raft_fact *fact, const struct raft_scene_node *voter,
+                            bool is_one, struct raft_describe *tell)
 {
-    const char *who = is_one ? "It has" : "They have";
+    const char *who = raft_scene_knows(voter, RAFT_KNOWN_TIMER) ? (is_one ? "It has" : "They have")
+                      : is_one ? "According to the messages, it has"
+                               : "According to the messages, they have";
     switch ((enum raft_vote_reason)(fact->number - 1)) {
     case RAFT_VOTE_REASON_TERM:
         WHY("%s a later term than the request.", who);
@@ -136,7 +140,7 @@ void raft_describe_answer(const struct raft_recording *recording, struct raft_de
     } else if (fact->number == 1 + RAFT_VOTE_REASON_LEADER && is_one && fact->limit > 0) {
         WHY("It has heard its leader %" PRIu64 " ms ago.", fact->limit - 1);
     } else if (fact->number != 0) {
-        explain_refusal(fact, is_one, tell);
+        explain_refusal(fact, raft_describe_find(recording, fact->node), is_one, tell);
     }
 }
 
@@ -159,8 +163,11 @@ void raft_describe_split(const struct raft_recording *recording, struct raft_des
         }
     }
     SAY(".");
-    WHY("A leader needs %u, so nobody can win this term. Each node waits for a new random time, so "
-        "that one of them is likely to begin the next term alone.",
+    WHY(raft_scene_knows(&scene->nodes[0], RAFT_KNOWN_TIMER)
+            ? "A leader needs %u, so nobody can win this term. Each node waits for a new random "
+              "time, so "
+              "that one of them is likely to begin the next term alone."
+            : "A leader needs %u.",
         raft_scene_quorum(scene));
 }
 
@@ -168,8 +175,8 @@ void raft_describe_won(const struct raft_recording *recording, struct raft_descr
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     bool is_majority = fact->number > fact->limit / 2;
-    SAY("n%u %s the leader of term %" PRIu64 ".", fact->node,
-        fact->peer != 0 ? "acts as" : "becomes", fact->term);
+    SAY("n%u %s the leader", fact->node, fact->peer != 0 ? "acts as" : "becomes");
+    SAY(fact->term != 0 ? " of term %" PRIu64 "." : ".", fact->term);
     WHY("%s", fact->peer != 0 ? "It was not seen to ask for votes in this term." : "");
     if (recording->past.is_joint || fact->number == 0) { /* 0: the votes were not read. */
         return;
@@ -183,8 +190,10 @@ void raft_describe_won(const struct raft_recording *recording, struct raft_descr
 void raft_describe_leave(const struct raft_recording *recording, struct raft_describe *tell)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    SAY("n%u stops leading term %" PRIu64 ".", fact->node, fact->term);
-    WHY("%s", raft_reasons_step_down(fact->number));
+    bool is_told = raft_scene_knows(raft_describe_find(recording, fact->node), RAFT_KNOWN_TIMER);
+    SAY("n%u %s leading", fact->node, is_told ? "stops" : "has stopped");
+    SAY(fact->term != 0 ? " term %" PRIu64 "." : ".", fact->term);
+    WHY("%s", is_told ? raft_reasons_step_down(fact->number) : "It was not seen when or why.");
 }
 
 void raft_describe_role(const struct raft_recording *recording, struct raft_describe *tell)

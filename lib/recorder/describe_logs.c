@@ -32,9 +32,6 @@ void raft_describe_write(const struct raft_recording *recording, struct raft_des
         : fact->number == 1 + RAFT_ENTRY_CONFIG ? "the members"
                                                 : "an entry",
         raft_scene_entries(&node->log, fact->first, fact->last, text));
-    if (!raft_scene_knows(node, RAFT_KNOWN_INVARIANTS)) {
-        WHY("A message shows this. The write itself may have been earlier. ");
-    }
     WHY("AppendEntries carries new entries to the followers. ");
     if (is_empty && !raft_scene_explain_conflict(&recording->past, node, &tell->why)) {
         WHY("A new leader needs an entry of its own term before it can commit.");
@@ -72,10 +69,7 @@ void raft_describe_delete(const struct raft_recording *recording, struct raft_de
     const struct raft_scene_node *leader = find_leader(recording, node);
     raft_term other = leader != NULL ? raft_terms_at(&leader->log, fact->first) : 0;
     bool is_one = fact->first == fact->last;
-    SAY(raft_scene_is_seen(node) ? "n%u deletes its %s at %s."
-                                 : "By the rules, a message of n%u means that it has deleted its "
-                                   "%s at %s.",
-        fact->node, is_one ? "entry" : "entries", fact->text);
+    SAY("n%u deletes its %s at %s.", fact->node, is_one ? "entry" : "entries", fact->text);
     tell->why.focus = (struct raft_scene_focus){fact->first, fact->term, .is_doomed = true};
     if (fact->way == RAFT_SCENE_YES) {
         tell->why.claim = RAFT_CLAIM_COMMITTED;
@@ -116,10 +110,9 @@ void raft_describe_store(const struct raft_recording *recording, struct raft_des
     raft_index last = find_last(recording);
     struct raft_describe_group group;
     raft_describe_gather(recording, &group);
-    SAY("%s %s%s the %s at %s.", group.names, raft_scene_is_seen(node) ? "store" : "confirm",
-        group.count == 1 ? "s" : "", fact->first < last ? "entries" : "entry",
+    SAY("%s store%s the %s at %s.", group.names, group.count == 1 ? "s" : "",
+        fact->first < last ? "entries" : "entry",
         raft_scene_entries(&node->log, fact->first, last, text));
-    WHY("%s", raft_scene_is_seen(node) ? "" : "Only messages are seen, not what a node stores.");
     if (leader != NULL && raft_scene_common(&leader->log, &node->log, last) == last) {
         (void)raft_scene_explain_entry(&recording->past, leader, last, &tell->why);
     }
@@ -133,13 +126,10 @@ void raft_describe_commit(const struct raft_recording *recording, struct raft_de
     raft_term term = raft_terms_at(&leader->log, fact->last);
     uint32_t copies =
         (uint32_t)__builtin_popcountll(raft_scene_holders(&recording->past, fact->last, term));
-    bool is_seen = raft_scene_knows(leader, RAFT_KNOWN_INVARIANTS); /* Else only messages are. */
-    SAY("n%u %s its log up to %s.", fact->node,
-        is_seen ? "commits" : "shows in a message that it has committed",
+    SAY("n%u commits its log up to %s.", fact->node,
         raft_scene_entries(&leader->log, fact->last, fact->last, text));
-    WHY("%s", is_seen ? "" : "The commit itself may have been earlier. ");
-    if (term == 0 || term != leader->term || recording->past.is_joint ||
-        copies < raft_scene_quorum(&recording->past)) {
+    if (!raft_scene_is_seen(leader) || term == 0 || term != leader->term ||
+        recording->past.is_joint || copies < raft_scene_quorum(&recording->past)) {
         return;
     }
     tell->why.focus = (struct raft_scene_focus){.index = fact->last, .term = term};
@@ -156,7 +146,7 @@ void raft_describe_learn(const struct raft_recording *recording, struct raft_des
     SAY("%s learn%s that the log is committed up to index %" PRIu64 ".", group.names,
         group.count == 1 ? "s" : "", find_last(recording));
     if (!raft_scene_knows(raft_describe_find(recording, recording->facts.list[0].node),
-                          RAFT_KNOWN_LOG)) {
+                          RAFT_KNOWN_LOG | RAFT_KNOWN_ROLE | RAFT_KNOWN_TIMER)) {
         return;
     }
     WHY("Each AppendEntries, also a heartbeat, carries the leader’s commit index. A follower may "
@@ -177,11 +167,12 @@ void raft_describe_busy(const struct raft_recording *recording, struct raft_desc
     char text[RAFT_SCENE_ENTRIES];
     const struct raft_scene_node *node =
         raft_describe_find(recording, recording->facts.list[0].node);
+    SAY("%s ", tell->text[0] == '\0' ? "The" : "the");
     if (node->log.last == 0) {
-        SAY("The commit index of n%u grows to %" PRIu64 ".", node->id, node->commit);
+        SAY("commit index of n%u grows to %" PRIu64 ".", node->id, node->commit);
         return;
     }
-    SAY("The log of n%u grows to %s.", node->id,
+    SAY("log of n%u grows to %s.", node->id,
         raft_scene_entries(&node->log, node->log.last, node->log.last, text));
-    WHY("This step shows the result of one or more writes. Their messages are not shown.");
+    WHY("This step shows the result of one or more entries. Their messages are not shown.");
 }

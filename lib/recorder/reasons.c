@@ -161,7 +161,7 @@ static bool explain_split(const struct present *present, struct raft_reason *rea
     }
     reason->kind = RAFT_REASON_SPLIT;
     raft_reasons_split(present->list, votes, present->count, view->quorum, reason->text);
-    MORE("Each tries again after a random timeout.");
+    MORE("Each must try again after a random timeout.");
     return true;
 }
 
@@ -224,7 +224,8 @@ static bool explain_candidate(const struct present *present, struct raft_reason 
         const struct raft_candidacy *one = present->list[i];
         const struct raft_view_node *node = raft_view_find(present->view, one->id);
         uint32_t given = count_given(present->view, one);
-        if (node != NULL && is_up(node) && one->end == 0 && given > most) {
+        if (node != NULL && is_up(node) && raft_view_knows(node, RAFT_KNOWN_VOTE) &&
+            one->end == 0 && given > most) {
             best = one;
             most = given;
         }
@@ -283,7 +284,7 @@ static bool explain_timeout(const struct present *present, struct raft_reason *r
         reason->kind = RAFT_REASON_STARTING;
         SAY("%s", has_timers ? "The nodes are starting."
                   : may_ask  ? "No leader is known."
-                             : "No leader is heard, and no node asks for votes.");
+                             : "No leader and no candidate is known.");
         return true;
     }
     uint64_t deadline = first->node.election_deadline;

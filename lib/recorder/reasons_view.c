@@ -32,8 +32,7 @@ bool raft_reasons_frozen(const struct raft_view *view, struct raft_reason *reaso
         return false;
     }
     *reason = (struct raft_reason){.kind = RAFT_REASON_FROZEN,
-                                   .text = "Time stands still: messages and writes wait.",
-                                   .more = "Nothing is lost meanwhile."};
+                                   .text = "Time stands still: messages and writes wait."};
     return true;
 }
 
@@ -216,8 +215,13 @@ static bool reaches_majority(const struct raft_view *view, const struct raft_vie
 static bool explain_cut(const struct raft_view *view, struct raft_reason *reason)
 {
     uint32_t running = 0;
+    bool is_one_way = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
+        for (const struct raft_view_node *other = view->nodes; other < node; other++) {
+            is_one_way |= raft_faults_is_cut(&view->faults, view->now, node->id, other->id) !=
+                          raft_faults_is_cut(&view->faults, view->now, other->id, node->id);
+        }
         bool votes = (node->member & RAFT_MEMBER_VOTER) != 0;
         running += votes && is_up(node) && !node->is_silent && !is_frozen_alone(view, node) ? 1 : 0;
         bool can_lead = view->leader == 0 ? raft_view_is_voter(node) : node->id == view->leader;
@@ -233,11 +237,12 @@ static bool explain_cut(const struct raft_view *view, struct raft_reason *reason
     }
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     const char *noun = view->nodes_count != view->voters ? "voters" : "nodes";
+    const char *ways = is_one_way ? " both ways" : "";
     if (leader != NULL) {
-        return tell(reason, RAFT_REASON_CUT, "n%u reaches %u of %u %s, a commit needs %u.",
+        return tell(reason, RAFT_REASON_CUT, "n%u reaches %u of %u %s%s, a commit needs %u.",
                     leader->id, raft_reasons_reached(view, leader, RAFT_MEMBER_VOTER), view->voters,
-                    noun, view->quorum);
+                    noun, ways, view->quorum);
     }
-    return tell(reason, RAFT_REASON_CUT, "No node reaches %u of %u %s, as a leader must.",
-                view->quorum, view->voters, noun);
+    return tell(reason, RAFT_REASON_CUT, "No node reaches %u of %u %s%s, as a leader must.",
+                view->quorum, view->voters, noun, ways);
 }

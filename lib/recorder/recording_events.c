@@ -16,6 +16,7 @@
 static void take_state(struct raft_recording *recording, const struct raft_shm_event *event);
 static void take_process(struct raft_recording *recording, const struct raft_shm_event *event);
 static void take_trace(struct raft_recording *recording, const struct raft_shm_event *event);
+static void take_win(struct raft_recording *recording, struct raft_fact fact);
 
 static void take_print(struct raft_recording *recording, const struct raft_shm_event *event)
 {
@@ -127,7 +128,11 @@ static void take_role(struct raft_recording *recording, const struct raft_shm_ev
     enum raft_scene_role role = role_of(event->b);
     raft_term term = event->c > node->term ? event->c : node->term;
     raft_id vote = term == node->term ? node->vote : 0;
-    if (node->role == RAFT_SCENE_LEADER && role != RAFT_SCENE_LEADER) {
+    if (role == RAFT_SCENE_LEADER && seat->unelected != 0) {
+        take_win(recording,
+                 (struct raft_fact){.node = node->id, .peer = seat->unelected, .term = term});
+        seat->unelected = 0;
+    } else if (node->role == RAFT_SCENE_LEADER && role != RAFT_SCENE_LEADER) {
         const struct raft_fact leave = {
             .kind = RAFT_FACT_LEAVE, .node = node->id, .term = node->term, .number = seat->leave};
         raft_facts_add(recording, &leave);
@@ -364,17 +369,12 @@ static void count_vote(struct raft_recording *recording, const struct raft_shm_e
     }
 }
 
-static void take_win(struct raft_recording *recording, const struct raft_shm_event *event)
+static void take_win(struct raft_recording *recording, struct raft_fact fact)
 {
-    const struct raft_fact fact = {.kind = RAFT_FACT_WON,
-                                   .node = event->node,
-                                   .peer = (raft_id)event->b,
-                                   .term = find(recording, event->node)->term,
-                                   .number = event->c,
-                                   .limit = event->d};
+    fact.kind = RAFT_FACT_WON;
     raft_facts_add(recording, &fact);
-    raft_recording_seat(recording, event->node)->won = fact.term;
-    set_node(recording, event->node, RAFT_SCENE_LEADER, fact.term, event->node);
+    raft_recording_seat(recording, fact.node)->won = fact.term;
+    set_node(recording, fact.node, RAFT_SCENE_LEADER, fact.term, fact.peer == 0 ? fact.node : 0);
     raft_facts_more(recording);
 }
 
@@ -413,7 +413,13 @@ static void take_trace(struct raft_recording *recording, const struct raft_shm_e
         count_vote(recording, event);
         break;
     case RAFT_TRACE_WON:
-        take_win(recording, event);
+        seat->unelected = peer; /* Then only the event of its role has the term. */
+        if (peer == 0) {
+            take_win(recording, (struct raft_fact){.node = event->node,
+                                                   .term = find(recording, event->node)->term,
+                                                   .number = event->c,
+                                                   .limit = event->d});
+        }
         break;
     case RAFT_TRACE_TERM_SEEN:
         set_term(recording, event->node, event->c);

@@ -6,12 +6,13 @@
  *    "quorum", "unit": "ms", "zero_us", "events": [[ms, kind, ..], ..]}
  *
  *   node n role term vote [pre]   votes n voters..    log n first [terms]     commit n index
- *   snapshot n index term         timer n ms          send number from to term {text | from, terms}
- *   got | lost | held number      sides [[n, ..], ..] part text               fact kind n term
+ * [source] snapshot n index term         timer n ms          send number from to term {text | from,
+ * terms} got | lost | held number      sides [[n, ..], ..] part text               fact kind n term
  *   say text why entry
  *
  * A simulated program adds "prints": [[ms, "n1", line], ..], the newest lines of its stderr.
  * `fact` is what the next `say` is about. `pre` is true while a candidate asks for pre-votes.
+ * `source`, "messages" or "probes", is what the state of a program or server is inferred from.
  * Nodes are numbers from 1, in the order of `nodes`. A role, term or commit index that is unknown
  * is null. A reader ignores kinds that it does not know.
  */
@@ -107,7 +108,12 @@ static struct raft_json *write_head(const struct raft_recording *recording, cons
     raft_json_add_string(json, "title", title);
     raft_json_add_string(json, "about", recording->about);
     raft_json_add_string(json, "from", from);
-    raft_json_add_string(json, "begins", begins);
+    bool is_whole = recording->is_whole || recording->is_simulated;
+    raft_json_add_string(
+        json, "begins",
+        begins != NULL || is_whole
+            ? begins
+            : "Older events are lost. The picture may lack faults that began before this step.");
     raft_json_add(json, "nodes", nodes);
     raft_json_add_integer(json, "quorum", raft_scene_quorum(&recording->present));
     raft_json_add_string(json, "unit", "ms");

@@ -97,6 +97,10 @@ static void write_commit(const struct raft_recording_writer *writer, uint64_t ti
     raft_json_add_known(
         event, NULL, raft_scene_knows(node, RAFT_KNOWN_COMMIT | RAFT_KNOWN_LOG) || node->commit > 0,
         (int64_t)node->commit);
+    if (!raft_scene_knows(node, RAFT_KNOWN_TIMER)) {
+        raft_json_add_string(event, NULL,
+                             (node->unknown & RAFT_SHM_POLLED) != 0 ? "probes" : "messages");
+    }
     end_event(writer, event);
 }
 

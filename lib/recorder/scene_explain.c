@@ -21,7 +21,8 @@ void raft_scene_explain(const struct raft_scene *scene, struct raft_scene_senten
                                                 explain_waiting, explain_behind};
     const struct raft_scene_node *leader = raft_scene_leader(scene);
     *sentence = (struct raft_scene_sentence){.text = ""};
-    uint32_t needed = leader == NULL ? RAFT_KNOWN_ROLE : RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT;
+    uint32_t needed =
+        leader == NULL ? RAFT_KNOWN_ROLE : RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT | RAFT_KNOWN_TIMER;
     for (uint32_t i = 0; i < scene->count; i++) {
         if (!raft_scene_knows(&scene->nodes[i], needed)) {
             return;

@@ -96,7 +96,7 @@
   const checkKinds = () => {
     const evil = "<b class=evil>\"&'<\/script>\u202e";
     const events = [[0, "part", evil], ...Array.from({ length: 12 }, (none, i) => [0, "node", i + 1, i === 10 ? "leader" : "follower", 3, 0]),
-      [0, "snapshot", 11, 40, 2], [0, "log", 11, 41, [2, 3]], [0, "commit", 11, 41], [0, "unheard", 1, {}], [0, "say", evil, evil],
+      [0, "snapshot", 11, 40, 2], [0, "log", 11, 41, [2, 3]], [0, "commit", 11, 41, "messages"], [0, "unheard", 1, {}], [0, "say", evil, evil],
       [5, "sides", [[1], [2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]]], [5, "node", 2, "paused", 3, 0], [5, "node", 3, "candidate", 3, 3, true], [5, "members", [1, 2, 3, 4, 5, 6, 7, 8, 9, 11], [10]], [5, "frozen", 1],
       [5, "send", 1, 11, 1, 3, { text: evil }], [6, "held", 1], [6, "say", "x".repeat(300), "long ".repeat(200)]];
     const film = readRecording(JSON.parse(JSON.stringify({ title: evil, about: evil, nodes: ["n1", evil], quorum: 7, events }), readable));
@@ -109,6 +109,7 @@
     check("a paused node", $("stage").textContent.includes("paused"), true);
     check("a snapshot", $("state").textContent.includes("after index 40: 2 3"), true);
     check("a learner and a removed node", /learner.*no member/.test($("state").textContent), true);
+    check("what is inferred", ["stage", "state"].every((id) => $(id).textContent.includes("As the messages last showed it")), true);
     check("a frozen cluster", $("clock").textContent.startsWith("frozen"), true);
     show(film, 0);
     fillFrames(film);
@@ -149,9 +150,12 @@
     const led = listSpans().find((span) => span.role === "leader");
     check("a leader's time begins with its win", text("elections").includes(`led term 2 · ${moment(led.from)} · for`), true);
     check("its election began earlier", moment(election.candidates[0].begin_ms) !== moment(led.from), true);
-    const frozen = [[1, 0, [2]], [3, 1, [1, 2]], [4, 0, []]].map(([ms, ...rest]) => ({ kind: "frozen", ms, rest }));
+    const frozen = [[1, 0, [2]], [3, 1, [1, 2]], [4, 0, [2]], [4, 0, []]].map(([ms, ...rest]) => ({ kind: "frozen", ms, rest }));
     const freezes = listFreezes([{ changes: frozen, film: { nodes: ["n1", "n2"], steps: [{ ms: 4 }] }, i: 0, ms: 14 }]);
-    check("freezes are faults", freezes.map(Object.values).join(" "), "n2: frozen,11,13 all nodes: frozen,13,14");
+    check("freezes are faults", freezes.map(Object.values).join(" "), "n2: frozen,11,14 all nodes: frozen,13,14");
+    data.nodes.push({ id: "n99", spans: [[0, "follower"], [2, "paused"], [7, "follower"], [9, "down"]] });
+    check("a pause has its end", [2, 8, 9].map((ms) => String(describeFailure([ms, "n99"]).end_ms)).join(), "7,undefined,null");
+    data.nodes.pop();
     check("why there was no leader", /Split vote in term 1: n1 gets 2 votes, n2 gets 2 votes.*Then n\d led term 2/.test(text("leaderless")), true);
     [...document.querySelectorAll("#elections button")].filter((button) => button.textContent === "Play it")[1].click();
     check("the recording of the report", now.film.title, data.title);

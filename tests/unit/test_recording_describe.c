@@ -13,6 +13,9 @@
 #include "raft/effect.h"
 #include "recorder/recording.h"
 
+#define INFERRED "According to the messages, "
+#define UNSEEN   "Only messages are seen, not what a node does or when."
+
 static struct raft_recording *recording;
 static uint64_t now;
 
@@ -99,6 +102,10 @@ static void a_state_without_messages_has_no_reason(void **state)
     pass((struct raft_shm_event){
         .type = RAFT_SHM_EVENT_LEADER, .node = 2, .b = 2 + RAFT_ROLE_LEADER});
     expect("n2 is a leader.", "");
+    raft_recording_unknown(recording, 2, RAFT_KNOWN_ALL | RAFT_SHM_POLLED);
+    raft_recording_commit(recording, 2, 5, ++now);
+    expect("According to the probes, n2 commits its log up to index 5.",
+           "Only probes are seen, not what a node does or when.");
     begin_read(RAFT_KNOWN_TERM);
     pass((struct raft_shm_event){.type = RAFT_SHM_EVENT_LEADER, .node = 3, .c = 4});
     expect("n3 is in term 4.", "");
@@ -124,6 +131,8 @@ static void a_stream_that_has_missed_changes_begins_again(void **state)
         if (term == 2 || term == 5000) {
             struct raft_json *lines = raft_recording_stream_read(stream);
             assert_string_equal(raft_json_string(raft_json_at(lines, 0), "title", ""), "title");
+            assert_non_null(
+                raft_json_string(raft_json_at(lines, 0), "begins", NULL)); /* no seq 1 */
             raft_json_free(&lines);
         }
     }
@@ -161,27 +170,27 @@ static void a_program_gets_no_reason_that_was_not_seen(void **state)
     begin(RAFT_KNOWN_TIMER);
     append(1, 2, 1);
     raft_recording_truncate(recording, 1, 2, ++now); /* a gap in its messages */
-    expect("n1 appends an entry at index 2 (term 1).",
-           "AppendEntries carries new entries to the followers.");
+    expect(INFERRED "n1 appends an entry at index 2 (term 1).",
+           UNSEEN " AppendEntries carries new entries to the followers.");
     trace(1, RAFT_TRACE_TRUNCATED, 0, 2, 2);
     raft_recording_truncate(recording, 1, 2, ++now);
-    expect("By the rules, a message of n1 means that it has deleted its entry at index 2 (term 1).",
-           "");
+    expect(INFERRED "n1 deletes its entry at index 2 (term 1).", UNSEEN);
     append(3, 1, 1);
-    expect("n3 confirms the entry at index 1 (term 1).",
-           "Only messages are seen, not what a node stores.");
+    expect(INFERRED "n3 stores the entry at index 1 (term 1).", UNSEEN);
     trace(3, RAFT_TRACE_ELECTION_STARTED, 0, 2, 0);
     expect("n3 begins an election for term 2.",
            "A candidate votes for itself and asks the others with RequestVote. It needs 2 of 3 "
            "votes.");
     trace(1, RAFT_TRACE_VOTE_REFUSED, 3, RAFT_VOTE_REASON_VOTED, 0); /* Its vote is of term 1. */
     expect("n1 refuses to vote for n3.", "");
+    trace(2, RAFT_TRACE_VOTE_REFUSED, 3, RAFT_VOTE_REASON_LOG, 0);
+    expect("n2 refuses to vote for n3.", INFERRED "it has a log that is more up-to-date.");
     trace(3, RAFT_TRACE_WON, 0, 1, 3);
     expect("n3 becomes the leader of term 2.", "Only 1 of 3 votes for it were seen.");
     trace(1, RAFT_TRACE_TRUNCATED, 0, 1, 1);
     raft_recording_truncate(recording, 1, 1, ++now);
-    expect("By the rules, a message of n1 means that it has deleted its entry at index 1 (term 1).",
-           "Index 1 was committed. Raft must never delete such an entry.");
+    expect(INFERRED "n1 deletes its entry at index 1 (term 1).",
+           UNSEEN " Index 1 was committed. Raft must never delete such an entry.");
 }
 
 static void the_wrong_act_is_in_the_step_of_its_verdict(void **state)
@@ -221,17 +230,37 @@ static void a_candidate_has_no_entry_of_its_own_term(void **state)
     assert_int_equal(raft_recording_scene(recording)->nodes[2].log.last, 0);
 }
 
+static void a_leader_without_an_election_has_the_term_of_its_message(void **state)
+{
+    (void)state;
+    begin(RAFT_KNOWN_TIMER);
+    trace(2, RAFT_TRACE_WON, 3, 0, 3);
+    turn(2, RAFT_ROLE_LEADER, 4);
+    expect("n2 acts as the leader of term 4.", "It was not seen to ask for votes in this term.");
+    assert_int_equal(raft_recording_scene(recording)->nodes[1].vote, 0);
+}
+
 static void the_commit_of_a_program_is_told_as_its_message(void **state)
 {
     (void)state;
     begin(RAFT_KNOWN_INVARIANTS | RAFT_KNOWN_TIMER);
     append(1, 2, 1);
-    expect("n1 appends an entry at index 2 (term 1).",
-           "A message shows this. The write itself may have been earlier. AppendEntries carries "
-           "new entries to the followers.");
+    append(2, 2, 1);
     raft_recording_commit(recording, 1, 2, ++now);
-    expect("n1 shows in a message that it has committed its log up to index 2 (term 1).",
-           "The commit itself may have been earlier.");
+    expect(INFERRED "n1 commits its log up to index 2 (term 1).", UNSEEN);
+    struct raft_scene_sentence sentence;
+    raft_scene_explain(raft_recording_scene(recording), &sentence);
+    assert_string_equal(sentence.text, "");
+    raft_recording_commit(recording, 2, 2, ++now);
+    expect(INFERRED "n2 learns that the log is committed up to index 2.", UNSEEN);
+    for (raft_index index = 3; index <= 30; index++) {
+        append(1, index, 1);
+        append(2, index, 1);
+    }
+    expect(INFERRED "the log of n1 grows to index 30 (term 1).", UNSEEN
+           " This step shows the result of one or more entries. Their messages are not shown.");
+    trace(1, RAFT_TRACE_TERM_SEEN, 0, 2, 0);
+    expect("n1 has stopped leading term 1.", "It was not seen when or why.");
 }
 
 static void queued_pre_votes_are_told_once_for_each_candidate(void **state)
@@ -266,6 +295,7 @@ int main(void)
         cmocka_unit_test(the_wrong_act_is_in_the_step_of_its_verdict),
         cmocka_unit_test(a_node_that_is_down_is_not_called_frozen),
         cmocka_unit_test(a_candidate_has_no_entry_of_its_own_term),
+        cmocka_unit_test(a_leader_without_an_election_has_the_term_of_its_message),
         cmocka_unit_test(the_commit_of_a_program_is_told_as_its_message),
         cmocka_unit_test(queued_pre_votes_are_told_once_for_each_candidate),
     };

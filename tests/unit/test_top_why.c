@@ -131,6 +131,9 @@ static void test_partition(void **state)
     tf_cut(2, 3, 3);
     tf_cut(2, 4, 4);
     expect_why("No node reaches 3 of 4 nodes, as a leader must.", "Press H to heal the links.");
+    tf_model.view.faults.list[0].row[0] = 0;
+    expect_why("No node reaches 3 of 4 nodes both ways, as a leader must.",
+               "Press H to heal the links.");
     begin_leaderless(3);
     tf_cut(1, 2, 1);
     stop(3, RAFT_SHM_PROCESS_DOWN);

@@ -198,7 +198,7 @@ function drawMarks() {
 function listTimers() {
   return live.present.nodes.flatMap(({ id, waits }) => {
     const n = live.steps.head.nodes.indexOf(id) + 1;
-    const due = waits?.election_timer ?? waits?.timer; // A program has only the second.
+    const due = waits?.election_timer;
     return n > 0 && live.present.frozen && due ? [["timer", n, max(due - waits.now, 1) / 1000]] : [];
   });
 }
@@ -222,7 +222,7 @@ function showFilm(isNew) {
   showFailure(film);
   if (now.isPlaying && film.failure >= 0 && before.failure < 0) {
     jump(film.failure); // The page stays there until Now or Play.
-  } else if (now.isPlaying && (live.present.frozen || live.trouble || stepsBehind() > behindMost)) {
+  } else if (now.isPlaying && (live.present.frozen || live.trouble || isStarting(film) || stepsBehind() > behindMost)) {
     go(lastStep(), true);
   } else if (now.isPlaying && (wasLast || live.isClicked) && now.goal < lastStep()) {
     go(wasLast ? now.goal + 1 : before.steps.length);

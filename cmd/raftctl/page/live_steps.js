@@ -40,8 +40,9 @@ function addStep(steps, events, say) {
   if (["network", "process", "time", "members"].includes(kind)) tellAgain(steps);
   if (isInVain && !steps.isRepeating && kind === "ask" && steps.asked.has(n)) {
     const why = `It reaches at most ${countReached(world, n)} of ${world.voters?.length ?? head.nodes.length} voters, itself included, and needs ${quorum} votes. ` +
-      "Further timeouts of nodes without a majority get no step.";
-    steps.list.push({ events: [[say[0], "fact", "ask", n, 0]], merged: new Map(), say: [say[0], "say", `${head.nodes[n - 1]} times out again and again.`, why] });
+      "Further tries of nodes without a majority get no step.";
+    const act = world.nodes[n - 1].source ? "asks for votes" : "times out";
+    steps.list.push({ events: [[say[0], "fact", "ask", n, 0]], merged: new Map(), say: [say[0], "say", `${head.nodes[n - 1]} ${act} again and again.`, why] });
     steps.isRepeating = true;
   }
   if (isInVain && kind === "ask") steps.asked.add(n);
@@ -52,6 +53,9 @@ function addStep(steps, events, say) {
 function addEvent(steps, event) {
   if (event[1] === "say") addStep(steps, steps.open.splice(0), event); else steps.open.push(event);
 }
+
+// Is the newest step a part of the start of the cluster? That ends a second after its first leader.
+const isStarting = ({ steps }) => steps.at(-1).ms < (steps.find((one) => one.roles.some(({ role }) => role === "leader"))?.ms ?? Infinity) + 1000;
 
 // more: events without a time, which belong to the newest step.
 function makeFilm(steps, more) {

@@ -40,9 +40,9 @@ function leadText({ roles }, names) {
   const term = max(...roles.map((one) => one.term ?? 0));
   const leaders = roles.flatMap((one, i) => one.role === "leader" ? [{ ...one, name: names[i] }] : []);
   const present = leaders.filter((one) => one.term === term).map((one) => one.name);
-  const none = roles.some((one) => one.role === null) || leaders.some((one) => !one.term) ? "" : ": no leader";
+  const none = roles.some((one) => one.role === null) || leaders.some((one) => !one.term) ? "" : `: no leader${sourceOf(roles) && " seen"}`;
   const lead = present.length > 0 ? `: ${present.join(" and ")} lead${present.length > 1 ? "" : "s"}` : none;
-  return term > 0 ? [`Term ${term}${lead}`, ...leaders.filter((one) => one.term > 0 && one.term < term).map((one) => `${one.name} still leads term ${one.term}`)].join(", ") : "";
+  return term > 0 ? [`Term ${term}${lead}`, ...leaders.filter((one) => one.term > 0 && one.term < term).map((one) => `${one.name} ${one.source ? "was last seen to lead" : "still leads"} term ${one.term}`)].join(", ") : "";
 }
 
 function fillWords(parent, film, i) {
@@ -79,6 +79,7 @@ function tabulate(film, place) {
       `${before > 0 ? `after index ${before}: ` : ""}${terms}` || (node.commit === 0 ? "" : "-"), node.commit ? `up to index ${node.commit}` : none("nothing")].map((text) => ["td", text]);
   });
   $("state").replaceChildren();
+  if (sourceOf(world.nodes)) add($("state"), "p", `As the ${sourceOf(world.nodes)} last showed it. The real state of a node may differ. Indexes count from 1.`);
   fillTable($("state"), [["Node", "Role", "Term", "Voted for", "Terms of its log", "Committed"].map((text) => ["th", text]), ...rows]);
 }
 
@@ -277,7 +278,7 @@ function showLegend() {
     [mini(pill(46, 23, 15, "vote?", 3, false), 92), "Other messages. “vote?” is RequestVote, “would you?” a pre-vote, “commit 3” a heartbeat with the commit index 3. “has 3”, “yes” and “no” are replies."],
     [node("leader", null), "A solid node leads."],
     [node("follower", 0.6), "The ring is the election timer. A heartbeat resets it. When it ends, the node asks for votes."],
-    [node("down", null), "This process is down. It keeps its log on its disk."],
+    [node("down", null), "This process is down. The picture keeps the log that it had."],
   ];
   $("legend").innerHTML = rows.map(([sign, text]) => `<dt>${sign}</dt><dd>${text}</dd>`).join("");
 }

@@ -35,7 +35,7 @@ const changing = {
     node.log = node.log.slice(max(index - node.begin, 0));
     Object.assign(node, { begin: index, beginTerm: term });
   },
-  commit(world, { rest: [n, index] }) { world.nodes[n - 1].commit = index; },
+  commit(world, { rest: [n, commit, source] }) { Object.assign(world.nodes[n - 1], { commit, source }); },
   timer(world, { ms, rest: [n, length] }) { world.nodes[n - 1].timer = [ms, length]; },
   sides(world, { rest: [sides] }) {
     const sorted = [...sides].sort((a, b) => b.length - a.length);
@@ -71,6 +71,9 @@ function stateOf(film, node) {
 }
 
 const isMember = (world, i) => !world.voters || [...world.voters, ...world.learners].includes(i + 1);
+
+// What the state of programs and servers is inferred from: "messages", "probes", both, or "" for nodes that report it.
+const sourceOf = (nodes) => [...new Set(nodes.map((node) => node.source).filter(Boolean))].sort().join(" and ");
 
 function quorumOf(film, world) {
   return world.voters ? floor(world.voters.length / 2) + 1 : film.quorum;
@@ -177,7 +180,7 @@ function readRecording(data) {
     followMessages(film, step);
     step.changes = step.changes.filter((one) => Object.hasOwn(changing, one.kind));
     change(world, step.changes);
-    step.roles = world.nodes.map(({ role, term }) => ({ role, term }));
+    step.roles = world.nodes.map(({ role, term, source }) => ({ role, term, source }));
     if (i % saveEvery === 0) film.saved.push(copyWorld(world));
   });
   addPrints(film);

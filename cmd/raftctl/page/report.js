@@ -91,6 +91,8 @@ function showSummary(spans) {
   else if (unknown.length > 0) add(parent, "p", `No check failed, but ${unknown.length} of ${data.checks.length} could not see all events.`);
   else if (unchecked.length > 0) add(parent, "p", `No check failed, but ${unchecked.length} of ${data.checks.length} were not checked.`);
   else if (data.checks.length > 0) add(parent, "p", `Safe: all ${data.checks.length} checks held.`, "good");
+  const source = sourceOf(listStepsOfRun().at(-1)?.roles ?? []);
+  if (source) add(parent, "p", `Roles, votes, logs and their times in this report are inferred from the ${source}. Indexes count from 1.`);
   const parts = sums.slice(0, 3).map(([id, ms]) => `${id} for ${duration(ms)}`);
   if (sums.length > 3) parts.push(`and ${sums.length - 3} more`);
   add(parent, "p", [parts.length > 0 && `Leaders: ${parts.join(", ")}.`, none > 0 && `No leader for ${duration(none)}.`,
@@ -223,7 +225,7 @@ function showLeaderless(spans, steps) {
 function answerText(vote, candidate) {
   if (vote.voter === candidate.node) return "✓ itself";
   if (vote.answer === "no") return vote.why ? `✗ no: ${vote.why}` : "✗ no";
-  return { yes: "✓ yes", lost: "✓ yes, but not counted", silent: "– no answer seen" }[vote.answer];
+  return { yes: "✓ yes", lost: "✓ yes, not seen to be counted", silent: "– no answer seen" }[vote.answer];
 }
 
 function showVotes(parent, candidates, key) {
@@ -357,19 +359,32 @@ function showCharts() {
 
 /* -- faults and checks */
 
-// Each time in which the same nodes were frozen, as far as the steps show it.
+// Each freeze of the cluster or of single nodes, as far as the steps show it. A node's own freeze lasts through that of the cluster.
 function listFreezes(steps) {
   const changes = steps.flatMap(({ changes: own, film, i, ms }) => own.filter((one) => one.kind === "frozen").map(({ ms: at, rest: [isAll, nodes] }) =>
-    ({ ms: at + ms - film.steps[i].ms, who: isAll ? "all nodes" : (nodes ?? []).map((n) => film.nodes[n - 1]).join(", ") })));
-  return changes.map(({ ms, who }, i) => ({ text: who && `${who}: frozen`, begin_ms: ms, end_ms: changes[i + 1]?.ms ?? null }))
-    .filter((one) => one.text && one.end_ms !== one.begin_ms);
+    ({ ms: at + ms - film.steps[i].ms, isAll, names: (nodes ?? []).map((n) => film.nodes[n - 1]) })));
+  const freezes = [];
+  // One command changes the nodes one after the other, at the same time.
+  for (const { ms, isAll, names } of changes.filter((one, i) => one.ms !== changes[i + 1]?.ms)) {
+    const open = freezes.filter((one) => one.end === null);
+    for (const one of open) if (!isAll && !names.includes(one.who)) one.end = ms;
+    for (const who of isAll ? ["all nodes"] : names) if (!open.some((one) => one.who === who)) freezes.push({ who, begin: ms, end: null });
+  }
+  return freezes.map(({ who, begin, end }) => ({ text: `${who}: frozen`, begin_ms: begin, end_ms: end }));
+}
+
+// A pause or the end of a process lasts until the node has another role in the lanes.
+function describeFailure([ms, id, , text]) {
+  const spans = data.nodes.find((node) => node.id === id)?.spans ?? [];
+  const [, role] = spans.find(([begin]) => begin === ms) ?? [];
+  const end = spans.find((span) => span[0] > ms && span[1] !== role)?.[0] ?? null;
+  return { text: `${id}: ${text}`, begin_ms: ms, end_ms: ["down", "paused"].includes(role) ? end : undefined };
 }
 
 function showFaults() {
   const parent = $("faults");
-  const rows = [...[...data.faults, ...listFreezes(listStepsOfRun())]
-    .map(({ text, begin_ms: from, end_ms: to }) => [from, to === null ? "until the end" : `for ${duration(to - from)}`, text]),
-    ...data.failures.map(([ms, node, , text]) => [ms, "", `${node}: ${text}`])].sort((a, b) => a[0] - b[0]);
+  const rows = [...data.faults, ...listFreezes(listStepsOfRun()), ...data.failures.map(describeFailure)]
+    .map(({ text, begin_ms: from, end_ms: to }) => [from, to === undefined ? "" : to === null ? "until the end" : `for ${duration(to - from)}`, text]).sort((a, b) => a[0] - b[0]);
   if (rows.length === 0) {
     add(parent, "p", "None is recorded.");
     return;

@@ -119,7 +119,7 @@ static void write_counts(const struct raft_round *round, bool has_unread, char *
 /* Says how a term began, or why it got no leader. leader: by the timeline; 0 = none. */
 static struct raft_json *describe_round(const struct raft_elections *elections,
                                         const struct raft_round *round, raft_id leader,
-                                        struct raft_json *candidates)
+                                        bool has_unread, struct raft_json *candidates)
 {
     static const char *const results[] = {[RAFT_RESULT_ELECTED] = "elected",
                                           [RAFT_RESULT_SPLIT] = "split",
@@ -131,7 +131,7 @@ static struct raft_json *describe_round(const struct raft_elections *elections,
     char why[800] = "";
     enum raft_result result = leader != 0 ? RAFT_RESULT_ELECTED : round->result;
     write_title(round, leader, title, sizeof title);
-    write_counts(round, elections->has_unread, text, sizeof text);
+    write_counts(round, has_unread, text, sizeof text);
     if (result != RAFT_RESULT_ELECTED) {
         raft_reasons_round(elections, round, why, sizeof why);
     }
@@ -188,6 +188,10 @@ struct raft_json *elections_json(const struct raft_elections *elections,
 {
     struct raft_json *json = raft_json_array();
     uint64_t begin = timeline->begin;
+    bool has_unread = elections->has_unread;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        has_unread |= (view->nodes[i].node.unknown & RAFT_KNOWN_VOTE) != 0;
+    }
     raft_term term = find_next(elections, 0, begin);
     for (; term != UINT64_MAX; term = find_next(elections, term, begin)) {
         struct raft_json *candidates = raft_json_array();
@@ -204,7 +208,8 @@ struct raft_json *elections_json(const struct raft_elections *elections,
             }
         }
         raft_id leader = raft_timeline_leader(timeline, term);
-        raft_json_add(json, NULL, describe_round(elections, &round, leader, candidates));
+        raft_json_add(json, NULL,
+                      describe_round(elections, &round, leader, has_unread, candidates));
     }
     return json;
 }
