@@ -42,9 +42,7 @@ void raft_describe_process(const struct raft_recording *recording, struct raft_d
     bool led = false;
     raft_describe_gather(recording, &group);
     for (uint32_t i = 0; i < recording->facts.count; i++) {
-        const struct raft_fact *fact = &recording->facts.list[i];
-        led |= fact->limit != 0 &&
-               raft_scene_knows(raft_describe_find(recording, fact->node), RAFT_KNOWN_TIMER);
+        led |= recording->facts.list[i].limit != 0;
     }
     SAY("%s %s.", group.names, verbs[way][group.count > 1]);
     if (way == RAFT_FACT_RESTARTS) {

@@ -163,12 +163,11 @@ void raft_describe_split(const struct raft_recording *recording, struct raft_des
         }
     }
     SAY(".");
-    WHY(raft_scene_knows(&scene->nodes[0], RAFT_KNOWN_TIMER)
-            ? "A leader needs %u, so nobody can win this term. Each node waits for a new random "
-              "time, so "
-              "that one of them is likely to begin the next term alone."
-            : "A leader needs %u.",
-        raft_scene_quorum(scene));
+    WHY("A leader needs %u%s.", raft_scene_quorum(scene),
+        !raft_scene_knows(&scene->nodes[0], RAFT_KNOWN_TIMER)
+            ? ""
+            : ", so nobody can win this term. Each node waits for a new random time, so that "
+              "one of them is likely to begin the next term alone");
 }
 
 void raft_describe_won(const struct raft_recording *recording, struct raft_describe *tell)

@@ -267,12 +267,9 @@ static bool explain_timeout(const struct present *present, struct raft_reason *r
     const struct raft_view *view = present->view;
     const struct raft_view_node *first = NULL;
     bool has_timers = true;
-    bool may_ask = false; /* for votes, without an event that shows it */
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         has_timers &= !is_up(node) || raft_view_knows(node, RAFT_KNOWN_TIMER);
-        may_ask |= is_up(node) && (!raft_view_knows(node, RAFT_KNOWN_VOTE) ||
-                                   node->node.role == RAFT_ROLE_CANDIDATE);
         bool waits = is_up(node) && node->has_record && raft_view_is_voter(node) &&
                      (view->frozen || !node->frozen) && node->node.election_deadline != 0 &&
                      node->node.election_deadline < NEVER;
@@ -282,9 +279,7 @@ static bool explain_timeout(const struct present *present, struct raft_reason *r
     }
     if (first == NULL) {
         reason->kind = RAFT_REASON_STARTING;
-        SAY("%s", has_timers ? "The nodes are starting."
-                  : may_ask  ? "No leader is known."
-                             : "No leader and no candidate is known.");
+        SAY("%s", has_timers ? "The nodes are starting." : "No leader is known.");
         return true;
     }
     uint64_t deadline = first->node.election_deadline;

@@ -16,7 +16,6 @@
 static void take_state(struct raft_recording *recording, const struct raft_shm_event *event);
 static void take_process(struct raft_recording *recording, const struct raft_shm_event *event);
 static void take_trace(struct raft_recording *recording, const struct raft_shm_event *event);
-static void take_win(struct raft_recording *recording, struct raft_fact fact);
 
 static void take_print(struct raft_recording *recording, const struct raft_shm_event *event)
 {
@@ -128,17 +127,17 @@ static void take_role(struct raft_recording *recording, const struct raft_shm_ev
     enum raft_scene_role role = role_of(event->b);
     raft_term term = event->c > node->term ? event->c : node->term;
     raft_id vote = term == node->term ? node->vote : 0;
-    if (role == RAFT_SCENE_LEADER && seat->unelected != 0) {
-        take_win(recording,
-                 (struct raft_fact){.node = node->id, .peer = seat->unelected, .term = term});
-        seat->unelected = 0;
-    } else if (node->role == RAFT_SCENE_LEADER && role != RAFT_SCENE_LEADER) {
+    bool leads = role == RAFT_SCENE_LEADER;
+    if (leads ? seat->unelected != 0 : node->role == RAFT_SCENE_LEADER) {
         const struct raft_fact leave = {
             .kind = RAFT_FACT_LEAVE, .node = node->id, .term = node->term, .number = seat->leave};
-        raft_facts_add(recording, &leave);
+        const struct raft_fact win = {
+            .kind = RAFT_FACT_WON, .node = node->id, .peer = seat->unelected, .term = term};
+        raft_facts_add(recording, leads ? &win : &leave);
         set_node(recording, event->node, role, term, vote);
         raft_facts_more(recording);
         seat->leave = 0;
+        seat->unelected = 0;
     } else if (role != RAFT_SCENE_CANDIDATE || seat->timeout.way == RAFT_FACT_UNSEEN) {
         set_role(recording, event->node, role, term); /* Else take_request() follows. */
     }
@@ -212,7 +211,8 @@ static void take_process(struct raft_recording *recording, const struct raft_shm
 {
     const struct raft_scene_node *node = find(recording, event->node);
     struct raft_recording_seat *seat = raft_recording_seat(recording, event->node);
-    bool sends_heartbeats = node->role == RAFT_SCENE_LEADER && !node->is_frozen;
+    bool sends_heartbeats = node->role == RAFT_SCENE_LEADER && !node->is_frozen &&
+                            raft_scene_knows(node, RAFT_KNOWN_TIMER);
     struct raft_fact fact = {
         .kind = RAFT_FACT_PROCESS, .node = event->node, .limit = sends_heartbeats};
     enum raft_scene_role role = node->role;
@@ -369,12 +369,16 @@ static void count_vote(struct raft_recording *recording, const struct raft_shm_e
     }
 }
 
-static void take_win(struct raft_recording *recording, struct raft_fact fact)
+static void take_win(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    fact.kind = RAFT_FACT_WON;
+    const struct raft_fact fact = {.kind = RAFT_FACT_WON,
+                                   .node = event->node,
+                                   .term = find(recording, event->node)->term,
+                                   .number = event->c,
+                                   .limit = event->d};
     raft_facts_add(recording, &fact);
-    raft_recording_seat(recording, fact.node)->won = fact.term;
-    set_node(recording, fact.node, RAFT_SCENE_LEADER, fact.term, fact.peer == 0 ? fact.node : 0);
+    raft_recording_seat(recording, event->node)->won = fact.term;
+    set_node(recording, event->node, RAFT_SCENE_LEADER, fact.term, event->node);
     raft_facts_more(recording);
 }
 
@@ -415,10 +419,7 @@ static void take_trace(struct raft_recording *recording, const struct raft_shm_e
     case RAFT_TRACE_WON:
         seat->unelected = peer; /* Then only the event of its role has the term. */
         if (peer == 0) {
-            take_win(recording, (struct raft_fact){.node = event->node,
-                                                   .term = find(recording, event->node)->term,
-                                                   .number = event->c,
-                                                   .limit = event->d});
+            take_win(recording, event);
         }
         break;
     case RAFT_TRACE_TERM_SEEN:

@@ -6,13 +6,13 @@
  *    "quorum", "unit": "ms", "zero_us", "events": [[ms, kind, ..], ..]}
  *
  *   node n role term vote [pre]   votes n voters..    log n first [terms]     commit n index
- * [source] snapshot n index term         timer n ms          send number from to term {text | from,
- * terms} got | lost | held number      sides [[n, ..], ..] part text               fact kind n term
+ *   snapshot n index term         timer n ms          send number from to term {text | from, terms}
+ *   got | lost | held number      sides [[n, ..], ..] part text               fact kind n term
  *   say text why entry
  *
  * A simulated program adds "prints": [[ms, "n1", line], ..], the newest lines of its stderr.
  * `fact` is what the next `say` is about. `pre` is true while a candidate asks for pre-votes.
- * `source`, "messages" or "probes", is what the state of a program or server is inferred from.
+ * A `commit` of a program or server adds what its state is inferred from: "messages" or "probes".
  * Nodes are numbers from 1, in the order of `nodes`. A role, term or commit index that is unknown
  * is null. A reader ignores kinds that it does not know.
  */
@@ -101,6 +101,8 @@ static struct raft_json *write_head(const struct raft_recording *recording, cons
 {
     struct raft_json *json = raft_json_object();
     struct raft_json *nodes = raft_json_array();
+    const char *lost = "Older events are lost. The picture may lack faults that began earlier.";
+    bool is_whole = recording->is_whole || recording->is_simulated;
     for (uint32_t i = 0; i < recording->present.count; i++) {
         raft_json_add_id(nodes, NULL, 'n', recording->present.nodes[i].id);
     }
@@ -108,12 +110,7 @@ static struct raft_json *write_head(const struct raft_recording *recording, cons
     raft_json_add_string(json, "title", title);
     raft_json_add_string(json, "about", recording->about);
     raft_json_add_string(json, "from", from);
-    bool is_whole = recording->is_whole || recording->is_simulated;
-    raft_json_add_string(
-        json, "begins",
-        begins != NULL || is_whole
-            ? begins
-            : "Older events are lost. The picture may lack faults that began before this step.");
+    raft_json_add_string(json, "begins", begins != NULL || is_whole ? begins : lost);
     raft_json_add(json, "nodes", nodes);
     raft_json_add_integer(json, "quorum", raft_scene_quorum(&recording->present));
     raft_json_add_string(json, "unit", "ms");
