@@ -59,6 +59,9 @@ uint64_t raft_shm_pair_read(const struct raft_shm_pair *pair, const raft_shm_wor
         uint64_t second = atomic_load_explicit(&pair->version[1], memory_order_acquire);
         uint32_t copy = first > second ? 0 : 1; /* the newer one */
         uint64_t version = first > second ? first : second;
+        if (version == 0 && try < TRIES_PLAIN) {
+            continue; /* The writer may have gone from one copy to the other between the loads. */
+        }
         if (version == 0) {
             break;
         }

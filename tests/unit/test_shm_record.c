@@ -102,7 +102,7 @@ static void write_all(struct raft_shm *shm, uint64_t counter)
     raft_shm_faults_write(shm, &faults_wanted);
 }
 
-/* Starts a child that writes until it is killed; waits until it has begun. */
+/* Starts a child that writes until it is killed; waits for its first write. */
 static pid_t start_writer(struct raft_shm *shm, uint64_t counter)
 {
     int ready[2];
@@ -110,6 +110,7 @@ static pid_t start_writer(struct raft_shm *shm, uint64_t counter)
     pid_t pid = fork();
     assert_true(pid >= 0);
     if (pid == 0) {
+        write_all(shm, counter++);
         (void)!write(ready[1], "r", 1);
         for (;;) {
             write_all(shm, counter++);
@@ -166,9 +167,8 @@ static void test_readers_survive_writers_killed_in_a_loop(void **state)
         }
         kill_writer(pid);
         check_all(reader, &epoch, seen);
-        assert_true(seen[0] >= before);
+        assert_true(seen[0] > before);
     }
-    assert_true(seen[0] > KILLS / 2); /* the writers did write */
     raft_shm_close(&writer);
     raft_shm_close(&reader);
     assert_int_equal(unlink(path), 0);
