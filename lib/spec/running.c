@@ -194,10 +194,14 @@ enum raft_error raft_running_exclude(const struct raft_paths *paths, int *lock, 
     if (error != RAFT_OK) {
         return error;
     }
-    /* A supervisor that is ending has released this lock, and an older version never holds it. */
-    if (raft_processes_find(paths, list) == 1) {
-        struct pollfd ending = {raft_process_find(list[0].pid, list[0].start_ticks), POLLIN, 0};
-        (void)poll(&ending, 1, ending.fd >= 0 ? END_MS : 0);
+    /* A supervisor that is ending has released this lock, and an older version never holds it. The
+     * keeper of a killed node may also be ending. */
+    uint64_t deadline = raft_clock_ms() + END_MS;
+    for (uint32_t left = raft_processes_find(paths, list); left > 0; left--) {
+        const struct raft_cluster_process *one = &list[left - 1];
+        struct pollfd ending = {raft_process_find((pid_t)one->pid, one->start_ticks), POLLIN, 0};
+        uint64_t now = raft_clock_ms();
+        (void)poll(&ending, 1, ending.fd >= 0 && now < deadline ? (int)(deadline - now) : 0);
         raft_file_close(&ending.fd);
     }
     error = raft_processes_find(paths, list) != 0
