@@ -112,7 +112,7 @@ static long connect_socket(const struct sockaddr_un *address)
                                            skip_prefix(address->sun_path, "/dev/log") == NULL)) {
         end_life(RAFT_VIRTUAL_SOCKETS, 0, "");
     }
-    return -ENOENT;
+    return hide_path(address->sun_path);
 }
 
 /* Calls whose real result would differ between runs. */
@@ -148,7 +148,9 @@ static long machine_call(long number, const union shim_word *a)
     case SYS_sigaltstack:
         return copy_out(a[1].p, &(stack_t){current->signal_stack, 0, SIGNAL_STACK},
                         sizeof(stack_t));
-    case SYS_kill: return a[0].fd == own_pid || a[0].fd == 0 ? send_signal(0, a[1].fd) : -ESRCH;
+    case SYS_kill:
+        return a[0].fd == own_pid || a[0].fd == 0 ? send_signal(0, a[1].fd)
+                                                  : deny(ESRCH, "kill() of another process", NULL);
     case SYS_tkill: return send_signal(a[0].fd, a[1].fd);
     case SYS_tgkill: return send_signal(a[1].fd, a[2].fd);
     default: return NOT_OURS;
@@ -160,14 +162,34 @@ static long refused_call(long number, const union shim_word *a)
     static const short without_effect[] = {
         SYS_fsync,           SYS_fdatasync,        SYS_sync, SYS_syncfs, SYS_sync_file_range,
         SYS_set_robust_list, SYS_sched_setaffinity};
-    /* Programs have another way for kernels without these. */
-    static const short missing[] = {
-        SYS_clone3,          SYS_rseq,          SYS_io_uring_setup, SYS_membarrier, SYS_close_range,
-        SYS_signalfd4,       SYS_inotify_init1, SYS_openat2,        SYS_sendfile,   SYS_splice,
-        SYS_copy_file_range, SYS_pidfd_open,    SYS_pkey_alloc};
+    /* Libraries have another way for kernels without the optional ones. */
+    static const struct {
+        short number;
+        bool is_optional;
+        char name[20];
+    } missing[] = {
+#define X(name, is_optional) {SYS_##name, is_optional, #name "()"}
+        X(clone3, true),
+        X(rseq, true),
+        X(io_uring_setup, true),
+        X(membarrier, true),
+        X(close_range, true),
+        X(signalfd4, false),
+        X(signalfd, false),
+        X(inotify_init1, false),
+        X(inotify_init, false),
+        X(openat2, false),
+        X(sendfile, true),
+        X(splice, true),
+        X(copy_file_range, true),
+        X(pidfd_open, true),
+        X(pkey_alloc, true)
+#undef X
+    };
     for (size_t i = 0; i < sizeof missing / sizeof *missing; i++) {
-        if (number == missing[i]) {
-            return -ENOSYS;
+        if (number == missing[i].number) {
+            return deny(ENOSYS, missing[i].name,
+                        missing[i].is_optional ? "unction not implemented" : NULL);
         }
     }
     for (size_t i = 0; i < sizeof without_effect / sizeof *without_effect; i++) {
@@ -187,7 +209,7 @@ static long refused_call(long number, const union shim_word *a)
     case SYS_timer_settime:
     case SYS_timer_delete: return 0;
     case SYS_socket: /* Runtimes make sockets only to learn whether there is IPv6. */
-        return a[0].fd == AF_NETLINK ? -EAFNOSUPPORT : NOT_OURS;
+        return a[0].fd == AF_NETLINK ? deny(EAFNOSUPPORT, "a netlink socket", NULL) : NOT_OURS;
     case SYS_connect: return connect_socket(a[1].p);
     case SYS_bind:
     case SYS_listen:

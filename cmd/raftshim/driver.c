@@ -27,6 +27,26 @@ long own_pid;
 static char output[RAFT_CHANNEL_OUTPUT]; /* Each life inherits what the template has written. */
 static size_t output_bytes;
 static uint32_t turns;
+static char denied[sizeof channel->denied];
+static struct {
+    char what[sizeof denied];
+    char sign[sizeof denied];
+} optional[2]; /* the newest call and the newest file */
+
+static void copy_text(char *to, size_t room, const char *text)
+{
+    memset(to, 0, room);
+    memcpy(to, text, strlen(text) < room ? strlen(text) : room - 1);
+}
+
+long deny(int error, const char *what, const char *sign)
+{
+    copy_text(sign == NULL ? denied : optional[error == ENOENT].what, sizeof denied, what);
+    if (sign != NULL) {
+        copy_text(optional[error == ENOENT].sign, sizeof denied, sign);
+    }
+    return -error;
+}
 
 static void end_with_parent(long parent)
 {
@@ -80,6 +100,7 @@ static uint32_t await(_Atomic uint32_t *counter, uint32_t seen)
 static void hand_over_output(void)
 {
     memcpy(channel->output, output, output_bytes);
+    memcpy(channel->denied, denied, sizeof denied);
     channel->output_bytes = (long)output_bytes;
     output_bytes = 0;
     has_line = false;
@@ -87,10 +108,7 @@ static void hand_over_output(void)
 
 void end_life(enum raft_virtual_cause cause, int number, const char *detail)
 {
-    size_t bytes = strlen(detail);
-    memset(channel->detail, 0, sizeof channel->detail);
-    memcpy(channel->detail, detail,
-           bytes < sizeof channel->detail ? bytes : sizeof channel->detail);
+    copy_text(channel->detail, sizeof channel->detail, detail);
     channel->cause = cause;
     channel->number = number;
     hand_over_output();
@@ -174,6 +192,11 @@ void before_file_change(void)
 
 void write_output(bool is_stderr, const char *from, long bytes)
 {
+    for (int i = 0; is_stderr && i < 2; i++) {
+        if (optional[i].sign[0] != 0 && contains(from, bytes, optional[i].sign)) {
+            deny(0, optional[i].what, NULL);
+        }
+    }
     while (bytes > 0) {
         struct raft_channel_write head = {now, bytes < PIECE_BYTES ? (uint32_t)bytes : PIECE_BYTES,
                                           is_stderr};

@@ -60,12 +60,46 @@ void paths_begin(void)
     is_outside = REAL(chdir, channel->working) == 0;
 }
 
-static bool contains(const char *text, const char *part)
+bool contains(const char *text, long bytes, const char *part)
 {
-    while (*text != 0 && skip_prefix(text, part) == NULL) {
-        text++;
+    for (long at = 0; at + (long)strlen(part) <= bytes; at++) {
+        if (skip_prefix(text + at, part) != NULL) {
+            return true;
+        }
     }
-    return *text != 0;
+    return false;
+}
+
+long hide_path(const char *path)
+{
+    /* Libraries look for these and work without them. */
+    static const char *const optional[] = {"/sys/kernel/mm/",
+                                           "/sys/devices/system/cpu",
+                                           "cgroup",
+                                           "/mountinfo",
+                                           "/proc/sys/vm/",
+                                           "/proc/sys/crypto/",
+                                           "/proc/filesystems",
+                                           "/proc/mounts",
+                                           "/proc/stat",
+                                           "libuuid",
+                                           "uuidd",
+                                           "/nscd/",
+                                           "/systemd/",
+                                           "hsperfdata",
+                                           ".hotspot"};
+    /* These look at many files while they start. */
+    static const char *const runtimes[] = {"/node", "/nodejs", "/java", "/dotnet", "/deno", "/bun"};
+    size_t bytes = strlen(program_path);
+    bool is_optional = false;
+    for (size_t i = 0; i < sizeof optional / sizeof *optional; i++) {
+        is_optional |= contains(path, (long)strlen(path), optional[i]);
+    }
+    for (size_t i = 0; !is_life && i < sizeof runtimes / sizeof *runtimes; i++) {
+        size_t end = strlen(runtimes[i]);
+        is_optional |= bytes >= end && strcmp(program_path + bytes - end, runtimes[i]) == 0;
+    }
+    return deny(ENOENT, path, is_optional ? path : NULL);
 }
 
 /* Returns `to`, with `new` in place of the folder `old`; or the path, if it is not in `old`. */
@@ -110,6 +144,7 @@ static long open_process_stat(void)
 static long check_path(long number, union shim_word *a, enum path_use use, char buffer[PATH_MAX])
 {
     char *path = a->p;
+    long bytes = (long)strlen(path);
     bool writes = use == WRITES || (use == OPENS && (a[1].n & (O_ACCMODE | O_CREAT)) != 0);
     if (strcmp(path, "/proc/self/exe") == 0) {
         a->p = program_path;
@@ -121,7 +156,7 @@ static long check_path(long number, union shim_word *a, enum path_use use, char 
     }
     for (size_t i = 0; i < sizeof hidden / sizeof *hidden; i++) {
         if (skip_prefix(path, hidden[i]) != NULL && strcmp(path, "/proc/self/maps") != 0) {
-            return -ENOENT;
+            return hide_path(path);
         }
     }
     if (use == OPENS && (strcmp(path, "/dev/urandom") == 0 || strcmp(path, "/dev/random") == 0)) {
@@ -133,9 +168,10 @@ static long check_path(long number, union shim_word *a, enum path_use use, char 
         }
     }
     a->p = replace_folder(path, RAFT_VIRTUAL_FOLDER, folder, buffer);
-    bool is_inside = (a->p == buffer || (*path != '/' && !is_outside)) && !contains(path, "../");
+    bool is_inside =
+        (a->p == buffer || (*path != '/' && !is_outside)) && !contains(path, bytes, "../");
     if (writes && !is_inside && strcmp(path, "/dev/null") != 0) {
-        if (contains(path, "__pycache__")) {
+        if (contains(path, bytes, "__pycache__")) {
             return -EROFS;
         }
         if ((number == SYS_mkdir || number == SYS_mkdirat) && REAL(access, a->p, 0) == 0) {

@@ -51,6 +51,7 @@ long call_kernel(long number, const union shim_word *a);
 long trapped_call(long number); /* as if the program made it */
 void swap_stacks(void **save, void *next);
 const char *skip_prefix(const char *text, const char *start); /* NULL: it begins otherwise */
+bool contains(const char *text, long bytes, const char *part);
 long whole_pages(long bytes);
 long next_address(long bytes); /* the next free one; it is the same in each run */
 void *allocate(long bytes);
@@ -72,6 +73,10 @@ extern long own_pid;   /* what the program sees */
 void driver_begin(void);
 void yield_to_driver(long due); /* ends the turn or the start; returns in the next turn */
 void before_file_change(void);
+/* Notes a file or call that works outside of virtual time, and returns -error. If programs mostly
+ * work without it, it counts only when the text `sign` appears on stderr; NULL: it always counts.
+ */
+long deny(int error, const char *what, const char *sign);
 void write_output(bool is_stderr, const char *from, long bytes);
 _Noreturn void end_life(enum raft_virtual_cause cause, int number, const char *detail);
 
@@ -116,6 +121,7 @@ long file_call(long number, const union shim_word *a);
 
 /* paths.c */
 void paths_begin(void);
+long hide_path(const char *path);
 long path_call(long number, union shim_word *a);
 
 /* calls.c */

@@ -213,7 +213,7 @@ static long use_futex(const union shim_word *a)
             return -EAGAIN;
         }
         return block(ON_FUTEX, deadline_of(a[3].p, has_bits, clock)) ? 0 : -ETIMEDOUT;
-    default: return -ENOSYS;
+    default: return deny(ENOSYS, "this operation of futex()", NULL);
     }
 }
 

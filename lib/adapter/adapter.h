@@ -76,7 +76,6 @@ struct raft_adapter {
     struct raft_node_observer first;      /* of the list of observers; it keeps `promised` */
     struct raft_program_promise promised; /* the newest one */
     raft_term led;                        /* the newest term in which it has sent an append */
-    uint64_t written;                     /* writes that the program has confirmed */
     uint64_t noticed;                     /* a bit for each kind that the host has got */
     bool has_sent;                        /* a message to a node */
     struct raft_adapter_requests *requests;

@@ -216,7 +216,6 @@ static char *read_value(const struct raft_json *body)
 static void finish_done(struct raft_adapter *adapter, struct adapter_request *request,
                         const struct raft_json *body)
 {
-    adapter->written += request->op != RAFT_KV_GET;
     char *value = request->op == RAFT_KV_GET ? read_value(body) : NULL;
     size_t bytes = value != NULL ? strlen(value) : 0;
     char *result = raft_malloc(bytes + 2);
@@ -239,6 +238,9 @@ static void finish_other(struct raft_adapter *adapter, struct adapter_request *r
     enum raft_reply_status status = RAFT_REPLY_OK;
     if (code >= 0) {
         (void)snprintf(what, sizeof what, "error %lld", (long long)code);
+    } else if (is_error && raft_json_string(body, "code", NULL) != NULL) {
+        (void)snprintf(what, sizeof what, "the error code \"%.30s\" (a string, not a number)",
+                       raft_json_string(body, "code", ""));
     } else if (is_error) {
         (void)snprintf(what, sizeof what, "an error without a code");
     } else {

@@ -111,6 +111,11 @@ bool raft_guest_has_file(const struct raft_guest *guest)
     return raft_virtual_has_file(guest->cluster);
 }
 
+const char *raft_guest_denied(const struct raft_guest *guest)
+{
+    return guest != NULL ? raft_virtual_denied(guest->cluster) : "";
+}
+
 void raft_guest_stop(struct raft_guest *guest, enum raft_guest_stop stop, const char *check,
                      const char *text)
 {

@@ -55,7 +55,6 @@ struct raft_guest_report {
      * nodes. */
     struct raft_json *verdict;
     uint32_t rule;                 /* 1 + its enum raft_program_rule; 0 = there is no verdict */
-    uint64_t written;              /* writes that were confirmed, when the world has ended */
     char errors[RAFT_GUEST_TEXT];  /* ENDED: stderr of the program's last turn */
     char notices[RAFT_GUEST_TEXT]; /* lines about output that was not understood */
     const struct raft_program_names *names; /* with the learnt ones */
@@ -76,6 +75,9 @@ bool raft_guest_is_silent(const struct raft_guest *guest);
 
 /* Has a node of the newest world written a file? */
 bool raft_guest_has_file(const struct raft_guest *guest);
+
+/* As raft_virtual_denied(), for the newest world. NULL gives "". */
+const char *raft_guest_denied(const struct raft_guest *guest);
 
 /* Says why the newest world could not make this check; "" if it could. */
 void raft_guest_unchecked(const struct raft_guest *guest, enum raft_live_check check, char *why,

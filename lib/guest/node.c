@@ -219,8 +219,6 @@ static void destroy(struct raft_node *base)
     struct raft_guest_node *node = as_guest_node(base);
     struct raft_audit_node *seen = node->process->facts;
     raft_adapter_stop(&node->adapter);
-    node->guest->report.written += node->adapter.written;
-    node->adapter.written = 0;
     raft_virtual_kill(node->guest->cluster, node->adapter.id - 1);
     seen->disk.term = seen->term;
     seen->disk.vote = node->adapter.promised.term == seen->term ? node->adapter.promised.vote : 0;

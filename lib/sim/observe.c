@@ -161,8 +161,9 @@ static void on_appended(void *context, const struct raft_entry *entry)
 static void on_truncated(void *context, raft_index first)
 {
     struct raft_sim_process *process = context;
-    raft_sim_trace(process->sim, RAFT_SIM_LOGS, process->id, "removes %llu..%llu", (ull)first,
-                   (ull)process->facts->chain.count);
+    raft_sim_trace(process->sim, RAFT_SIM_LOGS, process->id, "removes %llu..%llu%s", (ull)first,
+                   (ull)process->facts->chain.count,
+                   process->sim->guest != NULL ? " (inferred from messages)" : "");
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_TRUNCATE, .index = first});
 }
 

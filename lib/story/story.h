@@ -103,10 +103,18 @@ struct raft_story_asked {
     uint32_t count;                         /* of all requests */
     uint32_t newest[RAFT_STORY_KEYS + 1];   /* by key: the number of a request; 0 = none */
     uint32_t answered[RAFT_STORY_KEYS + 1]; /* by key: the newest read that got a result */
+    uint32_t written[RAFT_STORY_KEYS + 1];  /* by key: the newest write that was confirmed */
+    bool has_absent;                        /* a read has found no such key */
+    bool has_leader_answered;
+    struct raft_story_errors {
+        uint32_t count;
+        bool is_from_leader;
+        char last[200]; /* of a leader, if one has sent any */
+    } errors[2];        /* of a program, to writes and to reads, since verify has cleared them */
 };
 bool raft_story_ask(struct raft_story *story);
 /* Borrowed until the world ends. */
-const struct raft_story_asked *raft_story_asked(struct raft_story *story);
+struct raft_story_asked *raft_story_asked(struct raft_story *story);
 /* Call it after the world is destroyed: nodes answer until then. */
 void raft_story_asks_finish(struct raft_story *story);
 

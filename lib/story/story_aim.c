@@ -138,29 +138,53 @@ static bool end_faults(struct raft_story *story)
     return good && (up > story->options.nodes / 2 || play(story, "start down"));
 }
 
-/* Reads a key, again and again, until a node answers or the time is over. */
-static bool read_key(struct raft_story *story, unsigned key, raft_time time)
+/* Reads or writes a key, again and again, until that succeeds. When the time is over, the run
+ * fails. A program may answer the read of a missing key with any error. So such a key is written
+ * too, but never one with a confirmed write: that would hide its loss. */
+static bool demand(struct raft_story *story, bool is_read, unsigned key, raft_time time)
 {
-    const struct raft_story_asked *asked = raft_story_asked(story);
+    struct raft_story_asked *asked = raft_story_asked(story);
+    struct raft_story_errors *errors = &asked->errors[is_read];
+    const uint32_t *newest = &(is_read ? asked->answered : asked->written)[key];
     uint32_t before = asked->count;
     raft_time pause = 2 * story->options.heartbeat_interval + round_trip(story);
     raft_time until = raft_sim_now(story->sim) + time;
-    for (uint32_t i = 0; asked->answered[key] <= before; i++) {
+    *errors = (struct raft_story_errors){.count = 0};
+    for (uint32_t i = 0; *newest <= before; i++) {
         raft_id leader = i % 2 == 0 ? raft_sim_leader(story->sim) : 0;
         raft_id id = leader != 0 ? leader : 1 + i / 2 % story->options.nodes;
         raft_time next = raft_sim_now(story->sim) + pause + (i < QUICK_READS ? 0 : time / 100);
-        if (next > until || !play(story, "ask n%u read key=%u", id, key)) {
-            return false;
+        bool may_be_missing = asked->written[key] == 0 && errors->count > 0 &&
+                              (errors->is_from_leader || i >= QUICK_READS);
+        if (next > until ||
+            ((!is_read || may_be_missing) && !play(story, "ask n%u write key=%u", id, key)) ||
+            (is_read && !play(story, "ask n%u read key=%u", id, key))) {
+            break;
         }
-        while (asked->answered[key] <= before && raft_story_step(story, next)) {
+        while (*newest <= before && raft_story_step(story, next)) {
         }
     }
-    return true;
+    if (*newest <= before && story->why[0] == '\0') {
+        char seen[sizeof errors->last + 64] = "";
+        if (errors->count > 0) {
+            raft_text_append(seen, sizeof seen, "; errors: %u, the last one%s: %s", errors->count,
+                             errors->is_from_leader ? " of a leader" : "", errors->last);
+        }
+        raft_sim_fail(story->sim, "liveness", "no %s in %.1f s without faults, %s%s",
+                      !is_read            ? "write was confirmed with write_ok"
+                      : errors->count > 0 ? "read was answered with read_ok or error 20"
+                                          : "read was answered",
+                      (double)time / 1e6,
+                      raft_sim_leader(story->sim) != 0 ? "though there is a leader"
+                                                       : "and no leader is seen",
+                      seen);
+    }
+    return *newest > before;
 }
 
 bool raft_story_verify(struct raft_story *story)
 {
-    struct raft_sim *sim = raft_story_world(story);
+    (void)raft_story_world(story); /* It creates the world. */
     const struct raft_story_asked *asked = raft_story_asked(story);
     /* A correct leader may need a heartbeat for each entry to go back, and one to send it. */
     raft_time beat = story->options.heartbeat_interval;
@@ -169,13 +193,10 @@ bool raft_story_verify(struct raft_story *story)
         VERIFY_TIMEOUTS * (timeout > 2 * beat ? timeout : 2 * beat) + 3 * beat * asked->count;
     bool good = end_faults(story);
     for (unsigned key = 1; good && key <= RAFT_STORY_KEYS; key++) {
-        good = (key > 1 && asked->newest[key] == 0) || read_key(story, key, time);
+        good = (key > 1 && asked->newest[key] == 0) || demand(story, true, key, time);
     }
-    if (!good && story->why[0] == '\0') {
-        raft_sim_fail(sim, "liveness", "no read was answered in %.1f s without faults, %s",
-                      (double)time / 1e6,
-                      raft_sim_leader(sim) != 0 ? "though there is a leader"
-                                                : "and no leader is seen");
+    if (good && story->guest != NULL && demand(story, false, 1, time)) {
+        (void)demand(story, true, 1, time); /* It fails the run itself. */
     }
     return story->why[0] == '\0';
 }

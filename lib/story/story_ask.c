@@ -72,7 +72,7 @@ bool raft_story_ask(struct raft_story *story)
     return true;
 }
 
-const struct raft_story_asked *raft_story_asked(struct raft_story *story)
+struct raft_story_asked *raft_story_asked(struct raft_story *story)
 {
     if (story->asks == NULL) {
         story->asks = raft_calloc(1, sizeof *story->asks);
@@ -133,6 +133,15 @@ static void describe(const struct asked_request *request, char *text, size_t byt
     }
 }
 
+static void note_error(struct raft_story_errors *errors, bool leads, struct raft_span text)
+{
+    errors->count++;
+    if (leads || !errors->is_from_leader) {
+        errors->is_from_leader = leads;
+        raft_text_escape(text, errors->last, sizeof errors->last);
+    }
+}
+
 /* A refused request did nothing, so the history gets it as a read without a result. */
 static void take_answer(void *context, enum raft_reply_status status, raft_index index,
                         struct raft_span bytes)
@@ -169,9 +178,17 @@ static void take_answer(void *context, enum raft_reply_status status, raft_index
     describe(request, what, sizeof what);
     raft_sim_trace(sim, RAFT_SIM_ANSWERS, request->process->id, "answers %s: %s", what,
                    request->result);
+    struct raft_story_asked *asked = &asks->asked;
+    uint32_t *newest = &(request->is_read ? asked->answered : asked->written)[request->key];
+    bool leads = request->process->facts->role == RAFT_ROLE_LEADER || raft_sim_nodes(sim) == 1;
+    *newest = is_done && request->number > *newest ? request->number : *newest;
+    asked->has_absent |= is_done && result.status == RAFT_KV_NOT_FOUND;
+    asked->has_leader_answered |= leads && bytes.bytes > 0;
+    if (!is_done && sim->guest != NULL && bytes.bytes > 0) {
+        note_error(&asked->errors[request->is_read], leads,
+                   status == RAFT_REPLY_OK ? result.value : bytes);
+    }
     if (is_done && request->is_read) {
-        uint32_t *newest = &asks->asked.answered[request->key];
-        *newest = request->number > *newest ? request->number : *newest;
         check_key(request);
     }
 }

@@ -54,6 +54,7 @@ struct raft_channel {
     int64_t due;
     int64_t output_bytes;
     char detail[256]; /* completes the sentence of the cause */
+    char denied[128]; /* the newest file or call that the program may have missed; "" = none */
 
     char output[RAFT_CHANNEL_OUTPUT];
     char input[RAFT_CHANNEL_INPUT];

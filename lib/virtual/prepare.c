@@ -136,7 +136,8 @@ static bool try_program(struct raft_virtual_program *program, struct raft_virtua
         raft_virtual_run(cluster, 0, &turn);
     }
     *end = *raft_virtual_end(cluster, 0);
-    if (end->cause == RAFT_VIRTUAL_EXITED || end->cause == RAFT_VIRTUAL_SIGNALED) {
+    if (end->cause == RAFT_VIRTUAL_EXITED || end->cause == RAFT_VIRTUAL_SIGNALED ||
+        end->cause == RAFT_VIRTUAL_DENIED) {
         raft_text_append(end->text, sizeof end->text, " before it got any input%s", tail);
     }
     raft_virtual_close(&cluster);
@@ -309,7 +310,8 @@ static bool prepare(struct raft_virtual_program *program,
     }
     /* Before a wrapper starts its child, it may write to a cache or miss its project's files. */
     if ((end->cause != RAFT_VIRTUAL_CHILDREN && end->cause != RAFT_VIRTUAL_NO_PROGRAM &&
-         end->cause != RAFT_VIRTUAL_FILES && end->cause != RAFT_VIRTUAL_EXITED) ||
+         end->cause != RAFT_VIRTUAL_FILES && end->cause != RAFT_VIRTUAL_EXITED &&
+         end->cause != RAFT_VIRTUAL_DENIED) ||
         !raft_virtual_make_folder(&program->folder, false, end)) {
         return false;
     }

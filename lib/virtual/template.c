@@ -150,11 +150,18 @@ static void explain_end(const struct raft_channel *channel, struct raft_virtual_
         raft_virtual_fail(end, cause, "%s: %s", detail, strerror(number));
         break;
     case RAFT_VIRTUAL_ALIVE:
+    case RAFT_VIRTUAL_DENIED:
     case RAFT_VIRTUAL_SPINS:
     case RAFT_VIRTUAL_BLOCKS:
         break;
     }
     end->number = number;
+    if ((cause == RAFT_VIRTUAL_EXITED || cause == RAFT_VIRTUAL_SIGNALED) &&
+        channel->denied[0] != 0) {
+        const struct raft_virtual_end own = *end;
+        memcpy(detail, channel->denied, sizeof channel->denied);
+        raft_virtual_fail(end, RAFT_VIRTUAL_DENIED, RAFT_VIRTUAL_DENIAL "%s", detail, own.text);
+    }
 }
 
 /* Measures CPU time and polls, not real time: a busy machine or ^Z is no fault of the program. */

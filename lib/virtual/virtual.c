@@ -49,6 +49,7 @@ struct raft_virtual {
     struct raft_virtual_folder folder;
     int64_t opened; /* the real date in s */
     int64_t calls_left;
+    char denied[sizeof((struct raft_channel *)NULL)->denied];
     struct raft_virtual_node nodes[RAFT_VIRTUAL_NODES];
 };
 
@@ -92,6 +93,7 @@ void raft_virtual_reset(struct raft_virtual *cluster)
         cluster->nodes[i].lives = 0;
     }
     cluster->calls_left = cluster->program->calls_max;
+    cluster->denied[0] = 0;
 }
 
 static void name_folder(const struct raft_virtual *cluster, uint32_t node, char path[PATH_MAX])
@@ -173,6 +175,9 @@ static bool give_turn(struct raft_virtual *cluster, struct raft_virtual_node *no
     raft_template_wake(&channel->turns);
     node->is_up = raft_template_await(node->template, cluster->program, replies, &node->end);
     cluster->calls_left = channel->calls_left;
+    if (channel->denied[0] != 0 && !channel->must_end) {
+        memcpy(cluster->denied, channel->denied, sizeof cluster->denied - 1);
+    }
     if (node->end.cause == RAFT_VIRTUAL_SYSTEM && !channel->must_end) {
         raft_template_kill(node->template); /* The template may have ended too. */
     }
@@ -264,6 +269,11 @@ bool raft_virtual_is_stopped(const struct raft_virtual *cluster, uint32_t index)
 const struct raft_virtual_end *raft_virtual_end(const struct raft_virtual *cluster, uint32_t index)
 {
     return &cluster->nodes[index].end;
+}
+
+const char *raft_virtual_denied(const struct raft_virtual *cluster)
+{
+    return cluster->denied;
 }
 
 void raft_virtual_kill(struct raft_virtual *cluster, uint32_t index)

@@ -24,6 +24,8 @@
 /* The name under which a node sees its folder, which is its working folder: the data_dir for init.
  * The real name differs between workers. */
 #define RAFT_VIRTUAL_FOLDER "/raftctl-node"
+#define RAFT_VIRTUAL_DENIAL                                                                        \
+    "the program has tried to use %s, which is not available in virtual time; then "
 enum { RAFT_VIRTUAL_NODES = 64, RAFT_VIRTUAL_TEXT = 1024 };
 
 enum raft_virtual_cause {
@@ -42,6 +44,7 @@ enum raft_virtual_cause {
     RAFT_VIRTUAL_SIGNALS,  /* it uses signals */
     RAFT_VIRTUAL_FILES,    /* it writes outside of its folder */
     RAFT_VIRTUAL_LIMIT,    /* it has too many threads or files */
+    RAFT_VIRTUAL_DENIED,   /* it has ended after a file was hidden or a call was refused */
     /* Errors. */
     RAFT_VIRTUAL_NO_PROGRAM, /* the command is not found or does not start */
     RAFT_VIRTUAL_SYSTEM      /* no raftshim, or no memory, processes or space */
@@ -127,6 +130,10 @@ bool raft_virtual_is_stopped(const struct raft_virtual *cluster, uint32_t node);
 
 /* Returns why the node's last life ended; the cause is ALIVE while it lives and after a kill. */
 const struct raft_virtual_end *raft_virtual_end(const struct raft_virtual *cluster, uint32_t node);
+
+/* Returns the newest file or call that a node of this run has tried in vain and may need; "" if
+ * there is none. Its failure then says nothing about its Raft. */
+const char *raft_virtual_denied(const struct raft_virtual *cluster);
 
 /* Like kill -9: all that it has written stays in its folder. Does nothing if the node is down. */
 void raft_virtual_kill(struct raft_virtual *cluster, uint32_t node);

@@ -89,6 +89,32 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   assert_output --partial 'there is no program "no-such-program"'
 }
 
+@test "sim PROGRAM: a write must be confirmed after the faults; errors are quoted" {
+  printf 'nodes 3 T=1s beat=250ms\nstart all\nverify\nrestart all\nverify\n' > again.story
+  variant on_client_request 'if body["type"] == "write" and self.current_term > 1: return'
+  run -12 raftctl sim --story again.story -- "$python" my.py
+  assert_line --regexp '^NOT LIVE: no write was confirmed '
+  variant apply 'if command and command["type"] == "read": return error("13", "mine")'
+  run -12 raftctl sim -- "$python" my.py
+  assert_line --regexp '^NOT LIVE.*; errors: [0-9]+, .* "13" .*: mine$'
+  refute_output --partial "hint:"
+  sed 's/error(20,/error(13,/' "$root/clusters/own/raft.py" > my.py
+  run -0 raftctl sim --seed 1 -- "$python" my.py
+  assert_line --partial "reads of a missing key"
+  assert_line --partial "but little was tried"
+}
+
+@test "sim PROGRAM: one that fails without a hidden file or a refused call is not accused" {
+  variant become_candidate 'open("\/proc\/self\/status")'
+  run -11 raftctl sim -- "$python" my.py
+  assert_line --index 0 --partial "tried to use /proc/self/status, which is not available"
+  variant become_candidate 'if not os.path.exists("\/proc\/meminfo"): return'
+  run -11 raftctl sim -- "$python" my.py
+  assert_line --index 0 --regexp 'use /proc/meminfo, .* no read was answered'
+  run -11 raftctl sim -- "$python" -c 'import os; os.sendfile(1, 0, 0, 1)'
+  assert_line --index 0 --partial "tried to use sendfile()"
+}
+
 @test "sim PROGRAM: a hint names the first step that was not seen" {
   variant count_votes 'return'
   run -12 raftctl sim -- "$python" my.py

@@ -23,6 +23,7 @@ static struct {
     enum raft_client_outcome write_outcome; /* The write is applied in any case. */
     bool lacks_cas;
     uint32_t cas_count;
+    uint32_t ignored; /* mask of the actions that get no answer */
     raft_id node;
     char text[4096];
 } store;
@@ -66,6 +67,8 @@ static void serve(uint32_t count)
         } else {
             snprintf(result + 1, sizeof result - 1, "%.1f", (double)*value);
         }
+        answer.outcome =
+            (store.ignored >> request.action & 1) != 0 ? RAFT_CLIENT_UNKNOWN : answer.outcome;
         answer.result = (struct raft_span){result, strlen(result + 1) + 1};
         (void)chaos_answers_end(&store.answers, 0, &answer, i);
     }
@@ -90,6 +93,13 @@ static void a_correct_store_gives_all_demanded_answers(void **state)
     assert_false(is_wrong());
     assert_false(store.answers.is_undecided);
     assert_true(store.answers.succeeded[RAFT_HISTORY_CAS] > 0);
+    /* A cas does not count as a put, and a put does not count as a cas. */
+    for (uint32_t missing = 1; missing <= 2; missing++) {
+        store.ignored = 1U << (missing == 1 ? RAFT_HISTORY_CAS : RAFT_HISTORY_PUT);
+        chaos_answers_demand(&store.answers);
+        serve(3 * CHAOS_KEYS);
+        assert_int_equal(chaos_answers_missing(&store.answers), missing);
+    }
 }
 
 static void the_loss_of_an_old_key_is_found_and_names_the_nodes(void **state)

@@ -119,7 +119,8 @@ static void note_success(struct chaos_answers *answers, struct chaos_key *key,
     if (facts->action == RAFT_HISTORY_GET && key->due_after != 0 && facts->call > key->due_after) {
         key->due_after = 0;
     }
-    if (facts->argument != 0 && answers->write_after != 0 && facts->call > answers->write_after) {
+    if (facts->action == RAFT_HISTORY_PUT && answers->write_after != 0 &&
+        facts->call > answers->write_after) {
         answers->write_after = 0;
         key->due_after = facts->done;
     }
@@ -139,6 +140,10 @@ bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
     answers->cas_failed +=
         request.facts.action == RAFT_HISTORY_CAS && !is_done &&
         (answer->outcome == RAFT_CLIENT_OK || answer->outcome == RAFT_CLIENT_UNKNOWN);
+    if (request.facts.action == RAFT_HISTORY_CAS && answer->outcome == RAFT_CLIENT_OK &&
+        request.facts.call > answers->cas_after) {
+        answers->cas_after = 0;
+    }
     if (key->number != request.facts.object) {
         return is_done;
     }
@@ -159,6 +164,7 @@ bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
 void chaos_answers_demand(struct chaos_answers *answers)
 {
     answers->write_after = ++answers->moment;
+    answers->cas_after = answers->succeeded[RAFT_HISTORY_CAS] > 0 ? answers->moment : 0;
     for (struct chaos_key *key = answers->keys; key < answers->keys + CHAOS_KEYS; key++) {
         key->due_after = key->value != 0 ? answers->moment : 0;
     }
@@ -167,6 +173,7 @@ void chaos_answers_demand(struct chaos_answers *answers)
 uint32_t chaos_answers_missing(const struct chaos_answers *answers)
 {
     uint32_t count = answers->write_after != 0 ? 2 : 0; /* the write, and a read of its key */
+    count += answers->cas_after != 0;
     for (uint32_t i = 0; i < CHAOS_KEYS; i++) {
         count += answers->keys[i].due_after != 0;
     }

@@ -54,7 +54,8 @@ struct chaos_answers {
     bool has_stale_reads; /* they may return old values, and are not judged */
     uint64_t moment;      /* counts calls and answers */
     uint64_t recorded;    /* requests that may have run */
-    uint64_t write_after; /* moment after which a write must succeed; 0 = none must */
+    uint64_t write_after; /* moment after which a put must succeed; 0 = none must */
+    uint64_t cas_after;   /* the same for any answer to a cas */
     bool is_undecided;    /* a search has met its bound */
     uint64_t succeeded[RAFT_HISTORY_CAS + 1];
     uint64_t cas_failed;

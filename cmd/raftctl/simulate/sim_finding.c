@@ -17,6 +17,7 @@
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
 
+enum { FEW_RUNS = 50 }; /* A pass with fewer proves little. */
 enum { SHRINK_SECONDS = 60, HEAD_LINES = 2, FILES_MAX = 1000, ERROR_LINES = 30, PATH_BYTES = 100 };
 
 #define OWN_FOLDER                                                                                 \
@@ -220,17 +221,19 @@ static void print_hints(const struct sim_search *search, const char *story)
     if (run->verdict == SIM_NOT_LIVE && raft_guest_is_silent(search->guest)) {
         printf("  hint:    a node must send request_vote when its election timer runs out; see man "
                "raftctl-own-nodes\n");
-    } else if (search->failed_basic_run && run->verdict == SIM_NOT_LIVE) {
+    } else if (search->failed_basic_run && run->verdict == SIM_NOT_LIVE && search->lack != NULL) {
         printf("  hint:    %s; see man raftctl-own-nodes\n", search->lack);
-    } else if (search->failed_basic_run && run->verdict == SIM_CRASHED) {
+    } else if (search->failed_basic_run && run->verdict == SIM_CRASHED &&
+               strcasestr(find_report(search)->errors, "no such file") != NULL) {
         printf("  hint:    " OWN_FOLDER "\n");
     }
     bool bad_answer = strcmp(run->checker, "linearizability") == 0;
     bool lost_state = strcmp(run->checker, raft_live_name(RAFT_LIVE_PROMISES)) == 0 &&
                       run->rule != 1 + RAFT_PROGRAM_RULE_LOG_CUT;
     bool has_file = search->has_file || raft_guest_has_file(search->guest);
-    if ((bad_answer || lost_state) && !has_file &&
-        (strstr(story, "\nrestart ") || strstr(story, "\nkill "))) {
+    const char *killed = strstr(story, "\nkill ");
+    if (!has_file && (strstr(story, "\nrestart ") ||
+                      (killed && (bad_answer || lost_state || strstr(killed, "\nstart "))))) {
         printf("  hint:    if the program stores nothing yet, add --faults all,-crash\n");
     }
     if (bad_answer && !find_report(search)->has_logged_read &&
@@ -298,6 +301,10 @@ static struct raft_json *list_unchecked(const struct sim_search *search)
                        search->verdicts[SIM_CUT]);
         raft_json_add_string(list, NULL, text);
     }
+    if (search->guest != NULL && search->lacks_absent) {
+        raft_json_add_string(list, NULL,
+                             "reads of a missing key (none was answered with error 20)");
+    }
     if (search->guest != NULL) {
         raft_json_add_string(list, NULL,
                              "races between threads that make no system call, a missing fsync");
@@ -324,6 +331,14 @@ static void print_counts(const struct sim_search *search)
            sim_report_clock() - search->begin, counts->requests, counts->requests == 1 ? "" : "s",
            counts->elections, counts->elections == 1 ? "" : "s", counts->crashes,
            counts->crashes == 1 ? "" : "es");
+    if (failed == 0 && search->guest != NULL && !search->has_file) {
+        printf("  but the nodes stored nothing in their data folders: a restart would lose all "
+               "data\n");
+    }
+    if (failed == 0 && search->guest != NULL && counts->runs < FEW_RUNS) {
+        printf(
+            "  but little was tried: many bugs need hundreds of runs. Search longer with --for\n");
+    }
     struct raft_json *unchecked = failed == 0 ? list_unchecked(search) : NULL;
     for (size_t i = 0; i < raft_json_count(unchecked); i++) {
         printf("%s%s%s", i == 0 ? "Not checked: " : "; ", raft_json_string_at(unchecked, i),

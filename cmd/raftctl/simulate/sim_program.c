@@ -197,9 +197,12 @@ static raft_time measure_timeout(struct sim_search *search)
 
 /* Names the first step from an election to an answer that was not seen. A single node sends no
  * message, so its steps cannot be seen. */
-static const char *find_lack(const struct sim_search *search)
+static const char *find_lack(const struct sim_search *search, const struct sim_run *run)
 {
     const struct raft_guest_report *report = raft_guest_report(search->guest);
+    if (run->has_leader_answered && (search->plan.nodes == 1 || report->has_commit)) {
+        return NULL;
+    }
     if (search->plan.nodes == 1 || report->has_commit) {
         return "a node must apply committed entries (in the lab: applyCh), and answer read and "
                "write";
@@ -239,7 +242,8 @@ static bool run_without_faults(struct sim_search *search, int *code)
     }
     alarm(0);
     search->has_file = raft_guest_has_file(search->guest);
-    search->lack = find_lack(search);
+    search->lack = find_lack(search, &run);
+    search->lacks_absent = run.verdict == SIM_HELD && !run.has_absent;
     sim_show_progress(search, "");
     print_notices(search);
     if (raft_program_from_zero(report->names, "unknown")) { /* Busy runs may not show it. */
@@ -252,12 +256,6 @@ static bool run_without_faults(struct sim_search *search, int *code)
                                        "faults has not ended in a minute, or within --for"};
     } else if (run.counts.hash != again.counts.hash) {
         run = (struct sim_run){.verdict = SIM_REFUSED, .text = SIM_UNREPEATABLE};
-    } else if (run.verdict == SIM_HELD && report->written == 0) {
-        run.verdict = SIM_NOT_LIVE;
-        append(run.checker, sizeof run.checker, "liveness");
-        append(run.text, sizeof run.text,
-               "no write was confirmed with write_ok, without any fault");
-        story[0] = '\0';
     }
     if (run.verdict != SIM_HELD) {
         search->failed_basic_run = true;

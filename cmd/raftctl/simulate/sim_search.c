@@ -63,11 +63,18 @@ static void end_story(const struct sim_search *search, struct raft_story *story,
                                           .crashes = sim->counts.crashes,
                                           .requests = raft_story_asked(story)->count,
                                           .hash = sim->hash};
+        run->has_absent = raft_story_asked(story)->has_absent;
+        run->has_leader_answered = raft_story_asked(story)->has_leader_answered;
     }
     if (sim != NULL && raft_sim_failure(sim) != NULL) {
         run->verdict = find_verdict(search, raft_sim_failure_check(sim));
         run->rule = search->guest != NULL ? raft_guest_report(search->guest)->rule : 0;
         append(run->checker, sizeof run->checker, "%s", raft_sim_failure_check(sim));
+        const char *denied = raft_guest_denied(search->guest);
+        if ((run->verdict == SIM_NOT_LIVE || run->verdict == SIM_FAILED) && denied[0] != '\0') {
+            run->verdict = SIM_REFUSED;
+            append(run->text, sizeof run->text, RAFT_VIRTUAL_DENIAL, denied);
+        }
         if (run->verdict == SIM_NOT_LIVE && raft_guest_is_silent(search->guest)) {
             append(run->text, sizeof run->text, "no node has sent a message to another node; ");
         }

@@ -53,6 +53,8 @@ struct sim_run {
     uint32_t rule; /* 1 + enum raft_program_rule; 0 = another one */
     uint32_t line; /* at which the story has ended */
     struct sim_counts counts;
+    bool has_absent; /* these two as in struct raft_story_asked */
+    bool has_leader_answered;
     char checker[32];
     char text[1000];
 };
@@ -78,7 +80,8 @@ struct sim_search {
     struct sim_run worst;  /* of the runs with the worst verdict, that with the lowest seed */
     bool failed_basic_run; /* the one without faults */
     bool has_file;         /* a program has written one in that run */
-    const char *lack;      /* the hint about the first step that this run has not shown */
+    bool lacks_absent;     /* no read has found a missing key in that run */
+    const char *lack;      /* the hint about the first step that it has not shown; NULL = none */
     bool is_traced;        /* --trace has been printed */
     bool is_interrupted;
 };
