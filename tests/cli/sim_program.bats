@@ -111,7 +111,8 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   variant become_candidate 'if not os.path.exists("\/proc\/meminfo"): return'
   run -11 raftctl sim -- "$python" my.py
   assert_line --index 0 --regexp 'use /proc/meminfo, .* no read was answered'
-  run -11 raftctl sim -- "$python" -c 'import os; os.sendfile(1, 0, 0, 1)'
+  variant become_candidate 'os.sendfile(2, os.open(__file__, os.O_RDONLY), 0, 1)'
+  run -11 raftctl sim -- "$python" my.py
   assert_line --index 0 --partial "tried to use sendfile()"
 }
 

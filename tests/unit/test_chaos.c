@@ -87,7 +87,7 @@ static void a_correct_store_gives_all_demanded_answers(void **state)
     (void)state;
     serve(CHAOS_KEYS * 110); /* The oldest keys are forgotten. */
     chaos_answers_demand(&store.answers);
-    assert_in_range(chaos_answers_missing(&store.answers), CHAOS_KEYS - 1, CHAOS_KEYS + 2);
+    assert_in_range(chaos_answers_missing(&store.answers), CHAOS_KEYS, CHAOS_KEYS + 3);
     serve(3 * CHAOS_KEYS);
     assert_int_equal(chaos_answers_missing(&store.answers), 0);
     assert_false(is_wrong());
