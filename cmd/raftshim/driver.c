@@ -35,8 +35,9 @@ static struct {
 
 static void copy_text(char *to, size_t room, const char *text)
 {
-    memset(to, 0, room);
-    memcpy(to, text, strlen(text) < room ? strlen(text) : room - 1);
+    size_t bytes = strlen(text) < room ? strlen(text) : room - 1;
+    memcpy(to, text, bytes);
+    to[bytes] = 0;
 }
 
 long deny(int error, const char *what, const char *sign)
