@@ -42,6 +42,7 @@ struct raft_adapter_proofs {
     char vote_keys[sizeof((struct raft_program_message *)0)->unread_keys]; /* may mark a pre-vote */
     const char *vote_message; /* that has them; NULL = none */
     bool doubts_commits;      /* as last told to the host */
+    bool ignores_replies;     /* the same */
     uint64_t told[TOLD];      /* hashes of the entries that the host has got, by index */
     struct seen seen[LINES];  /* only `count` of them are set */
 };
@@ -99,9 +100,11 @@ void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_progr
     if (type != 0 && type <= RAFT_MESSAGE_APPEND_REPLY &&
         (note_vote_keys(adapter, message) ||
          proofs->doubts_commits != raft_facts_doubts_commits(adapter->facts) ||
+         proofs->ignores_replies != raft_facts_ignores_replies(adapter->names) ||
          (~message->missing & ~found[type]) != 0 || entries != (proofs->unread & BIT(ENTRIES)))) {
         found[type] |= ~message->missing;
         proofs->unread = entries;
+        proofs->ignores_replies = raft_facts_ignores_replies(adapter->names);
         proofs->doubts_commits = raft_facts_doubts_commits(adapter->facts);
         for (size_t i = 0; i < TYPES; i++) {
             proofs->unread |= found[i] != 0 ? ~found[i] : 0;
@@ -131,6 +134,10 @@ bool raft_adapter_unread(const struct raft_adapter *adapter, enum raft_live_chec
     if ((needs[check] & LOG) != 0 && raft_program_from_zero(adapter->names, "unknown")) {
         (void)snprintf(why, why_bytes,
                        "the messages do not show whether indexes count from 0 or from 1");
+    } else if ((needs[check] & LOG) != 0 && raft_facts_ignores_replies(adapter->names)) {
+        (void)snprintf(why, why_bytes,
+                       "a reply to append_entries said success, but its other fields or the "
+                       "leader's next message said the opposite");
     } else if ((lacked & BIT(ENTRIES)) != 0) { /* Then their place in the log is dropped too. */
         (void)snprintf(why, why_bytes,
                        "no list of entries, each with a certain term and index, was read in the "

@@ -331,6 +331,10 @@ static void explain_held(const struct raft_live *live, enum raft_live_check chec
     if (result->state == RAFT_LIVE_OK && live->has_programs && texts[check] != NULL) {
         (void)snprintf(result->text, sizeof result->text, "%s; stored logs are not seen",
                        texts[check]);
+    } else if (result->state == RAFT_LIVE_OK && check == RAFT_LIVE_STATE_MACHINE &&
+               live->has_applied && result->judged == 1) {
+        (void)snprintf(result->text, sizeof result->text,
+                       "the commands that the nodes applied match; together they count as 1");
     }
 }
 

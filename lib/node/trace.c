@@ -70,7 +70,7 @@ void raft_node_trace_text(enum raft_trace_code code, raft_id peer, uint64_t a, u
         ending = ": no leader was heard";
     } else if (code == RAFT_TRACE_WON && a == 0 && peer != 0) { /* of a user's program */
         (void)snprintf(text, bytes,
-                       "sends append_entries, but was not seen to ask for votes in this term");
+                       "acts as leader, but was not seen to ask for votes in this term");
         return;
     } else if (code == RAFT_TRACE_WON && a == 0) {
         ending = ": the votes were not read"; /* of a user's program */

@@ -85,7 +85,8 @@ void raft_facts_raise_term(struct raft_facts *facts, raft_term term, enum raft_r
     facts->vote = 0;
     facts->votes = 0;
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
-        facts->peers[i].match = facts->peers[i].next = facts->peers[i].acked = 0;
+        struct raft_program_peer *peer = &facts->peers[i];
+        peer->match = peer->next = peer->acked = peer->refused = 0;
     }
     NOTIFY(facts, term, from, term);
     facts->leader = 0;
@@ -197,27 +198,13 @@ static void send_append(struct raft_facts *facts, const struct raft_program_mess
     }
     /* A candidate has promised nothing: it may ask for votes while it stores its own. */
     promise(facts, meaning->term, vote, 0);
+    peer->refused = append->prev_index < peer->refused ? 0 : peer->refused;
     raft_rules_lead(facts, message, is_new);
     facts->is_commit_doubted |=
         is_new && facts->rules.process == 1 && append->commit < facts->commit;
     raft_facts_take_commit(facts, append->commit);
     if (peer->next < append->prev_index + append->count + 1) {
         peer->next = append->prev_index + append->count + 1;
-    }
-}
-
-/* Reports why a vote was refused, if the facts have a reason. */
-static void explain_refusal(struct raft_facts *facts, const struct raft_program_request *request)
-{
-    struct raft_last last = {raft_program_log_last(&facts->log), 0};
-    bool is_older = raft_facts_has_last(request->missing) &&
-                    raft_program_log_term(&facts->log, last.index, &last.term) &&
-                    raft_last_is_older(request->last, last);
-    enum raft_vote_reason reason = request->term < facts->term ? RAFT_VOTE_REASON_TERM
-                                   : facts->vote != 0          ? RAFT_VOTE_REASON_VOTED
-                                                               : RAFT_VOTE_REASON_LOG;
-    if (reason != RAFT_VOTE_REASON_LOG || is_older) {
-        NOTIFY(facts, trace, RAFT_TRACE_VOTE_REFUSED, facts->present->to, reason, 0);
     }
 }
 
@@ -242,7 +229,7 @@ static void answer_vote(struct raft_facts *facts, const struct raft_program_mess
             promise(facts, term, meaning->to, 0);
         }
     } else if (!meaning->vote_reply.granted) {
-        explain_refusal(facts, request);
+        raft_facts_explain_refusal(facts, request);
     }
 }
 
@@ -297,6 +284,14 @@ static void answer_append(struct raft_facts *facts, const struct raft_program_me
     facts->leader = meaning->to;
     /* Observers must know the term in which entries are committed. */
     raft_facts_report_leader(facts);
+    /* A refusal of what must fit has another reason, or none: "nothing was appended". */
+    raft_index had = facts->promised.term == facts->term ? facts->promised.last : 0;
+    if (is_read && !reply->ok && request->last.index == request->prev.index &&
+        request->prev.index <= had && raft_facts_has_prev(request->missing) &&
+        !facts->rules.is_exact) {
+        follow_commit(facts, request->commit, 0);
+        is_read = false;
+    }
     facts->following = !is_read    ? RAFT_SUBSTATE_JOINED
                        : reply->ok ? RAFT_SUBSTATE_SYNCED
                                    : RAFT_SUBSTATE_OUT_OF_SYNC;
@@ -430,11 +425,14 @@ static void receive_match(struct raft_facts *facts, const struct raft_program_me
         request->term != facts->term) {
         return;
     }
-    if (reply->ok) {
+    if (reply->ok && meaning->term > facts->term) {
+        claimed = reply->index; /* It is no acknowledgement, but a leader may count it. */
+    } else if (reply->ok) {
         peer->match = reply->index > peer->match ? reply->index : peer->match;
         peer->next = peer->match + 1 > peer->next ? peer->match + 1 : peer->next;
     } else if (meaning->term <= facts->term && reply->index > peer->match) {
         peer->next = reply->index;
+        peer->refused = request->last.index > reply->index ? request->last.index : peer->refused;
         NOTIFY(facts, trace, RAFT_TRACE_APPEND_DENIED, meaning->from, reply->index,
                raft_facts_retry(reply));
     }

@@ -78,6 +78,10 @@ void raft_facts_status(const struct raft_facts *facts, struct raft_node_status *
 /* Has a message that was not understood kept the rules from judging a commit? */
 bool raft_facts_doubts_commits(const struct raft_facts *facts);
 
+/* Have the replies to appends contradicted themselves, or what their leader did next? Then their
+ * results are not read. */
+bool raft_facts_ignores_replies(const struct raft_program_names *names);
+
 /* Returns the election timeout that fits the program's heartbeats and elections: that of the
  * options times a power of two. 0 = too few heartbeats were seen. */
 raft_time raft_facts_timeout(const struct raft_facts *facts);

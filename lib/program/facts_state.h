@@ -11,6 +11,13 @@
 #include "program/rules.h"
 #include "raft/known.h"
 
+/* The earliest request of a leader's term that the program has accepted. */
+struct raft_program_accepted {
+    raft_term term;
+    raft_index prev; /* 0 also after a refusal */
+    int64_t id;
+};
+
 struct raft_program_peer {
     raft_id id;
     struct raft_program_requests received; /* from it */
@@ -18,9 +25,11 @@ struct raft_program_peer {
     raft_index match; /* while the program leads */
     raft_index next;
     raft_time heard;
-    bool is_waiting;  /* its last append has no reply */
-    uint64_t ends;    /* bit i = it was sent the entries from the first one up to i */
-    raft_index acked; /* the highest index that it can have meant in the present term */
+    bool is_waiting;    /* its last append has no reply */
+    uint64_t ends;      /* bit i = it was sent the entries from the first one up to i */
+    raft_index acked;   /* the highest index that it can have meant in the present term */
+    raft_index refused; /* the end of entries that it has refused, until they are sent again */
+    struct raft_program_accepted accepted;
 };
 
 struct raft_program_study {
@@ -94,6 +103,10 @@ void raft_facts_time(struct raft_facts *facts, const struct raft_message *meanin
 /* Fills in what a reply does not say itself. request: the one that it answers, or NULL. */
 void raft_facts_complete_reply(const struct raft_facts *facts, struct raft_program_message *message,
                                const struct raft_program_request *request);
+
+/* Reports why a vote was refused, if the facts have a reason. */
+void raft_facts_explain_refusal(struct raft_facts *facts,
+                                const struct raft_program_request *request);
 
 /* Notes which fields a sent message shows. request: the one that it answers, or NULL. */
 void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_message *message,

@@ -80,7 +80,7 @@ static void find_unread(struct raft_facts *facts, const struct raft_program_mess
     struct raft_program_study *study = &facts->study;
     enum raft_message_type type = message->meaning.type;
     bool is_snapshot = type == 0 && raft_program_matches("*[Ss]nap*", message->type);
-    if (type == 0 && message->reply_to < 0 && !is_snapshot) {
+    if (type == 0 && message->reply_to < 0 && !is_snapshot && message->unnamed == 0) {
         memcpy(study->type, message->type, sizeof study->type);
     }
     if (type == RAFT_MESSAGE_VOTE || facts->promised.vote != 0) { /* Also of an earlier process. */
@@ -179,6 +179,83 @@ static void doubt_append(const struct raft_facts *facts, struct raft_program_mes
     }
 }
 
+/* Does a reply to an append say yes, and also something that only a refusal can say? A match
+ * index between the request's ends acknowledges a part. */
+static bool contradicts_itself(const struct raft_program_message *message,
+                               const struct raft_program_request *request)
+{
+    const struct raft_append_reply *reply = &message->meaning.append_reply;
+    raft_index least = request->prev.index + (request->last.index > request->prev.index ? 1 : 0);
+    bool is_short = ((message->missing & BIT(MATCH_INDEX)) == 0 && reply->index < least) ||
+                    (message->rest.conflict != 0 && message->rest.conflict < least) ||
+                    (message->rest.end != 0 && message->rest.end < request->last.index);
+    return message->rest.says_no || (is_short && raft_facts_has_prev(request->missing));
+}
+
+/* Does a leader go back to entries before all that it has offered in this term, although each
+ * answer was read as yes? A late message has a lower id. */
+static bool steps_back(const struct raft_facts *facts, const struct raft_program_peer *peer,
+                       const struct raft_program_message *message)
+{
+    const struct raft_append *append = &message->meaning.append;
+    const struct raft_program_accepted *accepted = &peer->accepted;
+    return accepted->term == message->meaning.term && accepted->term > facts->rules.restart_term &&
+           append->count > 0 && append->prev_index < accepted->prev && message->id > accepted->id &&
+           raft_facts_has_prev(message->missing);
+}
+
+/* Returns whether this message shows that "success" does not mean what it means in the paper. */
+static bool doubt_replies(struct raft_facts *facts, struct raft_program_peer *peer,
+                          struct raft_program_message *message, bool is_sent)
+{
+    const struct raft_message *meaning = &message->meaning;
+    if (meaning->type == RAFT_MESSAGE_VOTE_REPLY && meaning->vote_reply.granted &&
+        message->rest.says_no) {
+        message->missing |= BIT(VOTE_GRANTED);
+    }
+    if (meaning->type != RAFT_MESSAGE_APPEND_REPLY) {
+        return meaning->type == RAFT_MESSAGE_APPEND && !is_sent && steps_back(facts, peer, message);
+    }
+    const struct raft_program_request *request =
+        raft_program_requests_find(is_sent ? &peer->received : &peer->sent, message);
+    if (request == NULL || request->is_snapshot || message->reply_to < 0) {
+        return false;
+    }
+    bool is_yes = meaning->append_reply.ok && meaning->term <= request->term;
+    struct raft_program_accepted *accepted = &peer->accepted;
+    if (is_sent && request->term >= accepted->term) {
+        raft_index prev = is_yes ? request->prev.index : 0;
+        bool is_lowest = request->term > accepted->term || prev < accepted->prev;
+        *accepted = is_lowest ? (struct raft_program_accepted){request->term, prev, request->id}
+                              : *accepted;
+    }
+    return is_yes && contradicts_itself(message, request);
+}
+
+bool raft_facts_ignores_replies(const struct raft_program_names *names)
+{
+    return raft_program_names_has(names, RAFT_PROGRAM_IGNORE, "appendentriesreply");
+}
+
+/* The names carry the doubt to the other nodes and to later processes. What earlier replies have
+ * shown is dropped too. */
+static void ignore_replies(struct raft_facts *facts, struct raft_program_message *message)
+{
+    struct raft_program_rules *rules = &facts->rules;
+    if (!rules->ignores_replies) {
+        facts->known &= ~(uint32_t)(RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT);
+        rules->campaign_last = 0;
+    }
+    rules->ignores_replies = rules->has_other_messages = true;
+    if (rules->had.leader != facts->options.self) {
+        rules->had = (struct raft_program_had){.term = 0};
+    }
+    if (message->meaning.type == RAFT_MESSAGE_APPEND_REPLY) {
+        message->missing |= BIT(SUCCESS);
+        message->meaning.append_reply.ok = false;
+    }
+}
+
 void raft_facts_study(struct raft_facts *facts, struct raft_program_names *names,
                       struct raft_program_message *message, struct raft_program_lesson *lesson)
 {
@@ -212,6 +289,13 @@ void raft_facts_study(struct raft_facts *facts, struct raft_program_names *names
     }
     if (is_sent && message->meaning.type == RAFT_MESSAGE_APPEND) {
         doubt_append(facts, message);
+    }
+    if (!raft_facts_ignores_replies(names) && doubt_replies(facts, peer, message, is_sent) &&
+        raft_program_names_add(names, "ignore=append_entries_reply", why, sizeof why)) {
+        raft_text_append(lesson->learnt, sizeof lesson->learnt, " ignore=append_entries_reply");
+    }
+    if (raft_facts_ignores_replies(names)) {
+        ignore_replies(facts, message);
     }
     if (raft_program_from_zero(names, "unknown")) {
         facts->known &= ~(uint32_t)(RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT);

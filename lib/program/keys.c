@@ -246,12 +246,39 @@ bool raft_program_keys_name_leader(const struct raft_program_keys *keys)
     return is_named;
 }
 
+/* A number below 1 may only mean that the field is not filled in. */
+static void note_result(const struct raft_program_key *key, int64_t shift,
+                        struct raft_program_message *message)
+{
+    static const char no[] = "!no* *conflict* *reject* *refus* *fail* *mismatch* *inconsisten*";
+    static const char yes[] = "!*no* !*un* !need* *succe* *grant* *accept* *match* *consisten*";
+    const char *name = key->simple;
+    int64_t number = raft_json_integer(key->object, key->name, 0);
+    if (key->kind == RAFT_JSON_BOOL) {
+        bool is_no = raft_program_matches(no, name);
+        message->rest.says_no |= raft_json_bool(key->object, key->name, false)
+                                     ? is_no
+                                     : !is_no && raft_program_matches(yes, name);
+    } else if (number > 0 && raft_program_matches("*conflict*term xterm", name)) {
+        message->rest.says_no = true;
+    } else if (number > 0 && raft_program_matches("*conflict*index *conflict*idx xindex", name)) {
+        message->rest.conflict = (raft_index)number + (raft_index)shift;
+    } else if (number > 0 &&
+               raft_program_matches("next*index next*idx lastlogindex lastindex", name)) {
+        message->rest.end = (raft_index)number + (raft_index)shift;
+    }
+}
+
 void raft_program_keys_note_rest(const struct raft_program_keys *keys,
                                  struct raft_program_message *message)
 {
     int64_t shift = raft_program_from_zero(keys->names, "prev_log_index") ? 1 : 0;
     message->claimed = 0;
+    memset(&message->rest, 0, sizeof message->rest);
     for (const struct raft_program_key *key = keys->list; key < keys->list + keys->count; key++) {
+        if (!key->is_read) {
+            note_result(key, shift, message);
+        }
         if (!key->is_read && key->kind == RAFT_JSON_INTEGER &&
             !raft_program_matches("*id inreplyto *term* *time* *seq*", key->simple)) {
             int64_t number = raft_json_integer(key->object, key->name, 0);

@@ -41,6 +41,11 @@ struct raft_program_message {
     uint32_t negative;   /* mask of the terms that are -1; the meaning has 0 for them */
     uint32_t term_place; /* in entries that are arrays, from 1, if only it fits and is not named */
     raft_index claimed;  /* a reply: the highest number in it that may be an index */
+    struct {
+        bool says_no;        /* a flag, or the term of a conflict */
+        raft_index conflict; /* 0 = none */
+        raft_index end;      /* of the sender's log, or the index after it; 0 = none */
+    } rest;                  /* a reply: what its further fields say about the result */
     uint64_t
         unread_hash; /* a vote or its request: of the fields that are not understood; 0 = none */
     char unread_keys[64];       /* the names of these fields, as a list of program_fields */

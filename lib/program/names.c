@@ -89,7 +89,8 @@ static bool add_word(struct raft_program_names *names, const char *word, char *w
     } else if (mistakes > 0) {
         (void)snprintf(why, why_bytes, "there is no field \"%s\": did you mean %s%s?", key,
                        raft_program_field_name(field), given);
-    } else if ((field == RAFT_PROGRAM_FROM_ZERO || field == RAFT_PROGRAM_ENTRY_TERM) &&
+    } else if ((field == RAFT_PROGRAM_FROM_ZERO || field == RAFT_PROGRAM_ENTRY_TERM ||
+                field == RAFT_PROGRAM_IGNORE) &&
                strchr(given, ',') == NULL && raft_program_names_has(names, field, given)) {
         return true; /* Many nodes learn it at the same time. */
     } else if (strlen(list) + strlen(given) >= RAFT_PROGRAM_LIST_BYTES) {

@@ -298,7 +298,7 @@ void raft_rules_replace(struct raft_facts *facts, raft_index index, raft_term te
     const struct raft_program_message *message = facts->present;
     raft_term former;
     raft_term next;
-    if (index > facts->commit || message == NULL ||
+    if (index > facts->commit || message == NULL || facts->rules.ignores_replies ||
         !raft_program_log_term(&facts->log, index, &former) || former == term || former == 0) {
         return;
     }

@@ -80,6 +80,7 @@ struct raft_program_rules {
     bool has_other_messages; /* that may acknowledge entries */
     bool has_unread_commit;  /* a message that is not understood may have told a commit index */
     bool has_unread_votes;
+    bool ignores_replies;   /* see raft_facts_ignores_replies() */
     bool has_acks;          /* an acknowledgement was understood */
     raft_term unread_term;  /* as candidate of this term it may have got votes that were not read */
     raft_term resumed_term; /* an earlier process may have led it and got acknowledgements */

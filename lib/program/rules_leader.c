@@ -197,13 +197,20 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
     raft_index quorum = find_quorum(facts);
     raft_term term;
     uint32_t count = 1;
+    uint64_t refusers = 0;
     for (uint32_t i = 0; i < facts->options.config.count; i++) {
-        count += facts->peers[i].acked >= commit ? 1 : 0;
+        const struct raft_program_peer *peer = &facts->peers[i];
+        count += peer->acked >= commit ? 1 : 0;
+        refusers |= peer->refused >= commit && peer->refused > peer->acked ? UINT64_C(1) << i : 0;
     }
     /* An entry that all nodes have is safe, whatever its term (section 5.4.2). */
     if (commit <= rules->explained || rules->has_other_messages || !rules->has_acks ||
         rules->resumed_term == facts->term || count == facts->options.config.count ||
         !raft_program_log_term(&facts->log, commit, &term) || term == 0) {
+        return;
+    }
+    if (refusers != 0 && !rules->is_exact) { /* If it goes on after a refusal, that may be none. */
+        rules->has_other_messages = (refusers & raft_facts_bit(facts, message->to)) != 0;
         return;
     }
     rules->explained = commit;

@@ -286,6 +286,98 @@ static void leader_that_gets_only_late_answers(void **state)
     program_end(&p, "");
 }
 
+/* n2 offers the entries after `prev` up to 6, and n1 answers with these fields. */
+static void answer(struct program *p, int id, int prev, const char *fields)
+{
+    char body[256];
+    (void)snprintf(body, sizeof body,
+                   "'type': 'append_entries', 'msg_id': %d, 'term': 3, 'prev_log_index': %d, "
+                   "'prev_log_term': 3, 'entries': [%.*s{'term': 3}], 'leader_commit': 0",
+                   id, prev, prev == 4 ? 12 : 0, "{'term': 3},");
+    program_gets(p, 2, body);
+    (void)snprintf(body, sizeof body,
+                   "'type': 'append_entries_res', 'in_reply_to': %d, 'term': 3, %s", id, fields);
+    program_sends(p, 2, body);
+}
+
+/* Only a plain acknowledgement proves that a candidate with a shorter log has lost entries. */
+static void success_that_other_fields_contradict(void **state)
+{
+    (void)state;
+    static const char *const fields[] = {
+        "'success': true, 'match_index': -1",
+        "'success': true, 'match_index': 5",
+        "'success': true, 'next_index': 4",
+        "'success': true, 'XIndex': 2",
+        "'success': true, 'ConflictTerm': 1",
+        "'success': true, 'conflict': true",
+        "'success': true, 'log_matches': false",
+        "'success': true, 'match_index': 6, 'next_index': 7, 'XTerm': -1, 'conflict': false",
+        "'success': true, 'next_index': 0, 'ConflictIndex': 6, 'mismatch': false"};
+    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+        struct program p;
+        bool is_plain = i >= 7;
+        follow(&p, 3);
+        answer(&p, 11, 5, fields[i]);
+        assert_int_equal(raft_facts_ignores_replies(&p.names), !is_plain);
+        answer(&p, 12, 5, "'success': true");
+        campaign(&p, 4, 3);
+        assert_int_equal(strstr(p.broken, "lost entry 6") != NULL, is_plain);
+        assert_int_equal(p.broken[0] != 0, is_plain);
+        raft_facts_destroy(&p.facts);
+    }
+}
+
+static void leader_that_steps_back_after_success(void **state)
+{
+    (void)state;
+    for (int id = 10; id <= 12; id += 2) { /* 10 is a late message. */
+        struct program p;
+        program_start(&p, 1, 3, NULL);
+        answer(&p, 11, 5, "'success': true");
+        answer(&p, id, 4, "'success': true");
+        campaign(&p, 4, 3);
+        assert_int_equal(p.broken[0] != 0, id == 10);
+        raft_facts_destroy(&p.facts);
+    }
+}
+
+static void leader_that_goes_on_after_a_refusal(void **state)
+{
+    (void)state;
+    struct program p;
+    lead(&p);
+    for (raft_id to = 2; to <= 3; to++) {
+        program_sends(&p, to,
+                      "'type': 'append_entries', 'msg_id': 5, 'term': 4, 'prev_log_index': 3, "
+                      "'prev_log_term': 3, 'entries': [{'term': 4}], 'leader_commit': 1");
+    }
+    program_gets(&p, 2, "'type': 'append_entries_res', 'in_reply_to': 5, 'success': true");
+    program_gets(&p, 3, "'type': 'append_entries_res', 'in_reply_to': 5, 'success': false");
+    for (raft_id to = 2; to <= 3; to++) {
+        program_sends(&p, to,
+                      "'type': 'append_entries', 'msg_id': 6, 'term': 4, 'prev_log_index': 4, "
+                      "'prev_log_term': 4, 'entries': [], 'leader_commit': 4");
+    }
+    assert_true(raft_facts_doubts_commits(p.facts));
+    program_end(&p, "");
+}
+
+static void refused_heartbeat_that_must_fit(void **state)
+{
+    (void)state;
+    struct program p;
+    struct raft_node_status status;
+    follow(&p, 3);
+    offer(&p, 11, 3, "", false);
+    raft_facts_status(p.facts, &status);
+    assert_int_equal(status.core.substate, RAFT_SUBSTATE_JOINED);
+    offer(&p, 12, 4, "", false);
+    raft_facts_status(p.facts, &status);
+    assert_int_equal(status.core.substate, RAFT_SUBSTATE_OUT_OF_SYNC);
+    program_end(&p, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -304,6 +396,10 @@ int main(void)
         cmocka_unit_test(leader_after_a_snapshot),
         cmocka_unit_test(leader_that_shows_an_inherited_commit_late),
         cmocka_unit_test(commits_that_are_safe),
+        cmocka_unit_test(success_that_other_fields_contradict),
+        cmocka_unit_test(leader_that_steps_back_after_success),
+        cmocka_unit_test(leader_that_goes_on_after_a_refusal),
+        cmocka_unit_test(refused_heartbeat_that_must_fit),
         cmocka_unit_test(leader_that_gets_only_late_answers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -370,8 +370,7 @@ static void an_append_without_a_campaign_is_no_won_election(void **state)
     start("");
     p.observer.trace = show_trace;
     program_sends(&p, 2, APPEND "'msg_id': 1");
-    assert_string_equal(traced,
-                        "sends append_entries, but was not seen to ask for votes in this term");
+    assert_string_equal(traced, "acts as leader, but was not seen to ask for votes in this term");
     program_end(&p, "");
 }
 

@@ -138,12 +138,11 @@ static void print_passed(const struct chaos *chaos, uint64_t faults)
             "  to judge safety, the recipe needs a probe that reads each node's role and term from "
             "one answer or line, or put and get with reads: linearizable\n");
     }
+    char folder[PATH_MAX];
+    struct raft_spec spec;
+    bool is_lab = call_spec(chaos->call, &spec) == EXIT_DONE && lab_folder(spec.program, folder);
     if (chaos->lacks_files) {
         char again[256];
-        char folder[PATH_MAX];
-        struct raft_spec spec;
-        bool is_lab =
-            call_spec(chaos->call, &spec) == EXIT_DONE && lab_folder(spec.program, folder);
         write_again(chaos, again, sizeof again);
         printf("  but the nodes stored nothing in their data folders: a restart would lose all "
                "data%s\n"
@@ -157,7 +156,8 @@ static void print_passed(const struct chaos *chaos, uint64_t faults)
     }
     if (has_clients && chaos->recipe == NULL) {
         printf("  a pass can miss a rare bug, such as a vote that is lost in a restart. raftctl "
-               "sim -- PROGRAM searches for those: see raftctl-own-nodes(7)\n");
+               "sim %s searches for those: see raftctl-own-nodes(7)\n",
+               is_lab ? "--lab DIR" : "-- PROGRAM");
     }
 }
 
