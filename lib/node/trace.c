@@ -8,7 +8,9 @@
 #include <string.h>
 
 #include "node/node.h"
+#include "node/refusal.h"
 #include "node/wait.h"
+#include "raft/known.h"
 
 /* What follows the trace's own text. $n is the peer; $a and $b are the numbers; $v, $d, $m and $r
  * are $a as a reason of a refused vote, a reason to step down, a message type and a role. */
@@ -74,6 +76,14 @@ void raft_node_trace_text(enum raft_trace_code code, raft_id peer, uint64_t a, u
         return;
     } else if (code == RAFT_TRACE_WON && a == 0) {
         ending = ": the votes were not read"; /* of a user's program */
+    } else if (code == RAFT_TRACE_VOTE_REFUSED && !raft_refusal_has_reason(a)) {
+        ending = " to $n";
+    } else if (code == RAFT_TRACE_VOTE_DENIED && a == 0 && !is_pre_vote) {
+        ending = " by $n"; /* The reply of a program has no term. */
+    } else if (code == RAFT_TRACE_APPEND_REFUSED && b == RAFT_UNREAD) {
+        ending = " to $n after entry $a"; /* A program does not tell why. */
+    } else if (code == RAFT_TRACE_APPEND_DENIED && b == RAFT_UNREAD) {
+        ending = " $n after entry $a";
     } else if (code == RAFT_TRACE_TRUNCATED && a == b) {
         ending = ": entry $a removed";
     }

@@ -156,8 +156,9 @@ static void write_process_changes(struct raft_player *player)
             event.a = !is_up            ? RAFT_SHM_PROCESS_DOWN
                       : process->paused ? RAFT_SHM_PROCESS_PAUSED
                                         : RAFT_SHM_PROCESS_UP;
+            event.c = has_started && shown->is_up; /* It has ended and started in one step. */
             (void)snprintf(event.text, sizeof event.text, "%s",
-                           raft_shm_process_name((uint32_t)event.a));
+                           event.c != 0 ? "restarted" : raft_shm_process_name((uint32_t)event.a));
             if (has_started) {
                 report_start(player, process);
             }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "node/refusal.h"
 #include "program/facts_state.h"
 
 /* Entries that were delivered and are not acknowledged use at most so much memory. Of further ones
@@ -229,7 +230,9 @@ static void answer_vote(struct raft_facts *facts, const struct raft_program_mess
             promise(facts, term, meaning->to, 0);
         }
     } else if (!meaning->vote_reply.granted) {
-        raft_facts_explain_refusal(facts, request);
+        raft_facts_report_leader(facts); /* Observers get its new term first. */
+        NOTIFY(facts, trace, RAFT_TRACE_VOTE_REFUSED, meaning->to,
+               raft_refusal_without_reason(term), 0);
     }
 }
 
@@ -304,8 +307,7 @@ static void answer_append(struct raft_facts *facts, const struct raft_program_me
     }
     follow_commit(facts, request->prev.index <= facts->promised.last ? request->commit : 0, 0);
     if (!raft_facts_lacks(request->missing, RAFT_PROGRAM_PREV_LOG_INDEX)) {
-        NOTIFY(facts, trace, RAFT_TRACE_APPEND_REFUSED, meaning->to, reply->index,
-               raft_facts_retry(reply));
+        NOTIFY(facts, trace, RAFT_TRACE_APPEND_REFUSED, meaning->to, reply->index, RAFT_UNREAD);
     }
 }
 
@@ -400,7 +402,8 @@ static void receive_vote(struct raft_facts *facts, const struct raft_program_mes
         return;
     }
     if (!meaning->vote_reply.granted) {
-        NOTIFY(facts, trace, RAFT_TRACE_VOTE_DENIED, meaning->from, meaning->term, 0);
+        NOTIFY(facts, trace, RAFT_TRACE_VOTE_DENIED, meaning->from,
+               raft_facts_lacks(message->missing, RAFT_PROGRAM_TERM) ? 0 : meaning->term, 0);
         return;
     }
     if (term != facts->term && meaning->term != facts->term) {
@@ -433,8 +436,7 @@ static void receive_match(struct raft_facts *facts, const struct raft_program_me
     } else if (meaning->term <= facts->term && reply->index > peer->match) {
         peer->next = reply->index;
         peer->refused = request->last.index > reply->index ? request->last.index : peer->refused;
-        NOTIFY(facts, trace, RAFT_TRACE_APPEND_DENIED, meaning->from, reply->index,
-               raft_facts_retry(reply));
+        NOTIFY(facts, trace, RAFT_TRACE_APPEND_DENIED, meaning->from, reply->index, RAFT_UNREAD);
     }
     claimed = claimed > message->claimed ? claimed : message->claimed;
     claimed = claimed > peer->match ? claimed : peer->match;

@@ -104,10 +104,6 @@ void raft_facts_time(struct raft_facts *facts, const struct raft_message *meanin
 void raft_facts_complete_reply(const struct raft_facts *facts, struct raft_program_message *message,
                                const struct raft_program_request *request);
 
-/* Reports why a vote was refused, if the facts have a reason. */
-void raft_facts_explain_refusal(struct raft_facts *facts,
-                                const struct raft_program_request *request);
-
 /* Notes which fields a sent message shows. request: the one that it answers, or NULL. */
 void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_message *message,
                            const struct raft_program_request *request);
@@ -123,13 +119,6 @@ void raft_facts_take_entries(struct raft_facts *facts, struct raft_last prev,
 /* Makes the log end with `last`, as a candidate's message says. */
 void raft_facts_take_last(struct raft_facts *facts, struct raft_last last);
 void raft_facts_take_commit(struct raft_facts *facts, raft_index commit);
-
-/* Returns where a leader may try again after this refusal. Only etcd's replies have a hint. */
-static inline raft_index raft_facts_retry(const struct raft_append_reply *reply)
-{
-    raft_index before = reply->index == 0 ? 0 : reply->index - 1;
-    return reply->hint_index != 0 && reply->hint_index < before ? reply->hint_index : before;
-}
 
 static inline bool raft_facts_lacks(uint32_t missing, enum raft_program_field field)
 {

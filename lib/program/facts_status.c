@@ -32,21 +32,6 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
     }
 }
 
-void raft_facts_explain_refusal(struct raft_facts *facts,
-                                const struct raft_program_request *request)
-{
-    struct raft_last last = {raft_program_log_last(&facts->log), 0};
-    bool is_older = raft_facts_has_last(request->missing) &&
-                    raft_program_log_term(&facts->log, last.index, &last.term) &&
-                    raft_last_is_older(request->last, last);
-    enum raft_vote_reason reason = request->term < facts->term ? RAFT_VOTE_REASON_TERM
-                                   : facts->vote != 0          ? RAFT_VOTE_REASON_VOTED
-                                                               : RAFT_VOTE_REASON_LOG;
-    if (reason != RAFT_VOTE_REASON_LOG || is_older) {
-        NOTIFY(facts, trace, RAFT_TRACE_VOTE_REFUSED, facts->present->to, reason, 0);
-    }
-}
-
 static enum raft_substate find_substate(const struct raft_facts *facts)
 {
     if (facts->role == RAFT_ROLE_LEADER) {

@@ -86,13 +86,10 @@ static void compare_logs(const struct raft_fact *fact, const struct raft_scene_n
     }
 }
 
-/* A program does not tell why it refuses. */
-static void explain_refusal(const struct raft_fact *fact, const struct raft_scene_node *voter,
-                            bool is_one, struct raft_describe *tell)
+/* Adds nothing for a program, which does not tell why it refuses. */
+static void explain_refusal(const struct raft_fact *fact, bool is_one, struct raft_describe *tell)
 {
-    const char *who = raft_scene_knows(voter, RAFT_KNOWN_TIMER) ? (is_one ? "It has" : "They have")
-                      : is_one ? "According to the messages, it has"
-                               : "According to the messages, they have";
+    const char *who = is_one ? "It has" : "They have";
     switch ((enum raft_vote_reason)(fact->number - 1)) {
     case RAFT_VOTE_REASON_TERM:
         WHY("%s a later term than the request.", who);
@@ -140,7 +137,7 @@ void raft_describe_answer(const struct raft_recording *recording, struct raft_de
     } else if (fact->number == 1 + RAFT_VOTE_REASON_LEADER && is_one && fact->limit > 0) {
         WHY("It has heard its leader %" PRIu64 " ms ago.", fact->limit - 1);
     } else if (fact->number != 0) {
-        explain_refusal(fact, raft_describe_find(recording, fact->node), is_one, tell);
+        explain_refusal(fact, is_one, tell);
     }
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "node/refusal.h"
 #include "shm/event_text.h"
 #include "shm/timers.h"
 
@@ -178,6 +179,19 @@ static bool fits(const struct raft_candidacy *one, const struct raft_answered *r
     return refusal->reason != RAFT_VOTE_REASON_VOTED || voter_term == 0 || voter_term == one->term;
 }
 
+/* A vote, and the refusal of a program, name the term of their request. It may be an old one. */
+static void note_in_term(struct raft_elections *elections, raft_id id, uint32_t term,
+                         const struct raft_answered *answer)
+{
+    for (size_t i = elections->count; i > 0; i--) {
+        struct raft_candidacy *one = &elections->list[i - 1];
+        if (one->id == id && (uint32_t)one->term == term) {
+            note_answer(one, answer);
+            return;
+        }
+    }
+}
+
 /* What a voter reports. */
 static void take_answer(struct raft_elections *elections, const struct raft_shm_event *event)
 {
@@ -188,15 +202,19 @@ static void take_answer(struct raft_elections *elections, const struct raft_shm_
     if (event->a == RAFT_TRACE_VOTE_GRANTED) {
         answer.answer = RAFT_ANSWER_GRANTED;
         voter->term = answer.is_pre ? voter->term : event->c;
-    } else {
-        answer.answer = RAFT_ANSWER_REFUSED;
-        answer.has_reason = true;
-        answer.reason = (enum raft_vote_reason)raft_shm_vote_reason(event);
-        answer.leads = own != NULL && own->is_elected && own->until == 0;
-        answer.heard = raft_shm_leader_heard(event);
+        note_in_term(elections, (raft_id)event->b, (uint32_t)event->c, &answer);
+        return;
     }
-    if (candidate != NULL &&
-        (answer.has_reason ? fits(candidate, &answer, voter->term) : candidate->term == event->c)) {
+    answer.answer = RAFT_ANSWER_REFUSED;
+    if (!raft_refusal_has_reason(event->c)) {
+        note_in_term(elections, (raft_id)event->b, (uint32_t)(event->c >> 32), &answer);
+        return;
+    }
+    answer.has_reason = true;
+    answer.reason = (enum raft_vote_reason)raft_shm_vote_reason(event);
+    answer.leads = own != NULL && own->is_elected && own->until == 0;
+    answer.heard = raft_shm_leader_heard(event);
+    if (candidate != NULL && fits(candidate, &answer, voter->term)) {
         note_answer(candidate, &answer);
     }
 }

@@ -77,9 +77,7 @@ void raft_reasons_refusal(const struct raft_elections *elections, const struct r
         }
         break;
     case RAFT_VOTE_REASON_LOG:
-        /* A program tells neither why it asks for votes nor why it refuses. */
-        (void)snprintf(text, bytes, "its log was %snewer than that of n%u",
-                       one->trigger.kind == RAFT_TRIGGER_UNSEEN ? "last seen " : "", one->id);
+        (void)snprintf(text, bytes, "its log was newer than that of n%u", one->id);
         break;
     case RAFT_VOTE_REASON_LEADER:
         if (answer->leads) {

@@ -311,7 +311,7 @@ static void take_answer(struct raft_recording *recording, const struct raft_shm_
                              .term = is_yes              ? event->c
                                      : candidate != NULL ? candidate->term
                                                          : node->term,
-                             .number = is_yes ? 0 : 1 + (uint32_t)event->c,
+                             .number = is_yes ? 0 : 1 + (event->c & UINT32_MAX),
                              .limit = is_yes ? 0 : event->c >> 32};
     struct raft_recording_seat *seat = raft_recording_seat(recording, event->node);
     struct raft_fact *queued = &seat->peers[id % RAFT_NODES_MAX].answer;

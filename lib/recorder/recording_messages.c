@@ -71,11 +71,42 @@ static void receive(struct raft_recording *recording, const struct raft_message 
     }
 }
 
+/* A request of a program shows an entry of its log, which it may never have sent or got. A request
+ * for votes also shows that the log ends there. */
+static void follow_log(struct raft_recording *recording, const struct raft_message *message)
+{
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, message->from);
+    bool is_end = message->type == RAFT_MESSAGE_VOTE;
+    struct raft_last shown = {0, RAFT_UNREAD};
+    if (is_end && !message->vote.pre) {
+        shown = (struct raft_last){message->vote.last_index, message->vote.last_term};
+    } else if (message->type == RAFT_MESSAGE_APPEND) {
+        shown = (struct raft_last){message->append.prev_index, message->append.prev_term};
+    } else if (message->type == RAFT_MESSAGE_SNAPSHOT) {
+        shown = (struct raft_last){message->snapshot.index, message->snapshot.term};
+    }
+    if (node == NULL || raft_scene_knows(node, RAFT_KNOWN_TIMER) || shown.term == RAFT_UNREAD ||
+        message->term < node->term || (is_end && node->role != RAFT_SCENE_CANDIDATE)) {
+        return;
+    }
+    struct raft_recording_change change = {
+        .kind = RAFT_RECORDING_LOG, .node = node->id, .a = shown.index, .b = shown.term, .c = 1};
+    if (shown.index > node->log.last ||
+        (is_end && shown.index > 0 && raft_terms_at(&node->log, shown.index) != shown.term)) {
+        raft_recording_change(recording, &change);
+    } else if (is_end && shown.index < node->log.last) {
+        change = (struct raft_recording_change){
+            .kind = RAFT_RECORDING_CUT, .node = node->id, .a = shown.index + 1};
+        raft_recording_change(recording, &change);
+    }
+}
+
 void raft_recording_message(struct raft_recording *recording, bool is_outgoing,
                             const struct raft_message *message, uint64_t time)
 {
     raft_recording_advance(recording, time);
     if (is_outgoing) {
+        follow_log(recording, message);
         send(recording, message);
     } else {
         receive(recording, message);

@@ -181,7 +181,10 @@ static void take_message(struct raft_recording_table *table, const struct raft_s
     }
     const struct raft_entry entry = {
         .index = change->first, .term = change->term, .type = RAFT_ENTRY_COMMAND};
-    if (change->last >= change->first) {
+    if (change->is_snapshot) {
+        const struct raft_snapshot snapshot = {.index = change->last, .term = change->term};
+        raft_recording_install(table->recording, record->node, &snapshot, false, record->real);
+    } else if (change->last >= change->first) {
         raft_recording_append(table->recording, record->node, &entry,
                               change->last + 1 - change->first, record->real);
     } else {

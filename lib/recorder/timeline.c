@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "raft/effect.h"
 
 const char *raft_timeline_state_name(enum raft_timeline_state state)
 {
@@ -99,6 +100,12 @@ static enum raft_timeline_state last_state(const struct raft_timeline_node *node
 static raft_term last_term(const struct raft_timeline_node *node)
 {
     return node->count > 0 ? node->spans[node->count - 1].term : 0;
+}
+
+static bool is_asking(const struct raft_timeline_node *node)
+{
+    return last_state(node) == RAFT_TIMELINE_PRE_VOTE ||
+           last_state(node) == RAFT_TIMELINE_CANDIDATE;
 }
 
 static void make_room(struct raft_timeline_node *node)
@@ -281,7 +288,13 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
             node->spans[node->count - 1].state = RAFT_TIMELINE_PRE_VOTE;
         }
         node->is_undecided = false;
-        add_role(timeline, node, time, read_state(node, event->b, event->a), event->c);
+        add_role(timeline, node, time, read_state(node, event->b, event->a),
+                 is_asking(node) && last_term(node) > event->c ? last_term(node) : event->c);
+        break;
+    case RAFT_SHM_EVENT_TRACE: /* The substate that follows may still have the old term. */
+        if (event->a == RAFT_TRACE_ELECTION_STARTED && is_asking(node)) {
+            add_span(node, time, RAFT_TIMELINE_CANDIDATE, event->c);
+        }
         break;
     case RAFT_SHM_EVENT_LEADER:
         take_leader(timeline, node, event, time);

@@ -72,7 +72,9 @@ static void note_installed(void *context, const struct raft_snapshot *snapshot, 
         server->changes.log.term = snapshot->term;
         server->changes.log.first = snapshot->index;
         server->changes.log.last = snapshot->index;
+        server->changes.log.is_snapshot = true;
         write_change(server, RAFT_SHM_LOG);
+        server->changes.log.is_snapshot = false;
     }
 }
 

@@ -165,7 +165,7 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
     } else if (record->waiting != 0 && now > record->waiting + commit_timeout &&
                (record->unknown & RAFT_KNOWN_COMMIT) == 0) {
         cause->kind = RAFT_SHM_CAUSE_WAITS;
-        write_text(cause->text, "it leads, but has committed nothing for %" PRIu64 " s",
+        write_text(cause->text, "as a leader it has committed nothing for %" PRIu64 " s",
                    (now - record->waiting) / US_PER_S);
     } else if (record->lost != 0) {
         cause->kind = RAFT_SHM_CAUSE_REPAIRS;

@@ -32,6 +32,7 @@ struct raft_shm_log_change {
     raft_term own_term; /* LOADED, if has_vote: its term and its vote */
     raft_id vote;
     bool has_vote;
+    bool is_snapshot; /* LOG: a snapshot up to last has replaced the log */
 };
 
 struct raft_shm_message {

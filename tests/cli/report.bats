@@ -50,6 +50,13 @@ print(eval("data" + sys.argv[2]))' "$@"
   assert_equal "$(grep -o "'sides', [][0-9, ]*]]" <<< "$output" | tail -n 1)" "'sides', [[1], [2, 3]]]"
 }
 
+@test "a restart in a story is a fault, and ends the time of a leader" {
+  printf 'nodes 3\nstart all\nrun until leader\nrestart n1\nrun for 1ms\n' > "$RAFTCTL_HOME/restart.story"
+  run -0 raftctl sim --story "$RAFTCTL_HOME/restart.story" --report "$RAFTCTL_HOME/page.html"
+  assert_equal "$(data "$RAFTCTL_HOME/page.html" '["failures"][0][1:]')" "['n1', 'process', 'restarted']"
+  assert_equal "$(data "$RAFTCTL_HOME/page.html" '["elections"][0]["candidates"][0]["ending"]')" "it went down"
+}
+
 @test "the report of a seed has its whole time and all checks" {
   run -0 raftctl sim --seed 7 --time 10 --report "$RAFTCTL_HOME/page.html"
   assert_equal "$(data "$RAFTCTL_HOME/page.html" '["length_ms"] > 9000')" True

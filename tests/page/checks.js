@@ -153,6 +153,10 @@
     const frozen = [[1, 0, [2]], [3, 1, [1, 2]], [4, 0, [2]], [4, 0, []]].map(([ms, ...rest]) => ({ kind: "frozen", ms, rest }));
     const freezes = listFreezes([{ changes: frozen, film: { nodes: ["n1", "n2"], steps: [{ ms: 4 }] }, i: 0, ms: 14 }]);
     check("freezes are faults", freezes.map(Object.values).join(" "), "n2: frozen,11,14 all nodes: frozen,13,14");
+    const healed = { kind: "network", ms: 9, say: "The network is whole again.", why: "", changes: [], film: films[0], i: 0 };
+    data.faults.push({ text: "cut", begin_ms: 15, end_ms: null });
+    check("a time without a leader quotes nothing from before it", describeGap({ from: 10, to: 20 }, [], [healed]), "Faults in this time: cut for 5 ms.");
+    data.faults.pop();
     data.nodes.push({ id: "n99", spans: [[0, "follower"], [2, "paused"], [7, "follower"], [9, "down"]] });
     check("a pause has its end", [2, 8, 9].map((ms) => String(describeFailure([ms, "n99"]).end_ms)).join(), "7,undefined,null");
     data.nodes.pop();

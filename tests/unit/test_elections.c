@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "node/refusal.h"
 #include "record/elections_json.h"
 #include "record/report.h"
 
@@ -148,6 +149,11 @@ static void a_refusal_of_an_older_request_is_no_answer(void **state)
     assert_int_equal(raft_elections_answer(report.elections.list, 2, false)->answer,
                      RAFT_ANSWER_GRANTED);
     assert_null(raft_elections_answer(report.elections.list, 3, false));
+    trace(1, RAFT_TRACE_ELECTION_STARTED, 0, 6, 40);
+    trace(3, RAFT_TRACE_VOTE_REFUSED, 1, raft_refusal_without_reason(5), 50); /* of a program */
+    const struct raft_answered *late = raft_elections_answer(report.elections.list, 3, false);
+    assert_true(late != NULL && late->answer == RAFT_ANSWER_REFUSED && !late->has_reason);
+    assert_null(raft_elections_answer(report.elections.list + 1, 3, false));
 }
 
 static void a_node_of_unknown_role_may_lead(void **state)

@@ -364,6 +364,20 @@ static void unread_votes_are_not_counted(void **state)
     program_end(&p, "");
 }
 
+static void a_refusal_gets_no_reason(void **state)
+{
+    (void)state;
+    start("");
+    p.observer.trace = show_trace;
+    program_sends(&p, 2, "'type': 'request_vote', 'msg_id': 1, 'term': 1");
+    program_gets(&p, 2, "'type': 'request_vote_res', 'in_reply_to': 1, 'vote_granted': false");
+    assert_string_equal(traced, "vote denied by n2");
+    program_gets(&p, 2, "'type': 'request_vote', 'msg_id': 2, 'term': 2");
+    program_sends(&p, 2, "'type': 'request_vote_res', 'in_reply_to': 2, 'vote_granted': false");
+    assert_string_equal(traced, "vote refused to n2");
+    program_end(&p, "");
+}
+
 static void an_append_without_a_campaign_is_no_won_election(void **state)
 {
     (void)state;
@@ -404,6 +418,7 @@ int main(void)
         cmocka_unit_test(snapshots_are_understood),
         cmocka_unit_test(unread_fields_are_not_shown_as_values),
         cmocka_unit_test(unread_votes_are_not_counted),
+        cmocka_unit_test(a_refusal_gets_no_reason),
         cmocka_unit_test(an_append_without_a_campaign_is_no_won_election),
         cmocka_unit_test(a_reply_with_term_0_hides_the_term),
         cmocka_unit_test(the_timing_is_measured),

@@ -126,7 +126,7 @@ static void a_refusal_is_explained(void **state)
     trace(2, RAFT_TRACE_VOTE_DENIED, 4, 7, 0); /* The reason stays. */
     expect_refusal(1, "it had voted for itself");
     expect_refusal(3, "it had voted for n1");
-    expect_refusal(4, "its log was last seen newer than that of n2");
+    expect_refusal(4, "its log was newer than that of n2");
     expect_refusal(5, "it had voted for another node");
     trace(1, RAFT_TRACE_WON, 0, 3, 5);
     trace(4, RAFT_TRACE_PRE_VOTE_STARTED, 0, 8, 0);

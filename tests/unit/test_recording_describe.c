@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "node/refusal.h"
 #include "raft/effect.h"
 #include "recorder/recording.h"
 
@@ -183,14 +184,34 @@ static void a_program_gets_no_reason_that_was_not_seen(void **state)
            "votes.");
     trace(1, RAFT_TRACE_VOTE_REFUSED, 3, RAFT_VOTE_REASON_VOTED, 0); /* Its vote is of term 1. */
     expect("n1 refuses to vote for n3.", "");
-    trace(2, RAFT_TRACE_VOTE_REFUSED, 3, RAFT_VOTE_REASON_LOG, 0);
-    expect("n2 refuses to vote for n3.", INFERRED "it has a log that is more up-to-date.");
+    trace(2, RAFT_TRACE_VOTE_REFUSED, 3, raft_refusal_without_reason(2), 0);
+    expect("n2 refuses to vote for n3.", "");
     trace(3, RAFT_TRACE_WON, 0, 1, 3);
     expect("n3 becomes the leader of term 2.", "Only 1 of 3 votes for it were seen.");
     trace(1, RAFT_TRACE_TRUNCATED, 0, 1, 1);
     raft_recording_truncate(recording, 1, 1, ++now);
     expect(INFERRED "n1 deletes its entry at index 1 (term 1).",
            UNSEEN " Index 1 was committed. Raft must never delete such an entry.");
+}
+
+static void the_log_of_a_program_follows_its_requests(void **state)
+{
+    static const struct raft_last ends[] = {{3, 1}, {3, 2}, {0, 0}};
+    (void)state;
+    begin(RAFT_KNOWN_TIMER);
+    for (uint32_t i = 0; i < sizeof ends / sizeof ends[0]; i++) {
+        const struct raft_message request = {
+            .type = RAFT_MESSAGE_VOTE,
+            .from = 3,
+            .to = 1,
+            .term = 3 + i,
+            .vote = {.last_index = ends[i].index, .last_term = ends[i].term}};
+        trace(3, RAFT_TRACE_ELECTION_STARTED, 0, request.term, 0);
+        raft_recording_message(recording, true, &request, ++now);
+        const struct raft_terms *log = &raft_recording_present(recording)->nodes[2].log;
+        assert_int_equal(log->last, ends[i].index);
+        assert_int_equal(raft_terms_last(log), ends[i].term);
+    }
 }
 
 static void the_wrong_act_is_in_the_step_of_its_verdict(void **state)
@@ -286,6 +307,7 @@ static int finish(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_log_of_a_program_follows_its_requests),
         cmocka_unit_test(a_state_without_messages_has_no_reason),
         cmocka_unit_test(copies_are_not_counted_while_a_log_is_unknown),
         cmocka_unit_test(a_stream_that_has_missed_changes_begins_again),

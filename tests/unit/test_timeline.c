@@ -64,6 +64,17 @@ static void expect_spans(raft_id id, const char *wanted)
     assert_string_equal(text, wanted);
 }
 
+static void a_candidate_has_the_term_of_its_election(void **state)
+{
+    (void)state;
+    turn(1, RAFT_ROLE_CANDIDATE, 1, 20);
+    add(1, RAFT_SHM_EVENT_SUBSTATE, RAFT_SUBSTATE_STARTING_ELECTION, RAFT_ROLE_CANDIDATE, 1, 21);
+    add(1, RAFT_SHM_EVENT_TRACE, RAFT_TRACE_ELECTION_STARTED, 0, 2, 22);
+    add(1, RAFT_SHM_EVENT_SUBSTATE, RAFT_SUBSTATE_VOTING, RAFT_ROLE_CANDIDATE, 1, 23);
+    add(1, RAFT_SHM_EVENT_LEADER, 0, 0, 2, 24);
+    expect_spans(1, "20 pre_vote 1, 22 candidate 2");
+}
+
 static void an_election_has_its_steps(void **state)
 {
     (void)state;
@@ -134,9 +145,8 @@ static void old_spans_are_forgotten(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(an_election_has_its_steps),
-        TEST(a_former_leader_is_stale),
-        TEST(samples_tell_what_events_do_not),
+        TEST(an_election_has_its_steps), TEST(a_candidate_has_the_term_of_its_election),
+        TEST(a_former_leader_is_stale),  TEST(samples_tell_what_events_do_not),
         TEST(old_spans_are_forgotten),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

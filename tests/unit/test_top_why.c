@@ -144,7 +144,9 @@ static void test_partition(void **state)
     tf_begin(3);
     tf_cut(1, 3, 1);
     expect_leader(
-        "3 of 3 voters run. An election or a commit needs 2."); /* n3 still commits with n2. */
+        "Some links are cut. 3 of 3 voters run. An election or a commit needs 2."); /* n3 still
+                                                                                       commits with
+                                                                                       n2. */
     tf_cut(2, 3, 2);
     expect_why("n3 reaches 1 of 3 nodes, a commit needs 2.", "Press H to heal the links.");
 }
@@ -165,7 +167,7 @@ static void test_sides(void **state)
     expect_leader("n1 is cut off, and does not know that index 48213 is committed.");
     tf_model.view.faults.list[0] = (struct raft_fault){.id = 0};
     tf_model.view.faults.used = 2;
-    expect_leader("3 of 3 voters run. An election or a commit needs 2.");
+    expect_leader("Some links are cut. 3 of 3 voters run. An election or a commit needs 2.");
 }
 
 static void test_failed_check(void **state)

@@ -42,7 +42,7 @@ function addStep(steps, events, say) {
     const why = `It reaches at most ${countReached(world, n)} of ${world.voters?.length ?? head.nodes.length} voters, itself included, and needs ${quorum} votes. ` +
       "Further tries of nodes without a majority get no step.";
     const act = world.nodes[n - 1].source ? "asks for votes" : "times out";
-    steps.list.push({ events: [[say[0], "fact", "ask", n, 0]], merged: new Map(), say: [say[0], "say", `${head.nodes[n - 1]} ${act} again and again.`, why] });
+    steps.list.push({ events: [[say[0], "fact", "ask", n, 0]], merged: new Map(), say: [say[0], "say", `${head.nodes[n - 1]} ${act} again.`, why] });
     steps.isRepeating = true;
   }
   if (isInVain && kind === "ask") steps.asked.add(n);

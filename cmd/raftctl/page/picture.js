@@ -163,7 +163,9 @@ function drawLog(m, node, i, view) {
   const x = (index) => m.logs + (index - from + 0.5) * m.pitch;
   const size = m.cell + (m.isNarrow ? 5 : 9) * m.u;
   const ring = (index) => frame(x(index), y, size, size, `rx="${size * 0.18}" fill="none" stroke="var(--ink)" stroke-width="${max(2, 2.5 * m.u)}" opacity="${(view.settled * max(dim, 0.7)).toFixed(2)}"`);
-  let out = node.commit !== 0 && last === 0 ? words(m.logs, y + 5 * m.u, node.commit ? `commit index ${node.commit}` : "not known", 15 * m.u, soft, m.shown * m.pitch) : "";
+  // A program may have entries that no message has shown.
+  const unseen = node.source === "messages" ? "no entry seen" : node.commit === null && "not known";
+  let out = (node.commit || unseen) && last === 0 ? words(m.logs, y + 5 * m.u, node.commit ? `commit index ${node.commit}` : unseen, 15 * m.u, soft, m.shown * m.pitch) : "";
   for (const old of node.gone) {
     const age = (at - old.at) / 0.4;
     const isShown = old.index >= from && old.index < from + m.shown;

@@ -125,7 +125,7 @@ function addPrints(film) {
     const isOwn = (one) => one.ms === ms && ["node", "log"].includes(one.kind) && film.nodes[one.rest[0] - 1] === name;
     let own = i;
     for (let k = i + 1; k < film.steps.length && film.steps[k - 1].ms <= ms; k++) if (film.steps[k].changes.some(isOwn)) own = k;
-    (film.steps[own].prints ??= []).push(`${name} | ${line}`);
+    (film.steps[own].prints ??= []).push(`${name} | ${line.replace(/\\x1b\[[\d;]*m/g, "")}`); // without colour codes
   }
 }
 

@@ -199,13 +199,14 @@ function describeGap(gap, spans, steps) {
   const members = data.nodes.filter(({ id }) => !last || isMember(worldAt(last.film, last.i), last.film.nodes.indexOf(id)));
   const away = ["down", "paused"].flatMap((role) => members.map(({ id }) => [id, role, spans.filter((span) => span.id === id && span.role === role && lasts(span))]))
     .filter((row) => row[2].length > 0).map(([id, role, own]) => `${id} was ${role} for ${duration(own.reduce((sum, span) => sum + overlap(span, gap), 0))}`);
-  const faults = data.faults.filter((fault) => lasts({ from: fault.begin_ms, to: fault.end_ms ?? gap.to }));
-  const inside = steps.filter((step) => step.ms > gap.from - 1 && step.ms < gap.to);
-  const network = faults.length > 0 && steps.findLast((step) => step.kind === "network" && step.ms < (gap.from + gap.to) / 2);
-  const told = [network, ...["leave", "time", "ask", "split"].map((kind) => inside.find((step) => step.kind === kind))].filter(Boolean);
+  const faults = [...data.faults, ...listFreezes(steps)].map(({ text, begin_ms: from, end_ms: to }) => ({ text, from, to: to ?? gap.to }))
+    .filter(lasts).map((fault) => `${fault.text} for ${duration(overlap(fault, gap))}`);
+  // A step is true of its own time only, so none from outside is quoted.
+  const inside = steps.filter((step) => step.ms > gap.from - 0.01 && step.ms < gap.to);
+  const told = ["network", "leave", "ask", "split"].map((kind) => inside.find((step) => step.kind === kind)).filter(Boolean);
   return [former && `${former.id} had led${ofTerm(former)} ${endings[former.next] ?? "before"}.`, away.length > 0 && `${away.join(", ")}.`,
-    faults.length > 0 && `Faults: ${faults.slice(0, 3).map((fault) => fault.text).join("; ")}${faults.length > 3 ? `; ${faults.length - 3} more` : ""}.`,
-    ...told.sort((a, b) => a.i - b.i).map((step) => step.kind === "ask" ? step.say : quote(step)),
+    faults.length > 0 && `Faults in this time: ${faults.slice(0, 3).join("; ")}${faults.length > 3 ? `; ${faults.length - 3} more` : ""}.`,
+    ...told.sort((a, b) => a.i - b.i).map((step) => `After ${duration(max(0, step.ms - gap.from))}: ${step.kind === "ask" ? step.say : quote(step)}`),
     next ? `Then ${next.id} led${ofTerm(next)}.` : gap.to === data.length_ms && "This lasted until the end."].filter(Boolean).join(" ");
 }
 
@@ -241,8 +242,8 @@ function showCandidate(parent, candidate) {
   const line = add(parent, "p");
   const tries = candidate.tries > 1 ? ` It asked for pre-votes ${candidate.tries} times.` : "";
   add(line, "b", `${candidate.node} `);
-  line.append(`asked for ${candidate.tries > 0 ? "pre-" : ""}votes${candidate.why ? ` because ${candidate.why}` : ""}. ${candidate.former}${tries} `);
-  if (candidate.elected) line.append(candidate.until_ms === null ? "It was not seen to stop leading." : `It had the role of the leader for ${duration(candidate.until_ms - candidate.end_ms)}. `);
+  line.append(`asked for ${candidate.tries > 0 ? "pre-" : ""}votes${candidate.why ? ` because ${candidate.why}` : ""}.${tries} `);
+  if (candidate.elected && candidate.until_ms !== null) line.append(`It had the role of the leader for ${duration(candidate.until_ms - candidate.end_ms)}. `);
   if (candidate.ending) line.append(`Why its ${candidate.elected ? "time as the leader" : "candidacy"} ended: ${candidate.ending}.`);
 }
 
@@ -258,8 +259,7 @@ function showElection(term, spans, steps, isOpen) {
   const head = add(details, "summary");
   add(head, "b", leaders.length > 0 ? `${names(leaders)} led term ${term}` : election?.title ?? `No leader of term ${term} was seen`);
   add(head, "span", ` · ${moment(leaders[0]?.from ?? from)}${leaders.length > 0 ? ` · for ${duration(sumTime(leaders))}` : ""}`, "dim");
-  const asking = spans.filter((span) => span.role === "candidate");
-  add(details, "p", election?.text ?? `${asking.length > 0 ? `Seen as a candidate: ${names(asking)}. ` : ""}Its votes are not recorded.`);
+  add(details, "p", election?.text ?? "Its votes are not recorded.");
   showVotes(details, candidates, "votes");
   for (const candidate of candidates) showCandidate(details, candidate);
   showVotes(details, candidates, "pre_votes");

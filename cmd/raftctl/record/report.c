@@ -61,18 +61,30 @@ static void take_fault(struct report *report, const struct raft_shm_event *event
     }
 }
 
+/* A simulated restart has no event for the end of the former process. */
+static bool is_restart(const struct report *report, const struct raft_shm_event *event)
+{
+    return report->is_simulated && event->type == RAFT_SHM_EVENT_PROCESS && event->c != 0;
+}
+
 /* A node that ends with exit code 0, as a removed member does, has not failed. */
 static bool is_failure(const struct report *report, const struct raft_shm_event *event)
 {
     bool ends = event->a == RAFT_SHM_PROCESS_DOWN || event->a == RAFT_SHM_PROCESS_BACKOFF;
     return event->type == RAFT_SHM_EVENT_PROCESS &&
-           (event->a == RAFT_SHM_PROCESS_PAUSED ||
+           (event->a == RAFT_SHM_PROCESS_PAUSED || is_restart(report, event) ||
             (ends && (report->is_simulated || event->c != 0 || event->d != 0)));
 }
 
 void report_event(struct report *report, const struct raft_shm_event *event, uint64_t time)
 {
     time = raft_timeline_order(&report->timeline, time);
+    if (is_restart(report, event)) {
+        struct raft_shm_event end = *event;
+        end.a = RAFT_SHM_PROCESS_DOWN;
+        raft_timeline_event(&report->timeline, &end, time);
+        raft_elections_event(&report->elections, &end, time);
+    }
     raft_timeline_event(&report->timeline, event, time);
     raft_elections_event(&report->elections, event, time);
     if (event->type == RAFT_SHM_EVENT_FAULT) {

@@ -2,6 +2,7 @@
 #include "status/status_json.h"
 
 #include "faults/split.h"
+#include "node/refusal.h"
 #include "print.h"
 #include "recorder/reasons.h"
 #include "shm/event_text.h"
@@ -231,9 +232,9 @@ struct raft_json *status_json_event(const struct raft_shm_event *event)
         event->type == RAFT_SHM_EVENT_TRACE && event->a == RAFT_TRACE_VOTE_REFUSED; /* see shm.h */
     raft_json_add_integer(numbers, NULL, (int64_t)event->a);
     raft_json_add_integer(numbers, NULL, (int64_t)event->b);
-    raft_json_add_integer(numbers, NULL,
-                          (int64_t)(is_refusal ? raft_shm_vote_reason(event) : event->c));
-    raft_json_add_integer(numbers, NULL, (int64_t)event->d);
+    raft_json_add_known(numbers, NULL, !is_refusal || raft_refusal_has_reason(event->c),
+                        (int64_t)(is_refusal ? raft_shm_vote_reason(event) : event->c));
+    raft_json_add_known(numbers, NULL, event->d != RAFT_UNREAD, (int64_t)event->d);
     add_event_data(json, event);
     return json;
 }

@@ -79,7 +79,11 @@ void top_pane_logs(const struct top_model *model, struct top_frame *frame,
     uint32_t entries = top_pane_logs_entries(model, box);
     bool has_different = false;
     int row = 0;
-    top_pane_border(frame, box, "Logs", false);
+    bool is_inferred = false;
+    for (uint32_t i = 0; i < model->view.nodes_count; i++) {
+        is_inferred |= (model->view.nodes[i].node.unknown & RAFT_KNOWN_INVARIANTS) != 0;
+    }
+    top_pane_border(frame, box, is_inferred ? "Logs (inferred)" : "Logs", false);
     for (const struct raft_view_node *node; (node = top_pane_node(model, box, row)); row++) {
         struct top_pen pen = top_pane_row(frame, box, row);
         int left = pen.x + LEFT;

@@ -53,7 +53,8 @@ static void explain_leader(const struct top_model *model, struct top_why *why)
     struct raft_sides sides;
     char term[RAFT_FIELD_TEXT_BYTES];
     /* A scene knows the sides of a partition, but no single links. */
-    bool is_known = !raft_sides_of_network(&view->faults, view->now, &sides) || sides.count > 0;
+    bool has_links = raft_sides_of_network(&view->faults, view->now, &sides) && sides.count == 0;
+    bool is_known = !has_links;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         is_known &= add_node(model, &view->nodes[i], &scene);
     }
@@ -66,7 +67,14 @@ static void explain_leader(const struct top_model *model, struct top_why *why)
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     bool has_term = raft_view_knows(leader, RAFT_KNOWN_TERM);
     raft_fields_format(has_term ? "{id} leads term {term}." : "{id} leads.", view, leader, term);
-    set_text(why, TOP_PLAIN, term, sentence.text);
+    set_text(why, TOP_PLAIN, term, has_links ? "Some links are cut. " : "");
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if (view->nodes[i].stale_leader) {
+            raft_text_append(why->more, sizeof why->more, "n%u is a stale leader. ",
+                             view->nodes[i].id);
+        }
+    }
+    raft_text_append(why->more, sizeof why->more, "%s", sentence.text);
 }
 
 /* Names the keys that let the first stopped voter run again. */
