@@ -158,7 +158,7 @@ static const char *name_step_down(enum raft_step_down_reason reason)
 {
     static const char *const texts[] = {
         [RAFT_STEP_DOWN_TERM] = "it heard of a higher term",
-        [RAFT_STEP_DOWN_LEADER] = "it heard a leader of this term",
+        [RAFT_STEP_DOWN_LEADER] = "it heard a leader",
         [RAFT_STEP_DOWN_QUORUM] = "it no longer heard a majority",
         [RAFT_STEP_DOWN_DISK] = "its disk was full",
         [RAFT_STEP_DOWN_DISK_HANGS] = "its disk did not answer",
