@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "node/node.h"
-#include "node/refusal.h"
 #include "node/wait.h"
 #include "raft/known.h"
+#include "raft/vote_refusal.h"
 
 /* What follows the trace's own text. $n is the peer; $a and $b are the numbers; $v, $d, $m and $r
  * are $a as a reason of a refused vote, a reason to step down, a message type and a role. */

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
-#include "node/refusal.h"
 #include "program/facts_state.h"
+#include "raft/vote_refusal.h"
 
 /* Entries that were delivered and are not acknowledged use at most so much memory. Of further ones
  * only the number is known. */

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/array.h"
-#include "node/refusal.h"
+#include "raft/vote_refusal.h"
 #include "shm/event_text.h"
 #include "shm/timers.h"
 

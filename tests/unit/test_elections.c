@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "node/refusal.h"
+#include "raft/vote_refusal.h"
 #include "record/elections_json.h"
 #include "record/report.h"
 

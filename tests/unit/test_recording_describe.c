@@ -10,8 +10,8 @@
 
 #include <cmocka.h>
 
-#include "node/refusal.h"
 #include "raft/effect.h"
+#include "raft/vote_refusal.h"
 #include "recorder/recording.h"
 
 #define INFERRED "According to the messages, "

@@ -2,8 +2,8 @@
 #include "status/status_json.h"
 
 #include "faults/split.h"
-#include "node/refusal.h"
 #include "print.h"
+#include "raft/vote_refusal.h"
 #include "recorder/reasons.h"
 #include "shm/event_text.h"
 #include "shm/timers.h"

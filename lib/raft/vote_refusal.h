@@ -3,8 +3,8 @@
  * A user's program does not tell why it refuses a vote. In its RAFT_TRACE_VOTE_REFUSED the lower
  * half of `a` is no enum raft_vote_reason, and the upper half is the term of the request.
  */
-#ifndef RAFT_NODE_REFUSAL_H
-#define RAFT_NODE_REFUSAL_H
+#ifndef RAFT_RAFT_VOTE_REFUSAL_H
+#define RAFT_RAFT_VOTE_REFUSAL_H
 
 #include <stdbool.h>
 #include <stdint.h>
