@@ -39,6 +39,8 @@ log_of() { raftctl status --json | json "[\"nodes\"][int(\"${1#n}\") - 1]$2"; }
   wait_for converged
   run -0 raftctl wait "event $away .*snapshot installed" --after "$seq"
   assert_equal "$(log_of "$away" '["snapshot"]["index"]')" "$(log_of "$(leader)" '["snapshot"]["index"]')"
+  run -0 raftctl report -
+  assert_output --partial "$away gets a snapshot of everything up to index"
   # It can go on from there, also after another end.
   raftctl kill "$away"
   must_put k7 v7
