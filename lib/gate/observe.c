@@ -52,6 +52,8 @@ static void note_applied(void *context, const struct raft_entry *entry, uint64_t
 static bool may_apply(void *context, const struct raft_entry *entry)
 {
     struct raft_gate *gate = context;
+    /* The node asks the app for a digest for each observer that has this callback. */
+    gate->observer.applied = raft_gate_watches(gate, RAFT_POINT_AFTER_APPLY) ? note_applied : NULL;
     bool waits = gate->holds_output || entry->index > gate->apply_last;
     bool is_stopped = !waits && entry->index != gate->apply_checked &&
                       stops(gate, RAFT_POINT_BEFORE_APPLY, 0, entry->index);
@@ -76,7 +78,6 @@ void raft_gate_attach(struct raft_gate *gate, struct raft_node *node)
         .term = note_term,
         .committed = note_committed,
         .apply = may_apply,
-        .applied = note_applied,
     };
     raft_node_observe(node, &gate->observer);
 }

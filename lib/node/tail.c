@@ -8,6 +8,8 @@
 #include "base/array.h"
 #include "base/assert.h"
 
+enum { PREFETCH_BLOCKS = 16 };
+
 static struct raft_tail_block **find_place(const struct raft_tail *tail, size_t offset);
 static struct raft_tail_block *copy_entry(const struct raft_entry *entry);
 
@@ -74,6 +76,12 @@ void raft_tail_trim(struct raft_tail *tail, raft_index applied, size_t bytes_max
         struct raft_tail_block *block = *find_place(tail, 0);
         if (block->references > 1) {
             return;
+        }
+        if (tail->count >
+            PREFETCH_BLOCKS) { /* The oldest blocks have left the processor's cache. */
+            const struct raft_tail_block *later = *find_place(tail, PREFETCH_BLOCKS);
+            __builtin_prefetch(later, 1);
+            __builtin_prefetch(later + 1, 1);
         }
         tail->head = (tail->head + 1) & (tail->capacity - 1);
         tail->first++;
