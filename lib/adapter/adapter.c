@@ -263,6 +263,7 @@ static bool send_line(struct raft_adapter *adapter, struct raft_program_message 
         raft_adapter_requests_answer(adapter, message);
         return false;
     }
+    raft_adapter_probe_link(adapter, message);
     raft_adapter_remember(adapter, message, line);
     if (strcmp(message->dest, "raftctl") == 0) {
         adapter->host->applied(adapter, message);

@@ -20,7 +20,8 @@
 #include "program/keys.h"
 #include "program/meaning.h"
 
-enum { PROBE_ID = 1000000007 }; /* larger than any msg_id of a program */
+enum { PROBE_ID = 1000000007 };     /* larger than any msg_id of a program */
+enum { UNCLEAR_ID = PROBE_ID + 2 }; /* marks an answer that may be for a real request */
 enum { ANSWER_US = 1000000, REQUEST_BYTES = 4096, LONGEST_LOG = 1000000000 };
 
 struct raft_adapter_probe {
@@ -34,6 +35,8 @@ struct raft_adapter_probe {
     raft_id voted;     /* the candidate that has the vote in that term */
     raft_id other;     /* the candidate of the first probe */
     raft_time granted; /* when that one was granted; 0 = it was not */
+    raft_id named;     /* the candidate of the newest probe; 0 after an answer without an id */
+    int64_t named_id;  /* msg_id of that probe, or UNCLEAR_ID */
 };
 
 struct raft_adapter_probe *raft_adapter_probe_create(void)
@@ -51,6 +54,9 @@ void raft_adapter_probe_note(struct raft_adapter *adapter,
                              const struct raft_program_message *message, struct raft_span line)
 {
     struct raft_adapter_probe *probe = adapter->probe;
+    if (message->from == probe->named && message->meaning.type != RAFT_MESSAGE_APPEND) {
+        probe->named_id = UNCLEAR_ID;
+    }
     if (message->meaning.type == RAFT_MESSAGE_VOTE && !message->meaning.vote.pre) {
         (void)snprintf(probe->request, sizeof probe->request, "%.*s", (int)line.bytes,
                        (const char *)line.data);
@@ -222,6 +228,8 @@ static bool ask(struct raft_adapter *adapter, raft_id other, int64_t id)
             adapter, &(struct raft_program_message){.from = other, .id = id, .reply_to = -1}, line);
         (void)adapter->host->write(adapter, line); /* It fits. */
         free(text);
+        probe->named = other;
+        probe->named_id = id;
     }
     raft_json_free(&request);
     return is_asked;
@@ -233,6 +241,7 @@ void raft_adapter_probe_begin(struct raft_adapter *adapter, raft_term term, raft
     probe->asked = term;
     probe->voted = vote;
     probe->granted = 0;
+    probe->named = 0;
     probe->other = find_other(adapter, vote);
     probe->asked = vote != 0 && ask(adapter, probe->other, PROBE_ID) ? term : 0;
 }
@@ -268,11 +277,21 @@ static void accuse(struct raft_adapter *adapter, const struct raft_program_messa
     probe->asked = 0;
 }
 
+void raft_adapter_probe_link(struct raft_adapter *adapter, struct raft_program_message *message)
+{
+    struct raft_adapter_probe *probe = adapter->probe;
+    if (message->meaning.type == RAFT_MESSAGE_VOTE_REPLY && message->reply_to < 0 &&
+        probe->named != 0 && message->to == probe->named) {
+        message->reply_to = probe->named_id;
+        probe->named = 0;
+    }
+}
+
 bool raft_adapter_probe_take(struct raft_adapter *adapter,
                              const struct raft_program_message *message)
 {
     struct raft_adapter_probe *probe = adapter->probe;
-    bool is_answer = message->reply_to == PROBE_ID || message->reply_to == PROBE_ID + 1;
+    bool is_answer = message->reply_to >= PROBE_ID && message->reply_to <= UNCLEAR_ID;
     bool is_vote = message->meaning.type == RAFT_MESSAGE_VOTE_REPLY;
     if (probe->asked == 0) {
         return is_answer;
@@ -283,7 +302,7 @@ bool raft_adapter_probe_take(struct raft_adapter *adapter,
             accuse(adapter, NULL);
         }
     } else if (probe->granted != 0 && (is_answer || adapter->now > probe->granted + ANSWER_US)) {
-        accuse(adapter, is_answer && is_vote ? message : NULL);
+        accuse(adapter, message->reply_to == PROBE_ID + 1 && is_vote ? message : NULL);
     }
     return is_answer;
 }

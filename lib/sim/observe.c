@@ -161,9 +161,12 @@ static void on_appended(void *context, const struct raft_entry *entry)
 static void on_truncated(void *context, raft_index first)
 {
     struct raft_sim_process *process = context;
-    raft_sim_trace(process->sim, RAFT_SIM_LOGS, process->id, "removes %llu..%llu%s", (ull)first,
-                   (ull)process->facts->chain.count,
-                   process->sim->guest != NULL ? " (inferred from messages)" : "");
+    bool is_inferred = process->sim->guest != NULL;
+    if (!is_inferred || first <= process->facts->chain.count) {
+        raft_sim_trace(process->sim, RAFT_SIM_LOGS, process->id, "removes %llu..%llu%s", (ull)first,
+                       (ull)process->facts->chain.count,
+                       is_inferred ? " (inferred from messages)" : "");
+    }
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_TRUNCATE, .index = first});
 }
 

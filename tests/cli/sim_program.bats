@@ -131,6 +131,17 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   assert_line --partial "hint:    a node must apply committed entries"
 }
 
+@test "sim PROGRAM: a vote without in_reply_to for a made-up request is judged, not passed on" {
+  printf '%s\n' 'nodes 3' 'start all' 'until vote within=5s' 'restart sender' 'run for 5ms' > s.story
+  local plain='s/^    def reply(self, request, body):/&\n        if "vote_granted" in body: return self.send(request["src"], body)/'
+  "$python" "$root/tests/own/mistake.py" --print forgotten_vote | sed "$plain" > my.py
+  run -10 raftctl sim --story s.story -- "$python" my.py
+  assert_output --partial "(raftctl made up this request)"
+  sed "$plain" "$root/clusters/own/raft.py" > my.py
+  run -0 raftctl sim --story s.story --trace -- "$python" my.py
+  refute_output --partial "refused"
+}
+
 @test "sim PROGRAM: only one that writes no file is told to leave out crashes" {
   "$python" "$root/tests/own/mistake.py" --print forgotten_vote > my.py
   run -10 raftctl sim --seed 1 --for 600 --faults crash -- "$python" my.py
