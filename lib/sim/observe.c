@@ -133,6 +133,7 @@ static void on_message(void *context, bool outgoing, const struct raft_message *
         event.kind = RAFT_ON_VOTE;
         event.peer = process->id;
     } else if (message->type == RAFT_MESSAGE_APPEND && outgoing) {
+        process->appended = process->sim->now;
         event.kind = RAFT_ON_SENT;
         event.index = message->append.prev_index;
         event.count = message->append.count;

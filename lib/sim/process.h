@@ -48,6 +48,7 @@ struct raft_sim_process {
     bool paused;
     bool stalled; /* it read its clock before it was paused, and at resumed_at reads its socket */
     raft_time resumed_at;
+    raft_time appended;              /* when it last sent an append */
     struct raft_sim_datagram *inbox; /* arrived while it was paused, the newest first */
     uint32_t inbox_count;
     uint32_t crash_in; /* effects until it dies; 0 = it does not */

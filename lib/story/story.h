@@ -108,11 +108,13 @@ struct raft_story_asked {
     bool has_leader_answered;
     struct raft_story_errors {
         uint32_t count;
-        bool is_from_leader;
+        raft_id leader; /* that has sent `last`; 0 = it was no leader */
         char last[200]; /* of a leader, if one has sent any */
     } errors[2];        /* of a program, to writes and to reads, since verify has cleared them */
 };
 bool raft_story_ask(struct raft_story *story);
+/* A program counts as leader only while it sends appends: it may step down unseen. id may be 0. */
+bool raft_story_leads(struct raft_sim *sim, raft_id id);
 /* Borrowed until the world ends. */
 struct raft_story_asked *raft_story_asked(struct raft_story *story);
 /* Call it after the world is destroyed: nodes answer until then. */

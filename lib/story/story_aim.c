@@ -138,6 +138,22 @@ static bool end_faults(struct raft_story *story)
     return good && (up > story->options.nodes / 2 || play(story, "start down"));
 }
 
+static void describe_leader(struct raft_sim *sim, char *text, size_t bytes)
+{
+    raft_id last = raft_sim_leader(sim);
+    for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
+        if (raft_sim_process(sim, id)->node != NULL && raft_story_leads(sim, id)) {
+            raft_text_append(text, bytes, "though there is a leader");
+            return;
+        }
+    }
+    raft_text_append(text, bytes, "and no leader is seen");
+    if (last != 0) {
+        raft_text_append(text, bytes, " (n%u last sent append_entries %.1f s ago)", last,
+                         (double)(sim->now - raft_sim_process(sim, last)->appended) / 1e6);
+    }
+}
+
 /* Reads or writes a key, again and again, until that succeeds. When the time is over, the run
  * fails. A program may answer the read of a missing key with any error. So such a key is written
  * too, but never one with a confirmed write: that would hide its loss. */
@@ -155,7 +171,7 @@ static bool demand(struct raft_story *story, bool is_read, unsigned key, raft_ti
         raft_id id = leader != 0 ? leader : 1 + i / 2 % story->options.nodes;
         raft_time next = raft_sim_now(story->sim) + pause + (i < QUICK_READS ? 0 : time / 100);
         bool may_be_missing = asked->written[key] == 0 && errors->count > 0 &&
-                              (errors->is_from_leader || i >= QUICK_READS);
+                              (errors->leader != 0 || i >= QUICK_READS);
         if (next > until ||
             ((!is_read || may_be_missing) && !play(story, "ask n%u write key=%u", id, key)) ||
             (is_read && !play(story, "ask n%u read key=%u", id, key))) {
@@ -165,19 +181,18 @@ static bool demand(struct raft_story *story, bool is_read, unsigned key, raft_ti
         }
     }
     if (*newest <= before && story->why[0] == '\0') {
-        char seen[sizeof errors->last + 64] = "";
+        char seen[sizeof errors->last + 160] = "";
+        describe_leader(story->sim, seen, sizeof seen);
         if (errors->count > 0) {
             raft_text_append(seen, sizeof seen, "; errors: %u, the last one%s: %s", errors->count,
-                             errors->is_from_leader ? " of a leader" : "", errors->last);
+                             raft_story_leads(story->sim, errors->leader) ? " of a leader" : "",
+                             errors->last);
         }
-        raft_sim_fail(story->sim, "liveness", "no %s in %.1f s without faults, %s%s",
+        raft_sim_fail(story->sim, "liveness", "no %s in %.1f s without faults, %s",
                       !is_read            ? "write was confirmed with write_ok"
                       : errors->count > 0 ? "read was answered with read_ok or error 20"
                                           : "read was answered",
-                      (double)time / 1e6,
-                      raft_sim_leader(story->sim) != 0 ? "though there is a leader"
-                                                       : "and no leader is seen",
-                      seen);
+                      (double)time / 1e6, seen);
     }
     return *newest > before;
 }

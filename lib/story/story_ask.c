@@ -133,11 +133,24 @@ static void describe(const struct asked_request *request, char *text, size_t byt
     }
 }
 
-static void note_error(struct raft_story_errors *errors, bool leads, struct raft_span text)
+bool raft_story_leads(struct raft_sim *sim, raft_id id)
 {
+    if (id == 0 || raft_sim_nodes(sim) == 1) {
+        return id != 0;
+    }
+    const struct raft_sim_process *process = raft_sim_process(sim, id);
+    raft_time recent = 2 * (sim->options.election_timeout + sim->options.heartbeat_interval);
+    return process->facts->role == RAFT_ROLE_LEADER &&
+           (sim->guest == NULL || sim->now - process->appended <= recent);
+}
+
+static void note_error(struct raft_story_errors *errors, const struct raft_sim_process *process,
+                       struct raft_span text)
+{
+    bool leads = raft_story_leads(process->sim, process->id);
     errors->count++;
-    if (leads || !errors->is_from_leader) {
-        errors->is_from_leader = leads;
+    if (leads || !raft_story_leads(process->sim, errors->leader)) {
+        errors->leader = leads ? process->id : 0;
         raft_text_escape(text, errors->last, sizeof errors->last);
     }
 }
@@ -185,7 +198,7 @@ static void take_answer(void *context, enum raft_reply_status status, raft_index
     asked->has_absent |= is_done && result.status == RAFT_KV_NOT_FOUND;
     asked->has_leader_answered |= leads && bytes.bytes > 0;
     if (!is_done && sim->guest != NULL && bytes.bytes > 0) {
-        note_error(&asked->errors[request->is_read], leads,
+        note_error(&asked->errors[request->is_read], request->process,
                    status == RAFT_REPLY_OK ? result.value : bytes);
     }
     if (is_done && request->is_read) {
@@ -223,6 +236,15 @@ static void check_key(const struct asked_request *read)
                              (is_call ? request->sent : request->answered) / 1000);
             before = request;
         }
+    }
+    uint64_t value = raft_history_at(read->asks->history, read->number - 1)->result;
+    const struct asked_request *write =
+        value != 0 && value <= read->asks->asked.count ? &read->asks->requests[value - 1] : NULL;
+    if (write != NULL && !write->is_read && write->key == read->key && write->answer != 0 &&
+        raft_history_at(read->asks->history, write->number - 1)->action == RAFT_HISTORY_GET) {
+        raft_text_append(text, sizeof text,
+                         "; but n%u had refused the write of %u at %" PRIu64 " ms",
+                         write->process->id, write->number, write->answered / 1000);
     }
     raft_sim_fail(sim, "linearizability", "no order of the requests explains these answers:%s",
                   text);

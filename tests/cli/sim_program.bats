@@ -260,3 +260,25 @@ sys.exit(sim.wait())' "${RAFTCTL_BIN:-raftctl}" sim --for 600 -- "$python" my.py
   run -0 raftctl sim --for 600 --seeds 1..3
   assert_output --regexp '^No finding in 3 runs '
 }
+
+@test "sim PROGRAM: a node that has stopped sending appends is not called a leader" {
+  printf 'nodes 3 T=1s beat=250ms\nstart all\nask n1 write\nrun for 1s\nverify\n' > mute.story
+  cat > my.py << 'END'
+import json, sys
+for line in sys.stdin:
+    message = json.loads(line)
+    def send(dest, **body):
+        print(json.dumps({"src": message["dest"], "dest": dest, "body": body}), flush=True)
+    kind, number = message["body"]["type"], message["body"].get("msg_id")
+    if kind == "init":
+        send(message["src"], type="init_ok", in_reply_to=number)
+    elif kind in ("read", "write"):
+        send(message["src"], type="error", code=11, in_reply_to=number)
+    if kind == "write" and message["dest"] == "n1" and "once" not in globals():
+        once = send("n2", type="append_entries", term=1, leader_id="n1", prev_log_index=0,
+                    prev_log_term=0, entries=[], leader_commit=0)
+END
+  run -12 raftctl sim --story mute.story -- "$python" my.py
+  assert_line --regexp '^NOT LIVE: .* no leader is seen \(n1 last sent append_entries [0-9.]+ s ago\)'
+  refute_output --partial 'of a leader:'
+}

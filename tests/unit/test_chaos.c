@@ -21,6 +21,7 @@ static struct {
     struct chaos_answers answers;
     uint64_t values[KEYS];
     enum raft_client_outcome write_outcome; /* The write is applied in any case. */
+    bool hides_absence;
     bool lacks_cas;
     uint32_t cas_count;
     uint32_t ignored; /* mask of the actions that get no answer */
@@ -63,7 +64,7 @@ static void serve(uint32_t count)
             *value = request.argument;
             answer.outcome = store.write_outcome;
         } else if (*value == 0) {
-            result[0] = RAFT_KV_NOT_FOUND;
+            result[0] = store.hides_absence ? RAFT_KV_BAD : RAFT_KV_NOT_FOUND;
         } else {
             snprintf(result + 1, sizeof result - 1, "%.1f", (double)*value);
         }
@@ -117,6 +118,27 @@ static void the_loss_of_an_old_key_is_found_and_names_the_nodes(void **state)
     assert_non_null(strstr(store.text, "wrong answers for key 5000"));
     assert_non_null(strstr(store.text, " at n1: "));
     assert_non_null(strstr(store.text, "get at n2: no such key"));
+}
+
+/* The store answers the read of a missing key with an error that says nothing. */
+static void a_lost_key_is_neither_written_again_nor_forgotten(void **state)
+{
+    (void)state;
+    store.hides_absence = true;
+    serve(50);
+    for (uint32_t lost = 0; lost <= 3; lost += 3) {
+        chaos_answers_seal(&store.answers);
+        memset(store.values, 0, lost * sizeof store.values[0]);
+        chaos_answers_demand(&store.answers);
+        serve(lost == 0 ? 100 : CHAOS_KEYS * 300);
+        assert_int_equal(chaos_answers_missing(&store.answers), lost);
+        assert_true(store.answers.has_kept);
+    }
+    chaos_answers_seal(&store.answers);
+    memset(store.values, 0, sizeof store.values);
+    chaos_answers_demand(&store.answers);
+    serve(100);
+    assert_false(store.answers.has_kept);
 }
 
 static void a_write_with_an_unknown_outcome_explains_a_value_but_is_no_answer(void **state)
@@ -210,6 +232,7 @@ int main(void)
         STORE_TEST(a_correct_store_gives_all_demanded_answers),
         STORE_TEST(the_loss_of_an_old_key_is_found_and_names_the_nodes),
         STORE_TEST(a_write_with_an_unknown_outcome_explains_a_value_but_is_no_answer),
+        STORE_TEST(a_lost_key_is_neither_written_again_nor_forgotten),
         STORE_TEST(a_refused_write_must_have_no_effect),
         cmocka_unit_test(long_timeouts_of_a_program_do_not_make_faults_rare),
         STORE_TEST(a_store_without_cas_is_judged_without_it),

@@ -11,7 +11,7 @@
 
 enum {
     KEYS_AT_ONCE = 3,
-    REQUESTS_PER_KEY = 100,
+    REQUESTS_PER_TURN = 100 * KEYS_AT_ONCE, /* then the next keys are written */
     LINES_BYTES = 3000,
     REFUSED_MAX = 1000, /* a key with so many requests keeps no more refused ones */
     STATES_MAX = 200000 /* of a search; the clients wait meanwhile */
@@ -48,13 +48,24 @@ static struct chaos_key *find_old(struct chaos_answers *answers, bool is_due)
 static struct chaos_key *find_new(struct chaos_answers *answers)
 {
     uint64_t number = answers->first_key + raft_random_below(&answers->random, KEYS_AT_ONCE) +
-                      answers->recorded / REQUESTS_PER_KEY / KEYS_AT_ONCE * KEYS_AT_ONCE;
+                      answers->recorded / REQUESTS_PER_TURN * KEYS_AT_ONCE;
     struct chaos_key *key = &answers->keys[number % CHAOS_KEYS];
     if (key->number != number) {
         free(key->requests);
         *key = (struct chaos_key){.number = number};
     }
     return key;
+}
+
+/* Would the next keys take the place of one that must still be read? */
+static bool is_next_due(const struct chaos_answers *answers)
+{
+    uint64_t next = answers->first_key + (answers->recorded / REQUESTS_PER_TURN + 1) * KEYS_AT_ONCE;
+    bool is_due = false;
+    for (uint32_t i = 0; i < KEYS_AT_ONCE; i++) {
+        is_due |= answers->keys[(next + i) % CHAOS_KEYS].due_after != 0;
+    }
+    return is_due;
 }
 
 struct raft_history_operation chaos_answers_begin(struct chaos_answers *answers, uint32_t client,
@@ -118,6 +129,7 @@ static void note_success(struct chaos_answers *answers, struct chaos_key *key,
     key->value = value != 0 ? value : key->value;
     if (facts->action == RAFT_HISTORY_GET && key->due_after != 0 && facts->call > key->due_after) {
         key->due_after = 0;
+        answers->has_kept |= key->sealed != 0 && facts->result == key->sealed;
     }
     if (facts->action == RAFT_HISTORY_PUT && answers->write_after != 0 &&
         facts->call > answers->write_after) {
@@ -156,17 +168,27 @@ bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
                                            sizeof request);
         key->requests[key->count++] = request;
     }
-    answers->recorded += !request.is_refused;
+    answers->recorded += !request.is_refused && !is_next_due(answers);
     key->is_changed = true;
     return is_done;
 }
 
+void chaos_answers_seal(struct chaos_answers *answers)
+{
+    answers->recorded += REQUESTS_PER_TURN - answers->recorded % REQUESTS_PER_TURN;
+    for (struct chaos_key *key = answers->keys; key < answers->keys + CHAOS_KEYS; key++) {
+        key->sealed = key->value;
+    }
+}
+
 void chaos_answers_demand(struct chaos_answers *answers)
 {
+    answers->has_kept = false;
     answers->write_after = ++answers->moment;
     answers->cas_after = answers->succeeded[RAFT_HISTORY_CAS] > 0 ? answers->moment : 0;
     for (struct chaos_key *key = answers->keys; key < answers->keys + CHAOS_KEYS; key++) {
         key->due_after = key->value != 0 ? answers->moment : 0;
+        key->said[0] = 0;
     }
 }
 

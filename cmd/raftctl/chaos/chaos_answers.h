@@ -23,6 +23,7 @@ extern const struct raft_view_rule chaos_wrong_answers;
 
 enum {
     CHAOS_CLIENTS = 3,
+    CHAOS_SAID_BYTES = 200,
     CHAOS_KEYS = 192,  /* the newest ones are remembered */
     CHAOS_CAS_MAX = 10 /* failed cas; then no more are sent, unless one has succeeded */
 };
@@ -39,11 +40,13 @@ struct chaos_request {
 struct chaos_key {
     uint64_t number;
     uint64_t value;     /* the last one that a client saw; 0 = none */
+    uint64_t sealed;    /* its value at the last chaos_answers_seal() */
     uint64_t due_after; /* moment after which it must be read again; 0 = it need not */
     bool is_changed;    /* since it was judged */
     uint32_t count;
     size_t capacity;
     struct chaos_request *requests; /* in the order of their ends */
+    char said[CHAOS_SAID_BYTES];    /* why its last read has failed; the caller writes it */
 };
 
 /* It begins as zeros, with first_key, random and the two flags set. */
@@ -53,9 +56,10 @@ struct chaos_answers {
     bool lacks_cas;
     bool has_stale_reads; /* they may return old values, and are not judged */
     uint64_t moment;      /* counts calls and answers */
-    uint64_t recorded;    /* requests that may have run */
+    uint64_t recorded;    /* requests that may have run; it chooses the keys to write */
     uint64_t write_after; /* moment after which a put must succeed; 0 = none must */
     uint64_t cas_after;   /* the same for any answer to a cas */
+    bool has_kept;        /* a demanded read has returned the sealed value of its key */
     bool is_undecided;    /* a search has met its bound */
     uint64_t succeeded[RAFT_HISTORY_CAS + 1];
     uint64_t cas_failed;
@@ -73,6 +77,9 @@ bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
 /* Puts the outcome into a request that is not recorded. Returns the same. */
 bool chaos_answers_read(struct chaos_request *request, const struct raft_client_answer *answer);
 
+/* Ends the writes to all keys so far. A program may answer the read of a lost key with any error,
+ * and a new write would hide that loss. */
+void chaos_answers_seal(struct chaos_answers *answers);
 /* Demands a new write, and a new read of each key that has a value. */
 void chaos_answers_demand(struct chaos_answers *answers);
 /* Returns how many of the demanded answers are missing. */

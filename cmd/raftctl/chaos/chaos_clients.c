@@ -95,6 +95,12 @@ static void run_request(struct chaos_worker *worker)
                                &answer);
         atomic_store(&clients->has_last, true);
     }
+    /* The refusal of a follower says nothing about the key. */
+    struct chaos_key *key = &clients->answers.keys[request.object % CHAOS_KEYS];
+    if (!is_done && request.action == RAFT_HISTORY_GET && key->number == request.object &&
+        target.only == (clients->leader != 0 ? clients->leader : worker->node)) {
+        chaos_clients_describe(key->said, false, &answer);
+    }
     if (is_done ? request.argument != 0 : target.only == worker->node) {
         worker->node = is_done ? target.only : 0;
     }

@@ -13,8 +13,6 @@
 #include "command.h"
 #include "spec/recipe.h"
 
-enum { CHAOS_SAID_BYTES = 200 };
-
 struct chaos_worker {
     struct chaos_clients *clients;
     pthread_t thread;

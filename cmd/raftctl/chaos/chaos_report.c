@@ -50,6 +50,26 @@ static void print_counts(const struct chaos *chaos, struct raft_json *json, cons
     }
 }
 
+/* Names the oldest key that had a value and could not be read again. */
+static void print_unread(const struct chaos *chaos, struct raft_json *json)
+{
+    const struct chaos_key *keys = chaos->clients->answers.keys;
+    const struct chaos_key *oldest = NULL;
+    char text[CHAOS_SAID_BYTES + 120];
+    for (const struct chaos_key *key = keys; key < keys + CHAOS_KEYS; key++) {
+        if (key->due_after != 0 && key->said[0] != 0 &&
+            (oldest == NULL || key->number < oldest->number)) {
+            oldest = key;
+        }
+    }
+    if (oldest != NULL) {
+        (void)snprintf(text, sizeof text,
+                       "%" PRIu64 " had the confirmed value %" PRIu64 "; now: %s", oldest->number,
+                       oldest->value, oldest->said);
+        tell(chaos, raft_json_add_object(json, "unreadable"), "unreadable", "key", text);
+    }
+}
+
 static void print_answers(const struct chaos *chaos, int code, struct raft_json *json)
 {
     static const char *const verbs[] = {
@@ -69,6 +89,9 @@ static void print_answers(const struct chaos *chaos, int code, struct raft_json 
             tell(chaos, outcomes, title, j == 0 ? "put" : "get",
                  text[0] != 0 ? text : "none was completed at this node since the faults ended");
         }
+    }
+    if (code == EXIT_NOT_LIVE) {
+        print_unread(chaos, json);
     }
     print_counts(chaos, raft_json_add_object(json, "answered"), "requests answered", verbs,
                  clients->answers.succeeded);
@@ -119,15 +142,21 @@ static void print_passed(const struct chaos *chaos, uint64_t faults)
     bool has_clients = chaos->clients != NULL;
     bool is_judged = has_clients && !chaos->clients->answers.has_stale_reads;
     bool has_killed = !chaos->lacks_files && (chaos->faults & CHAOS_BIT(CRASH)) != 0;
+    bool has_kept = false;
+    if (is_judged && has_killed) {
+        pthread_mutex_lock(&chaos->clients->lock);
+        has_kept = chaos->clients->answers.has_kept;
+        pthread_mutex_unlock(&chaos->clients->lock);
+    }
     bool is_only_alive = is_safety_unknown(chaos);
     printf("%s, and the healed cluster %s",
            chaos->is_unjudged ? "INCONCLUSIVE: safety was not judged. No node died by itself"
            : is_only_alive    ? "PASSED: only availability was checked. No node died by itself"
            : is_judged && unchecked > 0 ? "PASSED: no wrong answer was found"
                                         : "PASSED: no check failed",
-           is_judged && has_killed ? "accepts writes and still has its data"
-           : has_clients           ? "accepts writes"
-                                   : "has a leader");
+           has_kept      ? "accepts writes and still has its data"
+           : has_clients ? "accepts writes"
+                         : "has a leader");
     printf("%s", has_clients && !is_judged ? "; reads were not judged" : "");
     printf("%s", chaos->lacks_files ? "; no node was killed" : "");
     printf("%s", chaos->lacks_links ? "; no link was cut" : "");

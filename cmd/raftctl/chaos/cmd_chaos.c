@@ -105,12 +105,11 @@ static int act(struct chaos *chaos, const char *text)
     return code;
 }
 
-/* The clients write once more, and read all their keys again. */
-static void demand_answers(struct chaos *chaos)
+static void tell_clients(struct chaos *chaos, void (*change)(struct chaos_answers *answers))
 {
     if (chaos->clients != NULL) {
         pthread_mutex_lock(&chaos->clients->lock);
-        chaos_answers_demand(&chaos->clients->answers);
+        change(&chaos->clients->answers);
         pthread_mutex_unlock(&chaos->clients->lock);
     }
 }
@@ -128,7 +127,7 @@ static int end_due(struct chaos *chaos)
             chaos->nodes[i].until_ms = 0;
             code = act(chaos, text);
             if (chaos->nodes[i].is_killed) {
-                demand_answers(chaos);
+                tell_clients(chaos, chaos_answers_demand);
             }
         }
     }
@@ -151,6 +150,9 @@ static int hit_nodes(struct chaos *chaos)
             chaos->nodes[i].until_ms = now_ms(chaos) + fault->for_ms;
             chaos->nodes[i].is_killed = fault->kind == CHAOS_KILL;
         }
+    }
+    if (fault->kind == CHAOS_KILL && text[empty] != 0) {
+        tell_clients(chaos, chaos_answers_seal);
     }
     chaos->made[fault->kind] += text[empty] != 0;
     return text[empty] != 0 ? act(chaos, text) : EXIT_DONE;
@@ -336,7 +338,7 @@ static int demand_work(struct chaos *chaos)
         bool is_unknown = chaos->call->view->health == RAFT_HEALTH_UNKNOWN;
         return code != EXIT_DONE || works ? code : is_unknown ? EXIT_INCONCLUSIVE : EXIT_NOT_LIVE;
     }
-    demand_answers(chaos);
+    tell_clients(chaos, chaos_answers_demand);
     uint32_t fewest = UINT32_MAX;
     uint64_t moved_ms = 0;
     while (code == EXIT_DONE && chaos->child.signal == 0 && fewest > 0) {
@@ -367,6 +369,7 @@ static int finish(struct chaos *chaos, int code)
 {
     int signal = chaos->child.signal;
     chaos->child.signal = 0;
+    tell_clients(chaos, chaos_answers_seal);
     int restored = chaos_restore(chaos->call, &chaos->child, &chaos->before);
     bool is_whole = restored == EXIT_DONE && chaos->child.signal == 0;
     memset(chaos->nodes, 0, sizeof chaos->nodes);
