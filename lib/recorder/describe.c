@@ -22,6 +22,13 @@ static void name_source(const struct raft_recording *recording, struct raft_desc
         SAY("According to the %s, ", source);
         WHY("Only %s are seen, not what a node does or when. ", source);
     }
+    bool is_late = false;
+    for (uint32_t i = 0; i < recording->past.count; i++) {
+        is_late |= recording->past.nodes[i].is_late;
+    }
+    if (is_log && is_late) {
+        WHY("Busy nodes report their logs late, so the marked logs may be longer. ");
+    }
 }
 
 bool raft_describe_step(const struct raft_recording *recording, struct raft_describe *tell)
@@ -37,6 +44,7 @@ bool raft_describe_step(const struct raft_recording *recording, struct raft_desc
         [RAFT_FACT_SNAPSHOT] = raft_describe_snapshot, [RAFT_FACT_BUSY] = raft_describe_busy,
         [RAFT_FACT_TIME] = raft_describe_time,         [RAFT_FACT_DELETE] = raft_describe_delete,
         [RAFT_FACT_BROKEN] = describe_broken,          [RAFT_FACT_ROLE] = raft_describe_role,
+        [RAFT_FACT_LOSS] = raft_describe_loss,
     };
     *tell = (struct raft_describe){.text = ""};
     name_source(recording, tell);

@@ -21,7 +21,7 @@ raft_describe_function raft_describe_ask, raft_describe_answer, raft_describe_sp
 /* describe_logs.c */
 raft_describe_function raft_describe_write, raft_describe_misfit, raft_describe_delete,
     raft_describe_store, raft_describe_commit, raft_describe_learn, raft_describe_snapshot,
-    raft_describe_busy;
+    raft_describe_busy, raft_describe_loss;
 
 /* Add to the sentence, or to the reason after it. */
 #define SAY(...) raft_text_append(tell->text, sizeof tell->text, __VA_ARGS__)

@@ -91,6 +91,15 @@ void raft_describe_delete(const struct raft_recording *recording, struct raft_de
     }
 }
 
+void raft_describe_loss(const struct raft_recording *recording, struct raft_describe *tell)
+{
+    const struct raft_fact *fact = &recording->facts.list[0];
+    SAY("n%u has lost its %s at %s.", fact->node, fact->first == fact->last ? "entry" : "entries",
+        fact->text);
+    WHY("Its disk has less than its log had: a write had not ended, or its data was removed or "
+        "damaged. A node may acknowledge only entries that are on its disk.");
+}
+
 /* Returns the last index that all facts of the step have reached. */
 static raft_index find_last(const struct raft_recording *recording)
 {
@@ -110,8 +119,10 @@ void raft_describe_store(const struct raft_recording *recording, struct raft_des
     raft_index last = find_last(recording);
     struct raft_describe_group group;
     raft_describe_gather(recording, &group);
-    SAY("%s store%s the %s at %s.", group.names, group.count == 1 ? "s" : "",
-        fact->first < last ? "entries" : "entry",
+    /* A real node reports an entry before it is on its disk; a program's reply comes after. */
+    bool is_early = !recording->is_simulated && raft_scene_is_seen(node);
+    SAY("%s %s%s the %s at %s.", group.names, is_early ? "append" : "store",
+        group.count == 1 ? "s" : "", fact->first < last ? "entries" : "entry",
         raft_scene_entries(&node->log, fact->first, last, text));
     if (leader != NULL && raft_scene_common(&leader->log, &node->log, last) == last) {
         (void)raft_scene_explain_entry(&recording->past, leader, last, &tell->why);

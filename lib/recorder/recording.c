@@ -107,6 +107,9 @@ void raft_recording_apply(struct raft_scene *scene, const struct raft_recording_
     case RAFT_RECORDING_UNKNOWN:
         node->unknown = (uint32_t)change->a;
         break;
+    case RAFT_RECORDING_LATE:
+        node->is_late = change->a != 0;
+        break;
     case RAFT_RECORDING_OLD:
         raft_scene_forget_terms(node);
         break;

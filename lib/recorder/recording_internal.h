@@ -26,6 +26,7 @@ enum raft_recording_kind {
     RAFT_RECORDING_JOINT,    /* a: 1 = majorities of two halves are needed; node: any */
     RAFT_RECORDING_OLD,      /* its entries are from before the recording */
     RAFT_RECORDING_UNKNOWN,  /* a: mask of fields */
+    RAFT_RECORDING_LATE,     /* a: 1 = its log may be longer than shown */
     RAFT_RECORDING_PART,     /* text */
     RAFT_RECORDING_SAY /* text, why; the entry that it is about: a: index, b: term, c: 1 = it is or
                      will be deleted. node, term, count: node, term and kind + 1 of its first fact
@@ -63,6 +64,7 @@ struct raft_recording_change {
     X(WRITE, "write")   /* number: enum raft_entry_type + 1; 0 = not known */                      \
     X(MISFIT, "reject") /* a follower lacks the entry before the new ones */                       \
     X(DELETE, "delete") /* way: enum raft_scene_answer: was it committed? number: its copies */    \
+    X(LOSS, "loss")     /* a node has started without entries that it had */                       \
     X(STORE, "store")                                                                              \
     X(COMMIT, "commit")                                                                            \
     X(LEARN, "learn")     /* a follower learns what is committed */                                \
@@ -122,7 +124,7 @@ struct raft_fact {
     uint64_t limit;  /* ASK: ms that the timer of `peer` had left; ANSWER: ms since the leader was
                         heard + 1; WON: voters; TIME: a breakpoint; PROCESS: 1 = it led;
                         NETWORK: 1 = the fault ends */
-    char text[RAFT_SCENE_ENTRIES]; /* NETWORK: a fault; DELETE: the entries, which are gone */
+    char text[RAFT_SCENE_ENTRIES]; /* NETWORK: a fault; DELETE, LOSS: the entries, which are gone */
 };
 
 enum { RAFT_FACTS_MAX = 2 * RAFT_NODES_MAX };

@@ -119,6 +119,22 @@ static void resume(struct raft_recording_table *table, raft_id id, uint64_t time
     }
 }
 
+/* A node has started without its entries from this one on. Of a program that is not known. */
+static void take_loss(struct raft_recording *recording, const struct raft_scene_node *node,
+                      raft_index first)
+{
+    const struct raft_recording_change cut = {
+        .kind = RAFT_RECORDING_CUT, .node = node->id, .a = first};
+    struct raft_fact fact = {
+        .kind = RAFT_FACT_LOSS, .node = node->id, .first = first, .last = node->log.last};
+    if (first <= node->log.last && raft_scene_is_seen(node)) {
+        (void)raft_scene_entries(&node->log, first, node->log.last, fact.text);
+        raft_facts_add(recording, &fact);
+        raft_recording_change(recording, &cut);
+        raft_facts_more(recording);
+    }
+}
+
 /* Entries that a node had before it started; the scene may have them already. */
 static void take_kept(struct raft_recording *recording, const struct raft_scene_node *node,
                       const struct raft_shm_log_change *run)
@@ -133,6 +149,15 @@ static void take_kept(struct raft_recording *recording, const struct raft_scene_
          raft_terms_at(&node->log, run->first) == run->term)) {
         return;
     }
+    for (raft_index i = run->first; i <= run->last && i <= node->log.last; i++) {
+        raft_term term = raft_terms_at(&node->log, i);
+        if (term != 0 && term != run->term) {
+            take_loss(recording, node, i);
+        }
+    }
+    if (run->last < node->log.last && raft_scene_is_seen(node)) {
+        return; /* The scene has these entries without their terms, and later ones. */
+    }
     raft_recording_change(recording, &change);
     change = (struct raft_recording_change){.kind = RAFT_RECORDING_OLD, .node = node->id};
     raft_recording_change(recording, &change);
@@ -143,19 +168,28 @@ static void take_loaded(struct raft_recording *recording, const struct raft_scen
                         const struct raft_shm_log_change *found)
 {
     const struct raft_recording_change changes[] = {
-        {.kind = RAFT_RECORDING_CUT, .node = node->id, .a = found->last + 1},
         {.kind = RAFT_RECORDING_COMMIT, .node = node->id, .a = found->commit},
         {.kind = RAFT_RECORDING_NODE,
          .node = node->id,
          .a = node->role,
          .b = found->own_term,
          .c = found->vote}};
-    if (found->last < node->log.last && raft_scene_is_seen(node)) {
-        raft_recording_change(recording, &changes[0]);
-    }
-    raft_recording_change(recording, &changes[1]);
+    take_loss(recording, node, found->last + 1);
+    raft_recording_change(recording, &changes[0]);
     if (found->has_vote && (node->term != found->own_term || node->vote != found->vote)) {
-        raft_recording_change(recording, &changes[2]);
+        raft_recording_change(recording, &changes[1]);
+    }
+}
+
+/* After its start, the log of a program is not known until a message shows it. */
+static void take_late(struct raft_recording *recording, const struct raft_scene_node *node,
+                      const struct raft_shm_log_change *change)
+{
+    const struct raft_recording_change late = {
+        .kind = RAFT_RECORDING_LATE, .node = node->id, .a = change->is_late};
+    if (node->is_late != change->is_late &&
+        (change->is_late || change->last > 0 || raft_scene_knows(node, RAFT_KNOWN_TIMER))) {
+        raft_recording_change(recording, &late);
     }
 }
 
@@ -171,6 +205,7 @@ static void take_message(struct raft_recording_table *table, const struct raft_s
         take_kept(table->recording, node, change);
         if (record->kind == RAFT_SHM_LOADED) {
             take_loaded(table->recording, node, change);
+            take_late(table->recording, node, change);
         }
         return;
     }
@@ -191,6 +226,7 @@ static void take_message(struct raft_recording_table *table, const struct raft_s
         raft_recording_truncate(table->recording, record->node, change->first, record->real);
     }
     raft_recording_commit(table->recording, record->node, change->commit, record->real);
+    take_late(table->recording, node, change);
 }
 
 /* Adds the failures that were found before this cluster time, in microseconds. One that a node's

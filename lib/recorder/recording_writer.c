@@ -104,6 +104,15 @@ static void write_commit(const struct raft_recording_writer *writer, uint64_t ti
     end_event(writer, event);
 }
 
+static void write_late(const struct raft_recording_writer *writer, uint64_t time,
+                       const struct raft_scene_node *node)
+{
+    struct raft_json *event = begin_event(writer, time, "late");
+    add_node(writer, event, node->id);
+    raft_json_add_bool(event, NULL, node->is_late);
+    end_event(writer, event);
+}
+
 static void write_votes(const struct raft_recording_writer *writer,
                         const struct raft_recording_change *change)
 {
@@ -279,6 +288,9 @@ void raft_recording_write_change(struct raft_recording_writer *writer,
         write_node(writer, change->time, node);
         write_commit(writer, change->time, node);
         break;
+    case RAFT_RECORDING_LATE:
+        write_late(writer, change->time, node);
+        break;
     case RAFT_RECORDING_TIMER:
         write_timer(writer, change);
         break;
@@ -326,6 +338,9 @@ void raft_recording_write_state(struct raft_recording_writer *writer, uint64_t t
         }
         write_commit(writer, time, node);
         write_node(writer, time, node);
+        if (node->is_late) {
+            write_late(writer, time, node);
+        }
     }
     write_frozen(writer, time);
     writer->sides_at = time;

@@ -206,8 +206,9 @@ bool raft_scene_can_count(const struct raft_scene *scene, raft_index index)
     bool can = !scene->is_joint;
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
-        can &= !node->votes || (raft_scene_knows(node, RAFT_KNOWN_LOG) &&
-                                (index > node->log.last || raft_terms_at(&node->log, index) != 0));
+        can &= !node->votes ||
+               (raft_scene_knows(node, RAFT_KNOWN_LOG) &&
+                (index > node->log.last ? !node->is_late : raft_terms_at(&node->log, index) != 0));
     }
     return can;
 }

@@ -30,6 +30,7 @@ struct raft_scene_node {
     bool votes;       /* it is a voter .. */
     bool learns;      /* .. or a learner; else it is no member */
     bool is_frozen;   /* it processes nothing, and its timer stands still */
+    bool is_late;     /* its log and its commit index may have grown since they were reported */
     uint32_t unknown; /* mask of fields in its record; see raft_scene_knows() */
     raft_term term;
     raft_id vote;      /* in this term; 0 = none */

@@ -3,14 +3,14 @@
  * Writes the node's messages and the changes of its log into the status table (shm/messages.h).
  *
  * A quota limits them: a burst, then some each second. Entries that are appended while the quota is
- * used up are written as one change. An election resets the quota, so that all its messages are
- * recorded.
+ * used up are written later, as one change. The last change before that says so (is_late), until
+ * CALM of the quota is back. An election resets the quota, so that all its messages are recorded.
  */
 #include "raft/known.h"
 #include "server/internal.h"
 #include "shm/messages.h"
 
-enum { KEPT_ENTRIES = 64, BURST = 400, REFILL_US = 1000000 / 40 };
+enum { KEPT_ENTRIES = 64, BURST = 400, CALM = 20, REFILL_US = 1000000 / 40 };
 
 /* Takes one from the quota; false: it is used up. */
 static bool take_quota(struct raft_server *server)
@@ -31,7 +31,15 @@ static void write_change(struct raft_server *server, enum raft_shm_message_kind 
 
 static void write_if_allowed(struct raft_server *server)
 {
-    if (server->changes.is_open && take_quota(server)) {
+    struct raft_server_changes *changes = &server->changes;
+    if (changes->log.is_late &&
+        changes->used_until < server->now + (uint64_t)(BURST - CALM) * REFILL_US) {
+        changes->log.is_late = false;
+        write_change(server, RAFT_SHM_LOG);
+    } else if (changes->is_open && take_quota(server)) {
+        write_change(server, RAFT_SHM_LOG);
+    } else if (changes->is_open && !changes->log.is_late) {
+        changes->log.is_late = true;
         write_change(server, RAFT_SHM_LOG);
     }
 }

@@ -33,6 +33,7 @@ struct raft_shm_log_change {
     raft_id vote;
     bool has_vote;
     bool is_snapshot; /* LOG: a snapshot up to last has replaced the log */
+    bool is_late;     /* LOG: the next changes may be written some time after they happen */
 };
 
 struct raft_shm_message {

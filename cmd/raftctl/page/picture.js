@@ -166,6 +166,7 @@ function drawLog(m, node, i, view) {
   // A program may have entries that no message has shown.
   const unseen = node.source === "messages" ? "no entry seen" : node.commit === null && "not known";
   let out = (node.commit || unseen) && last === 0 ? words(m.logs, y + 5 * m.u, node.commit ? `commit index ${node.commit}` : unseen, 15 * m.u, soft, m.shown * m.pitch) : "";
+  if (node.isLate) out += words(m.logs + m.shown * m.pitch - 4 * m.u, y + m.row / 2 - 2 * m.u, "log may be longer", max(10, 12 * m.u), `text-anchor="end" ${soft}`);
   for (const old of node.gone) {
     const age = (at - old.at) / 0.4;
     const isShown = old.index >= from && old.index < from + m.shown;

@@ -36,6 +36,7 @@ const changing = {
     Object.assign(node, { begin: index, beginTerm: term });
   },
   commit(world, { rest: [n, commit, source] }) { Object.assign(world.nodes[n - 1], { commit, source }); },
+  late(world, { rest: [n, isLate] }) { world.nodes[n - 1].isLate = isLate; },
   timer(world, { ms, rest: [n, length] }) { world.nodes[n - 1].timer = [ms, length]; },
   sides(world, { rest: [sides] }) {
     const sorted = [...sides].sort((a, b) => b.length - a.length);
