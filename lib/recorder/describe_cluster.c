@@ -173,6 +173,7 @@ void raft_describe_time(const struct raft_recording *recording, struct raft_desc
         SAY("%s %s frozen.", group.names, is_one ? "is" : "are");
     } else {
         SAY("%s %s on.", group.names, is_one ? "goes" : "go");
+        WHY("%s frozen.", is_one ? "It was" : "They were");
     }
     if (fact->limit != 0) {
         WHY("Breakpoint b%" PRIu64 " has stopped it. ", fact->limit);

@@ -315,11 +315,13 @@ static void take_answer(struct raft_recording *recording, const struct raft_shm_
                              .limit = is_yes ? 0 : event->c >> 32};
     struct raft_recording_seat *seat = raft_recording_seat(recording, event->node);
     struct raft_fact *queued = &seat->peers[id % RAFT_NODES_MAX].answer;
-    if (is_repeated(&seat->answer, &fact) || (fact.is_pre && is_repeated(queued, &fact))) {
+    if (is_repeated(&seat->answer, &fact) || is_repeated(queued, &fact) ||
+        (is_yes && !fact.is_pre && seat->voted == fact.term && node->vote == id)) {
         return; /* to a repeated question */
     }
     fact.way = explain_answer(&fact, node, candidate);
     seat->answer = fact;
+    seat->voted = is_yes && !fact.is_pre ? fact.term : seat->voted;
     *queued = fact;
     raft_facts_add(recording, &fact);
     if (is_yes && !fact.is_pre && event->c >= node->term) {       /* A program may print it late. */

@@ -154,6 +154,7 @@ struct raft_recording_seat {
     bool has_traces;             /* it tells why it acts */
     bool is_asking;              /* for pre-votes, which always come before the votes */
     enum raft_scene_role paused; /* its role before a pause */
+    raft_term voted;             /* the last term in which a step has told its vote */
     raft_term won;               /* the last term that it was seen to win */
     raft_id unelected;           /* whom it sends entries to, without an election that was seen */
     raft_index deleted;          /* the first entry that it was last seen to delete */

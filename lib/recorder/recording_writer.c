@@ -210,13 +210,18 @@ static void write_frozen(const struct raft_recording_writer *writer, uint64_t ti
     struct raft_json *event = begin_event(writer, time, "frozen");
     struct raft_json *nodes = raft_json_array();
     uint32_t count = 0;
+    bool is_all = true;
     for (uint32_t i = 0; i < scene->count; i++) {
-        if (scene->nodes[i].is_frozen) {
+        const struct raft_scene_node *node = &scene->nodes[i];
+        if (node->is_frozen) {
             raft_json_add_count(nodes, NULL, i + 1);
             count++;
         }
+        /* The scene has the nodes that join later too. */
+        is_all &=
+            node->is_frozen || (node->role == RAFT_SCENE_DOWN && !node->votes && !node->learns);
     }
-    raft_json_add_count(event, NULL, count == scene->count ? 1 : 0);
+    raft_json_add_count(event, NULL, is_all && count > 0 ? 1 : 0);
     raft_json_add(event, NULL, nodes);
     end_event(writer, event);
 }

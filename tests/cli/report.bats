@@ -252,3 +252,26 @@ EOF
   states='and [(check["name"], check["state"], check["compared"]) for check in data["checks"]]'
   assert_equal "$(data after.html " $states")" "$(data before.html " $states")"
 }
+
+@test "under steady writes no commit is drawn without a majority, unless logs are marked as late" {
+  cluster_up 3
+  raftctl bench --clients 2 --rate 400 --for 1 > /dev/null
+  raftctl partition follower
+  raftctl bench --clients 2 --rate 400 --for 0.3 --at "$(leader)" > /dev/null
+  raftctl report "$RAFTCTL_HOME/page.html"
+  run -0 "$BATS_TEST_DIRNAME/../recordings/chaos" logs "$RAFTCTL_HOME/page.html"
+}
+
+@test "a step tells that a node has started without entries that it had" {
+  cluster_up 3
+  raftctl put key value
+  raftctl wait converged
+  raftctl stop n2
+  rm -r "$CLUSTER_HOME/data/default/n2"
+  raftctl start n2
+  raftctl wait converged
+  raftctl report "$RAFTCTL_HOME/page.html"
+  run -0 "$BATS_TEST_DIRNAME/../recordings/chaos" logs "$RAFTCTL_HOME/page.html"
+  run -0 data "$RAFTCTL_HOME/page.html" '["recordings"][0]["events"]'
+  assert_output --partial "n2 has lost its entries at indexes 1 to "
+}

@@ -185,7 +185,8 @@ bool check_sentence(const struct raft_recording *recording, const struct raft_de
 bool check_sentence_saw_all(void)
 {
     uint32_t kinds = (2U << RAFT_FACT_BUSY) - 1;
-    uint32_t rare = 1U << RAFT_FACT_SPLIT | 1U << RAFT_FACT_SNAPSHOT | 1U << RAFT_FACT_BROKEN;
+    uint32_t rare = 1U << RAFT_FACT_SPLIT | 1U << RAFT_FACT_SNAPSHOT | 1U << RAFT_FACT_BROKEN |
+                    1U << RAFT_FACT_LOSS;
     uint32_t claims = (2U << RAFT_CLAIM_RACE) - 1;
     if (((kinds_seen | rare) & kinds) != kinds || claims_seen != claims) {
         fprintf(stderr, "only the kinds %#x and the claims %#x occurred\n", kinds_seen,

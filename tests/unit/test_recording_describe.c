@@ -236,7 +236,7 @@ static void a_node_that_is_down_is_not_called_frozen(void **state)
            "No timer runs, and messages wait until somebody lets them pass.");
     raft_recording_freeze(recording, 1, false, ++now);
     raft_recording_freeze(recording, 3, false, ++now);
-    expect("n1 goes on.", "");
+    expect("n1 goes on.", "It was frozen.");
 }
 
 static void a_candidate_has_no_entry_of_its_own_term(void **state)

@@ -39,7 +39,9 @@ const changing = {
   late(world, { rest: [n, isLate] }) { world.nodes[n - 1].isLate = isLate; },
   timer(world, { ms, rest: [n, length] }) { world.nodes[n - 1].timer = [ms, length]; },
   sides(world, { rest: [sides] }) {
-    const sorted = [...sides].sort((a, b) => b.length - a.length);
+    // The side with the most voters is the one that is not cut off.
+    const voters = (side) => side.filter((n) => !world.voters || world.voters.includes(n)).length;
+    const sorted = [...sides].sort((a, b) => voters(b) - voters(a) || b.length - a.length);
     world.nodes.forEach((node, i) => { node.side = max(0, sorted.findIndex((side) => side.includes(i + 1))); });
   },
   members(world, { rest: [voters, learners] }) { Object.assign(world, { voters, learners: learners || [] }); },
@@ -164,7 +166,7 @@ function findCauses({ steps, failure }) {
   const wanted = term || before.findLast((one) => one.kind === "won")?.term;
   const begin = before.find((one) => isElection(one) && one.term === wanted)?.i ?? failure;
   const earlier = before.slice(0, begin);
-  const since = before.slice(begin).filter((one) => isElection(one) ? one.term === wanted || one.node === node : ["process", "network", "delete"].includes(one.kind));
+  const since = before.slice(begin).filter((one) => isElection(one) ? one.term === wanted || one.node === node : ["process", "network", "delete", "loss"].includes(one.kind));
   return [...earlier.filter((one) => one.kind === "network").slice(-1), ...earlier.filter((one) => one.isChanged).slice(-2), ...since].map((one) => one.i).sort((a, b) => a - b);
 }
 

@@ -59,12 +59,13 @@ function listStepsOfRun() {
   return film?.steps.map((step, i) => ({ ...step, ...step.fact, film, i, ms: step.ms + (film.zero_us - data.zero_us) / 1000 })) ?? [];
 }
 
+const splitLines = (text) => text.replaceAll("\\u{a}", "\n");
+
 function showVerdict(parent, check) {
-  const lines = (text) => text.replaceAll("\\u{a}", "\n");
-  add(parent, "p", `Not safe: ${check.name}: ${lines(check.text)}`, "bad");
+  add(parent, "p", `Not safe: ${check.name}: ${splitLines(check.text)}`, "bad");
   if (check.rule) add(parent, "p", `The rule: ${check.rule}.`);
   for (const message of check.messages || []) add(parent, "pre", message);
-  if (check.causes) add(parent, "p", `Usual causes:\n${lines(check.causes)}`);
+  if (check.causes) add(parent, "p", `Usual causes:\n${splitLines(check.causes)}`);
   $("proof").hidden &&= !check.causes;
   $("proof").onclick = () => $("report").scrollIntoView();
   if (now.film?.failure >= 0) return;
@@ -361,8 +362,13 @@ function showCharts() {
 
 // Each freeze of the cluster or of single nodes, as far as the steps show it. A node's own freeze lasts through that of the cluster.
 function listFreezes(steps) {
-  const changes = steps.flatMap(({ changes: own, film, i, ms }) => own.filter((one) => one.kind === "frozen").map(({ ms: at, rest: [isAll, nodes] }) =>
-    ({ ms: at + ms - film.steps[i].ms, isAll, names: (nodes ?? []).map((n) => film.nodes[n - 1]) })));
+  const roles = [];
+  let frozen = [0, []];
+  const changes = steps.flatMap(({ changes: own, film, i, ms }) => own.filter((one) => ["frozen", "node"].includes(one.kind)).map(({ ms: at, kind, rest }) => {
+    if (kind === "frozen") frozen = rest;
+    else roles[rest[0]] = rest[1];
+    return { ms: at + ms - film.steps[i].ms, isAll: frozen[0], names: (frozen[1] ?? []).filter((n) => roles[n] !== "down").map((n) => film.nodes[n - 1]) };
+  }));
   const freezes = [];
   // One command changes the nodes one after the other, at the same time.
   for (const { ms, isAll, names } of changes.filter((one, i) => one.ms !== changes[i + 1]?.ms)) {
@@ -401,7 +407,7 @@ function showChecks() {
     const line = add($("checks"), "p");
     add(line, "span", states[check.state], { held: "good", not_checked: "" }[check.state] ?? "bad");
     add(line, "b", ` ${check.name.replace(/[_-]/g, " ")} `);
-    line.append(check.text || check.meaning || "");
+    line.append(splitLines(check.text || check.meaning || ""));
   }
 }
 

@@ -114,6 +114,16 @@ static void write_counts(const struct raft_round *round, bool has_unread, char *
     }
     append(text, bytes, round->voters != 0 ? ". A leader needs %u of %u votes." : ".",
            round->voters / 2 + 1, round->voters);
+    for (uint32_t i = 0; i < round->count; i++) {
+        const struct raft_candidacy *one = round->list[i];
+        bool has_more = false;
+        for (uint32_t a = 0; a < one->answers_count && one->is_elected; a++) {
+            has_more |= !one->answers[a].is_pre && one->answers[a].answer == RAFT_ANSWER_GRANTED;
+        }
+        if (has_more) {
+            append(text, bytes, " n%u won before the other votes for it arrived.", one->id);
+        }
+    }
 }
 
 /* Says how a term began, or why it got no leader. leader: by the timeline; 0 = none. */

@@ -44,6 +44,16 @@ static bool add_node(const struct top_model *model, const struct raft_view_node 
     return is_known;
 }
 
+static void name_stale(const struct raft_view *view, struct top_why *why)
+{
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if (view->nodes[i].stale_leader) {
+            raft_text_append(why->more, sizeof why->more, "n%u is a stale leader. ",
+                             view->nodes[i].id);
+        }
+    }
+}
+
 /* There is a leader that can commit. Explains the logs, or else which nodes are its majority. */
 static void explain_leader(const struct top_model *model, struct top_why *why)
 {
@@ -68,12 +78,7 @@ static void explain_leader(const struct top_model *model, struct top_why *why)
     bool has_term = raft_view_knows(leader, RAFT_KNOWN_TERM);
     raft_fields_format(has_term ? "{id} leads term {term}." : "{id} leads.", view, leader, term);
     set_text(why, TOP_PLAIN, term, has_links ? "Some links are cut. " : "");
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        if (view->nodes[i].stale_leader) {
-            raft_text_append(why->more, sizeof why->more, "n%u is a stale leader. ",
-                             view->nodes[i].id);
-        }
-    }
+    name_stale(view, why);
     raft_text_append(why->more, sizeof why->more, "%s", sentence.text);
 }
 
@@ -135,7 +140,9 @@ void top_why_find(const struct top_model *model, struct top_why *why)
     if (raft_reasons_find(view, &model->elections, &reason) && reason.kind != RAFT_REASON_FROZEN) {
         bool is_stuck = reason.kind == RAFT_REASON_DOWN || reason.kind == RAFT_REASON_NODES ||
                         reason.kind == RAFT_REASON_CUT;
-        set_text(why, is_stuck ? TOP_RED : TOP_YELLOW, reason.text, reason.more);
+        set_text(why, is_stuck ? TOP_RED : TOP_YELLOW, reason.text, "");
+        name_stale(view, why);
+        raft_text_append(why->more, sizeof why->more, "%s", reason.more);
         if (why->text[0] != '\0' && why->text[strlen(why->text) - 1] != '.') {
             raft_text_append(why->text, sizeof why->text, ".");
         }
