@@ -20,7 +20,11 @@
 #include "log/directory.h"
 #include "log/folder.h"
 
-enum { BLOCK = RAFT_JOURNAL_BLOCK_BYTES, ZEROS_BYTES = 256 * 1024 };
+enum { BLOCK = RAFT_JOURNAL_BLOCK_BYTES, SYNC_BYTES = 256 * 1024 };
+
+/* The kernel may cache the file in pieces as large as these writes. It looks at all blocks of a
+ * piece for each frame, so large pieces slow down every sync. */
+enum { ZEROS_BYTES = 32 * 1024 };
 
 /* A frame takes at most a quarter of the ring: a larger one leaves too much unused at the end. */
 enum { SHARE_MAX = 4 };
@@ -114,7 +118,8 @@ static enum raft_error fill_file(int fd, uint64_t bytes)
     for (uint64_t done = 0; done < bytes && error == RAFT_OK; done += ZEROS_BYTES) {
         uint64_t rest = bytes - done;
         error = write_all(fd, zeros, rest < ZEROS_BYTES ? rest : ZEROS_BYTES, done);
-        error = error == RAFT_OK && fsync(fd) != 0 ? RAFT_IO : error;
+        bool is_due = rest <= ZEROS_BYTES || (done + ZEROS_BYTES) % SYNC_BYTES == 0;
+        error = error == RAFT_OK && is_due && fsync(fd) != 0 ? RAFT_IO : error;
     }
     free(zeros);
     return error;
