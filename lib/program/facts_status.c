@@ -24,11 +24,15 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
     }
     facts->known |= request != NULL || meaning->term != 0 ? state : 0;
     raft_term term = is_accepted ? request->term : meaning->term;
-    if ((meaning->type == RAFT_MESSAGE_APPEND || is_accepted) && term == facts->term &&
-        raft_facts_has_prev(missing)) {
+    if ((meaning->type != RAFT_MESSAGE_APPEND && !is_accepted) || term != facts->term) {
+        return;
+    }
+    if (raft_facts_has_prev(missing)) {
         facts->known |= RAFT_KNOWN_LOG;
         facts->known |=
             raft_facts_lacks(missing, RAFT_PROGRAM_LEADER_COMMIT) ? 0 : RAFT_KNOWN_COMMIT;
+    } else if (raft_facts_lacks(missing, RAFT_PROGRAM_ENTRIES)) { /* The log may have grown. */
+        facts->known &= ~(uint32_t)(RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT);
     }
 }
 

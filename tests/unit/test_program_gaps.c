@@ -116,6 +116,20 @@ static void candidate_asks_again_without_entries_that_it_had_not_stored(void **s
     program_end(&p, "");
 }
 
+static void unread_entries_make_the_log_unknown(void **state)
+{
+    (void)state;
+    struct program p;
+    program_start(&p, 1, 3, NULL);
+    ask(&p, 2, 4, 3);
+    get_vote(&p);
+    append(&p, 3, 3, "", 0);
+    assert_true(knows(&p, RAFT_KNOWN_LOG));
+    append(&p, 3, 3, "{'value': 'x'}", 0);
+    assert_false(knows(&p, RAFT_KNOWN_LOG) || knows(&p, RAFT_KNOWN_COMMIT));
+    program_end(&p, "");
+}
+
 static void heartbeat_shows_no_empty_log_after_a_restart(void **state)
 {
     (void)state;
@@ -211,6 +225,7 @@ int main(void)
         cmocka_unit_test(candidate_has_stored_its_votes),
         cmocka_unit_test(leader_has_stored_its_acknowledgements),
         cmocka_unit_test(candidate_asks_again_without_entries_that_it_had_not_stored),
+        cmocka_unit_test(unread_entries_make_the_log_unknown),
         cmocka_unit_test(heartbeat_shows_no_empty_log_after_a_restart),
         cmocka_unit_test(commit_index_that_its_messages_contradict),
         cmocka_unit_test(two_votes_with_a_field_that_is_not_understood),

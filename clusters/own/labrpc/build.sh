@@ -199,6 +199,8 @@ explain_failure() {
     too_old "the lab does not build; its go.mod asks for Go 1.$wanted"
   ! grep -q 'go: downloading\|module lookup disabled' "$work/said" || grep -q '^# ' "$work/said" ||
     fail 1 "cannot get the modules that $root/go.mod names: run \"go mod download\" there"
+  ! grep -q 'to [^ ]*\.Call$' "$work/said" ||
+    fail 1 "raftctl replaces Call of labrpc, so it must keep the lab's arguments: Call(name, args, reply)"
   fail 1 "$lab/$raft does not build"
 }
 
