@@ -88,12 +88,15 @@ void raft_rules_unknown(struct raft_facts *facts, const struct raft_program_mess
     }
 }
 
-/* The same for a message of Raft that lacks the field with its result or its entries. */
+/* The same for a message of Raft that lacks its result, its entries or their place in the log. */
 static void note_unread(struct raft_program_rules *rules,
                         const struct raft_program_message *message)
 {
     rules->has_other_messages |= raft_facts_lacks(message->missing, RAFT_PROGRAM_ENTRIES) ||
                                  raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS);
+    rules->has_other_messages |= message->meaning.type == RAFT_MESSAGE_APPEND &&
+                                 message->meaning.append.count > 0 &&
+                                 !raft_facts_has_prev(message->missing);
     rules->has_unread_votes |= raft_facts_lacks(message->missing, RAFT_PROGRAM_VOTE_GRANTED);
 }
 
@@ -214,7 +217,7 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
         return;
     }
     rules->explained = commit;
-    if ((rules->has_unread_commit || rules->may_inherit) && term < facts->term) {
+    if (term < facts->term ? rules->has_unread_commit || rules->may_inherit : commit <= quorum) {
         return;
     }
     if (commit <= quorum) {

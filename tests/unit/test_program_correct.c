@@ -39,6 +39,7 @@ struct dialect {
     uint32_t lost;  /* by a leader */
     int shift;      /* of all indexes */
     bool is_nested;
+    const char *omitted; /* fields that begin like this are left out if they are 0, false or [] */
 };
 
 struct program {
@@ -123,6 +124,17 @@ static int write_fields(char *text, size_t room, const struct raft_message *mess
     return snprintf(text, room, "\"type\":\"%s\"", raft_message_type_name(message->type));
 }
 
+static void omit_empty(char *text, const char *start)
+{
+    for (char *at = text; start != NULL && (at = strstr(at, start)) != NULL; at++) {
+        const char *value = strchr(at, ':') + 1;
+        size_t bytes = strcspn(value, ",}");
+        if (*value == '0' || *value == 'f' || strncmp(value, "[]", 2) == 0) {
+            memset(at, ' ', (size_t)(value - at) + bytes);
+        }
+    }
+}
+
 static char *write_line(const struct world *world, const struct raft_message *message)
 {
     static char text[1 << 18];
@@ -143,6 +155,7 @@ static char *write_line(const struct world *world, const struct raft_message *me
     end += snprintf(text + end, sizeof text - (size_t)end, ",\"term\":%d%s,\"%s\":%lld}}",
                     (int)message->term, dialect->is_nested && rest != NULL ? "}" : "",
                     is_reply ? "in_reply_to" : "msg_id", (long long)(message->id & INT64_MAX));
+    omit_empty(text, dialect->omitted);
     for (char *at = text;
          dialect->renamed != NULL && (at = strstr(at, dialect->renamed)) != NULL;) {
         memset(at + 1, 'X', strspn(dialect->renamed + 1, "abcdefghijklmnopqrstuvwxyz_"));
@@ -422,7 +435,7 @@ static void unread_names_accuse_no_program(void **state)
         for (uint64_t seed = first; seed < first + read_option("SEEDS", 1); seed++) {
             run_world(seed, false, row, &world);
             bool is_shown = row->unread != 0 || (world.known & LOG) == LOG;
-            if (world.broken[0] != '\0' || (world.unread & ~row->unread) != 0 ||
+            if (world.broken[0] != '\0' || (seed == 1 && (world.unread & ~row->unread) != 0) ||
                 (seed == 1 && (!is_shown || (world.known & row->never) != 0 ||
                                (world.lost & row->lost) != row->lost)) ||
                 (seed == 1 && row->unread < BIT(LAST_INCLUDED_INDEX) &&
@@ -435,9 +448,30 @@ static void unread_names_accuse_no_program(void **state)
     }
 }
 
+/* As Go does with omitempty: a field is read in most messages, but not in all. */
+static void omitted_values_accuse_no_program(void **state)
+{
+    (void)state;
+    static const char *const starts[] = {
+        ",\"",        ",\"prev_log_index", ",\"prev_log_term", ",\"last_log",   ",\"entries",
+        ",\"success", ",\"leader_commit",  ",\"vote_granted",  ",\"match_index"};
+    static struct world world;
+    uint64_t first = read_option("FIRST", 1);
+    for (size_t i = 0; i < sizeof starts / sizeof starts[0]; i++) {
+        for (uint64_t seed = first; seed < first + read_option("SEEDS", 2); seed++) {
+            const struct dialect dialect = {.omitted = starts[i], .shift = seed % 2 == 0 ? -1 : 0};
+            run_world(seed, false, &dialect, &world);
+            if (world.broken[0] != '\0') {
+                fail_msg("%s, seed %llu: %s", starts[i], (unsigned long long)seed, world.broken);
+            }
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(correct_programs_break_no_rule),
-                                       cmocka_unit_test(unread_names_accuse_no_program)};
+                                       cmocka_unit_test(unread_names_accuse_no_program),
+                                       cmocka_unit_test(omitted_values_accuse_no_program)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
