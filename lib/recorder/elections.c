@@ -212,7 +212,9 @@ static void take_answer(struct raft_elections *elections, const struct raft_shm_
     }
     answer.has_reason = true;
     answer.reason = (enum raft_vote_reason)raft_shm_vote_reason(event);
-    answer.leads = own != NULL && own->is_elected && own->until == 0;
+    /* The end of a pause may be reported after the first answers. */
+    answer.leads = (own != NULL && own->is_elected && is_open(&own->ending)) ||
+                   (elections->leader.id == event->node && is_open(&elections->leader.ending));
     answer.heard = raft_shm_leader_heard(event);
     if (candidate != NULL && fits(candidate, &answer, voter->term)) {
         note_answer(candidate, &answer);

@@ -19,6 +19,25 @@ static uint64_t find_type(struct raft_recording *recording, const struct raft_sc
                       : 1 + (uint64_t)first->type;
 }
 
+/* After a restart, the messages of a program show entries again that the scene has already. These
+ * leave its later entries in place. One of another term replaces them, which is a step. */
+static bool is_repeated(struct raft_recording *recording, const struct raft_scene_node *node,
+                        const struct raft_entry *first, raft_index last, uint64_t time)
+{
+    for (raft_index i = first->index; i <= last && i <= node->log.last; i++) {
+        raft_term term = raft_terms_at(&node->log, i);
+        if (term != 0 && term != first->term) {
+            if (node->role == RAFT_SCENE_FOLLOWER) {
+                raft_recording_seat(recording, node->id)->deleted = i;
+                raft_recording_truncate(recording, node->id, i, time);
+            }
+            return false;
+        }
+    }
+    return last < node->log.last ||
+           (last == node->log.last && raft_terms_at(&node->log, last) != 0);
+}
+
 void raft_recording_append(struct raft_recording *recording, raft_id id,
                            const struct raft_entry *first, uint64_t count, uint64_t time)
 {
@@ -27,6 +46,10 @@ void raft_recording_append(struct raft_recording *recording, raft_id id,
         return;
     }
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
+    if (!raft_scene_knows(node, RAFT_KNOWN_TIMER) &&
+        is_repeated(recording, node, first, first->index + count - 1, time)) {
+        return;
+    }
     const struct raft_recording_change change = {
         .kind = RAFT_RECORDING_LOG, .node = id, .a = first->index, .b = first->term, .c = count};
     bool leads = node->role == RAFT_SCENE_LEADER;

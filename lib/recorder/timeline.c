@@ -119,11 +119,12 @@ static void make_room(struct raft_timeline_node *node)
         raft_array_reserve(node->spans, &node->room, node->count + 1, sizeof *node->spans);
 }
 
-/* A state that lasted for no time is replaced. */
+/* A state that lasted for no time is replaced, except that of a leader that goes down at once. */
 static void add_span(struct raft_timeline_node *node, uint64_t time, enum raft_timeline_state state,
                      raft_term term)
 {
-    node->count -= node->count > 0 && node->spans[node->count - 1].begin == time ? 1 : 0;
+    bool has_led = last_state(node) == RAFT_TIMELINE_LEADER && state == RAFT_TIMELINE_DOWN;
+    node->count -= node->count > 0 && node->spans[node->count - 1].begin == time && !has_led;
     if (node->count > 0 && last_state(node) == state && last_term(node) == term) {
         return;
     }
@@ -344,6 +345,15 @@ void raft_timeline_sample(struct raft_timeline *timeline, const struct raft_view
     timeline->end = time;
 }
 
+static bool has_shown_term(const struct raft_timeline_node *node)
+{
+    uint32_t s = 0;
+    while (s < node->count && node->spans[s].term == 0) {
+        s++;
+    }
+    return s < node->count;
+}
+
 void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *view, uint64_t time)
 {
     timeline->end = time;
@@ -355,9 +365,10 @@ void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *v
             add_span(node, timeline->begin, raft_timeline_state(seen),
                      raft_view_knows(seen, RAFT_KNOWN_TERM) ? seen->node.term : 0);
         }
-        /* A start alone does not show that such a node follows. */
-        for (uint32_t s = 0;
-             node != NULL && !raft_view_knows(seen, RAFT_KNOWN_ROLE) && s < node->count; s++) {
+        /* A start alone does not show that a node follows, if it has never shown a term. */
+        bool is_silent =
+            node != NULL && !raft_view_knows(seen, RAFT_KNOWN_ROLE) && !has_shown_term(node);
+        for (uint32_t s = 0; is_silent && s < node->count; s++) {
             if (node->spans[s].state == RAFT_TIMELINE_FOLLOWER && node->spans[s].term == 0) {
                 node->spans[s].state = RAFT_TIMELINE_UNKNOWN;
             }

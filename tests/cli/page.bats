@@ -29,6 +29,15 @@ browse() {
   assert_output --partial 'Split vote: term 1 got no leader'
 }
 
+@test "a program that is restarted when it has won an election has run and has led" {
+  printf '%s\n' 'nodes 3 T=536ms beat=100ms' 'start all' 'until lead' 'restart n1' 'restart n2' 'restart n3' > "$RAFTCTL_HOME/restart.story"
+  run -0 raftctl sim --story "$RAFTCTL_HOME/restart.story" --report "$RAFTCTL_HOME/restart.html" -- python3 "$BATS_TEST_DIRNAME/../../clusters/own/raft.py"
+  run -0 browse restart.html
+  assert_output --regexp 'Then n[123] led term 1\.'
+  refute_output --partial 'not known who led'
+  refute_output --partial 'This lasted until the end'
+}
+
 @test "a lesson of the course shows values, the client's answer, and questions whose answers are hidden" {
   run -0 raftctl lab --page "$RAFTCTL_HOME/course.html"
   run -0 browse "course.html#4.7" --window-size=1366,768

@@ -134,6 +134,13 @@ static void a_refusal_is_explained(void **state)
     trace(3, RAFT_TRACE_VOTE_REFUSED, 4, RAFT_VOTE_REASON_LEADER | UINT64_C(2) << 32, 1);
     expect_refusal(1, "it was a leader itself");
     expect_refusal(3, "it heard its leader 1 ms ago");
+    const struct raft_shm_event pause = {
+        .type = RAFT_SHM_EVENT_PROCESS, .node = 1, .a = RAFT_SHM_PROCESS_PAUSED};
+    raft_elections_event(&elections, &pause, ++time_ns);
+    trace(5, RAFT_TRACE_PRE_VOTE_STARTED, 0, 8,
+          0); /* n1 answers before its pause is seen to end. */
+    trace(1, RAFT_TRACE_VOTE_REFUSED, 5, RAFT_VOTE_REASON_LEADER | UINT64_C(1) << 32, 1);
+    expect_refusal(1, "it was a leader itself");
 }
 
 static void expect_timer(const char *wanted)

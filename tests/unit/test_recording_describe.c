@@ -297,6 +297,25 @@ static void queued_pre_votes_are_told_once_for_each_candidate(void **state)
     assert_int_equal(raft_recording_steps(recording), steps + 2);
 }
 
+static void entries_that_a_program_gets_again_keep_its_later_ones(void **state)
+{
+    (void)state;
+    begin(RAFT_KNOWN_TIMER);
+    for (raft_index index = 1; index <= 4; index++) {
+        append(2, index, 1);
+    }
+    append(2, 2, 1);
+    raft_recording_end(recording, ++now);
+    assert_int_equal(raft_recording_scene(recording)->nodes[1].log.last, 4);
+    size_t steps = raft_recording_steps(recording);
+    const char *said[2];
+    append(2, 3, 2);
+    raft_recording_end(recording, ++now);
+    raft_recording_step(recording, steps, &said[0], &said[1]);
+    assert_string_equal(said[0], INFERRED "n2 deletes its entries at indexes 3 to 4 (term 1).");
+    assert_int_equal(raft_recording_scene(recording)->nodes[1].log.last, 3);
+}
+
 static int finish(void **state)
 {
     (void)state;
@@ -319,6 +338,7 @@ int main(void)
         cmocka_unit_test(a_candidate_has_no_entry_of_its_own_term),
         cmocka_unit_test(a_leader_without_an_election_has_the_term_of_its_message),
         cmocka_unit_test(the_commit_of_a_program_is_told_as_its_message),
+        cmocka_unit_test(entries_that_a_program_gets_again_keep_its_later_ones),
         cmocka_unit_test(queued_pre_votes_are_told_once_for_each_candidate),
     };
     return cmocka_run_group_tests(tests, NULL, finish);

@@ -112,6 +112,27 @@ static void test_samples(void **state)
     assert_int_equal(tf_model.view.leader, 0);
 }
 
+/* The dashboard may see the time between the two clusters, or only the events of the new one. */
+static void test_freeze_ends_with_its_cluster(void **state)
+{
+    (void)state;
+    const struct raft_shm_event freeze = {
+        .seq = 900, .type = RAFT_SHM_EVENT_FREEZE, .real = TF_NOW, .a = 1};
+    const struct raft_shm_event start = {
+        .seq = 1, .type = RAFT_SHM_EVENT_PROCESS, .real = TF_NOW + TF_SECOND, .node = 1};
+    for (int is_seen = 0; is_seen < 2; is_seen++) {
+        tf_begin(3);
+        top_model_event(&tf_model, &freeze);
+        if (is_seen) {
+            top_model_vanish(&tf_model, start.real);
+        } else {
+            top_model_event(&tf_model, &start);
+        }
+        top_model_tick(&tf_model, start.real + TF_SECOND);
+        assert_int_equal(tf_model.timeline.end, TF_NOW + TF_SECOND);
+    }
+}
+
 static void test_rates(void **state)
 {
     (void)state;
@@ -337,6 +358,7 @@ int main(void)
         cmocka_unit_test(test_wrong_times),
         cmocka_unit_test(test_samples),
         cmocka_unit_test(test_rates),
+        cmocka_unit_test(test_freeze_ends_with_its_cluster),
         cmocka_unit_test(test_words),
         cmocka_unit_test(test_messages),
         cmocka_unit_test(test_faults),

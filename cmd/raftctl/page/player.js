@@ -76,7 +76,8 @@ function tabulate(film, place) {
     // A recording may lack a vote, such as one that a program has not sent.
     const vote = node.vote ? film.nodes[node.vote - 1] : "no vote seen";
     return [[node.name, film.names?.[i]].filter(Boolean).join(" "), roleText(world, node, i), node.term === null ? "-" : node.term || "", vote,
-      `${before > 0 ? `after index ${before}: ` : ""}${terms}${node.isLate ? " (may be longer)" : ""}` || (node.commit === 0 && !node.source ? "" : "-"), node.commit ? `up to index ${node.commit}` : none("nothing")].map((text) => ["td", text]);
+      `${before > 0 ? `after index ${before}: ` : ""}${terms}${node.isLate ? " (may be longer)" : ""}` || (node.commit === 0 && !node.source ? "" : "-"),
+      (node.commit ? `up to index ${node.commit}` : none("nothing")) + (node.isLate && node.commit !== null ? " (may be more)" : "")].map((text) => ["td", text]);
   });
   $("state").replaceChildren();
   if (sourceOf(world.nodes)) add($("state"), "p", `As the ${sourceOf(world.nodes)} last showed it. The real state of a node may differ. Indexes count from 1.`);

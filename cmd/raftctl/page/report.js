@@ -59,6 +59,7 @@ function listStepsOfRun() {
   return film?.steps.map((step, i) => ({ ...step, ...step.fact, film, i, ms: step.ms + (film.zero_us - data.zero_us) / 1000 })) ?? [];
 }
 
+const listMembers = (step) => data.nodes.filter(({ id }) => !step || isMember(worldAt(step.film, step.i), step.film.nodes.indexOf(id)));
 const splitLines = (text) => text.replaceAll("\\u{a}", "\n");
 
 function showVerdict(parent, check) {
@@ -83,15 +84,18 @@ function showSummary(spans) {
     .filter(([, ms]) => ms > 0).sort((a, b) => b[1] - a[1]);
   const none = sumTime(listLeaderless(spans));
   const unseen = sumTime(findGaps(spans.filter((span) => span.state === "leader"))) - none;
+  const members = listMembers(listStepsOfRun().at(-1)).length;
   if (films.length === 0) document.title = data.title;
   $("run-title").textContent = data.title;
   $("run-about").textContent = [data.simulated ? "simulated cluster" : `cluster on real processes, from ${data.begin}`,
-    count(data.nodes.length, "node"), duration(data.length_ms), `raftctl ${data.version}`].join(" · ");
+    count(data.nodes.length, "node") + (members < data.nodes.length ? `, ${count(members, "member")} at the end` : ""),
+    duration(data.length_ms), `raftctl ${data.version}`].join(" · ");
   const unchecked = data.checks.filter((check) => check.state === "not_checked");
+  const idle = data.checks.filter((check) => check.compared === 0).length;
   if (failed.length > 0) failed.forEach((check) => showVerdict(parent, check));
   else if (unknown.length > 0) add(parent, "p", `No check failed, but ${unknown.length} of ${data.checks.length} could not see all events.`);
   else if (unchecked.length > 0) add(parent, "p", `No check failed, but ${unchecked.length} of ${data.checks.length} were not checked.`);
-  else if (data.checks.length > 0) add(parent, "p", `Safe: all ${data.checks.length} checks held.`, "good");
+  else if (data.checks.length > 0) add(parent, "p", `Safe: all ${data.checks.length} checks held.${idle > 0 ? ` ${idle} of them had nothing to compare.` : ""}`, "good");
   const source = sourceOf(listStepsOfRun().at(-1)?.roles ?? []);
   if (source) add(parent, "p", `Roles, votes, logs and their times in this report are inferred from the ${source}. Indexes count from 1.`);
   const parts = sums.slice(0, 3).map(([id, ms]) => `${id} for ${duration(ms)}`);
@@ -126,9 +130,10 @@ function drawSpan(node, i, y) {
   const [begin, role, term] = node.spans[i];
   const end = spanEnd(node, i);
   const high = { leader: 24, candidate: 12, follower: 3 }[role];
-  if (!high || end < view.from || begin > view.to) return "";
+  if (!high && role !== "unknown" || end < view.from || begin > view.to) return "";
   const x = xOf(max(begin, view.from));
   const width = xOf(min(end, view.to)) - x;
+  if (!high) return `<path d="M${x} ${y}h${width}" stroke="currentColor" stroke-width="1" stroke-dasharray="2 4"><title>not known, ${duration(end - begin)}</title></path>`;
   const text = `${role}, term ${term || "unknown"}`;
   return bar(x, y - high / 2, max(width, role === "follower" ? 0 : 1.5), high, `fill="${colour(term)}"`, `<title>${text}, ${duration(end - begin)}</title>`) +
     (role === "leader" && term > 0 && width > 90 ? words(x + 6, y + 5, `term ${term}`, 14, 'font-weight="600" fill="var(--on)"') : "");
@@ -196,8 +201,7 @@ function describeGap(gap, spans, steps) {
   const former = spans.find((span) => span.state === "leader" && span.to === gap.from);
   const next = spans.find((span) => span.state === "leader" && span.from === gap.to);
   const lasts = (span) => overlap(span, gap) > (gap.to - gap.from) / 5;
-  const last = steps.findLast((one) => one.ms < gap.to);
-  const members = data.nodes.filter(({ id }) => !last || isMember(worldAt(last.film, last.i), last.film.nodes.indexOf(id)));
+  const members = listMembers(steps.findLast((one) => one.ms < gap.to));
   const away = ["down", "paused"].flatMap((role) => members.map(({ id }) => [id, role, spans.filter((span) => span.id === id && span.role === role && lasts(span))]))
     .filter((row) => row[2].length > 0).map(([id, role, own]) => `${id} was ${role} for ${duration(own.reduce((sum, span) => sum + overlap(span, gap), 0))}`);
   const faults = [...data.faults, ...listFreezes(steps)].map(({ text, begin_ms: from, end_ms: to }) => ({ text, from, to: to ?? gap.to }))
@@ -326,7 +330,7 @@ function showTerms(parent, samples) {
     }
   }
   const rest = max(reached, ...samples.map((sample) => sample.commit)) - [...terms.values()].reduce((sum, entries) => sum + entries, 0);
-  const rows = [...terms, ...rest > 0 ? [["not recorded", rest]] : []];
+  const rows = rest > 0 ? [...[...terms].map(([term, entries]) => [term, `at least ${entries}`]), ["not recorded", rest]] : [...terms];
   const details = add(parent, "details");
   add(details, "summary", "Committed entries by term");
   fillTable(details, [[["th", "Term"], ["th", "Entries"]], ...rows.map((row) => row.map((text) => ["td", text]))]);

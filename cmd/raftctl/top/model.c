@@ -38,13 +38,12 @@ static uint64_t read_clock(const struct top_model *model, uint64_t real)
     return at > model->frozen_total ? at - model->frozen_total : 0;
 }
 
-static void note_freeze(struct top_model *model, const struct raft_shm_event *event)
+static void note_freeze(struct top_model *model, bool is_frozen, uint64_t real)
 {
-    if (event->a != 0 && model->frozen_since == 0) {
-        model->frozen_since = event->real;
-    } else if (event->a == 0 && model->frozen_since != 0) {
-        model->frozen_total +=
-            event->real > model->frozen_since ? event->real - model->frozen_since : 0;
+    if (is_frozen && model->frozen_since == 0) {
+        model->frozen_since = real;
+    } else if (!is_frozen && model->frozen_since != 0) {
+        model->frozen_total += real > model->frozen_since ? real - model->frozen_since : 0;
         model->frozen_since = 0;
     }
 }
@@ -53,8 +52,12 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
 {
     top_eventlog_add(&model->log, event);
     model->has_steps |= event->type == RAFT_SHM_EVENT_BREAK;
+    if (event->seq < model->timeline.seq) { /* A new cluster, whose terms may begin anew. */
+        note_freeze(model, false, event->real);
+        model->timeline.term = 0;
+    }
     if (event->type == RAFT_SHM_EVENT_FREEZE && event->b == 0) {
-        note_freeze(model, event);
+        note_freeze(model, event->a != 0, event->real);
     }
     uint64_t time = read_clock(model, event->real);
     model->timeline.is_complete = model->lost == 0;
@@ -82,6 +85,9 @@ static void select_held(struct top_model *model)
 
 void top_model_update(struct top_model *model, uint64_t real)
 {
+    if (model->gone) { /* No event ends the freeze of a cluster that goes down. */
+        note_freeze(model, false, real);
+    }
     select_held(model);
     (void)raft_sides_of_network(&model->view.faults, model->view.now, &model->sides);
     top_model_tick(model, real);
