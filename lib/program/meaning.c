@@ -308,9 +308,9 @@ static void read_append(struct reader *reader)
         forget_prev(message);
     } else if ((message->missing & BIT(PREV_LOG_INDEX)) == 0) {
         read_entries(reader, raft_json_get(key->object, key->name));
-    } else if (raft_json_count(raft_json_get(key->object, key->name)) > 0) {
-        message->missing |= BIT(ENTRIES); /* Their indexes are not known. */
     }
+    message->has_entries =
+        key != NULL && raft_json_count(raft_json_get(key->object, key->name)) > 0;
     if (append->prev_term == 0 && append->prev_index > RAFT_PROGRAM_EMPTY_ENTRIES) {
         message->missing |= BIT(PREV_LOG_TERM); /* The program has not filled it in. */
     }

@@ -51,6 +51,7 @@ struct raft_program_message {
     char unread_keys[64];       /* the names of these fields, as a list of program_fields */
     bool has_term;              /* also if its type is not known */
     bool has_commit;            /* no append, but it tells a commit index */
+    bool has_entries;           /* also if they were not read */
     struct raft_entry *entries; /* of meaning.append; owned */
     char *payloads;             /* of the entries; owned */
 };

@@ -94,9 +94,7 @@ static void note_unread(struct raft_program_rules *rules,
 {
     rules->has_other_messages |= raft_facts_lacks(message->missing, RAFT_PROGRAM_ENTRIES) ||
                                  raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS);
-    rules->has_other_messages |= message->meaning.type == RAFT_MESSAGE_APPEND &&
-                                 message->meaning.append.count > 0 &&
-                                 !raft_facts_has_prev(message->missing);
+    rules->has_other_messages |= message->has_entries && !raft_facts_has_prev(message->missing);
     rules->has_unread_votes |= raft_facts_lacks(message->missing, RAFT_PROGRAM_VOTE_GRANTED);
 }
 

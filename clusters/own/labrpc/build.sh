@@ -200,7 +200,7 @@ explain_failure() {
   ! grep -q 'go: downloading\|module lookup disabled' "$work/said" || grep -q '^# ' "$work/said" ||
     fail 1 "cannot get the modules that $root/go.mod names: run \"go mod download\" there"
   ! grep -q 'to [^ ]*\.Call$' "$work/said" ||
-    fail 1 "raftctl replaces Call of labrpc, so it must keep the lab's arguments: Call(name, args, reply)"
+    fail 1 "raftctl replaces Call of labrpc, so it must stay Call(name, args, reply)"
   fail 1 "$lab/$raft does not build"
 }
 
