@@ -14,6 +14,9 @@ void raft_sim_report(struct raft_sim_process *process, struct raft_check_event *
     raft_audit_feed(process->sim->audit, event);
 }
 
+/* The log and the commit index of a user's program are not seen directly. */
+static const char inferred[] = ", according to the messages";
+
 static void on_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
     struct raft_sim_process *process = context;
@@ -66,7 +69,10 @@ static void on_commit(void *context, raft_index commit, raft_index applied)
     struct raft_sim_process *process = context;
     raft_index before = process->facts->commit;
     bool leads = process->facts->role == RAFT_ROLE_LEADER;
-    if (commit > before) {
+    if (commit > before && process->sim->guest != NULL) {
+        raft_sim_trace(process->sim, RAFT_SIM_COMMITS, process->id, "commit %llu -> %llu%s",
+                       (ull)before, (ull)commit, inferred);
+    } else if (commit > before) {
         raft_sim_trace(process->sim, RAFT_SIM_COMMITS, process->id,
                        "commit %llu -> %llu, applied %llu", (ull)before, (ull)commit, (ull)applied);
     }
@@ -116,7 +122,10 @@ static void on_trace(void *context, enum raft_trace_code code, raft_id peer, uin
     raft_sim_hash_add(process->sim, (uint64_t)code);
     if (raft_sim_traces(process->sim, RAFT_SIM_WHY)) {
         raft_node_trace_text(code, peer, a, b, text, sizeof text);
-        raft_sim_trace(process->sim, RAFT_SIM_WHY, process->id, "%s", text);
+        bool is_inferred = process->sim->guest != NULL &&
+                           (code == RAFT_TRACE_TRUNCATED || code == RAFT_TRACE_COMMITTED);
+        raft_sim_trace(process->sim, RAFT_SIM_WHY, process->id, "%s%s", text,
+                       is_inferred ? inferred : "");
     }
 }
 
@@ -151,8 +160,13 @@ static void on_appended(void *context, const struct raft_entry *entry)
 {
     struct raft_sim_process *process = context;
     const struct raft_chain *chain = &process->facts->chain;
-    raft_sim_trace(process->sim, RAFT_SIM_LOGS, process->id, "appends %llu of term %llu (%s)",
-                   (ull)entry->index, (ull)entry->term, raft_entry_type_name(entry->type));
+    if (process->sim->guest != NULL) {
+        raft_sim_trace(process->sim, RAFT_SIM_LOGS, process->id, "has entry %llu of term %llu%s",
+                       (ull)entry->index, (ull)entry->term, inferred);
+    } else {
+        raft_sim_trace(process->sim, RAFT_SIM_LOGS, process->id, "appends %llu of term %llu (%s)",
+                       (ull)entry->index, (ull)entry->term, raft_entry_type_name(entry->type));
+    }
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_APPEND, .entry = entry});
     if (chain->count > 0) {
         raft_sim_hash_add(process->sim, chain->entries[chain->count - 1].hash);
@@ -162,11 +176,9 @@ static void on_appended(void *context, const struct raft_entry *entry)
 static void on_truncated(void *context, raft_index first)
 {
     struct raft_sim_process *process = context;
-    bool is_inferred = process->sim->guest != NULL;
-    if (!is_inferred || first <= process->facts->chain.count) {
-        raft_sim_trace(process->sim, RAFT_SIM_LOGS, process->id, "removes %llu..%llu%s", (ull)first,
-                       (ull)process->facts->chain.count,
-                       is_inferred ? " (inferred from messages)" : "");
+    if (process->sim->guest == NULL) { /* A program may keep entries that we are unsure of. */
+        raft_sim_trace(process->sim, RAFT_SIM_LOGS, process->id, "removes %llu..%llu", (ull)first,
+                       (ull)process->facts->chain.count);
     }
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_TRUNCATE, .index = first});
 }

@@ -140,6 +140,7 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   sed "$plain" "$root/clusters/own/raft.py" > my.py
   run -0 raftctl sim --story s.story --trace -- "$python" my.py
   refute_output --partial "refused"
+  assert_output --partial "has entry 1 of term 1, according to the messages"
 }
 
 @test "sim PROGRAM: only one that writes no file is told to leave out crashes" {

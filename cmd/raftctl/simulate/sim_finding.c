@@ -306,6 +306,7 @@ static struct raft_json *list_unchecked(const struct sim_search *search)
                              "reads of a missing key (none was answered with error 20)");
     }
     if (search->guest != NULL) {
+        raft_json_add_string(list, NULL, "cas (raftctl chaos sends it)");
         raft_json_add_string(list, NULL,
                              "races between threads that make no system call, a missing fsync");
     }
