@@ -22,7 +22,10 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
         facts->known &= ~state;
         return;
     }
-    facts->known |= request != NULL || meaning->term != 0 ? state : 0;
+    /* Terms may count from 0. But if an earlier leader had it too, the field is not in use. */
+    bool leads_first = facts->term == 0 && facts->role == RAFT_ROLE_LEADER &&
+                       facts->rules.asked != 0 && facts->rules.appends_seq == 0;
+    facts->known |= request != NULL || meaning->term != 0 || leads_first ? state : 0;
     raft_term term = is_accepted ? request->term : meaning->term;
     if ((meaning->type != RAFT_MESSAGE_APPEND && !is_accepted) || term != facts->term) {
         return;

@@ -116,6 +116,18 @@ static void candidate_asks_again_without_entries_that_it_had_not_stored(void **s
     program_end(&p, "");
 }
 
+static void first_leader_may_have_the_term_0(void **state)
+{
+    (void)state;
+    struct program p;
+    program_start(&p, 1, 3, NULL);
+    program_sends(&p, 2, "'type': 'request_vote', 'msg_id': 8, 'term': 0");
+    assert_false(knows(&p, RAFT_KNOWN_ROLE));
+    program_sends(&p, 2, "'type': 'append_entries', 'msg_id': 9, 'term': 0, 'entries': []");
+    assert_true(knows(&p, RAFT_KNOWN_ROLE) && knows(&p, RAFT_KNOWN_TERM));
+    program_end(&p, "");
+}
+
 static void unread_entries_make_the_log_unknown(void **state)
 {
     (void)state;
@@ -225,6 +237,7 @@ int main(void)
         cmocka_unit_test(candidate_has_stored_its_votes),
         cmocka_unit_test(leader_has_stored_its_acknowledgements),
         cmocka_unit_test(candidate_asks_again_without_entries_that_it_had_not_stored),
+        cmocka_unit_test(first_leader_may_have_the_term_0),
         cmocka_unit_test(unread_entries_make_the_log_unknown),
         cmocka_unit_test(heartbeat_shows_no_empty_log_after_a_restart),
         cmocka_unit_test(commit_index_that_its_messages_contradict),
