@@ -14,6 +14,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "program/keys.h"
 
 enum { REQUESTS_MAX = 1024, ANSWER_MS = 10000 }; /* after this time the outcome is unknown */
 
@@ -213,6 +214,20 @@ static char *read_value(const struct raft_json *body)
     return json;
 }
 
+/* A read_ok without a value means that there is no such key, unless another field may be the value.
+ * Returns the name of that field, or NULL. */
+static const char *find_other_value(const struct raft_json *body)
+{
+    const char *name = NULL;
+    bool has_value = raft_json_kind(raft_json_get(body, "value")) != RAFT_JSON_NONE;
+    for (size_t i = 0; !has_value && (name = raft_json_key(body, i)) != NULL; i++) {
+        if (!raft_program_matches("type in_reply_to msg_id key", name)) {
+            return name;
+        }
+    }
+    return NULL;
+}
+
 static void finish_done(struct raft_adapter *adapter, struct adapter_request *request,
                         const struct raft_json *body)
 {
@@ -243,6 +258,9 @@ static void finish_other(struct raft_adapter *adapter, struct adapter_request *r
                        raft_json_string(body, "code", ""));
     } else if (is_error) {
         (void)snprintf(what, sizeof what, "an error without a code");
+    } else if (request->op == RAFT_KV_GET && strcmp(type, "read_ok") == 0) {
+        (void)snprintf(what, sizeof what, "a read_ok that has \"%.30s\" but no \"value\"",
+                       find_other_value(body));
     } else {
         (void)snprintf(what, sizeof what, "\"%.40s\", not %s_ok or error", type,
                        types[request->op]);
@@ -288,7 +306,8 @@ void raft_adapter_requests_answer(struct raft_adapter *adapter,
         }
         char success[16];
         (void)snprintf(success, sizeof success, "%s_ok", types[request->op]);
-        if (strcmp(message->type, success) == 0) {
+        if (strcmp(message->type, success) == 0 &&
+            (request->op != RAFT_KV_GET || find_other_value(body) == NULL)) {
             finish_done(adapter, request, body);
         } else {
             finish_other(adapter, request, message->type, body);

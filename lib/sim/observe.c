@@ -14,15 +14,16 @@ void raft_sim_report(struct raft_sim_process *process, struct raft_check_event *
     raft_audit_feed(process->sim->audit, event);
 }
 
-/* The log and the commit index of a user's program are not seen directly. */
+/* The role, the log and the commit index of a user's program are not seen directly. */
 static const char inferred[] = ", according to the messages";
 
 static void on_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
     struct raft_sim_process *process = context;
     raft_sim_hash_add(process->sim, (uint64_t)to);
-    raft_sim_trace(process->sim, RAFT_SIM_ROLES, process->id, "%s -> %s (term %llu)",
-                   raft_role_name(from), raft_role_name(to), (ull)term);
+    raft_sim_trace(process->sim, RAFT_SIM_ROLES, process->id, "%s -> %s (term %llu)%s",
+                   raft_role_name(from), raft_role_name(to), (ull)term,
+                   process->sim->guest != NULL ? inferred : "");
     process->sim->counts.elections += to == RAFT_ROLE_LEADER;
     raft_sim_report(process,
                     &(struct raft_check_event){.kind = RAFT_ON_ROLE, .role = to, .term = term});

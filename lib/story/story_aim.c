@@ -154,6 +154,16 @@ static void describe_leader(struct raft_sim *sim, char *text, size_t bytes)
     }
 }
 
+static const char *describe_faults(struct raft_sim *sim)
+{
+    for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
+        if (raft_sim_node(sim, id) == NULL) {
+            return "with a minority down and no other fault";
+        }
+    }
+    return "without faults";
+}
+
 /* Reads or writes a key, again and again, until that succeeds. When the time is over, the run
  * fails. A program may answer the read of a missing key with any error. So such a key is written
  * too, but never one with a confirmed write: that would hide its loss. */
@@ -188,11 +198,11 @@ static bool demand(struct raft_story *story, bool is_read, unsigned key, raft_ti
                              raft_story_leads(story->sim, errors->leader) ? " of a leader" : "",
                              errors->last);
         }
-        raft_sim_fail(story->sim, "liveness", "no %s in %.1f s without faults, %s",
+        raft_sim_fail(story->sim, "liveness", "no %s in %.1f s %s, %s",
                       !is_read            ? "write was confirmed with write_ok"
                       : errors->count > 0 ? "read was answered with read_ok or error 20"
                                           : "read was answered",
-                      (double)time / 1e6, seen);
+                      (double)time / 1e6, describe_faults(story->sim), seen);
     }
     return *newest > before;
 }

@@ -143,6 +143,12 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   assert_output --partial "has entry 1 of term 1, according to the messages"
 }
 
+@test "sim PROGRAM: a value under another name is not taken for a missing key" {
+  sed 's/"type": "read_ok", "value"/"type": "read_ok", "val"/' "$root/clusters/own/raft.py" > my.py
+  run -12 raftctl sim --seed 1 -- "$python" my.py
+  assert_output --partial 'answered read with a read_ok that has "val" but no "value"'
+}
+
 @test "sim PROGRAM: only one that writes no file is told to leave out crashes" {
   "$python" "$root/tests/own/mistake.py" --print forgotten_vote > my.py
   run -10 raftctl sim --seed 1 --for 600 --faults crash -- "$python" my.py
