@@ -309,10 +309,12 @@ void raft_recording_hide_majorities(struct raft_recording *recording, bool hide)
 void raft_recording_unknown(struct raft_recording *recording, raft_id id, uint32_t unknown)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
-    const struct raft_recording_seat *seat =
-        node != NULL ? raft_recording_seat(recording, id) : NULL;
-    unknown &= seat != NULL && seat->has_role ? ~(uint32_t)RAFT_KNOWN_ROLE : UINT32_MAX;
-    unknown |= seat != NULL && seat->lacks_role ? RAFT_KNOWN_ROLE : 0;
+    if (node != NULL) {
+        const struct raft_recording_seat *seat =
+            &recording->seats[raft_scene_slot(&recording->present, node)];
+        unknown &= seat->has_role ? ~(uint32_t)RAFT_KNOWN_ROLE : UINT32_MAX;
+        unknown |= seat->lacks_role ? RAFT_KNOWN_ROLE : 0;
+    }
     const struct raft_recording_change change = {
         .kind = RAFT_RECORDING_UNKNOWN, .node = id, .a = unknown};
     if (change.a != (node != NULL ? node->unknown : 0) &&
