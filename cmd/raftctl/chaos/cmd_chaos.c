@@ -302,7 +302,8 @@ static int explain_no_progress(struct chaos *chaos)
 {
     const struct call *call = chaos->call;
     complain(call, EXIT_NOT_LIVE,
-             "the healed cluster does not work: clients have waited %g s for a put or a get",
+             "the healed cluster does not work%s: clients have waited %g s for a put or a get",
+             find_patience_ms(chaos) < STILL_MS ? ", or needs a longer --timeout" : "",
              (double)find_patience_ms(chaos) / 1000);
     const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
     if (leader != NULL && raft_view_knows(leader, RAFT_KNOWN_COMMIT) && leader->node.commit > 1 &&
