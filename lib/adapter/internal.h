@@ -27,7 +27,7 @@ void raft_adapter_probe_note(struct raft_adapter *adapter,
 void raft_adapter_probe_keep(struct raft_adapter *adapter, raft_term term, raft_id vote);
 /* Sends the probe to a new process. Its predecessor gave this vote in this term. */
 void raft_adapter_probe_begin(struct raft_adapter *adapter, raft_term term, raft_id vote);
-/* Some programs send a vote as a message of its own. Marks the one that answers the probe. */
+/* Sets reply_to of a vote reply that answers the probe but has no in_reply_to. */
 void raft_adapter_probe_link(struct raft_adapter *adapter, struct raft_program_message *message);
 /* Checks the answer to the probe. Returns false for any other message. */
 bool raft_adapter_probe_take(struct raft_adapter *adapter,

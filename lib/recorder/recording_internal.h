@@ -156,7 +156,7 @@ struct raft_recording_seat {
     enum raft_scene_role paused; /* its role before a pause */
     raft_term voted;             /* the last term in which a step has told its vote */
     raft_term won;               /* the last term that it was seen to win */
-    raft_id unelected;           /* whom it sends entries to, without an election that was seen */
+    raft_id unelected;           /* its append went to this node with no election seen; or 0 */
     raft_index deleted;          /* the first entry that it was last seen to delete */
     raft_index config;           /* the last entry that has changed its members */
     uint64_t commanded;          /* when a person last told it to campaign; 0 = never */
