@@ -153,7 +153,7 @@ static void send_vote(struct raft_facts *facts, const struct raft_program_messag
         NOTIFY(facts, trace, RAFT_TRACE_ELECTION_STARTED, 0, meaning->term, 0);
         if (raft_facts_has_last(message->missing)) {
             facts->shown_last = meaning->term;
-            raft_facts_take_last(
+            raft_facts_take_claim(
                 facts, (struct raft_last){meaning->vote.last_index, meaning->vote.last_term});
         }
         raft_facts_raise_term(facts, meaning->term, RAFT_ROLE_CANDIDATE);

@@ -13,6 +13,7 @@ static void truncate(struct raft_facts *facts, raft_index first, raft_term term)
     raft_index last = raft_program_log_last(&facts->log);
     raft_rules_replace(facts, first, term);
     facts->is_commit_doubted |= first <= facts->commit;
+    facts->claimed_last = 0;
     raft_program_log_truncate(&facts->log, first);
     NOTIFY(facts, trace, RAFT_TRACE_TRUNCATED, 0, first, last);
     NOTIFY(facts, truncated, first);
@@ -53,6 +54,7 @@ void raft_facts_take_entries(struct raft_facts *facts, struct raft_last prev,
                              const struct raft_entry *entries, uint32_t count)
 {
     struct raft_program_log *log = &facts->log;
+    facts->claimed_last = prev.index + count < facts->claimed_last ? facts->claimed_last : 0;
     take_prev(facts, prev);
     for (uint32_t i = 0; i < count; i++) {
         raft_term term;
@@ -82,6 +84,13 @@ void raft_facts_take_last(struct raft_facts *facts, struct raft_last last)
         raft_program_log_truncate(log, last.index + 1);
         NOTIFY(facts, truncated, last.index + 1);
     }
+}
+
+void raft_facts_take_claim(struct raft_facts *facts, struct raft_last last)
+{
+    raft_index seen = raft_program_log_last(&facts->log);
+    facts->claimed_last = last.index > seen || last.index == facts->claimed_last ? last.index : 0;
+    raft_facts_take_last(facts, seen == 0 && last.term == 0 ? (struct raft_last){0, 0} : last);
 }
 
 /* The digest is that of this entry alone: of entries before it we may know nothing. */

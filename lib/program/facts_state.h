@@ -71,6 +71,7 @@ struct raft_facts {
     struct raft_program_promise promised;
     raft_term shown_last;    /* the newest term whose request for votes showed its last entry */
     raft_index assumed_last; /* after a restart, until the program shows its last entry */
+    raft_index claimed_last; /* an end of the log that only a request for votes has shown */
     struct raft_program_log log;
     size_t open_bytes; /* of entries that the program has not acknowledged yet */
     struct raft_program_rules rules;
@@ -117,8 +118,11 @@ struct raft_program_message *raft_facts_as_append(struct raft_program_message *m
 /* Makes the log contain what a leader's message says: `prev`, and the entries after it. */
 void raft_facts_take_entries(struct raft_facts *facts, struct raft_last prev,
                              const struct raft_entry *entries, uint32_t count);
-/* Makes the log end with `last`, as a candidate's message says. */
+/* Makes the log end with `last`. */
 void raft_facts_take_last(struct raft_facts *facts, struct raft_last last);
+/* The same for a candidate's message. It may give the length of the log in place of the last index,
+ * so an end beyond the known entries stays unknown until an append reaches it. */
+void raft_facts_take_claim(struct raft_facts *facts, struct raft_last last);
 void raft_facts_take_commit(struct raft_facts *facts, raft_index commit);
 
 static inline bool raft_facts_lacks(uint32_t missing, enum raft_program_field field)

@@ -33,11 +33,14 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
     if ((meaning->type != RAFT_MESSAGE_APPEND && !is_accepted) || term != facts->term) {
         return;
     }
+    bool has_entries =
+        is_accepted ? request->last.index > request->prev.index : message->has_entries;
     if (raft_facts_has_prev(missing)) {
         facts->known |= RAFT_KNOWN_LOG;
         facts->known |=
             raft_facts_lacks(missing, RAFT_PROGRAM_LEADER_COMMIT) ? 0 : RAFT_KNOWN_COMMIT;
-    } else if (raft_facts_lacks(missing, RAFT_PROGRAM_ENTRIES)) { /* The log may have grown. */
+    } else if (has_entries || raft_facts_lacks(missing, RAFT_PROGRAM_ENTRIES)) {
+        /* The log may have grown. */
         facts->known &= ~(uint32_t)(RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT);
     }
 }
@@ -83,7 +86,8 @@ static bool may_hide_entries(const struct raft_facts *facts)
 static uint32_t find_unknown(const struct raft_facts *facts)
 {
     const struct raft_program_rules *rules = &facts->rules;
-    bool has_log = (facts->known & RAFT_KNOWN_LOG) != 0 && !may_hide_entries(facts);
+    bool has_log = (facts->known & RAFT_KNOWN_LOG) != 0 && !may_hide_entries(facts) &&
+                   facts->claimed_last == 0;
     bool has_appends = facts->role == RAFT_ROLE_LEADER || rules->appends_seq != 0;
     uint32_t unknown = RAFT_KNOWN_ALL & ~facts->known;
     unknown &= has_log && facts->log.base == 0 ? ~(uint32_t)RAFT_KNOWN_FIRST : UINT32_MAX;

@@ -144,8 +144,10 @@ static bool is_misplaced(const struct raft_facts *facts, struct raft_program_pee
 {
     raft_index prev = append->prev_index;
     uint64_t ends = peer->ends; /* Only indexes below 63 fit into its bits. */
+    raft_index last =
+        facts->claimed_last != 0 ? facts->claimed_last : raft_program_log_last(&facts->log);
     if (append->prev_term == 0 && facts->role == RAFT_ROLE_CANDIDATE && append->commit > prev &&
-        facts->shown_last == facts->term && raft_program_log_last(&facts->log) == prev) {
+        facts->shown_last == facts->term && last == prev) {
         return true; /* Its log is empty, so its commit index counts in another way. */
     }
     if (append->count == 0) {
@@ -155,7 +157,7 @@ static bool is_misplaced(const struct raft_facts *facts, struct raft_program_pee
         peer->ends |= prev + append->count < 63 ? UINT64_C(1) << (prev + append->count) : 0;
         /* An edited program may have stopped to count from 0. */
         return is_shifted && prev == 1 && facts->term == 1 && append->entries[0].term > 0 &&
-               raft_program_log_last(&facts->log) == 0;
+               last == 0;
     }
     peer->ends = 0; /* No first append ended at prev, but one ended next to it. */
     return prev < 63 && (ends >> prev & 1) == 0 &&

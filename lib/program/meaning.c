@@ -132,6 +132,7 @@ struct payloads {
     char *text;
     size_t bytes;
     size_t room;
+    bool has_command; /* also in an entry of term 0 */
 };
 
 /* Returns the command of an entry as JSON: the key with such a name, else all but the term. */
@@ -153,11 +154,13 @@ static char *make_payload(const struct raft_json *entry, const struct raft_progr
                       : raft_json_text_sorted(parts > 1 ? entry : raft_json_get(entry, command));
 }
 
-/* Sets no data pointer yet: the buffer may still be reallocated. */
+/* Keeps no command of term 0. Sets no data pointer yet: the buffer may still be reallocated. */
 static void add_payload(struct payloads *payloads, struct raft_entry *entry, char *text)
 {
     size_t bytes =
         text == NULL || raft_program_matches("null \"\" {} \\[]", text) ? 0 : strlen(text);
+    payloads->has_command |= bytes > 0;
+    bytes = entry->term == 0 ? 0 : bytes;
     payloads->text = raft_array_reserve(payloads->text, &payloads->room, payloads->bytes + bytes,
                                         sizeof *payloads->text);
     if (bytes > 0) {
@@ -190,8 +193,7 @@ static bool read_array(const struct raft_json *json, size_t term_place, struct r
             command == NULL || ranks[raft_json_kind(part)] > ranks[raft_json_kind(command)];
         command = i != term_place && is_better ? part : command;
     }
-    add_payload(payloads, entry,
-                entry->term != 0 && command != NULL ? raft_json_text_sorted(command) : NULL);
+    add_payload(payloads, entry, command != NULL ? raft_json_text_sorted(command) : NULL);
     return term_place != SIZE_MAX;
 }
 
@@ -221,7 +223,7 @@ static bool read_object(const struct reader *outer, struct raft_json *json,
         return false;
     }
     entry->term = term < 0 ? 0 : (raft_term)term;
-    add_payload(payloads, entry, term == 0 ? NULL : make_payload(json, &reader.keys));
+    add_payload(payloads, entry, make_payload(json, &reader.keys));
     return term >= 0 && (index <= 0 || index == (int64_t)entry->index - shift);
 }
 
@@ -264,8 +266,12 @@ static void read_entries(struct reader *reader, const struct raft_json *list)
         entry->data = entry->bytes == 0 ? NULL : payloads.text + start;
         start += entry->bytes;
     }
-    append->entries = message->entries;
-    append->count = count;
+    /* Some heartbeats carry one unused element in place of an empty list. */
+    bool is_unused = count == 1 && message->entries[0].term == 0 &&
+                     (append->prev_term > 0 || !payloads.has_command);
+    message->has_entries = !is_unused;
+    append->entries = is_unused ? NULL : message->entries;
+    append->count = is_unused ? 0 : count;
 }
 
 /* -- messages -----------------------------------------------------------------------------------*/
@@ -293,6 +299,8 @@ static void read_append(struct reader *reader)
     const struct raft_program_key *key =
         raft_program_keys_find(&reader->keys, RAFT_PROGRAM_ENTRIES);
     raft_program_simplify(message->type, strlen(message->type), type);
+    message->has_entries =
+        key != NULL && raft_json_count(raft_json_get(key->object, key->name)) > 0;
     if (key == NULL) { /* An empty list is often left out. */
         list_others(reader);
         bool is_heartbeat = raft_program_matches("heartbeat*", type);
@@ -308,8 +316,6 @@ static void read_append(struct reader *reader)
     } else if ((message->missing & BIT(PREV_LOG_INDEX)) == 0) {
         read_entries(reader, raft_json_get(key->object, key->name));
     }
-    message->has_entries =
-        key != NULL && raft_json_count(raft_json_get(key->object, key->name)) > 0;
     if (append->prev_term == 0 && append->prev_index > RAFT_PROGRAM_EMPTY_ENTRIES) {
         message->missing |= BIT(PREV_LOG_TERM); /* The program has not filled it in. */
     }

@@ -110,8 +110,8 @@ static bool add_word(struct raft_program_names *names, const char *word, char *w
                        raft_program_field_name(field), given);
     } else if (find_rival(names, field, given + 1) != field) {
         (void)snprintf(why, why_bytes,
-                       "%s: %s has the same name; each needs a type of its own, or leave out both",
-                       word, raft_program_field_name(find_rival(names, field, given + 1)));
+                       "%s: %s has the same name; give them different names, or remove both", word,
+                       raft_program_field_name(find_rival(names, field, given + 1)));
     } else if ((field == RAFT_PROGRAM_FROM_ZERO || field == RAFT_PROGRAM_ENTRY_TERM ||
                 field == RAFT_PROGRAM_IGNORE) &&
                strchr(given, ',') == NULL && raft_program_names_has(names, field, given)) {

@@ -136,8 +136,8 @@ bool raft_virtual_is_stopped(const struct raft_virtual *cluster, uint32_t node);
 /* Returns why the node's last life ended; the cause is ALIVE while it lives and after a kill. */
 const struct raft_virtual_end *raft_virtual_end(const struct raft_virtual *cluster, uint32_t node);
 
-/* Returns the last file or system call that virtual time refused to a node; "" if there is none.
- * If the node then crashes or hangs, the refusal may be the cause. */
+/* Returns the last file or system call that virtual time refused to a node; "" if it refused
+ * nothing. If the node then crashes or hangs, the refusal may be the cause. */
 const char *raft_virtual_denied(const struct raft_virtual *cluster);
 
 /* Like kill -9: all that it has written stays in its folder. Does nothing if the node is down. */

@@ -29,7 +29,7 @@ static void leader_is_seen(void **state)
     raft_facts_status(p.facts, &status);
     assert_int_equal(status.core.role, RAFT_ROLE_CANDIDATE);
     assert_int_equal(status.core.vote, 1);
-    assert_int_equal(status.core.last, 1);
+    assert_int_not_equal(status.unknown & RAFT_KNOWN_LOG, 0);
     program_gets(&p, 2,
                  "'type': 'request_vote_res', 'in_reply_to': 1, 'term': 1, 'vote_granted': true");
     program_sends(&p, 2,
@@ -46,10 +46,9 @@ static void leader_is_seen(void **state)
     assert_int_equal(status.core.votes, 2);
     assert_int_equal(status.core.peers[0].match, 2);
     assert_string_equal(
-        p.seen,
-        "+1@0= term:0>1 follower>candidate@1 leader:0@1 out:vote "
-        "out:vote in:vote_reply +2@1=\"a\" candidate>leader@1 promise:1,1,0 applied:1 commit:1/1 "
-        "leader:1@1 out:append in:append_reply applied:2 commit:2/2 out:append ");
+        p.seen, "term:0>1 follower>candidate@1 leader:0@1 out:vote out:vote in:vote_reply +1@0= "
+                "+2@1=\"a\" candidate>leader@1 promise:1,1,0 applied:1 commit:1/1 "
+                "leader:1@1 out:append in:append_reply applied:2 commit:2/2 out:append ");
     program_end(&p, "");
 }
 

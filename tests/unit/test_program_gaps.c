@@ -154,6 +154,74 @@ static void heartbeat_shows_no_empty_log_after_a_restart(void **state)
     program_end(&p, "");
 }
 
+static void ask_after(struct program *p, int last, int last_term)
+{
+    char body[128];
+    (void)snprintf(body, sizeof body,
+                   "'type': 'request_vote', 'msg_id': 1, 'term': 4, 'last_log_index': %d, "
+                   "'last_log_term': %d",
+                   last, last_term);
+    program_sends(p, 2, body);
+}
+
+static raft_index last_index(const struct program *p)
+{
+    struct raft_node_status status;
+    raft_facts_status(p->facts, &status);
+    assert_true(knows(p, RAFT_KNOWN_LOG));
+    return status.core.last;
+}
+
+static void candidate_gives_the_length_of_its_log(void **state)
+{
+    (void)state;
+    for (int last = 0; last <= 3; last += 3) {
+        struct program p;
+        program_start(&p, 1, 3, NULL);
+        ask_after(&p, last + 1, last);
+        get_vote(&p);
+        append(&p, last, last, "", 0);
+        assert_false(knows(&p, RAFT_KNOWN_LOG));
+        assert_true(knows(&p, RAFT_KNOWN_COMMIT));
+        append(&p, last, last, "{'term': 4}", 0);
+        assert_int_equal(last_index(&p), last + 1);
+        assert_null(strstr(p.seen, "+1@0"));
+        program_end(&p, "");
+    }
+}
+
+static void heartbeat_with_an_unused_element(void **state)
+{
+    (void)state;
+    struct program p;
+    program_start(&p, 1, 3, NULL);
+    ask(&p, 2, 4, 0);
+    get_vote(&p);
+    append(&p, 0, 0, "{'term': 0, 'command': null}", 0);
+    assert_int_equal(last_index(&p), 0);
+    append(&p, 0, 0, "{'term': 4, 'command': 'a'}", 0);
+    append(&p, 1, 4, "{'term': 0, 'command': null, 'owner': 0}", 0);
+    assert_int_equal(last_index(&p), 1);
+    append(&p, 1, 4, "{'term': 4, 'command': 'b'}", 0);
+    assert_int_equal(last_index(&p), 2);
+    assert_null(strstr(p.seen, "-2 "));
+    program_end(&p, "");
+}
+
+static void entries_without_their_place_make_the_log_unknown(void **state)
+{
+    (void)state;
+    struct program p;
+    program_start(&p, 1, 3, NULL);
+    ask(&p, 2, 4, 9);
+    get_vote(&p);
+    append(&p, 9, 3, "", 0);
+    assert_int_equal(last_index(&p), 9);
+    append(&p, 9, 0, "{'term': 4}", 0);
+    assert_false(knows(&p, RAFT_KNOWN_LOG));
+    program_end(&p, "");
+}
+
 static void commit_index_that_its_messages_contradict(void **state)
 {
     (void)state;
@@ -240,6 +308,9 @@ int main(void)
         cmocka_unit_test(first_leader_may_have_the_term_0),
         cmocka_unit_test(unread_entries_make_the_log_unknown),
         cmocka_unit_test(heartbeat_shows_no_empty_log_after_a_restart),
+        cmocka_unit_test(candidate_gives_the_length_of_its_log),
+        cmocka_unit_test(heartbeat_with_an_unused_element),
+        cmocka_unit_test(entries_without_their_place_make_the_log_unknown),
         cmocka_unit_test(commit_index_that_its_messages_contradict),
         cmocka_unit_test(two_votes_with_a_field_that_is_not_understood),
         cmocka_unit_test(snapshot_with_another_type),

@@ -65,7 +65,7 @@ static int explain_no_progress(struct chaos *chaos)
     return EXIT_NOT_LIVE;
 }
 
-/* Returns the bit of the leader, as in before.nodes; 0 = there is none. */
+/* Returns the bit of the leader, as in before.nodes; 0 if no node leads. */
 static uint64_t find_leader(const struct chaos *chaos)
 {
     uint64_t bit = 0;
