@@ -80,6 +80,15 @@ print(len(m.parse(sys.argv[1]).getElementsByTagName("path")))' "$RAFTCTL_HOME/di
   assert_output --partial LOST
 }
 
+@test "trace does not call a message lost that is held at its end" {
+  raftctl freeze
+  begin_trace trace --all --for 300ms
+  local pid=$!
+  while kill -0 "$pid" 2> /dev/null; do raftctl -q step n1 > /dev/null; done
+  wait "$pid"
+  refute grep LOST "$RAFTCTL_HOME/trace"
+}
+
 @test "trace says why it prints nothing" {
   run -0 raftctl trace --type timeout_now --for 100ms
   assert_output --partial "no such message came"

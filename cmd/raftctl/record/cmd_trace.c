@@ -39,7 +39,7 @@ const struct command command_trace = {
     .usage = "",
     .details = "Types: vote, vote_reply, append, append_reply, timeout_now, snapshot, read,\n"
                "read_reply. A message is printed when it arrives, with its travel time, or as\n"
-               "LOST when it did not arrive within a second, or before the trace ended.\n"
+               "LOST when it did not arrive within a second.\n"
                "\"1 after 2^3\" is one entry that follows entry 2 of term 3.",
     .options = trace_options,
     .run = run_trace,
@@ -51,6 +51,7 @@ struct trace {
     raft_id ids[RAFT_NODES_MAX];            /* the nodes that the links were made for, by slot */
     uint32_t types;                         /* mask of 1 << type; 0 = all */
     uint64_t left;                          /* messages to print */
+    uint64_t end;                           /* later messages are left out; 0 = not yet */
     bool is_empty;                          /* none came yet */
     bool hides;                             /* but heartbeats did, which are hidden */
     struct diagram *diagram;                /* NULL = print */
@@ -125,7 +126,8 @@ static void take_flow(void *context, const struct raft_message_flow *flow)
     char text[RAFT_GATE_TEXT];
     bool is_type = trace->types == 0 || (trace->types >> message->type & 1) != 0;
     bool is_hidden = is_beat(message) && !options_given(&trace->call->options, "all");
-    if (trace->left == 0 || !is_type || !is_on_link(trace, message)) {
+    bool is_later = trace->end != 0 && (flow->sent != 0 ? flow->sent : flow->received) > trace->end;
+    if (trace->left == 0 || is_later || !is_type || !is_on_link(trace, message)) {
         return;
     }
     if (is_hidden) {
@@ -208,6 +210,16 @@ static bool explain_silence(const struct trace *trace, bool is_last)
     return trace->call->view->frozen || trace->hides || is_last;
 }
 
+/* Is a message from before the end of the trace still on its way? */
+static bool awaits_message(const struct trace *trace, const struct raft_flows *flows)
+{
+    bool awaits = flows->reader.count > 0 && flows->reader.list[0].real <= trace->end;
+    for (size_t i = 0; i < flows->count && flows->list[i].sent <= trace->end; i++) {
+        awaits |= flows->list[i].received == 0;
+    }
+    return awaits && !trace->call->view->frozen;
+}
+
 /* Until enough messages came, the time is over, the cluster stops or the output is closed; a
  * diagram also ends with ^C. */
 static void follow(struct trace *trace, struct raft_flows *flows, struct raft_shm *shm)
@@ -221,13 +233,16 @@ static void follow(struct trace *trace, struct raft_flows *flows, struct raft_sh
     raft_shm_messages_want(shm);
     raft_shm_messages_skip(shm, &flows->reader.cursor);
     while (!is_last) {
-        bool is_closed = poll(ends, 2, POLL_MS) > 0;
+        bool is_stopped = poll(ends, trace->end == 0 ? 2 : 1, POLL_MS) > 0;
         look(trace);
-        is_last = is_closed || !view_runs(trace->call->view) || trace->left == 0 ||
-                  (for_ms != 0 && raft_clock_ms() >= end);
+        if (trace->end == 0 && (is_stopped || (for_ms != 0 && raft_clock_ms() >= end))) {
+            trace->end = raft_shm_wall(shm);
+        }
+        is_last = !view_runs(trace->call->view);
         raft_shm_messages_want(shm);
         raft_flows_read(flows, shm, is_last ? RAFT_FLOWS_LAST : RAFT_FLOWS_MORE, take_flow, trace);
-        is_last = is_last || fflush(stdout) != 0;
+        is_last = is_last || trace->left == 0 || ends[0].revents != 0 || fflush(stdout) != 0 ||
+                  (trace->end != 0 && !awaits_message(trace, flows));
         if (trace->is_empty && explain_ms != UINT64_MAX &&
             (is_last || raft_clock_ms() >= explain_ms)) {
             explain_ms = explain_silence(trace, is_last) ? UINT64_MAX : explain_ms;
