@@ -9,6 +9,19 @@ static void describe_broken(const struct raft_recording *recording, struct raft_
     *tell = recording->verdict;
 }
 
+static void describe_drop(const struct raft_recording *recording, struct raft_describe *tell)
+{
+    const struct raft_fact *fact = &recording->facts.list[0];
+    if (recording->facts.count > 1) {
+        SAY("%u held messages are dropped.", recording->facts.count);
+    } else if (fact->peer == 0 || fact->node == 0) {
+        SAY("A held message is dropped at n%u.", fact->peer + fact->node);
+    } else {
+        SAY("A held message from n%u to n%u is dropped.", fact->peer, fact->node);
+    }
+    WHY("A network may lose any message, and does not tell its sender.");
+}
+
 /* Only a node that reports its timer reports its log too. Of others, all is inferred. */
 static void name_source(const struct raft_recording *recording, struct raft_describe *tell)
 {
@@ -44,7 +57,7 @@ bool raft_describe_step(const struct raft_recording *recording, struct raft_desc
         [RAFT_FACT_SNAPSHOT] = raft_describe_snapshot, [RAFT_FACT_BUSY] = raft_describe_busy,
         [RAFT_FACT_TIME] = raft_describe_time,         [RAFT_FACT_DELETE] = raft_describe_delete,
         [RAFT_FACT_BROKEN] = describe_broken,          [RAFT_FACT_ROLE] = raft_describe_role,
-        [RAFT_FACT_LOSS] = raft_describe_loss,
+        [RAFT_FACT_LOSS] = raft_describe_loss,         [RAFT_FACT_DROP] = describe_drop,
     };
     *tell = (struct raft_describe){.text = ""};
     name_source(recording, tell);

@@ -70,8 +70,10 @@ void raft_recording_fail(struct raft_recording *recording,
 {
     struct raft_recording_facts *facts = &recording->facts;
     struct raft_describe *tell = &recording->verdict;
-    const struct raft_fact fact = {
-        .kind = RAFT_FACT_BROKEN, .node = failure->node, .term = failure->term};
+    const struct raft_fact fact = {.kind = RAFT_FACT_BROKEN,
+                                   .node = failure->node,
+                                   .term = failure->term,
+                                   .first = failure->time};
     int length = (int)strcspn(failure->text, "\n");
     if (facts->count > 0 && facts->list[0].kind == RAFT_FACT_WON &&
         facts->list[0].node == fact.node) {
@@ -86,6 +88,9 @@ void raft_recording_fail(struct raft_recording *recording,
     }
     (void)snprintf(tell->why.text, sizeof tell->why.text, "Broken rule: %s.", failure->rule);
     raft_facts_more(recording);
+    if (failure->time != 0) { /* No act of a node follows. */
+        raft_facts_describe(recording, recording->count);
+    }
 }
 
 void raft_facts_more(struct raft_recording *recording)
@@ -117,6 +122,7 @@ static bool joins_last(const struct raft_recording *recording, const struct raft
     case RAFT_FACT_START:
         return true;
     case RAFT_FACT_PROCESS:
+    case RAFT_FACT_DROP:
         return age <= TOGETHER_NS;
     case RAFT_FACT_NETWORK:
         return age <= AT_ONCE_NS;
@@ -229,6 +235,7 @@ static void say(struct raft_recording *recording, size_t place)
     const struct raft_fact *fact = &recording->facts.list[0];
     time = fact->text[0] != '\0' && fact->kind == RAFT_FACT_NETWORK ? recording->facts_last : time;
     const struct raft_scene_focus *focus = &tell.why.focus;
+    bool is_broken = fact->kind == RAFT_FACT_BROKEN;
     place = add_timers(recording, place, time);
     const struct raft_recording_change sentence = {.time = time,
                                                    .kind = RAFT_RECORDING_SAY,
@@ -236,7 +243,7 @@ static void say(struct raft_recording *recording, size_t place)
                                                    .text = copy_trimmed(tell.text),
                                                    .why = copy_trimmed(tell.why.text),
                                                    .a = focus->index,
-                                                   .b = focus->term,
+                                                   .b = is_broken ? fact->first : focus->term,
                                                    .c = focus->is_doomed ? 1 : 0,
                                                    .term = fact->is_pre ? 0 : fact->term,
                                                    .count = fact->kind + 1};

@@ -85,6 +85,7 @@ struct raft_recording_failure {
     raft_term term;
     const char *text; /* its first line is used */
     const char *rule;
+    uint64_t time; /* of the last wrong answer, which may be before earlier steps; else 0 */
 };
 void raft_recording_fail(struct raft_recording *recording,
                          const struct raft_recording_failure *failure);

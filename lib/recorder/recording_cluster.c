@@ -87,6 +87,22 @@ static void take_freeze(struct raft_recording *recording, const struct raft_shm_
     }
 }
 
+static void take_drop(struct raft_recording *recording, const struct raft_shm_event *event)
+{
+    const struct raft_fact fact = {
+        .kind = RAFT_FACT_DROP, .node = (raft_id)event->c, .peer = (raft_id)event->b};
+    raft_facts_add(recording, &fact);
+    for (size_t i = 0; i < recording->flights_count; i++) {
+        const struct raft_message *one = &recording->flights[i].message;
+        if (one->from == fact.peer && one->to == fact.node && one->id == event->d &&
+            one->type == event->data.action) {
+            raft_recording_fate(recording, i, RAFT_RECORDING_LOST, recording->now);
+            break;
+        }
+    }
+    raft_facts_more(recording);
+}
+
 /* A breakpoint freezes the cluster, or does something else. */
 static void take_hit(struct raft_recording *recording, const struct raft_shm_event *event)
 {
@@ -203,5 +219,7 @@ void raft_recording_cluster_event(struct raft_recording *recording,
         take_hit(recording, event);
     } else if (change == RAFT_SHM_CHANGE_MEMBER) {
         take_member(recording, event);
+    } else if (change == RAFT_SHM_CHANGE_DROPPED) {
+        take_drop(recording, event);
     }
 }

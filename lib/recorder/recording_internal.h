@@ -29,7 +29,8 @@ enum raft_recording_kind {
     RAFT_RECORDING_LATE,     /* a: 1 = its log may be longer than shown */
     RAFT_RECORDING_PART,     /* text */
     RAFT_RECORDING_SAY /* text, why; the entry that it is about: a: index, b: term, c: 1 = it is or
-                     will be deleted. node, term, count: node, term and kind + 1 of its first fact
+                     will be deleted. BROKEN has its time or 0 in b. node, term, count: node, term
+                     and kind + 1 of its first fact
                    */
 };
 
@@ -71,9 +72,10 @@ struct raft_recording_change {
     X(MEMBERS, "members") /* first: their entry; or number: 1 + enum raft_recording_member */      \
     X(TIME, "time")       /* number: 1 = frozen, 0 = it goes on */                                 \
     X(SNAPSHOT, "snapshot")                                                                        \
-    X(BROKEN, "broken") /* a check has failed; the recording has its words */                      \
+    X(BROKEN, "broken") /* a check has failed; the recording has its words. first: its time */     \
     X(BUSY, "busy")                                                                                \
-    X(ROLE, "role") /* only the state was seen. way: enum raft_scene_role, 0 = unknown */
+    X(ROLE, "role") /* only the state was seen. way: enum raft_scene_role, 0 = unknown */          \
+    X(DROP, "drop") /* a held message from `peer` to `node`; 0 = a client */
 
 enum raft_fact_kind {
 #define X(name, text) RAFT_FACT_##name,

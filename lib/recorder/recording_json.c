@@ -12,6 +12,7 @@
  *
  * A simulated program adds "prints": [[ms, "n1", line], ..], the newest lines of its stderr.
  * `fact` is what the next `say` is about. `pre` is true while a candidate asks for pre-votes.
+ * The fact of wrong answers adds the ms of the last one; it may be before earlier events.
  * While a node is `late`, its log and its commit index may be ahead of what the events show.
  * A `commit` of a program or server adds what its state is inferred from: "messages" or "probes".
  * Nodes are numbers from 1, in the order of `nodes`. A role, term or commit index that is unknown

@@ -239,6 +239,9 @@ static void write_say(const struct raft_recording_writer *writer,
     raft_json_add_string(event, NULL, kinds[change->count]);
     add_node(writer, event, change->node);
     raft_json_add_count(event, NULL, change->term);
+    if (change->count == 1 + RAFT_FACT_BROKEN && change->b != 0) {
+        raft_json_add_number(event, NULL, (double)(int64_t)(change->b - writer->begin) / 1e6);
+    }
     end_event(writer, event);
     event = begin_event(writer, change->time, "say");
     raft_json_add_string(event, NULL, change->text);

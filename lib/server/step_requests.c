@@ -238,6 +238,20 @@ static uint32_t read_action(const char *word)
     return action;
 }
 
+static void publish_drop(struct raft_server *server, const struct raft_gate_message *message)
+{
+    raft_id self = server->options.node.core.id;
+    struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_COMMAND,
+        .b = message->is_outgoing ? self : message->peer,
+        .c = message->is_outgoing ? message->peer : self,
+        .d = message->raft.id,
+        .data = {.change = RAFT_SHM_CHANGE_DROPPED, .action = message->raft.type}};
+    (void)snprintf(event.text, sizeof event.text, "held drop n%u.%llu", self,
+                   (unsigned long long)message->id);
+    (void)raft_server_publish_event(&server->publisher, &event);
+}
+
 struct raft_json *raft_server_answer_pass(struct raft_server *server,
                                           const struct raft_json *request)
 {
@@ -259,6 +273,9 @@ struct raft_json *raft_server_answer_pass(struct raft_server *server,
     struct raft_step *step = raft_step_begin(server);
     describe(step, &message, (enum raft_gate_action)action);
     if (raft_gate_pass(server->gate, id, (enum raft_gate_action)action)) {
+        if (action == RAFT_GATE_LOSE) {
+            publish_drop(server, &message);
+        }
         return raft_step_end(step, raft_shm_seq(server->options.shm));
     }
     raft_step_cancel(step);

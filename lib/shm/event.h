@@ -69,17 +69,17 @@ enum raft_shm_change {
 #undef X
         RAFT_SHM_CHANGE_COUNT
 };
-/* For a cluster that runs elsewhere. They are apart, because the count is in the binary interface.
- */
+/* These are apart, because the count is in the binary interface. */
 enum {
     RAFT_SHM_CHANGE_WATCHER = 64, /* PROCESS: it is the process that probes the node */
-    RAFT_SHM_CHANGE_ANEW          /* CLUSTER: earlier terms may be those of another cluster */
+    RAFT_SHM_CHANGE_ANEW,         /* CLUSTER: earlier terms may be those of another cluster */
+    RAFT_SHM_CHANGE_DROPPED       /* COMMAND: the held message d from b to c; 0 = a client */
 };
 
 /* Fields that do not belong to the change are 0, and take no space in the table. */
 struct raft_shm_event_data {
     uint32_t change;     /* enum raft_shm_change */
-    uint32_t action;     /* HIT: enum raft_break_action */
+    uint32_t action;     /* HIT: enum raft_break_action; DROPPED: the type of the message */
     uint32_t member_was; /* MEMBER: flags of enum raft_member_flag; 0 = no member */
     uint32_t member_now;
     struct {

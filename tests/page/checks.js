@@ -160,6 +160,14 @@
     check("a short fault is counted", describeGap({ from: 10, to: 20 }, [], []), "Faults in this time: cut for 10 ms; cut for 9 ms; cut for 5 ms; 1 more.");
     data.faults.splice(-4);
     check("a proof names the start of its clock", describeProof({ text: "key 7", zero_us: data.zero_us + 1e7 }).includes(" 10.000 s "), true);
+    const told = (ms, kind, ...more) => [[ms, "fact", kind, 1, 0, ...more], [ms, "say", kind, "Why."]];
+    const run = (...events) => ({ nodes: ["n1", "n2", "n3"], quorum: 2, events: events.flat() });
+    const answers = (ms) => readRecording(run(told(1, "start"), told(10, "busy"), told(20, "process"), told(20, "broken", ms)));
+    check("wrong answers stand where they came", [5, 15, 25].map((ms) => `${answers(ms).failure} ${answers(ms).steps[answers(ms).failure].ms}`).join(), "2 10,2 15,3 25");
+    check("a later picture says so", answers(5).steps[2].why, "Why. The last of these answers came 5 ms before this picture.");
+    const rounds = [2, 3, 4, 5].flatMap((term) => [[term, "node", 1, "candidate", term, 1], ...told(term, "ask")]);
+    const folded = foldFilm(run([[0, "sides", [[1], [2, 3]]]], told(0, "network"), rounds, told(9, "network")));
+    check("repeated timeouts are one step", folded.steps.map((one) => `${one.say} ${one.roles[0].term}`).join(), "network 0,ask 2,n1 times out again. 3,network 5");
     const shown = now.film;
     now.film = null; // As on the live page before its first answer.
     for (const id of ["play", "next", "back"]) $(id).onclick();

@@ -218,7 +218,7 @@ function showFilm(isNew) {
   const wasLast = now.goal === lastStep();
   now.film = film;
   $("slider").max = lastStep();
-  listSteps(film, before.steps.length);
+  listSteps(film, film.failure === before.failure ? before.steps.length : 0);
   showFailure(film);
   if (now.isPlaying && film.failure >= 0 && before.failure < 0) {
     jump(film.failure); // The page stays there until Now or Play.

@@ -1,11 +1,12 @@
-/* -- the steps of a recording that is not over yet -----------------------------------------------------------------
+/* -- repeated timeouts as one step, for the live page and the report -----------------------------------------------
 
    A node without a majority times out several times a second, for as long as the fault lasts. Its first round is told
-   in full, the second one is one step, and later rounds only change the picture of the newest step. */
+   in full, the second one is one step, and later rounds only change the picture: that of the next step, or
+   until there is one, that of the newest step. */
 /* global change, changing, newWorld, quorumOf, readRecording */
 
 function newSteps(head) {
-  return { head, list: [], open: [], world: newWorld(head.nodes), asked: new Set(), isRepeating: false };
+  return { head, list: [], open: [], merged: new Map(), world: newWorld(head.nodes), asked: new Set(), isRepeating: false };
 }
 
 // The running voters that node n reaches, itself included.
@@ -20,12 +21,19 @@ function tellAgain(steps) {
 }
 
 // Of a repeated round, only the last state of each node is kept.
-function mergeEvents(step, events) {
+function mergeEvents({ merged }, events) {
   for (const event of events.filter(([, kind]) => Object.hasOwn(changing, kind))) {
     const key = ["node", "votes", "timer"].includes(event[1]) ? `${event[1]} ${event[2]}` : event;
-    step.merged.delete(key);
-    step.merged.set(key, [step.say[0], ...event.slice(1)]);
+    merged.delete(key);
+    merged.set(key, event);
   }
+}
+
+const listMerged = ({ merged }, ms) => [...merged.values()].map((event) => [ms, ...event.slice(1)]);
+
+function keepStep(steps, events, say) {
+  steps.list.push({ events: [...listMerged(steps, (events[0] ?? say)[0]), ...events], say });
+  steps.merged.clear();
 }
 
 function addStep(steps, events, say) {
@@ -37,17 +45,19 @@ function addStep(steps, events, say) {
   const actors = [n, ...events.filter((event) => event[1] === "node").map((event) => event[2])];
   const isInVain = ["ask", "answer", "split", "leave"].includes(kind) && !wasLeader && !world.frozen &&
     actors.every((one) => one > 0 && countReached(world, one) < quorum);
-  if (["network", "process", "time", "members"].includes(kind)) tellAgain(steps);
+  if (["network", "process", "time", "members", "broken"].includes(kind)) tellAgain(steps);
   if (isInVain && !steps.isRepeating && kind === "ask" && steps.asked.has(n)) {
     const why = `It reaches at most ${countReached(world, n)} of ${world.voters?.length ?? head.nodes.length} voters, itself included, and needs ${quorum} votes. ` +
       "Further tries of nodes without a majority get no step.";
     const act = world.nodes[n - 1].source ? "asks for votes" : "times out";
-    steps.list.push({ events: [[say[0], "fact", "ask", n, 0]], merged: new Map(), say: [say[0], "say", `${head.nodes[n - 1]} ${act} again.`, why] });
+    keepStep(steps, events, [say[0], "say", `${head.nodes[n - 1]} ${act} again.`, why]);
     steps.isRepeating = true;
+  } else if (isInVain && steps.isRepeating) {
+    mergeEvents(steps, events);
+  } else {
+    keepStep(steps, events, say);
   }
   if (isInVain && kind === "ask") steps.asked.add(n);
-  if (isInVain && steps.isRepeating) mergeEvents(steps.list.at(-1), events);
-  else steps.list.push({ events, merged: new Map(), say });
 }
 
 function addEvent(steps, event) {
@@ -59,7 +69,15 @@ const isStarting = ({ steps }) => steps.at(-1).ms < (steps.find((one) => one.rol
 
 // more: events without a time, which belong to the newest step.
 function makeFilm(steps, more) {
-  const events = steps.list.flatMap((step) => [...step.events, ...step.merged.values(), step.say]);
+  const events = steps.list.flatMap((step) => [...step.events, step.say]);
   const say = events.pop();
-  return readRecording({ ...steps.head, events: [...events, ...more.map((event) => [say[0], ...event]), say] });
+  return readRecording({ ...steps.head, events: [...events, ...listMerged(steps, say[0]), ...more.map((event) => [say[0], ...event]), say] });
+}
+
+// A recording that is over keeps its last step, which shows how it ended.
+function foldFilm({ events, ...head }) {
+  const steps = newSteps(head);
+  events.slice(0, -1).forEach((event) => addEvent(steps, event));
+  keepStep(steps, steps.open, events.at(-1));
+  return makeFilm(steps, []);
 }

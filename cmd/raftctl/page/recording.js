@@ -108,7 +108,7 @@ function readSteps(film, events) {
       part = { text: rest[0], step: film.steps.length, isTerm: /^Term \d+$/.test(rest[0]) };
       film.parts.push(part);
     } else if (kind === "fact") {
-      fact = { kind: rest[0], node: rest[1], term: rest[2] };
+      fact = { kind: rest[0], node: rest[1], term: rest[2], ms: rest[3] };
     } else if (kind === "say") {
       film.steps.push({ ms, changes, part: fact.kind === "comment" ? null : part, fact, say: rest[0], why: rest[1] || "", focus: rest[2] || null });
       changes = [];
@@ -117,6 +117,24 @@ function readSteps(film, events) {
     }
   }
   if (film.steps.length === 0) film.steps.push({ ms: 0, changes, part, fact, say: "Nothing has happened yet.", why: "", focus: null });
+}
+
+// Wrong answers are found up to a second after they came. Their step stands where the last one came, and the other one
+// keeps its changes. A step of steady writes cannot be divided, so it stays before them.
+function placeAnswers({ steps, parts }) {
+  const found = steps.findIndex((one) => one.fact.ms !== undefined);
+  if (found < 1) return;
+  const own = steps[found];
+  const { ms } = own.fact;
+  let i = found;
+  while (i > 1 && steps[i - 1].ms > ms && !(steps[i - 1].fact.kind === "busy" && steps[i - 2].ms <= ms)) i--;
+  const before = steps[i - 1];
+  const late = round(before.ms - ms);
+  const why = late > 0 ? `${own.why} The last of these answers came ${late} ms before this picture.` : own.why;
+  steps[found] = { ...own, fact: { kind: "comment" }, say: `The run has gone on after the wrong answers of step ${i + 1}.`, why: "Answers are checked some time after they came." };
+  const isInPlace = i === found && own.ms <= max(ms, before.ms);
+  steps.splice(i, isInPlace ? 1 : 0, { ...own, why, ms: max(ms, before.ms), changes: isInPlace ? own.changes : [], part: before.part });
+  for (const part of parts) if (part.step >= i && !isInPlace) part.step++;
 }
 
 // A line of a program belongs to the first step that ends at its time or later. The last moment is that of the last step.
@@ -177,6 +195,7 @@ function readRecording(data) {
     patience: most("timer", (event) => event[3]), longest: most("log", (event) => event[3] + event[4].length - 1) };
   for (let n = most("node", (event) => event[2]); film.nodes.length < n;) film.nodes.push(`n${film.nodes.length + 1}`);
   readSteps(film, events);
+  placeAnswers(film);
   const world = newWorld(film.nodes);
   film.steps.forEach((step, i) => {
     placeChanges(film, step, i);

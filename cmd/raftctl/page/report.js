@@ -1,6 +1,9 @@
 /* -- the report: who led when, and why -------------------------------------------------------------------------- */
 
 const view = { from: 0, to: 1 }; // The part of the run that the lanes show, in ms.
+// The sections quote all steps. The player has repeated timeouts as one, unless they may be the proof of a failure.
+const whole = films.find((one) => one.title === data.title);
+const played = whole?.failure < 0 && !data.simulated && whole.steps.length > 1 ? foldFilm(data.recordings[films.indexOf(whole)]) : whole;
 
 function duration(ms) {
   if (ms < 10) return `${Number(ms.toFixed(2))} ms`;
@@ -53,10 +56,9 @@ const overlap = (one, other) => max(0, min(one.to, other.to) - max(one.from, oth
 const sumTime = (spans) => spans.reduce((sum, span) => sum + span.to - span.from, 0);
 const ofTerm = (span) => span.term > 0 ? ` term ${span.term}` : "";
 
-// The steps of the player, at the times of this report. Of a long run the first ones are left out.
+// All steps, at the times of this report. Of a long run the first ones are left out.
 function listStepsOfRun() {
-  const film = films.find((one) => one.title === data.title);
-  return film?.steps.map((step, i) => ({ ...step, ...step.fact, film, i, ms: step.ms + (film.zero_us - data.zero_us) / 1000 })) ?? [];
+  return whole?.steps.map((step, i) => ({ ...step, ...step.fact, film: whole, i, ms: step.ms + (whole.zero_us - data.zero_us) / 1000 })) ?? [];
 }
 
 const listMembers = (step) => data.nodes.filter(({ id }) => !step || isMember(worldAt(step.film, step.i), step.film.nodes.indexOf(id)));
@@ -189,9 +191,12 @@ function addShowButton(parent, { from, to }, step) {
   add(parent, "button", "Show it above").onclick = () => { zoom(from - margin, to + margin); $("lanes").scrollIntoView({ block: "center" }); };
   if (!step) return;
   add(parent, "button", "Play it").onclick = () => {
-    show(step.film, step.i);
+    const own = whole.steps[step.i];
+    const same = played.steps.findIndex((one) => one.ms === own.ms && one.say === own.say);
+    const i = played === whole ? step.i : same >= 0 ? same : played.steps.findLastIndex((one) => one.ms <= own.ms);
+    show(played, i);
     play(true);
-    Object.assign(now, { at: max(step.i - 1, 0), rest: 0 });
+    Object.assign(now, { at: max(i - 1, 0), rest: 0 });
     $("player").scrollIntoView();
   };
 }
@@ -328,11 +333,10 @@ function chart(title, unit, lines) {
 
 // Counts each entry when the recording first shows it as committed.
 function showTerms(parent, samples) {
-  const film = films.find((one) => one.title === data.title);
-  const world = newWorld(film?.nodes ?? []);
+  const world = newWorld(whole?.nodes ?? []);
   const terms = new Map();
   let reached = 0;
-  for (const step of film?.steps ?? []) {
+  for (const step of whole?.steps ?? []) {
     for (const { log, begin, commit } of change(world, step.changes).nodes) {
       const entries = log.slice(max(0, reached - begin), max(0, commit - begin));
       for (const { term } of entries.filter((entry) => entry.term > 0)) terms.set(term, (terms.get(term) ?? 0) + 1);
@@ -429,6 +433,11 @@ function showChecks() {
 function openAll() {
   document.querySelectorAll(".more").forEach((more) => more.click());
   document.querySelectorAll("details").forEach((details) => { details.open = true; });
+}
+
+if (played !== whole) {
+  films[films.indexOf(whole)] = played;
+  openPlace();
 }
 
 if (data.nodes) {
