@@ -7,7 +7,8 @@
 #   try            commands that do the task
 #   show           commands that --check prints
 #   goals          each is a sentence, with the commands and `expect` lines of a script that prove it. It says no more than
-#                  they prove, whatever way the student took. In a pattern, only [[:space:]] matches the end of a line
+#                  they prove, whatever way the student took. In a pattern, only [[:space:]] matches the end of a line.
+#                  A proof must not rest on a missing event: old ones are overwritten
 #   lesson         printed when all goals are reached; true of Raft, and no claim about this run
 #   questions      each with its answer
 
@@ -42,10 +43,11 @@
       - 'expect ~"process +(killed|exit|stopped).*([[:space:]].*stopping.*)?[[:space:]].*process +(killed|exit|stopped)"'
     After a node went down, a write has waited at the leader without a majority, and all nodes are up again. Write x=3 while only the leader is up.:
       # A leader probes a follower that lacks new entries; while time is frozen, only when that follower is back. It had index 3,
-      # which is x=2. No follower may have caught up to less than index 4 before.
+      # which is x=2. If the probe comes after a start, both nodes must have started together, and no follower may have caught
+      # up to less than index 4 before.
       - assert "up all"
       - events --type trace,process
-      - 'expect ~"process +(killed|exit|stopped).*([[:space:]].*( trace |stopping).*)*[[:space:]].*process +(killed|exit|stopped).*([[:space:]].*( process | trace +([^p ]|pr|peer is [^r])|up to entry ([4-9]|[1-9][0-9])).*)*[[:space:]].*probed: n[1-3] from entry ([4-9]|[1-9][0-9]+)"'
+      - 'expect ~"process +(killed|exit|stopped).*([[:space:]].*( trace |stopping).*)*[[:space:]].*process +(killed|exit|stopped).*([[:space:]].* trace .*)*([[:space:]].* starting([[:space:]].* process .*)*[[:space:]].* starting([[:space:]].*( process | trace +([^p ]|pr|peer is [^r])|up to entry ([4-9]|[1-9][0-9])).*)*)?[[:space:]].*probed: n[1-3] from entry ([4-9]|[1-9][0-9]+)"'
     n2 has got that write, and it was x=3. Its log has x=1, then x=2, then no other write than x=3.:
       # No event names a key, so all later writes must be x=3.
       - log n2
@@ -85,6 +87,9 @@
   goals:
     A node leads a term after term 1.: [assert leader "term>=2"]
     A node has won an election while time was frozen.:
+      # A start with --frozen has no event, so the cluster must be that of the setup.
+      - events --type trace
+      - expect "forced by the start state"
       - events --type cluster,freeze,role
       - 'expect ~"(cluster created|- +freeze +frozen)([[:space:]].* role .*)*[[:space:]].*candidate -> leader"'
   lesson: >-
@@ -123,6 +128,8 @@
   goals:
     A node leads a term after term 1.: [assert leader "term>=2"]
     A node has won an election while time was frozen.:
+      - events --type command
+      - expect "held drop n4."
       - events --type cluster,freeze,role
       - 'expect ~"(cluster created|- +freeze +frozen)([[:space:]].* role .*)*[[:space:]].*candidate -> leader"'
   lesson: >-
@@ -168,9 +175,11 @@
   show: [log, log n1, get x --stale --at n2 -t 3, get x --stale --at n3 -t 3]
   goals:
     The log of n1 has the write x=2.: [log n1, 'expect ~" put x 2$"']
-    A follower has stored an entry while time was frozen.:
-      - events --type freeze,substate
-      - 'expect ~"- +freeze +frozen([[:space:]].* substate .*)*[[:space:]].* substate +prepared"'
+    A follower has stored an entry while time was frozen. It was x=2, the first entry after x=1.:
+      - log n1 2..2
+      - 'expect ~" put x 2$"'
+      - events --type cluster,freeze,substate
+      - 'expect ~"cluster created([[:space:]].* substate .*)*[[:space:]].*- +freeze +frozen(([[:space:]].*( freeze | substate +[^p ]).*)*[[:space:]].*- +freeze +frozen)?([[:space:]].* substate .*)*[[:space:]].* substate +prepared"'
     All nodes are up, follow one leader, and have applied x=2 and the rest of its log.:
       [log n1, 'expect ~" put x 2$"', assert converged "up all"]
   lesson: >-
@@ -303,10 +312,10 @@
     A node knows that the entries of terms 2 and 4 are committed.: [log, 'expect ~"^n[1-5] +([3-9]|[1-9][0-9]+) +1 2 4"']
     n1 has committed in term 4, and has gone down after that.:
       - events --type leader,process,substate
-      - 'expect ~"n1 +leader +leads term 4(.|[[:space:]])*n1 +substate +sent_commit(.|[[:space:]])*n1 +process +(killed|exit|stopped)"'
+      - 'expect ~"n1 +leader +leads term 4([[:space:]].*( substate | n[2-5] +(leader|process) ).*)*[[:space:]].*n1 +substate +sent_commit(.|[[:space:]])*n1 +process +(killed|exit|stopped)"'
     After that, a node has refused its vote to n5 because the log of n5 is behind.:
-      - events --type leader,process,trace
-      - 'expect ~"leads term 4(.|[[:space:]])*n1 +process +(killed|exit|stopped)(.|[[:space:]])*vote refused to n5: its log is behind"'
+      - events --type leader,process,substate,trace
+      - 'expect ~"n1 +leader +leads term 4([[:space:]].*( substate | trace | n[2-5] +(leader|process) ).*)*[[:space:]].*n1 +substate +sent_commit(.|[[:space:]])*n1 +process +(killed|exit|stopped)(.|[[:space:]])*vote refused to n5: its log is behind"'
   lesson: >-
     A node that lacks a committed entry cannot get the votes of a majority.
   questions:
@@ -332,6 +341,7 @@
     - partition n1,n2 n3,n4,n5
     - campaign n3
     - step --until leader=n3
+    - step --all
   now: >-
     The network is split: n1 n2 | n3 n4 n5. n1 still leads term 1, and n3 has just won term 2. All nodes have x=1.
     The election timeout is 2 to 4 minutes here, so that the leaders stay. If no
@@ -349,13 +359,15 @@
     - wait converged
   show: [status, log n1]
   goals:
-    The log of n3 has a write of a term after term 1.: [log n3, 'expect ~"^ +[0-9]+ +([2-9]|[1-9][0-9]+) +command "']
-    n1 has got a write that n3 took before the log of n1 was repaired.:
-      # Without such a write, the repair ends with the empty entry at index 2.
-      - log n1
-      - 'expect ~"^ +[0-9]+ +([2-9]|[1-9][0-9]+) +command "'
-      - events --type trace
-      - 'expect 0 times ~" n1 has up to entry 2$"'
+    While the network was split, n2 has stored a new entry from n1.:
+      - events --type fault,substate
+      - 'expect ~"f1 made.*([[:space:]].* substate .*)*[[:space:]].*n2 +substate +prepared"'
+    While the network was split, n3 has committed a write in term 2.:
+      # The first commit is that of its empty entry. The followers show it: the retries of n3 soon overwrite its own events.
+      - log n3 3..3
+      - 'expect ~"^ +3 +2 +command "'
+      - events --type fault,leader,substate
+      - 'expect ~"f1 made.*([[:space:]].*( substate | leader ).*)*[[:space:]].*n[45] +leader +follows n3 in term 2([[:space:]].*( substate | n[12] +leader ).*)*[[:space:]].*n[45] +substate +committed([[:space:]].*( substate | n[12] +leader ).*)*[[:space:]].*n[45] +substate +prepared([[:space:]].*( substate | n[12] +leader ).*)*[[:space:]].*n[45] +substate +committed"'
     n1 has had an entry in its log that it had to delete.: [events --type trace, 'expect ~"n1 +trace +log truncated"']
     The network is healed. All nodes are up, follow one leader, and have applied its whole log.: [assert healed converged "up all"]
   lesson: >-
@@ -396,7 +408,8 @@
     n4 is a voter.: [member ls, 'expect ~"^n4 +voter"']
     n1 was removed after two of the four voters had been down at the same time.:
       - events --type trace,process,cluster
-      - 'expect ~"-> 4 voters(.|[[:space:]])*process +(killed|exit|stopped).*([[:space:]].*( trace | cluster |stopping).*)*[[:space:]].*process +(killed|exit|stopped)(.|[[:space:]])*n1 is no member"'
+      # The members must not change before the second node is down.
+      - 'expect ~"-> 4 voters([[:space:]].*( process | trace +[^m ]|-> 4 voters|n4 is a voter).*)*[[:space:]].*n[1-4] +process +(killed|exit|stopped).*([[:space:]].*(stopping| trace +[^m ]|-> 4 voters|n4 is a voter).*)*[[:space:]].*n[1-4] +process +(killed|exit|stopped)(.|[[:space:]])*n1 is no member"'
     n1 is no member.: [member ls, 'expect 0 times ~"^n1 "']
     Another node than n1 leads. All members are up, and have applied its whole log.: [assert leader!=n1 converged "up all"]
   lesson: >-

@@ -104,13 +104,13 @@ after() {
   after 1 1 thaw "put x 2" "kill followers" "start down" "wait converged" "put x 3" "wait converged"
   assert_line --partial "MISSING: After a node went down, a write has waited"
   after 8 1 thaw "put x 2 --at n1 -t 0.2 || true" heal "wait converged" "put x 3" "wait converged"
-  assert_line --partial "MISSING: n1 has got a write that n3 took before"
+  assert_line --partial "MISSING: While the network was split, n3 has committed"
   after 7 1 "kill n1"
   assert_line --partial "MISSING: n1 has committed in term 4"
   after 2 1 thaw "wait leader"
   assert_line --partial "MISSING: A node has won an election while"
   after 4 1 thaw "put x 2" "wait converged"
-  assert_line "MISSING: A follower has stored an entry while time was frozen."
+  assert_line --partial "MISSING: A follower has stored an entry while time was frozen."
   after 9 1 thaw "member add" "kill n2" "member remove n1 --force" "wait leader"
   assert_line --partial "MISSING: n1 was removed after two"
   assert_line --partial "MISSING: Another node than n1 leads. All members are up"
@@ -120,6 +120,23 @@ after() {
   assert_line --partial "MISSING: After that, a node has refused"
   after 8 1 thaw "put x 3 --at n3" heal "wait converged"
   assert_line --partial "MISSING: n1 has had an entry"
+}
+
+@test "a check does not take a similar act, or one at another time, for the task" {
+  after 8 1 thaw "put x 2 --at n1 -t 0.2 || true" "campaign n4" "wait leader=n4" heal "wait converged" "put x 3" "wait converged"
+  assert_line --partial "MISSING: While the network was split, n3 has committed"
+  after 8 1 heal "put x 2 --at n1 -t 0.2 || true" "put x 3 --at n3 -t 0.2 || true" "step n1 --all" "step --until converged"
+  assert_line --partial "MISSING: While the network was split, n2 has stored"
+  after 1 1 thaw "put x 2" "kill followers" "start n1" "wait 'last n1>=3'" "put x 3" "start down" "wait converged"
+  assert_line --partial "MISSING: After a node went down, a write has waited"
+  after 2 1 "down --wipe --yes" "-c lab-exercise-2 up 3 -d" "-c lab-exercise-2 kill leader" "-c lab-exercise-2 wait leader"
+  assert_line --partial "MISSING: A node has won an election while"
+  after 4 1 thaw "put x 2" "wait converged" freeze "put y 1 -t 0.2 || true" "step --all"
+  assert_line --partial "MISSING: A follower has stored an entry while"
+  after 7 1 "kill n1" "held drop all" "start n1" "campaign n1" "step --until 'commit>=3'" "step --all" "kill n1"
+  assert_line --partial "MISSING: n1 has committed in term 4"
+  after 9 1 thaw "member add" "member remove n3" "kill n2" "start n2" "wait converged" "member remove n1"
+  assert_line --partial "MISSING: n1 was removed after two"
 }
 
 @test "exercise 1: the write that has waited must be x=3" {
