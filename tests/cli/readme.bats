@@ -6,10 +6,9 @@ load cli.bash
 setup() { cluster_home; }
 teardown() { cluster_down; }
 
-# The commands of the demo, without the dashboard and the page, which run until a user ends them, and with fewer seeds.
+# The commands of the demo, as in a script, with fewer seeds.
 demo() {
-  sed -n '/^## Demo/,$s/^    //p' README.md | grep -E '^(bin/raftctl|curl|url=)' | grep -vE '^bin/raftctl (top|web)' |
-    sed 's/1\.\.100/1..2/'
+  sed -n '/^## Demo/,$s/^    //p' README.md | sed 's/1\.\.100/1..2/'
 }
 
 # play LINE: its exit code must be 0, or the one that its comment names.
@@ -18,7 +17,6 @@ play() {
   [[ ! $line =~ "# exit code "([0-9]+) ]] || expected=${BASH_REMATCH[1]}
   line=${line%%  #*}
   line=${line//bin\/raftctl/raftctl}
-  line=${line//--wipe/--wipe --yes}
   line=${line// \~\// $BATS_TEST_TMPDIR/}
   local status=0
   eval "${line/#curl/curl -sSf}" < /dev/null > "$BATS_TEST_TMPDIR/out" 2>&1 || status=$?
@@ -35,8 +33,6 @@ play() {
   assert [ "$(wc -l < "$BATS_TEST_TMPDIR/demo")" -ge 30 ]
   local line answer
   while IFS= read -r line <&8; do
-    # The old leader needs a moment to notice that it has no majority.
-    [[ $line != *"--at n1"* ]] || wait_for not state n1=leader
     play "$line"
     answer=$(cat "$BATS_TEST_TMPDIR/out")
     # shellcheck disable=SC2016
@@ -67,6 +63,7 @@ page_commands() {
       raftctl assert "up all"
       ;;
     *"--listen 0.0.0.0"*) ;; # This is for a container; here it would listen beyond loopback.
+    *--wipe) play "$line --yes" ;; # The page lets the user confirm it.
     *"start down") raftctl kill leader && play "$line" ;;
     *"start n1 --accept-loss") play "$line  # exit code 1" && raftctl start n1 ;; # It has lost nothing.
     *) play "$line" ;;
