@@ -92,7 +92,8 @@ static void tell_observers(void)
     }
     probes_status(&now);
     if (raft_spec_is_watched(reading.spec)) {
-        watch_terms(&now);
+        uint32_t index = raft_probe_find(&reading, RAFT_RECIPE_ROLE) % RAFT_RECIPE_STEPS_MAX;
+        watch_terms(&now, runs[index].read_ms);
     }
     const struct raft_status *core = &now.core;
     bool is_old = reading.is_term_old && core->role == RAFT_ROLE_FOLLOWER;
@@ -169,6 +170,7 @@ void probes_write_note(void)
     raft_json_add_string(note, "cause", cause);
     raft_json_add_bool(note, "has_other_leader", raft_probe_names_other(&reading));
     raft_json_add_count(note, "read_ms", read_ms);
+    watch_leaders(note);
     (void)adapter_write_note(RAFT_SHM_NOTE_PROBED, adapter.slot, note); /* The next one follows. */
 
     (void)raft_shm_ring(adapter.shm); /* for `config`; it also reads after any later ring */
@@ -298,7 +300,8 @@ bool probes_ask(const struct raft_recipe_step *step, struct raft_recipe_words wo
     return is_filled;
 }
 
-/* Returns why an answer is not that of this node alone; NULL = it is, or there is none. */
+/* Checks that the answer of a watched node comes from the right server. Returns the problem, or
+ * NULL if none was found. */
 static const char *check_self(uint32_t index, struct raft_probe_answer *answer)
 {
     static char text[96];

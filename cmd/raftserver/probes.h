@@ -50,8 +50,10 @@ void members_status(struct raft_status *core);
 /* -- watch.c: for any node that runs elsewhere ------------------------------------------------- */
 
 /* Writes the event ANEW if the terms so far may be those of another cluster. Call it before the
- * observers learn of this state. */
-void watch_terms(const struct raft_node_status *now);
+ * observers learn of this state. read_ms: when the request began that gave the role. */
+void watch_terms(const struct raft_node_status *now, uint64_t read_ms);
+/* Adds to the note when this node led. Writes a verdict if another node led that term meanwhile. */
+void watch_leaders(struct raft_json *note);
 /* Takes `self` of the last answer; "" = none. Returns another node that answers with it, or 0. */
 raft_id watch_find_twin(const char *self);
 

@@ -4,11 +4,23 @@
  * the address of another node leads to the same server.
  */
 #include <string.h>
+#include <sys/param.h>
 
+#include "base/clock.h"
+#include "check/live.h"
 #include "probes.h"
 #include "raft/known.h"
 #include "shm/cause.h"
 #include "shm/notes.h"
+
+/* The last time in which all answers showed this node as the leader of one term. */
+static struct {
+    raft_term term;    /* 0 = it has not led */
+    uint64_t from_ms;  /* when the first answer had arrived */
+    uint64_t until_ms; /* when the last request began */
+    uint64_t gap_ms;   /* when the node last came back after a possible restore; 0 = never */
+    bool is_present;
+} led;
 
 static bool has_state(uint32_t unknown)
 {
@@ -28,9 +40,22 @@ static bool has_other_majority(const struct raft_spec *spec)
     return count > spec->nodes_count / 2;
 }
 
+static void note_leader(const struct raft_node_status *now, uint64_t read_ms, bool is_gap)
+{
+    bool leads = now->core.role == RAFT_ROLE_LEADER &&
+                 (now->unknown & (RAFT_KNOWN_TERM | RAFT_SHM_LOOSE_TERM)) == 0;
+    led.gap_ms = is_gap ? raft_clock_ms() : led.gap_ms;
+    if (leads && (is_gap || !led.is_present || led.term != now->core.term)) {
+        led.term = now->core.term;
+        led.from_ms = raft_clock_ms();
+    }
+    led.until_ms = leads ? read_ms : led.until_ms;
+    led.is_present = leads;
+}
+
 /* No id proves that a cluster is the same: a new etcd with the same members has the old one. A
  * restored cluster may also be back in its old term before the first probe. */
-void watch_terms(const struct raft_node_status *now)
+void watch_terms(const struct raft_node_status *now, uint64_t read_ms)
 {
     static raft_term term;    /* the last one that was read */
     static raft_index commit; /* of the last answer; if it goes back, a restart was not seen */
@@ -41,8 +66,10 @@ void watch_terms(const struct raft_node_status *now)
     bool has_term = has_state(now->unknown) && (now->unknown & RAFT_KNOWN_TERM) == 0;
     bool is_lower = has_term && now->core.term < term;
     bool has_commit = has_state(now->unknown) && (now->unknown & RAFT_KNOWN_COMMIT) == 0;
-    if (is_lower || (has_commit && now->core.commit < commit) ||
-        (has_term && is_away && term != 0 && !has_other_majority(&server.parts->spec))) {
+    bool is_behind = is_lower || (has_commit && now->core.commit < commit);
+    bool is_back = has_term && is_away && term != 0;
+    note_leader(now, read_ms, is_behind || is_back);
+    if (is_behind || (is_back && !has_other_majority(&server.parts->spec))) {
         (void)snprintf(event.text, sizeof event.text,
                        "%s: the cluster may be restored or new, so the checks begin anew",
                        is_lower   ? "its term went back"
@@ -53,6 +80,39 @@ void watch_terms(const struct raft_node_status *now)
     is_away = !has_term && (is_away || !has_state(now->unknown));
     commit = has_commit ? now->core.commit : 0;
     term = has_term ? now->core.term : term;
+}
+
+/* A restore between two probes may lower nothing. So two leaders of a term prove a mistake only if
+ * both led at one moment, and neither came back while the other one led. */
+void watch_leaders(struct raft_json *note)
+{
+    static bool is_told;
+    const struct raft_spec *spec = &server.parts->spec;
+    raft_json_add_count(note, "led", led.term);
+    raft_json_add_count(note, "from_ms", led.from_ms);
+    raft_json_add_count(note, "until_ms", led.until_ms);
+    raft_json_add_count(note, "gap_ms", led.gap_ms);
+    for (uint32_t i = 0; i < spec->nodes_count && led.term != 0 && !is_told; i++) {
+        struct raft_json *other = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
+        uint64_t from_ms = (uint64_t)raft_json_integer(other, "from_ms", 0);
+        uint64_t until_ms = (uint64_t)raft_json_integer(other, "until_ms", 0);
+        uint64_t gap_ms = (uint64_t)raft_json_integer(other, "gap_ms", 0);
+        is_told = spec->nodes[i].slot != adapter.slot &&
+                  (raft_term)raft_json_integer(other, "led", 0) == led.term &&
+                  MAX(gap_ms, led.gap_ms) <= MIN(from_ms, led.from_ms) &&
+                  MAX(from_ms, led.from_ms) < MIN(until_ms, led.until_ms);
+        raft_json_free(&other);
+        if (is_told) {
+            struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROGRAM,
+                                           .node = adapter.common.id,
+                                           .a = RAFT_LIVE_ELECTION + 1,
+                                           .c = led.term,
+                                           .data.change = RAFT_SHM_CHANGE_VERDICT};
+            (void)snprintf(event.text, sizeof event.text, "n%u and n%u both lead term %llu",
+                           spec->nodes[i].id, event.node, (unsigned long long)led.term);
+            (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
+        }
+    }
 }
 
 /* Each node writes its note before it reads the others, so at least one of two sees the other. */

@@ -43,6 +43,7 @@ struct raft_live {
     uint64_t lost;
     bool has_applied; /* the adapters compare it */
     bool is_edited;
+    bool is_remote;
 };
 
 /* The fields that each check needs of every node. */
@@ -86,13 +87,26 @@ void raft_live_leader(struct raft_live *live, raft_id id, raft_term term)
     if (known == NULL) {
         return;
     }
-    live->results[RAFT_LIVE_ELECTION].judged++;
-    if (known->leader != 0 && known->leader != id) {
+    struct raft_live_result *result = &live->results[RAFT_LIVE_ELECTION];
+    bool is_second = known->leader != 0 && known->leader != id;
+    result->judged++;
+    if (is_second && !live->is_remote) {
         fail(live, RAFT_LIVE_ELECTION, "n%u and n%u both lead term %llu", known->leader, id,
              (ull)term);
+    } else if (is_second && result->state == RAFT_LIVE_OK) {
+        result->state = RAFT_LIVE_UNCHECKED;
+        (void)snprintf(result->text, sizeof result->text,
+                       "n%u and n%u have led term %llu, but the cluster may have been restored or "
+                       "made anew in between",
+                       known->leader, id, (ull)term);
     }
     known->leader = id;
     raft_live_vote(live, id, live->has_programs ? 0 : id, term); /* A program may not have voted. */
+}
+
+void raft_live_remote(struct raft_live *live)
+{
+    live->is_remote = true;
 }
 
 void raft_live_anew(struct raft_live *live)
@@ -141,12 +155,12 @@ void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
     if (before->incarnation == 0 || node->unknown != RAFT_KNOWN_ALL) {
         live->lacks[place] = node->unknown & ~live->knew[place];
     }
-    if (before->incarnation != 0 && !node->is_remote) {
+    if (before->incarnation != 0 && !live->is_remote) {
         judge_progress(live, before, node);
     }
     (void)compare(live, RAFT_LIVE_SELF, node->unknown); /* The node has done it. */
     if (node->role == RAFT_ROLE_LEADER && (node->unknown & needs[RAFT_LIVE_ELECTION]) == 0 &&
-        !node->is_remote) {
+        !live->is_remote) {
         raft_live_leader(live, node->id, node->term);
     }
     *before = *node;

@@ -73,7 +73,6 @@ struct raft_live_node {
     raft_id vote;
     uint32_t unknown;  /* mask of fields (raft/known.h) */
     bool is_repairing; /* the leader sends again what its disk has lost */
-    bool is_remote;    /* it may restart unseen, so only its events are compared */
     uint64_t boots;    /* starts on its present store; 0 = not known */
 };
 
@@ -84,6 +83,9 @@ void raft_live_destroy(struct raft_live **live); /* *live becomes NULL; NULL is 
 
 /* A node became leader of a term, so it has voted for itself. */
 void raft_live_leader(struct raft_live *live, raft_id id, raft_term term);
+/* The nodes may be restarted or restored unseen. So their states are not compared, and a second
+ * leader of a term makes that check "not checked"; a proof must come through raft_live_found(). */
+void raft_live_remote(struct raft_live *live);
 /* The cluster may be another one from now on: forgets who led and voted in each term. */
 void raft_live_anew(struct raft_live *live);
 /* A node has told a candidate of its vote. */

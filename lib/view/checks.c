@@ -155,6 +155,9 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
     uint64_t lost = checks->cursor.lost;
     uint64_t end = raft_shm_seq(shm);
     uint32_t count = (uint32_t)RAFT_NODES_MAX * (checks->is_reading ? 1 : 2);
+    if (is_remote(shm)) {
+        raft_live_remote(checks->live);
+    }
     if (!checks->is_reading) {
         take_notes(checks, shm); /* They tell whether the nodes are programs. */
         take_held(checks->live, shm);
@@ -258,7 +261,6 @@ static void take_node(struct raft_live *live, const struct raft_shm *shm, uint32
                                         .promised_index = node.promised_index,
                                         .vote = node.vote,
                                         .boots = node.boots,
-                                        .is_remote = is_remote(shm),
                                         .unknown = node.unknown & RAFT_KNOWN_ALL,
                                         /* disk_full hides the substate. */
                                         .is_repairing = node.substate == RAFT_SUBSTATE_REPAIRING ||

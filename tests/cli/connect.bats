@@ -131,6 +131,20 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   assert_output --partial "the servers keep their data"
 }
 
+@test "connect: two leaders of a term are a mistake only if they lead at one moment" {
+  serve_states
+  write_state n1 a follower 3 # A restore that lowers nothing.
+  raftctl -c far wait state n1=follower -t 60
+  write_state n2 b leader 3
+  raftctl -c far wait event 'n2 role .*leader in term 3' --after 0 -t 60
+  run -11 raftctl -c far check
+  assert_line --regexp '^election_safety +not checked .* may have been restored'
+  write_state n1 a leader 3
+  until_true far_says check 'both lead term 3'
+  run -10 raftctl -c far check
+  raftctl -c far down
+}
+
 @test "connect: counts no server twice" {
   serve_states
   write_state n2 a leader 3
