@@ -3,9 +3,11 @@
  * Starts the server, and waits until it has opened a port.
  */
 #include <errno.h>
+#include <fts.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/stat.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -48,6 +50,42 @@ static void launch_program(void *context)
 static void report(const char *text)
 {
     adapter_tell(&adapter.common, 0, text);
+}
+
+/* Marks the node as edited if its folder has changed since its server ended, as by a restore. What
+ * the server has lost is then not its mistake. */
+static void check_folder(void)
+{
+    const uint64_t second = 1000000000;
+    char *roots[] = {(char *)adapter.common.folder, NULL};
+    struct raft_shm_service service;
+    struct raft_shm_node record;
+    if (!raft_shm_service_read(adapter.shm, adapter.slot, &service) || service.ended == 0 ||
+        !raft_shm_node_read(adapter.shm, adapter.slot, &record)) {
+        return;
+    }
+    /* A server ends later than a raftserver that is killed, and may write until then. */
+    uint64_t ended = service.ended + second;
+    struct raft_shm_event event;
+    for (struct raft_shm_cursor at = {.next = 1}; raft_shm_event_next(adapter.shm, &at, &event);) {
+        bool has_exit_code = event.type == RAFT_SHM_EVENT_PROCESS && (int64_t)event.c >= 0;
+        if (has_exit_code && event.node == service.id && event.real >= service.ended) {
+            ended = service.ended;
+        }
+    }
+    FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
+    for (FTSENT *entry; walk != NULL && record.edited == 0 && (entry = fts_read(walk)) != NULL;) {
+        const struct timespec *time = &entry->fts_statp->st_ctim;
+        if (entry->fts_info != FTS_NS &&
+            (uint64_t)time->tv_sec * second + (uint64_t)time->tv_nsec > ended) {
+            record.edited = 1;
+            raft_shm_node_write(adapter.shm, adapter.slot, &record);
+            report("its folder was changed while it was down, so the checks are unknown");
+        }
+    }
+    if (walk != NULL) {
+        fts_close(walk);
+    }
 }
 
 static enum raft_error open_relay(struct parts *parts, int calls)
@@ -101,6 +139,7 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
 {
     char why[RAFT_SHM_DETAIL];
     struct launch launch = {.parts = parts};
+    check_folder();
     enum raft_error error =
         raft_recipe_prepare(words, &launch.command, parts->message, sizeof parts->message);
     if (error != RAFT_OK) {

@@ -256,7 +256,11 @@ void wire_create(const struct raft_node_options *options, const struct raft_node
 
 void wire_start(void)
 {
+    struct raft_shm_node record;
     wire.is_running = wire_is_used();
+    if (raft_shm_node_read(adapter.shm, adapter.slot, &record) && record.edited != 0) {
+        stop_rules("the folder of a node was changed");
+    }
     if (check_rules_apply()) {
         const struct raft_program_promise promised = adapter_read_promise();
         raft_facts_restart(adapter.common.facts, &promised, adapter.common.now);

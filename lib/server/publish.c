@@ -261,7 +261,7 @@ enum raft_error raft_server_publish_check(struct raft_server_publisher *publishe
     /* Entries that the disk has lost will come from the leader. */
     bool is_log_kept = status.core.last >= promised->promised_index ||
                        status.core.lost.index >= promised->promised_index;
-    if (status.core.term > promised->promised_term ||
+    if (status.core.term > promised->promised_term || (status.unknown & RAFT_SHM_POLLED) != 0 ||
         (is_same_term && is_vote_kept && is_log_kept)) {
         return RAFT_OK;
     }

@@ -219,6 +219,25 @@ END
   assert_output --regexp "n[12] and n[12] both lead term 1"
 }
 
+@test "probes: a second leader of a term is a mistake, unless a folder was changed by hand" {
+  printf '%s\n' "run: sh -c 'touch state; echo \$(cat $PWD/says{id}) in term 2; exec sleep 600' {port}" \
+    "probe: {file: log, role: '(\\w+) in', term: 'term (\\d+)'}" > recipe.yaml
+  for code in 10 11; do
+    echo leader > says1 && echo follower > says2
+    raftctl up 2 -d -f recipe.yaml -t 60
+    raftctl stop all
+    echo follower > says1 && echo leader > says2
+    data=$RAFTCTL_HOME/data/default
+    while ((code == 11)) && [[ ! $data/n1 -nt says2 ]]; do touch "$data/n1/new" && rm "$data/n1/new"; done
+    raftctl start all
+    wait_for state n2=leader
+    run "-$code" raftctl check
+    assert_output --regexp "n[12] and n[12] both lead term 2"
+    raftctl down --wipe --yes
+    [ ! -e "$data" ]
+  done
+}
+
 @test "probes: the event of a new follower has no term from before" {
   cat > recipe.yaml << END
 run: sh -c 'echo leader 2; exec cat $PWD/lines' {port}

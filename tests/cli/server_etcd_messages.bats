@@ -33,6 +33,8 @@ teardown() {
   must_put colour green
   raftctl check | grep -E '^one_vote +not checked'
   raftctl kill all
+  raftctl start all # The promises in earlier messages are not compared with the probes.
+  raftctl kill all
   raftctl down --wipe --yes
   [ ! -e "$RAFTCTL_HOME/data/default" ]
 }
