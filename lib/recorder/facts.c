@@ -233,7 +233,7 @@ static void say(struct raft_recording *recording, size_t place)
     }
     uint64_t time = place > 0 ? recording->changes[place - 1].time : recording->now;
     const struct raft_fact *fact = &recording->facts.list[0];
-    time = fact->text[0] != '\0' && fact->kind == RAFT_FACT_NETWORK ? recording->facts_last : time;
+    time = time > recording->facts_begin ? time : recording->facts_begin; /* It changed nothing. */
     const struct raft_scene_focus *focus = &tell.why.focus;
     bool is_broken = fact->kind == RAFT_FACT_BROKEN;
     place = add_timers(recording, place, time);

@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
 
@@ -217,12 +218,39 @@ static void the_log_of_a_program_follows_its_requests(void **state)
 static void the_wrong_act_is_in_the_step_of_its_verdict(void **state)
 {
     (void)state;
-    const struct raft_recording_failure failure = {2, 1, "n2 voted twice\nproof", "one vote"};
+    const struct raft_recording_failure failure = {2, 1, "n2 voted twice\nproof", "one vote", 0};
     begin(RAFT_KNOWN_TIMER);
     raft_recording_fail(recording, &failure);
     trace(2, RAFT_TRACE_VOTE_GRANTED, 3, 1, 0);
     expect("n2 voted twice.", "Broken rule: one vote.");
     assert_int_equal(raft_recording_scene(recording)->nodes[1].vote, 3);
+}
+
+static void expect_last_fact(const char *wanted)
+{
+    struct raft_json *json = raft_recording_json(recording, "", NULL, SIZE_MAX);
+    const struct raft_json *events = raft_json_get(json, "events");
+    char *text = raft_json_text(raft_json_at(events, raft_json_count(events) - 2));
+    assert_string_equal(text, wanted);
+    free(text);
+    raft_json_free(&json);
+}
+
+static void a_drop_is_a_step_at_its_own_time_and_answers_keep_theirs(void **state)
+{
+    (void)state;
+    const uint64_t ms = 1000000;
+    const uint64_t zero = now + 1;
+    const struct raft_recording_failure late = {.text = "wrong", .rule = "", .time = zero + 3 * ms};
+    begin(0);
+    now = zero + 7 * ms - 1;
+    pass((struct raft_shm_event){
+        .type = RAFT_SHM_EVENT_COMMAND, .b = 1, .c = 3, .data.change = RAFT_SHM_CHANGE_DROPPED});
+    expect("A held message from n1 to n3 is dropped.",
+           "A network may lose any message, and does not tell its sender.");
+    expect_last_fact("[7.0,\"fact\",\"drop\",3,0]");
+    raft_recording_fail(recording, &late);
+    expect_last_fact("[7.0,\"fact\",\"broken\",0,0,3.0]");
 }
 
 static void a_node_that_is_down_is_not_called_frozen(void **state)
@@ -346,6 +374,7 @@ int main(void)
         cmocka_unit_test(a_frozen_leader_has_no_heartbeats_that_end),
         cmocka_unit_test(a_program_gets_no_reason_that_was_not_seen),
         cmocka_unit_test(the_wrong_act_is_in_the_step_of_its_verdict),
+        cmocka_unit_test(a_drop_is_a_step_at_its_own_time_and_answers_keep_theirs),
         cmocka_unit_test(a_node_that_is_down_is_not_called_frozen),
         cmocka_unit_test(a_candidate_has_no_entry_of_its_own_term),
         cmocka_unit_test(a_leader_without_an_election_has_the_term_of_its_message),
