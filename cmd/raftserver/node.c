@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "probes.h"
 #include "raft/known.h"
+#include "shm/cause.h"
 #include "shm/limits.h"
 #include "wire.h"
 
@@ -235,6 +236,22 @@ static void receive(void *node, const struct raft_packet *packet, const struct r
     }
 }
 
+/* A script may restart its server, and Raft does not store the commit index. So a lower one is
+ * unknown after a port was opened; without a relay, after a probe got no answer. */
+static void hide_lower_commit(struct raft_node_status *status)
+{
+    static raft_index highest;
+    static raft_index former; /* the highest one before the last sign of a restart */
+    static uint32_t ports;
+    uint32_t count = server.relay != NULL ? raft_relay_count_ports(server.relay) : 0;
+    if (server.relay != NULL ? count != ports : (status->unknown & RAFT_SHM_SILENT) != 0) {
+        former = adapter.lines.program != NULL ? highest : 0;
+    }
+    ports = count;
+    highest = status->core.commit > highest ? status->core.commit : highest;
+    status->unknown |= status->core.commit < former ? RAFT_KNOWN_COMMIT : 0;
+}
+
 static void read_status(const struct raft_node *node, struct raft_node_status *status)
 {
     (void)node;
@@ -242,6 +259,7 @@ static void read_status(const struct raft_node *node, struct raft_node_status *s
         .core = {.id = adapter.common.id, .config = adapter.common.options.config},
         .unknown = RAFT_KNOWN_ALL};
     probes_status(status);
+    hide_lower_commit(status);
     wire_status(status);
 }
 

@@ -362,13 +362,13 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     uint64_t slow_pause = PAUSE_FACTOR * (now - run->began_ms);
     const char *wrong = check_self(index, answer);
     answer->failure = wrong != NULL ? wrong : answer->failure;
+    reading.sources[index].is_error = !answer->is_success;
     if (answer->failure != NULL) {
         run->read_ms = run->began_ms;
         reading.sources[index].has_failed = true;
         (void)snprintf(run->failure, sizeof run->failure, "%s", answer->failure);
     } else if (raft_probe_take(&reading, index, &answer->text)) {
         run->read_ms = run->began_ms;
-        reading.sources[index].is_error = !answer->is_success;
         keep_answer(run, answer->text.bytes);
         pause = slow_pause < pause ? pause : slow_pause < PROBE_MS ? slow_pause : PROBE_MS;
     } else {

@@ -124,7 +124,7 @@ static enum raft_error await_port(char *why, size_t why_bytes)
         if (server_read_output(why, why_bytes)) {
             return RAFT_INVALID;
         }
-        if (server.relay != NULL && raft_relay_has_port(server.relay)) {
+        if (server.relay != NULL && raft_relay_count_ports(server.relay) > 0) {
             end = now + SETTLE_MS < end ? now + SETTLE_MS : end;
         }
         if (now >= checked + CHECK_MS) {

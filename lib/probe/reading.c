@@ -121,7 +121,8 @@ static bool read_leader(const struct raft_probe_reading *reading, const char *na
            (is_numbered && number == 0);
 }
 
-/* A pattern may also match a line about another node, so the numbers of a file only rise. */
+/* A pattern may also match a line about another node, and an answer that is an error may have
+ * zeros. So their numbers only rise. */
 static bool is_lower(const struct raft_recipe *recipe, int rule, const char *text, const char *old)
 {
     uint64_t number = 0;
@@ -136,9 +137,10 @@ static uint32_t read_values(const struct raft_recipe *recipe, struct raft_probe_
                             struct raft_probe_text *text, bool is_line)
 {
     uint32_t found = 0;
+    bool must_rise = is_line || next->is_error;
     for (int i = 0; i <= RAFT_RECIPE_SELF; i++) {
         char *value = raft_probe_field_read(next->rules.fields[i], text);
-        if (value != NULL && !(is_line && is_lower(recipe, i, value, next->values[i]))) {
+        if (value != NULL && !(must_rise && is_lower(recipe, i, value, next->values[i]))) {
             (void)snprintf(next->values[i], sizeof next->values[i], "%s", value);
             found |= 1U << i;
         }

@@ -43,7 +43,7 @@ static int64_t open_port(struct socket_call *call, struct raft_shm_port port, bo
     if (failed != 0) {
         raft_shm_claim_write(options->shm, options->slot, &port, &former);
     }
-    call->relay->has_port |= failed == 0;
+    call->relay->ports_count += failed == 0;
     return result;
 }
 

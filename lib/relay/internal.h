@@ -88,7 +88,7 @@ struct raft_relay {
     uint64_t checked;  /* raft_clock_ms() when the ports were last checked */
     uint64_t id;       /* of the newest connection or datagram */
     uint32_t reported; /* a bit for each enum raft_relay_report */
-    bool has_port;
+    uint32_t ports_count;
     bool is_polling;
     bool has_calls; /* in this poll */
     int epoll;

@@ -119,9 +119,9 @@ bool raft_relay_poll(struct raft_relay *relay)
     return relay->has_calls;
 }
 
-bool raft_relay_has_port(const struct raft_relay *relay)
+uint32_t raft_relay_count_ports(const struct raft_relay *relay)
 {
-    return relay->has_port;
+    return relay->ports_count;
 }
 
 void raft_relay_watch(const struct raft_relay *relay, struct raft_relay_watch *watch,

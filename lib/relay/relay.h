@@ -61,8 +61,8 @@ void raft_relay_close(struct raft_relay **relay); /* NULL is fine */
  * whether the program had made a call. */
 int raft_relay_fd(const struct raft_relay *relay);
 bool raft_relay_poll(struct raft_relay *relay);
-/* Has the program opened a port? */
-bool raft_relay_has_port(const struct raft_relay *relay);
+/* Returns how often the program has opened a port. */
+uint32_t raft_relay_count_ports(const struct raft_relay *relay);
 
 /* For a decoder. Sends bytes to the peer; faults and its gate apply to them. */
 void raft_relay_forward(struct raft_relay_connection *connection, struct raft_span bytes);

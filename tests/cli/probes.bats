@@ -238,6 +238,36 @@ END
   done
 }
 
+@test "probes: numbers that go back in an error or after a restart by a script are unknown" {
+  cat > server.py << 'END'
+import http.server, os, sys
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        code, pid, text = open(sys.argv[2]).read().split(" ", 2)
+        if pid == str(os.getpid()):
+            os._exit(0)
+        self.send_response(int(code))
+        self.end_headers()
+        self.wfile.write(f"{text} pid {os.getpid()}".encode())
+http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Handler).serve_forever()
+END
+  say() { echo "$1 $2 $3 term $4 commit $5" > new && mv new says; }
+  shows() { [ "$(raftctl status n1 --json | json "[\"nodes\"][0][\"$1\"]")" = "$2" ]; }
+  printf '%s\n' "run: sh -c 'while python3 $PWD/server.py \$0 $PWD/says; do true; done' {port}" \
+    "probe: {http: 'GET {port}/', role: '^(\\w+)', term: 'term (\\d+)', commit: 'commit (\\d+)'}" > recipe.yaml
+  say 200 - leader 5 9
+  raftctl up 1 -d -f recipe.yaml -t 60
+  say 503 - follower 0 0
+  until_true shows term None
+  say 200 - leader 5 9
+  until_true shows commit 9
+  say 200 - leader 5 8 # Without an error or a restart, it is shown.
+  until_true shows commit 8
+  say 200 "$(curl -s "$(raftctl port)" | sed -n 's/.*pid //p')" leader 6 0
+  until_true shows term 6
+  shows commit None
+}
+
 @test "probes: the event of a new follower has no term from before" {
   cat > recipe.yaml << END
 run: sh -c 'echo leader 2; exec cat $PWD/lines' {port}
