@@ -2,8 +2,16 @@
 # What our own command tests share, over raftctl.bash.
 
 bats_require_minimum_version 1.5.0
-bats_load_library bats-support
-bats_load_library bats-assert
+
+# The loader of a library starts two processes for each of its files, and each test loads them anew.
+for library in bats-support bats-assert; do
+  if [[ $BATS_LIB_PATH == /usr/lib/bats && -d /usr/lib/bats/$library/src ]]; then
+    for part in "/usr/lib/bats/$library"/src/*.bash; do load "$part"; done
+  else
+    bats_load_library "$library"
+  fi
+done
+unset library part
 
 export RAFTCTL_BIN=${RAFTCTL_BIN:-$BATS_TEST_DIRNAME/../../build/bin/raftctl}
 # shellcheck source=tests/cli/raftctl.bash
