@@ -31,6 +31,8 @@ struct power_disk {
     uint64_t acknowledged;
     uint32_t syncs;
     struct file files[POWER_FILES];
+    uint8_t *zeros; /* room for the copy of a file; new memory for each cut is slow */
+    size_t zeros_room;
 };
 
 struct power_disk *power_disk_create(const struct power_record *record, enum power_bug bug,
@@ -50,6 +52,7 @@ void power_disk_free(struct power_disk *disk)
         free(disk->files[i].bytes);
         free(disk->files[i].pending);
     }
+    free(disk->zeros);
     free(disk);
 }
 
@@ -182,13 +185,14 @@ void power_disk_cut(struct power_disk *disk, enum power_rest rest, const char *d
         if (name[0] == '\0') {
             continue;
         }
-        struct file left = {.size = file->size};
-        left.bytes = raft_array_reserve(NULL, &left.room, file->size + 1, 1);
+        struct file left = {.size = file->size, .room = disk->zeros_room};
+        left.bytes = raft_array_reserve(disk->zeros, &left.room, file->size + 1, 1);
         memcpy(left.bytes, file->bytes != NULL ? file->bytes : left.bytes, file->size);
         left.pending = file->pending;
         left.pending_count = file->pending_count;
         apply_rest(&left, rest, disk->random);
         write_file(&left, directory, name);
-        free(left.bytes);
+        disk->zeros = memset(left.bytes, 0, left.size);
+        disk->zeros_room = left.room;
     }
 }
