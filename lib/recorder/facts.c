@@ -127,7 +127,7 @@ static bool joins_last(const struct raft_recording *recording, const struct raft
     case RAFT_FACT_NETWORK:
         return age <= AT_ONCE_NS;
     case RAFT_FACT_ASK:
-        return fact->way != RAFT_FACT_TRANSFER &&
+        return fact->way != RAFT_FACT_TRANSFER && (recording->is_simulated || age <= TOGETHER_NS) &&
                last->has_other_members == fact->has_other_members;
     case RAFT_FACT_MEMBERS:
         return last->number != 0 && fact->number != 0;

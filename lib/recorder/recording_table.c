@@ -274,13 +274,14 @@ static void take_failures(struct raft_recording_table *table, const struct raft_
     }
 }
 
-/* Marks what was sent too long ago as lost. */
+/* Marks what was sent too long ago as lost. Here and in hold_all() the mark has the time of the
+ * last record: that of the read would become the time of a step. */
 static void end_lost(struct raft_recording_table *table, uint64_t now)
 {
     size_t i = 0;
     while (raft_recording_open(table->recording, i) != NULL) {
         if (now > raft_recording_sent(table->recording, i) + RAFT_FLOWS_LOST_NS) {
-            raft_recording_fate(table->recording, i, RAFT_RECORDING_LOST, now);
+            raft_recording_fate(table->recording, i, RAFT_RECORDING_LOST, 0);
         } else {
             i++;
         }
@@ -288,10 +289,10 @@ static void end_lost(struct raft_recording_table *table, uint64_t now)
 }
 
 /* What was not received waits at its receiver. */
-static void hold_all(struct raft_recording_table *table, uint64_t now)
+static void hold_all(struct raft_recording_table *table)
 {
     for (size_t i = 0; raft_recording_open(table->recording, i) != NULL; i++) {
-        raft_recording_fate(table->recording, i, RAFT_RECORDING_HELD, now);
+        raft_recording_fate(table->recording, i, RAFT_RECORDING_HELD, 0);
     }
 }
 
@@ -351,17 +352,17 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
     if (table->events_count == 0 && table->messages.count == 0) { /* A quiet cluster. */
         take_failures(table, NULL, view->frozen ? UINT64_MAX : view->now, now);
     }
+    if (view->frozen) {
+        hold_all(table);
+    } else {
+        end_lost(table, now);
+    }
     bool is_new = view->config_index > table->recording->config ||
                   view->seq + 1 >= table->events_cursor.next; /* The view was read first. */
     if (view->leader != 0 && is_new && !has_changes(table)) {
         raft_recording_hide_majorities(table->recording, view->joint);
         raft_recording_config(table->recording, view->leader, view->config_index, &view->config,
                               now);
-    }
-    if (view->frozen) {
-        hold_all(table, now);
-    } else {
-        end_lost(table, now);
     }
     raft_recording_timers(table->recording, view, now);
     raft_recording_rest(table->recording, now);

@@ -168,6 +168,7 @@
     const rounds = [2, 3, 4, 5].flatMap((term) => [[term, "node", 1, "candidate", term, 1], ...told(term, "ask")]);
     const folded = foldFilm(run([[0, "sides", [[1], [2, 3]]]], told(0, "network"), rounds, told(9, "network")));
     check("repeated timeouts are one step", folded.steps.map((one) => `${one.say} ${one.roles[0].term}`).join(), "network 0,ask 2,n1 times out again. 3,network 5");
+    check("the last of them is shown", foldFilm(run([[0, "sides", [[1], [2, 3]]]], told(0, "network"), rounds)).steps.map((one) => one.roles[0].term).join(), "0,2,3,5");
     const shown = now.film;
     now.film = null; // As on the live page before its first answer.
     for (const id of ["play", "next", "back"]) $(id).onclick();

@@ -253,6 +253,19 @@ static void a_drop_is_a_step_at_its_own_time_and_answers_keep_theirs(void **stat
     expect_last_fact("[7.0,\"fact\",\"broken\",0,0,3.0]");
 }
 
+static void a_later_timeout_does_not_move_the_step_of_the_first(void **state)
+{
+    (void)state;
+    begin(0);
+    trace(3, RAFT_TRACE_TIMEOUT, 0, 0, 0);
+    trace(3, RAFT_TRACE_PRE_VOTE_STARTED, 0, 2, 0);
+    size_t steps = raft_recording_steps(recording);
+    now += 500000000;
+    trace(3, RAFT_TRACE_TIMEOUT, 0, 0, 0);
+    trace(3, RAFT_TRACE_PRE_VOTE_STARTED, 0, 2, 0);
+    assert_int_equal(raft_recording_steps(recording), steps + 1);
+}
+
 static void a_node_that_is_down_is_not_called_frozen(void **state)
 {
     (void)state;
@@ -375,6 +388,7 @@ int main(void)
         cmocka_unit_test(a_program_gets_no_reason_that_was_not_seen),
         cmocka_unit_test(the_wrong_act_is_in_the_step_of_its_verdict),
         cmocka_unit_test(a_drop_is_a_step_at_its_own_time_and_answers_keep_theirs),
+        cmocka_unit_test(a_later_timeout_does_not_move_the_step_of_the_first),
         cmocka_unit_test(a_node_that_is_down_is_not_called_frozen),
         cmocka_unit_test(a_candidate_has_no_entry_of_its_own_term),
         cmocka_unit_test(a_leader_without_an_election_has_the_term_of_its_message),

@@ -437,6 +437,29 @@ static void a_log_is_marked_while_no_record_shows_its_end(void **state)
     raft_shm_close(&shm);
 }
 
+static void a_step_does_not_get_the_time_of_the_read(void **state)
+{
+    static const struct raft_view view = {.frozen = true};
+    struct raft_shm *shm = raft_shm_private(1);
+    struct raft_recording_table table;
+    const struct raft_shm_event up = {
+        .type = RAFT_SHM_EVENT_PROCESS, .node = 1, .a = RAFT_SHM_PROCESS_UP};
+    const struct raft_message vote = {.type = RAFT_MESSAGE_VOTE, .from = 1, .to = 1, .term = 1};
+    (void)state;
+    raft_recording_table_begin(&table, shm, &view);
+    raft_recording_event(table.recording, &up, raft_shm_wall(shm) - 1000000000);
+    raft_recording_message(table.recording, true, &vote, 0);
+    raft_recording_table_read(&table, &view, true);
+    struct raft_json *json = raft_recording_json(table.recording, "", NULL, SIZE_MAX);
+    char *text = raft_json_text(json);
+    assert_non_null(strstr(text, "[0.0,\"held\","));
+    assert_non_null(strstr(text, "[0.0,\"say\","));
+    free(text);
+    raft_json_free(&json);
+    raft_recording_table_free(&table);
+    raft_shm_close(&shm);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -444,6 +467,7 @@ int main(void)
         cmocka_unit_test(random_runs_of_an_even_number_are_the_same_with_other_ids),
         cmocka_unit_test(a_long_run_keeps_its_last_steps_and_the_state_before_them),
         cmocka_unit_test(a_log_is_marked_while_no_record_shows_its_end),
+        cmocka_unit_test(a_step_does_not_get_the_time_of_the_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -74,10 +74,11 @@ function makeFilm(steps, more) {
   return readRecording({ ...steps.head, events: [...events, ...listMerged(steps, say[0]), ...more.map((event) => [say[0], ...event]), say] });
 }
 
-// A recording that is over keeps its last step, which shows how it ended.
+// A recording that is over gets a step for what was merged at its end.
 function foldFilm({ events, ...head }) {
   const steps = newSteps(head);
-  events.slice(0, -1).forEach((event) => addEvent(steps, event));
-  keepStep(steps, steps.open, events.at(-1));
+  const [ms] = events.at(-1);
+  events.forEach((event) => addEvent(steps, event));
+  if (steps.merged.size > 0) keepStep(steps, [[ms, "fact", "comment", 0, 0]], [ms, "say", "This is the state after the last try."]);
   return makeFilm(steps, []);
 }
