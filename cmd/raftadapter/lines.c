@@ -65,6 +65,7 @@ static enum raft_error spawn(struct lines *lines, const struct lines_options *op
                                            .errors = options->is_all_log
                                                          ? open_terminal(&lines->errors)
                                                          : open_pipe(&lines->errors, 0),
+                                           .end_file = options->end_file,
                                            .has_clock = options->has_clock,
                                            .time = options->time};
     if (program.input < 0 || program.output < 0 || program.errors < 0 ||

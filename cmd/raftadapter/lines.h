@@ -47,6 +47,7 @@ struct lines_options {
     const char *command; /* as in a cluster file */
     const char *folder;
     struct raft_program_time time;
+    int end_file; /* see program/process.h */
     bool has_clock;
     bool is_all_log;                       /* its stdout and stderr are one pseudo-terminal */
     void (*logged)(struct raft_span text); /* gets each piece of its stderr; may be NULL */

@@ -3,11 +3,13 @@
  * Starts the server, and waits until it has opened a port.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <fts.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -25,6 +27,7 @@ enum { SETTLE_MS = 200, IDLE_MS = 1000, START_MS = 10000, CHECK_MS = 20 };
 struct launch {
     struct parts *parts;
     char *command;
+    int end_file;
     enum raft_error error;
 };
 
@@ -41,6 +44,7 @@ static void launch_program(void *context)
     const struct lines_options lines = {.command = launch->command,
                                         .folder = server_folder(),
                                         .time = adapter.time,
+                                        .end_file = launch->end_file,
                                         .has_clock = !parts->spec.program_real_time,
                                         .is_all_log = true,
                                         .logged = probes_take_output};
@@ -52,32 +56,29 @@ static void report(const char *text)
     adapter_tell(&adapter.common, 0, text);
 }
 
-/* Marks the node as edited if its folder has changed since its server ended, as by a restore. What
- * the server has lost is then not its mistake. */
-static void check_folder(void)
+static bool is_later(struct timespec a, struct timespec b)
 {
-    const uint64_t second = 1000000000;
+    return a.tv_sec != b.tv_sec ? a.tv_sec > b.tv_sec : a.tv_nsec > b.tv_nsec;
+}
+
+/* Marks the node as edited if its folder has changed since its server ended, as by a restore. What
+ * the server has lost is then not its mistake. Returns a new file that gets the time of the next
+ * end, or -1. The time in the table is too early: a server ends after a killed raftserver. */
+static int check_folder(void)
+{
+    char path[PATH_MAX];
     char *roots[] = {(char *)adapter.common.folder, NULL};
-    struct raft_shm_service service;
+    struct stat end;
     struct raft_shm_node record;
-    if (!raft_shm_service_read(adapter.shm, adapter.slot, &service) || service.ended == 0 ||
-        !raft_shm_node_read(adapter.shm, adapter.slot, &record)) {
-        return;
-    }
-    /* A server ends later than a raftserver that is killed, and may write until then. */
-    uint64_t ended = service.ended + second;
-    struct raft_shm_event event;
-    for (struct raft_shm_cursor at = {.next = 1}; raft_shm_event_next(adapter.shm, &at, &event);) {
-        bool has_exit_code = event.type == RAFT_SHM_EVENT_PROCESS && (int64_t)event.c >= 0;
-        if (has_exit_code && event.node == service.id && event.real >= service.ended) {
-            ended = service.ended;
-        }
-    }
-    FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
+    struct raft_shm_service service;
+    (void)snprintf(path, sizeof path, "%s.ended", adapter.common.folder);
+    bool has_ended = raft_shm_service_read(adapter.shm, adapter.slot, &service) &&
+                     service.ended != 0 && raft_shm_node_read(adapter.shm, adapter.slot, &record) &&
+                     stat(path, &end) == 0 && end.st_size > 0;
+    FTS *walk =
+        has_ended ? fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL) : NULL;
     for (FTSENT *entry; walk != NULL && record.edited == 0 && (entry = fts_read(walk)) != NULL;) {
-        const struct timespec *time = &entry->fts_statp->st_ctim;
-        if (entry->fts_info != FTS_NS &&
-            (uint64_t)time->tv_sec * second + (uint64_t)time->tv_nsec > ended) {
+        if (entry->fts_info != FTS_NS && is_later(entry->fts_statp->st_ctim, end.st_ctim)) {
             record.edited = 1;
             raft_shm_node_write(adapter.shm, adapter.slot, &record);
             report("its folder was changed while it was down, so the checks are unknown");
@@ -86,6 +87,8 @@ static void check_folder(void)
     if (walk != NULL) {
         fts_close(walk);
     }
+    (void)unlink(path); /* The former server may still be ending. */
+    return open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 }
 
 static enum raft_error open_relay(struct parts *parts, int calls)
@@ -138,17 +141,18 @@ static enum raft_error await_port(char *why, size_t why_bytes)
 static enum raft_error run_program(struct parts *parts, const struct raft_recipe_words *words)
 {
     char why[RAFT_SHM_DETAIL];
-    struct launch launch = {.parts = parts};
-    check_folder();
+    struct launch launch = {.parts = parts, .end_file = check_folder()};
     enum raft_error error =
         raft_recipe_prepare(words, &launch.command, parts->message, sizeof parts->message);
     if (error != RAFT_OK) {
+        raft_file_close(&launch.end_file);
         return error;
     }
     (void)setenv("PYTHONUNBUFFERED", "1", 0); /* Else its lines reach the log late. */
     (void)setenv("TERM", "dumb", 1);          /* Its terminal is only a log. */
     int calls = raft_sockets_watch(launch_program, &launch, why, sizeof why);
     free(launch.command);
+    raft_file_close(&launch.end_file);
     error = launch.error;
     if (error != RAFT_OK) {
         raft_file_close(&calls);

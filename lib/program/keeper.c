@@ -26,6 +26,7 @@ enum {
 };
 
 struct keeper {
+    bool has_end_file; /* as its stdout */
     int socket;
     pid_t program;
     struct raft_tracer *tracer; /* NULL: the program has real time */
@@ -191,6 +192,9 @@ _Noreturn static void serve(struct keeper *keeper)
         woken_by = events < EVENTS_MAX ? sigwaitinfo(&keeper->signals, NULL) : 0;
     }
     raft_family_kill(keeper->program);
+    if (keeper->has_end_file) {
+        (void)!write(STDOUT_FILENO, "\n", 1);
+    }
     send_event(keeper, RAFT_KEEPER_ENDED, ended);
     _exit(0);
 }
@@ -210,6 +214,7 @@ _Noreturn static void run(const struct raft_program_options *options, int socket
         _exit(126);
     }
     close(STDOUT_FILENO);
+    keeper.has_end_file = options->end_file > 0 && dup2(options->end_file, STDOUT_FILENO) >= 0;
     raft_process_close(STDERR_FILENO + 1, INT_MAX);
     send_event(&keeper, RAFT_KEEPER_STARTED, keeper.program);
     serve(&keeper);

@@ -225,9 +225,10 @@ END
   for code in 10 11; do
     echo leader > says1 && echo follower > says2
     raftctl up 2 -d -f recipe.yaml -t 60
-    raftctl stop all
-    echo follower > says1 && echo leader > says2
+    raftctl kill all
     data=$RAFTCTL_HOME/data/default
+    until [[ -s $data/n1.ended && -s $data/n2.ended ]]; do raftctl status > /dev/null || true; done
+    echo follower > says1 && echo leader > says2
     while ((code == 11)) && [[ ! $data/n1 -nt says2 ]]; do touch "$data/n1/new" && rm "$data/n1/new"; done
     raftctl start all
     wait_for state n2=leader
