@@ -38,6 +38,7 @@ struct raft_live {
     uint32_t knew[RAFT_NODES_MAX];     /* the fields that their earlier processes had at the end */
     bool is_restarted[RAFT_NODES_MAX]; /* and has not shown since what it had promised */
     bool has_programs;
+    bool has_node; /* one has shown its state */
     char unread[RAFT_LIVE_COUNT][RAFT_LIVE_WHY_BYTES];
     uint64_t held[RAFT_LIVE_COUNT]; /* facts that an earlier command has compared */
     uint64_t lost;
@@ -164,6 +165,7 @@ void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
         raft_live_leader(live, node->id, node->term);
     }
     *before = *node;
+    live->has_node = true;
 }
 
 /* Compares two states of a node: nothing goes back within a process, and a restart keeps what the
@@ -340,7 +342,8 @@ static void explain_unchecked(const struct raft_live *live, enum raft_live_check
                            names[__builtin_ctz(lacked)], live->nodes[i].id);
         }
     }
-    if (result->state == RAFT_LIVE_OK && result->judged == 0 && live->has_programs) {
+    if (result->state == RAFT_LIVE_OK && result->judged == 0 &&
+        (live->has_programs || !live->has_node)) {
         result->state = RAFT_LIVE_UNCHECKED;
         (void)snprintf(result->text, sizeof result->text, "this command saw nothing to compare");
     }

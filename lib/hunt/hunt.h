@@ -42,6 +42,7 @@ struct raft_hunt_plan {
     uint64_t faults;            /* allowed ones: mask of 1 << enum raft_sim_fault */
     raft_time election_timeout; /* the shortest one of the nodes: T= of the story */
     raft_time heartbeat;        /* beat= of the story */
+    uint32_t snapshot_every;    /* snapshot= of the story; 0 = none */
     bool is_builtin_raft;       /* not a user's program: the seed also chooses its options */
 };
 

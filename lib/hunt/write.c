@@ -73,8 +73,12 @@ static void write_head(struct story_writer *writer)
     const struct raft_hunt_plan *plan = writer->plan;
     bool lacks_pre_vote = plan->is_builtin_raft && chance(writer, 75);
     bool sends_singly = plan->is_builtin_raft && chance(writer, 50);
-    step(writer, "nodes %u T=%" PRIu64 "ms beat=%" PRIu64 "ms seed=%" PRIu64 "%s%s\nstart all",
-         plan->nodes, writer->timeout_ms, writer->beat_ms, plan->seed,
+    char snapshot[24] = "";
+    if (plan->snapshot_every != 0) {
+        (void)snprintf(snapshot, sizeof snapshot, " snapshot=%u", plan->snapshot_every);
+    }
+    step(writer, "nodes %u T=%" PRIu64 "ms beat=%" PRIu64 "ms seed=%" PRIu64 "%s%s%s\nstart all",
+         plan->nodes, writer->timeout_ms, writer->beat_ms, plan->seed, snapshot,
          lacks_pre_vote ? " prevote=off checkquorum=off" : "",
          sends_singly ? " batch=1 inflight=1" : "");
 }

@@ -9,17 +9,22 @@
 
 typedef void node_action(struct raft_sim *sim, raft_id id);
 
+static void act(struct raft_story *story, raft_story_set set, node_action *action)
+{
+    for (raft_id id = 1; id <= story->options.nodes; id++) {
+        if ((set >> (id - 1) & 1) != 0) {
+            action(raft_story_world(story), id);
+        }
+    }
+}
+
 static bool each_node(struct raft_story *story, node_action *action)
 {
     raft_story_set set;
     if (!raft_story_sets(story, 1, &set)) {
         return false;
     }
-    for (raft_id id = 1; id <= story->options.nodes; id++) {
-        if ((set >> (id - 1) & 1) != 0) {
-            action(raft_story_world(story), id);
-        }
-    }
+    act(story, set, action);
     return true;
 }
 
@@ -58,8 +63,11 @@ bool raft_story_restart(struct raft_story *story)
         any_down = any_down || ((set >> (id - 1) & 1) != 0 && !is_up);
     }
     bool is_killed = raft_story_value(story, "keep") != NULL;
-    return (any_down || (is_killed ? raft_story_kill(story) : each_node(story, stop_node))) &&
-           each_node(story, raft_sim_start);
+    if (!any_down && !(is_killed ? raft_story_kill(story) : raft_story_stop(story))) {
+        return false;
+    }
+    act(story, set, raft_sim_start); /* After the stop, `leader` and `up` name other nodes. */
+    return true;
 }
 
 bool raft_story_pause(struct raft_story *story)

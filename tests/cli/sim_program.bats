@@ -273,6 +273,15 @@ sys.exit(sim.wait())' "${RAFTCTL_BIN:-raftctl}" sim --for 600 -- "$python" my.py
   run -2 raftctl sim --folder project
 }
 
+@test "sim PROGRAM: --snapshot-every reaches init, also in the saved story" {
+  variant __init__ 'self.every = init.get("snapshot_every")'
+  sed -i 's/^    def on_append_entries(.*/&\n        assert self.every != 77/' my.py
+  run -13 raftctl sim --seed 1 --snapshot-every 77 -- "$python" my.py
+  grep -q "^nodes .* snapshot=77" my.story
+  run -2 raftctl sim --snapshot-every 77
+  assert_output --partial "--snapshot-every needs a PROGRAM"
+}
+
 @test "sim PROGRAM: wrong options, and stories after --" {
   run -2 raftctl sim --faults wipe -- cat
   assert_output --partial "a search has only these: loss,"

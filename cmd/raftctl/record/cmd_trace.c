@@ -24,7 +24,7 @@ static int run_trace(struct call *call);
 static const struct option_row trace_options[] = {
     TEXT_OPTION('l', "link", "LINK", "targets", "only these links: n1:n2, n1-n2, n2 (all of its)"),
     LIST_OPTION(0, "type", "TYPES", "message-types", "only these types: vote,append,.."),
-    FLAG_OPTION('a', "all", "heartbeats and their replies too"),
+    FLAG_OPTION('a', "all", "heartbeats and successful append replies too"),
     COUNT_OPTION('n', "count", "N", 1, 1000000, "end after so many messages"),
     {.kind = OPTION_SECONDS, .name = "for", .metavar = "T", .help = "end after this time"},
     FLAG_OPTION('e', "election", "the last election, from what the nodes have recorded"),

@@ -60,6 +60,8 @@ static const struct option_row sim_options[] = {
      .name = "fields",
      .metavar = "NAMES",
      .help = "the PROGRAM's names for the fields of Raft: 'term=epoch success=ok'"},
+    COUNT_OPTION(0, "snapshot-every", "N", 1, RAFT_SPEC_SNAPSHOT_MAX,
+                 "ask the PROGRAM for a snapshot after N log entries (with --lab 10)"),
     {.kind = OPTION_FLAG, .name = "churn", .help = "members change in every seed"},
     {.kind = OPTION_TEXT,
      .name = "without",

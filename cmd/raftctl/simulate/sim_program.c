@@ -34,7 +34,8 @@ static bool has_program(const struct call *call)
 bool sim_is_search(const struct call *call)
 {
     return has_program(call) || options_given(&call->options, "for") ||
-           options_given(&call->options, "fields") || options_given(&call->options, "folder");
+           options_given(&call->options, "fields") || options_given(&call->options, "folder") ||
+           options_given(&call->options, "snapshot-every");
 }
 
 /* -- options ----------------------------------------------------------------------------------- */
@@ -59,6 +60,8 @@ static int check_options(const struct call *call)
         : has_program(call) && options_given(options, "without")
             ? "--without names checkers of raftctl's own nodes; all rules hold for a PROGRAM"
         : !has_program(call) && options_given(options, "fields") ? "--fields needs a PROGRAM"
+        : (is_story || !has_program(call)) && options_given(options, "snapshot-every")
+            ? "--snapshot-every needs a PROGRAM; a story has snapshot=N in its first line"
         : (is_lab || !has_program(call)) && options_given(options, "folder")
             ? "--folder needs a PROGRAM"
         : is_story && (is_many || options_given(options, "nodes") ||
@@ -79,6 +82,7 @@ static int read_plan(struct sim_search *search)
     struct raft_hunt_plan *plan = &search->plan;
     char wrong[400];
     plan->nodes = (uint32_t)options_number(&call->options, "nodes", NODES_DEFAULT);
+    plan->snapshot_every = (uint32_t)options_number(&call->options, "snapshot-every", 0);
     plan->is_builtin_raft = !has_program(call);
     plan->election_timeout = plan->is_builtin_raft ? TIMEOUT_US : RAFT_GUEST_ELECTION_TIMEOUT;
     plan->heartbeat = plan->is_builtin_raft ? HEARTBEAT_US : RAFT_GUEST_HEARTBEAT;
@@ -234,8 +238,20 @@ static bool needs_more(struct sim_search *search, const char *story)
     return run.verdict == SIM_HELD;
 }
 
-/* Plays a story without faults twice, and learns the program's timers. Its T=1s only limits the
- * waits. Returns true if the search can begin; else *code is the result. */
+/* Its T=1s only limits the waits. */
+static void write_story_without_faults(const struct raft_hunt_plan *plan, char *story, size_t bytes)
+{
+    append(story, bytes, "nodes %u T=1s beat=250ms", plan->nodes);
+    if (plan->snapshot_every != 0) {
+        append(story, bytes, " snapshot=%u", plan->snapshot_every);
+    }
+    append(
+        story, bytes,
+        "\nstart all\nverify\nask all write\nrun for 2s\nask all write\nrun for 100ms\nverify\n");
+}
+
+/* Plays a story without faults twice, and learns the program's timers. Returns true if the search
+ * can begin; else *code is the result. */
 static bool run_without_faults(struct sim_search *search, int *code)
 {
     const struct raft_guest_report *report = raft_guest_report(search->guest);
@@ -243,10 +259,7 @@ static bool run_without_faults(struct sim_search *search, int *code)
     char story[256] = "";
     struct sim_run run;
     struct sim_run again;
-    append(story, sizeof story,
-           "nodes %u T=1s beat=250ms\nstart all\nverify\nask all write\nrun for 2s\nask all "
-           "write\nrun for 100ms\nverify\n",
-           plan->nodes);
+    write_story_without_faults(plan, story, sizeof story);
     sim_show_progress(search, "playing a run without faults");
     uint64_t ms = options_number(&search->call->options, "for", 0);
     const struct sigaction action = {.sa_handler = sim_note_interrupt, .sa_flags = SA_RESTART};

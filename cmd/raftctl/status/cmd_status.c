@@ -25,7 +25,7 @@ const struct command command_status = {
     .usage = "[TARGET..]",
     .details = "SUBSTATE is what the node did last. LAG is the number of committed entries of\n"
                "which it does not know yet that they are committed, HEARTBEAT the time since it\n"
-               "heard its leader. raftctl(1) lists the substates.",
+               "heard its leader, or led. raftctl(1) lists the substates.",
     .options = status_options,
     .completes = "targets",
     .completes_rest = "targets",
