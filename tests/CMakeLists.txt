@@ -22,17 +22,6 @@ if(HAS_GOLD AND RAFT_SANITIZE)
     target_link_options(raft_all INTERFACE -fuse-ld=gold)
 endif()
 
-# Programs with sanitizers start faster with this file, which itself has none.
-add_library(asan_globals OBJECT asan_globals.c)
-target_compile_options(asan_globals PRIVATE -O2 -fPIC -fvisibility=hidden
-    "$<FILTER:$<TARGET_PROPERTY:raft_flags,INTERFACE_COMPILE_OPTIONS>,INCLUDE,^-W>")
-if(RAFT_SANITIZE AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
-    foreach(target raft_all raftctl raftnode raftadapter raftserver)
-        target_sources(${target} PRIVATE $<TARGET_OBJECTS:asan_globals>)
-        target_link_options(${target} PRIVATE LINKER:--wrap=__asan_register_globals,--wrap=__asan_unregister_globals)
-    endforeach()
-endif()
-
 # raft_test(NAME LABEL TARGET ARGUMENT..): a program that ctest runs. bin/test builds the files that a test requires. With
 # ccache, __FILE__ is relative to the build folder, and tests find their golden files by it.
 function(raft_test name label target)
