@@ -40,7 +40,7 @@ static bool fails(void *context, const char *text)
 
 static void find_and_shrink(struct hunt *hunt, enum raft_hunt_kind kind)
 {
-    struct raft_hunt_plan plan = {0, 3, kind, RAFT_HUNT_FAULTS, 100 * 1000, 20 * 1000, true};
+    struct raft_hunt_plan plan = {0, 3, kind, RAFT_HUNT_FAULTS, 100 * 1000, 20 * 1000, 0, true};
     char *story = NULL;
     do {
         free(story);
