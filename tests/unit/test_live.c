@@ -228,6 +228,7 @@ static void test_lost_events_are_no_failure(void **state)
 {
     struct raft_live *live = *state;
     struct raft_live_result result;
+    raft_live_node(live, &(struct raft_live_node){.id = 1, .incarnation = 1});
     raft_live_gap(live, 3);
     raft_live_result(live, RAFT_LIVE_VOTES, &result);
     assert_int_equal(result.state, RAFT_LIVE_OK);

@@ -86,6 +86,8 @@ static void the_first_verdict_stays_until_an_adapter_has_messages(void **state)
     assert_true(
         raft_shm_note_write(writer, RAFT_SHM_NOTE_PROVED, RAFT_LIVE_VOTES, "{\"text\":\"own\"}"));
     assert_check(RAFT_LIVE_VOTES, RAFT_LIVE_BROKEN, "own");
+    assert_check(RAFT_LIVE_ELECTION, RAFT_LIVE_UNCHECKED, "this command saw nothing to compare");
+    append(1, 7);
     assert_check(RAFT_LIVE_ELECTION, RAFT_LIVE_OK, "");
 }
 
