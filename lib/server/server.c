@@ -355,6 +355,7 @@ static enum raft_error start_server(struct raft_server *server, char *message, s
     server->publisher.is_dirty = true;
     raft_server_turn_end(server);
     raft_server_update_peers(server); /* The supervisor signals later changes by SIGUSR1. */
+    raft_server_publish(&server->publisher, server->now); /* A node that is up shows its state. */
     return RAFT_OK;
 }
 
