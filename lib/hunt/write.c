@@ -73,12 +73,15 @@ static void write_head(struct story_writer *writer)
     const struct raft_hunt_plan *plan = writer->plan;
     bool lacks_pre_vote = plan->is_builtin_raft && chance(writer, 75);
     bool sends_singly = plan->is_builtin_raft && chance(writer, 50);
-    char snapshot[24] = "";
+    char more[48] = "";
     if (plan->snapshot_every != 0) {
-        (void)snprintf(snapshot, sizeof snapshot, " snapshot=%u", plan->snapshot_every);
+        raft_text_append(more, sizeof more, " snapshot=%u", plan->snapshot_every);
+    }
+    if (!plan->is_builtin_raft) { /* A race of threads has shown with 1 of 20 seeds. */
+        raft_text_append(more, sizeof more, " tries=200");
     }
     step(writer, "nodes %u T=%" PRIu64 "ms beat=%" PRIu64 "ms seed=%" PRIu64 "%s%s%s\nstart all",
-         plan->nodes, writer->timeout_ms, writer->beat_ms, plan->seed, snapshot,
+         plan->nodes, writer->timeout_ms, writer->beat_ms, plan->seed, more,
          lacks_pre_vote ? " prevote=off checkquorum=off" : "",
          sends_singly ? " batch=1 inflight=1" : "");
 }

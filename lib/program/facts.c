@@ -135,6 +135,7 @@ void raft_facts_restart(struct raft_facts *facts, const struct raft_program_prom
     /* The votes that it has got in this term stay: a program may store them, or its role. */
     facts->assumed_last = facts->promised.last;
     facts->known = 0;
+    facts->may_campaign = false;
 }
 
 /* -- what the program sends ---------------------------------------------------------------------*/
@@ -290,6 +291,7 @@ static void answer_append(struct raft_facts *facts, const struct raft_program_me
     }
     raft_facts_set_role(facts, RAFT_ROLE_FOLLOWER);
     facts->leader = meaning->to;
+    facts->may_campaign = false;
     /* Observers must know the term in which entries are committed. */
     raft_facts_report_leader(facts);
     /* A refusal of what must fit has another reason, or none: "nothing was appended". */
@@ -334,6 +336,7 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
         return;
     }
     if (meaning->type == 0) {
+        raft_facts_note_unknown(facts, message);
         raft_rules_unknown(facts, message, &peer->received);
         return;
     }
@@ -388,6 +391,7 @@ static void receive_request(struct raft_facts *facts, const struct raft_program_
     raft_rules_follow(facts, peer, meaning->term);
     if (meaning->term == facts->term && facts->role == RAFT_ROLE_FOLLOWER && peer->is_waiting) {
         facts->following = facts->leader == 0 ? RAFT_SUBSTATE_JOINED : facts->following;
+        facts->may_campaign = false;
         facts->leader = meaning->from; /* Some programs do not answer heartbeats. */
         raft_facts_report_leader(facts);
         follow_commit(facts, meaning->append.commit, 0);
@@ -485,7 +489,9 @@ void raft_facts_received(struct raft_facts *facts, struct raft_program_message *
     raft_index claimed =
         meaning->type == RAFT_MESSAGE_APPEND_REPLY ? meaning->append_reply.index : 0;
     request = raft_program_requests_find(&peer->sent, message);
-    peer->heard = meaning->type == RAFT_MESSAGE_APPEND_REPLY ? now : peer->heard;
+    /* A node of a later term does not follow this one. */
+    bool is_follower = meaning->type == RAFT_MESSAGE_APPEND_REPLY && meaning->term <= facts->term;
+    peer->heard = is_follower ? now : peer->heard;
     raft_facts_complete_reply(facts, message, request);
     raft_rules_received(facts, message, request);
     const struct raft_message shown = raft_program_shown(message);

@@ -61,6 +61,7 @@ struct raft_facts {
     uint64_t votes; /* bit i = member i has granted its vote in this term */
     raft_index commit;
     bool is_commit_doubted; /* later messages put it in doubt, and none has confirmed it since */
+    bool may_campaign; /* since it last followed, it has sent what may be a request for votes */
     raft_time heard;
     enum raft_substate following; /* what its last answer to its leader has shown */
     uint32_t known;               /* fields (raft/known.h) that the present process has shown */
@@ -109,6 +110,8 @@ void raft_facts_complete_reply(const struct raft_facts *facts, struct raft_progr
 /* Notes which fields a sent message shows. request: the one that it answers, or NULL. */
 void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_message *message,
                            const struct raft_program_request *request);
+/* The same for a sent message that is not understood. */
+void raft_facts_note_unknown(struct raft_facts *facts, const struct raft_program_message *message);
 
 /* For the facts an InstallSnapshot is an append without entries after the snapshot's last one,
  * which is committed. Returns the message, or such a copy. */

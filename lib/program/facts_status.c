@@ -45,6 +45,16 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
     }
 }
 
+/* A follower sends requests only to its leader. */
+void raft_facts_note_unknown(struct raft_facts *facts, const struct raft_program_message *message)
+{
+    if (message->has_term && message->reply_to < 0 && message->to != facts->leader &&
+        facts->role == RAFT_ROLE_FOLLOWER && facts->rules.asked == 0) {
+        facts->may_campaign = true;
+        facts->known &= ~(uint32_t)RAFT_KNOWN_TERM;
+    }
+}
+
 static enum raft_substate find_substate(const struct raft_facts *facts)
 {
     if (facts->role == RAFT_ROLE_LEADER) {
@@ -101,6 +111,9 @@ static uint32_t find_unknown(const struct raft_facts *facts)
     unknown |= rules->has_unread_votes || may_have_voted ? RAFT_KNOWN_VOTE : 0;
     if (rules->has_other_messages && !has_appends) {
         unknown |= RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_LEADER;
+    }
+    if (facts->may_campaign && facts->role == RAFT_ROLE_FOLLOWER) {
+        unknown |= RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_LEADER | RAFT_KNOWN_VOTE;
     }
     return unknown;
 }

@@ -21,8 +21,10 @@ struct raft_story {
     const struct raft_sim_guest *guest; /* the nodes of its worlds; NULL = our Raft */
     struct raft_sim_options options;
     struct raft_limits limits;
-    bool described; /* the command `nodes` ran */
-    FILE *out;      /* gets the copy of the story; NULL = nothing */
+    uint32_t tries;       /* with how many seeds a caller should play it; 0 = not given */
+    uint32_t seed_offset; /* the caller adds it to the seed of the story */
+    bool described;       /* the command `nodes` ran */
+    FILE *out;            /* gets the copy of the story; NULL = nothing */
     unsigned line;
     unsigned commands;       /* lines with words */
     uint64_t steps_left;     /* until the story is too long */

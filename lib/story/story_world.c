@@ -71,6 +71,7 @@ static bool read_sizes(struct raft_story *story)
         {"sessions", &options->sessions_max, 1, RAFT_SESSIONS_MAX},
         {"snapshot", &options->snapshot_every, 1, UINT32_MAX},
         {"trailing", &options->snapshot_trailing, 1, UINT32_MAX},
+        {"tries", &story->tries, 1, 100000},
         {"tail", &tail, 1, UINT32_MAX},
         {"loss", &options->loss_permille, 0, 1000},
         {"twice", &options->duplicate_permille, 0, 1000},
@@ -91,7 +92,9 @@ static bool read_sizes(struct raft_story *story)
         *sizes[i].to = (uint32_t)size;
     }
     options->tail_bytes_max = tail;
-    return raft_story_number_option(story, "seed", &options->seed);
+    bool good = raft_story_number_option(story, "seed", &options->seed);
+    options->seed += story->seed_offset;
+    return good;
 }
 
 bool raft_story_timeout(struct raft_story *story)

@@ -35,9 +35,24 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   assert_line --regexp '^\[.*\] n[1-3] prints: one more \\x1b\[1m$'
   COLUMNS=140 run -0 raftctl sim --story my-2.story --top --at 10 -- "$python" my.py
   assert_output --partial "3/3 up"
+  grep -q '^nodes .* tries=200$' my-2.story
+  sed -i s/tries=200/tries=3/ my-2.story
   run -0 raftctl sim --story my-2.story -- "$python" "$root/clusters/own/raft.py"
+  assert_line --partial "it held with 3 seeds"
   assert_line "no finding in my-2.story"
   assert_line --partial "search again: raftctl sim -- $python "
+}
+
+@test "sim PROGRAM: a story that holds is played with further seeds" {
+  variant on_append_entries 'assert int(time.monotonic() * 1e6) % 16 != 0'
+  for seed in $(seq 100); do
+    printf 'nodes 3 seed=%d\nstart all\nuntil lead within=5s\nrun for 10ms\n' "$seed" > s.story
+    if raftctl sim -q --story s.story -- "$python" my.py; then break; fi
+  done
+  sed -i '1s/$/ tries=500/' s.story
+  run -13 raftctl sim --story s.story -- "$python" my.py
+  assert_line --regexp "^the story holds with seed=$seed, but not with seed=[0-9]+:$"
+  assert_line --partial "AssertionError"
 }
 
 @test "sim PROGRAM: a pass says what was tried, and its seeds repeat in other processes" {

@@ -222,6 +222,40 @@ static void entries_without_their_place_make_the_log_unknown(void **state)
     program_end(&p, "");
 }
 
+static void request_that_is_not_understood_may_ask_for_votes(void **state)
+{
+    (void)state;
+    struct program p;
+    follow(&p, 3);
+    program_sends(&p, 2, "'type': 'note', 'term': 3");
+    program_sends(&p, 3, "'type': 'write', 'msg_id': 4, 'key': 1, 'value': 1");
+    assert_true(knows(&p, RAFT_KNOWN_ROLE));
+    program_sends(&p, 3, "'type': 'request_vote', 'msg_id': 5, 'round': 4, 'terms': 4");
+    assert_false(knows(&p, RAFT_KNOWN_ROLE) || knows(&p, RAFT_KNOWN_TERM));
+    offer(&p, 11, 3, "", true);
+    assert_true(knows(&p, RAFT_KNOWN_ROLE) && knows(&p, RAFT_KNOWN_TERM));
+    program_end(&p, "");
+}
+
+static void refusal_of_a_later_term_is_no_contact(void **state)
+{
+    (void)state;
+    for (int term = 4; term <= 5; term++) {
+        struct program p;
+        struct raft_node_status status;
+        char body[128];
+        program_start(&p, 1, 3, &has_led);
+        append(&p, 3, 3, "", 0);
+        (void)snprintf(
+            body, sizeof body,
+            "'type': 'append_entries_res', 'in_reply_to': 5, 'term': %d, 'success': false", term);
+        program_gets(&p, 2, body);
+        raft_facts_status(p.facts, &status);
+        assert_int_equal(status.core.peers[0].heard, term == 4 ? p.now : 0);
+        program_end(&p, "");
+    }
+}
+
 static void commit_index_that_its_messages_contradict(void **state)
 {
     (void)state;
@@ -311,6 +345,8 @@ int main(void)
         cmocka_unit_test(candidate_gives_the_length_of_its_log),
         cmocka_unit_test(heartbeat_with_an_unused_element),
         cmocka_unit_test(entries_without_their_place_make_the_log_unknown),
+        cmocka_unit_test(request_that_is_not_understood_may_ask_for_votes),
+        cmocka_unit_test(refusal_of_a_later_term_is_no_contact),
         cmocka_unit_test(commit_index_that_its_messages_contradict),
         cmocka_unit_test(two_votes_with_a_field_that_is_not_understood),
         cmocka_unit_test(snapshot_with_another_type),

@@ -17,7 +17,7 @@
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
 
-enum { FEW_RUNS = 50 }; /* A pass with fewer proves little. */
+enum { FEW_RUNS = 200 }; /* A pass with fewer proves little. */
 enum { SHRINK_SECONDS = 60, HEAD_LINES = 2, FILES_MAX = 1000, ERROR_LINES = 30, PATH_BYTES = 100 };
 
 #define OWN_FOLDER                                                                                 \
@@ -461,7 +461,10 @@ int sim_conclude_story(struct sim_search *search, const char *name)
         print_finding(&finding);
     } else if (run->verdict == SIM_HELD) {
         say(search->call, "no finding in %s", name);
-        say(search->call, "other timing can hide a bug; search again: raftctl sim%s",
+        say(search->call,
+            "it held with %" PRIu64
+            " seed%s, but other timing can hide a bug; search again: raftctl sim%s",
+            search->counts.runs, search->counts.runs == 1 ? "" : "s",
             search->guest != NULL ? search->words : " --for 60");
     }
     if (run->verdict == SIM_FAILED && run->checker[0] == '\0') {

@@ -312,6 +312,32 @@ static bool run_without_faults(struct sim_search *search, int *code)
 
 /* -- what is played ---------------------------------------------------------------------------- */
 
+/* The order of a program's threads changes with a print, or with the environment. So a story that
+ * holds is played with the next seeds too. A step that cannot be done with one is no finding. */
+static void try_other_seeds(struct sim_search *search, const char *story, FILE *out)
+{
+    const struct sim_run first = search->worst;
+    struct sim_run run = first;
+    while (!sim_is_finding(run.verdict) && search->seed_offset + 1 < first.tries) {
+        char text[64] = "";
+        search->seed_offset++;
+        append(text, sizeof text, "it holds; trying seed %u of %u", search->seed_offset + 1,
+               first.tries);
+        sim_show_progress(search, text);
+        sim_play(search, story, NULL, &run);
+        if (run.verdict == SIM_HELD || sim_is_finding(run.verdict)) {
+            sim_count(search, &run);
+        }
+    }
+    sim_show_progress(search, "");
+    if (sim_is_finding(run.verdict)) {
+        say(search->call, "the story holds with seed=%" PRIu64 ", but not with seed=%" PRIu64 "%s",
+            first.seed, run.seed, out != NULL ? ":" : "");
+        sim_play(search, story, out, &run);
+        (void)fflush(stdout);
+    }
+}
+
 static int run_story(struct sim_search *search, const char *name)
 {
     struct sim_run run;
@@ -320,10 +346,14 @@ static int run_story(struct sim_search *search, const char *name)
     if (code == EXIT_DONE && sim_is_opened(search->call)) {
         code = sim_open_story(search->call, story, name, raft_guest_nodes(search->guest));
     } else if (code == EXIT_DONE) {
-        sim_play(search, story, search->call->json || search->call->quiet ? NULL : stdout, &run);
+        FILE *out = search->call->json || search->call->quiet ? NULL : stdout;
+        sim_play(search, story, out, &run);
         (void)fflush(stdout); /* The messages follow the trace that they are about. */
         print_notices(search);
         sim_count(search, &run);
+        if (run.verdict == SIM_HELD) {
+            try_other_seeds(search, story, out);
+        }
         code = sim_conclude_story(search, name);
     }
     free(story);

@@ -30,6 +30,7 @@ static struct raft_story *begin_story(const struct sim_search *search, FILE *out
     raft_story_init(&story);
     story.guest = raft_guest_nodes(search->guest);
     story.out = out;
+    story.seed_offset = search->seed_offset;
     story.options.without = search->without;
     story.options.topics = out == NULL ? 0 : story.options.topics;
     if (out != NULL && options_given(&search->call->options, "trace")) {
@@ -54,7 +55,8 @@ static void end_story(const struct sim_search *search, struct raft_story *story,
                       struct sim_run *run)
 {
     const struct raft_sim *sim = story->sim;
-    *run = (struct sim_run){.seed = story->options.seed, .line = story->line, .counts.runs = 1};
+    *run = (struct sim_run){
+        .seed = story->options.seed, .line = story->line, .tries = story->tries, .counts.runs = 1};
     if (sim != NULL) {
         run->counts = (struct sim_counts){.runs = 1,
                                           .time = sim->elapsed,

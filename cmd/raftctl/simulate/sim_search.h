@@ -50,8 +50,9 @@ struct sim_counts {
 struct sim_run {
     uint64_t seed;
     enum sim_verdict verdict;
-    uint32_t rule; /* 1 + enum raft_program_rule; 0 = another one */
-    uint32_t line; /* at which the story has ended */
+    uint32_t rule;  /* 1 + enum raft_program_rule; 0 = another one */
+    uint32_t line;  /* at which the story has ended */
+    uint32_t tries; /* as in struct raft_story */
     struct sim_counts counts;
     bool has_absent; /* these two as in struct raft_story_asked */
     bool has_leader_answered;
@@ -67,6 +68,7 @@ struct sim_search {
     struct raft_hunt_plan plan;
     raft_time time;       /* of one seed, at least */
     uint32_t without;     /* our Raft: checkers that do not run */
+    uint32_t seed_offset; /* as in struct raft_story */
     char name[64];        /* of the files of a finding */
     char words[PATH_MAX]; /* end a command that runs the same nodes */
     size_t fields_bytes;  /* of them, for --fields */
