@@ -8,6 +8,7 @@
 #   show           commands that --check prints
 #   goals          each is a sentence, with the commands and `expect` lines of a script that prove it. It says no more than
 #                  they prove, whatever way the student took. In a pattern, only [[:space:]] matches the end of a line.
+#                  Each goal is judged alone, so one that refers to another goal must repeat the proof of that one.
 #                  A proof must not rest on a missing event: old ones are overwritten
 #   lesson         printed when all goals are reached; true of Raft, and no claim about this run
 #   questions      each with its answer
@@ -48,7 +49,7 @@
       - assert "up all"
       - events --type trace,process
       - 'expect ~"process +(killed|exit|stopped).*([[:space:]].*( trace |stopping).*)*[[:space:]].*process +(killed|exit|stopped).*([[:space:]].* trace .*)*([[:space:]].* starting([[:space:]].* process .*)*[[:space:]].* starting([[:space:]].*( process | trace +([^p ]|pr|peer is [^r])|up to entry ([4-9]|[1-9][0-9])).*)*)?[[:space:]].*probed: n[1-3] from entry ([4-9]|[1-9][0-9]+)"'
-    n2 has got that write, and it was x=3. Its log has x=1, then x=2, then no other write than x=3.:
+    The log of n2 has x=1, then x=2, then x=3, and no other write.:
       # No event names a key, so all later writes must be x=3.
       - log n2
       - 'expect ~" put x 1([[:space:]].* noop)*[[:space:]].* put x 2([[:space:]].* noop)*[[:space:]].* put x 3$"'

@@ -55,16 +55,19 @@ struct raft_player {
     uint32_t present;
     uint64_t elections; /* before the present step */
     uint64_t committed;
-    bool has_hit; /* after the last step a breakpoint freezes the cluster */
+    bool has_hit;  /* after the last step a breakpoint freezes the cluster */
+    char *verdict; /* of the first play; owned; NULL = it has not failed */
+    char checker[32];
+    raft_time verdict_time;
 
     struct raft_shm *shm;
     uint64_t life;
     bool is_quiet; /* the steps write no events */
     struct raft_player_node nodes[RAFT_NODES_MAX];
-    uint64_t faults[RAFT_FAULTS_MAX]; /* ids of those that have had an event, by place */
-    uint32_t shown_world;             /* the cluster of the story that the seats are of */
-    uint32_t slots;                   /* of the table that are in use */
-    uint64_t start_ticks;             /* when this process started, in clock ticks */
+    struct raft_fault faults[RAFT_FAULTS_MAX]; /* those that have had an event, by place */
+    uint32_t shown_world;                      /* the cluster of the story that the seats are of */
+    uint32_t slots;                            /* of the table that are in use */
+    uint64_t start_ticks;                      /* when this process started, in clock ticks */
     const struct raft_player_observer *observer; /* borrowed; NULL = none */
 };
 

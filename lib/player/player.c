@@ -45,6 +45,16 @@ struct raft_player *raft_player_open_guest(const char *story, const struct raft_
     if (!good) {
         (void)snprintf(message, message_bytes, "%u: %s", first->line, first->why);
     }
+    if (has_failed) {
+        const struct raft_sim *sim = raft_story_world(first);
+        const char *failure = raft_sim_failure(sim);
+        char unmet[sizeof first->why + 64];
+        (void)snprintf(unmet, sizeof unmet, "line %u of the story: %s", first->line, first->why);
+        player->verdict = raft_strdup(failure != NULL ? failure + sim->audit->finding : unmet);
+        player->verdict_time = sim->elapsed;
+        (void)snprintf(player->checker, sizeof player->checker, "%s",
+                       failure != NULL ? raft_sim_failure_check(sim) : "story");
+    }
     player->scripts[0].end = first->events + player->scripts[0].count;
     raft_story_finish(first);
     if (guest != NULL) {
@@ -69,6 +79,7 @@ void raft_player_close(struct raft_player **player)
     for (uint32_t i = 0; i < (*player)->scripts_count; i++) {
         raft_player_script_finish(&(*player)->scripts[i]);
     }
+    free((*player)->verdict);
     free(*player);
     *player = NULL;
 }
@@ -107,6 +118,16 @@ const char *raft_player_finding(const struct raft_player *player)
 {
     const char *failure = raft_player_failure(player);
     return failure != NULL ? failure + player->story.sim->audit->finding : NULL;
+}
+
+const char *raft_player_verdict(const struct raft_player *player, const char **check,
+                                raft_time *time)
+{
+    const char *finding = raft_player_finding(player);
+    *check = finding != NULL ? raft_sim_failure_check(player->story.sim) : player->checker;
+    *time = finding != NULL || player->verdict == NULL ? raft_player_time(player)
+                                                       : player->verdict_time;
+    return finding != NULL ? finding : player->verdict;
 }
 
 raft_time raft_player_arrival(const struct raft_player *player, const struct raft_message *message)

@@ -50,6 +50,10 @@ struct raft_sim *raft_player_world(struct raft_player *player);
 const char *raft_player_failure(const struct raft_player *player);
 /* The same without the time and the checker's name. */
 const char *raft_player_finding(const struct raft_player *player);
+/* The same, or else why the whole story has failed: `verify` and `expect` are not played again.
+ * NULL = it has not. *check gets the name of the checker, or "story" for an expectation. */
+const char *raft_player_verdict(const struct raft_player *player, const char **check,
+                                raft_time *time);
 /* When a message arrives: UINT64_MAX = it is held, 0 = it is not on its way. */
 raft_time raft_player_arrival(const struct raft_player *player, const struct raft_message *message);
 

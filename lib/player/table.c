@@ -415,7 +415,8 @@ static void write_node(struct raft_player *player, struct raft_sim_process *proc
 /* -- faults -------------------------------------------------------------------------------------*/
 
 /* Describes a fault by its links, without the spare nodes that never ran. */
-static void write_fault(struct raft_player *player, struct raft_fault fault)
+static void write_fault(struct raft_player *player, struct raft_fault fault,
+                        enum raft_shm_change change)
 {
     const struct raft_sim *sim = player->story.sim;
     raft_id ids[RAFT_NODES_MAX] = {0};
@@ -423,8 +424,7 @@ static void write_fault(struct raft_player *player, struct raft_fault fault)
         bool is_founder = i < sim->options.voters;
         ids[i] = is_founder || sim->processes[i].lives > 0 ? i + 1 : 0;
     }
-    struct raft_shm_event event =
-        raft_shm_event_of_fault(&sim->faults, sim->now, &fault, RAFT_SHM_CHANGE_MADE);
+    struct raft_shm_event event = raft_shm_event_of_fault(&sim->faults, sim->now, &fault, change);
     fault.target[0] = '\0';
     raft_sides_of_fault(&fault, ids, &event.data.nodes);
     raft_fault_describe(&fault, ids, event.data.detail, sizeof event.data.detail);
@@ -442,16 +442,14 @@ static void write_fault_changes(struct raft_player *player)
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &sim->faults.list[i];
         uint64_t id = fault->until == 0 || sim->now < fault->until ? fault->id : 0;
-        if (player->faults[i] != 0 &&
-            (player->faults[i] != id || player->shown_world != player->story.worlds)) {
-            const struct raft_fault ended = {.id = player->faults[i]};
-            add_event(player, raft_shm_event_of_fault(&sim->faults, sim->now, &ended,
-                                                      RAFT_SHM_CHANGE_HEALED));
-            player->faults[i] = 0;
+        if (player->faults[i].id != 0 &&
+            (player->faults[i].id != id || player->shown_world != player->story.worlds)) {
+            write_fault(player, player->faults[i], RAFT_SHM_CHANGE_HEALED);
+            player->faults[i].id = 0;
         }
-        if (player->faults[i] != id) {
-            write_fault(player, *fault);
-            player->faults[i] = id;
+        if (player->faults[i].id != id) {
+            write_fault(player, *fault, RAFT_SHM_CHANGE_MADE);
+            player->faults[i] = *fault;
         }
     }
 }

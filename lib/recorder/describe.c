@@ -6,7 +6,24 @@
 
 static void describe_broken(const struct raft_recording *recording, struct raft_describe *tell)
 {
+    const struct raft_scene *scene = &recording->past;
+    const struct raft_scene_node *leader = raft_scene_leader(scene);
+    struct raft_describe_group late = {.places = 0};
     *tell = recording->verdict;
+    if (leader == NULL || scene->is_joint || raft_scene_knows(leader, RAFT_KNOWN_TIMER) ||
+        (uint32_t)__builtin_popcountll(leader->ballots) >= raft_scene_quorum(scene)) {
+        return;
+    }
+    for (uint32_t i = 0; i < scene->count; i++) {
+        bool has_voted = scene->nodes[i].term == leader->term && scene->nodes[i].vote == leader->id;
+        late.places |= ((uint64_t)has_voted << i) & ~leader->ballots;
+    }
+    raft_describe_names(recording, &late);
+    if (late.count > 0) {
+        WHY(late.count == 1 ? " The vote of %s was not seen to reach n%u."
+                            : " The votes of %s were not seen to reach n%u.",
+            late.names, leader->id);
+    }
 }
 
 static void describe_drop(const struct raft_recording *recording, struct raft_describe *tell)

@@ -83,6 +83,10 @@ void raft_describe_network(const struct raft_recording *recording, struct raft_d
                 fact->limit != 0 ? "A fault of the network ends" : "The network gets a fault",
                 fact->text);
         }
+        if (fact->text[0] != '\0' && fact->number != 0 && tell->why.text[0] == '\0') {
+            WHY("Single links are cut, which the picture does not show: a node may reach "
+                "only some of the others. man raftctl-faults explains each kind. ");
+        }
     }
     if (split == NULL) {
         return;

@@ -110,6 +110,19 @@ static raft_index find_last(const struct raft_recording *recording)
     return last;
 }
 
+/* Names the nodes of the step that have got further than this index. */
+static void say_further(const struct raft_recording *recording, raft_index last,
+                        struct raft_describe *tell)
+{
+    for (uint32_t i = 0; i < recording->facts.count; i++) {
+        const struct raft_fact *fact = &recording->facts.list[i];
+        if (fact->last > last) {
+            SAY(" n%u also %s up to index %" PRIu64 ".", fact->node,
+                fact->kind == RAFT_FACT_LEARN ? "learns it" : "gets those", fact->last);
+        }
+    }
+}
+
 void raft_describe_store(const struct raft_recording *recording, struct raft_describe *tell)
 {
     char text[RAFT_SCENE_ENTRIES];
@@ -124,6 +137,7 @@ void raft_describe_store(const struct raft_recording *recording, struct raft_des
     SAY("%s %s%s the %s at %s.", group.names, is_early ? "append" : "store",
         group.count == 1 ? "s" : "", fact->first < last ? "entries" : "entry",
         raft_scene_entries(&node->log, fact->first, last, text));
+    say_further(recording, last, tell);
     if (leader != NULL && raft_scene_common(&leader->log, &node->log, last) == last) {
         (void)raft_scene_explain_entry(&recording->past, leader, last, &tell->why);
     }
@@ -156,6 +170,7 @@ void raft_describe_learn(const struct raft_recording *recording, struct raft_des
     raft_describe_gather(recording, &group);
     SAY("%s learn%s that the log is committed up to index %" PRIu64 ".", group.names,
         group.count == 1 ? "s" : "", find_last(recording));
+    say_further(recording, find_last(recording), tell);
     if (!raft_scene_knows(raft_describe_find(recording, recording->facts.list[0].node),
                           RAFT_KNOWN_LOG | RAFT_KNOWN_ROLE | RAFT_KNOWN_TIMER)) {
         return;

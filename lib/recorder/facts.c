@@ -75,6 +75,7 @@ void raft_recording_fail(struct raft_recording *recording,
                                    .term = failure->term,
                                    .first = failure->time};
     int length = (int)strcspn(failure->text, "\n");
+    raft_recording_advance(recording, failure->found);
     if (facts->count > 0 && facts->list[0].kind == RAFT_FACT_WON &&
         facts->list[0].node == fact.node) {
         facts->count = 0; /* One message has shown both. */

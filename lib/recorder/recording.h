@@ -85,7 +85,8 @@ struct raft_recording_failure {
     raft_term term;
     const char *text; /* its first line is used */
     const char *rule;
-    uint64_t time; /* of the last wrong answer, which may be before earlier steps; else 0 */
+    uint64_t time;  /* of the last wrong answer, which may be before earlier steps; else 0 */
+    uint64_t found; /* when it was found; 0 = at the time of the last change */
 };
 void raft_recording_fail(struct raft_recording *recording,
                          const struct raft_recording_failure *failure);

@@ -37,7 +37,7 @@ void raft_recording_take_sides(struct raft_recording *recording)
     raft_facts_more(recording);
 }
 
-/* A fault that the sides do not show is quoted. A story explains such faults in its comments. */
+/* A fault that the sides do not show is quoted. A story of our nodes has comments for that. */
 static void take_fault(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_shm_event_data *data = &event->data;
@@ -48,7 +48,11 @@ static void take_fault(struct raft_recording *recording, const struct raft_shm_e
     recording->sides = data->network;
     recording->has_hidden_cuts = hides;
     raft_recording_take_sides(recording);
-    if (is_hidden && !recording->is_simulated && data->change != RAFT_SHM_CHANGE_EXTENDED) {
+    bool is_told = !recording->is_simulated ||
+                   (data->detail[0] != '\0' && recording->present.count > 0 &&
+                    !raft_scene_knows(&recording->present.nodes[0], RAFT_KNOWN_TIMER));
+    if (is_hidden && is_told && data->change != RAFT_SHM_CHANGE_EXTENDED) {
+        fact.number = hides && event->b == 1;
         raft_shm_event_fault_text(event, fact.text, sizeof fact.text);
         raft_facts_add(recording, &fact);
         raft_facts_more(recording);

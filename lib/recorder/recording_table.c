@@ -264,10 +264,10 @@ static void take_failures(struct raft_recording_table *table, const struct raft_
             .term = is_event ? event->c : 0,
             .text = raft_json_string(verdict, "text", ""),
             .rule = raft_json_string(verdict, "rule", raft_live_meaning(i)),
-            .time = end};
+            .time = end,
+            .found = end};
         if (end != 0 ? real > end
                      : is_event || time / 1000 > found + (is_proved ? EVENT_WITHIN_MS : 0)) {
-            raft_recording_advance(table->recording, end);
             table->failed |= UINT32_C(1) << i;
             raft_recording_fail(table->recording, &failure);
         }

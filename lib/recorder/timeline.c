@@ -195,18 +195,19 @@ static void take_process(struct raft_timeline *timeline, struct raft_timeline_no
 {
     enum raft_timeline_state last = last_state(node);
     raft_term term = last_term(node);
+    bool runs = process == RAFT_SHM_PROCESS_UP || process == RAFT_SHM_PROCESS_STARTING;
     if (process == RAFT_SHM_PROCESS_PAUSED) {
         node->role = last == RAFT_TIMELINE_PAUSED ? node->role : last;
         add_span(node, time, RAFT_TIMELINE_PAUSED, term);
     } else if (process == RAFT_SHM_PROCESS_UP && last == RAFT_TIMELINE_PAUSED) {
         add_role(timeline, node, time, node->role, term);
-    } else if (process == RAFT_SHM_PROCESS_UP && (last == RAFT_TIMELINE_DOWN || node->count == 0)) {
+    } else if (runs && (last == RAFT_TIMELINE_DOWN || node->count == 0)) {
         add_span(node, time,
                  timeline->is_complete && !node->lacks_role ? RAFT_TIMELINE_FOLLOWER
                                                             : RAFT_TIMELINE_UNKNOWN,
                  term);
-    } else if (process != RAFT_SHM_PROCESS_UP && process != RAFT_SHM_PROCESS_STOPPING) {
-        node->lacks_role &= process == RAFT_SHM_PROCESS_STARTING;
+    } else if (!runs && process != RAFT_SHM_PROCESS_STOPPING) {
+        node->lacks_role = false;
         add_span(node, time, RAFT_TIMELINE_DOWN, term);
     }
 }
@@ -351,7 +352,7 @@ void raft_timeline_sample(struct raft_timeline *timeline, const struct raft_view
     for (uint32_t i = 0; i < view->nodes_count && view->seq >= timeline->seq; i++) {
         const struct raft_view_node *seen = &view->nodes[i];
         struct raft_timeline_node *node = is_spare(seen) ? NULL : take_node(timeline, seen->id);
-        if (node != NULL) {
+        if (node != NULL && seen->process != RAFT_SHM_PROCESS_STARTING) { /* Its event tells. */
             enum raft_timeline_state state = raft_timeline_state(seen);
             if (state == RAFT_TIMELINE_PAUSED && last_state(node) != RAFT_TIMELINE_PAUSED) {
                 node->role = last_state(node);

@@ -103,6 +103,7 @@ after() {
   assert_line --partial "MISSING: After a node went down, a write has waited"
   after 1 1 thaw "put x 2" "kill followers" "start down" "wait converged" "put x 3" "wait converged"
   assert_line --partial "MISSING: After a node went down, a write has waited"
+  refute_output --partial "that write"
   after 8 1 thaw "put x 2 --at n1 -t 0.2 || true" heal "wait converged" "put x 3" "wait converged"
   assert_line --partial "MISSING: While the network was split, n3 has committed"
   after 7 1 "kill n1"
@@ -141,7 +142,7 @@ after() {
 
 @test "exercise 1: the write that has waited must be x=3" {
   after 1 1 thaw "put x 2" "kill followers" "put y 3 -t 3 || true" "start down" "wait converged" "put x 3" "wait converged"
-  assert_line --partial "MISSING: n2 has got that write"
+  assert_line --partial "MISSING: The log of n2 has x=1, then x=2, then x=3"
 }
 
 @test "the repeats of a request wait as one input, which is answered" {

@@ -38,6 +38,44 @@ browse() {
   refute_output --partial 'This lasted until the end'
 }
 
+# fails LINES [ARGUMENT..]: writes the page of a story with these lines, and opens it.
+fails() {
+  printf 'nodes 3\nstart all\n%b\n' "$1" > "$RAFTCTL_HOME/failed.story"
+  raftctl sim --story "$RAFTCTL_HOME/failed.story" --report "$RAFTCTL_HOME/failed.html" "${@:2}"
+  run -0 browse failed.html
+  assert_output --partial '<section id="tell" aria-live="polite" aria-atomic="true" class="broken"'
+}
+
+@test "each kind of failed run opens at its failure" {
+  fails 'run for 1s\npartition leader\nrun for 2s\nexpect no-leader'
+  assert_output --partial '>Failed: an expectation does not hold in step '
+  assert_output --regexp 'Leaders: [^<]* Not counted are stale leaders, after another node had won a later term: n[123] for'
+  sed 's/"read_ok"/"other"/' "$BATS_TEST_DIRNAME/../../clusters/own/raft.py" > "$RAFTCTL_HOME/mute.py"
+  fails 'link all loss=1%\nrun for 1ms\nverify' -- python3 "$RAFTCTL_HOME/mute.py"
+  assert_output --partial '>Not live: the cluster makes no progress in step '
+  assert_output --regexp 'The network gets a fault: link [^<]* loss=1%.*A fault of the network ends: link [^<]* loss=1%'
+  sed 's/"request_vote"/1 \/ 0/' "$BATS_TEST_DIRNAME/../../clusters/own/raft.py" > "$RAFTCTL_HOME/crash.py"
+  fails 'run for 5s' -- python3 "$RAFTCTL_HOME/crash.py"
+  assert_output --partial '>Crashed: a node ends by itself in step '
+}
+
+@test "the page of a broken rule in a story has its usual causes" {
+  cd "$RAFTCTL_HOME"
+  run -10 raftctl sim --seed 1 --for 600 --report found.html -- python3 "$BATS_TEST_DIRNAME/../own/mistake.py" own_vote_twice
+  run -0 browse found.html
+  assert_output --partial '<button id="proof">'
+  assert_output --partial 'Usual causes:'
+}
+
+@test "the lanes and the steps agree on the start of a node" {
+  cluster_up 3
+  raftctl wait leader
+  raftctl report "$RAFTCTL_HOME/start.html"
+  run -0 browse start.html
+  assert_output --partial 'led term'
+  refute_output --partial 'was down for'
+}
+
 @test "a lesson of the course shows values, the client's answer, and questions whose answers are hidden" {
   run -0 raftctl lab --page "$RAFTCTL_HOME/course.html"
   run -0 browse "course.html#4.7" --window-size=1366,768

@@ -102,6 +102,17 @@ PYTHON
   HOME=$RAFTCTL_HOME "$BATS_TEST_DIRNAME/../page/follow" "$url#key=$key" "${browser[@]}" --force-prefers-reduced-motion
 }
 
+@test "the recording has the end of all nodes after each down" {
+  cluster_up 3
+  start_web
+  for _ in 1 2 3 4; do
+    until curl -s -H "Authorization: Bearer $key" "${url}now?run=0&from=0" | grep -Eq '"runs": ?true'; do :; done
+    raftctl down
+    until curl -s -H "Authorization: Bearer $key" "${url}now?run=0&from=0" | grep -q 'No voter runs'; do :; done
+    raftctl up -d
+  done
+}
+
 @test "the page goes on with the next exercise, and knows a deleted cluster" {
   unset RAFTCTL_CLUSTER
   raftctl up 1 -d

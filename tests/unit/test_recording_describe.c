@@ -218,12 +218,45 @@ static void the_log_of_a_program_follows_its_requests(void **state)
 static void the_wrong_act_is_in_the_step_of_its_verdict(void **state)
 {
     (void)state;
-    const struct raft_recording_failure failure = {2, 1, "n2 voted twice\nproof", "one vote", 0};
+    const struct raft_recording_failure failure = {2, 1, "n2 voted twice\nproof", "one vote", 0, 0};
     begin(RAFT_KNOWN_TIMER);
     raft_recording_fail(recording, &failure);
     trace(2, RAFT_TRACE_VOTE_GRANTED, 3, 1, 0);
     expect("n2 voted twice.", "Broken rule: one vote.");
     assert_int_equal(raft_recording_scene(recording)->nodes[1].vote, 3);
+}
+
+static void a_node_that_has_got_further_than_the_others_is_named(void **state)
+{
+    (void)state;
+    begin(RAFT_KNOWN_TIMER);
+    for (raft_index index = 2; index <= 3; index++) {
+        append(1, index, 1);
+    }
+    append(3, 1, 1);
+    raft_recording_commit(recording, 1, 3, ++now);
+    append(2, 2, 1);
+    append(3, 2, 1);
+    append(2, 3, 1);
+    expect(INFERRED
+           "n2 and n3 store the entry at index 2 (term 1). n2 also gets those up to index 3.",
+           UNSEEN);
+    raft_recording_commit(recording, 2, 1, ++now);
+    raft_recording_commit(recording, 3, 1, ++now);
+    raft_recording_commit(recording, 3, 2, ++now);
+    expect(
+        INFERRED
+        "n2 and n3 learn that the log is committed up to index 1. n3 also learns it up to index 2.",
+        UNSEEN);
+}
+
+static void a_verdict_names_a_vote_that_has_not_arrived(void **state)
+{
+    (void)state;
+    const struct raft_recording_failure failure = {.text = "n1 leads", .rule = "a majority"};
+    begin(RAFT_KNOWN_TIMER);
+    raft_recording_fail(recording, &failure);
+    expect("n1 leads.", "Broken rule: a majority. The vote of n2 was not seen to reach n1.");
 }
 
 static void expect_last_fact(const char *wanted)
@@ -386,6 +419,8 @@ int main(void)
         cmocka_unit_test(a_leader_still_leads_after_a_pause),
         cmocka_unit_test(a_frozen_leader_has_no_heartbeats_that_end),
         cmocka_unit_test(a_program_gets_no_reason_that_was_not_seen),
+        cmocka_unit_test(a_node_that_has_got_further_than_the_others_is_named),
+        cmocka_unit_test(a_verdict_names_a_vote_that_has_not_arrived),
         cmocka_unit_test(the_wrong_act_is_in_the_step_of_its_verdict),
         cmocka_unit_test(a_drop_is_a_step_at_its_own_time_and_answers_keep_theirs),
         cmocka_unit_test(a_later_timeout_does_not_move_the_step_of_the_first),

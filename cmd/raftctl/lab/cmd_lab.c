@@ -220,7 +220,7 @@ static void print_exercise(const struct lab *lab)
            number, number, number, lab->raftctl, lab->raftctl);
 }
 
-static int set_up(struct lab *lab)
+static int set_up(struct lab *lab, const char *folder)
 {
     char line[64];
     const char *failed = NULL;
@@ -237,7 +237,10 @@ static int set_up(struct lab *lab)
     }
     if (failed != NULL) {
         (void)fputs(lab->child.output, stderr);
-        return complain(lab->call, EXIT_FALSE, "cannot set up the exercise: \"%s\" %s", failed,
+        const char *here = strstr(failed, "$here");
+        return complain(lab->call, EXIT_FALSE, "cannot set up the exercise: \"%.*s%s%s\" %s",
+                        (int)strcspn(failed, "$"), failed, here != NULL ? folder : "",
+                        here != NULL ? here + strlen("$here") : "",
                         lab->child.signal != 0 ? "was interrupted" : "failed");
     }
     print_exercise(lab);
@@ -294,7 +297,7 @@ static int run_exercise(const struct call *call, const struct course *course,
     }
     script_set(&lab.variables, "here", course->folder);
     script_child_open(call, &lab.child);
-    int code = options_given(&call->options, "check") ? check(&lab) : set_up(&lab);
+    int code = options_given(&call->options, "check") ? check(&lab) : set_up(&lab, course->folder);
     script_child_close(&lab.child);
     script_variables_finish(&lab.variables);
     return lab.child.signal != 0 ? EXIT_SIGNAL + lab.child.signal : code;

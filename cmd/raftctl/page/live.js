@@ -39,8 +39,8 @@ function goToNow() {
   go(lastStep(), true);
 }
 
-function showAnswer({ text, error, running }) {
-  $("answer").textContent = readable("", (error || text).split(/\s*\n\s*/).join(" · ")) + (running ? ".." : "");
+function showAnswer({ text, error, running }, wait = "..") {
+  $("answer").textContent = readable("", (error || text).split(/\s*\n\s*/).join(" · ")) + (running ? wait : "");
   $("answer").classList.toggle("bad", Boolean(error));
 }
 
@@ -53,7 +53,7 @@ async function act(word, more = {}) {
     const body = JSON.stringify({ word, ...more, wait: false });
     answer = await (await fetch("act", { method: "POST", headers: { ...live.headers, "Content-Type": "application/json" }, body })).json();
   } catch { /* The answer says so. */ }
-  showAnswer(answer);
+  showAnswer(answer, word.startsWith("write") && !leaderOf(live.steps.world) ? " · The write waits, because no leader is known." : "..");
   live.hurry();
   if (answer.running) showAnswer(answer = await new Promise((done) => live.waiting.set(answer.number, done)));
   return !answer.error;

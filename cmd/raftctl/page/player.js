@@ -73,11 +73,13 @@ function tabulate(film, place) {
     const none = (text) => node.commit === null ? "-" : text;
     const terms = node.log.slice(-30).map((item) => item.term || "?").join(" ");
     const before = node.begin + max(0, node.log.length - 30);
+    const isBeyond = node.log.length > 0 && node.commit > node.begin + node.log.length;
+    const note = node.isLate && node.commit !== null ? " (may be more)" : isBeyond ? " (beyond the end of its log, as that was last seen)" : "";
     // A recording may lack a vote, such as one that a program has not sent.
     const vote = node.vote ? film.nodes[node.vote - 1] : "no vote seen";
     return [[node.name, film.names?.[i]].filter(Boolean).join(" "), roleText(world, node, i), node.term === null ? "-" : node.term || "", vote,
       `${before > 0 ? `after index ${before}: ` : ""}${terms}${node.isLate ? " (may be longer)" : ""}` || (node.commit === 0 && !node.source ? "" : "-"),
-      (node.commit ? `up to index ${node.commit}` : none("nothing")) + (node.isLate && node.commit !== null ? " (may be more)" : "")].map((text) => ["td", text]);
+      (node.commit ? `up to index ${node.commit}` : none("nothing")) + note].map((text) => ["td", text]);
   });
   $("state").replaceChildren();
   if (sourceOf(world.nodes)) add($("state"), "p", `As the ${sourceOf(world.nodes)} last showed it. The real state of a node may differ. Indexes count from 1.`);
@@ -246,9 +248,13 @@ function listSteps(film, from = 0) {
   });
 }
 
+// What a failed run is called, and what has happened in its last step.
+const verdictOf = (film) => ({ "not live": ["Not live", "the cluster makes no progress"], crashed: ["Crashed", "a node ends by itself"],
+  failed: ["Failed", "an expectation does not hold"], inconclusive: ["Inconclusive", "the program cannot go on"] })[film?.verdict] ?? ["Not safe", "a rule is broken"];
+
 function showFailure(film) {
   $("verdict").hidden = film.failure < 0;
-  $("failure").textContent = `Not safe: a rule is broken in step ${film.failure + 1}`;
+  $("failure").textContent = `${verdictOf(film).join(": ")} in step ${film.failure + 1}`;
   $("cause").hidden = film.causes.length === 0;
 }
 

@@ -37,7 +37,7 @@ function showMost(parent, list, most, showOne) {
 
 // All spans of all nodes, by their beginning.
 const listSpans = () => data.nodes.flatMap((node) => node.spans.map(([from, role, term, state], i) =>
-  ({ id: node.id, role, term, state, from, to: spanEnd(node, i), next: node.spans[i + 1]?.[1] }))).sort((a, b) => a.from - b.from);
+  ({ id: node.id, role: i === 0 && role === "down" && !term && !whole?.begins ? "not yet started" : role, term, state, from, to: spanEnd(node, i), next: node.spans[i + 1]?.[1] }))).sort((a, b) => a.from - b.from);
 
 // The times that none of these spans covers.
 function findGaps(spans) {
@@ -69,7 +69,7 @@ const describeProof = ({ text, zero_us: zero }) => splitLines(text) +
   (zero > 0 ? `\nThese times count from ${((zero - data.zero_us) / 1e6).toFixed(3)} s on this page.` : "");
 
 function showVerdict(parent, check) {
-  add(parent, "p", `Not safe: ${check.name}: ${describeProof(check)}`, "bad");
+  add(parent, "p", `${verdictOf(films.at(-1))[0]}: ${check.name}: ${describeProof(check)}`, "bad");
   if (check.rule) add(parent, "p", `The rule: ${check.rule}.`);
   for (const message of check.messages || []) add(parent, "pre", message);
   if (check.causes) add(parent, "p", `Usual causes:\n${splitLines(check.causes)}`);
@@ -82,14 +82,25 @@ function showVerdict(parent, check) {
   $("failure").onclick = $("proof").onclick;
 }
 
+// The times add up to the length of the run, apart from those of the last two sentences.
+function describeLeaders(spans) {
+  const [leaders, stale] = ["leader", "stale_leader"].map((state) => spans.filter((span) => span.state === state));
+  const list = (own) => {
+    const sums = data.nodes.map(({ id }) => [id, sumTime(own.filter((span) => span.id === id))]).filter(([, ms]) => ms > 0).sort((a, b) => b[1] - a[1]);
+    return sums.slice(0, 3).map(([id, ms]) => `${id} for ${duration(ms)}`).join(", ") + (sums.length > 3 ? `, and ${sums.length - 3} more` : "");
+  };
+  const none = sumTime(listLeaderless(spans));
+  const unseen = sumTime(findGaps(leaders)) - none;
+  const twice = sumTime(leaders) + none + unseen - data.length_ms;
+  return [list(leaders) && `Leaders: ${list(leaders)}.`, none > 0 && `No leader for ${duration(none)}.`,
+    unseen > 0.01 && `For ${duration(unseen)} it is not known who led.`, twice > 0.01 && `The times of the leaders overlap by ${duration(twice)}.`,
+    list(stale) && `Not counted are stale leaders, after another node had won a later term: ${list(stale)}.`].filter(Boolean).join(" ");
+}
+
 function showSummary(spans) {
   const parent = $("summary");
   const failed = data.checks.filter((check) => check.state === "broken");
   const unknown = data.checks.filter((check) => check.state === "unknown");
-  const sums = data.nodes.map(({ id }) => [id, sumTime(spans.filter((span) => span.id === id && span.role === "leader"))])
-    .filter(([, ms]) => ms > 0).sort((a, b) => b[1] - a[1]);
-  const none = sumTime(listLeaderless(spans));
-  const unseen = sumTime(findGaps(spans.filter((span) => span.state === "leader"))) - none;
   const members = listMembers(listStepsOfRun().at(-1)).length;
   if (films.length === 0) document.title = data.title;
   $("run-title").textContent = data.title;
@@ -104,10 +115,7 @@ function showSummary(spans) {
   else if (data.checks.length > 0) add(parent, "p", `Safe: all ${data.checks.length} checks held.${idle > 0 ? ` ${idle} of them had nothing to compare.` : ""}`, "good");
   const source = sourceOf(listStepsOfRun().at(-1)?.roles ?? []);
   if (source) add(parent, "p", `Roles, votes, logs and their times in this report are inferred from the ${source}. Indexes count from 1.`);
-  const parts = sums.slice(0, 3).map(([id, ms]) => `${id} for ${duration(ms)}`);
-  if (sums.length > 3) parts.push(`and ${sums.length - 3} more`);
-  add(parent, "p", [parts.length > 0 && `Leaders: ${parts.join(", ")}.`, none > 0 && `No leader for ${duration(none)}.`,
-    unseen > 0.01 && `For ${duration(unseen)} it is not known who led.`].filter(Boolean).join(" "));
+  add(parent, "p", describeLeaders(spans));
 }
 
 /* -- lanes: a row for each node */
@@ -211,7 +219,7 @@ function describeGap(gap, spans, steps) {
   const next = spans.find((span) => span.state === "leader" && span.from === gap.to);
   const sumInside = (own) => own.reduce((sum, span) => sum + overlap(span, gap), 0);
   const members = listMembers(steps.findLast((one) => one.ms < gap.to));
-  const away = ["down", "paused"].flatMap((role) => members.map(({ id }) => [id, role, sumInside(spans.filter((span) => span.id === id && span.role === role))]))
+  const away = ["down", "paused", "not yet started"].flatMap((role) => members.map(({ id }) => [id, role, sumInside(spans.filter((span) => span.id === id && span.role === role))]))
     .filter((row) => row[2] > (gap.to - gap.from) / 5).map(([id, role, ms]) => `${id} was ${role} for ${duration(ms)}`);
   const faults = [...data.faults, ...listFreezes(steps)].map(({ text, begin_ms: from, end_ms: to }) => ({ text, from, to: to ?? gap.to }))
     .filter((fault) => overlap(fault, gap) > 0).sort((a, b) => overlap(b, gap) - overlap(a, gap)).map((fault) => `${fault.text} for ${duration(overlap(fault, gap))}`);

@@ -43,13 +43,13 @@ static void add_line(struct web_stream *stream, const char *text)
     stream->beat = raft_clock_ms();
 }
 
-static void add_news(struct web_stream *stream, const struct raft_view *view)
+static void add_news(struct web_stream *stream, const struct raft_view *view, bool is_last)
 {
     bool is_busy =
         view->commit > stream->commit + BUSY_ENTRIES && raft_clock_ms() > stream->beat + BUSY_MS;
     if (stream->table.shm != NULL) {
         raft_view_checks_read(&stream->checks, stream->table.shm);
-        raft_recording_table_read(&stream->table, view, !view_runs(view)); /* The table may go. */
+        raft_recording_table_read(&stream->table, view, is_last || !view_runs(view));
     }
     if (is_busy || stream->table.shm == NULL) {
         raft_recording_rest(stream->table.recording, UINT64_MAX);
@@ -88,17 +88,18 @@ static void follow_exercise(struct web_stream *stream, struct call *call)
 bool web_stream_read(struct web_stream *stream, struct call *call)
 {
     struct top_table *file = &stream->file;
-    ino_t inode = file->inode;
+    follow_exercise(stream, call);
+    bool is_same = top_table_is_current(file); /* If not, this read of it is the last one. */
     if (file->shm != NULL) {
         raft_view_read(file->shm, call->view);
     }
     if (stream->lines != NULL) {
-        add_news(stream, call->view);
+        add_news(stream, call->view, !is_same);
     }
-    follow_exercise(stream, call);
-    top_table_check(file);
-    bool is_same = file->shm != NULL && file->inode == inode;
-    stream->table.shm = is_same ? stream->table.shm : NULL;
+    if (!is_same) {
+        top_table_check(file);
+        stream->table.shm = NULL;
+    }
     if (stream->table.shm == NULL && file->shm != NULL) {
         raft_view_read(file->shm, call->view);
         if (!view_runs(call->view)) {

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "record/report.h"
+#include "sim/internal.h"
 
 uint64_t record_sim_time(const struct raft_player *player)
 {
@@ -119,8 +120,45 @@ void record_sim_begin(struct record_sim *sim, struct raft_player *player)
     raft_player_observe(player, &sim->observer);
 }
 
+/* Makes the failure of the run its last step. */
+static void note_failure(struct record_sim *sim)
+{
+    static const struct {
+        const char *check, *verdict, *rule;
+    } kinds[] = {
+        {"liveness", "not live",
+         "a cluster must make progress while a majority of its nodes works"},
+        {"story", "failed", "each expectation of the story must hold"},
+        {"program", "inconclusive", "a program must start, and run within the limits of sim"},
+        {"linearizability", "unsafe",
+         "all answers must fit one order of the requests (linearizability)"}};
+    struct raft_recording_failure failure = {.text = NULL};
+    const char *check;
+    raft_time time;
+    failure.text = raft_player_verdict(sim->player, &check, &time);
+    if (failure.text == NULL) {
+        return;
+    }
+    const struct raft_sim *world = raft_player_world(sim->player);
+    failure.found = sim->now = 1 + time * 1000;
+    failure.rule = check;
+    sim->verdict = "unsafe";
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        if (strcmp(check, kinds[i].check) == 0) {
+            failure.rule = kinds[i].rule;
+            sim->verdict = kinds[i].verdict;
+        }
+    }
+    if (world != NULL && world->rule != NULL) {
+        failure.rule = world->rule;
+        sim->verdict = strcmp(check, "program") == 0 ? "crashed" : sim->verdict;
+    }
+    raft_recording_fail(sim->recording, &failure);
+}
+
 void record_sim_end(struct record_sim *sim)
 {
+    note_failure(sim);
     raft_recording_end(sim->recording, sim->now);
     raft_player_observe(sim->player, NULL);
 }
@@ -138,7 +176,9 @@ struct raft_json *record_sim_json(const struct record_sim *sim, const char *titl
         (void)snprintf(name, sizeof name, sim->count > 1 ? "%.200s, cluster %u" : "%.200s", title,
                        i + 1);
         if (raft_recording_steps(sim->recordings[i]) > 0) {
-            raft_json_add(list, NULL, raft_recording_json(sim->recordings[i], name, NULL, share));
+            struct raft_json *json = raft_recording_json(sim->recordings[i], name, NULL, share);
+            raft_json_add_string(json, "verdict", i + 1 == sim->count ? sim->verdict : NULL);
+            raft_json_add(list, NULL, json);
         }
     }
     return list;

@@ -21,7 +21,8 @@ struct record_sim {
     uint64_t now;
     struct report *report; /* gets the events too; NULL = none */
     struct raft_player_observer observer;
-    bool is_exact; /* each step is looked at */
+    bool is_exact;       /* each step is looked at */
+    const char *verdict; /* after the end: how the run has failed; NULL = it has not */
 };
 
 /* Time of the simulated world in ns; it begins at 1. */

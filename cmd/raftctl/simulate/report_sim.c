@@ -10,8 +10,8 @@
 #include "check/check.h"
 #include "record/record_sim.h"
 #include "record/report.h"
-#include "sim/internal.h"
 #include "simulate/sim_open.h"
+#include "simulate/sim_search.h"
 
 /* Election timeouts that a story without events of its own runs for. */
 enum { IDLE_TIMEOUTS = 10 };
@@ -29,25 +29,40 @@ static void read_table(struct record_sim *sim, struct raft_view *view)
 
 /* All checkers of the simulator watch the run; the first failure ends it. Of a program only that
  * failure is listed, because its messages may not show enough for the other checks. */
-static struct raft_json *list_checks(struct raft_player *player)
+static struct raft_json *list_checks(const struct raft_player *player,
+                                     const struct raft_guest *guest)
 {
     struct raft_json *checks = raft_json_array();
-    struct raft_sim *sim = raft_player_world(player);
-    const char *failed = sim != NULL ? raft_sim_failure_check(sim) : NULL;
-    bool is_program = sim != NULL && sim->guest != NULL;
-    for (uint32_t i = 0; is_program ? i == 0 && failed != NULL : raft_check_list[i] != NULL; i++) {
-        const char *name = is_program ? failed : raft_check_list[i]->name;
-        bool is_broken = failed != NULL && strcmp(failed, name) == 0;
+    const char *failed;
+    raft_time time;
+    const char *text = raft_player_verdict(player, &failed, &time);
+    if (text != NULL) {
+        const struct raft_json *proof = guest != NULL ? raft_guest_report(guest)->verdict : NULL;
+        const struct raft_json *messages = raft_json_get(proof, "messages");
         struct raft_json *json = raft_json_add_object(checks, NULL);
-        raft_json_add_string(json, "name", name);
-        raft_json_add_string(json, "state", is_broken ? "broken" : "held");
-        raft_json_add_string(json, "text", is_broken ? raft_player_finding(player) : NULL);
+        raft_json_add_string(json, "name", failed);
+        raft_json_add_string(json, "state", "broken");
+        raft_json_add_string(json, "text", text);
+        raft_json_add_string(json, "rule", raft_json_string(proof, "rule", NULL));
+        raft_json_add_string(json, "causes", sim_causes(guest, proof, failed));
+        struct raft_json *list = raft_json_add_array(json, "messages");
+        for (size_t i = 0; i < raft_json_count(messages); i++) {
+            raft_json_add_string(list, NULL, raft_json_string_at(messages, i));
+        }
+    }
+    for (uint32_t i = 0; guest == NULL && raft_check_list[i] != NULL; i++) {
+        if (strcmp(failed, raft_check_list[i]->name) != 0) {
+            struct raft_json *json = raft_json_add_object(checks, NULL);
+            raft_json_add_string(json, "name", raft_check_list[i]->name);
+            raft_json_add_string(json, "state", "held");
+            raft_json_add_null(json, "text");
+        }
     }
     return checks;
 }
 
-int report_sim(const struct call *call, struct raft_player *player, const char *title,
-               const char *path)
+int report_sim(const struct call *call, struct raft_player *player, const struct raft_guest *guest,
+               const char *title, const char *path)
 {
     struct report report;
     struct record_sim sim;
@@ -65,25 +80,20 @@ int report_sim(const struct call *call, struct raft_player *player, const char *
         }
     }
     read_table(&sim, view);
-    raft_time idle = raft_player_time(player) == 0
+    const char *check;
+    raft_time time;
+    raft_time idle = raft_player_verdict(player, &check, &time) == NULL && time == 0
                          ? (raft_time)IDLE_TIMEOUTS * view->cluster.election_timeout
                          : 0;
     while (raft_player_time(player) < idle && raft_player_next(player)) {
         read_table(&sim, view);
     }
-    raft_timeline_end(&report.timeline, view, record_sim_time(player));
-    if (raft_player_failure(player) != NULL) {
-        const struct raft_sim *world = raft_player_world(player);
-        const struct raft_recording_failure failure = {
-            .text = raft_player_finding(player),
-            .rule = world->rule != NULL ? world->rule : raft_sim_failure_check(world)};
-        raft_recording_fail(sim.recording, &failure);
-    }
     record_sim_end(&sim);
+    raft_timeline_end(&report.timeline, view, sim.now);
     raft_json_free(&report.recordings);
     report.recordings = record_sim_json(&sim, title, RECORDING_BYTES);
     record_sim_free(&sim);
-    int code = report_save(call, &report, view, title, list_checks(player), path);
+    int code = report_save(call, &report, view, title, list_checks(player, guest), path);
     report_free(&report);
     free(view);
     return code;

@@ -165,8 +165,9 @@ static bool write_page(const struct finding *finding)
     struct raft_player *player =
         raft_player_open_guest(story, raft_guest_nodes(search->guest), message, sizeof message);
     quiet.quiet = true;
-    bool is_written = player != NULL && !raft_guest_is_interrupted &&
-                      report_sim(&quiet, player, finding->path, finding->page) == EXIT_DONE;
+    bool is_written =
+        player != NULL && !raft_guest_is_interrupted &&
+        report_sim(&quiet, player, search->guest, finding->path, finding->page) == EXIT_DONE;
     if (is_written && raft_guest_is_interrupted) { /* Its run may be cut off. */
         (void)unlink(finding->page);
     }
@@ -206,12 +207,11 @@ static const struct raft_guest_report *find_report(const struct sim_search *sear
     return has_one && !search->is_interrupted ? raft_guest_report(search->guest) : &none;
 }
 
-static const char *find_causes(const struct sim_search *search)
+const char *sim_causes(const struct raft_guest *guest, const struct raft_json *verdict,
+                       const char *checker)
 {
-    bool bad_answer =
-        search->guest != NULL && strcmp(search->worst.checker, "linearizability") == 0;
-    return raft_json_string(find_report(search)->verdict, "causes",
-                            bad_answer ? chaos_wrong_answers.causes : "");
+    bool bad_answer = guest != NULL && strcmp(checker, "linearizability") == 0;
+    return raft_json_string(verdict, "causes", bad_answer ? chaos_wrong_answers.causes : "");
 }
 
 /* Prints likely causes, and how to leave out faults that the program does not handle yet. */
@@ -255,7 +255,9 @@ static void print_finding(const struct finding *finding)
            verdicts[search->worst.verdict].word, finding->found_after);
     print_lines(stdout, head, search->worst.text, 1);
     print_lines(stdout, "  rule:    ", raft_json_string(report->verdict, "rule", ""), 1);
-    print_lines(stdout, "  causes:  ", find_causes(search), ERROR_LINES);
+    print_lines(stdout, "  causes:  ",
+                sim_causes(search->guest, find_report(search)->verdict, search->worst.checker),
+                ERROR_LINES);
     for (size_t i = 0; i < raft_json_count(messages); i++) {
         print_lines(stdout, "  message: ", raft_json_string_at(messages, i), 1);
     }
@@ -365,7 +367,8 @@ static void print_json(const struct finding *finding)
     add_text(json, "checker", search->worst.checker);
     add_text(json, "broken", search->worst.text);
     add_text(json, "rule", raft_json_string(report->verdict, "rule", NULL));
-    add_text(json, "causes", find_causes(search));
+    add_text(json, "causes",
+             sim_causes(search->guest, find_report(search)->verdict, search->worst.checker));
     struct raft_json *messages = raft_json_add_array(json, "messages");
     for (size_t i = 0; i < raft_json_count(proofs); i++) {
         raft_json_add_string(messages, NULL, raft_json_string_at(proofs, i));

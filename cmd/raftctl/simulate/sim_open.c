@@ -79,11 +79,12 @@ int sim_open_replay(const struct call *call, const char *path)
 }
 
 static int open_story(const struct call *call, const char *story, const char *name,
-                      const struct raft_sim_guest *guest)
+                      const struct raft_guest *guest)
 {
     char message[500];
     uint64_t position = options_number(&call->options, "at", 0);
-    struct raft_player *player = raft_player_open_guest(story, guest, message, sizeof message);
+    struct raft_player *player =
+        raft_player_open_guest(story, raft_guest_nodes(guest), message, sizeof message);
     if (player == NULL) {
         return complain(call, EXIT_FALSE, "%s:%s", name, message);
     }
@@ -98,7 +99,7 @@ static int open_story(const struct call *call, const char *story, const char *na
     const char *page = options_text(&call->options, "report", NULL);
     bool has_position = options_given(&call->options, "at");
     if (page != NULL) {
-        code = report_sim(call, player, title, page);
+        code = report_sim(call, player, guest, title, page);
     } else if (has_position && !raft_player_go(player, position)) {
         code = complain(call, EXIT_USAGE, "--at: too far, the last position is %" PRIu64,
                         raft_player_position(player));
@@ -115,7 +116,7 @@ static int open_story(const struct call *call, const char *story, const char *na
 }
 
 int sim_open_story(const struct call *call, const char *story, const char *name,
-                   const struct raft_sim_guest *guest)
+                   const struct raft_guest *guest)
 {
     raft_assert_hook former = raft_assert_set_hook(note_crash);
     int code = open_story(call, story, name, guest);

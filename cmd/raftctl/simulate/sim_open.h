@@ -6,8 +6,8 @@
 #define RAFTCTL_SIM_OPEN_H
 
 #include "command.h"
+#include "guest/guest.h"
 #include "player/player.h"
-#include "sim/guest.h"
 #include "sim/trial.h"
 
 /* Is --top, --svg or --report given? */
@@ -21,15 +21,15 @@ int sim_open_trial(const struct call *call, const struct raft_sim_trial *trial);
 int sim_open_replay(const struct call *call, const char *path);
 /* The world of a story; name is for messages and the top line. guest NULL = our Raft. */
 int sim_open_story(const struct call *call, const char *story, const char *name,
-                   const struct raft_sim_guest *guest);
+                   const struct raft_guest *guest);
 
 /* -- three ways to show a player; each returns an exit code -------------------------------------*/
 
 /* sim_top.c: shows it in the dashboard until the user leaves. */
 int sim_top_run(const struct call *call, struct raft_player *player, const char *title);
 /* report_sim.c: runs it to the end of its story, and writes the page of `raftctl report`. */
-int report_sim(const struct call *call, struct raft_player *player, const char *title,
-               const char *path);
+int report_sim(const struct call *call, struct raft_player *player, const struct raft_guest *guest,
+               const char *title, const char *path);
 /* sim_draw.c: runs it from its present position to the end of its story, or until there are enough
  * messages, and draws them. If a checker fails on the way, the last messages are drawn. Heartbeats
  * that change nothing are left out. */

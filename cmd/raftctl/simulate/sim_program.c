@@ -344,7 +344,7 @@ static int run_story(struct sim_search *search, const char *name)
     char *story = NULL;
     int code = sim_read_story(search->call, name, &story);
     if (code == EXIT_DONE && sim_is_opened(search->call)) {
-        code = sim_open_story(search->call, story, name, raft_guest_nodes(search->guest));
+        code = sim_open_story(search->call, story, name, search->guest);
     } else if (code == EXIT_DONE) {
         FILE *out = search->call->json || search->call->quiet ? NULL : stdout;
         sim_play(search, story, out, &run);
@@ -371,9 +371,8 @@ static int run_seed(struct sim_search *search, uint64_t seed)
     append(name, sizeof name, "seed %" PRIu64, seed);
     sim_count(search, &run);
     search->is_traced = true;
-    int code = sim_is_opened(call)
-                   ? sim_open_story(call, story, name, raft_guest_nodes(search->guest))
-                   : sim_conclude(search, story);
+    int code = sim_is_opened(call) ? sim_open_story(call, story, name, search->guest)
+                                   : sim_conclude(search, story);
     free(story);
     return code;
 }

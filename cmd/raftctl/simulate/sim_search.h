@@ -124,6 +124,9 @@ int sim_conclude(struct sim_search *search, const char *story);
 int sim_conclude_story(struct sim_search *search, const char *name);
 /* Complains that the program cannot run here. Later lines of the text are its stderr. */
 int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const char *text);
+/* The usual causes of a program's finding; "" = none is known. verdict: as in raft_guest_report. */
+const char *sim_causes(const struct raft_guest *guest, const struct raft_json *verdict,
+                       const char *checker);
 /* Prints a run in one line. */
 void sim_print_run(const struct sim_run *run);
 

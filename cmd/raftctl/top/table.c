@@ -48,17 +48,22 @@ void top_table_close(struct top_table *table)
     raft_shm_close(&table->shm);
 }
 
-void top_table_check(struct top_table *table)
+bool top_table_is_current(const struct top_table *table)
 {
     dev_t device = 0;
     ino_t inode = 0;
-    bool exists = find_file(table->paths, &device, &inode);
-    if (table->shm && exists && device == table->device && inode == table->inode) {
+    return table->shm && find_file(table->paths, &device, &inode) && device == table->device &&
+           inode == table->inode;
+}
+
+void top_table_check(struct top_table *table)
+{
+    if (top_table_is_current(table)) {
         return;
     }
     top_table_close(table);
     char message[256];
-    if (exists && top_table_open(table, table->paths, message, sizeof message) != RAFT_OK) {
+    if (top_table_open(table, table->paths, message, sizeof message) != RAFT_OK) {
         top_table_close(table); /* The screen shows that the cluster is down. */
     }
 }

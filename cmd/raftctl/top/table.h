@@ -23,6 +23,8 @@ enum raft_error top_table_open(struct top_table *table, const struct raft_paths 
                                char *message, size_t message_bytes) RAFT_MUST_USE;
 void top_table_close(struct top_table *table);
 
+/* Is the table mapped, and still the file that the path names? */
+bool top_table_is_current(const struct top_table *table);
 /* Unmaps the table if its file was removed or replaced, and maps the new one. */
 void top_table_check(struct top_table *table);
 
