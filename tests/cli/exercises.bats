@@ -145,6 +145,12 @@ after() {
   assert_line --partial "MISSING: The log of n2 has x=1, then x=2, then x=3"
 }
 
+@test "a command of the setup that fails is printed with its file" {
+  raftctl up 3 -d
+  RAFTCTL_BASE_PORT=$(raftctl port n1 | grep -Eo '[0-9]+$') run -1 raftctl lab 8
+  assert_output --regexp 'cannot set up the exercise: "up -d -f /.*/patient5.yaml" failed'
+}
+
 @test "the repeats of a request wait as one input, which is answered" {
   raftctl lab 4
   raftctl put x 2 --at n1 -t 60 3>&- &

@@ -47,7 +47,7 @@ fails() {
 }
 
 @test "each kind of failed run opens at its failure" {
-  fails 'run for 1s\npartition leader\nrun for 2s\nexpect no-leader'
+  fails 'elect n1\nelect n2 voters=n3\nrun for 5ms\nexpect no-leader'
   assert_output --partial '>Failed: an expectation does not hold in step '
   assert_output --regexp 'Leaders: [^<]* Not counted are stale leaders, after another node had won a later term: n[123] for'
   sed 's/"read_ok"/"other"/' "$BATS_TEST_DIRNAME/../../clusters/own/raft.py" > "$RAFTCTL_HOME/mute.py"
@@ -56,7 +56,7 @@ fails() {
   assert_output --regexp 'The network gets a fault: link [^<]* loss=1%.*A fault of the network ends: link [^<]* loss=1%'
   sed 's/"request_vote"/1 \/ 0/' "$BATS_TEST_DIRNAME/../../clusters/own/raft.py" > "$RAFTCTL_HOME/crash.py"
   fails 'run for 5s' -- python3 "$RAFTCTL_HOME/crash.py"
-  assert_output --partial '>Crashed: a node ends by itself in step '
+  assert_output --partial '>Crashed: the code of a node fails in step '
 }
 
 @test "the page of a broken rule in a story has its usual causes" {

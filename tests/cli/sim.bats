@@ -214,6 +214,8 @@ teardown() { cluster_down; }
     assert_output --partial "raftctl: sim: crashed: "
     assert_output --partial "with --at $at "
   done
+  run -13 "$buggy" sim --seed "$seed" --nodes 3 --time 12 --report crash.html
+  grep -Eq 'An assertion has failed: .*"verdict": ?"crashed"' crash.html
 }
 
 @test "sim --svg --part draws one part of a story" {

@@ -154,12 +154,26 @@ static void a_new_leader_does_not_get_an_old_term(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+static void a_node_is_not_down_while_it_starts(void **state)
+{
+    (void)state;
+    add(1, RAFT_SHM_EVENT_PROCESS, RAFT_SHM_PROCESS_DOWN, 0, 0, 10);
+    add(1, RAFT_SHM_EVENT_PROCESS, RAFT_SHM_PROCESS_STARTING, 0, 0, 20);
+    add(1, RAFT_SHM_EVENT_PROCESS, RAFT_SHM_PROCESS_UP, 0, 0, 30);
+    assert_int_equal(timeline.nodes[0].count, 2);
+    assert_int_equal(timeline.nodes[0].spans[1].begin, 20);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(an_election_has_its_steps), TEST(a_candidate_has_the_term_of_its_election),
-        TEST(a_former_leader_is_stale),  TEST(samples_tell_what_events_do_not),
-        TEST(old_spans_are_forgotten),   TEST(a_new_leader_does_not_get_an_old_term),
+        cmocka_unit_test_setup_teardown(a_node_is_not_down_while_it_starts, set_up, tear_down),
+        TEST(an_election_has_its_steps),
+        TEST(a_candidate_has_the_term_of_its_election),
+        TEST(a_former_leader_is_stale),
+        TEST(samples_tell_what_events_do_not),
+        TEST(old_spans_are_forgotten),
+        TEST(a_new_leader_does_not_get_an_old_term),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,6 +10,7 @@
 #include "check/check.h"
 #include "record/record_sim.h"
 #include "record/report.h"
+#include "sim/internal.h"
 #include "simulate/sim_open.h"
 #include "simulate/sim_search.h"
 
@@ -61,40 +62,72 @@ static struct raft_json *list_checks(const struct raft_player *player,
     return checks;
 }
 
+/* The page that is being made. It is static for the hook of a failed assertion. */
+static struct page {
+    const struct call *call;
+    const struct raft_guest *guest;
+    const char *title;
+    const char *path;
+    struct raft_view *view;
+    struct report report;
+    struct record_sim sim;
+    raft_assert_hook former;
+} page;
+
+static int save(void)
+{
+    (void)raft_assert_set_hook(page.former);
+    record_sim_end(&page.sim);
+    raft_timeline_end(&page.report.timeline, page.view, page.sim.now);
+    raft_json_free(&page.report.recordings);
+    page.report.recordings = record_sim_json(&page.sim, page.title, RECORDING_BYTES);
+    record_sim_free(&page.sim);
+    int code = report_save(page.call, &page.report, page.view, page.title,
+                           list_checks(page.sim.player, page.guest), page.path);
+    report_free(&page.report);
+    free(page.view);
+    return code;
+}
+
+/* Our nodes run in this process, which ends when one of them fails an assertion. */
+static void save_crash(const char *file, int line, const char *text)
+{
+    end_without_memory(text);
+    struct raft_sim *world = page.sim.player != NULL ? raft_player_world(page.sim.player) : NULL;
+    if (world != NULL && page.guest == NULL) {
+        world->rule = "each assertion in the code must hold";
+        raft_sim_fail(world, "program", "an assertion has failed: %s:%d: %s", file, line, text);
+        (void)save(); /* It prints its own errors. */
+    }
+    page.former(file, line, text);
+}
+
 int report_sim(const struct call *call, struct raft_player *player, const struct raft_guest *guest,
                const char *title, const char *path)
 {
-    struct report report;
-    struct record_sim sim;
     struct raft_view *view = raft_calloc(1, sizeof *view);
+    page = (struct page){.call = call, .guest = guest, .title = title, .path = path, .view = view};
+    page.former = raft_assert_set_hook(save_crash);
     uint64_t end = raft_player_end(player);
-    report_begin(&report, true);
+    report_begin(&page.report, true);
     (void)raft_player_go(player, 0);
-    record_sim_begin(&sim, player);
-    sim.report = &report;
+    record_sim_begin(&page.sim, player);
+    page.sim.report = &page.report;
     while ((raft_player_position(player) < end || raft_player_is_trial(player)) &&
            raft_player_next(player)) {
         uint64_t steps = raft_player_is_trial(player) ? STEPS_AT_ONCE : 1;
         if (raft_player_position(player) % steps == 0) {
-            read_table(&sim, view);
+            read_table(&page.sim, view);
         }
     }
-    read_table(&sim, view);
+    read_table(&page.sim, view);
     const char *check;
     raft_time time;
     raft_time idle = raft_player_verdict(player, &check, &time) == NULL && time == 0
                          ? (raft_time)IDLE_TIMEOUTS * view->cluster.election_timeout
                          : 0;
     while (raft_player_time(player) < idle && raft_player_next(player)) {
-        read_table(&sim, view);
+        read_table(&page.sim, view);
     }
-    record_sim_end(&sim);
-    raft_timeline_end(&report.timeline, view, sim.now);
-    raft_json_free(&report.recordings);
-    report.recordings = record_sim_json(&sim, title, RECORDING_BYTES);
-    record_sim_free(&sim);
-    int code = report_save(call, &report, view, title, list_checks(player, guest), path);
-    report_free(&report);
-    free(view);
-    return code;
+    return save();
 }
