@@ -294,10 +294,12 @@ static void answer_append(struct raft_facts *facts, const struct raft_program_me
     facts->may_campaign = false;
     /* Observers must know the term in which entries are committed. */
     raft_facts_report_leader(facts);
-    /* A refusal of what must fit has another reason, or none: "nothing was appended". */
+    /* Some programs refuse every heartbeat, also one that must fit: "nothing was appended". */
     raft_index had = find_acked(facts);
-    if (is_read && !reply->ok && request->last.index == request->prev.index &&
-        request->prev.index <= had && raft_facts_has_prev(request->missing) &&
+    bool is_heartbeat = is_read && request->last.index == request->prev.index &&
+                        raft_facts_has_prev(request->missing);
+    facts->accepts_heartbeats |= is_heartbeat && reply->ok;
+    if (is_heartbeat && !facts->accepts_heartbeats && request->prev.index <= had &&
         !facts->rules.is_exact) {
         follow_commit(facts, request->commit, 0);
         is_read = false;
@@ -312,7 +314,9 @@ static void answer_append(struct raft_facts *facts, const struct raft_program_me
         accept_entries(facts, request, reply->index);
         return;
     }
-    follow_commit(facts, request->prev.index <= had ? request->commit : 0, 0);
+    /* It may have taken the commit index before it refused. */
+    facts->is_commit_doubted |=
+        request->prev.index <= had && request->commit > facts->commit && had > facts->commit;
     if (!raft_facts_lacks(request->missing, RAFT_PROGRAM_PREV_LOG_INDEX)) {
         NOTIFY(facts, trace, RAFT_TRACE_APPEND_REFUSED, meaning->to, reply->index, RAFT_UNREAD);
     }
@@ -394,7 +398,9 @@ static void receive_request(struct raft_facts *facts, const struct raft_program_
         facts->may_campaign = false;
         facts->leader = meaning->from; /* Some programs do not answer heartbeats. */
         raft_facts_report_leader(facts);
-        follow_commit(facts, meaning->append.commit, 0);
+        if (!facts->accepts_heartbeats) {
+            follow_commit(facts, meaning->append.commit, 0);
+        }
         if (facts->following == RAFT_SUBSTATE_SYNCED && meaning->append.commit > facts->commit &&
             meaning->append.commit <= raft_program_log_last(&facts->log)) {
             facts->is_commit_doubted = true; /* It has these entries, and may commit them now. */

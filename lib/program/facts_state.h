@@ -60,7 +60,8 @@ struct raft_facts {
     raft_id leader;
     uint64_t votes; /* bit i = member i has granted its vote in this term */
     raft_index commit;
-    bool is_commit_doubted; /* later messages put it in doubt, and none has confirmed it since */
+    bool is_commit_doubted;  /* later messages put it in doubt, and none has confirmed it since */
+    bool accepts_heartbeats; /* it has answered one with success */
     bool may_campaign; /* since it last followed, it has sent what may be a request for votes */
     raft_time heard;
     enum raft_substate following; /* what its last answer to its leader has shown */

@@ -91,6 +91,12 @@ list_lab() { find "$lab" -printf '%p %T@\n' | sort; }
   build "$lab" node
 }
 
+@test "lab: another signature of Make is named" {
+  sed -i 's/^func Make(/&extra int, /' "$lab/raft/raft.go"
+  run -1 raftctl up 1 -d --lab "$lab"
+  assert_output --partial "raftctl calls Make(peers, me, persister, applyCh)"
+}
+
 @test "lab: errors say what is missing, and make no cluster" {
   mkdir empty
   run -2 raftctl up --lab empty

@@ -237,6 +237,27 @@ static void request_that_is_not_understood_may_ask_for_votes(void **state)
     program_end(&p, "");
 }
 
+static void refusal_does_not_show_a_commit(void **state)
+{
+    (void)state;
+    for (int has_entries = 0; has_entries <= 1; has_entries++) {
+        struct program p;
+        follow(&p, 3);
+        program_gets(&p, 2,
+                     "'type': 'append_entries', 'msg_id': 11, 'term': 3, 'prev_log_index': 3, "
+                     "'prev_log_term': 3, 'entries': [], 'leader_commit': 1");
+        program_sends(
+            &p, 2, "'type': 'append_entries_res', 'in_reply_to': 11, 'term': 3, 'success': true");
+        offer(&p, 12, 2, has_entries ? "{'term': 3, 'op': 'b'}" : "", false);
+        assert_false(knows(&p, RAFT_KNOWN_COMMIT));
+        assert_null(strstr(p.seen, "commit:3"));
+        offer(&p, 13, 3, "", true);
+        assert_true(knows(&p, RAFT_KNOWN_COMMIT));
+        assert_non_null(strstr(p.seen, "commit:3"));
+        program_end(&p, "");
+    }
+}
+
 static void refusal_of_a_later_term_is_no_contact(void **state)
 {
     (void)state;
@@ -346,6 +367,7 @@ int main(void)
         cmocka_unit_test(heartbeat_with_an_unused_element),
         cmocka_unit_test(entries_without_their_place_make_the_log_unknown),
         cmocka_unit_test(request_that_is_not_understood_may_ask_for_votes),
+        cmocka_unit_test(refusal_does_not_show_a_commit),
         cmocka_unit_test(refusal_of_a_later_term_is_no_contact),
         cmocka_unit_test(commit_index_that_its_messages_contradict),
         cmocka_unit_test(two_votes_with_a_field_that_is_not_understood),

@@ -5,6 +5,7 @@ package labrpc
 import (
 	"bytes"
 	"encoding/gob"
+	"log"
 	"os"
 	"path/filepath"
 )
@@ -27,7 +28,11 @@ type state struct {
 
 // open fills an empty persister from the file.
 func (d *disk) open(path string, empty interface{}) {
-	d.path, d.persister = path, empty.(persister)
+	usual, isUsual := empty.(persister)
+	if !isUsual {
+		log.Fatal("raftctl needs the lab's Persister, with ReadRaftState() []byte and ReadSnapshot() []byte")
+	}
+	d.path, d.persister = path, usual
 	file, err := os.Open(path)
 	if os.IsNotExist(err) {
 		return

@@ -145,7 +145,9 @@ static void print_checks(const struct chaos *chaos)
 {
     check_print(chaos->call, &chaos->checks);
     if (check_worst(&chaos->checks) == RAFT_LIVE_BROKEN) {
-        if (chaos->was_broken) {
+        if (chaos->failed_before > 0 && check_count_failed(&chaos->checks) > chaos->failed_before) {
+            printf("UNSAFE (some of this was found before this run): ");
+        } else if (chaos->failed_before > 0) {
             printf("UNSAFE (found before this run): ");
         } else {
             printf("UNSAFE after %.1f s: ", (double)chaos->broken_ms / 1000);
@@ -285,7 +287,7 @@ void chaos_report(struct chaos *chaos, int code)
     if (code == EXIT_DONE || chaos->is_unjudged) {
         print_passed(chaos);
     }
-    if (!chaos->was_broken) {
+    if (chaos->failed_before == 0) {
         printf("%" PRIu64 " %s again: %s\n", faults,
                faults == 1 ? "fault; the same one" : "faults; the same ones", again);
     }

@@ -35,9 +35,9 @@ struct chaos {
     uint32_t missing;              /* demanded answers */
     uint64_t readers; /* bits as before.nodes: all keys were read while it led, after the faults */
     bool asks_leader; /* see chaos_clients */
-    bool was_broken;  /* before the run */
-    bool lacks_links; /* network faults do not work on this machine */
-    bool is_unjudged; /* the servers work, but no rule and no answer was checked */
+    uint32_t failed_before; /* checks that had failed before the run */
+    bool lacks_links;       /* network faults do not work on this machine */
+    bool is_unjudged;       /* the servers work, but no rule and no answer was checked */
     bool is_healed;
     bool lacks_files;        /* so crashes are left out */
     struct raft_json *wrong; /* answers; NULL = none */

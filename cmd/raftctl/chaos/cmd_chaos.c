@@ -282,7 +282,7 @@ static int run_chaos(struct call *call)
     raft_view_checks_init(&chaos.checks);
     raft_view_checks_keep(&chaos.checks, call->shm); /* Earlier passes do not count for this run. */
     raft_view_checks_read(&chaos.checks, call->shm);
-    chaos.was_broken = check_worst(&chaos.checks) == RAFT_LIVE_BROKEN;
+    chaos.failed_before = check_count_failed(&chaos.checks);
     chaos_plan_begin(&chaos.plan, chaos.seed, call->view->cluster.election_timeout / 1000);
     bool is_program = !raft_view_can(call->view, RAFT_CAN_DIGEST);
     if (!is_program || !chaos_plan_begin_program(&chaos.plan, chaos.faults, for_ms, &chaos.next)) {

@@ -218,7 +218,7 @@ static const char *find_lack(const struct sim_search *search, const struct sim_r
     return report->has_leader ? "no log entry was seen: a leader must append each request to its "
                                 "log (in the lab: Start), and send it with append_entries"
                               : "no leader was seen: a candidate with the votes of a majority must "
-                                "send append_entries";
+                                "send append_entries, with its term";
 }
 
 /* Does a story that has failed hold with more processors and the real /proc and /sys? */

@@ -19,6 +19,17 @@ enum raft_live_state check_worst(const struct raft_view_checks *checks)
     return worst;
 }
 
+uint32_t check_count_failed(const struct raft_view_checks *checks)
+{
+    uint32_t count = 0;
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        struct raft_live_result result;
+        raft_live_result(checks->live, check, &result);
+        count += result.state == RAFT_LIVE_BROKEN ? 1 : 0;
+    }
+    return count;
+}
+
 void check_print(const struct call *call, const struct raft_view_checks *checks)
 {
     static const char *const words[] = {[RAFT_LIVE_UNCHECKED] = "not checked",

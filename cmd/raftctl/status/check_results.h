@@ -10,6 +10,7 @@
 
 /* The worst state of all checks. */
 enum raft_live_state check_worst(const struct raft_view_checks *checks);
+uint32_t check_count_failed(const struct raft_view_checks *checks);
 
 /* Prints a table. */
 void check_print(const struct call *call, const struct raft_view_checks *checks);
