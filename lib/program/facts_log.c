@@ -90,7 +90,12 @@ void raft_facts_take_claim(struct raft_facts *facts, struct raft_last last)
 {
     raft_index seen = raft_program_log_last(&facts->log);
     facts->claimed_last = last.index > seen || last.index == facts->claimed_last ? last.index : 0;
-    raft_facts_take_last(facts, seen == 0 && last.term == 0 ? (struct raft_last){0, 0} : last);
+    if (last.index <= seen) {
+        raft_facts_take_last(facts, last);
+    } else if (last.index - 1 > seen) {
+        skip_to(facts, (struct raft_last){last.index - 1, 0});
+    }
+    facts->assumed_last = 0;
 }
 
 /* The digest is that of this entry alone: of entries before it we may know nothing. */

@@ -245,7 +245,7 @@ static void judge_length(struct raft_facts *facts, const struct raft_program_mes
             facts,
             VERDICT(APPEND_ONLY, facts->term, {message->from, rules->campaign_id},
                     {message->from, message->id}),
-            "n%u leads term %llu: as a candidate its log ended "
+            "n%u leads term %llu: as a candidate it said that its log ends "
             "with entry %llu (its message %lld), but its new entry has the index %llu "
             "(its message %lld)",
             facts->options.self, (ull)facts->term, (ull)rules->campaign_last,

@@ -40,8 +40,12 @@
     X(ONE_LEADER, ELECTION, "at most one leader can be elected in a term (figure 3)",              \
       "a node votes twice; a candidate counts refusals or votes of an older term; a former "       \
       "leader sends append_entries with a term that it has read after it stepped back")            \
-    X(APPEND_ONLY, APPEND_ONLY, "a leader never overwrites or deletes its entries (figure 3)",     \
-      "a new leader cuts its log at the commit index; last_log_index or prev_log_index is wrong")  \
+    X(APPEND_ONLY, APPEND_ONLY,                                                                    \
+      "a candidate names its last entry (figure 2), and a leader never overwrites "                \
+      "or deletes its entries (figure 3)",                                                         \
+      "a new leader cuts its log at the commit index; last_log_index is the length of the log, "   \
+      "and "                                                                                       \
+      "the node has lost an entry as a follower; prev_log_index is wrong")                         \
     X(STEP_BACK, MONOTONE, "a server that sees a higher term becomes a follower (section 5.1)",    \
       "the term is not compared in every request and every answer; the thread that sends "         \
       "heartbeats does not check the role")                                                        \

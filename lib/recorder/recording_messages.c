@@ -72,7 +72,7 @@ static void receive(struct raft_recording *recording, const struct raft_message 
 }
 
 /* A request of a program shows an entry of its log, which it may never have sent or got. A request
- * for votes also shows that the log ends there. */
+ * for votes also shows that the log ends there, or one entry earlier: some give its length. */
 static void follow_log(struct raft_recording *recording, const struct raft_message *message)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, message->from);
@@ -88,6 +88,12 @@ static void follow_log(struct raft_recording *recording, const struct raft_messa
     if (node == NULL || raft_scene_knows(node, RAFT_KNOWN_TIMER) || shown.term == RAFT_UNREAD ||
         message->term < node->term || (is_end && node->role != RAFT_SCENE_CANDIDATE)) {
         return;
+    }
+    if (is_end && shown.index == node->log.last + 1) {
+        return;
+    }
+    if (is_end && shown.index > node->log.last) {
+        shown = (struct raft_last){shown.index - 1, 0};
     }
     struct raft_recording_change change = {
         .kind = RAFT_RECORDING_LOG, .node = node->id, .a = shown.index, .b = shown.term, .c = 1};

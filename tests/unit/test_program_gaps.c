@@ -190,6 +190,21 @@ static void candidate_gives_the_length_of_its_log(void **state)
     }
 }
 
+static void length_of_the_log_does_not_replace_known_entries(void **state)
+{
+    (void)state;
+    struct program p;
+    follow(&p, 3);
+    p.seen[0] = '\0';
+    ask_after(&p, 4, 3);
+    get_vote(&p);
+    append(&p, 3, 3, "{'term': 4, 'op': 'c'}", 1);
+    assert_non_null(strstr(p.seen, "+4@4="));
+    assert_null(strstr(p.seen, "-"));
+    assert_true(knows(&p, RAFT_KNOWN_FIRST));
+    program_end(&p, "");
+}
+
 static void heartbeat_with_an_unused_element(void **state)
 {
     (void)state;
@@ -364,6 +379,7 @@ int main(void)
         cmocka_unit_test(unread_entries_make_the_log_unknown),
         cmocka_unit_test(heartbeat_shows_no_empty_log_after_a_restart),
         cmocka_unit_test(candidate_gives_the_length_of_its_log),
+        cmocka_unit_test(length_of_the_log_does_not_replace_known_entries),
         cmocka_unit_test(heartbeat_with_an_unused_element),
         cmocka_unit_test(entries_without_their_place_make_the_log_unknown),
         cmocka_unit_test(request_that_is_not_understood_may_ask_for_votes),

@@ -197,7 +197,8 @@ static void a_program_gets_no_reason_that_was_not_seen(void **state)
 
 static void the_log_of_a_program_follows_its_requests(void **state)
 {
-    static const struct raft_last ends[] = {{3, 1}, {3, 2}, {0, 0}};
+    static const struct raft_last ends[] = {{4, 1}, {4, 1}, {3, 2}, {0, 0}};
+    static const struct raft_last drawn[] = {{3, 0}, {3, 0}, {3, 2}, {0, 0}};
     (void)state;
     begin(RAFT_KNOWN_TIMER);
     for (uint32_t i = 0; i < sizeof ends / sizeof ends[0]; i++) {
@@ -210,8 +211,8 @@ static void the_log_of_a_program_follows_its_requests(void **state)
         trace(3, RAFT_TRACE_ELECTION_STARTED, 0, request.term, 0);
         raft_recording_message(recording, true, &request, ++now);
         const struct raft_terms *log = &raft_recording_present(recording)->nodes[2].log;
-        assert_int_equal(log->last, ends[i].index);
-        assert_int_equal(raft_terms_last(log), ends[i].term);
+        assert_int_equal(log->last, drawn[i].index);
+        assert_int_equal(raft_terms_last(log), drawn[i].term);
     }
 }
 
