@@ -128,11 +128,11 @@
   show: [status]
   goals:
     A node leads a term after term 1.: [assert leader "term>=2"]
-    A node has won an election while time was frozen.:
+    A node has won an election before any thaw.:
       - events --type command
       - expect "held drop n4."
       - events --type cluster,freeze,role
-      - 'expect ~"(cluster created|- +freeze +frozen)([[:space:]].* role .*)*[[:space:]].*candidate -> leader"'
+      - 'expect ~"cluster created([[:space:]].* (role |freeze +frozen).*)*[[:space:]].*candidate -> leader"'
   lesson: >-
     Only a new term ends a tie, because each node has a new vote in it.
   questions:

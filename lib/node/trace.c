@@ -68,8 +68,8 @@ void raft_node_trace_text(enum raft_trace_code code, raft_id peer, uint64_t a, u
     /* The four traces of votes have `pre` in b (raft/effect.h). */
     bool is_pre_vote = code >= RAFT_TRACE_VOTE_GRANTED && code <= RAFT_TRACE_VOTE_DENIED && b != 0;
     const char *ending = code < sizeof endings / sizeof endings[0] ? endings[code] : "";
-    if (code == RAFT_TRACE_TIMEOUT && a == 0) {
-        ending = ": no leader was heard";
+    if (code == RAFT_TRACE_TIMEOUT && (a == 0 || b != 0)) { /* b: 1 = by a command */
+        ending = b != 0 ? ": forced by a command" : ": no leader was heard";
     } else if (code == RAFT_TRACE_WON && a == 0 && peer != 0) { /* of a user's program */
         (void)snprintf(text, bytes,
                        "acts as leader, but was not seen to ask for votes in this term");

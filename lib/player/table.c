@@ -251,6 +251,7 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
         .type = RAFT_SHM_EVENT_TRACE, .node = shown->id, .a = code, .b = peer, .c = a, .d = b};
     if (!shown->player->is_quiet) {
         add_times(shown, &event);
+        b = code == RAFT_TRACE_TIMEOUT ? event.data.change == RAFT_SHM_CHANGE_CAMPAIGN : b;
         raft_node_trace_text(code, peer, a, b, event.text, sizeof event.text);
         add_event(shown->player, event);
     }

@@ -3,6 +3,7 @@
  * Sentences about processes, the network and the members.
  */
 #include <inttypes.h>
+#include <string.h>
 
 #include "recorder/describe.h"
 
@@ -49,7 +50,12 @@ void raft_describe_process(const struct raft_recording *recording, struct raft_d
     bool led = false;
     raft_describe_gather(recording, &group);
     for (uint32_t i = 0; i < recording->facts.count; i++) {
-        led |= recording->facts.list[i].limit != 0;
+        const struct raft_fact *fact = &recording->facts.list[i];
+        led |= fact->limit != 0;
+        if (fact->text[0] != '\0' && tell->why.text[0] == '\0') {
+            WHY("n%u has ended with an error: “%s%s”. ", fact->node, fact->text,
+                strlen(fact->text) + 1 == sizeof fact->text ? ".." : "");
+        }
     }
     SAY("%s %s.", group.names, verbs[way][group.count > 1]);
     if (way == RAFT_FACT_RESTARTS || way == RAFT_FACT_REBOOTS) {

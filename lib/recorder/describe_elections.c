@@ -21,7 +21,9 @@ static void explain_timer(const struct raft_recording *recording, struct raft_de
     if (fact->number > 0) {
         WHY("It had heard no heartbeat for %" PRIu64 " ms. ", fact->number);
     }
-    if (is_race) {
+    if (fact->first != 0) {
+        WHY("It had timed out before n%" PRIu64 " asked. ", fact->first);
+    } else if (is_race) {
         tell->why.claim = RAFT_CLAIM_RACE;
         tell->why.places = raft_describe_slot(recording, fact->peer);
         WHY("The timer of n%u had %" PRIu64 " ms left. ", fact->peer, fact->limit);
@@ -99,6 +101,8 @@ static void explain_refusal(const struct raft_fact *fact, bool is_one, struct ra
             WHY(is_one && fact->way == fact->node ? "%s voted for itself." : "%s voted for n%u.",
                 who, fact->way);
             WHY(" A node has one vote in each term.");
+        } else if (fact->is_pre) {
+            WHY("%s already voted in the term of the request.", who);
         }
         break;
     case RAFT_VOTE_REASON_LOG:

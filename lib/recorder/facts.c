@@ -153,7 +153,9 @@ static bool extends_own_fact(struct raft_recording *recording, const struct raft
 {
     const struct raft_fact *first = &recording->facts.list[0];
     if (recording->facts.count > 0 && first->kind == RAFT_FACT_BROKEN) { /* It is the wrong act. */
-        return first->node == fact->node && fact->kind >= RAFT_FACT_ASK &&
+        bool is_later =
+            fact->kind <= RAFT_FACT_ANSWER && first->term != 0 && fact->term > first->term;
+        return first->node == fact->node && !is_later && fact->kind >= RAFT_FACT_ASK &&
                fact->kind <= RAFT_FACT_LEARN &&
                recording->now - recording->facts_begin <= TOGETHER_NS;
     }

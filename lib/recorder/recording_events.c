@@ -2,6 +2,7 @@
  *
  * Reads the events of the status table into a recording.
  */
+#include <signal.h>
 #include <stdlib.h>
 
 #include "base/assert.h"
@@ -241,6 +242,9 @@ static void take_process(struct raft_recording *recording, const struct raft_shm
     } else if (event->a == RAFT_SHM_PROCESS_DOWN || event->a == RAFT_SHM_PROCESS_BACKOFF) {
         role = RAFT_SCENE_DOWN;
         fact.way = event->d != 0 ? RAFT_FACT_KILLED : RAFT_FACT_DOWN;
+        if (event->d != 0 ? event->d != SIGKILL && event->d != SIGTERM : (int64_t)event->c > 0) {
+            raft_shm_event_text(event, fact.text, sizeof fact.text);
+        }
     }
     if (role != node->role) {
         raft_facts_add(recording, &fact);
@@ -266,6 +270,8 @@ static void take_request(struct raft_recording *recording, const struct raft_shm
     seat->timeout = (struct raft_fact){.way = RAFT_FACT_UNSEEN};
     seat->is_asking = is_pre;
     for (uint32_t i = 0; i < recording->present.count; i++) {
+        struct raft_fact *timeout = &recording->seats[i].timeout;
+        timeout->first = timeout->way == RAFT_FACT_TIMER ? event->node : 0; /* It asks later. */
         recording->seats[i].peers[event->node % RAFT_NODES_MAX].answer.peer = 0;
     }
     raft_facts_add(recording, &fact);

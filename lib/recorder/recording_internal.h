@@ -120,14 +120,14 @@ struct raft_fact {
     raft_id node;
     raft_id peer;
     raft_term term;
-    raft_index first;
+    raft_index first; /* ASK: a node that has asked since the timeout of this one */
     raft_index last;
     uint64_t number; /* ASK: ms since the leader was heard; ANSWER: enum raft_vote_reason + 1, 0 =
                         yes; WON: votes; LEAVE: reason + 1 */
     uint64_t limit;  /* ASK: ms that the timer of `peer` had left; ANSWER: ms since the leader was
                         heard + 1; WON: voters; TIME: a breakpoint; PROCESS: 1 = it led;
                         NETWORK: 1 = the fault ends */
-    char text[RAFT_SCENE_ENTRIES]; /* NETWORK: a fault; DELETE, LOSS: the entries, which are gone */
+    char text[RAFT_SCENE_ENTRIES]; /* NETWORK: a fault; PROCESS: an error; DELETE, LOSS: entries */
 };
 
 enum { RAFT_FACTS_MAX = 2 * RAFT_NODES_MAX };

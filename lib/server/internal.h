@@ -72,6 +72,7 @@ struct raft_server_publisher {
     bool is_late;                /* the record has an old timer, and must be written soon */
     bool has_lost_role;          /* an event has said that its role is not known */
     bool has_led;                /* the last leader that it knew was itself */
+    bool is_commanded;           /* the command campaign runs */
     bool silent;                 /* no events on stderr */
     struct raft_server_lines lines;
     bool has_no_readers;  /* nobody can wait for a change of the table */

@@ -164,8 +164,7 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
         code == RAFT_TRACE_MALFORMED_DROPPED) {
         return; /* These happen with every message or commit. */
     }
-    /* The timeout of a former leader names no time of silence: it would count from its election. */
-    a = code == RAFT_TRACE_TIMEOUT && publisher->has_led ? 0 : a;
+    a = code == RAFT_TRACE_TIMEOUT && publisher->has_led ? 0 : a; /* It counts from its election. */
     struct raft_shm_event event = {
         .type = RAFT_SHM_EVENT_TRACE, .a = code, .b = peer, .c = a, .d = b};
     if (code == RAFT_TRACE_TIMEOUT &&
@@ -182,6 +181,7 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
             event.data.nodes.sides[i] = (uint8_t)config->members[i].flags;
         }
     }
+    b = code == RAFT_TRACE_TIMEOUT ? publisher->is_commanded : b;
     raft_node_trace_text(code, peer, a, b, event.text, sizeof event.text);
     (void)raft_server_publish_event(publisher, &event);
 }

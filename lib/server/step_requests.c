@@ -315,7 +315,9 @@ struct raft_json *raft_server_answer_campaign(struct raft_server *server, uint64
     bool is_parked = raft_gate_is_closed(server->gate);
     struct raft_step *step = raft_step_begin(server);
     raft_gate_allow(server->gate);
+    server->publisher.is_commanded = true;
     raft_node_campaign(server->node);
+    server->publisher.is_commanded = false;
     raft_node_status(server->node, &now);
     bool leads = !step->has_campaigned && now.core.role == RAFT_ROLE_LEADER;
     bool is_voting = now.core.role == RAFT_ROLE_CANDIDATE && now.core.vote == now.core.id;

@@ -203,7 +203,8 @@ static bool demand(struct raft_story *story, bool is_read, unsigned key, raft_ti
                       !is_read            ? "write was confirmed with write_ok"
                       : errors->count > 0 ? "read was answered with read_ok or error 20"
                                           : "read was answered",
-                      (double)time / 1e6, describe_faults(story->sim), seen);
+                      (double)(raft_sim_now(story->sim) + time - until) / 1e6,
+                      describe_faults(story->sim), seen);
     }
     return *newest > before;
 }

@@ -10,6 +10,8 @@ teardown() { cluster_down; }
   seq=$(seq_of campaign "$node")
   run -0 raftctl wait "event $node (role|substate|trace)" --after "$seq"
   wait_for leader
+  run -0 raftctl events
+  assert_line --regexp " $node +trace +election timeout: forced by a command$"
 }
 
 @test "campaign refuses the leader, a paused node and an unknown one" {

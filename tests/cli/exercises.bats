@@ -110,6 +110,8 @@ after() {
   assert_line --partial "MISSING: n1 has committed in term 4"
   after 2 1 thaw "wait leader"
   assert_line --partial "MISSING: A node has won an election while"
+  after 3 1 thaw "wait leader" freeze
+  assert_line --partial "MISSING: A node has won an election before any thaw."
   after 4 1 thaw "put x 2" "wait converged"
   assert_line --partial "MISSING: A follower has stored an entry while time was frozen."
   after 9 1 thaw "member add" "kill n2" "member remove n1 --force" "wait leader"

@@ -227,6 +227,48 @@ static void the_wrong_act_is_in_the_step_of_its_verdict(void **state)
     assert_int_equal(raft_recording_scene(recording)->nodes[1].vote, 3);
 }
 
+static void a_later_election_is_not_in_the_step_of_a_verdict(void **state)
+{
+    (void)state;
+    const struct raft_recording_failure failure = {2, 1, "n2 voted twice", "one vote", 0, 0};
+    begin(RAFT_KNOWN_TIMER);
+    raft_recording_fail(recording, &failure);
+    trace(2, RAFT_TRACE_ELECTION_STARTED, 0, 2, 0);
+    assert_int_equal(raft_recording_scene(recording)->nodes[1].term, 1);
+    expect("n2 begins an election for term 2.", "A candidate votes for itself and asks the others "
+                                                "with RequestVote. It needs 2 of 3 votes.");
+}
+
+static void a_node_that_asks_late_tells_no_timer_of_the_other(void **state)
+{
+    (void)state;
+    begin(0);
+    process(1, RAFT_SHM_PROCESS_DOWN);
+    trace(2, RAFT_TRACE_TIMEOUT, 3, 0, 0);
+    trace(3, RAFT_TRACE_TIMEOUT, 0, 0, 0);
+    trace(3, RAFT_TRACE_PRE_VOTE_STARTED, 0, 2, 0);
+    trace(2, RAFT_TRACE_VOTE_REFUSED, 3, RAFT_VOTE_REASON_LOG, 1);
+    trace(2, RAFT_TRACE_PRE_VOTE_STARTED, 0, 2, 0);
+    expect("n2 times out and asks for pre-votes.",
+           "It had timed out before n3 asked. A pre-vote asks whether the others would vote. It "
+           "begins no term.");
+}
+
+static void a_refused_pre_vote_and_an_exit_have_their_reasons(void **state)
+{
+    (void)state;
+    begin(0);
+    trace(2, RAFT_TRACE_VOTE_REFUSED, 3, RAFT_VOTE_REASON_VOTED, 1);
+    expect("n2 would not vote for n3.", "It has already voted in the term of the request.");
+    pass((struct raft_shm_event){.type = RAFT_SHM_EVENT_PROCESS,
+                                 .node = 3,
+                                 .a = RAFT_SHM_PROCESS_BACKOFF,
+                                 .c = 2,
+                                 .text = "exit 2"});
+    expect("n3 goes down.", "n3 has ended with an error: “exit 2”. 2 of 3 voters run. An election "
+                            "or a commit needs 2.");
+}
+
 static void a_node_that_has_got_further_than_the_others_is_named(void **state)
 {
     (void)state;
@@ -423,6 +465,9 @@ int main(void)
         cmocka_unit_test(a_node_that_has_got_further_than_the_others_is_named),
         cmocka_unit_test(a_verdict_names_a_vote_that_has_not_arrived),
         cmocka_unit_test(the_wrong_act_is_in_the_step_of_its_verdict),
+        cmocka_unit_test(a_later_election_is_not_in_the_step_of_a_verdict),
+        cmocka_unit_test(a_node_that_asks_late_tells_no_timer_of_the_other),
+        cmocka_unit_test(a_refused_pre_vote_and_an_exit_have_their_reasons),
         cmocka_unit_test(a_drop_is_a_step_at_its_own_time_and_answers_keep_theirs),
         cmocka_unit_test(a_later_timeout_does_not_move_the_step_of_the_first),
         cmocka_unit_test(a_node_that_is_down_is_not_called_frozen),

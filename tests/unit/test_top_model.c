@@ -107,7 +107,9 @@ static void test_samples(void **state)
     assert_int_equal(top_pane_role_letter(&tf_model, 3, 0), 'L');
     assert_int_equal(top_pane_role_letter(&tf_model, 4, 0), 'p');
     assert_int_equal(top_pane_role_letter(&tf_model, 5, 0), 'x');
+    tf_model.view.frozen = true;
     top_model_vanish(&tf_model, TF_NOW + TF_SECOND);
+    assert_false(tf_model.view.frozen);
     assert_int_equal(top_pane_role_letter(&tf_model, 3, 0), 'x');
     assert_int_equal(tf_model.view.leader, 0);
 }

@@ -226,7 +226,7 @@ function describeGap(gap, spans, steps) {
   // A step is true of its own time only, so none from outside is quoted.
   const inside = steps.filter((step) => step.ms > gap.from - 0.01 && step.ms < gap.to);
   const told = ["network", "leave", "ask", "split"].map((kind) => inside.find((step) => step.kind === kind)).filter(Boolean);
-  return [former && `${former.id} had led${ofTerm(former)} ${endings[former.next] ?? "before"}.`, away.length > 0 && `${away.join(", ")}.`,
+  return [former && `${former.id} had led${ofTerm(former)} ${endings[former.next] ?? "before"}.`, away.length > 0 && `Within this time, ${away.join(", ")}.`,
     faults.length > 0 && `Faults in this time: ${faults.slice(0, 3).join("; ")}${faults.length > 3 ? `; ${faults.length - 3} more` : ""}.`,
     ...told.sort((a, b) => a.i - b.i).map((step) => `After ${duration(max(0, step.ms - gap.from))}: ${step.kind === "ask" ? step.say : quote(step)}`),
     next ? `Then ${next.id} led${ofTerm(next)}.` : gap.to === data.length_ms && "This lasted until the end."].filter(Boolean).join(" ");

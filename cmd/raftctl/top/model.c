@@ -105,6 +105,7 @@ void top_model_vanish(struct top_model *model, uint64_t real)
     struct raft_view *view = &model->view;
     model->gone = true;
     view->health = RAFT_HEALTH_DOWN;
+    view->frozen = false;
     view->leader = 0;
     view->up = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
