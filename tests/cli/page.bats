@@ -27,6 +27,8 @@ browse() {
   assert_output --partial 'Index 2 (term 2) is on 3 of 5 nodes and not committed'
   assert_output --partial '<tr><td>n3</td><td>follower</td><td>4</td><td>n1</td><td>1 2</td><td>nothing</td></tr>'
   assert_output --partial 'Split vote: term 1 got no leader'
+  run -0 browse figure8.html
+  assert_output --regexp 'Within this time, n[1-5] was down for '
 }
 
 @test "a program that is restarted when it has won an election has run and has led" {
@@ -53,6 +55,10 @@ fails() {
   sed 's/"read_ok"/"other"/' "$BATS_TEST_DIRNAME/../../clusters/own/raft.py" > "$RAFTCTL_HOME/mute.py"
   fails 'link all loss=1%\nrun for 1ms\nverify' -- python3 "$RAFTCTL_HOME/mute.py"
   assert_output --partial '>Not live: the cluster makes no progress in step '
+  [[ $output =~ \ in\ [0-9]+\.[0-9]\ s\ without ]]
+  waited=$(tr -cd 0-9 <<< "${BASH_REMATCH[0]##* in }")
+  length=$(grep -o -m 1 '"length_ms":[0-9]*' "$RAFTCTL_HOME/failed.html")
+  assert [ $((10#$waited * 100)) -le $((${length#*:} + 50)) ]
   assert_output --regexp 'The network gets a fault: link [^<]* loss=1%.*A fault of the network ends: link [^<]* loss=1%'
   sed 's/"request_vote"/1 \/ 0/' "$BATS_TEST_DIRNAME/../../clusters/own/raft.py" > "$RAFTCTL_HOME/crash.py"
   fails 'run for 5s' -- python3 "$RAFTCTL_HOME/crash.py"
