@@ -7,10 +7,6 @@
 #include "program/facts_state.h"
 #include "raft/vote_refusal.h"
 
-/* Entries that were delivered and are not acknowledged use at most so much memory. Of further ones
- * only the number is known. */
-enum { OPEN_BYTES_MAX = 32 << 20 };
-
 struct raft_facts *raft_facts_create(const struct raft_facts_options *options)
 {
     struct raft_facts *facts = raft_calloc(1, sizeof *facts);
@@ -245,7 +241,7 @@ static raft_index find_acked(const struct raft_facts *facts)
     return promised > facts->rules.success.index ? promised : facts->rules.success.index;
 }
 
-static void follow_commit(struct raft_facts *facts, raft_index commit, raft_index match)
+void raft_facts_follow_commit(struct raft_facts *facts, raft_index commit, raft_index match)
 {
     match = match > find_acked(facts) ? match : find_acked(facts);
     raft_facts_take_commit(facts, commit < match ? commit : match);
@@ -263,7 +259,7 @@ static void accept_entries(struct raft_facts *facts, struct raft_program_request
     } else if (match == request->last.index) {
         raft_facts_take_entries(facts, request->last, NULL, 0);
     }
-    follow_commit(facts, request->commit, match);
+    raft_facts_follow_commit(facts, request->commit, match);
     const struct raft_program_had *had = &facts->rules.had;
     promise(facts, request->term, 0, had->term == request->term ? had->last.index : 0);
     facts->open_bytes -= request->bytes;
@@ -301,7 +297,7 @@ static void answer_append(struct raft_facts *facts, const struct raft_program_me
     facts->accepts_heartbeats |= is_heartbeat && reply->ok;
     if (is_heartbeat && !facts->accepts_heartbeats && request->prev.index <= had &&
         !facts->rules.is_exact) {
-        follow_commit(facts, request->commit, 0);
+        raft_facts_follow_commit(facts, request->commit, 0);
         is_read = false;
     }
     facts->following = !is_read    ? RAFT_SUBSTATE_JOINED
@@ -372,139 +368,4 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
         shown.append_reply.hint_term = RAFT_UNREAD; /* It is not known what it has accepted. */
     }
     NOTIFY(facts, message, true, &shown);
-}
-
-/* -- what the program gets ----------------------------------------------------------------------*/
-
-static void receive_request(struct raft_facts *facts, const struct raft_program_message *message,
-                            struct raft_program_peer *peer, bool is_snapshot)
-{
-    const struct raft_message *meaning = &message->meaning;
-    struct raft_program_requests *received = &peer->received;
-    if (received->count >= RAFT_PROGRAM_REQUESTS) { /* The oldest one is forgotten. */
-        facts->open_bytes -= received->list[received->count % RAFT_PROGRAM_REQUESTS].bytes;
-    }
-    struct raft_program_request *request = raft_program_requests_add(received, message, facts->seq);
-    request->is_snapshot = is_snapshot;
-    if (meaning->type != RAFT_MESSAGE_APPEND) {
-        return;
-    }
-    if (meaning->term >= facts->term) {
-        facts->heard = facts->now;
-    }
-    raft_rules_follow(facts, peer, meaning->term);
-    if (meaning->term == facts->term && facts->role == RAFT_ROLE_FOLLOWER && peer->is_waiting) {
-        facts->following = facts->leader == 0 ? RAFT_SUBSTATE_JOINED : facts->following;
-        facts->may_campaign = false;
-        facts->leader = meaning->from; /* Some programs do not answer heartbeats. */
-        raft_facts_report_leader(facts);
-        if (!facts->accepts_heartbeats) {
-            follow_commit(facts, meaning->append.commit, 0);
-        }
-        if (facts->following == RAFT_SUBSTATE_SYNCED && meaning->append.commit > facts->commit &&
-            meaning->append.commit <= raft_program_log_last(&facts->log)) {
-            facts->is_commit_doubted = true; /* It has these entries, and may commit them now. */
-        }
-    }
-    peer->is_waiting = true;
-    if (facts->open_bytes < OPEN_BYTES_MAX) {
-        raft_program_request_keep(request, &meaning->append);
-        facts->open_bytes += request->bytes;
-    }
-}
-
-static void receive_vote(struct raft_facts *facts, const struct raft_program_message *message,
-                         const struct raft_program_request *request)
-{
-    const struct raft_message *meaning = &message->meaning;
-    raft_term term = request == NULL ? meaning->term : request->term;
-    if (meaning->vote_reply.pre || raft_facts_lacks(message->missing, RAFT_PROGRAM_VOTE_GRANTED)) {
-        return;
-    }
-    if (!meaning->vote_reply.granted) {
-        NOTIFY(facts, trace, RAFT_TRACE_VOTE_DENIED, meaning->from,
-               raft_facts_lacks(message->missing, RAFT_PROGRAM_TERM) ? 0 : meaning->term, 0);
-        return;
-    }
-    if (term != facts->term && meaning->term != facts->term) {
-        return;
-    }
-    facts->votes |= raft_facts_bit(facts, meaning->from);
-    if (facts->role == RAFT_ROLE_CANDIDATE) {
-        NOTIFY(facts, trace, RAFT_TRACE_VOTE_RECEIVED, meaning->from,
-               (uint64_t)__builtin_popcountll(facts->votes), 0);
-    }
-}
-
-/* Takes the answer to an append. claimed: the match index that it names, 0 = none. A leader may
- * use any number of an answer as the match index, also that of a refusal. */
-static void receive_match(struct raft_facts *facts, const struct raft_program_message *message,
-                          struct raft_program_peer *peer,
-                          const struct raft_program_request *request, raft_index claimed)
-{
-    const struct raft_message *meaning = &message->meaning;
-    const struct raft_append_reply *reply = &meaning->append_reply;
-    if (request == NULL || raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS) ||
-        request->term != facts->term) {
-        return;
-    }
-    if (reply->ok && meaning->term > facts->term) {
-        claimed = reply->index; /* It is no acknowledgement, but a leader may count it. */
-    } else if (reply->ok) {
-        peer->match = reply->index > peer->match ? reply->index : peer->match;
-        peer->next = peer->match + 1 > peer->next ? peer->match + 1 : peer->next;
-    } else if (meaning->term <= facts->term && reply->index > peer->match) {
-        peer->next = reply->index;
-        peer->refused = request->last.index > reply->index ? request->last.index : peer->refused;
-        NOTIFY(facts, trace, RAFT_TRACE_APPEND_DENIED, meaning->from, reply->index, RAFT_UNREAD);
-    }
-    claimed = claimed > message->claimed ? claimed : message->claimed;
-    claimed = claimed > peer->match ? claimed : peer->match;
-    peer->acked = claimed > peer->acked ? claimed : peer->acked;
-    raft_rules_acknowledged(facts);
-}
-
-void raft_facts_received(struct raft_facts *facts, struct raft_program_message *whole,
-                         raft_time now)
-{
-    struct raft_program_message copy;
-    struct raft_program_message *message = raft_facts_as_append(whole, &copy);
-    const struct raft_message *meaning = &message->meaning;
-    struct raft_program_peer *peer = raft_facts_peer(facts, message->from);
-    const struct raft_program_request *request = NULL;
-    facts->now = now;
-    facts->seq++;
-    if (message->to != facts->options.self || peer == NULL) {
-        return;
-    }
-    if (meaning->type == 0) {
-        bool is_answer =
-            raft_program_requests_type(&peer->sent, message->reply_to) == RAFT_MESSAGE_APPEND;
-        peer->heard = is_answer ? now : peer->heard;
-        raft_rules_unknown(facts, message, &peer->sent);
-        return;
-    }
-    if (meaning->type == RAFT_MESSAGE_VOTE || meaning->type == RAFT_MESSAGE_APPEND) {
-        raft_facts_time(facts, meaning);
-        receive_request(facts, message, peer, message != whole);
-        raft_rules_received(facts, message, NULL);
-        const struct raft_message shown = raft_program_shown(whole);
-        NOTIFY(facts, message, false, &shown);
-        return;
-    }
-    raft_index claimed =
-        meaning->type == RAFT_MESSAGE_APPEND_REPLY ? meaning->append_reply.index : 0;
-    request = raft_program_requests_find(&peer->sent, message);
-    /* A node of a later term does not follow this one. */
-    bool is_follower = meaning->type == RAFT_MESSAGE_APPEND_REPLY && meaning->term <= facts->term;
-    peer->heard = is_follower ? now : peer->heard;
-    raft_facts_complete_reply(facts, message, request);
-    raft_rules_received(facts, message, request);
-    const struct raft_message shown = raft_program_shown(message);
-    NOTIFY(facts, message, false, &shown);
-    if (meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
-        receive_vote(facts, message, request);
-    } else {
-        receive_match(facts, message, peer, request, claimed);
-    }
 }

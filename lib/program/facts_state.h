@@ -128,6 +128,9 @@ void raft_facts_take_last(struct raft_facts *facts, struct raft_last last);
  * so an end beyond the known entries stays unknown until an append reaches it. */
 void raft_facts_take_claim(struct raft_facts *facts, struct raft_last last);
 void raft_facts_take_commit(struct raft_facts *facts, raft_index commit);
+/* Takes a leader's commit index, as far as the program has acknowledged entries or up to `match`.
+ */
+void raft_facts_follow_commit(struct raft_facts *facts, raft_index commit, raft_index match);
 
 static inline bool raft_facts_lacks(uint32_t missing, enum raft_program_field field)
 {

@@ -30,7 +30,7 @@ type state struct {
 func (d *disk) open(path string, empty interface{}) {
 	usual, isUsual := empty.(persister)
 	if !isUsual {
-		log.Fatal("raftctl needs the lab's Persister, with ReadRaftState() []byte and ReadSnapshot() []byte")
+		log.Fatal("raftctl needs the lab's Persister: ReadRaftState() []byte, ReadSnapshot() []byte")
 	}
 	d.path, d.persister = path, usual
 	file, err := os.Open(path)
