@@ -23,6 +23,14 @@ list_lab() { find "$lab" -printf '%p %T@\n' | sort; }
   python3 "$root/tests/own/lab/drive.py" ./node
 }
 
+@test "lab: CondInstallSnapshot is not called if the lab's tester does not call it" {
+  echo '// "apply out of order, expected index"' >> "$lab/raft/persister.go"
+  printf 'package raft\n\n// rf.CondInstallSnapshot(term, index, data)\n' > "$lab/raft/config.go"
+  build "$lab" node
+  run -1 python3 "$root/tests/own/lab/drive.py" ./node
+  assert_output --partial "AssertionError: CondInstallSnapshot refuses term 0"
+}
+
 @test "lab: up builds it, and up and restart build it again after an edit" {
   before=$(list_lab)
   raftctl up 1 -d --lab "${lab%/src}" --snapshot-every 2

@@ -66,6 +66,14 @@ find_module() {
 # The lab's tester refuses a repeated index since 2022, if there are snapshots.
 is_strict() { grep -qs 'out of order, expected index' "$raft"/*.go; }
 
+# The testers of 2021 and 2022 call CondInstallSnapshot. Other solutions may have an unused one.
+asks_to_install() {
+  [ ! -f "$raft/config.go" ] && [ ! -f "$raft/server.go" ] ||
+    grep -qs '^[^/]*\.CondInstallSnapshot(' "$raft/config.go" "$raft/server.go"
+}
+
+as_bool() { "$1" && echo true || echo false; }
+
 sum_sources() {
   find "$root" "$here" -name '.?*' ! -path "$root" -prune -o ! -name '*_test.go' \
     \( -name '*.go' -o -name go.mod -o -name build.sh \) -exec cksum {} + 2>/dev/null |
@@ -180,7 +188,9 @@ import (
 	solution "$prefix$raft"
 )
 
-func main() { Run(solution.Make, lab.RaftctlOutput, $(is_strict && echo true || echo false)) }
+func main() {
+	Run(solution.Make, lab.RaftctlOutput, tester{$(as_bool is_strict), $(as_bool asks_to_install)})
+}
 END
 }
 

@@ -67,9 +67,8 @@ type call struct {
 	answer chan object
 }
 
-// Run is the whole main function. It writes messages to the descriptor output. isStrict says that
-// the lab's tester refuses an index that applyCh repeats.
-func Run(makeRaft interface{}, output int, isStrict bool) {
+// Run is the whole main function. It writes messages to the descriptor output.
+func Run(makeRaft interface{}, output int, like tester) {
 	rand.Seed(randomNumber()) // Before Go 1.20 all nodes would get the same timeouts.
 	n := &node{
 		out:        os.NewFile(uintptr(output), sources),
@@ -80,7 +79,7 @@ func Run(makeRaft interface{}, output int, isStrict bool) {
 		waiting:    map[string]int{},
 		lastID:     randomNumber() % 1e9, // A late answer to an earlier process fits no call.
 	}
-	n.store.open(n, isStrict)
+	n.store.open(n, like)
 	input := bufio.NewReader(os.Stdin)
 	for {
 		line, err := input.ReadBytes('\n')

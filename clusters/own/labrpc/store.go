@@ -18,11 +18,17 @@ const (
 	snapshotMark = "raftctl snapshot "
 )
 
+// tester says what the tester of this lab does.
+type tester struct {
+	isStrict      bool // It refuses an index that is applied again, if there are snapshots.
+	asksToInstall bool // It calls CondInstallSnapshot.
+}
+
 // store is a key-value store on top of Raft: read, write and cas go through Start(), and are
 // answered when applyCh brings them back. It reports what it applies, so that raftctl compares it.
 type store struct {
-	node     *node
-	isStrict bool
+	node *node
+	tester
 
 	// Only the goroutine of run uses these three.
 	now         content
@@ -46,8 +52,8 @@ type client struct {
 	request object
 }
 
-func (s *store) open(n *node, isStrict bool) {
-	s.node, s.isStrict = n, isStrict
+func (s *store) open(n *node, like tester) {
+	s.node, s.tester = n, like
 	s.now.Values, s.waiting = object{}, map[string]client{}
 	s.invalid = map[int]bool{}
 }
@@ -234,8 +240,8 @@ func (s *store) takeSnapshot(term, index int, data []byte) {
 	if len(data) == 0 && index <= 0 { // Raft has started without a snapshot.
 		return
 	}
-	raft, asks := s.findRaft().(interface{ CondInstallSnapshot(int, int, []byte) bool }) // 2021, 2022
-	if asks && !raft.CondInstallSnapshot(term, index, data) {
+	raft, canAsk := s.findRaft().(interface{ CondInstallSnapshot(int, int, []byte) bool })
+	if canAsk && s.asksToInstall && !raft.CondInstallSnapshot(term, index, data) {
 		return
 	}
 	saved, isValid := readSnapshot(data)
