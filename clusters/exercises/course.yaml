@@ -49,7 +49,7 @@
       - assert "up all"
       - events --type trace,process
       - 'expect ~"process +(killed|exit|stopped).*([[:space:]].*( trace |stopping).*)*[[:space:]].*process +(killed|exit|stopped).*([[:space:]].* trace .*)*([[:space:]].* starting([[:space:]].* process .*)*[[:space:]].* starting([[:space:]].*( process | trace +([^p ]|pr|peer is [^r])|up to entry ([4-9]|[1-9][0-9])).*)*)?[[:space:]].*probed: n[1-3] from entry ([4-9]|[1-9][0-9]+)"'
-    The log of n2 has x=1, then x=2, then x=3, and no other write.:
+    The log of n2 has x=1, then x=2, then x=3, and no other value.:
       # No event names a key, so all later writes must be x=3.
       - log n2
       - 'expect ~" put x 1([[:space:]].* noop)*[[:space:]].* put x 2([[:space:]].* noop)*[[:space:]].* put x 3$"'
@@ -360,10 +360,10 @@
     - wait converged
   show: [status, log n1]
   goals:
-    While the network was split, n2 has stored a new entry from n1.:
+    During the first split, n2 has stored a new entry from n1.:
       - events --type fault,substate
       - 'expect ~"f1 made.*([[:space:]].* substate .*)*[[:space:]].*n2 +substate +prepared"'
-    While the network was split, n3 has committed a write in term 2.:
+    During the first split, n3 has committed a write in term 2.:
       # The first commit is that of its empty entry. The followers show it: the retries of n3 soon overwrite its own events.
       - log n3 3..3
       - 'expect ~"^ +3 +2 +command "'

@@ -105,7 +105,7 @@ after() {
   assert_line --partial "MISSING: After a node went down, a write has waited"
   refute_output --partial "that write"
   after 8 1 thaw "put x 2 --at n1 -t 0.2 || true" heal "wait converged" "put x 3" "wait converged"
-  assert_line --partial "MISSING: While the network was split, n3 has committed"
+  assert_line --partial "MISSING: During the first split, n3 has committed"
   after 7 1 "kill n1"
   assert_line --partial "MISSING: n1 has committed in term 4"
   after 2 1 thaw "wait leader"
@@ -127,9 +127,9 @@ after() {
 
 @test "a check does not take a similar act, or one at another time, for the task" {
   after 8 1 thaw "put x 2 --at n1 -t 0.2 || true" "campaign n4" "wait leader=n4" heal "wait converged" "put x 3" "wait converged"
-  assert_line --partial "MISSING: While the network was split, n3 has committed"
+  assert_line --partial "MISSING: During the first split, n3 has committed"
   after 8 1 heal "put x 2 --at n1 -t 0.2 || true" "put x 3 --at n3 -t 0.2 || true" "step n1 --all" "step --until converged"
-  assert_line --partial "MISSING: While the network was split, n2 has stored"
+  assert_line --partial "MISSING: During the first split, n2 has stored"
   after 1 1 thaw "put x 2" "kill followers" "start n1" "wait 'last n1>=3'" "put x 3" "start down" "wait converged"
   assert_line --partial "MISSING: After a node went down, a write has waited"
   after 2 1 "down --wipe --yes" "-c lab-exercise-2 up 3 -d" "-c lab-exercise-2 kill leader" "-c lab-exercise-2 wait leader"
