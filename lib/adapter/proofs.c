@@ -43,6 +43,7 @@ struct raft_adapter_proofs {
     const char *vote_message; /* that has them; NULL = none */
     bool doubts_commits;      /* as last told to the host */
     bool ignores_replies;     /* the same */
+    bool ignores_heartbeats;  /* the same */
     uint64_t told[TOLD];      /* hashes of the entries that the host has got, by index */
     struct seen seen[LINES];  /* only `count` of them are set */
 };
@@ -99,11 +100,13 @@ void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_progr
     uint32_t entries = proofs->has_entries ? 0 : (message->missing | proofs->unread) & BIT(ENTRIES);
     if (type != 0 && type <= RAFT_MESSAGE_APPEND_REPLY &&
         (note_vote_keys(adapter, message) ||
+         proofs->ignores_heartbeats != raft_facts_ignores_heartbeats(adapter->names) ||
          proofs->doubts_commits != raft_facts_doubts_commits(adapter->facts) ||
          proofs->ignores_replies != raft_facts_ignores_replies(adapter->names) ||
          (~message->missing & ~found[type]) != 0 || entries != (proofs->unread & BIT(ENTRIES)))) {
         found[type] |= ~message->missing;
         proofs->unread = entries;
+        proofs->ignores_heartbeats = raft_facts_ignores_heartbeats(adapter->names);
         proofs->ignores_replies = raft_facts_ignores_replies(adapter->names);
         proofs->doubts_commits = raft_facts_doubts_commits(adapter->facts);
         for (size_t i = 0; i < TYPES; i++) {
@@ -148,6 +151,11 @@ bool raft_adapter_unread(const struct raft_adapter *adapter, enum raft_live_chec
                        "no field %s was read in the messages of n%u (program_fields can name it)",
                        raft_program_field_name((enum raft_program_field)__builtin_ctz(lacked)),
                        adapter->id);
+    } else if (check == RAFT_LIVE_ELECTION && raft_facts_ignores_heartbeats(adapter->names)) {
+        (void)snprintf(
+            why, why_bytes,
+            "a node sent heartbeats in a term in which it had not asked for votes; without "
+            "prev_log_index they do not prove that it leads (down --wipe forgets this)");
     } else if (check == RAFT_LIVE_COMPLETENESS && adapter->proofs->doubts_commits) {
         (void)snprintf(
             why, why_bytes,

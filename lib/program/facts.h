@@ -78,6 +78,10 @@ void raft_facts_status(const struct raft_facts *facts, struct raft_node_status *
 /* Has a message that was not understood kept the rules from judging a commit? */
 bool raft_facts_doubts_commits(const struct raft_facts *facts);
 
+/* Has a node sent a heartbeat with nothing but a term, in which it had not asked for votes? It may
+ * be a second leader, or a follower. */
+bool raft_facts_ignores_heartbeats(const struct raft_program_names *names);
+
 /* Have the replies to appends contradicted themselves, or what their leader did next? Then their
  * results are not read. */
 bool raft_facts_ignores_replies(const struct raft_program_names *names);

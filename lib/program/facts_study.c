@@ -165,8 +165,8 @@ static bool is_misplaced(const struct raft_facts *facts, struct raft_program_pee
 }
 
 /* A leader's message that contradicts its own log says nothing about that log. Followers too may
- * send a heartbeat that has only a term. */
-static void doubt_append(const struct raft_facts *facts, struct raft_program_message *message)
+ * send a heartbeat that has only a term. Returns true for such a one. */
+static bool doubt_append(const struct raft_facts *facts, struct raft_program_message *message)
 {
     const uint32_t place = BIT(PREV_LOG_INDEX) | BIT(PREV_LOG_TERM) | BIT(LEADER_COMMIT);
     const struct raft_append *append = &message->meaning.append;
@@ -179,6 +179,12 @@ static void doubt_append(const struct raft_facts *facts, struct raft_program_mes
         facts->rules.asked_term < message->meaning.term) {
         message->meaning = (struct raft_message){.from = 0};
     }
+    return message->meaning.type == 0;
+}
+
+bool raft_facts_ignores_heartbeats(const struct raft_program_names *names)
+{
+    return raft_program_names_has(names, RAFT_PROGRAM_IGNORE, "unelectedheartbeat");
 }
 
 /* Does a reply to an append say yes, and also something that only a refusal can say? A match
@@ -289,8 +295,10 @@ void raft_facts_study(struct raft_facts *facts, struct raft_program_names *names
     if (message->meaning.type == 0 && message->reply_to >= 0) {
         find_reply(message, names, is_sent ? &peer->received : &peer->sent);
     }
-    if (is_sent && message->meaning.type == RAFT_MESSAGE_APPEND) {
-        doubt_append(facts, message);
+    if (is_sent && message->meaning.type == RAFT_MESSAGE_APPEND && doubt_append(facts, message) &&
+        !raft_facts_ignores_heartbeats(names) &&
+        raft_program_names_add(names, "ignore=unelected_heartbeat", why, sizeof why)) {
+        raft_text_append(lesson->learnt, sizeof lesson->learnt, " ignore=unelected_heartbeat");
     }
     if (!raft_facts_ignores_replies(names) && doubt_replies(facts, peer, message, is_sent) &&
         raft_program_names_add(names, "ignore=append_entries_reply", why, sizeof why)) {

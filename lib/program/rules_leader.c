@@ -241,15 +241,14 @@ static void judge_length(struct raft_facts *facts, const struct raft_program_mes
     const struct raft_program_rules *rules = &facts->rules;
     if (rules->campaign == facts->term && last.term == facts->term &&
         message->meaning.append.count > 0 && last.index <= rules->campaign_last) {
-        raft_rules_report(
-            facts,
-            VERDICT(APPEND_ONLY, facts->term, {message->from, rules->campaign_id},
-                    {message->from, message->id}),
-            "n%u leads term %llu: as a candidate it said that its log ends "
-            "with entry %llu (its message %lld), but its new entry has the index %llu "
-            "(its message %lld)",
-            facts->options.self, (ull)facts->term, (ull)rules->campaign_last,
-            (long long)rules->campaign_id, (ull)last.index, (long long)message->id);
+        raft_rules_report(facts,
+                          VERDICT(APPEND_ONLY, facts->term, {message->from, rules->campaign_id},
+                                  {message->from, message->id}),
+                          "n%u leads term %llu: as a candidate it said that its log reaches "
+                          "entry %llu (its message %lld), but its new entry has the index %llu "
+                          "(its message %lld)",
+                          facts->options.self, (ull)facts->term, (ull)rules->campaign_last,
+                          (long long)rules->campaign_id, (ull)last.index, (long long)message->id);
     }
 }
 

@@ -55,7 +55,8 @@
       "snapshot a place in the array is compared with an index")                                   \
     X(COMMIT_TERM, COMPLETENESS,                                                                   \
       "a leader never commits entries of older terms by counting replicas (section 5.4.2)",        \
-      "the leader does not check that the entry has its current term")                             \
+      "the leader does not check that the entry has its current term; matchIndex is not reset "    \
+      "after an election")                                                                         \
     X(COMMITTED_STAY, STATE_MACHINE, "later leaders have every committed entry (figure 3)",        \
       "the mistake is an earlier one: a vote for an older log, a commit without a majority or of " \
       "an older term, or entries that were lost in a restart")                                     \

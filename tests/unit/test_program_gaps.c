@@ -252,6 +252,21 @@ static void request_that_is_not_understood_may_ask_for_votes(void **state)
     program_end(&p, "");
 }
 
+static void heartbeat_without_an_election_is_remembered(void **state)
+{
+    (void)state;
+    struct program p;
+    program_start(&p, 1, 3, NULL);
+    ask(&p, 2, 4, 3);
+    get_vote(&p);
+    program_sends(&p, 2, "'type': 'append_entries', 'msg_id': 2, 'term': 4, 'leader_id': 'n1'");
+    assert_false(raft_facts_ignores_heartbeats(&p.names));
+    program_sends(&p, 2, "'type': 'append_entries', 'msg_id': 3, 'term': 5, 'leader_id': 'n1'");
+    assert_string_equal(p.lesson.learnt, " ignore=unelected_heartbeat");
+    assert_true(raft_facts_ignores_heartbeats(&p.names));
+    program_end(&p, "");
+}
+
 static void refusal_does_not_show_a_commit(void **state)
 {
     (void)state;
@@ -383,6 +398,7 @@ int main(void)
         cmocka_unit_test(heartbeat_with_an_unused_element),
         cmocka_unit_test(entries_without_their_place_make_the_log_unknown),
         cmocka_unit_test(request_that_is_not_understood_may_ask_for_votes),
+        cmocka_unit_test(heartbeat_without_an_election_is_remembered),
         cmocka_unit_test(refusal_does_not_show_a_commit),
         cmocka_unit_test(refusal_of_a_later_term_is_no_contact),
         cmocka_unit_test(commit_index_that_its_messages_contradict),

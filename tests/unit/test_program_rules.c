@@ -143,7 +143,7 @@ static void new_leader_removes_entries(void **state)
     program_sends(&p, 2,
                   "'type': 'append_entries', 'msg_id': 4, 'term': 4, 'prev_log_index': 1, "
                   "'prev_log_term': 0, 'entries': [{'term': 4, 'op': 'c'}], 'leader_commit': 1");
-    program_end(&p, "n1 leads term 4: as a candidate it said that its log ends with entry 3 "
+    program_end(&p, "n1 leads term 4: as a candidate it said that its log reaches entry 3 "
                     "(its message 1), but its new entry has the index 2 (its message 4)\n");
 }
 

@@ -121,7 +121,7 @@ func (n *node) start(makeRaft reflect.Value, from string, line []byte) {
 	n.name = init.Body.NodeID
 	t := makeRaft.Type()
 	if t.NumIn() != 4 || t.NumOut() != 1 {
-		log.Fatalf("raftctl calls Make(peers, me, persister, applyCh), but yours is %v", t)
+		log.Fatal("raftctl calls Make(peers, me, persister, applyCh), but your Make differs")
 	}
 	me := 0
 	ends := reflect.MakeSlice(t.In(0), 0, 0)
