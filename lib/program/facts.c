@@ -169,8 +169,8 @@ static void send_append(struct raft_facts *facts, const struct raft_program_mess
     if (meaning->term < facts->term) {
         return; /* It was printed late, or the program has not noticed the new term. */
     }
-    /* A former leader may send a term in which it has never asked for votes. */
-    raft_facts_raise_term(facts, meaning->term, RAFT_ROLE_FOLLOWER);
+    /* It may send a term in which it has never asked for votes. No role in between was seen. */
+    raft_facts_raise_term(facts, meaning->term, facts->role);
     bool has_voted = facts->vote != 0 && facts->vote != facts->options.self;
     raft_id vote = facts->rules.campaign == meaning->term && !has_voted ? facts->options.self : 0;
     struct raft_last sure = {facts->commit > facts->log.base ? facts->commit : facts->log.base, 0};
@@ -192,7 +192,9 @@ static void send_append(struct raft_facts *facts, const struct raft_program_mess
         /* With a peer, the trace says that no election was seen. */
         NOTIFY(facts, trace, RAFT_TRACE_WON, is_unread && vote == 0 ? peer->id : 0,
                is_unread ? 0 : votes, facts->options.config.count);
-        raft_facts_set_role(facts, RAFT_ROLE_LEADER);
+        enum raft_role from = facts->role;
+        facts->role = RAFT_ROLE_LEADER;
+        NOTIFY(facts, role, from, RAFT_ROLE_LEADER, facts->term);
         facts->leader = facts->options.self;
     }
     /* A candidate has promised nothing: it may ask for votes while it stores its own. */

@@ -15,7 +15,10 @@ static void truncate(struct raft_facts *facts, raft_index first, raft_term term)
     facts->is_commit_doubted |= first <= facts->commit;
     facts->claimed_last = 0;
     raft_program_log_truncate(&facts->log, first);
-    NOTIFY(facts, trace, RAFT_TRACE_TRUNCATED, 0, first, last);
+    /* A leader may keep its entry, and only send it with another term. */
+    if (facts->present == NULL || facts->present->meaning.type != RAFT_MESSAGE_APPEND) {
+        NOTIFY(facts, trace, RAFT_TRACE_TRUNCATED, 0, first, last);
+    }
     NOTIFY(facts, truncated, first);
 }
 

@@ -21,7 +21,11 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
     /* Some programs leave the term of a reply at 0, and only its result tells the new term. */
     bool is_unread =
         meaning->term == 0 || raft_facts_lacks(message->missing, RAFT_PROGRAM_VOTE_GRANTED);
-    if (is_unread && request != NULL && !request->is_pre && request->term > facts->term) {
+    /* Some candidates raise their own term only when they have won. */
+    bool is_older =
+        facts->role == RAFT_ROLE_CANDIDATE && meaning->term != 0 && meaning->term < facts->term;
+    if (request != NULL &&
+        (is_older || (is_unread && !request->is_pre && request->term > facts->term))) {
         facts->known &= ~state;
         return;
     }

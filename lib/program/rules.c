@@ -45,7 +45,7 @@ static const char *describe_vote(const struct raft_facts *facts,
         (void)snprintf(words, PHRASE_BYTES, "for %s", name);
     } else {
         (void)snprintf(words, PHRASE_BYTES, "for %s (its %s %lld)", name,
-                       is_for_itself ? "request for votes, message" : "answer to message",
+                       is_for_itself ? "first append as leader, message" : "answer to message",
                        (long long)vote->id);
     }
     return words;
@@ -68,11 +68,7 @@ static bool note_vote(struct raft_facts *facts, struct raft_program_vote vote)
         (asks_itself && candidate == facts->options.self)) {
         return true;
     }
-    /* Its vote for itself does not bind it if it was restarted before it used that vote. */
-    bool was_not_used =
-        known->candidate == facts->options.self &&
-        (asks_itself || (known->process != vote.process && term > rules->restart_term));
-    if (known->term < term || was_not_used) {
+    if (known->term < term || (asks_itself && known->candidate == facts->options.self)) {
         *known = vote;
     } else if (known->candidate != candidate) {
         bool has_replies = known->id >= 0 && known->candidate != facts->options.self &&
@@ -94,6 +90,12 @@ static bool note_vote(struct raft_facts *facts, struct raft_program_vote vote)
                           describe_vote(facts, &vote, second));
     }
     return true;
+}
+
+void raft_rules_use_own_vote(struct raft_facts *facts, int64_t id)
+{
+    (void)note_vote(facts, (struct raft_program_vote){
+                               .term = facts->term, .candidate = facts->options.self, .id = id});
 }
 
 /* Reports and returns whether this term is lower than one in which a former process has voted,
@@ -142,6 +144,10 @@ bool raft_rules_vote(struct raft_facts *facts, const struct raft_program_message
     bool has_won = vote.term != 0 && raft_facts_peer(facts, vote.candidate)->led == vote.term;
     if (has_won) {
         return facts->term == vote.term && (facts->vote == 0 || facts->vote == vote.candidate);
+    }
+    if (vote.may_be_pre && facts->rules.campaign == vote.term) {
+        facts->rules.has_unread_votes = true;
+        return false;
     }
     if (!note_vote(facts, vote)) {
         return false;
@@ -242,10 +248,6 @@ void raft_rules_campaign(struct raft_facts *facts, const struct raft_program_mes
         facts->rules.campaign_last = least < had->last.index ? least : had->last.index;
         facts->rules.campaign_id = message->id;
     }
-    (void)note_vote(facts, (struct raft_program_vote){.term = meaning->term,
-                                                      .candidate = facts->options.self,
-                                                      .id = message->id,
-                                                      .may_be_pre = may_be_pre});
     if (last.index < had->last.index &&
         lacks_had(&facts->rules, meaning->term, last, message->missing)) {
         (void)snprintf(proof, sizeof proof, "its message %lld says that its log ends at %llu",
@@ -368,10 +370,11 @@ void raft_rules_replace(struct raft_facts *facts, raft_index index, raft_term te
         raft_rules_report(
             facts,
             VERDICT(COMMITTED_STAY, facts->term, {is_reply ? message->to : message->from, id}),
-            "n%u replaced entry %llu of term %llu, which was committed, by one of "
-            "term %llu: its %s %lld",
-            facts->options.self, (ull)index, (ull)former, (ull)term,
-            is_reply ? "answer to message" : "message", (long long)id);
+            "n%u %s entry %llu with term %llu (its %s %lld), but it had a committed one of term "
+            "%llu there",
+            facts->options.self, message->meaning.type == RAFT_MESSAGE_APPEND ? "sends" : "accepts",
+            (ull)index, (ull)term, is_reply ? "answer to message" : "message", (long long)id,
+            (ull)former);
     }
 }
 

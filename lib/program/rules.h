@@ -120,6 +120,9 @@ bool raft_rules_vote(struct raft_facts *facts, const struct raft_program_message
                      const struct raft_program_request *request);
 void raft_rules_answer(struct raft_facts *facts, const struct raft_program_message *message,
                        const struct raft_program_request *request);
+/* It leads its term, and has needed its own vote for that. Until then a candidate may give up, and
+ * vote for another. id: msg_id of its first append. */
+void raft_rules_use_own_vote(struct raft_facts *facts, int64_t id);
 /* It has got an append of this term from the peer. */
 void raft_rules_follow(struct raft_facts *facts, struct raft_program_peer *peer, raft_term term);
 /* It sends an append in its present term. */

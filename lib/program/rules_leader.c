@@ -244,11 +244,11 @@ static void judge_length(struct raft_facts *facts, const struct raft_program_mes
         raft_rules_report(facts,
                           VERDICT(APPEND_ONLY, facts->term, {message->from, rules->campaign_id},
                                   {message->from, message->id}),
-                          "n%u leads term %llu: as a candidate it said that its log reaches "
-                          "entry %llu (its message %lld), but its new entry has the index %llu "
+                          "n%u leads term %llu and sends entry %llu with this term (its message "
+                          "%lld), but as a candidate it said that its log already reaches so far "
                           "(its message %lld)",
-                          facts->options.self, (ull)facts->term, (ull)rules->campaign_last,
-                          (long long)rules->campaign_id, (ull)last.index, (long long)message->id);
+                          facts->options.self, (ull)facts->term, (ull)last.index,
+                          (long long)message->id, (long long)rules->campaign_id);
     }
 }
 
@@ -260,8 +260,12 @@ void raft_rules_lead(struct raft_facts *facts, const struct raft_program_message
     uint32_t votes = (uint32_t)__builtin_popcountll(facts->votes);
     uint32_t members = facts->options.config.count;
     rules->has_unread_votes |= rules->campaign == 0; /* Its election had other messages. */
-    if (is_new && votes <= count_voters(facts) / 2 && !rules->has_unread_votes &&
-        rules->unread_term != facts->term && rules->campaign == facts->term) {
+    bool is_counted = is_new && !rules->has_unread_votes && rules->unread_term != facts->term &&
+                      rules->campaign == facts->term;
+    if (is_counted && votes - 1 <= count_voters(facts) / 2) {
+        raft_rules_use_own_vote(facts, message->id);
+    }
+    if (is_counted && votes <= count_voters(facts) / 2) {
         raft_rules_report(facts, VERDICT(MAJORITY, facts->term, {message->from, message->id}),
                           "n%u leads term %llu (its message %lld) with %u of %u votes, its own "
                           "included",

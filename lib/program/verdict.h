@@ -44,8 +44,8 @@
       "a candidate names its last entry (figure 2), and a leader never overwrites "                \
       "or deletes its entries (figure 3)",                                                         \
       "a new leader cuts its log at the commit index; last_log_index is the length of the log, "   \
-      "and "                                                                                       \
-      "the node has lost an entry as a follower; prev_log_index is wrong")                         \
+      "and the node has lost an entry as a follower; prev_log_index is wrong; a leader sends an "  \
+      "old entry with its own term")                                                               \
     X(STEP_BACK, MONOTONE, "a server that sees a higher term becomes a follower (section 5.1)",    \
       "the term is not compared in every request and every answer; the thread that sends "         \
       "heartbeats does not check the role")                                                        \
@@ -59,7 +59,8 @@
       "after an election")                                                                         \
     X(COMMITTED_STAY, STATE_MACHINE, "later leaders have every committed entry (figure 3)",        \
       "the mistake is an earlier one: a vote for an older log, a commit without a majority or of " \
-      "an older term, or entries that were lost in a restart")                                     \
+      "an older term, or entries that were lost in a restart; or a leader sends an old entry "     \
+      "with its own term")                                                                         \
     X(SAME_COMMAND, STATE_MACHINE,                                                                 \
       "no two servers apply different entries at one index (figure 3)",                            \
       "a follower commits beyond the last entry of the message; a leader commits too early; a "    \

@@ -293,6 +293,9 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
             own->is_elected = true;
             own->end = time;
             own->ending = (struct raft_ending){.kind = RAFT_ENDING_NONE};
+        } else if (event->b != 0) {
+            ending.kind = RAFT_ENDING_UNELECTED;
+            end_last(elections, event->node, time, &ending);
         }
         break;
     case RAFT_TRACE_TERM_SEEN:

@@ -53,6 +53,7 @@ struct raft_ending {
         RAFT_ENDING_AGAIN,        /* it began another candidacy */
         RAFT_ENDING_UNSEEN,       /* a leader was next seen as a candidate */
         RAFT_ENDING_STEPPED_DOWN, /* see reason */
+        RAFT_ENDING_UNELECTED,    /* it acted as a leader without an election that was seen */
         RAFT_ENDING_ROLE,         /* it became a follower for another reason */
         RAFT_ENDING_PAUSED,
         RAFT_ENDING_PROCESS /* see text */

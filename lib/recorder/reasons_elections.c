@@ -172,6 +172,8 @@ const char *raft_reasons_end(const struct raft_ending *ending)
     static const char *const texts[] = {[RAFT_ENDING_NONE] = "",
                                         [RAFT_ENDING_AGAIN] = "it tried again for another term",
                                         [RAFT_ENDING_UNSEEN] = "not seen; later it asked for votes",
+                                        [RAFT_ENDING_UNELECTED] =
+                                            "not seen; later it acted as a leader",
                                         [RAFT_ENDING_ROLE] = "it became a follower",
                                         [RAFT_ENDING_PAUSED] = "it was paused",
                                         [RAFT_ENDING_PROCESS] = "it went down"};

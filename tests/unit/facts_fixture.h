@@ -23,6 +23,7 @@ struct program {
     struct raft_node_observer observer;
     char broken[1024];                   /* the texts of the broken rules, one a line */
     struct raft_program_verdict verdict; /* the last one */
+    uint32_t removals;                   /* of entries, which the trace has told */
     char seen[4096];                     /* what the observers were told, one word each */
 };
 
@@ -93,6 +94,15 @@ static void note_truncated(void *context, raft_index first)
     program_note(context, "-%d ", (int)first);
 }
 
+static void note_trace(void *context, enum raft_trace_code code, raft_id peer, uint64_t a,
+                       uint64_t b)
+{
+    (void)peer;
+    (void)a;
+    (void)b;
+    ((struct program *)context)->removals += code == RAFT_TRACE_TRUNCATED ? 1 : 0;
+}
+
 static void note_applied(void *context, const struct raft_entry *entry, uint64_t digest)
 {
     (void)digest;
@@ -106,6 +116,7 @@ static inline void program_start(struct program *p, raft_id self, uint32_t nodes
     *p = (struct program){.self = self,
                           .observer = {.context = p,
                                        .role = note_role,
+                                       .trace = note_trace,
                                        .leader = note_leader,
                                        .term = note_term,
                                        .commit = note_commit,

@@ -53,9 +53,61 @@ static void candidate_votes_for_another(void **state)
                  "'last_log_term': 0");
     program_sends(&p, 3,
                   "'type': 'request_vote_res', 'in_reply_to': 9, 'term': 7, 'vote_granted': true");
-    program_end(&p, "n1 voted twice in term 7: for itself (its request for votes, message 5) and "
-                    "for n3 (its answer to "
-                    "message 9)\n");
+    program_gets(&p, 2,
+                 "'type': 'request_vote_res', 'in_reply_to': 5, 'term': 7, 'vote_granted': true");
+    assert_string_equal(p.broken, ""); /* It may have given up. */
+    program_sends(&p, 2,
+                  "'type': 'append_entries', 'msg_id': 6, 'term': 7, 'prev_log_index': 1, "
+                  "'prev_log_term': 0, 'entries': [], 'leader_commit': 0");
+    program_end(&p, "n1 voted twice in term 7: for n3 (its answer to message 9) and for itself "
+                    "(its first append as leader, message 6)\n");
+}
+
+static void candidate_keeps_its_old_term(void **state)
+{
+    (void)state;
+    struct program p;
+    struct raft_node_status status;
+    follow(&p, 3);
+    program_sends(&p, 2,
+                  "'type': 'request_vote', 'msg_id': 5, 'term': 4, 'last_log_index': 3, "
+                  "'last_log_term': 3");
+    raft_facts_status(p.facts, &status);
+    assert_int_equal(status.unknown & (RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM), 0);
+    offer(&p, 11, 3, "", true);
+    raft_facts_status(p.facts, &status);
+    assert_int_equal(~status.unknown & (RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM), 0);
+    program_end(&p, "");
+}
+
+/* With both votes of the others it has not needed its own. */
+static void leader_votes_for_another(void **state)
+{
+    (void)state;
+    for (raft_id last_voter = 2; last_voter <= 3; last_voter++) {
+        struct program p;
+        program_start(&p, 1, 3, NULL);
+        for (raft_id voter = 2; voter <= last_voter; voter++) {
+            program_sends(&p, voter,
+                          "'type': 'request_vote', 'msg_id': 5, 'term': 7, 'last_log_index': 1, "
+                          "'last_log_term': 0");
+            program_gets(
+                &p, voter,
+                "'type': 'request_vote_res', 'in_reply_to': 5, 'term': 7, 'vote_granted': true");
+        }
+        program_sends(&p, 2,
+                      "'type': 'append_entries', 'msg_id': 6, 'term': 7, 'prev_log_index': 1, "
+                      "'prev_log_term': 0, 'entries': [], 'leader_commit': 0");
+        program_gets(&p, 3,
+                     "'type': 'request_vote', 'msg_id': 9, 'term': 7, 'last_log_index': 1, "
+                     "'last_log_term': 0");
+        program_sends(
+            &p, 3, "'type': 'request_vote_res', 'in_reply_to': 9, 'term': 7, 'vote_granted': true");
+        program_end(&p, last_voter == 3
+                            ? ""
+                            : "n1 voted twice in term 7: for itself (its first append as leader, "
+                              "message 6) and for n3 (its answer to message 9)\n");
+    }
 }
 
 static void vote_for_an_older_log(void **state)
@@ -143,8 +195,9 @@ static void new_leader_removes_entries(void **state)
     program_sends(&p, 2,
                   "'type': 'append_entries', 'msg_id': 4, 'term': 4, 'prev_log_index': 1, "
                   "'prev_log_term': 0, 'entries': [{'term': 4, 'op': 'c'}], 'leader_commit': 1");
-    program_end(&p, "n1 leads term 4: as a candidate it said that its log reaches entry 3 "
-                    "(its message 1), but its new entry has the index 2 (its message 4)\n");
+    assert_int_equal(p.removals, 0);
+    program_end(&p, "n1 leads term 4 and sends entry 2 with this term (its message 4), but as a "
+                    "candidate it said that its log already reaches so far (its message 1)\n");
 }
 
 static void committed_entry_replaced(void **state)
@@ -162,8 +215,9 @@ static void committed_entry_replaced(void **state)
                  "'prev_log_term': 2, 'entries': [{'term': 5, 'op': 'c'}], 'leader_commit': 2");
     program_sends(&p, 3,
                   "'type': 'append_entries_res', 'in_reply_to': 4, 'term': 5, 'success': true");
-    program_end(&p, "n1 replaced entry 3 of term 3, which was committed, by one of term 5: its "
-                    "answer to message 4\n");
+    assert_int_equal(p.removals, 1);
+    program_end(&p, "n1 accepts entry 3 with term 5 (its answer to message 4), but it had a "
+                    "committed one of term 3 there\n");
 }
 
 /* Entry 2 has term 2. A program that counts one lower names it with the term of entry 3. */
@@ -337,6 +391,7 @@ static void append_is_no_vote(void **state)
                   "'type': 'append_entries', 'msg_id': 4, 'term': 7, 'prev_log_index': 3, "
                   "'prev_log_term': 3, 'entries': [], 'leader_commit': 1");
     assert_non_null(strstr(p.seen, "promise:7,0,0"));
+    assert_non_null(strstr(p.seen, " leader>leader@7"));
     program_end(&p, "n1 leads term 7 (its message 4), in which it has not asked for votes\n");
 }
 
@@ -393,6 +448,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(second_vote_in_a_term),
         cmocka_unit_test(candidate_votes_for_another),
+        cmocka_unit_test(leader_votes_for_another),
+        cmocka_unit_test(candidate_keeps_its_old_term),
         cmocka_unit_test(vote_for_an_older_log),
         cmocka_unit_test(vote_forgotten_in_a_restart),
         cmocka_unit_test(term_forgotten_in_a_restart),

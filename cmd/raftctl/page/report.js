@@ -248,7 +248,7 @@ function showLeaderless(spans, steps) {
 function answerText(vote, candidate) {
   if (vote.voter === candidate.node) return "✓ itself";
   if (vote.answer === "no") return vote.why ? `✗ no: ${vote.why}` : "✗ no";
-  return { yes: "✓ yes", lost: "✓ yes, not seen to be counted", silent: "– no answer seen" }[vote.answer];
+  return { yes: "✓ yes", lost: "✓ yes, not seen to be counted", silent: "– no yes or no seen" }[vote.answer];
 }
 
 function showVotes(parent, candidates, key) {
