@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "program/rules.h"
+#include "raft/known.h"
 #include "rules_fixture.h"
 
 static void second_vote_in_a_term(void **state)
