@@ -230,11 +230,20 @@ const char *raft_live_proof(const struct raft_live_result *result, const char *n
     return index != 0 && index == result->index && has_term && *rest == ' ' ? rest + 1 : NULL;
 }
 
+/* A program's entry of term 0 may stand only for a field that it has left at 0. */
+static bool is_assumed(const struct raft_live *live, raft_term term)
+{
+    return live->has_programs && term == 0;
+}
+
 void raft_live_entry(struct raft_live *live, raft_id id, raft_index index, raft_term term,
                      uint64_t hash, raft_term leading)
 {
     struct mark *known = &live->entries[index % MARKS];
     const struct raft_live_applied *applied = &live->applied[index % MARKS];
+    if (is_assumed(live, term)) {
+        return;
+    }
     if (known->index == index && known->term == term) {
         count_pair(&live->results[RAFT_LIVE_LOG_MATCHING], index, term, term);
         if (known->hash != hash && known->id == id) {
@@ -261,6 +270,9 @@ void raft_live_entry(struct raft_live *live, raft_id id, raft_index index, raft_
 void raft_live_apply(struct raft_live *live, const struct raft_live_applied *applied)
 {
     struct raft_live_applied *known = &live->applied[applied->index % MARKS];
+    if (is_assumed(live, applied->term)) {
+        return;
+    }
     if (known->index != applied->index) {
         *known = applied->index > known->index ? *applied : *known;
         return;

@@ -316,7 +316,11 @@ static void read_append(struct reader *reader)
     } else if ((message->missing & BIT(PREV_LOG_INDEX)) == 0) {
         read_entries(reader, raft_json_get(key->object, key->name));
     }
-    if (append->prev_term == 0 && append->prev_index > RAFT_PROGRAM_EMPTY_ENTRIES) {
+    /* A log that counts from 0 has no empty first entry for a heartbeat to name. */
+    bool has_no_empty =
+        append->count == 0 && raft_program_from_zero(reader->names, "prev_log_index");
+    if (append->prev_term == 0 &&
+        append->prev_index > (has_no_empty ? 0 : RAFT_PROGRAM_EMPTY_ENTRIES)) {
         message->missing |= BIT(PREV_LOG_TERM); /* The program has not filled it in. */
     }
 }

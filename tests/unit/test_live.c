@@ -136,6 +136,16 @@ static void test_a_leader_without_a_committed_entry(void **state)
     assert_int_equal(find_broken(live), 1 << RAFT_LIVE_COMPLETENESS);
 }
 
+static void test_a_programs_entry_of_term_0_is_not_compared(void **state)
+{
+    struct raft_live *live = *state;
+    raft_live_program(live, false);
+    apply(live, 1, 1, 2, 77);
+    apply(live, 2, 1, 0, 78);
+    raft_live_entry(live, 2, 1, 0, 78, 5);
+    assert_int_equal(find_broken(live), 0);
+}
+
 static void test_what_goes_back(void **state)
 {
     struct raft_live *live = *state;
@@ -249,6 +259,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_another_entry_is_applied, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_leader_without_a_committed_entry, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_what_goes_back, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_programs_entry_of_term_0_is_not_compared, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(test_promises_after_a_restart, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_programs_pass_by_their_messages, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_programs_pass_by_what_was_compared, set_up, tear_down),

@@ -185,6 +185,23 @@ static void entries_that_name_another_place_are_not_read(void **state)
     }
 }
 
+static void heartbeat_with_fields_left_at_zero(void **state)
+{
+    (void)state;
+    program_start(&p, 1, 3, NULL);
+    program_gets(&p, 2,
+                 APPEND "'msg_id': 2, 'term': 1, 'prev_index': -1, 'prev_term': -1, 'entries': "
+                        "[{'term': 1, 'op': 7}], 'commit': -1");
+    program_gets(
+        &p, 2,
+        APPEND
+        "'msg_id': 3, 'term': 1, 'prev_index': 0, 'prev_term': 0, 'entries': [], 'commit': 0");
+    program_sends(&p, 2, ANSWER "'in_reply_to': 3, 'term': 1, 'success': true");
+    assert_non_null(strstr(p.seen, "leader:2@1"));
+    assert_null(strstr(p.seen, "+1@"));
+    program_end(&p, "");
+}
+
 static void last_index_of_minus_one_shifts_nothing(void **state)
 {
     (void)state;
@@ -237,6 +254,7 @@ int main(void)
         cmocka_unit_test(answer_without_an_id_may_be_that_of_a_pre_vote),
         cmocka_unit_test(ok_beside_another_flag_is_no_vote),
         cmocka_unit_test(candidate_asks_itself_too),
+        cmocka_unit_test(heartbeat_with_fields_left_at_zero),
         cmocka_unit_test(higher_term_alone_refuses),
         cmocka_unit_test(heartbeat_is_accepted_without_a_comparison),
         cmocka_unit_test(followers_send_heartbeats_too),
