@@ -239,6 +239,10 @@ static void say(struct raft_recording *recording, size_t place)
     time = time > recording->facts_begin ? time : recording->facts_begin; /* It changed nothing. */
     const struct raft_scene_focus *focus = &tell.why.focus;
     bool is_broken = fact->kind == RAFT_FACT_BROKEN;
+    bool is_error = false;
+    for (uint32_t i = 0; i < recording->facts.count && fact->kind == RAFT_FACT_PROCESS; i++) {
+        is_error |= recording->facts.list[i].text[0] != '\0';
+    }
     place = add_timers(recording, place, time);
     const struct raft_recording_change sentence = {.time = time,
                                                    .kind = RAFT_RECORDING_SAY,
@@ -247,7 +251,7 @@ static void say(struct raft_recording *recording, size_t place)
                                                    .why = copy_trimmed(tell.why.text),
                                                    .a = focus->index,
                                                    .b = is_broken ? fact->first : focus->term,
-                                                   .c = focus->is_doomed ? 1 : 0,
+                                                   .c = focus->is_doomed || is_error ? 1 : 0,
                                                    .term = fact->is_pre ? 0 : fact->term,
                                                    .count = fact->kind + 1};
     raft_recording_insert(recording, place, &sentence);

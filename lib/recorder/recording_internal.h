@@ -29,8 +29,8 @@ enum raft_recording_kind {
     RAFT_RECORDING_LATE,     /* a: 1 = its log may be longer than shown */
     RAFT_RECORDING_PART,     /* text */
     RAFT_RECORDING_SAY /* text, why; the entry that it is about: a: index, b: term, c: 1 = it is or
-                     will be deleted. BROKEN has its time or 0 in b. node, term, count: node, term
-                     and kind + 1 of its first fact
+                     will be deleted. BROKEN has its time or 0 in b; PROCESS has 1 in c after an
+                     error. node, term, count: node, term and kind + 1 of its first fact
                    */
 };
 

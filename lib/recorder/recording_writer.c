@@ -241,6 +241,8 @@ static void write_say(const struct raft_recording_writer *writer,
     raft_json_add_count(event, NULL, change->term);
     if (change->count == 1 + RAFT_FACT_BROKEN && change->b != 0) {
         raft_json_add_number(event, NULL, (double)(int64_t)(change->b - writer->begin) / 1e6);
+    } else if (change->count == 1 + RAFT_FACT_PROCESS && change->c != 0) {
+        raft_json_add_bool(event, NULL, true);
     }
     end_event(writer, event);
     event = begin_event(writer, change->time, "say");

@@ -65,6 +65,16 @@ fails() {
   assert_output --partial '>Crashed: the code of a node fails in step '
 }
 
+@test "the report of a program that has ended with an error opens there" {
+  raftctl up 1 -d --restart never -- python3 "$BATS_TEST_DIRNAME/../../clusters/own/raft.py"
+  raftctl kill -s USR1 n1
+  raftctl wait down n1
+  raftctl report "$RAFTCTL_HOME/ended.html"
+  run -0 browse ended.html
+  assert_output --partial '>Failed: a node ends with an error in step '
+  assert_output --regexp '<p class="bad">n1 has ended with an error'
+}
+
 @test "the page of a broken rule in a story has its usual causes" {
   cd "$RAFTCTL_HOME"
   run -10 raftctl sim --seed 1 --for 600 --report found.html -- python3 "$BATS_TEST_DIRNAME/../own/mistake.py" own_vote_twice

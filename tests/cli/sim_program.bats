@@ -57,7 +57,8 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
 
 @test "sim PROGRAM: a pass says what was tried, and its seeds repeat in other processes" {
   cp "$root/clusters/own/raft.py" my.py
-  run -0 raftctl sim -v --seeds 1..2 --faults all,-crash -- "$python" my.py
+  run -0 raftctl sim -v --seeds 1..2 --faults all,-crash --report none.html -- "$python" my.py
+  assert_line --partial "No page was written"
   assert_line --regexp '^measured: election timeout 5[0-9]{2} ms, heartbeat 100 ms$'
   assert_line --regexp '^No finding in 2 runs with 3 nodes: .* 0 crashes\.$'
   assert_line --regexp '^Not checked: the faults crash; .* a missing fsync\.$'

@@ -301,7 +301,9 @@ function update(trouble, sentence) {
 async function watch() {
   for (;;) {
     const hurried = new Promise((done) => { live.hurry = done; });
-    const [trouble, sentence] = await ask();
+    let [trouble, sentence] = await ask();
+    // The server ends all answers when the cluster starts anew.
+    if (trouble === "no connection" && trouble !== live.trouble) [trouble, sentence] = await ask();
     update(trouble, sentence);
     const ms = pollMs[trouble.startsWith("no ") ? "failed" : key ? "commanding" : "watching"];
     await Promise.race([hurried, new Promise((done) => document.hidden || setTimeout(done, ms))]);

@@ -250,7 +250,7 @@ function listSteps(film, from = 0) {
 
 // What a failed run is called, and what has happened in its last step.
 const verdictOf = (film) => ({ "not live": ["Not live", "the cluster makes no progress"], crashed: ["Crashed", "the code of a node fails"],
-  failed: ["Failed", "an expectation does not hold"], inconclusive: ["Inconclusive", "the program cannot go on"] })[film?.verdict] ?? ["Not safe", "a rule is broken"];
+  ended: ["Failed", "a node ends with an error"], failed: ["Failed", "an expectation does not hold"], inconclusive: ["Inconclusive", "the program cannot go on"] })[film?.verdict] ?? ["Not safe", "a rule is broken"];
 
 function showFailure(film) {
   $("verdict").hidden = film.failure < 0;

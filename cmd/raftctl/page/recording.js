@@ -108,7 +108,7 @@ function readSteps(film, events) {
       part = { text: rest[0], step: film.steps.length, isTerm: /^Term \d+$/.test(rest[0]) };
       film.parts.push(part);
     } else if (kind === "fact") {
-      fact = { kind: rest[0], node: rest[1], term: rest[2], ms: rest[3] };
+      fact = { kind: rest[0], node: rest[1], term: rest[2], [rest[0] === "process" ? "isError" : "ms"]: rest[3] };
     } else if (kind === "say") {
       film.steps.push({ ms, changes, part: fact.kind === "comment" ? null : part, fact, say: rest[0], why: rest[1] || "", focus: rest[2] || null });
       changes = [];

@@ -3,6 +3,10 @@
 const view = { from: 0, to: 1 }; // The part of the run that the lanes show, in ms.
 // The sections quote all steps. The player has repeated timeouts as one, unless they may be the proof of a failure.
 const whole = films.find((one) => one.title === data.title);
+const isSafe = !data.checks?.some((check) => check.state === "broken");
+// Only a program fails by ending: raftctl's own nodes end on purpose after some faults of their disks.
+const ended = whole?.failure < 0 && isSafe ? whole.steps.findIndex((one) => one.fact.isError && sourceOf(one.roles)) : -1;
+if (ended >= 0) Object.assign(whole, { failure: ended, verdict: "ended" });
 const played = whole?.failure < 0 && !data.simulated && whole.steps.length > 1 ? foldFilm(data.recordings[films.indexOf(whole)]) : whole;
 
 function duration(ms) {
@@ -109,6 +113,7 @@ function showSummary(spans) {
     duration(data.length_ms), `raftctl ${data.version}`].join(" · ");
   const unchecked = data.checks.filter((check) => check.state === "not_checked");
   const idle = data.checks.filter((check) => check.compared === 0).length;
+  if (ended >= 0) add(parent, "p", whole.steps[ended].why, "bad");
   if (failed.length > 0) failed.forEach((check) => showVerdict(parent, check));
   else if (unknown.length > 0) add(parent, "p", `No check failed, but ${unknown.length} of ${data.checks.length} could not see all events.`);
   else if (unchecked.length > 0) add(parent, "p", `No check failed, but ${unchecked.length} of ${data.checks.length} were not checked.`);
@@ -443,7 +448,7 @@ function openAll() {
   document.querySelectorAll("details").forEach((details) => { details.open = true; });
 }
 
-if (played !== whole) {
+if (played !== whole || ended >= 0) {
   films[films.indexOf(whole)] = played;
   openPlace();
 }

@@ -63,7 +63,7 @@ static struct raft_json *list_checks(const struct raft_player *player,
 }
 
 /* The page that is being made. It is static for the hook of a failed assertion. */
-static struct page {
+static struct sim_page {
     const struct call *call;
     const struct raft_guest *guest;
     const char *title;
@@ -106,7 +106,8 @@ int report_sim(const struct call *call, struct raft_player *player, const struct
                const char *title, const char *path)
 {
     struct raft_view *view = raft_calloc(1, sizeof *view);
-    page = (struct page){.call = call, .guest = guest, .title = title, .path = path, .view = view};
+    page =
+        (struct sim_page){.call = call, .guest = guest, .title = title, .path = path, .view = view};
     page.former = raft_assert_set_hook(save_crash);
     uint64_t end = raft_player_end(player);
     report_begin(&page.report, true);

@@ -348,6 +348,9 @@ static void print_counts(const struct sim_search *search)
                i + 1 == raft_json_count(unchecked) ? ".\n" : "");
     }
     raft_json_free(&unchecked);
+    if (failed == 0 && options_given(&search->call->options, "report")) {
+        printf("No page was written: a search writes only that of a finding.\n");
+    }
 }
 
 static void add_text(struct raft_json *json, const char *key, const char *text)

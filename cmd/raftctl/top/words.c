@@ -129,7 +129,7 @@ uint8_t top_words_note(const struct top_model *model, const struct raft_view_nod
     add_cuts(model, node, note, sizeof note);
     uint8_t style = note[0] != '\0' ? TOP_RED : TOP_YELLOW;
     add_bad_links(&model->view, node->slot, note, sizeof note);
-    if (node->frozen && !model->view.frozen) {
+    if (node->frozen && !model->view.frozen && !raft_view_is_down(node)) {
         raft_text_append(note, sizeof note, NEXT "frozen");
     }
     if (node->overdue && note[0] == '\0') {
