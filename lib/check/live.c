@@ -278,15 +278,19 @@ void raft_live_apply(struct raft_live *live, const struct raft_live_applied *app
         return;
     }
     count_pair(&live->results[RAFT_LIVE_STATE_MACHINE], known->index, known->term, applied->term);
+    if (live->has_applied) {
+        return; /* The programs report what they really apply, and that is compared. */
+    }
     if (known->term != applied->term) {
         fail(live, RAFT_LIVE_STATE_MACHINE,
-             live->has_programs ? "n%u has entry %llu of term %llu, n%u that of term %llu; leaders "
-                                  "have called both committed"
+             live->has_programs ? "n%u has committed entry %llu of term %llu and n%u that of term "
+                                  "%llu, according to the messages"
                                 : "n%u applied entry %llu of term %llu, n%u that of term %llu",
              known->id, (ull)known->index, (ull)known->term, applied->id, (ull)applied->term);
     } else if (known->digest != applied->digest) {
         fail(live, RAFT_LIVE_STATE_MACHINE,
-             live->has_programs ? "n%u and n%u have different commands as the committed entry %llu"
+             live->has_programs ? "n%u and n%u have different commands as the committed entry "
+                                  "%llu, according to the messages"
                                 : "n%u's state differs from n%u's after entry %llu",
              applied->id, known->id, (ull)known->index);
     }

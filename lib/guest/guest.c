@@ -221,6 +221,7 @@ static void take_applied(struct raft_adapter *adapter, const struct raft_program
         return;
     }
     guest->has_compared |= first->node != reported.node;
+    raft_live_program(guest->live, guest->has_compared);
     raft_id id = raft_rules_compare_applied(first, &reported, &verdict, text, sizeof text);
     if (id != 0) {
         take_verdict(adapter, &verdict, id, text, line);

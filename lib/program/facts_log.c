@@ -108,10 +108,25 @@ static void apply(struct raft_facts *facts, const struct raft_entry *entry)
     NOTIFY(facts, applied, entry, raft_hash_bytes(hash, entry->data, entry->bytes));
 }
 
+/* A later leader may have replaced its log, although it still sends its old term. */
+static bool has_later_leader(const struct raft_facts *facts)
+{
+    for (uint32_t i = 0; i < facts->options.config.count; i++) {
+        if (facts->peers[i].led > facts->term) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void raft_facts_take_commit(struct raft_facts *facts, raft_index commit)
 {
     raft_index last = raft_program_log_last(&facts->log);
     raft_index from = facts->commit;
+    if (commit > from && has_later_leader(facts)) {
+        facts->is_commit_doubted = true;
+        return;
+    }
     commit = commit < last ? commit : last;
     facts->is_commit_doubted = commit < from && (facts->is_commit_doubted || last < from);
     if (commit <= from) {

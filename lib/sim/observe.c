@@ -123,8 +123,9 @@ static void on_trace(void *context, enum raft_trace_code code, raft_id peer, uin
     raft_sim_hash_add(process->sim, (uint64_t)code);
     if (raft_sim_traces(process->sim, RAFT_SIM_WHY)) {
         raft_node_trace_text(code, peer, a, b, text, sizeof text);
-        bool is_inferred = process->sim->guest != NULL &&
-                           (code == RAFT_TRACE_TRUNCATED || code == RAFT_TRACE_COMMITTED);
+        bool is_inferred =
+            process->sim->guest != NULL && (code == RAFT_TRACE_TRUNCATED ||
+                                            code == RAFT_TRACE_COMMITTED || code == RAFT_TRACE_WON);
         raft_sim_trace(process->sim, RAFT_SIM_WHY, process->id, "%s%s", text,
                        is_inferred ? inferred : "");
     }

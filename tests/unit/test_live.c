@@ -144,6 +144,9 @@ static void test_a_programs_entry_of_term_0_is_not_compared(void **state)
     apply(live, 2, 1, 0, 78);
     raft_live_entry(live, 2, 1, 0, 78, 5);
     assert_int_equal(find_broken(live), 0);
+    raft_live_program(live, true); /* Nor is any, if the programs report what they apply. */
+    apply(live, 2, 1, 3, 78);
+    assert_int_equal(find_broken(live), 0);
 }
 
 static void test_what_goes_back(void **state)

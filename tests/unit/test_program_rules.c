@@ -382,6 +382,24 @@ static void applied_commands_are_compared(void **state)
     program_end(&p, "n1 applied entry 5 after entry 3\n");
 }
 
+static void stale_leader_with_a_snapshot_commits_nothing(void **state)
+{
+    (void)state;
+    struct program p;
+    struct raft_node_status status;
+    lead(&p);
+    program_gets(&p, 3,
+                 "'type': 'install_snapshot', 'msg_id': 12, 'term': 5, 'last_included_index': 9, "
+                 "'last_included_term': 5");
+    program_sends(&p, 2,
+                  "'type': 'append_entries', 'msg_id': 4, 'term': 4, 'prev_log_index': 3, "
+                  "'prev_log_term': 3, 'entries': [], 'leader_commit': 9");
+    raft_facts_status(p.facts, &status);
+    assert_null(strstr(p.seen, "applied:2"));
+    assert_int_not_equal(status.unknown & RAFT_KNOWN_COMMIT, 0);
+    program_end(&p, "");
+}
+
 static void append_is_no_vote(void **state)
 {
     (void)state;
@@ -466,6 +484,7 @@ int main(void)
         cmocka_unit_test(entry_committed_without_a_majority),
         cmocka_unit_test(applied_commands_are_compared),
         cmocka_unit_test(append_is_no_vote),
+        cmocka_unit_test(stale_leader_with_a_snapshot_commits_nothing),
         cmocka_unit_test(inconsistent_sender_proves_nothing),
         cmocka_unit_test(stray_index_does_not_shift_the_log),
         cmocka_unit_test(term_has_one_place_in_arrays),
