@@ -36,7 +36,8 @@
       "after a snapshot the length of the array is not the last index; entries were lost")         \
     X(MAJORITY, ELECTION, "a candidate needs the votes of a majority in its term (section 5.2)",   \
       "it counts refusals, votes of an older term, or a vote twice; a majority is more than "      \
-      "half; a former leader reads the term for its message after it has stepped back")            \
+      "half; a former leader reads the term for its message after it has stepped back, or it "     \
+      "takes a higher term and stays the leader")                                                  \
     X(ONE_LEADER, ELECTION, "at most one leader can be elected in a term (figure 3)",              \
       "a node votes twice; a candidate counts refusals or votes of an older term; a former "       \
       "leader sends append_entries with a term that it has read after it stepped back")            \

@@ -187,9 +187,10 @@ static bool makes_progress(const struct raft_channel *channel, uint32_t limit_ms
     progress->slept_ms = sleeps ? progress->slept_ms + POLL_MS : 0;
     progress->passed_ms += POLL_MS;
     if (used_ns > progress->used_ns + limit_ms * UINT64_C(1000000)) {
-        return raft_virtual_fail(
-            end, RAFT_VIRTUAL_SPINS,
-            "the program spins: it has computed for %g s without a system call", limit_ms / 1e3);
+        return raft_virtual_fail(end, RAFT_VIRTUAL_SPINS,
+                                 "the program spins: it has computed for %g s without a system "
+                                 "call\nif a loop waits for something, put a short sleep into it",
+                                 limit_ms / 1e3);
     }
     return (progress->slept_ms <= limit_ms && progress->passed_ms < STUCK_MS) ||
            raft_virtual_fail(end, RAFT_VIRTUAL_BLOCKS,
