@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -308,4 +309,27 @@ void lines_end(struct lines *lines)
     free(lines->waiting);
     free(lines->read);
     *lines = (struct lines){.input = -1, .output = -1, .errors = -1, .timer = -1, .ready = -1};
+}
+
+static void mask_sigterm(int how)
+{
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, SIGTERM);
+    (void)pthread_sigmask(how, &set, NULL); /* It fails for bad arguments only. */
+}
+
+void lines_block_sigterm(void)
+{
+    mask_sigterm(SIG_BLOCK);
+}
+
+void lines_check_sigterm(struct lines *lines)
+{
+    sigset_t pending;
+    if (sigpending(&pending) == 0 && sigismember(&pending, SIGTERM) == 1) {
+        raft_program_end(&lines->program);
+        (void)signal(SIGTERM, SIG_DFL);
+        mask_sigterm(SIG_UNBLOCK);
+    }
 }

@@ -80,4 +80,9 @@ void lines_stop(struct lines *lines, uint64_t shown);
 /* Kills the program. Call it also after lines_start() has failed. */
 void lines_end(struct lines *lines);
 
+/* For the start of a node, before its server reads signals: the program must end before the node.
+ * The first call blocks SIGTERM. If one has come, the second one kills the program and exits. */
+void lines_block_sigterm(void);
+void lines_check_sigterm(struct lines *lines);
+
 #endif

@@ -113,6 +113,7 @@ static enum raft_error await_answer(const struct raft_spec *spec, char *why, siz
     int signal = 0;
     do {
         (void)lines_wait(lines, POLL_MS);
+        lines_check_sigterm(lines);
         adapter_follow_clock();
         bool has_ended = raft_program_has_ended(lines->program, &code, &signal);
         bool has_more = lines_fill(lines);
@@ -152,6 +153,7 @@ static enum raft_error run_init(const struct raft_spec *spec, int without, char 
                                         .folder = folder,
                                         .time = adapter.time,
                                         .has_clock = !spec->program_real_time};
+    lines_block_sigterm();
     enum raft_error error = lines_start(&adapter.lines, &lines, why, why_bytes);
     if (error == RAFT_OK) {
         struct raft_json *init =

@@ -123,6 +123,7 @@ static enum raft_error await_port(char *why, size_t why_bytes)
     uint64_t work = 0;
     for (; now < end && now < worked + IDLE_MS && !wire_is_awaited(); now = raft_clock_ms()) {
         server_wait(CHECK_MS);
+        lines_check_sigterm(&adapter.lines);
         adapter_follow_clock();
         if (server_read_output(why, why_bytes)) {
             return RAFT_INVALID;
@@ -150,6 +151,7 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
     }
     (void)setenv("PYTHONUNBUFFERED", "1", 0); /* Else its lines reach the log late. */
     (void)setenv("TERM", "dumb", 1);          /* Its terminal is only a log. */
+    lines_block_sigterm();
     int calls = raft_sockets_watch(launch_program, &launch, why, sizeof why);
     free(launch.command);
     raft_file_close(&launch.end_file);

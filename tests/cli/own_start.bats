@@ -126,3 +126,12 @@ one.receive(two.outbox.pop())
 print(one.role, one.current_term)' "$own"
   assert_line "leader 2"
 }
+
+@test "own nodes: down during the start returns after the program and its parent have ended" {
+  write_node "echo \$\$ \$PPID > '$PWD/pids'; while :; do :; done" ''
+  raftctl up 1 -d -- sh node.sh 3>&- &
+  until [[ -s pids ]]; do :; done
+  raftctl down
+  for pid in $(< pids); do assert [ ! -e "/proc/$pid" ]; done
+  wait $! || true # It fails, because the cluster was stopped.
+}
