@@ -8,6 +8,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "app/kv.h"
 #include "base/assert.h"
@@ -69,6 +70,43 @@ void clients_close(void)
     }
 }
 
+bool clients_ask(const struct raft_recipe_step *step, struct raft_recipe_words words,
+                 struct raft_probe_request request, char why[256])
+{
+    struct raft_recipe_request filled;
+    char *argv[RAFT_WORDS_MAX + 1] = {NULL};
+    char address[300];
+    char header[RAFT_HTTP_TOKEN_MAX + 32];
+    words.recipe = &probes.recipe;
+    words.spec = &server.parts->spec;
+    words.node = server.parts->self;
+    words.folder = adapter.common.folder;
+    bool is_filled = raft_recipe_request(&words, step, &filled, why, 256) == RAFT_OK;
+    if (is_filled) {
+        char *host = raft_recipe_text(&words, "{host}");
+        bool is_command = step->source == RAFT_RECIPE_COMMAND;
+        bool is_http = step->source == RAFT_RECIPE_HTTP;
+        (void)snprintf(address, sizeof address, "http://%s:%s", host, filled.target);
+        free(host);
+        memcpy(argv, filled.command.words, filled.command.count * sizeof *argv);
+        (void)snprintf(header, sizeof header, "Authorization: Bearer %s", words.spec->http_token);
+        bool has_token = raft_spec_is_watched(words.spec) && words.spec->http_token[0] != 0;
+        request.header = has_token ? header : NULL;
+        request.method = is_http ? filled.method : NULL;
+        request.url = is_http ? filled.target : is_command ? NULL : address;
+        request.body = (struct raft_span){filled.data, filled.data_bytes};
+        request.is_json = filled.is_json;
+        request.argv = argv;
+        request.folder = server_folder();
+        bool is_client = words.key.bytes > 0 || request.is_write;
+        uint32_t limit_ms = is_command ? COMMAND_MS : is_client ? CLIENT_MS : PROBE_MS;
+        request.timeout_ms = request.timeout_ms != 0 ? MIN(request.timeout_ms, limit_ms) : limit_ms;
+        raft_probe_ask(probes.asker, &request);
+    }
+    raft_recipe_request_finish(&filled);
+    return is_filled;
+}
+
 /* is_raw: the client escapes the text. */
 static void describe(int step, const struct raft_probe_answer *answer, bool is_raw,
                      char text[TEXT_BYTES])
@@ -125,7 +163,7 @@ void clients_set_up(void)
     }
     if (is_due) {
         setup_event_ms = setup_event_ms != 0 ? setup_event_ms : raft_clock_ms() + SETUP_PATIENCE_MS;
-        is_setting_up = probes_ask(steps[SETUP], (struct raft_recipe_words){0}, request, why);
+        is_setting_up = clients_ask(steps[SETUP], (struct raft_recipe_words){0}, request, why);
     }
 }
 
@@ -278,7 +316,7 @@ static void begin(struct kv_request *wanted, struct raft_span command)
                                              .until = rules[request->step].until,
                                              .done = take_answer,
                                              .context = request};
-    request->is_open = probes_ask(step, words, asked, why);
+    request->is_open = clients_ask(step, words, asked, why);
     open_count += request->is_open;
     if (!request->is_open) {
         finish_with(request, RAFT_KV_BAD, (struct raft_span){why, strlen(why)});

@@ -54,8 +54,8 @@ void members_ask(void)
 {
     static const struct raft_recipe_step step = {RAFT_RECIPE_HTTP, .target = "GET {port}/members"};
     char why[256];
-    is_asking = is_asking || probes_ask(&step, (struct raft_recipe_words){0},
-                                        (struct raft_probe_request){.done = take_members}, why);
+    is_asking = is_asking || clients_ask(&step, (struct raft_recipe_words){0},
+                                         (struct raft_probe_request){.done = take_members}, why);
 }
 
 void members_status(struct raft_status *core)

@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -21,7 +22,6 @@
 /* The time between two requests of a probe: without a leader, with one, while messages show the
  * state, and as a multiple of the time that its answer took. */
 enum { QUICK_MS = 50, CALM_MS = 250, WIRE_MS = 1000, PAUSE_FACTOR = 4 };
-enum { PROBE_MS = 2000, CLIENT_MS = 10000, COMMAND_MS = 30000 }; /* limits for an answer */
 enum { START_MS = 10000 }; /* a server may take so long until its first answer */
 enum { NOTE_MS = 250, SHOWN_BYTES = 2000, LINE_BYTES = 4096, READ_BYTES = 1 << 16 };
 
@@ -31,6 +31,8 @@ struct probe_run {
     bool is_asking;
     uint64_t began_ms;
     uint64_t due_ms;
+    uint64_t slow_ms;                /* the pause that the last good answer would need */
+    uint32_t limit_ms;               /* for the next answer; 0 = the default */
     uint64_t read_ms;                /* when the request began that gave the reading or failure */
     long status;                     /* of HTTP, in the last answer; 0 = none */
     char failure[160];               /* of the last request that failed */
@@ -128,6 +130,37 @@ static void tell_observers(void)
     told = now;
 }
 
+/* Adds what was seen of the first probe that has failed or lacks a field for the role. */
+static void note_trouble(struct raft_json *note)
+{
+    static const enum raft_recipe_rule needed[] = {RAFT_RECIPE_ROLE, RAFT_RECIPE_SELF,
+                                                   RAFT_RECIPE_LEADER};
+    char text[RAFT_SHM_CAUSE_TEXT] = "";
+    char said[100];
+    for (uint32_t i = 0; i < probes.recipe.probes_count && text[0] == 0; i++) {
+        const struct raft_probe_source *source = &reading.sources[i];
+        const struct probe_run *run = &runs[i];
+        const char *seen = source->has_failed ? run->failure : run->answer;
+        raft_text_escape((struct raft_span){seen, strcspn(seen, "\n")}, said, sizeof said);
+        if (source->has_failed) {
+            (void)snprintf(text, sizeof text, "its last probe has failed: %s", said);
+        } else if (source->is_error && run->status != 0) {
+            (void)snprintf(text, sizeof text, "its probe got HTTP %ld: %s", run->status, said);
+        } else if (source->is_error) {
+            (void)snprintf(text, sizeof text, "its probe ended with an error: %s", said);
+        }
+        for (size_t k = 0; k < sizeof needed / sizeof needed[0] && run->read_ms != 0; k++) {
+            if (text[0] == 0 && raft_probe_find(&reading, needed[k]) == i &&
+                (source->had >> needed[k] & 1) == 0) {
+                (void)snprintf(text, sizeof text, "the rule for %s finds nothing in its answer",
+                               raft_recipe_rule_name(needed[k]));
+            }
+        }
+    }
+    raft_json_add_string(note, "trouble", text);
+    raft_json_add_string(note, "missed", probes.missed);
+}
+
 void probes_write_note(void)
 {
     struct raft_json *note = raft_json_object();
@@ -171,6 +204,7 @@ void probes_write_note(void)
     raft_json_add_bool(note, "has_other_leader", raft_probe_names_other(&reading));
     raft_json_add_count(note, "read_ms", read_ms);
     watch_leaders(note);
+    note_trouble(note);
     (void)adapter_write_note(RAFT_SHM_NOTE_PROBED, adapter.slot, note); /* The next one follows. */
 
     (void)raft_shm_ring(adapter.shm); /* for `config`; it also reads after any later ring */
@@ -263,50 +297,12 @@ static void follow_file(uint32_t index, bool is_first)
 
 /* -- requests ---------------------------------------------------------------------------------- */
 
-bool probes_ask(const struct raft_recipe_step *step, struct raft_recipe_words words,
-                struct raft_probe_request request, char why[256])
-{
-    struct raft_recipe_request filled;
-    char *argv[RAFT_WORDS_MAX + 1] = {NULL};
-    char address[300];
-    char header[RAFT_HTTP_TOKEN_MAX + 32];
-    words.recipe = &probes.recipe;
-    words.spec = reading.spec;
-    words.node = server.parts->self;
-    words.folder = adapter.common.folder;
-    bool is_filled = raft_recipe_request(&words, step, &filled, why, 256) == RAFT_OK;
-    if (is_filled) {
-        char *host = raft_recipe_text(&words, "{host}");
-        bool is_command = step->source == RAFT_RECIPE_COMMAND;
-        bool is_http = step->source == RAFT_RECIPE_HTTP;
-        (void)snprintf(address, sizeof address, "http://%s:%s", host, filled.target);
-        free(host);
-        memcpy(argv, filled.command.words, filled.command.count * sizeof *argv);
-        (void)snprintf(header, sizeof header, "Authorization: Bearer %s", reading.spec->http_token);
-        bool has_token = raft_spec_is_watched(reading.spec) && reading.spec->http_token[0] != 0;
-        request.header = has_token ? header : NULL;
-        request.method = is_http ? filled.method : NULL;
-        request.url = is_http ? filled.target : is_command ? NULL : address;
-        request.body = (struct raft_span){filled.data, filled.data_bytes};
-        request.is_json = filled.is_json;
-        request.argv = argv;
-        request.folder = server_folder();
-        request.timeout_ms = is_command                                ? COMMAND_MS
-                             : words.key.bytes > 0 || request.is_write ? CLIENT_MS
-                                                                       : PROBE_MS;
-        raft_probe_ask(probes.asker, &request);
-    }
-    raft_recipe_request_finish(&filled);
-    return is_filled;
-}
-
-/* Checks that the answer of a watched node comes from the right server. Returns the problem, or
+/* Checks that the answer comes from the right server. Returns the problem, or
  * NULL if none was found. */
 static const char *check_self(uint32_t index, struct raft_probe_answer *answer)
 {
     static char text[96];
-    if (!raft_spec_is_watched(reading.spec) ||
-        index != raft_probe_find(&reading, RAFT_RECIPE_SELF)) {
+    if (index != raft_probe_find(&reading, RAFT_RECIPE_SELF)) {
         return NULL;
     }
     char *self = answer->failure == NULL
@@ -370,10 +366,14 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     } else if (raft_probe_take(&reading, index, &answer->text)) {
         run->read_ms = run->began_ms;
         keep_answer(run, answer->text.bytes);
-        pause = slow_pause < pause ? pause : slow_pause < PROBE_MS ? slow_pause : PROBE_MS;
+        /* An error or a single slow answer may come from an outage. Its end must be seen soon. */
+        pause = MAX(pause, MIN(slow_pause, answer->is_success ? run->slow_ms : CALM_MS));
+        run->slow_ms = answer->is_success ? MIN(slow_pause, PROBE_MS) : run->slow_ms;
     } else {
         pause = 1; /* The next answer must confirm this one. */
     }
+    /* While a command hangs, its old reading is shown. So it gets only the time that it needs. */
+    run->limit_ms = (uint32_t)MAX(PROBE_MS, MIN(slow_pause, COMMAND_MS));
     run->status = answer->text.status;
     take_cause(run, answer, wrong);
     run->is_asking = false;
@@ -394,9 +394,11 @@ void probes_poll(void)
         if (now >= run->due_ms && step->source == RAFT_RECIPE_FILE) {
             follow_file(i, false);
         } else if (now >= run->due_ms) {
-            const struct raft_probe_request request = {
-                .until = reading.sources[i].rules.until, .done = take_answer, .context = run};
-            run->is_asking = probes_ask(step, (struct raft_recipe_words){0}, request, why);
+            const struct raft_probe_request request = {.until = reading.sources[i].rules.until,
+                                                       .timeout_ms = run->limit_ms,
+                                                       .done = take_answer,
+                                                       .context = run};
+            run->is_asking = clients_ask(step, (struct raft_recipe_words){0}, request, why);
             run->began_ms = now;
             run->due_ms = now + PROBE_MS;
         }

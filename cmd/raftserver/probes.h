@@ -12,6 +12,8 @@
 #include "probe/reading.h"
 #include "server.h"
 
+enum { PROBE_MS = 2000, CLIENT_MS = 10000, COMMAND_MS = 30000 }; /* limits for an answer */
+
 struct probes {
     struct raft_recipe recipe;
     struct raft_probe *asker;
@@ -19,7 +21,8 @@ struct probes {
     bool lacks_vote;           /* as GET /status of a raftnode says */
     bool has_wire_facts;       /* the state comes from messages (wire.h), not from the probes */
     bool is_set_up; /* `setup` has succeeded at some node. Until then the role is unknown. */
-    char answers_as[RAFT_PROBE_VALUE_BYTES]; /* `self` in the last answer of a watched node */
+    char answers_as[RAFT_PROBE_VALUE_BYTES]; /* `self` in the last answer */
+    char missed[RAFT_SHM_DETAIL];            /* the last report of traffic that faults miss */
 };
 extern struct probes probes;
 
@@ -35,11 +38,6 @@ void probes_status(struct raft_node_status *status);
 
 /* Publishes what the probes have read. */
 void probes_write_note(void);
-
-/* Sends a step of the recipe. `request` brings the callback, is_write and until; `words` the key
- * and the values. False: these do not fit into the step, and `why` says so. */
-bool probes_ask(const struct raft_recipe_step *step, struct raft_recipe_words words,
-                struct raft_probe_request request, char why[256]);
 
 /* -- members.c: for a raftnode on another host ------------------------------------------------- */
 
@@ -61,6 +59,11 @@ raft_id watch_find_twin(const char *self);
 
 enum raft_error clients_open(struct parts *parts) RAFT_MUST_USE;
 void clients_close(void);
+/* Sends a step of the recipe. `request` brings the callback, is_write, until and perhaps
+ * timeout_ms; `words` the key and the values. False: these do not fit into the step, and `why` says
+ * so. */
+bool clients_ask(const struct raft_recipe_step *step, struct raft_recipe_words words,
+                 struct raft_probe_request request, char why[256]);
 /* Runs `setup` at the first node, when all nodes are up, until it succeeds. */
 void clients_set_up(void);
 void clients_receive(const struct raft_packet *packet, const struct raft_address *from);

@@ -56,6 +56,14 @@ static void report(const char *text)
     adapter_tell(&adapter.common, 0, text);
 }
 
+/* The commands that make faults repeat this report. */
+static void report_missed(const char *text)
+{
+    (void)snprintf(probes.missed, sizeof probes.missed, "%s", text);
+    probes_write_note();
+    report(text);
+}
+
 static bool is_later(struct timespec a, struct timespec b)
 {
     return a.tv_sec != b.tv_sec ? a.tv_sec > b.tv_sec : a.tv_nsec > b.tv_nsec;
@@ -99,7 +107,7 @@ static enum raft_error open_relay(struct parts *parts, int calls)
                                          .seed = raft_random_system(),
                                          .shm = adapter.shm,
                                          .decoder = wire_open(),
-                                         .report = report,
+                                         .report = report_missed,
                                          .stepped = server_rest};
     for (uint32_t i = 0; i < parts->spec.nodes_count; i++) {
         uint32_t end = parts->spec.nodes[i].slot + 1;

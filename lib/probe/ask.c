@@ -323,6 +323,9 @@ void raft_probe_poll(struct raft_probe *probe, bool is_frozen)
     if (count == 0 && !is_frozen && raft_clock_ms() < probe->wake_ms) {
         return;
     }
+    /* The time in which this process did not run is not the server's: both may be paused. */
+    uint64_t late_ms = raft_clock_ms();
+    late_ms -= late_ms > probe->wake_ms ? probe->wake_ms : late_ms;
     probe->wake_ms = UINT64_MAX;
     (void)timerfd_settime(probe->timer, 0, &(struct itimerspec){0}, NULL); /* Clears it. */
     run_transfers(probe, events, count);
@@ -332,9 +335,11 @@ void raft_probe_poll(struct raft_probe *probe, bool is_frozen)
         if (ask->stream >= 0 && !ask->is_over) {
             serve_stream(probe, ask);
         }
-        ask->end_ms = is_frozen ? now + ask->request.timeout_ms : ask->end_ms;
-        if (now >= ask->end_ms) {
-            end(ask, "no answer in time", false);
+        ask->end_ms = is_frozen ? now + ask->request.timeout_ms : ask->end_ms + late_ms;
+        if (now >= ask->end_ms && !ask->is_over) {
+            (void)snprintf(ask->why, sizeof ask->why, "no answer within %.3g s",
+                           ask->request.timeout_ms / 1000.0);
+            end(ask, ask->why, false);
         }
         if (ask->is_over) {
             *link = ask->next;

@@ -253,7 +253,6 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
     struct raft_tree *root = NULL;
     memset(recipe, 0, sizeof *recipe);
     snprintf(recipe->each, sizeof recipe->each, "{host}:{port}");
-    snprintf(recipe->client, sizeof recipe->client, "{host}:{port}");
     recipe->join[0] = ',';
     enum raft_error error = raft_tree_parse(&text, &root, message, message_bytes);
     if (error == RAFT_OK &&

@@ -249,7 +249,8 @@ static void take_node(struct raft_live *live, const struct raft_shm *shm, uint32
         node.incarnation != service.incarnation || node.written == 0) {
         return;
     }
-    node.unknown |= (node.unknown & RAFT_SHM_LOOSE_TERM) != 0 ? RAFT_KNOWN_TERM : 0;
+    /* Such a term must not go back, but it may not be the one that the node leads. */
+    node.role = (node.unknown & RAFT_SHM_LOOSE_TERM) != 0 ? RAFT_ROLE_FOLLOWER : node.role;
     const struct raft_live_node seen = {.id = node.id,
                                         .incarnation = node.incarnation,
                                         .role = (enum raft_role)node.role,

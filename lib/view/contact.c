@@ -131,9 +131,15 @@ void raft_view_read_told(const struct raft_shm *shm, struct raft_view_node *node
     if (raft_view_is_polled(node) && (node->cause.kind == RAFT_SHM_CAUSE_NONE || is_silent)) {
         struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_PROBED, node->slot);
         const char *told = raft_json_string(note, "cause", "");
+        const char *trouble = raft_json_string(note, "trouble", "");
         if (told[0] != 0) {
             node->cause.kind = is_silent ? RAFT_SHM_CAUSE_SILENT : RAFT_SHM_CAUSE_TOLD;
             snprintf(node->cause.text, sizeof node->cause.text, "%s", told);
+        } else if (trouble[0] != 0 && !raft_view_knows(node, RAFT_KNOWN_ROLE) && !is_silent) {
+            node->cause.kind = RAFT_SHM_CAUSE_APART;
+            snprintf(node->cause.text, sizeof node->cause.text, "%s", trouble);
+        } else if (trouble[0] != 0 && is_silent) {
+            snprintf(node->cause.text, sizeof node->cause.text, "%s; its values are old", trouble);
         } else if (!is_silent && !raft_view_knows(node, RAFT_KNOWN_LEADER) &&
                    raft_json_bool(note, "has_other_leader", false)) {
             node->cause.kind = RAFT_SHM_CAUSE_APART;

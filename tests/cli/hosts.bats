@@ -360,7 +360,7 @@ restore() {
   on 0 raftctl wait not up n3 leader!=n3
   run -0 on 0 raftctl status
   assert_line --regexp '^n3 +silent +- '
-  assert_line "n3: it does not answer its probe, so its values are old"
+  assert_line --regexp "^n3: its last probe has failed.* its values are old$"
   run -5 on 0 raftctl kill n1
   assert_output --partial "runs elsewhere, and raftctl only watches it"
   export_again '$a\  - {id: 4, host: 10.9.0.4, port: 9100}'

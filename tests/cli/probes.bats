@@ -103,6 +103,7 @@ END
   assert_line --partial "healthy, leader n2, term 4"
   run -11 raftctl check
   assert_line --regexp '^election_safety +not checked .*term may be an old one'
+  refute_line --regexp '^monotone .*the term of'
   run -0 raftctl events
   refute_output --regexp 'follows n. in term|follower -> follower'
 }
@@ -316,4 +317,38 @@ END
   wait "$chaos" || true
   grep -Eq '"leader_changes": ?null' chaos.json
   raftctl down
+}
+
+@test "probes: the cause of an unknown role is named" {
+  cat > recipe.yaml << END
+run: sh -c 'exec sleep 600' {port} {port2}
+probe: {command: 'sh $PWD/answer', role: 'role (\w+)'}
+END
+  set_answer() { echo "$1" > new && mv new answer; }
+  wait_says() { { raftctl wait leader -t 0.1 2>&1 || true; } | grep -F "$1"; }
+  set_answer 'echo busy; exit 1'
+  raftctl up 1 -d -f recipe.yaml -t 0.1 || true # No node leads.
+  until_true wait_says 'n1: its probe ended with an error: busy'
+  set_answer 'echo state leader'
+  until_true wait_says 'n1: the rule for role finds nothing'
+  set_answer 'echo role leader'
+  wait_for leader
+  set_answer 'exec sleep 600'
+  status_says() { { raftctl status 2>&1 || true; } | grep -F "$1"; }
+  until_true status_says 'its last probe has failed: no answer within'
+  run -0 raftctl port
+  assert_line --partial "may be for peers"
+}
+
+@test "probes: port is that of put, and cas ends with 1 only for a key's state" {
+  cat > recipe.yaml << 'END'
+run: sh -c 'exec sleep 600' {port} {port2}
+cas: {command: 'echo {key} {old} {value}', ok: done}
+put: {command: 'echo {port2} {key} {value}', ok: done}
+END
+  raftctl up 1 -d -f recipe.yaml
+  assert_equal "$(raftctl port 2>&1)" "$(raftctl port --format '{host}:{port2}')"
+  run -2 raftctl get a
+  assert_output --partial "has no get"
+  run -5 raftctl cas a b 'c d'
 }

@@ -37,6 +37,8 @@ up_script() {
   assert_equal "${#lines[@]}" 3
   assert_line --index 0 --regexp 'faults miss its traffic with n.: it uses the Unix socket .*chatter'
   check large
+  run -0 raftctl partition n1
+  assert_line --regexp '^n.: faults miss its traffic with n.'
 }
 
 @test "servers: cuts and delays work in real time too" {

@@ -332,7 +332,7 @@ static void test_commands_are_bounded(void **state)
     assert_string_equal(mock->answer.failure, "the answer has more than 2 MiB");
     run(mock,
         (struct raft_probe_request){.argv = (char *[]){"sleep", "600", NULL}, .timeout_ms = 20});
-    assert_string_equal(mock->answer.failure, "no answer in time");
+    assert_string_equal(mock->answer.failure, "no answer within 0.02 s");
     run(mock, (struct raft_probe_request){.argv = (char *[]){"/no/such/program", NULL}});
     assert_false(mock->answer.is_sent);
 }

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "base/text.h"
+#include "chaos/fault_make.h"
 #include "cluster/lab.h"
 #include "status/status_json.h"
 
@@ -163,18 +164,28 @@ static bool is_safety_unknown(const struct chaos *chaos)
            (chaos->clients == NULL || chaos->clients->answers.has_stale_reads);
 }
 
+static uint64_t count_faults(const struct chaos *chaos)
+{
+    return chaos->made[0] + chaos->made[1] + chaos->made[2] + chaos->made[3];
+}
+
 static void print_little(const struct chaos *chaos)
 {
+    uint64_t all = count_faults(chaos);
     if (chaos->leader == 0) {
         printf("  it is not known how often the leader changed: none was seen during the faults\n");
     }
     if (chaos->drawn < FAULTS_ENOUGH || (chaos->leader != 0 && chaos->changes < CHANGES_ENOUGH)) {
-        printf("  but little was tried: %" PRIu64 " fault%s", chaos->drawn,
-               chaos->drawn == 1 ? "" : "s");
-        if (chaos->leader != 0) {
-            printf(", %u change%s of the leader", chaos->changes, chaos->changes == 1 ? "" : "s");
+        printf("  but little was tried: %" PRIu64 " fault%s", all, all == 1 ? "" : "s");
+        if (all > chaos->drawn) {
+            printf(" (%" PRIu64 " at random, %" PRIu64 " in the last tests)", chaos->drawn,
+                   all - chaos->drawn);
         }
-        printf(" before the last tests. A longer --for tries more\n");
+        if (chaos->leader != 0) {
+            printf(", %u change%s of the leader before the last tests", chaos->changes,
+                   chaos->changes == 1 ? "" : "s");
+        }
+        printf(". A longer --for tries more\n");
     }
 }
 
@@ -239,7 +250,7 @@ void chaos_report(struct chaos *chaos, int code)
     static const char *const kinds[] = {"crash", "pause", "partition", "link"};
     const struct call *call = chaos->call;
     struct raft_json *json = new_object("raftctl.chaos/1", call->paths.name);
-    uint64_t faults = chaos->made[0] + chaos->made[1] + chaos->made[2] + chaos->made[3];
+    uint64_t faults = count_faults(chaos);
     char again[256];
     write_again(chaos, again, sizeof again);
     raft_json_add_count(json, "seed", chaos->seed);
@@ -275,6 +286,10 @@ void chaos_report(struct chaos *chaos, int code)
     if (chaos->lacks_links) {
         tell(chaos, open, "not checked:", "network",
              "partitions and bad links cannot be made on this machine (man raftctl-servers)");
+    }
+    char missed[RAFT_SHM_DETAIL + 16];
+    if (!chaos->lacks_links && fault_find_missed(call, missed, sizeof missed)) {
+        tell(chaos, open, "not checked:", "network", missed);
     }
     if (is_safety_unknown(chaos)) {
         raft_json_add_string(open, "safety", "no rule of Raft and no read was judged");

@@ -7,6 +7,7 @@
 
 #include "faults/split.h"
 #include "program/sockets.h"
+#include "view/checks.h"
 
 enum { TIMEOUT_MS = 30000 };
 
@@ -84,12 +85,30 @@ static void add_fault(struct raft_json *request, const struct raft_view *view,
     }
 }
 
+bool fault_find_missed(const struct call *call, char *text, size_t bytes)
+{
+    text[0] = 0;
+    for (uint32_t i = 0; i < call->view->nodes_count && text[0] == 0 && call->shm != NULL; i++) {
+        const struct raft_view_node *node = &call->view->nodes[i];
+        struct raft_json *note = raft_view_note(call->shm, RAFT_SHM_NOTE_PROBED, node->slot);
+        const char *missed = raft_json_string(note, "missed", "");
+        if (missed[0] != 0) {
+            append(text, bytes, "n%u: %s", node->id, missed);
+        }
+        raft_json_free(&note);
+    }
+    return text[0] != 0;
+}
+
 void fault_send(struct call *call, struct raft_json *request, const struct raft_fault *fault)
 {
     char text[RAFT_SIDES_TEXT];
     char why[512];
     if (!raft_view_can(call->view, RAFT_CAN_CUT) && !raft_sockets_test(why, sizeof why)) {
         fatal(call, EXIT_REFUSED, "%s", why);
+    }
+    if (fault_find_missed(call, why, sizeof why)) {
+        say(call, "%s", why);
     }
     add_fault(request, call->view, fault);
     raft_json_add_count(request, "for_ms", options_number(&call->options, "for", 0));

@@ -48,6 +48,24 @@ static int find_target(const struct call *call, const struct raft_spec *spec,
     return strcmp(text, "all") == 0 ? EXIT_DONE : call_stored_node(call, spec, text, target->ids);
 }
 
+/* Without `client`, it is the port to which the recipe sends put or get, else the first one. */
+static const char *find_client(const struct call *call, const struct raft_recipe *recipe,
+                               const struct raft_spec *spec)
+{
+    static char text[32];
+    uint32_t port = raft_recipe_count_ports(recipe->put.target);
+    port = port != 0 ? port : raft_recipe_count_ports(recipe->get.target);
+    if (recipe->client[0] != 0) {
+        return recipe->client;
+    }
+    if (port == 0 && spec->nodes[0].server.ports[1] != 0) {
+        say(call, "these are the first ports of the servers, which may be for peers: name the "
+                  "port for clients in the recipe, as in client: '{host}:{port2}'");
+    }
+    snprintf(text, sizeof text, "{host}:{port%.0u}", port > 1 ? port : 0);
+    return text;
+}
+
 static int run_port(struct call *call)
 {
     static struct raft_recipe recipe;
@@ -60,7 +78,8 @@ static int run_port(struct call *call)
     must(find_target(call, &spec, &target));
     must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, message, sizeof message),
                  message);
-    const char *format = options_text(&call->options, "format", recipe.client);
+    const char *format = options_text(&call->options, "format", NULL);
+    format = format != NULL ? format : find_client(call, &recipe, &spec);
     if (!raft_recipe_check_words(format, RAFT_RECIPE_IN_NODE, message, sizeof message)) {
         fatal(call, EXIT_USAGE, "--format: %s", message);
     }

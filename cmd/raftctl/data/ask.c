@@ -248,9 +248,9 @@ void ask(struct call *call, struct asking *asking, struct raft_span command,
     history_end(call, &record, answer);
     if (answer->outcome != RAFT_CLIENT_OK) {
         int code = ask_explain(call, asking->only, answer);
-        /* A busy node was asked until the timeout. For a read, 1 means that there is no such key.
-         */
-        bool is_late = asking->kind != ASKING_CHANGE && answer->status == RAFT_REPLY_BUSY;
+        /* A busy node was asked until the timeout. For get and cas, 1 tells the key's state. */
+        bool is_late = answer->status == RAFT_REPLY_BUSY &&
+                       (asking->kind != ASKING_CHANGE || !raft_view_can(call->view, RAFT_CAN_CUT));
         end_program(code == EXIT_FALSE && is_late ? EXIT_TIMEOUT : code);
     }
     if (answer->result.bytes == 0) {

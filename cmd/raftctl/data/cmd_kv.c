@@ -2,11 +2,13 @@
  *
  * put, get, del, cas: one operation on the key-value app.
  */
+#include <string.h>
 
 #include "app/kv.h"
 #include "base/text.h"
 #include "data/ask.h"
 #include "print.h"
+#include "spec/recipe.h"
 
 static int run_kv(struct call *call);
 
@@ -153,6 +155,9 @@ static int print_result(const struct call *call, enum raft_kv_op op,
     } else if (bytes[0] == RAFT_KV_OK) {
         ask_done(call, answer, "ok");
     }
+    /* For these, the exit code 1 tells the state of the key. */
+    bool is_test =
+        op == RAFT_KV_GET || (op == RAFT_KV_CAS && !raft_view_can(call->view, RAFT_CAN_CUT));
     switch (bytes[0]) {
     case RAFT_KV_OK:
         return EXIT_DONE;
@@ -160,8 +165,27 @@ static int print_result(const struct call *call, enum raft_kv_op op,
     case RAFT_KV_MISMATCH:
         return call->json ? EXIT_FALSE : explain_state(call, bytes[0] == RAFT_KV_MISMATCH, value);
     default:
-        /* For get, 1 means that there is no such key. */
-        return explain_refusal(call, op == RAFT_KV_GET ? EXIT_REFUSED : EXIT_FALSE, answer);
+        return explain_refusal(call, is_test ? EXIT_REFUSED : EXIT_FALSE, answer);
+    }
+}
+
+static void check_recipe(struct call *call, enum raft_kv_op op)
+{
+    static struct raft_recipe recipe;
+    static struct raft_spec spec;
+    char why[512];
+    must(call_open(call, false));
+    if (raft_view_can(call->view, RAFT_CAN_CUT) || strcmp(call->view->cluster.app, "kv") != 0) {
+        return;
+    }
+    must(call_spec(call, &spec));
+    must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
+    const struct raft_recipe_step *step = op == RAFT_KV_PUT   ? &recipe.put
+                                          : op == RAFT_KV_GET ? &recipe.get
+                                                              : &recipe.cas;
+    if (step->source == RAFT_RECIPE_NONE) {
+        fatal(call, EXIT_USAGE, "the recipe of cluster %s has no %s (man raftctl-servers)",
+              call->paths.name, call->command->name);
     }
 }
 
@@ -172,6 +196,7 @@ static int run_kv(struct call *call)
     struct raft_client_answer answer;
     const struct raft_kv_command command = read_command(call);
     check_command(call, &command);
+    check_recipe(call, command.op);
     ask_open(call, command.op != RAFT_KV_GET, &asking);
     struct raft_span encoded = {bytes, raft_kv_encode(&command, bytes, sizeof bytes)};
     ask(call, &asking, encoded, &answer);

@@ -34,6 +34,14 @@ raft_id explain_cause(const struct call *call)
     if (reason.more[0] != 0) {
         fprintf(stderr, "  %s\n", reason.more);
     }
+    const char *told = "";
+    for (uint32_t i = 0; i < call->view->nodes_count && reason.kind == RAFT_REASON_STARTING; i++) {
+        const struct raft_view_node *node = &call->view->nodes[i];
+        if (node->cause.kind != RAFT_SHM_CAUSE_NONE && strcmp(node->cause.text, told) != 0) {
+            told = node->cause.text;
+            fprintf(stderr, "  n%u: %s\n", node->id, told);
+        }
+    }
     return reason.kind == RAFT_REASON_DOWN ? reason.node : 0;
 }
 
