@@ -51,10 +51,8 @@ static void schedule_turn(struct raft_sim *sim, struct raft_sim_client *client, 
 static void start_operation(struct raft_sim *sim, struct raft_sim_client *client);
 static void maybe_change_target(struct raft_sim *sim, struct raft_sim_client *client);
 static void send_command(struct raft_sim *sim, struct raft_sim_client *client);
-static size_t make_command(struct raft_sim *sim, const struct raft_sim_client *client,
-                           uint8_t *bytes, size_t bytes_max);
-static void make_name(const struct raft_sim_client *client, uint64_t seq, uint8_t name[NAME_BYTES]);
-static bool uses_read_index(const struct raft_sim_client *client);
+static size_t make_command(struct raft_sim *sim, const struct raft_sim_client *client);
+static void make_name(const struct raft_sim_client *client, uint8_t name[NAME_BYTES]);
 static raft_id pick_node(struct raft_sim *sim, uint32_t number);
 
 void raft_sim_start_workload(struct raft_sim *sim, const struct raft_sim_workload *workload)
@@ -179,7 +177,7 @@ static void end_operation(struct raft_sim *sim, struct raft_sim_client *client,
     uint8_t name[NAME_BYTES];
     struct raft_check_call call = {
         .client = client->number, .seq = client->seq, .outcome = outcome};
-    make_name(client, client->seq, name);
+    make_name(client, name);
     call.name = raft_audit_name(name, sizeof name);
     call.read = client->read;
     if (outcome == RAFT_CHECK_DONE) {
@@ -207,9 +205,10 @@ static void start_operation(struct raft_sim *sim, struct raft_sim_client *client
     client->seq++;
     client->open = true;
     client->known = client->heard;
-    client->command_bytes = make_command(sim, client, client->command, RAFT_KV_COMMAND_BYTES_MAX);
-    client->read = uses_read_index(client);
-    make_name(client, client->seq, name);
+    client->command_bytes = make_command(sim, client);
+    /* Two of three gets go by read index, the others through the log. */
+    client->read = client->command[0] == RAFT_KV_GET && client->seq % 3 != 0;
+    make_name(client, name);
     struct raft_check_call call = {
         .name = raft_audit_name(name, sizeof name),
         .client = client->number,
@@ -231,7 +230,7 @@ static void maybe_change_target(struct raft_sim *sim, struct raft_sim_client *cl
 static void send_command(struct raft_sim *sim, struct raft_sim_client *client)
 {
     uint8_t name[NAME_BYTES];
-    make_name(client, client->seq, name);
+    make_name(client, name);
     struct raft_packet packet = {
         .kind = RAFT_PACKET_REQUEST,
         .to = client->target,
@@ -252,15 +251,8 @@ static void send_command(struct raft_sim *sim, struct raft_sim_client *client)
     schedule_turn(sim, client, sim->workload.client_timeout);
 }
 
-/* Two of three gets go by read index, the others through the log. */
-static bool uses_read_index(const struct raft_sim_client *client)
-{
-    return client->command[0] == RAFT_KV_GET && client->seq % 3 != 0;
-}
-
 /* Every written value is unique, because it begins with the name of its operation. */
-static size_t make_command(struct raft_sim *sim, const struct raft_sim_client *client,
-                           uint8_t *bytes, size_t bytes_max)
+static size_t make_command(struct raft_sim *sim, const struct raft_sim_client *client)
 {
     static uint8_t value[LARGE_VALUE_MAX];
     uint32_t stream = stream_of(client->number);
@@ -274,24 +266,24 @@ static size_t make_command(struct raft_sim *sim, const struct raft_sim_client *c
     if (kind == LARGE_PUT) {
         length = LARGE_VALUE_MAX >> raft_sim_below(sim, stream, MAGNITUDES);
     }
-    make_name(client, client->seq, value);
+    make_name(client, value);
     command.value.data = value;
     command.value.bytes = NAME_BYTES + (size_t)raft_sim_below(sim, stream, length - NAME_BYTES);
     if (kind >= DELETE) {
         command.op = kind == DELETE ? RAFT_KV_DEL : RAFT_KV_GET;
         command.value.bytes = 0;
     }
-    return raft_kv_encode(&command, bytes, bytes_max);
+    return raft_kv_encode(&command, client->command, RAFT_KV_COMMAND_BYTES_MAX);
 }
 
 /* Writes the name of an operation, as the node stores it in front of the command. */
-static void make_name(const struct raft_sim_client *client, uint64_t seq, uint8_t name[NAME_BYTES])
+static void make_name(const struct raft_sim_client *client, uint8_t name[NAME_BYTES])
 {
     static const uint8_t prefix[6] = {'c', 'l', 'i', 'e', 'n', 't'};
     memset(name, 0, NAME_BYTES);
     memcpy(name, prefix, sizeof prefix);
     name[8] = (uint8_t)client->number;
-    (void)raft_bytes_put(name + 16, seq, 8);
+    (void)raft_bytes_put(name + 16, client->seq, 8);
 }
 
 static raft_id pick_node(struct raft_sim *sim, uint32_t number)

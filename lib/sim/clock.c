@@ -70,7 +70,6 @@ void raft_sim_pause(struct raft_sim *sim, raft_id id, bool frozen)
 void raft_sim_resume(struct raft_sim *sim, raft_id id)
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
-    struct raft_sim_datagram *waiting = NULL;
     if (!process->paused) {
         return;
     }
@@ -81,20 +80,7 @@ void raft_sim_resume(struct raft_sim *sim, raft_id id)
     process->suspended = false;
     raft_sim_hash_add(sim, id);
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "goes on");
-    while (process->inbox != NULL) {
-        struct raft_sim_datagram *datagram = process->inbox;
-        process->inbox = datagram->next;
-        datagram->next = waiting;
-        waiting = datagram;
-    }
-    process->inbox_count = 0;
-    while (waiting != NULL) {
-        struct raft_sim_event event = {
-            .at = sim->now, .kind = RAFT_SIM_EVENT_DATAGRAM, .datagram = waiting};
-        waiting = waiting->next;
-        event.datagram->next = NULL;
-        raft_sim_queue_push(&sim->queue, &event);
-    }
+    raft_sim_network_empty_inbox(process, true);
     raft_sim_disk_wake(&process->disk, 0);
     raft_sim_apply_freeze(process);
 }

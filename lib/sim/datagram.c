@@ -41,7 +41,6 @@ struct raft_sim_datagram *raft_sim_datagram_copy(const struct raft_sim_datagram 
 {
     struct raft_sim_datagram *copy = raft_malloc(sizeof *copy + datagram->bytes);
     memcpy(copy, datagram, sizeof *copy + datagram->bytes);
-    copy->next = NULL;
     copy->number = 0;
     return copy;
 }

@@ -11,7 +11,6 @@
 struct raft_sim_datagram {
     struct raft_packet header; /* kind, from, to, incarnation, id, message.type, line.meaning */
     struct raft_address address;
-    struct raft_sim_datagram *next; /* in an inbox */
     uint64_t number; /* names it: 1, 2, .. in the order in which the world carried them; 0 = none */
     size_t bytes;
     uint8_t body[];

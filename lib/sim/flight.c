@@ -12,9 +12,7 @@ static void describe(const struct raft_sim_datagram *datagram, raft_time at,
                      struct raft_sim_flight *flight);
 static void describe_event(const struct raft_sim_event *event, char *text, size_t bytes);
 static void describe_arrival(const struct raft_sim_datagram *datagram, char *text, size_t bytes);
-static bool copy_one(struct raft_sim *sim, uint64_t number);
 static size_t find_event(const struct raft_sim *sim, uint64_t number);
-static struct raft_sim_datagram *take(struct raft_sim *sim, uint64_t number);
 
 uint32_t raft_sim_flights(const struct raft_sim *sim, struct raft_sim_flight *list, uint32_t max)
 {
@@ -30,51 +28,40 @@ uint32_t raft_sim_flights(const struct raft_sim *sim, struct raft_sim_flight *li
 
 bool raft_sim_flight_fate(struct raft_sim *sim, uint64_t number, enum raft_sim_fate fate)
 {
-    if (raft_sim_failure(sim) != NULL) {
-        return false;
-    }
-    if (fate == RAFT_SIM_COPY) {
-        return copy_one(sim, number);
-    }
-    struct raft_sim_datagram *datagram = take(sim, number);
-    if (datagram == NULL) {
+    size_t place = find_event(sim, number);
+    struct raft_sim_event event;
+    if (raft_sim_failure(sim) != NULL || place == SIZE_MAX) {
         return false;
     }
     raft_sim_hash_add(sim, number);
+    if (fate == RAFT_SIM_COPY) {
+        event.datagram = raft_sim_datagram_copy(raft_sim_queue_at(&sim->queue, place)->datagram);
+        event.datagram->number = ++sim->datagrams;
+    } else {
+        raft_sim_queue_take(&sim->queue, place, &event);
+    }
     if (fate == RAFT_SIM_LOSE) {
         struct raft_sim_flight lost;
-        describe(datagram, 0, &lost);
+        describe(event.datagram, 0, &lost);
         raft_sim_trace(sim, RAFT_SIM_WORLD, lost.from, "lost: %s", lost.text);
-        free(datagram);
+        free(event.datagram);
     } else {
-        raft_sim_deliver(sim, datagram);
+        raft_sim_deliver(sim, event.datagram);
     }
-    return true;
-}
-
-static bool copy_one(struct raft_sim *sim, uint64_t number)
-{
-    size_t place = find_event(sim, number);
-    if (place == SIZE_MAX) {
-        return false;
-    }
-    struct raft_sim_datagram *copy =
-        raft_sim_datagram_copy(raft_sim_queue_at(&sim->queue, place)->datagram);
-    copy->number = ++sim->datagrams;
-    raft_sim_hash_add(sim, number);
-    raft_sim_deliver(sim, copy);
     return true;
 }
 
 bool raft_sim_flight_delay(struct raft_sim *sim, uint64_t number, raft_time at)
 {
-    struct raft_sim_event event = {.at = at, .kind = RAFT_SIM_EVENT_DATAGRAM};
-    event.datagram = take(sim, number);
-    if (event.datagram != NULL) {
+    size_t place = find_event(sim, number);
+    struct raft_sim_event event;
+    if (place != SIZE_MAX) {
         raft_sim_hash_add(sim, number);
+        raft_sim_queue_take(&sim->queue, place, &event);
+        event.at = at;
         raft_sim_queue_push(&sim->queue, &event);
     }
-    return event.datagram != NULL;
+    return place != SIZE_MAX;
 }
 
 static void describe(const struct raft_sim_datagram *datagram, raft_time at,
@@ -107,17 +94,6 @@ static size_t find_event(const struct raft_sim *sim, uint64_t number)
         }
     }
     return SIZE_MAX;
-}
-
-/* Removes the datagram from the network; NULL = there is none. */
-static struct raft_sim_datagram *take(struct raft_sim *sim, uint64_t number)
-{
-    size_t place = find_event(sim, number);
-    struct raft_sim_event event = {.datagram = NULL};
-    if (place != SIZE_MAX) {
-        raft_sim_queue_take(&sim->queue, place, &event);
-    }
-    return event.datagram;
 }
 
 void raft_sim_due_text(struct raft_sim *sim, char *text, size_t bytes)

@@ -111,18 +111,9 @@ static void cut_off_others(struct raft_sim *sim, uint64_t set)
     uint64_t kind = raft_sim_below(sim, stream, may_be_deaf ? 3 : 2);
     struct raft_fault fault = {.kind = "rest", .target = "the others"};
     uint64_t id;
-    bool any = false;
-    for (uint32_t from = 0; from < sim->options.nodes; from++) {
-        for (uint32_t to = 0; to < sim->options.nodes; to++) {
-            bool sends = (set >> from & 1) != 0;
-            bool receives = (set >> to & 1) != 0;
-            if (sends != receives && !(kind == CUT_MUTE && sends) &&
-                !(kind == CUT_DEAF && receives)) {
-                fault.row[from] |= UINT64_C(1) << to;
-                any = true;
-            }
-        }
-    }
+    uint64_t all = (UINT64_C(1) << sim->options.nodes) - 1;
+    bool any = kind != CUT_MUTE && raft_fault_add_links(&fault, all & set, all & ~set);
+    any |= kind != CUT_DEAF && raft_fault_add_links(&fault, all & ~set, all & set);
     (void)raft_faults_heal(&sim->faults, 0, 0); /* The number of faults does not matter. */
     enum raft_error error = any ? raft_faults_add(&sim->faults, &fault, true, &id) : RAFT_OK;
     ASSERT(error == RAFT_OK);

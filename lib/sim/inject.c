@@ -18,57 +18,63 @@ enum {
     AT_ONCE_PERMILLE = 300,
     NO_ACT_ODDS = 256
 };
+enum { JUMP_PERMILLE = 400, BACKWARDS_PERMILLE = 500 }; /* of changes of a clock */
 
+static void crash_if_up(struct raft_sim *sim, raft_id id);
 static void act_crash(struct raft_sim *sim);
-static void act_effect(struct raft_sim *sim);
-static void act_pause(struct raft_sim *sim);
-static void act_freeze(struct raft_sim *sim);
-static void act_clock(struct raft_sim *sim);
-static void act_slow(struct raft_sim *sim);
-static void act_full(struct raft_sim *sim);
-static void act_io(struct raft_sim *sim);
-static void act_rot(struct raft_sim *sim);
-static void act_wipe(struct raft_sim *sim);
-static void act_decay(struct raft_sim *sim);
-static void act_hang(struct raft_sim *sim);
+static void hit_effect(struct raft_sim *sim, raft_id id);
+static void hit_pause(struct raft_sim *sim, raft_id id);
+static void hit_freeze(struct raft_sim *sim, raft_id id);
+static void hit_clock(struct raft_sim *sim, raft_id id);
+static void hit_slow(struct raft_sim *sim, raft_id id);
+static void hit_full(struct raft_sim *sim, raft_id id);
+static void hit_io(struct raft_sim *sim, raft_id id);
+static void hit_rot(struct raft_sim *sim, raft_id id);
+static void hit_wipe(struct raft_sim *sim, raft_id id);
+static void hit_decay(struct raft_sim *sim, raft_id id);
+static void hit_hang(struct raft_sim *sim, raft_id id);
 static void act_transfer(struct raft_sim *sim);
-static void act_campaign(struct raft_sim *sim);
-static void act_snapshot(struct raft_sim *sim);
-static void pause_target(struct raft_sim *sim, enum raft_sim_fault fault);
+static void hit_snapshot(struct raft_sim *sim, raft_id id);
 static bool may_lose(const struct raft_sim *sim, raft_id id);
 static void plan_next(struct raft_sim *sim, enum raft_sim_fault fault);
 static void plan_end(struct raft_sim *sim, enum raft_sim_fault fault, raft_id id, raft_time after);
 
-/* The other kinds are options of the network, or follow an election. */
-static void (*const acts[RAFT_SIM_FAULT_COUNT])(struct raft_sim *sim) = {
-    [RAFT_SIM_FAULT_TAIL] = raft_sim_inject_tail,
-    [RAFT_SIM_FAULT_CLOG] = raft_sim_inject_clog,
-    [RAFT_SIM_FAULT_PARTITION] = raft_sim_inject_partition,
-    [RAFT_SIM_FAULT_CRASH] = act_crash,
-    [RAFT_SIM_FAULT_EFFECT] = act_effect,
-    [RAFT_SIM_FAULT_PAUSE] = act_pause,
-    [RAFT_SIM_FAULT_FREEZE] = act_freeze,
-    [RAFT_SIM_FAULT_CLOCK] = act_clock,
-    [RAFT_SIM_FAULT_SLOW] = act_slow,
-    [RAFT_SIM_FAULT_FULL] = act_full,
-    [RAFT_SIM_FAULT_IO] = act_io,
-    [RAFT_SIM_FAULT_ROT] = act_rot,
-    [RAFT_SIM_FAULT_WIPE] = act_wipe,
-    [RAFT_SIM_FAULT_TRANSFER] = act_transfer,
-    [RAFT_SIM_FAULT_CAMPAIGN] = act_campaign,
-    [RAFT_SIM_FAULT_SNAPSHOT] = act_snapshot,
-    [RAFT_SIM_FAULT_TAKEOVER] = raft_sim_inject_takeover,
-    [RAFT_SIM_FAULT_MEMBER] = raft_sim_inject_member,
-    [RAFT_SIM_FAULT_SPLIT] = raft_sim_inject_split,
-    [RAFT_SIM_FAULT_DECAY] = act_decay,
-    [RAFT_SIM_FAULT_HANG] = act_hang,
+/* A kind of fault has `act` or `hit`. The kinds without a row are options of the network. */
+static const struct {
+    void (*act)(struct raft_sim *sim);
+    void (*hit)(struct raft_sim *sim, raft_id id);      /* gets a drawn node */
+    void (*step)(struct raft_sim *sim, uint64_t epoch); /* a later step: see queue.h */
+    void (*end)(struct raft_sim *sim, raft_id id);      /* at the time of plan_end() */
+} kinds[RAFT_SIM_FAULT_COUNT] = {
+    [RAFT_SIM_FAULT_TAIL] = {.act = raft_sim_inject_tail},
+    [RAFT_SIM_FAULT_CLOG] = {.act = raft_sim_inject_clog},
+    [RAFT_SIM_FAULT_PARTITION] = {.act = raft_sim_inject_partition},
+    [RAFT_SIM_FAULT_CRASH] = {.act = act_crash, .end = raft_sim_start},
+    [RAFT_SIM_FAULT_EFFECT] = {.hit = hit_effect},
+    [RAFT_SIM_FAULT_LEADERS] = {.end = crash_if_up}, /* It follows an election. */
+    [RAFT_SIM_FAULT_PAUSE] = {.hit = hit_pause, .end = raft_sim_resume},
+    [RAFT_SIM_FAULT_FREEZE] = {.hit = hit_freeze, .end = raft_sim_resume},
+    [RAFT_SIM_FAULT_CLOCK] = {.hit = hit_clock},
+    [RAFT_SIM_FAULT_SLOW] = {.hit = hit_slow, .end = raft_sim_inject_repair_disk},
+    [RAFT_SIM_FAULT_FULL] = {.hit = hit_full, .end = raft_sim_inject_repair_disk},
+    [RAFT_SIM_FAULT_IO] = {.hit = hit_io},
+    [RAFT_SIM_FAULT_ROT] = {.hit = hit_rot},
+    [RAFT_SIM_FAULT_WIPE] = {.hit = hit_wipe},
+    [RAFT_SIM_FAULT_TRANSFER] = {.act = act_transfer},
+    [RAFT_SIM_FAULT_CAMPAIGN] = {.hit = raft_sim_campaign},
+    [RAFT_SIM_FAULT_SNAPSHOT] = {.hit = hit_snapshot},
+    [RAFT_SIM_FAULT_TAKEOVER] = {raft_sim_inject_takeover, .step = raft_sim_inject_takeover_step},
+    [RAFT_SIM_FAULT_MEMBER] = {.act = raft_sim_inject_member},
+    [RAFT_SIM_FAULT_SPLIT] = {raft_sim_inject_split, .step = raft_sim_inject_split_step},
+    [RAFT_SIM_FAULT_DECAY] = {.hit = hit_decay},
+    [RAFT_SIM_FAULT_HANG] = {.hit = hit_hang, .end = raft_sim_inject_repair_disk},
 };
 
-/* Faults of several steps. The epoch of an event (queue.h) says which step is due. */
-static void (*const steps[RAFT_SIM_FAULT_COUNT])(struct raft_sim *sim, uint64_t epoch) = {
-    [RAFT_SIM_FAULT_TAKEOVER] = raft_sim_inject_takeover_step,
-    [RAFT_SIM_FAULT_SPLIT] = raft_sim_inject_split_step,
-};
+static bool is_injected(const struct raft_sim *sim, uint64_t fault)
+{
+    return sim->workload.periods[fault] > 0 &&
+           (kinds[fault].act != NULL || kinds[fault].hit != NULL);
+}
 
 void raft_sim_inject_begin(struct raft_sim *sim)
 {
@@ -79,7 +85,7 @@ void raft_sim_inject_begin(struct raft_sim *sim)
 
 void raft_sim_inject_act(struct raft_sim *sim, enum raft_sim_fault fault, uint64_t epoch)
 {
-    if (sim->workload.periods[fault] == 0 || acts[fault] == NULL) {
+    if (!is_injected(sim, fault)) {
         return;
     }
     if (epoch == 0) { /* a periodic one */
@@ -96,10 +102,14 @@ void raft_sim_inject_act(struct raft_sim *sim, enum raft_sim_fault fault, uint64
         return;
     }
     if (epoch > RAFT_SIM_UNPLANNED) {
-        steps[fault](sim, epoch);
+        kinds[fault].step(sim, epoch);
         return;
     }
-    acts[fault](sim);
+    if (kinds[fault].act != NULL) {
+        kinds[fault].act(sim);
+    } else {
+        kinds[fault].hit(sim, raft_sim_inject_target(sim, fault));
+    }
     raft_sim_inject_follow_up(sim);
 }
 
@@ -113,10 +123,7 @@ void raft_sim_inject_follow_up(struct raft_sim *sim)
     }
     uint64_t fault = raft_sim_below(sim, stream, RAFT_SIM_FAULT_COUNT);
     raft_time most = sim->options.delay_max << raft_sim_below(sim, stream, 6);
-    for (uint32_t tries = 0; tries < RAFT_SIM_FAULT_COUNT; tries++) {
-        if (sim->workload.periods[fault] > 0 && acts[fault] != NULL) {
-            break;
-        }
+    for (uint32_t tries = 0; tries < RAFT_SIM_FAULT_COUNT && !is_injected(sim, fault); tries++) {
         fault = (fault + 1) % RAFT_SIM_FAULT_COUNT;
     }
     raft_sim_schedule(sim, sim->now + raft_sim_draw(sim, stream, 0, most), RAFT_SIM_EVENT_FAULT,
@@ -153,18 +160,8 @@ void raft_sim_inject_crash(struct raft_sim *sim, raft_id id)
 
 void raft_sim_inject_end(struct raft_sim *sim, raft_id id, enum raft_sim_fault fault)
 {
-    if (sim->healed) {
-        return;
-    }
-    if (fault == RAFT_SIM_FAULT_CRASH) {
-        raft_sim_start(sim, id);
-    } else if (fault == RAFT_SIM_FAULT_LEADERS && raft_sim_node(sim, id) != NULL) {
-        raft_sim_inject_crash(sim, id);
-    } else if (fault == RAFT_SIM_FAULT_PAUSE || fault == RAFT_SIM_FAULT_FREEZE) {
-        raft_sim_resume(sim, id);
-    } else if (fault == RAFT_SIM_FAULT_SLOW || fault == RAFT_SIM_FAULT_FULL ||
-               fault == RAFT_SIM_FAULT_HANG) {
-        raft_sim_inject_repair_disk(sim, id);
+    if (!sim->healed) {
+        kinds[fault].end(sim, id);
     }
 }
 
@@ -203,45 +200,41 @@ void raft_sim_inject_repair_disk(struct raft_sim *sim, raft_id id)
     }
 }
 
+static void crash_if_up(struct raft_sim *sim, raft_id id)
+{
+    if (raft_sim_node(sim, id) != NULL) {
+        raft_sim_inject_crash(sim, id);
+    }
+}
+
 static void act_crash(struct raft_sim *sim)
 {
-    uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_CRASH);
-    if (!raft_sim_chance(sim, stream, ALL_AT_ONCE_PERMILLE)) {
-        raft_id id = raft_sim_inject_target(sim, RAFT_SIM_FAULT_CRASH);
-        if (raft_sim_node(sim, id) != NULL) {
-            raft_sim_inject_crash(sim, id);
-        }
+    if (!raft_sim_chance(sim, raft_sim_inject_stream(RAFT_SIM_FAULT_CRASH), ALL_AT_ONCE_PERMILLE)) {
+        crash_if_up(sim, raft_sim_inject_target(sim, RAFT_SIM_FAULT_CRASH));
         return;
     }
     raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "power cut");
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
-        if (raft_sim_node(sim, id) != NULL) {
-            raft_sim_inject_crash(sim, id);
-        }
+        crash_if_up(sim, id);
     }
 }
 
-static void act_effect(struct raft_sim *sim)
+static void hit_effect(struct raft_sim *sim, raft_id id)
 {
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_EFFECT);
-    raft_id id = raft_sim_inject_target(sim, RAFT_SIM_FAULT_EFFECT);
     raft_sim_crash_in(sim, id, (uint32_t)(1 + raft_sim_below(sim, stream, EFFECTS_MAX)));
 }
 
-static void act_pause(struct raft_sim *sim)
+static void hit_pause(struct raft_sim *sim, raft_id id)
 {
-    pause_target(sim, RAFT_SIM_FAULT_PAUSE);
+    raft_sim_inject_pause(sim, RAFT_SIM_FAULT_PAUSE, id,
+                          raft_sim_inject_duration(sim, RAFT_SIM_FAULT_PAUSE));
 }
 
-static void act_freeze(struct raft_sim *sim)
+static void hit_freeze(struct raft_sim *sim, raft_id id)
 {
-    pause_target(sim, RAFT_SIM_FAULT_FREEZE);
-}
-
-static void pause_target(struct raft_sim *sim, enum raft_sim_fault fault)
-{
-    raft_id id = raft_sim_inject_target(sim, fault);
-    raft_sim_inject_pause(sim, fault, id, raft_sim_inject_duration(sim, fault));
+    raft_sim_inject_pause(sim, RAFT_SIM_FAULT_FREEZE, id,
+                          raft_sim_inject_duration(sim, RAFT_SIM_FAULT_FREEZE));
 }
 
 void raft_sim_inject_pause(struct raft_sim *sim, enum raft_sim_fault fault, raft_id id,
@@ -254,11 +247,10 @@ void raft_sim_inject_pause(struct raft_sim *sim, enum raft_sim_fault fault, raft
     plan_end(sim, fault, id, duration);
 }
 
-static void act_clock(struct raft_sim *sim)
+static void hit_clock(struct raft_sim *sim, raft_id id)
 {
     static const uint32_t rates[] = {1000, 990, 1010, 900, 1100, 750, 1500, 500, 2000};
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_CLOCK);
-    raft_id id = raft_sim_inject_target(sim, RAFT_SIM_FAULT_CLOCK);
     uint32_t rate = rates[raft_sim_below(sim, stream, sizeof rates / sizeof rates[0])];
     int64_t jump = 0;
     if (sim->options.lease_reads) { /* Clocks drift no more than raft.h allows, and none jumps. */
@@ -267,42 +259,38 @@ static void act_clock(struct raft_sim *sim)
         raft_sim_clock(sim, id, rate, 0);
         return;
     }
-    if (raft_sim_chance(sim, stream, 400)) {
+    if (raft_sim_chance(sim, stream, JUMP_PERMILLE)) {
         jump = (int64_t)raft_sim_draw(sim, stream, 1, 4 * sim->options.election_timeout);
     }
-    if (raft_sim_chance(sim, stream, 500)) {
+    if (raft_sim_chance(sim, stream, BACKWARDS_PERMILLE)) {
         jump = -jump;
     }
     raft_sim_clock(sim, id, rate, jump);
 }
 
-static void act_slow(struct raft_sim *sim)
+static void hit_slow(struct raft_sim *sim, raft_id id)
 {
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_SLOW);
-    raft_id id = raft_sim_inject_target(sim, RAFT_SIM_FAULT_SLOW);
     raft_sim_disk_latency(sim, id, 0, UINT64_C(10000) << raft_sim_below(sim, stream, 6));
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "has a slow disk");
     plan_end(sim, RAFT_SIM_FAULT_SLOW, id, raft_sim_inject_duration(sim, RAFT_SIM_FAULT_SLOW));
 }
 
-static void act_full(struct raft_sim *sim)
+static void hit_full(struct raft_sim *sim, raft_id id)
 {
-    raft_id id = raft_sim_inject_target(sim, RAFT_SIM_FAULT_FULL);
     raft_sim_disk_full(sim, id, true);
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "has a full disk");
     plan_end(sim, RAFT_SIM_FAULT_FULL, id, raft_sim_inject_duration(sim, RAFT_SIM_FAULT_FULL));
 }
 
-static void act_io(struct raft_sim *sim)
+static void hit_io(struct raft_sim *sim, raft_id id)
 {
-    raft_id id = raft_sim_inject_target(sim, RAFT_SIM_FAULT_IO);
     raft_sim_process(sim, id)->disk.broken = raft_sim_node(sim, id) != NULL;
 }
 
 /* The next read finds the damage, and the node is lost. */
-static void act_rot(struct raft_sim *sim)
+static void hit_rot(struct raft_sim *sim, raft_id id)
 {
-    raft_id id = raft_sim_inject_target(sim, RAFT_SIM_FAULT_ROT);
     if (!may_lose(sim, id)) {
         return;
     }
@@ -310,21 +298,17 @@ static void act_rot(struct raft_sim *sim)
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "has a rotten disk");
 }
 
-static void act_wipe(struct raft_sim *sim)
+static void hit_wipe(struct raft_sim *sim, raft_id id)
 {
-    raft_id id = raft_sim_inject_target(sim, RAFT_SIM_FAULT_WIPE);
-    if (!raft_sim_is_founded(sim)) {
-        if (may_lose(sim, id)) {
-            raft_sim_lose_disk(sim, id);
-        }
-        return;
+    if (raft_sim_is_founded(sim)) {
+        raft_sim_inject_empty(sim, id);
+    } else if (may_lose(sim, id)) {
+        raft_sim_lose_disk(sim, id);
     }
-    raft_sim_inject_empty(sim, id);
 }
 
-static void act_hang(struct raft_sim *sim)
+static void hit_hang(struct raft_sim *sim, raft_id id)
 {
-    raft_id id = raft_sim_inject_target(sim, RAFT_SIM_FAULT_HANG);
     raft_sim_disk_hold(sim, id, true);
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "has a disk that hangs");
     plan_end(sim, RAFT_SIM_FAULT_HANG, id, raft_sim_inject_duration(sim, RAFT_SIM_FAULT_HANG));
@@ -332,10 +316,9 @@ static void act_hang(struct raft_sim *sim)
 
 /* Crashes the node and drops a few or many of its entries. Skips that if no other node could be
  * elected then: without any copy of the entries, the cluster rightly waits for ever. */
-static void act_decay(struct raft_sim *sim)
+static void hit_decay(struct raft_sim *sim, raft_id id)
 {
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_DECAY);
-    raft_id id = raft_sim_inject_target(sim, RAFT_SIM_FAULT_DECAY);
     const struct raft_sim_process *process = raft_sim_process(sim, id);
     uint64_t count = 1 + raft_sim_below(sim, stream, UINT64_C(2) << raft_sim_below(sim, stream, 8));
     uint64_t left = ~(raft_sim_gone(sim) | raft_sim_unregistered(sim));
@@ -363,16 +346,10 @@ static void act_transfer(struct raft_sim *sim)
     }
 }
 
-static void act_campaign(struct raft_sim *sim)
-{
-    raft_sim_campaign(sim, raft_sim_inject_target(sim, RAFT_SIM_FAULT_CAMPAIGN));
-}
-
 /* A leader with a short log must install snapshots on others, whose logs may be longer. */
-static void act_snapshot(struct raft_sim *sim)
+static void hit_snapshot(struct raft_sim *sim, raft_id id)
 {
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_SNAPSHOT);
-    raft_id id = raft_sim_inject_target(sim, RAFT_SIM_FAULT_SNAPSHOT);
     uint64_t most = UINT64_C(1) << raft_sim_below(sim, stream, 8);
     uint32_t keep = (uint32_t)raft_sim_below(sim, stream, most);
     raft_index index;

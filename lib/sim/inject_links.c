@@ -92,35 +92,23 @@ void raft_sim_inject_tail(struct raft_sim *sim)
     }
 }
 
+/* Draws the kind of a partition, and its groups if this kind has some. */
 static void draw_shape(struct raft_sim *sim, struct raft_partition_spec *spec)
 {
     uint64_t all = (UINT64_C(1) << sim->options.nodes) - 1;
     uint64_t one = UINT64_C(1) << (raft_sim_inject_target(sim, RAFT_SIM_FAULT_PARTITION) - 1);
     spec->kind = (enum raft_partition)raft_sim_below(sim, partition_stream(), RAFT_PARTITION_COUNT);
-    switch (spec->kind) {
-    case RAFT_PARTITION_GROUPS:
-    case RAFT_PARTITION_CUT:
-    case RAFT_PARTITION_ONE_WAY:
+    if (spec->kind == RAFT_PARTITION_GROUPS || spec->kind == RAFT_PARTITION_CUT ||
+        spec->kind == RAFT_PARTITION_ONE_WAY) {
         spec->groups[0] = draw_side(sim);
         spec->groups[1] = all & ~spec->groups[0];
         spec->groups_count = 2;
-        break;
-    case RAFT_PARTITION_ISOLATE:
+    } else if (spec->kind == RAFT_PARTITION_ISOLATE) {
         spec->groups[0] = raft_sim_chance(sim, partition_stream(), 300) ? draw_side(sim) : one;
         spec->groups_count = 1;
-        break;
-    case RAFT_PARTITION_BRIDGE:
-    case RAFT_PARTITION_STAR:
+    } else if (spec->kind == RAFT_PARTITION_BRIDGE || spec->kind == RAFT_PARTITION_STAR) {
         spec->groups[0] = one;
         spec->groups_count = 1;
-        break;
-    case RAFT_PARTITION_HALVES:
-    case RAFT_PARTITION_RANDOM:
-    case RAFT_PARTITION_RING:
-    case RAFT_PARTITION_MAJORITY_RING:
-    case RAFT_PARTITION_CHAIN:
-    case RAFT_PARTITION_COUNT:
-        break;
     }
 }
 

@@ -179,14 +179,13 @@ uint64_t raft_sim_members(struct raft_sim *sim)
 
 /* -- several leaders ----------------------------------------------------------------------------*/
 
-/* The fault "split": a leader, usually a new one, reaches only some nodes and is asked to add or
- * remove one voter. The others elect their own leader, which may get the same fault. So several
- * leaders each change the same configuration by one step. One such change is safe; two together are
- * not. */
+/* The fault SPLIT ("schism"): a leader, usually a new one, reaches only some nodes and is asked to
+ * add or remove one voter. The others elect their own leader, which may get the same fault. So
+ * several leaders each change the same configuration by one step. One such change is safe; two
+ * together are not. */
 
 enum { REQUESTS_MAX = 3, DENSITIES = 4, VOTERS_MIN = 2 };
 
-static raft_id draw_change(struct raft_sim *sim, struct raft_config *target);
 static raft_id draw_running(struct raft_sim *sim, const struct raft_config *config, bool voters);
 
 static uint32_t split_stream(void)
@@ -236,21 +235,14 @@ void raft_sim_inject_split_step(struct raft_sim *sim, uint64_t epoch)
     }
     raft_node_status(raft_sim_node(sim, leader), &status);
     struct raft_config target = status.core.config;
-    if (draw_change(sim, &target) != 0) {
+    /* It adds a voter, or makes one a learner, so that it can become a voter again. */
+    bool adds_voter = raft_sim_below(sim, split_stream(), 2) == 1 ||
+                      raft_config_count(&target, RAFT_MEMBER_VOTER) <= VOTERS_MIN;
+    raft_id id = draw_running(sim, &target, !adds_voter);
+    if (id != 0) {
+        set_flags(&target, id, adds_voter ? RAFT_MEMBER_VOTER : RAFT_MEMBER_LEARNER);
         raft_sim_inject_change(sim, leader, &target);
     }
-}
-
-/* Adds a voter, or makes one a learner, so that it can become a voter again. */
-static raft_id draw_change(struct raft_sim *sim, struct raft_config *target)
-{
-    bool adds_voter = raft_sim_below(sim, split_stream(), 2) == 1 ||
-                      raft_config_count(target, RAFT_MEMBER_VOTER) <= VOTERS_MIN;
-    raft_id id = draw_running(sim, target, !adds_voter);
-    if (id != 0) {
-        (void)raft_config_set(target, id, adds_voter ? RAFT_MEMBER_VOTER : RAFT_MEMBER_LEARNER);
-    }
-    return id;
 }
 
 /* Draws a running node that is a voter, or one that is not; 0 = there is none. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Takeover: a leader is cut off, delayed or paused, and at the same time others restart or are told
- * to campaign. So there are often two nodes that believe to lead, and clients still use the old
- * one. This finds bugs of leases, of reads, of transfers and of a leader's last entries.
+ * The fault "usurp": a leader is cut off, delayed or paused, and at the same time others restart or
+ * are told to campaign. So there are often two nodes that believe to lead, and clients still use
+ * the old one. This finds bugs of leases, of reads, of transfers and of a leader's last entries.
  */
 #include "sim/inject.h"
 

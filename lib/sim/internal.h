@@ -45,8 +45,7 @@ struct raft_sim {
     raft_time now;
     raft_time elapsed; /* since the world began: what the trace shows */
     uint64_t hash;
-    struct raft_sim_choices *choices;
-    bool choices_owned;
+    struct raft_sim_choices *choices; /* owned, unless they are options.choices */
     struct raft_sim_queue queue;
     struct raft_faults faults;
     struct raft_link quality;                            /* of all links, besides the faults */

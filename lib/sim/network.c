@@ -13,13 +13,11 @@
 
 enum {
     HEAD_BYTES = 96,
-    INBOX_MAX = 256,
     HEADERS_BYTES = 100,      /* of a packet on the wire, besides its body */
     QUEUE_US_MAX = 300 * 1000 /* of a link with a limited rate */
 };
 
 static void carry(struct raft_sim *sim, struct raft_sim_datagram *datagram, raft_time extra_delay);
-static void wait_in_inbox(struct raft_sim_process *process, struct raft_sim_datagram *datagram);
 static void replay_old(struct raft_sim *sim, const struct raft_sim_datagram *datagram);
 static bool wait_for_link(struct raft_sim *sim, const struct raft_sim_datagram *datagram,
                           raft_time *wait);
@@ -108,8 +106,11 @@ void raft_sim_network_arrive(struct raft_sim *sim, struct raft_sim_datagram *dat
         memcpy(&client, datagram->address.data, sizeof client);
         raft_sim_client_reply(sim, client, packet.from, &packet.reply);
     } else if (raft_sim_process(sim, packet.to)->paused) {
-        wait_in_inbox(raft_sim_process(sim, packet.to), datagram);
-        return;
+        struct raft_sim_process *process = raft_sim_process(sim, packet.to);
+        if (process->inbox_count < RAFT_SIM_INBOX) {
+            process->inbox[process->inbox_count++] = datagram;
+            return;
+        }
     } else if (raft_sim_node(sim, packet.to) != NULL &&
                raft_sim_addresses_hear(raft_sim_process(sim, packet.to), packet.from)) {
         raft_comms_memory_deliver(raft_sim_process(sim, packet.to)->wire, &packet,
@@ -118,12 +119,14 @@ void raft_sim_network_arrive(struct raft_sim *sim, struct raft_sim_datagram *dat
     free(datagram);
 }
 
-void raft_sim_network_drop_inbox(struct raft_sim_process *process)
+void raft_sim_network_empty_inbox(struct raft_sim_process *process, bool arrives)
 {
-    while (process->inbox != NULL) {
-        struct raft_sim_datagram *datagram = process->inbox;
-        process->inbox = datagram->next;
-        free(datagram);
+    for (uint32_t i = 0; i < process->inbox_count; i++) {
+        if (arrives) {
+            push_datagram(process->sim, process->inbox[i], process->sim->now);
+        } else {
+            free(process->inbox[i]);
+        }
     }
     process->inbox_count = 0;
 }
@@ -289,17 +292,6 @@ static bool wait_for_link(struct raft_sim *sim, const struct raft_sim_datagram *
     link->busy = begin + (datagram->bytes + HEADERS_BYTES) * 1000 / sim->options.rate;
     *wait = link->busy - sim->now;
     return true;
-}
-
-static void wait_in_inbox(struct raft_sim_process *process, struct raft_sim_datagram *datagram)
-{
-    if (process->inbox_count == INBOX_MAX) { /* The buffer of a socket is bounded too. */
-        free(datagram);
-        return;
-    }
-    process->inbox_count++;
-    datagram->next = process->inbox;
-    process->inbox = datagram;
 }
 
 /* Flips bits in a real datagram: its checksum must find every such damage. */

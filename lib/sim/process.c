@@ -96,7 +96,7 @@ void raft_sim_crash(struct raft_sim *sim, raft_id id, uint32_t finished)
     process->suspended = false;
     process->is_frozen = false;
     raft_sim_apply_freeze(process);
-    raft_sim_network_drop_inbox(process);
+    raft_sim_network_empty_inbox(process, false);
 }
 
 void raft_sim_crash_in(struct raft_sim *sim, raft_id id, uint32_t nth)

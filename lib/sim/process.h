@@ -12,6 +12,8 @@
 #include "sim/datagram.h"
 #include "sim/disk.h"
 
+enum { RAFT_SIM_INBOX = 256 }; /* The buffer of a real socket is bounded too. */
+
 /* A node's own clock, which may run at another rate than the world's. */
 struct raft_sim_clock {
     raft_time world; /* at this time of the world .. */
@@ -48,8 +50,8 @@ struct raft_sim_process {
     bool paused;
     bool stalled; /* it read its clock before it was paused, and at resumed_at reads its socket */
     raft_time resumed_at;
-    raft_time appended;              /* when it last sent an append */
-    struct raft_sim_datagram *inbox; /* arrived while it was paused, the newest first */
+    raft_time appended;                              /* when it last sent an append */
+    struct raft_sim_datagram *inbox[RAFT_SIM_INBOX]; /* arrived while it was paused; owned */
     uint32_t inbox_count;
     uint32_t crash_in; /* effects until it dies; 0 = it does not */
     bool dead;         /* it died within the present step: no effect leaves it any more */
@@ -95,6 +97,7 @@ void raft_sim_network_send(void *process, const struct raft_packet *packet,
                            const struct raft_address *address);
 void raft_sim_network_carry(void *process, const struct raft_packet *packet, raft_time wait,
                             uint64_t dice);
-void raft_sim_network_drop_inbox(struct raft_sim_process *process);
+/* The packets of the inbox arrive now, in order, or are lost. */
+void raft_sim_network_empty_inbox(struct raft_sim_process *process, bool arrives);
 
 #endif

@@ -104,7 +104,7 @@ static bool has(const struct raft_sim_swarm *swarm, enum raft_sim_fault fault)
     return (swarm->faults >> fault & 1) != 0;
 }
 
-/* Adds spare nodes if members change. The fault "split" needs such changes. */
+/* Adds spare nodes if members change. The fault SPLIT needs such changes. */
 static void draw_members(struct raft_sim_swarm *swarm, uint32_t nodes)
 {
     if (!has(swarm, RAFT_SIM_FAULT_MEMBER)) {

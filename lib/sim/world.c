@@ -45,11 +45,8 @@ struct raft_sim *raft_sim_create(const struct raft_sim_options *options)
     sim->limits = options->limits != NULL ? *options->limits : raft_limits_default();
     sim->hash = RAFT_HASH_SEED;
     sim->now = options->start;
-    sim->choices_owned = options->choices == NULL;
-    sim->choices = options->choices;
-    if (sim->choices == NULL) {
-        sim->choices = raft_sim_choices_seed(options->seed);
-    }
+    sim->choices =
+        options->choices != NULL ? options->choices : raft_sim_choices_seed(options->seed);
     raft_faults_init(&sim->faults);
     init_links(sim);
     raft_breaks_init(&sim->breaks);
@@ -121,7 +118,7 @@ void raft_sim_destroy(struct raft_sim **sim)
         free(old->archive[i]);
     }
     raft_audit_destroy(old->audit);
-    if (old->choices_owned) {
+    if (old->options.choices == NULL) {
         raft_sim_choices_destroy(&old->choices);
     }
     raft_sim_queue_finish(&old->queue);
