@@ -77,15 +77,11 @@ bool raft_story_replay(struct raft_story *story);
 /* story_nodes.c */
 bool raft_story_change(struct raft_story *story);
 bool raft_story_member(struct raft_story *story);
-bool raft_story_start(struct raft_story *story);
+bool raft_story_each_node(struct raft_story *story); /* start, stop, pause, freeze, .. */
 bool raft_story_restart(struct raft_story *story);
-bool raft_story_stop(struct raft_story *story);
 bool raft_story_kill(struct raft_story *story);
-bool raft_story_pause(struct raft_story *story); /* and resume */
 bool raft_story_campaign(struct raft_story *story);
 bool raft_story_transfer(struct raft_story *story);
-bool raft_story_wipe(struct raft_story *story);
-bool raft_story_freeze(struct raft_story *story); /* and thaw, continue */
 
 /* story_data.c */
 bool raft_story_command(struct raft_story *story); /* put, get, del, cas */
@@ -137,11 +133,8 @@ bool raft_story_isolate(struct raft_story *story);
 bool raft_story_heal(struct raft_story *story);
 
 /* story_links.c */
-typedef void raft_story_link_action(struct raft_story *story, raft_id from, raft_id to,
-                                    void *context);
-/* Calls action for each link of a word like "n1,n2>n3". */
-bool raft_story_each_link(struct raft_story *story, const char *word,
-                          raft_story_link_action *action, void *context);
+/* Adds the links of a word like "n1,n2>n3" to the rows of a fault. */
+bool raft_story_add_links(struct raft_story *story, const char *word, struct raft_fault *fault);
 bool raft_story_delay(struct raft_story *story);
 bool raft_story_hold(struct raft_story *story);
 bool raft_story_release(struct raft_story *story);

@@ -15,6 +15,7 @@ enum { TERMS_MAX = 4096 };
 struct claim {
     const char *word;
     raft_id id;
+    const struct raft_node_status *status; /* NULL = it is down */
     bool holds;
     char real[200]; /* the real state */
 };
@@ -128,7 +129,8 @@ bool raft_story_judge_term(struct raft_story *story, unsigned first, unsigned en
                      is_set(last) ? "nothing is expected of " : "not understood: ", last);
 }
 
-static bool is_unknown(struct raft_story *story, const struct claim *claim)
+/* Is the claim about a field that the messages of a user's program do not show? */
+static bool is_unknown(const struct claim *claim)
 {
     static const struct {
         const char *beginning;
@@ -139,12 +141,9 @@ static bool is_unknown(struct raft_story *story, const struct claim *claim)
                  {"vote=", RAFT_KNOWN_VOTE},       {"substate=", RAFT_KNOWN_SUBSTATE},
                  {"leader=", RAFT_KNOWN_LEADER},   {"leader", RAFT_KNOWN_ROLE},
                  {"follower", RAFT_KNOWN_ROLE},    {"candidate", RAFT_KNOWN_ROLE}};
-    struct raft_node *node = raft_sim_node(story->sim, claim->id);
-    struct raft_node_status status;
-    for (size_t i = 0; node != NULL && i < sizeof needs / sizeof needs[0]; i++) {
+    for (size_t i = 0; claim->status != NULL && i < sizeof needs / sizeof needs[0]; i++) {
         if (strncmp(claim->word, needs[i].beginning, strlen(needs[i].beginning)) == 0) {
-            raft_node_status(node, &status);
-            return (status.unknown & needs[i].field) != 0;
+            return (claim->status->unknown & needs[i].field) != 0;
         }
     }
     return false;
@@ -166,12 +165,14 @@ static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end, 
         if ((set >> (id - 1) & 1) == 0) {
             continue;
         }
+        struct raft_node_status status;
+        bool is_up = raft_sim_status(story->sim, id, &status);
         for (unsigned i = first; i < end; i++) {
-            struct claim claim = {.word = story->words[i], .id = id};
+            struct claim claim = {story->words[i], id, .status = is_up ? &status : NULL};
             if (!judge_claim(story, &claim)) {
                 return false;
             }
-            if (*holds && is_unknown(story, &claim)) {
+            if (*holds && is_unknown(&claim)) {
                 *holds = false;
                 (void)snprintf(text, text_bytes, "the messages of n%u do not show whether it is %s",
                                id, claim.word);
@@ -204,42 +205,39 @@ static bool judge_counts(struct raft_story *story, const char *word, bool *holds
 
 static bool judge_claim(struct raft_story *story, struct claim *claim)
 {
-    struct raft_sim *sim = raft_story_world(story);
-    struct raft_node *node = raft_sim_node(sim, claim->id);
     const char *equals = strchr(claim->word, '=');
     if (strcmp(claim->word, "down") == 0 || strcmp(claim->word, "up") == 0) {
-        claim->holds = (node == NULL) == (claim->word[0] == 'd');
-        (void)snprintf(claim->real, sizeof claim->real, "%s", node == NULL ? "down" : "up");
+        claim->holds = (claim->status == NULL) == (claim->word[0] == 'd');
+        (void)snprintf(claim->real, sizeof claim->real, "%s",
+                       claim->status == NULL ? "down" : "up");
         return true;
     }
     if (strncmp(claim->word, "log=", 4) == 0) {
         return judge_log(story, claim, claim->word + 4);
     }
-    if (node == NULL) {
+    if (claim->status == NULL) {
         (void)snprintf(claim->real, sizeof claim->real, "it is down");
         return true;
     }
     if (equals != NULL) {
         return judge_value(story, claim, equals + 1);
     }
-    struct raft_node_status status;
-    raft_node_status(node, &status);
-    judge_name(claim, claim->word, raft_role_name(status.core.role));
+    judge_name(claim, claim->word, raft_role_name(claim->status->core.role));
     return true;
 }
 
 static bool judge_value(struct raft_story *story, struct claim *claim, const char *value)
 {
-    struct raft_node_status status;
+    const struct raft_status *core = &claim->status->core;
     char key[16];
     (void)snprintf(key, sizeof key, "%.*s", (int)(value - claim->word - 1), claim->word);
-    raft_node_status(raft_sim_node(story->sim, claim->id), &status);
     const struct {
         const char *name;
         uint64_t real;
     } numbers[] = {
-        {"term", status.core.term},  {"commit", status.core.commit},   {"last", status.core.last},
-        {"applied", status.applied}, {"durable", status.core.durable},
+        {"term", core->term},       {"commit", core->commit},
+        {"last", core->last},       {"applied", claim->status->applied},
+        {"durable", core->durable},
     };
     static const struct {
         const char *name;
@@ -258,14 +256,13 @@ static bool judge_value(struct raft_story *story, struct claim *claim, const cha
         }
     }
     if (strcmp(key, "vote") == 0 || strcmp(key, "leader") == 0) {
-        return judge_node(story, claim, value,
-                          key[0] == 'v' ? status.core.vote : status.core.leader);
+        return judge_node(story, claim, value, key[0] == 'v' ? core->vote : core->leader);
     }
     if (strcmp(key, "seen") == 0) {
         return judge_seen(story, claim, value);
     }
     if (strcmp(key, "substate") == 0) {
-        judge_name(claim, value, raft_substate_name(status.core.substate));
+        judge_name(claim, value, raft_substate_name(core->substate));
         return true;
     }
     return raft_story_fail(story, "no such thing to expect: %s", claim->word);
@@ -309,15 +306,14 @@ static void judge_name(struct claim *claim, const char *value, const char *real)
 static bool judge_members(struct raft_story *story, struct claim *claim, const char *value,
                           uint32_t flags)
 {
-    struct raft_node_status status;
+    const struct raft_config *config = &claim->status->core.config;
     raft_story_set wanted = 0;
     raft_story_set real = 0;
     if (strcmp(value, "none") != 0 && !raft_story_nodes(story, value, &wanted)) {
         return false;
     }
-    raft_node_status(raft_sim_node(story->sim, claim->id), &status);
-    for (uint32_t i = 0; i < status.core.config.count; i++) {
-        const struct raft_member *member = &status.core.config.members[i];
+    for (uint32_t i = 0; i < config->count; i++) {
+        const struct raft_member *member = &config->members[i];
         if ((member->flags & flags) == 0) {
             continue;
         }

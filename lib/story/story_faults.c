@@ -44,18 +44,12 @@ static bool add_fault(struct raft_story *story, struct raft_fault *fault, unsign
            raft_story_fail(story, "more than %d faults", RAFT_FAULTS_MAX);
 }
 
-static void add_link(struct raft_story *story, raft_id from, raft_id to, void *fault)
-{
-    (void)story;
-    ((struct raft_fault *)fault)->row[from - 1] |= UINT64_C(1) << (to - 1);
-}
-
 /* "n1>n2"; "n3" means all links of n3. */
 static bool add_links(struct raft_story *story, const char *word, struct raft_fault *fault)
 {
     char links[2 * RAFT_LINK_SIDE_BYTES];
     (void)snprintf(links, sizeof links, "%.100s%s", word, strpbrk(word, ":>-") != NULL ? "" : "-*");
-    return raft_story_each_link(story, links, add_link, fault);
+    return raft_story_add_links(story, links, fault);
 }
 
 /* "partition n1,n2 | n3,n4": a node may be in several groups, and one in no group is alone. */
@@ -92,11 +86,11 @@ static bool cut_links(struct raft_story *story, bool is_one_way, struct raft_fau
         strpbrk(story->words[3], separators) == NULL) {
         (void)snprintf(link, sizeof link, "%.200s%c%.200s", story->words[2], is_one_way ? ':' : '-',
                        story->words[3]);
-        return raft_story_each_link(story, link, add_link, fault);
+        return raft_story_add_links(story, link, fault);
     }
     bool good = end > 2 || raft_story_fail(story, "which links? n1-n2 both ways, n1:n2 one way");
     for (unsigned i = 2; good && i < end; i++) {
-        good = raft_story_each_link(story, story->words[i], add_link, fault);
+        good = raft_story_add_links(story, story->words[i], fault);
     }
     return good;
 }
@@ -194,9 +188,8 @@ bool raft_story_isolate(struct raft_story *story)
     if (!raft_story_sets(story, 1, &set)) {
         return false;
     }
-    for (uint32_t slot = 0; slot < story->options.nodes; slot++) {
-        fault.row[slot] = (set >> slot & 1) != 0 ? all_nodes(story) : set;
-    }
+    (void)raft_fault_add_links(&fault, set, all_nodes(story));
+    (void)raft_fault_add_links(&fault, all_nodes(story), set);
     return add_fault(story, &fault, 1);
 }
 

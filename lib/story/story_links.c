@@ -12,17 +12,29 @@ static const char inject_usage[] =
     "inject n1>n2 TYPE [term=T] [id=K], and: vote last=3^2 pre transfer; vote_reply granted pre; "
     "append prev=2^1 entries=1,1 commit=3; append_reply ok index=3 hint=2^1; snapshot last=5^1";
 
-static bool is_in(raft_story_set set, raft_id id);
-static bool change_links(struct raft_story *story, const char *word,
-                         raft_story_link_action *action);
-static raft_story_link_action delay_link;
-static raft_story_link_action hold_link;
-static raft_story_link_action release_link;
-static raft_story_link_action decide_fate;
+/* The options that raft_story_inject() and read_body() read. */
+static const char *const inject_options[] = {
+    [RAFT_MESSAGE_VOTE] = "term= id= last= pre transfer",
+    [RAFT_MESSAGE_VOTE_REPLY] = "term= id= pre granted",
+    [RAFT_MESSAGE_APPEND] = "term= id= prev= entries= commit=",
+    [RAFT_MESSAGE_APPEND_REPLY] = "term= id= ok index= last= hint=",
+    [RAFT_MESSAGE_SNAPSHOT] = "term= id= last=",
+    [RAFT_MESSAGE_TIMEOUT_NOW] = "term= id=",
+    [RAFT_MESSAGE_READ] = "term= id=",
+    [RAFT_MESSAGE_READ_REPLY] = "term= id= refused index=",
+};
+
+typedef void link_action(struct raft_story *story, raft_id from, raft_id to);
+
+static bool each_link(struct raft_story *story, const char *word, link_action *action);
+static bool change_links(struct raft_story *story, const char *word, link_action *action);
+static link_action delay_link;
+static link_action hold_link;
+static link_action release_link;
+static link_action decide_fate;
 static bool decide_message(struct raft_story *story);
 static enum raft_sim_fate name_fate(const char *verb);
-static raft_story_link_action drop_next;
-static const char *list_options(enum raft_message_type type);
+static link_action drop_next;
 static bool read_body(struct raft_story *story, struct raft_message *message,
                       struct raft_entry *entries);
 static bool read_position(struct raft_story *story, const char *key, raft_index *index,
@@ -35,7 +47,7 @@ bool raft_story_delay(struct raft_story *story)
     if (story->words[1][0] == 'm') {
         return decide_message(story);
     }
-    return raft_story_each_link(story, story->words[1], delay_link, NULL);
+    return each_link(story, story->words[1], delay_link);
 }
 
 bool raft_story_hold(struct raft_story *story)
@@ -74,17 +86,15 @@ bool raft_story_inject(struct raft_story *story)
     bool both;
     if (!raft_story_link(story, story->words[1], &from, &to, &both) ||
         !raft_story_type(story, story->words[2], &message.type) ||
-        !raft_story_options(story, 3, list_options(message.type), inject_usage)) {
+        !raft_story_options(story, 3, inject_options[message.type], inject_usage)) {
         return false;
     }
     if (both || (from & (from - 1)) != 0 || (to & (to - 1)) != 0) {
         return raft_story_fail(story, "a message has one sender and one receiver: %s",
                                story->words[1]);
     }
-    for (raft_id id = 1; id <= story->options.nodes; id++) {
-        message.from = is_in(from, id) ? id : message.from;
-        message.to = is_in(to, id) ? id : message.to;
-    }
+    message.from = 1 + (raft_id)__builtin_ctzll(from);
+    message.to = 1 + (raft_id)__builtin_ctzll(to);
     message.id = ++story->injected;
     if (!raft_story_number_option(story, "term", &message.term) ||
         !raft_story_number_option(story, "id", &message.id) ||
@@ -102,13 +112,7 @@ bool raft_story_inject(struct raft_story *story)
     return true;
 }
 
-static bool is_in(raft_story_set set, raft_id id)
-{
-    return (set >> (id - 1) & 1) != 0;
-}
-
-bool raft_story_each_link(struct raft_story *story, const char *word,
-                          raft_story_link_action *action, void *context)
+bool raft_story_add_links(struct raft_story *story, const char *word, struct raft_fault *fault)
 {
     raft_story_set from;
     raft_story_set to;
@@ -116,12 +120,19 @@ bool raft_story_each_link(struct raft_story *story, const char *word,
     if (!raft_story_link(story, word, &from, &to, &both)) {
         return false;
     }
-    for (raft_id a = 1; a <= story->options.nodes; a++) {
-        for (raft_id b = 1; b <= story->options.nodes; b++) {
-            bool forth = is_in(from, a) && is_in(to, b);
-            bool back = both && is_in(from, b) && is_in(to, a);
-            if (a != b && (forth || back)) {
-                action(story, a, b, context);
+    (void)raft_fault_add_links(fault, from, to); /* "n1>n1" has no link, and is no error. */
+    (void)raft_fault_add_links(fault, both ? to : 0, from);
+    return true;
+}
+
+static bool each_link(struct raft_story *story, const char *word, link_action *action)
+{
+    struct raft_fault links = {.id = 0};
+    bool good = raft_story_add_links(story, word, &links);
+    for (raft_id from = 1; good && from <= story->options.nodes; from++) {
+        for (raft_id to = 1; to <= story->options.nodes; to++) {
+            if ((links.row[from - 1] >> (to - 1) & 1) != 0) {
+                action(story, from, to);
             }
         }
     }
@@ -129,25 +140,23 @@ bool raft_story_each_link(struct raft_story *story, const char *word,
 }
 
 /* Released messages arrive now. */
-static bool change_links(struct raft_story *story, const char *word, raft_story_link_action *action)
+static bool change_links(struct raft_story *story, const char *word, link_action *action)
 {
-    bool good = raft_story_each_link(story, word, action, NULL);
+    bool good = each_link(story, word, action);
     raft_story_settle(story);
     return good;
 }
 
-static void delay_link(struct raft_story *story, raft_id from, raft_id to, void *context)
+static void delay_link(struct raft_story *story, raft_id from, raft_id to)
 {
     raft_time delay;
-    (void)context;
     if (raft_story_duration(story, story->words[2], &delay)) {
         raft_sim_link_delay(raft_story_world(story), from, to, delay);
     }
 }
 
-static void hold_link(struct raft_story *story, raft_id from, raft_id to, void *context)
+static void hold_link(struct raft_story *story, raft_id from, raft_id to)
 {
-    (void)context;
     struct raft_sim *sim = raft_story_world(story);
     enum raft_message_type type;
     if (story->words_count == 2) {
@@ -160,15 +169,13 @@ static void hold_link(struct raft_story *story, raft_id from, raft_id to, void *
     }
 }
 
-static void release_link(struct raft_story *story, raft_id from, raft_id to, void *context)
+static void release_link(struct raft_story *story, raft_id from, raft_id to)
 {
-    (void)context;
     raft_sim_link_release(raft_story_world(story), from, to);
 }
 
-static void decide_fate(struct raft_story *story, raft_id from, raft_id to, void *context)
+static void decide_fate(struct raft_story *story, raft_id from, raft_id to)
 {
-    (void)context;
     uint64_t nth = 1;
     enum raft_sim_fate fate = name_fate(story->words[0]);
     if (story->words_count > 2 && strcmp(story->words[2], "all") == 0 && fate != RAFT_SIM_COPY) {
@@ -218,9 +225,8 @@ static enum raft_sim_fate name_fate(const char *verb)
                                        : RAFT_SIM_DELIVER;
 }
 
-static void drop_next(struct raft_story *story, raft_id from, raft_id to, void *context)
+static void drop_next(struct raft_story *story, raft_id from, raft_id to)
 {
-    (void)context;
     uint64_t count = 1;
     enum raft_message_type type = (enum raft_message_type)0;
     if (strcmp(story->words[2], "any") != 0 && !raft_story_type(story, story->words[2], &type)) {
@@ -231,29 +237,6 @@ static void drop_next(struct raft_story *story, raft_id from, raft_id to, void *
     }
     count = count > UINT32_MAX ? UINT32_MAX : count; /* more than any story sends */
     raft_sim_link_lose(raft_story_world(story), from, to, type, (uint32_t)count);
-}
-
-/* Returns the options that raft_story_inject and read_body read. */
-static const char *list_options(enum raft_message_type type)
-{
-    switch (type) {
-    case RAFT_MESSAGE_VOTE:
-        return "term= id= last= pre transfer";
-    case RAFT_MESSAGE_VOTE_REPLY:
-        return "term= id= pre granted";
-    case RAFT_MESSAGE_APPEND:
-        return "term= id= prev= entries= commit=";
-    case RAFT_MESSAGE_APPEND_REPLY:
-        return "term= id= ok index= last= hint=";
-    case RAFT_MESSAGE_READ_REPLY:
-        return "term= id= refused index=";
-    case RAFT_MESSAGE_SNAPSHOT:
-        return "term= id= last=";
-    case RAFT_MESSAGE_TIMEOUT_NOW:
-    case RAFT_MESSAGE_READ:
-        break;
-    }
-    return "term= id=";
 }
 
 static bool read_body(struct raft_story *story, struct raft_message *message,

@@ -22,7 +22,7 @@ static bool find_end(struct raft_story *story, struct loop *loop, const char **t
 static bool play_value(struct raft_story *story, struct loop *loop, const char *value);
 static bool play_round(struct raft_story *story, struct loop *loop, const char *value);
 static bool replace(struct raft_story *story, const struct loop *loop, const char *value,
-                    char line[RAFT_STORY_LINE_MAX]);
+                    const char *from, char line[RAFT_STORY_LINE_MAX]);
 
 bool raft_story_loop(struct raft_story *story, const char **text)
 {
@@ -103,9 +103,7 @@ static bool play_round(struct raft_story *story, struct loop *loop, const char *
         if (bytes >= sizeof line) {
             return raft_story_fail(story, "the line is longer than %zu", sizeof line - 1);
         }
-        memcpy(line, at, bytes);
-        line[bytes] = '\0';
-        if (at[0] != '[' && (!replace(story, loop, value, line) ||
+        if (at[0] != '[' && (!replace(story, loop, value, at, line) ||
                              !raft_story_play_line(story, line, strlen(line)))) {
             return false;
         }
@@ -114,17 +112,15 @@ static bool play_round(struct raft_story *story, struct loop *loop, const char *
     return true;
 }
 
-/* Replaces the name by the value. */
+/* Copies a line of the loop's body up to its \n, with the value in place of the name. */
 static bool replace(struct raft_story *story, const struct loop *loop, const char *value,
-                    char line[RAFT_STORY_LINE_MAX])
+                    const char *from, char line[RAFT_STORY_LINE_MAX])
 {
-    char from[RAFT_STORY_LINE_MAX];
     const char *name = loop->head.words[1];
     size_t name_bytes = strlen(name);
     size_t value_bytes = strlen(value);
     size_t used = 0;
-    memcpy(from, line, strlen(line) + 1);
-    for (const char *at = from; *at != '\0';) {
+    for (const char *at = from; *at != '\n';) {
         bool is_name = strncmp(at, name, name_bytes) == 0;
         size_t count = is_name ? value_bytes : 1;
         if (used + count >= RAFT_STORY_LINE_MAX) {

@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "base/assert.h"
 #include "node/change.h"
 #include "story/story.h"
 
@@ -39,14 +40,25 @@ static void stop_node(struct raft_sim *sim, raft_id id)
     raft_sim_crash(sim, id, UINT32_MAX);
 }
 
-bool raft_story_start(struct raft_story *story)
+/* The commands that take only nodes. Without a set, freeze and thaw mean the whole cluster. */
+bool raft_story_each_node(struct raft_story *story)
 {
-    return each_node(story, raft_sim_start);
-}
-
-bool raft_story_stop(struct raft_story *story)
-{
-    return each_node(story, stop_node);
+    static const struct {
+        const char *name;
+        node_action *action;
+    } commands[] = {{"start", raft_sim_start},   {"stop", stop_node},
+                    {"wipe", raft_sim_wipe},     {"pause", pause_node},
+                    {"resume", raft_sim_resume}, {"freeze", raft_sim_freeze},
+                    {"thaw", raft_sim_thaw},     {"continue", raft_sim_thaw}};
+    size_t i = 0;
+    while (strcmp(story->words[0], commands[i].name) != 0) {
+        i++;
+        ASSERT(i < sizeof commands / sizeof commands[0]);
+    }
+    if (story->words_count == 1) {
+        commands[i].action(raft_story_world(story), RAFT_SIM_ALL);
+    }
+    return story->words_count == 1 || each_node(story, commands[i].action);
 }
 
 /* Starts the named nodes that are down. If none is down, it stops and starts all of them. Older
@@ -63,16 +75,11 @@ bool raft_story_restart(struct raft_story *story)
         any_down = any_down || ((set >> (id - 1) & 1) != 0 && !is_up);
     }
     bool is_killed = raft_story_value(story, "keep") != NULL;
-    if (!any_down && !(is_killed ? raft_story_kill(story) : raft_story_stop(story))) {
+    if (!any_down && !(is_killed ? raft_story_kill(story) : each_node(story, stop_node))) {
         return false;
     }
     act(story, set, raft_sim_start); /* After the stop, `leader` and `up` name other nodes. */
     return true;
-}
-
-bool raft_story_pause(struct raft_story *story)
-{
-    return each_node(story, story->words[0][0] == 'p' ? pause_node : raft_sim_resume);
 }
 
 /* "kill n1 keep=2", "kill -TERM n1" */
@@ -138,21 +145,6 @@ bool raft_story_transfer(struct raft_story *story)
     }
     (void)raft_sim_transfer(sim, asked, next); /* The trace shows a refusal. */
     return true;
-}
-
-bool raft_story_wipe(struct raft_story *story)
-{
-    return each_node(story, raft_sim_wipe);
-}
-
-/* "freeze", "thaw n2": without a set, the whole cluster */
-bool raft_story_freeze(struct raft_story *story)
-{
-    node_action *action = story->words[0][0] == 'f' ? raft_sim_freeze : raft_sim_thaw;
-    if (story->words_count == 1) {
-        action(raft_story_world(story), RAFT_SIM_ALL);
-    }
-    return story->words_count == 1 || each_node(story, action);
 }
 
 /* -- members ------------------------------------------------------------------------------------*/

@@ -126,11 +126,9 @@ bool raft_story_arrange(struct raft_story *story, const char *options, const cha
         struct option option;
         char *word = story->words[i];
         bool good = true;
-        if (story->split.is_quoted[i] || word[0] != '-') {
-            story->arranged[plain++] = word;
-        } else if (is_signal(options, word)) {
+        if (!story->split.is_quoted[i] && is_signal(options, word)) {
             good = add_option(story, &signal, word + 1);
-        } else if (!is_option(word)) {
+        } else if (story->split.is_quoted[i] || !is_option(word)) {
             story->arranged[plain++] = word;
         } else {
             good = find_option(options, word, &option) ? read_option(story, &option, &i)
