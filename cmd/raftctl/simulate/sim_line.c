@@ -69,7 +69,7 @@ static int run_words(struct sim_line *line, char **words);
 static int run_change(struct sim_line *line, char **words);
 static int fail(struct sim_line *line, int code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-static void print_position(struct sim_line *line, const char *what);
+static int print_position(struct sim_line *line, const char *what);
 static void print_flights(struct sim_line *line);
 
 int sim_line_run(struct sim_line *line, const char *text)
@@ -116,8 +116,7 @@ static int run_command(struct sim_line *line, const char *command)
     if (!raft_player_do(line->player, command, message, sizeof message)) {
         return fail(line, EXIT_FALSE, "%s", message);
     }
-    print_position(line, command);
-    return EXIT_DONE;
+    return print_position(line, command);
 }
 
 /* Runs any other line as a command of a story, which has the same syntax as in raftctl. */
@@ -152,8 +151,7 @@ static int run_search(struct sim_line *line, const char *condition)
         return fail(line, code, "%s%s", message,
                     code == EXIT_USAGE ? " (raftctl help wait lists the conditions)" : "");
     }
-    print_position(line, NULL);
-    return EXIT_DONE;
+    return print_position(line, NULL);
 }
 
 static int run_step(struct sim_line *line, char **words)
@@ -179,8 +177,7 @@ static int run_step(struct sim_line *line, char **words)
     if (is_back) {
         (void)raft_player_go(line->player,
                              position > count ? position - count : 0); /* It was reached before. */
-        print_position(line, NULL);
-        return EXIT_DONE;
+        return print_position(line, NULL);
     }
     raft_player_wake(line->player);
     for (; count > 0 && (text[0] == '\0' || raft_player_hit(line->player) == NULL); count--) {
@@ -191,8 +188,7 @@ static int run_step(struct sim_line *line, char **words)
                         failure != NULL ? failure : "nothing more happens: this is the end");
         }
     }
-    print_position(line, text);
-    return EXIT_DONE;
+    return print_position(line, text);
 }
 
 static int run_go(struct sim_line *line, char **words)
@@ -217,8 +213,7 @@ static int run_go(struct sim_line *line, char **words)
         return fail(line, EXIT_FALSE, "too far: the last position is %" PRIu64,
                     raft_player_position(line->player));
     }
-    print_position(line, NULL);
-    return EXIT_DONE;
+    return print_position(line, NULL);
 }
 
 static void describe_found(struct raft_player *player, enum raft_player_mark mark, char *text,
@@ -259,8 +254,7 @@ static int run_seek(struct sim_line *line, char **words)
         if (raft_player_seek(line->player, marks[i].mark, is_forward)) {
             char found[RAFT_PLAYER_TEXT];
             describe_found(line->player, marks[i].mark, found, sizeof found);
-            print_position(line, found[0] != '\0' ? found : NULL);
-            return EXIT_DONE;
+            return print_position(line, found[0] != '\0' ? found : NULL);
         }
         return fail(line, EXIT_FALSE, "no %s %s", marks[i].name,
                     !is_forward ? "before this"
@@ -373,8 +367,7 @@ static int run_branch(struct sim_line *line, char **words)
     }
     if (number != 0) {
         raft_player_switch(line->player, (uint32_t)number);
-        print_position(line, NULL);
-        return EXIT_DONE;
+        return print_position(line, NULL);
     }
     for (uint32_t i = 1; i <= count; i++) {
         raft_player_branch(line->player, i, &branch);
@@ -429,7 +422,7 @@ static int fail(struct sim_line *line, int code, const char *format, ...)
 /* Prints the position in one line, because the dashboard shows it next to the command. If `what` is
  * NULL, it names the command of the last step, or else the next event. A failure or a breakpoint is
  * printed instead of both. */
-static void print_position(struct sim_line *line, const char *what)
+static int print_position(struct sim_line *line, const char *what)
 {
     char next[RAFT_PLAYER_TEXT];
     const char *failure = raft_player_failure(line->player);
@@ -438,7 +431,7 @@ static void print_position(struct sim_line *line, const char *what)
         (void)fprintf(line->out, "#%" PRIu64 " ", raft_player_position(line->player));
         (void)fprintf(line->out, failure != NULL ? "%s\n" : "stopped: %s\n",
                       failure != NULL ? failure : hit->text);
-        return;
+        return EXIT_DONE;
     }
     const char *last = raft_player_last_command(line->player);
     bool is_next = what == NULL && last == NULL;
@@ -450,4 +443,5 @@ static void print_position(struct sim_line *line, const char *what)
                   what != NULL ? what
                   : is_next    ? next
                                : last);
+    return EXIT_DONE;
 }

@@ -78,14 +78,16 @@ int sim_open_replay(const struct call *call, const char *path)
     return sim_open_story(call, story, path, NULL);
 }
 
-static int open_story(const struct call *call, const char *story, const char *name,
-                      const struct raft_guest *guest)
+int sim_open_story(const struct call *call, const char *story, const char *name,
+                   const struct raft_guest *guest)
 {
     char message[500];
+    raft_assert_hook former = raft_assert_set_hook(note_crash);
     uint64_t position = options_number(&call->options, "at", 0);
     struct raft_player *player =
         raft_player_open_guest(story, raft_guest_nodes(guest), message, sizeof message);
     if (player == NULL) {
+        (void)raft_assert_set_hook(former);
         return complain(call, EXIT_FALSE, "%s:%s", name, message);
     }
     if (message[0] != '\0') {
@@ -112,14 +114,6 @@ static int open_story(const struct call *call, const char *story, const char *na
         code = sim_top_run(call, player, title);
     }
     raft_player_close(&player);
-    return code;
-}
-
-int sim_open_story(const struct call *call, const char *story, const char *name,
-                   const struct raft_guest *guest)
-{
-    raft_assert_hook former = raft_assert_set_hook(note_crash);
-    int code = open_story(call, story, name, guest);
     open_player = NULL;
     (void)raft_assert_set_hook(former);
     return code;

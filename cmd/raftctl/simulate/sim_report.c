@@ -23,27 +23,16 @@ double sim_report_clock(void)
 
 bool sim_parse_range(const char *text, uint64_t *first, uint64_t *last)
 {
-    char number[32];
-    const char *dots = strstr(text, "..");
-    if (dots == NULL || (size_t)(dots - text) >= sizeof number) {
-        return false;
-    }
-    (void)snprintf(number, sizeof number, "%.*s", (int)(dots - text), text);
-    return raft_text_number(number, first) && raft_text_number(dots + 2, last) && *first <= *last &&
-           *last - *first < UINT32_MAX;
+    return raft_text_digits(&text, first) && strncmp(text, "..", 2) == 0 &&
+           raft_text_number(text + 2, last) && *first <= *last && *last - *first < UINT32_MAX;
 }
 
 int sim_report_exit(enum raft_sim_verdict verdict)
 {
-    switch (verdict) {
-    case RAFT_SIM_OK:
-        return EXIT_DONE;
-    case RAFT_SIM_UNSAFE:
-        return EXIT_VIOLATED;
-    case RAFT_SIM_NOT_LIVE:
-        return EXIT_NOT_LIVE;
-    }
-    return EXIT_FALSE;
+    static const int codes[] = {[RAFT_SIM_OK] = EXIT_DONE,
+                                [RAFT_SIM_UNSAFE] = EXIT_VIOLATED,
+                                [RAFT_SIM_NOT_LIVE] = EXIT_NOT_LIVE};
+    return codes[verdict];
 }
 
 void sim_report_print(struct call *call, const struct raft_sim_trial *trial,
