@@ -16,6 +16,7 @@ struct raft_player_command {
     char *text;     /* owned */
 };
 
+/* A step with marks, for a search backwards. */
 struct raft_player_place {
     uint64_t at; /* after the step */
     uint32_t marks;
@@ -55,8 +56,9 @@ struct raft_player {
     uint32_t present;
     uint64_t elections; /* before the present step */
     uint64_t committed;
-    bool has_hit;  /* after the last step a breakpoint freezes the cluster */
-    char *verdict; /* of the first play; owned; NULL = it has not failed */
+    uint32_t marks; /* of the last step: enum raft_player_mark */
+    bool has_hit;   /* after the last step a breakpoint freezes the cluster */
+    char *verdict;  /* of the first play; owned; NULL = it has not failed */
     char checker[32];
     raft_time verdict_time;
 
@@ -64,10 +66,10 @@ struct raft_player {
     uint64_t life;
     bool is_quiet; /* the steps write no events */
     struct raft_player_node nodes[RAFT_NODES_MAX];
-    struct raft_fault faults[RAFT_FAULTS_MAX]; /* those that have had an event, by place */
-    uint32_t shown_world;                      /* the cluster of the story that the seats are of */
-    uint32_t slots;                            /* of the table that are in use */
-    uint64_t start_ticks;                      /* when this process started, in clock ticks */
+    struct raft_fault faults[RAFT_FAULTS_MAX];   /* those that have had an event, by place */
+    uint32_t shown_world;                        /* the cluster of the story that `nodes` shows */
+    uint32_t slots;                              /* of the table that are in use */
+    uint64_t start_ticks;                        /* when this process started, in clock ticks */
     const struct raft_player_observer *observer; /* borrowed; NULL = none */
 };
 
@@ -78,8 +80,6 @@ void raft_player_script_push(struct raft_player_script *script, uint64_t at, raf
 void raft_player_script_copy(struct raft_player_script *to, const struct raft_player_script *from,
                              uint64_t at, size_t count);
 void raft_player_script_mark(struct raft_player_script *script, uint64_t at, uint32_t marks);
-/* Has the last step done this? */
-bool raft_player_is_at(const struct raft_player *player, enum raft_player_mark mark);
 void raft_player_script_finish(struct raft_player_script *script);
 struct raft_player_script *raft_player_script(struct raft_player *player);
 

@@ -17,7 +17,7 @@ static bool begins_with_any(const char *line, const char *const *words);
 static void begin(struct raft_player *player);
 static void begin_again(struct raft_player *player);
 static void run_command(struct raft_player *player, struct raft_player_command *command);
-static uint32_t find_marks(struct raft_player *player);
+static void end_step(struct raft_player *player, const char *command);
 static const char *next_command(const struct raft_player *player);
 static bool seek_back(struct raft_player *player, enum raft_player_mark mark);
 static bool seek_comment(struct raft_player *player, bool forward);
@@ -253,7 +253,7 @@ struct wanted {
 static bool is_marked(void *context)
 {
     const struct wanted *wanted = context;
-    return raft_player_is_at(wanted->player, wanted->mark);
+    return (wanted->player->marks & wanted->mark) != 0;
 }
 
 bool raft_player_seek(struct raft_player *player, enum raft_player_mark mark, bool forward)
@@ -271,13 +271,16 @@ bool raft_player_find(struct raft_player *player, raft_player_test is_found, voi
     raft_time until = raft_player_time(player) + SEARCH_US;
     struct raft_player_script *script = raft_player_script(player);
     uint64_t end = script->end;
+    size_t places_count = script->places_count;
     while (raft_player_next_time(player) <= until && raft_player_next(player)) {
-        if (is_found(context) || raft_player_is_at(player, RAFT_PLAYER_BREAK)) {
+        if (is_found(context) || (player->marks & RAFT_PLAYER_BREAK) != 0) {
             return true;
         }
     }
     (void)raft_player_go(player, start); /* It was there before. */
+    /* Forgets the steps that were passed: a command that is given here leads to others. */
     script->end = end;
+    script->places_count = places_count;
     return false;
 }
 
@@ -339,13 +342,9 @@ bool raft_player_do(struct raft_player *player, const char *command, char *messa
         return false;
     }
     fork_here(player);
-    struct raft_player_script *script = raft_player_script(player);
-    raft_player_script_push(script, position, now, command);
+    raft_player_script_push(raft_player_script(player), position, now, command);
     player->next++;
-    player->position++;
-    script->end = player->position;
-    raft_player_script_mark(script, player->position, find_marks(player));
-    raft_player_table_step(player, command);
+    end_step(player, command);
     return true;
 }
 
@@ -428,10 +427,7 @@ bool raft_player_next(struct raft_player *player)
     } else if (!raft_story_next(&player->story)) {
         return false;
     }
-    player->position++;
-    script->end = player->position > script->end ? player->position : script->end;
-    raft_player_script_mark(script, player->position, find_marks(player));
-    raft_player_table_step(player, text);
+    end_step(player, text);
     return true;
 }
 
@@ -447,9 +443,10 @@ static void run_command(struct raft_player *player, struct raft_player_command *
     ASSERT(good || raft_player_failure(player) != NULL); /* It ran before. */
 }
 
-/* Returns the marks (enum raft_player_mark) of the last step. */
-static uint32_t find_marks(struct raft_player *player)
+/* Counts a step, marks it and shows it. command NULL = it was an event. */
+static void end_step(struct raft_player *player, const char *command)
 {
+    struct raft_player_script *script = raft_player_script(player);
     const struct raft_sim *sim = player->story.sim;
     uint64_t elections = sim != NULL ? sim->counts.elections : 0;
     uint64_t committed = sim != NULL ? sim->audit->committed.count : 0;
@@ -460,7 +457,11 @@ static uint32_t find_marks(struct raft_player *player)
     player->elections = elections;
     player->committed = committed;
     player->has_hit = has_hit;
-    return marks;
+    player->marks = marks;
+    player->position++;
+    script->end = player->position > script->end ? player->position : script->end;
+    raft_player_script_mark(script, player->position, marks);
+    raft_player_table_step(player, command);
 }
 
 static bool seek_back(struct raft_player *player, enum raft_player_mark mark)

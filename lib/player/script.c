@@ -54,17 +54,6 @@ void raft_player_script_mark(struct raft_player_script *script, uint64_t at, uin
     script->places[script->places_count++] = (struct raft_player_place){at, marks};
 }
 
-bool raft_player_is_at(const struct raft_player *player, enum raft_player_mark mark)
-{
-    const struct raft_player_script *script = &player->scripts[player->present];
-    size_t count = script->places_count;
-    while (count > 0 && script->places[count - 1].at > player->position) {
-        count--;
-    }
-    return count > 0 && script->places[count - 1].at == player->position &&
-           (script->places[count - 1].marks & mark) != 0;
-}
-
 void raft_player_script_finish(struct raft_player_script *script)
 {
     for (size_t i = 0; i < script->count; i++) {

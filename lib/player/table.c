@@ -56,7 +56,7 @@ void raft_player_table_step(struct raft_player *player, const char *command)
         write_fault_changes(player);
         player->shown_world = player->story.worlds;
     }
-    if (raft_player_is_at(player, RAFT_PLAYER_BREAK)) {
+    if ((player->marks & RAFT_PLAYER_BREAK) != 0) {
         add_event(player, raft_shm_event_of_hit(raft_player_hit(player)));
     }
     if (raft_player_failure(player) != NULL) {

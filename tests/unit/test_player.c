@@ -392,6 +392,27 @@ static void a_search_counts_only_later_events(void **state)
     raft_player_close(&player);
 }
 
+static bool is_never(void *context)
+{
+    (void)context;
+    return false;
+}
+
+/* The elections that a failed search has passed do not happen after another command. */
+static void a_failed_search_leaves_no_marks(void **state)
+{
+    (void)state;
+    char message[200];
+    struct raft_player *player = open_story("nodes 3 T=5s beat=1s\nstart all\n");
+    raft_player_begin(player);
+    assert_false(raft_player_find(player, is_never, NULL));
+    assert_true(raft_player_do(player, "isolate all", message, sizeof message));
+    assert_false(raft_player_seek(player, RAFT_PLAYER_ELECTION, true));
+    raft_player_go_time(player, 60 * 1000 * 1000);
+    assert_false(raft_player_seek(player, RAFT_PLAYER_ELECTION, false));
+    raft_player_close(&player);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -405,6 +426,7 @@ int main(void)
         cmocka_unit_test(random_sessions_are_saved_as_stories),
         cmocka_unit_test(every_story_of_the_project_can_be_played),
         cmocka_unit_test(a_search_counts_only_later_events),
+        cmocka_unit_test(a_failed_search_leaves_no_marks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
