@@ -23,6 +23,7 @@ const char *raft_shm_change_name(uint32_t change)
     return change < RAFT_SHM_CHANGE_COUNT      ? changes[change].name
            : change == RAFT_SHM_CHANGE_WATCHER ? "watcher"
            : change == RAFT_SHM_CHANGE_ANEW    ? "anew"
+           : change == RAFT_SHM_CHANGE_DROPPED ? "dropped"
                                                : "unknown";
 }
 

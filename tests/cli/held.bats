@@ -31,6 +31,8 @@ prepare() {
   prepare
   run -0 raftctl held drop n2.1
   assert_line --index 0 --partial "n2 lost vote from n1"
+  run -0 raftctl events --json
+  assert_output --partial '"change":"dropped"'
   run -0 raftctl held copy n3.1
   assert_line --index 0 --partial "n3 processed a copy of vote from n1"
   run -0 raftctl held deliver n3.1
