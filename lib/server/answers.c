@@ -72,8 +72,10 @@ static void add_self(struct raft_json *answer, struct raft_server *server,
 
 /* A raftctl of another version cannot read the status table. It reads the state from this answer
  * (view/view_probe.c), so these keys must stay. */
-struct raft_json *raft_server_answer_inspect(struct raft_server *server)
+struct raft_json *raft_server_answer_inspect(struct raft_server *server,
+                                             const struct raft_json *request)
 {
+    (void)request;
     struct raft_json *answer = raft_control_ok(raft_shm_seq(server->options.shm));
     struct raft_node_status status;
     char digest[24];
@@ -97,8 +99,9 @@ struct raft_json *raft_server_answer_inspect(struct raft_server *server)
 }
 
 struct raft_json *raft_server_answer_snapshot(struct raft_server *server,
-                                              const struct raft_json *request, uint64_t seq)
+                                              const struct raft_json *request)
 {
+    uint64_t seq = raft_server_publish_command(server, request, RAFT_SHM_CHANGE_NONE);
     int64_t keep = raft_json_integer(request, "keep", RAFT_NODE_KEEP);
     raft_id self = server->options.node.core.id;
     raft_index index = 0;

@@ -98,106 +98,50 @@ void raft_server_control_free(struct raft_server_control **control)
 
 /* -- the verbs ----------------------------------------------------------------------------------*/
 
-/* One request, as the function of its verb gets it. */
-struct verb_call {
-    struct raft_server_control *control;
-    struct raft_server *server;
-    struct pending *pending;
-    const struct raft_json *request;
-};
-
-static struct raft_json *answer_ping(const struct verb_call *call)
+static struct raft_json *answer_ping(struct raft_server *server, const struct raft_json *request)
 {
-    const struct raft_server *server = call->server;
+    (void)request;
     struct raft_json *answer = raft_control_ok(raft_shm_seq(server->options.shm));
     raft_json_add_integer(answer, "id", server->options.node.core.id);
     raft_json_add_integer(answer, "pid", server->publisher.record.pid);
     return answer;
 }
 
-/* Writes the command event: the command as a person typed it, or its plain name. */
-static uint64_t write_command(const struct verb_call *call, enum raft_shm_change change)
+uint64_t raft_server_publish_command(struct raft_server *server, const struct raft_json *request,
+                                     enum raft_shm_change change)
 {
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_COMMAND, .data.change = change};
     char text[RAFT_SHM_TEXT];
-    (void)snprintf(text, sizeof text, "%s n%u", raft_json_string(call->request, "verb", ""),
-                   call->server->options.node.core.id);
-    raft_shm_event_set_text(&event, raft_json_string(call->request, "text", text));
-    return raft_server_publish_event(&call->server->publisher, &event);
-}
-
-static struct raft_json *answer_inspect(const struct verb_call *call)
-{
-    return raft_server_answer_inspect(call->server);
-}
-
-/* Keeps the answer until the disk has what the input wrote. An error is answered at once, and so is
- * a running node's answer: with other clients, there is always something to write. */
-static struct raft_json *answer_later(const struct verb_call *call, struct raft_json *answer)
-{
-    if (!raft_json_bool(answer, "ok", false) || !raft_gate_is_closed(call->server->gate)) {
-        return answer;
-    }
-    call->pending->done = answer;
-    return NULL;
-}
-
-static struct raft_json *answer_campaign(const struct verb_call *call)
-{
-    uint64_t seq = write_command(call, RAFT_SHM_CHANGE_CAMPAIGN);
-    return answer_later(call, raft_server_answer_campaign(call->server, seq));
-}
-
-static struct raft_json *answer_held(const struct verb_call *call)
-{
-    return raft_server_answer_held(call->server);
-}
-
-static struct raft_json *start_step(const struct verb_call *call)
-{
-    return answer_later(call, raft_server_answer_step(call->server, call->request));
-}
-
-static struct raft_json *start_pass(const struct verb_call *call)
-{
-    return answer_later(call, raft_server_answer_pass(call->server, call->request));
-}
-
-static struct raft_json *start_poke(const struct verb_call *call)
-{
-    return answer_later(call, raft_server_answer_poke(call->server, call->request));
-}
-
-static struct raft_json *answer_snapshot(const struct verb_call *call)
-{
-    return raft_server_answer_snapshot(call->server, call->request,
-                                       write_command(call, RAFT_SHM_CHANGE_NONE));
+    (void)snprintf(text, sizeof text, "%s n%u", raft_json_string(request, "verb", ""),
+                   server->options.node.core.id);
+    raft_shm_event_set_text(&event, raft_json_string(request, "text", text));
+    return raft_server_publish_event(&server->publisher, &event);
 }
 
 /* The supervisor has written the command event. */
-static struct raft_json *answer_change(const struct verb_call *call)
+static struct raft_json *answer_change(struct raft_server *server, const struct raft_json *request)
 {
-    int64_t ms = raft_json_integer(call->request, "heard_within_ms", 0); /* node/change.h */
-    return raft_server_answer_change(call->server, call->request,
+    int64_t ms = raft_json_integer(request, "heard_within_ms", 0); /* node/change.h */
+    return raft_server_answer_change(server, request,
                                      ms >= 0 && ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX);
 }
 
-static struct raft_json *start_transfer(const struct verb_call *call)
+static struct raft_json *start_transfer(struct raft_server *server, const struct raft_json *request,
+                                        struct pending *pending)
 {
-    struct raft_server *server = call->server;
-    int64_t to = raft_json_integer(call->request, "to", 0);
+    int64_t to = raft_json_integer(request, "to", 0);
     raft_id chosen = 0;
     if (to < 0 || to > UINT32_MAX) {
         return raft_control_error(EXIT_USAGE, "there is no node %lld", (long long)to);
     }
-    uint64_t seq = write_command(call, RAFT_SHM_CHANGE_NONE);
+    uint64_t seq = raft_server_publish_command(server, request, RAFT_SHM_CHANGE_NONE);
     enum raft_refusal refusal = raft_node_transfer(server->node, (raft_id)to, &chosen);
     if (refusal != RAFT_REFUSAL_NONE) {
         return raft_server_answer_refused_transfer(refusal, server->options.node.core.id,
                                                    (raft_id)to);
     }
-    call->pending->transfer_to = chosen != 0 ? chosen : (raft_id)to;
-    call->pending->seq = seq;
+    pending->transfer_to = chosen != 0 ? chosen : (raft_id)to;
+    pending->seq = seq;
     return NULL;
 }
 
@@ -252,11 +196,9 @@ static struct raft_json *collect_entries(struct raft_server_control *control,
     return answer;
 }
 
-static struct raft_json *start_log(const struct verb_call *call)
+static struct raft_json *start_log(struct raft_server *server, const struct raft_json *request,
+                                   struct pending *pending)
 {
-    const struct raft_server *server = call->server;
-    const struct raft_json *request = call->request;
-    struct pending *pending = call->pending;
     struct raft_node_status status;
     raft_node_status(server->node, &status);
     raft_index end = status.core.last;
@@ -276,36 +218,55 @@ static struct raft_json *start_log(const struct verb_call *call)
     raft_json_add_count(pending->answer, "durable", status.core.durable);
     raft_json_add_bool(pending->answer, "more", is_more);
     raft_json_add(pending->answer, "entries", pending->entries);
-    return collect_entries(call->control, pending);
+    return collect_entries(server->control, pending);
 }
 
-static struct raft_json *refuse_frozen(const struct verb_call *call)
+/* A verb has one of the two functions. start() returns NULL if the answer comes later. */
+static const struct node_verb {
+    const char *name;
+    raft_server_verb *answer;
+    struct raft_json *(*start)(struct raft_server *server, const struct raft_json *request,
+                               struct pending *pending);
+    bool needs_running; /* a frozen node refuses it */
+    bool is_step;       /* a frozen node answers when the disk has what the input wrote */
+} verbs[] = {
+    {"ping", .answer = answer_ping},
+    {"inspect", .answer = raft_server_answer_inspect},
+    {"log", .start = start_log},
+    {"campaign", raft_server_answer_campaign, .is_step = true},
+    {"transfer", .start = start_transfer, .needs_running = true},
+    {"snapshot", raft_server_answer_snapshot, .needs_running = true},
+    {"change", answer_change, .needs_running = true},
+    {"held", .answer = raft_server_answer_held},
+    {"step", raft_server_answer_step, .is_step = true},
+    {"pass", raft_server_answer_pass, .is_step = true},
+    {"poke", raft_server_answer_poke, .is_step = true},
+};
+
+/* A running node answers a step at once: with other clients, there is always something to write. */
+static struct raft_json *run_verb(const struct node_verb *verb, struct raft_server *server,
+                                  const struct raft_json *request, struct pending *pending)
 {
-    return raft_control_error(EXIT_REFUSED, "%s: n%u is frozen; let it go on first: raftctl thaw",
-                              raft_json_string(call->request, "verb", ""),
-                              call->server->options.node.core.id);
+    if (verb->needs_running && raft_gate_is_closed(server->gate)) {
+        return raft_control_error(EXIT_REFUSED,
+                                  "%s: n%u is frozen; let it go on first: raftctl thaw", verb->name,
+                                  server->options.node.core.id);
+    }
+    if (verb->start != NULL) {
+        return verb->start(server, request, pending);
+    }
+    struct raft_json *answer = verb->answer(server, request);
+    if (verb->is_step && raft_json_bool(answer, "ok", false) && raft_gate_is_closed(server->gate)) {
+        pending->done = answer;
+        return NULL;
+    }
+    return answer;
 }
 
 static struct raft_json *start_request(void *context, uint32_t client,
                                        const struct raft_json *request)
 {
     struct raft_server_control *control = context;
-    static const struct {
-        const char *name;
-        struct raft_json *(*start)(const struct verb_call *call);
-        bool needs_running; /* a frozen node refuses it */
-    } verbs[] = {
-        {"ping", answer_ping, false},       {"inspect", answer_inspect, false},
-        {"log", start_log, false},          {"campaign", answer_campaign, false},
-        {"transfer", start_transfer, true}, {"snapshot", answer_snapshot, true},
-        {"change", answer_change, true},    {"held", answer_held, false},
-        {"step", start_step, false},        {"pass", start_pass, false},
-        {"poke", start_poke, false},
-    };
-    const struct verb_call call = {.control = control,
-                                   .server = control->server,
-                                   .pending = &control->pending[client],
-                                   .request = request};
     const char *name = raft_json_string(request, "verb", "");
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strcmp(verbs[i].name, name) != 0) {
@@ -316,8 +277,8 @@ static struct raft_json *start_request(void *context, uint32_t client,
             return raft_control_error(EXIT_REFUSED, "%s: %s", name, refusal);
         }
         raft_server_turn_begin(control->server);
-        bool is_refused = verbs[i].needs_running && raft_gate_is_closed(control->server->gate);
-        struct raft_json *answer = is_refused ? refuse_frozen(&call) : verbs[i].start(&call);
+        struct raft_json *answer =
+            run_verb(&verbs[i], control->server, request, &control->pending[client]);
         raft_server_turn_end(control->server);
         return answer;
     }

@@ -2,8 +2,9 @@
  *
  * Reports problems that an operator must fix: a node's state differs from that of the others or was
  * lost (node/compare.c); or this node was removed, has another key, belongs to another cluster or
- * waits for the cluster's founding (node/wait.h). Two files keep the first two problems across
- * restarts: data_lost (the last lost entry) and state_differs (the entry after which it differed).
+ * waits for the cluster's founding (node/wait.h); or its app never ends a snapshot. Two files keep
+ * the first two problems across restarts: data_lost (the last lost entry) and state_differs (the
+ * entry after which it differed).
  *
  * After `poke` nothing is reported: a state that was changed by hand may differ, and so may those
  * of the nodes that it has led.
@@ -155,17 +156,9 @@ static void note_removed(void *context, raft_index index)
 
 /* At each election timeout, checks whether all messages since the last one had another key. Damaged
  * messages look the same, so a few are no proof. */
-static void note_trace(void *context, enum raft_trace_code code, raft_id peer, uint64_t a,
-                       uint64_t b)
+static void check_key(struct raft_server *server)
 {
-    struct raft_server *server = context;
     struct raft_comms_counters counters;
-    (void)peer;
-    (void)a;
-    (void)b;
-    if (code != RAFT_TRACE_TIMEOUT) {
-        return;
-    }
     raft_comms_counters(server->comms, &counters);
     uint64_t dropped = counters.dropped[RAFT_DROP_KEY] + counters.dropped[RAFT_DROP_FORGED];
     if (counters.received != server->keys.received) {
@@ -177,6 +170,21 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
         raft_errors_handled(server->errors, RAFT_TROUBLE_OTHER_KEY,
                             "no leader was heard, and messages with another key are dropped: all "
                             "nodes need the same key");
+    }
+}
+
+static void note_trace(void *context, enum raft_trace_code code, raft_id peer, uint64_t a,
+                       uint64_t b)
+{
+    struct raft_server *server = context;
+    (void)peer, (void)a, (void)b;
+    if (code == RAFT_TRACE_TIMEOUT) {
+        check_key(server);
+    } else if (code == RAFT_TRACE_SNAPSHOT_ABANDONED) {
+        raft_errors_handled(server->errors, RAFT_TROUBLE_SNAPSHOT_ENDLESS,
+                            "app.snapshot returned true, which announces another piece, but wrote "
+                            "nothing new and did not change *cursor: return false after the last "
+                            "piece");
     }
 }
 

@@ -128,27 +128,6 @@ static void limit_connections(struct raft_http *http)
     http->options.connections_max = max > CONNECTIONS_MIN ? max : CONNECTIONS_MIN;
 }
 
-static void accept_clients(evutil_socket_t fd, short what, void *context)
-{
-    (void)fd;
-    (void)what;
-    raft_http_connections_accept(context);
-}
-
-static void sweep(evutil_socket_t fd, short what, void *context)
-{
-    (void)fd;
-    (void)what;
-    raft_http_connections_sweep(context);
-}
-
-static void expire(evutil_socket_t fd, short what, void *context)
-{
-    (void)fd;
-    (void)what;
-    raft_http_call_expire(context);
-}
-
 static void begin_listening(struct raft_http *http, int fd)
 {
     struct event_base *base = raft_server_loop_base(http->server->loop);
@@ -156,9 +135,9 @@ static void begin_listening(struct raft_http *http, int fd)
     http->diag = raft_account_open(fd);
     http->has_shared_user = raft_account_is_shared(geteuid());
     http->fd = fd;
-    http->listener = event_new(base, fd, EV_READ | EV_PERSIST, accept_clients, http);
-    http->sweep = event_new(base, -1, EV_PERSIST, sweep, http);
-    http->expire = event_new(base, -1, 0, expire, http);
+    http->listener = event_new(base, fd, EV_READ | EV_PERSIST, raft_http_connections_accept, http);
+    http->sweep = event_new(base, -1, EV_PERSIST, raft_http_connections_sweep, http);
+    http->expire = event_new(base, -1, 0, raft_http_call_expire, http);
     ASSERT(http->listener != NULL && http->sweep != NULL && http->expire != NULL);
     int failed = event_add(http->listener, NULL);
     ASSERT(failed == 0);

@@ -38,6 +38,9 @@ struct raft_http_connection;
 
 enum { RAFT_HTTP_INPUT_BYTES = 64 * 1024 }; /* read at once */
 
+/* A callback of libevent; context is the struct raft_http. */
+typedef void raft_http_callback(int fd, short what, void *context);
+
 /* -- routes -------------------------------------------------------------------------------------*/
 
 /* The body of an error: {"error": "why"}, or exactly {"success": false}. */
@@ -170,7 +173,7 @@ void raft_http_end_waiting(struct raft_http_call *call);
 /* Stops the time of all waiting calls, or lets it go on. */
 void raft_http_freeze(struct raft_http *http, bool is_frozen);
 /* Answers the waiting calls whose deadline has passed. */
-void raft_http_call_expire(struct raft_http *http);
+raft_http_callback raft_http_call_expire;
 /* Answers all waiting calls, because the server stops. */
 void raft_http_call_stop(struct raft_http *http);
 
@@ -221,7 +224,7 @@ struct raft_http_connection {
 };
 
 /* Takes the clients that wait for a connection. */
-void raft_http_connections_accept(struct raft_http *http);
+raft_http_callback raft_http_connections_accept;
 void raft_http_connection_enter(struct raft_http_connection *connection,
                                 enum raft_http_phase phase);
 /* Sends what is in out. The connection stays valid until the next event. */
@@ -229,7 +232,7 @@ void raft_http_connection_send(struct raft_http_connection *connection);
 /* Closes and frees it. Drops its call. */
 void raft_http_connection_close(struct raft_http_connection *connection);
 /* Closes the connections that have exceeded the time limit of their phase. */
-void raft_http_connections_sweep(struct raft_http *http);
+raft_http_callback raft_http_connections_sweep;
 
 /* -- http.c -------------------------------------------------------------------------------------*/
 

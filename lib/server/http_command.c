@@ -299,9 +299,11 @@ static void answer_unknown(struct raft_http *http, uint64_t until, const char *r
     arm_timer(http);
 }
 
-void raft_http_call_expire(struct raft_http *http)
+void raft_http_call_expire(evutil_socket_t fd, short what, void *context)
 {
-    answer_unknown(http, raft_clock_ms(), "no majority in time");
+    (void)fd;
+    (void)what;
+    answer_unknown(context, raft_clock_ms(), "no majority in time");
 }
 
 /* Frozen time does not count: a thaw moves each deadline by the time that its call was frozen. */

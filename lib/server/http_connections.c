@@ -70,10 +70,12 @@ static void open_connection(struct raft_http *http, int fd)
 
 /* If accept fails or no connection can be closed for a new one, clients wait in the kernel's queue.
  * The listener then pauses until a connection ends or the time limits are checked (the sweep). */
-void raft_http_connections_accept(struct raft_http *http)
+void raft_http_connections_accept(evutil_socket_t listener, short what, void *context)
 {
+    struct raft_http *http = context;
+    (void)what;
     for (int i = 0; i < ACCEPTED_MAX && !http->is_paused; i++) {
-        int fd = accept4(http->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+        int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
         if (fd >= 0) {
             open_connection(http, fd);
             if (http->connections_count >= http->options.connections_max && !close_oldest(http)) {
@@ -322,8 +324,11 @@ static void end_late(struct raft_http_connection *connection)
     }
 }
 
-void raft_http_connections_sweep(struct raft_http *http)
+void raft_http_connections_sweep(evutil_socket_t fd, short what, void *context)
 {
+    struct raft_http *http = context;
+    (void)fd;
+    (void)what;
     uint64_t now = raft_clock_ms();
     struct raft_http_connection *at = LIST_FIRST(&http->connections);
     while (at != NULL) {

@@ -27,7 +27,8 @@ static void list_members(struct raft_http_call *call)
     raft_http_answer_json(call, 200, raft_server_render_config(server, &status.core));
 }
 
-/* A supervisor writes an entry for each of its nodes. It also has to start and stop them. */
+/* A supervisor writes a record into the status table for each of its nodes. It also has to start
+ * and stop them. */
 static bool has_supervisor(const struct raft_server *server)
 {
     struct raft_shm_service service;

@@ -133,8 +133,7 @@ struct raft_server_changes {
 /* A rate limit of `burst` events at once, then one each `interval`. Is one more allowed now? */
 bool raft_server_take_quota(raft_time *used_until, raft_time now, raft_time burst,
                             raft_time interval);
-/* Once the node has loaded its log, and before it does anything else. Embedded nodes publish none.
- */
+/* When the node has loaded its log, before it does anything else. Embedded nodes publish none. */
 void raft_server_changes_start(struct raft_server *server);
 
 /* -- control.c, answers.c: the Unix socket ------------------------------------------------------*/
@@ -160,26 +159,28 @@ void raft_server_reload_keys(struct raft_server *server);
 
 struct raft_json *raft_server_render_entry(const struct raft_entry *entry,
                                            struct raft_span command);
-struct raft_json *raft_server_answer_inspect(struct raft_server *server);
+/* Writes an event with the command as a person typed it, or else with its verb. Returns its seq. */
+uint64_t raft_server_publish_command(struct raft_server *server, const struct raft_json *request,
+                                     enum raft_shm_change change);
+/* Returns the answer to a request (control/control.h). */
+typedef struct raft_json *raft_server_verb(struct raft_server *server,
+                                           const struct raft_json *request);
+raft_server_verb raft_server_answer_inspect;
 struct raft_json *raft_server_answer_refused_transfer(enum raft_refusal refusal, raft_id self,
                                                       raft_id to);
 /* Begins a snapshot: {"keep": entries that stay} gives {"index", "taken": false if there was one
  * already}. The snapshot is stored when its event comes. */
-struct raft_json *raft_server_answer_snapshot(struct raft_server *server,
-                                              const struct raft_json *request, uint64_t seq);
+raft_server_verb raft_server_answer_snapshot;
 
 /* -- step_requests.c ----------------------------------------------------------------------------*/
 
 /* The answers to step, pass, poke and campaign must not be sent while raft_server_log_work() says
  * that it works: the input's writes are not on disk yet. */
-struct raft_json *raft_server_answer_held(struct raft_server *server);
-struct raft_json *raft_server_answer_step(struct raft_server *server,
-                                          const struct raft_json *request);
-struct raft_json *raft_server_answer_pass(struct raft_server *server,
-                                          const struct raft_json *request);
-struct raft_json *raft_server_answer_poke(struct raft_server *server,
-                                          const struct raft_json *request);
-struct raft_json *raft_server_answer_campaign(struct raft_server *server, uint64_t seq);
+raft_server_verb raft_server_answer_held;
+raft_server_verb raft_server_answer_step;
+raft_server_verb raft_server_answer_pass;
+raft_server_verb raft_server_answer_poke;
+raft_server_verb raft_server_answer_campaign;
 
 /* -- http_held.c: requests over HTTP that wait while the node is frozen -------------------------*/
 

@@ -279,7 +279,6 @@ struct raft_server *raft_server_make(const struct raft_server_options *options,
     raft_node_observe(server->node, &server->publisher.observer);
     raft_server_marks_init(server);
     raft_server_differences_init(server);
-    raft_watchdog_observe(&server->watchdog, server->node);
     raft_monitor_init(&server->monitors, server->node, &server->watchdog);
     server->mailbox = raft_mailbox_create(server);
     server->discovery = raft_discovery_create(server);

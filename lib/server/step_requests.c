@@ -93,8 +93,10 @@ static void add_next(struct raft_json *answer, const struct raft_gate *gate)
     }
 }
 
-struct raft_json *raft_server_answer_held(struct raft_server *server)
+struct raft_json *raft_server_answer_held(struct raft_server *server,
+                                          const struct raft_json *request)
 {
+    (void)request;
     const struct raft_shm *shm = server->options.shm;
     const struct raft_gate *gate = server->gate;
     struct raft_gate_counts counts;
@@ -309,8 +311,10 @@ static struct raft_json *refuse_campaign(struct raft_node *node, const struct ra
                               why);
 }
 
-struct raft_json *raft_server_answer_campaign(struct raft_server *server, uint64_t seq)
+struct raft_json *raft_server_answer_campaign(struct raft_server *server,
+                                              const struct raft_json *request)
 {
+    uint64_t seq = raft_server_publish_command(server, request, RAFT_SHM_CHANGE_CAMPAIGN);
     struct raft_node_status now;
     bool is_parked = raft_gate_is_closed(server->gate);
     struct raft_step *step = raft_step_begin(server);

@@ -39,25 +39,6 @@ void raft_watchdog_init(struct raft_server_watchdog *watchdog,
     watchdog->errors = errors;
 }
 
-static void note_trace(void *context, enum raft_trace_code code, raft_id peer, uint64_t a,
-                       uint64_t b)
-{
-    const struct raft_server_watchdog *watchdog = context;
-    (void)peer, (void)a, (void)b;
-    if (code == RAFT_TRACE_SNAPSHOT_ABANDONED) {
-        raft_errors_handled(watchdog->errors, RAFT_TROUBLE_SNAPSHOT_ENDLESS,
-                            "app.snapshot returned true, which announces another piece, but wrote "
-                            "nothing new and did not change *cursor: return false after the last "
-                            "piece");
-    }
-}
-
-void raft_watchdog_observe(struct raft_server_watchdog *watchdog, struct raft_node *node)
-{
-    watchdog->observer = (struct raft_node_observer){.context = watchdog, .trace = note_trace};
-    raft_node_observe(node, &watchdog->observer);
-}
-
 uint64_t raft_watchdog_begin(const void *context)
 {
     const struct raft_server_watchdog *watchdog = context;

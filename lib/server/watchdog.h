@@ -14,16 +14,12 @@ struct raft_server_watchdog {
     struct raft_server_clock clock;
     uint64_t bound_ms;
     struct raft_server_errors *errors; /* borrowed */
-    struct raft_node_observer observer;
 };
 
 /* Fields of patience that are 0 stand for the default: 50 ms of the monotonic clock. */
 void raft_watchdog_init(struct raft_server_watchdog *watchdog,
                         const struct raft_server_patience *patience,
                         struct raft_server_errors *errors);
-
-/* Reports the snapshots that the node abandons because the app does not end them. */
-void raft_watchdog_observe(struct raft_server_watchdog *watchdog, struct raft_node *node);
 
 /* Called before and after a callback; begin is what the first call returned. */
 uint64_t raft_watchdog_begin(const void *watchdog);
