@@ -30,26 +30,22 @@ enum raft_error raft_error_of_errno(int number)
     }
 }
 
+static const struct {
+    const char *name;
+    const char *text;
+} errors[] = {
+#define X(name, value, text) [value] = {#name, text},
+    RAFT_ERRORS(X)
+#undef X
+};
+enum { ERRORS = sizeof errors / sizeof errors[0] };
+
 const char *raft_error_text(enum raft_error error)
 {
-    switch (error) {
-#define X(name, value, text)                                                                       \
-    case RAFT_##name:                                                                              \
-        return text;
-        RAFT_ERRORS(X)
-#undef X
-    }
-    return "unknown error";
+    return (unsigned)error < ERRORS ? errors[error].text : "unknown error";
 }
 
 const char *raft_error_name(enum raft_error error)
 {
-    switch (error) {
-#define X(name, value, text)                                                                       \
-    case RAFT_##name:                                                                              \
-        return #name;
-        RAFT_ERRORS(X)
-#undef X
-    }
-    return "UNKNOWN";
+    return (unsigned)error < ERRORS ? errors[error].name : "UNKNOWN";
 }

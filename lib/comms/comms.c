@@ -83,28 +83,25 @@ void raft_comms_destroy(struct raft_comms **comms)
     }
 }
 
+#define X(name, text) text,
+static const char *const drop_names[] = {RAFT_DROPS(X)};
+static const char *const shape_names[] = {RAFT_SHAPES(X)};
+static const char *const transport_names[] = {RAFT_TRANSPORTS(X)};
+#undef X
+
 const char *raft_drop_name(enum raft_drop drop)
 {
-#define X(name, text) text,
-    static const char *const names[RAFT_DROP_COUNT] = { RAFT_DROPS(X) };
-#undef X
-    return (unsigned)drop < RAFT_DROP_COUNT ? names[drop] : "unknown";
+    return (unsigned)drop < RAFT_DROP_COUNT ? drop_names[drop] : "unknown";
 }
 
 const char *raft_shape_name(enum raft_shape shape)
 {
-#define X(name, text) text,
-    static const char *const names[RAFT_SHAPE_COUNT] = { RAFT_SHAPES(X) };
-#undef X
-    return (unsigned)shape < RAFT_SHAPE_COUNT ? names[shape] : "unknown";
+    return (unsigned)shape < RAFT_SHAPE_COUNT ? shape_names[shape] : "unknown";
 }
 
 const char *raft_transport_name(enum raft_transport transport)
 {
-#define X(name, text) text,
-    static const char *const names[RAFT_TRANSPORT_COUNT] = { RAFT_TRANSPORTS(X) };
-#undef X
-    return (unsigned)transport < RAFT_TRANSPORT_COUNT ? names[transport] : "unknown";
+    return (unsigned)transport < RAFT_TRANSPORT_COUNT ? transport_names[transport] : "unknown";
 }
 
 enum raft_error raft_comms_check(const struct raft_comms *comms, char *message,

@@ -197,8 +197,8 @@ const char *raft_transport_name(enum raft_transport transport);
 /* The header of a datagram, 56 bytes, big-endian. Magic and version are the same in all versions.
  *  0 magic "RFT1"   4 version u8   5 type u8   6 flags u16 (0)
  *  8 cluster u64   16 from u32   20 to u32   24 incarnation u64   32 id u64
- * 40 fragment index u16   42 fragments u16 (1: a whole packet)   44 body bytes u32   48 checksum
- * u64 type: a raft_message_type, a raft_packet_kind other than RAFT_PACKET_MESSAGE, or 128 for a
+ * 40 fragment index u16   42 fragments u16 (1: no others)   44 body bytes u32   48 checksum u64
+ * The type is a raft_message_type, a raft_packet_kind other than RAFT_PACKET_MESSAGE, or 128 for a
  * report on fragments. The checksum is over all other bytes. It detects damage, not forgery. With a
  * key, 128 is added to the version, and a seal follows the body (seal.h). */
 enum { RAFT_HEADER_BYTES = 56, RAFT_WIRE_VERSION = 3 };

@@ -107,9 +107,9 @@ uint32_t raft_seal_keys(const struct raft_seal *seal)
 }
 
 /* Finds the key of a pairing among the new keys. Ends the pairing if its key is gone. */
-static void renumber_key(struct peer_slot *slot, const uint8_t slots[RAFT_KEYS_MAX])
+static void renumber_key(struct peer_slot *slot, const uint8_t renumbered[RAFT_KEYS_MAX])
 {
-    slot->key = slots[slot->key];
+    slot->key = renumbered[slot->key];
     if (slot->key == RAFT_KEYS_MAX) {
         slot->key = 0;
         slot->ours = 0;
@@ -120,21 +120,21 @@ static void renumber_key(struct peer_slot *slot, const uint8_t slots[RAFT_KEYS_M
 void raft_seal_change_keys(struct raft_seal *seal, const struct raft_keys *keys)
 {
     struct raft_cipher made[RAFT_KEYS_MAX] = {0};
-    uint8_t slots[RAFT_KEYS_MAX]; /* of the former keys among the new ones */
-    memset(slots, RAFT_KEYS_MAX, sizeof slots);
+    uint8_t renumbered[RAFT_KEYS_MAX]; /* new index of each former key; RAFT_KEYS_MAX = gone */
+    memset(renumbered, RAFT_KEYS_MAX, sizeof renumbered);
     ASSERT(keys->count > 0 && keys->count <= RAFT_KEYS_MAX);
     for (uint8_t i = 0; i < keys->count; i++) {
         raft_cipher_init(&made[i], seal->cluster, keys->list[i]);
         for (uint8_t j = 0; j < seal->keys_count; j++) {
             bool is_same = raft_cipher_equals(&made[i], &seal->keys[j]);
-            slots[j] = is_same && slots[j] == RAFT_KEYS_MAX ? i : slots[j];
+            renumbered[j] = is_same && renumbered[j] == RAFT_KEYS_MAX ? i : renumbered[j];
         }
     }
     for (uint32_t i = 0; i < NODES; i++) {
-        renumber_key(&seal->nodes[i], slots);
+        renumber_key(&seal->nodes[i], renumbered);
     }
     for (uint32_t i = 0; i < RAFT_SEAL_CLIENTS; i++) {
-        renumber_key(&seal->clients[i], slots);
+        renumber_key(&seal->clients[i], renumbered);
     }
     memcpy(seal->keys, made, sizeof made);
     raft_cipher_wipe(made, RAFT_KEYS_MAX);

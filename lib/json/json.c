@@ -20,14 +20,9 @@ static struct raft_json *wrap_value(json_t *value)
     return (struct raft_json *)value;
 }
 
-static json_t *unwrap_value(struct raft_json *value)
+static json_t *unwrap_value(const struct raft_json *value)
 {
     return (json_t *)value;
-}
-
-static const json_t *view_value(const struct raft_json *value)
-{
-    return (const json_t *)value;
 }
 
 static void add_value(struct raft_json *to, const char *key, json_t *value)
@@ -156,12 +151,12 @@ void raft_json_extend(struct raft_json *to, struct raft_json *from)
 
 struct raft_json *raft_json_get(const struct raft_json *object, const char *key)
 {
-    return (struct raft_json *)json_object_get(view_value(object), key);
+    return (struct raft_json *)json_object_get(unwrap_value(object), key);
 }
 
 struct raft_json *raft_json_take(struct raft_json *object, const char *key)
 {
-    json_t *value = json_object_get(view_value(object), key);
+    json_t *value = json_object_get(unwrap_value(object), key);
     if (value == NULL) {
         return NULL;
     }
@@ -172,19 +167,19 @@ struct raft_json *raft_json_take(struct raft_json *object, const char *key)
 
 const char *raft_json_string(const struct raft_json *object, const char *key, const char *fallback)
 {
-    const char *text = json_string_value(json_object_get(view_value(object), key));
+    const char *text = json_string_value(json_object_get(unwrap_value(object), key));
     return text == NULL ? fallback : text;
 }
 
 int64_t raft_json_integer(const struct raft_json *object, const char *key, int64_t fallback)
 {
-    const json_t *value = json_object_get(view_value(object), key);
+    const json_t *value = json_object_get(unwrap_value(object), key);
     return json_is_integer(value) ? json_integer_value(value) : fallback;
 }
 
 bool raft_json_bool(const struct raft_json *object, const char *key, bool fallback)
 {
-    const json_t *value = json_object_get(view_value(object), key);
+    const json_t *value = json_object_get(unwrap_value(object), key);
     return json_is_boolean(value) ? json_is_true(value) : fallback;
 }
 
@@ -192,7 +187,7 @@ const char *raft_json_key(const struct raft_json *object, size_t i)
 {
     const char *key;
     json_t *value;
-    json_object_foreach((json_t *)view_value(object), key, value)
+    json_object_foreach(unwrap_value(object), key, value)
     {
         if (i-- == 0) {
             return key;
@@ -203,48 +198,33 @@ const char *raft_json_key(const struct raft_json *object, size_t i)
 
 size_t raft_json_count(const struct raft_json *array)
 {
-    return json_array_size(view_value(array));
+    return json_array_size(unwrap_value(array));
 }
 
 struct raft_json *raft_json_at(const struct raft_json *array, size_t i)
 {
-    return (struct raft_json *)json_array_get(view_value(array), i);
+    return (struct raft_json *)json_array_get(unwrap_value(array), i);
 }
 
 const char *raft_json_string_at(const struct raft_json *array, size_t i)
 {
-    return json_string_value(json_array_get(view_value(array), i));
+    return json_string_value(json_array_get(unwrap_value(array), i));
 }
 
 int64_t raft_json_integer_at(const struct raft_json *array, size_t i, int64_t fallback)
 {
-    const json_t *value = json_array_get(view_value(array), i);
+    const json_t *value = json_array_get(unwrap_value(array), i);
     return json_is_integer(value) ? json_integer_value(value) : fallback;
 }
 
 enum raft_json_kind raft_json_kind(const struct raft_json *value)
 {
-    if (value == NULL) {
-        return RAFT_JSON_NONE;
-    }
-    switch (json_typeof(view_value(value))) {
-    case JSON_OBJECT:
-        return RAFT_JSON_OBJECT;
-    case JSON_ARRAY:
-        return RAFT_JSON_ARRAY;
-    case JSON_STRING:
-        return RAFT_JSON_STRING;
-    case JSON_INTEGER:
-        return RAFT_JSON_INTEGER;
-    case JSON_REAL:
-        return RAFT_JSON_NUMBER;
-    case JSON_TRUE:
-    case JSON_FALSE:
-        return RAFT_JSON_BOOL;
-    case JSON_NULL:
-        return RAFT_JSON_NULL;
-    }
-    return RAFT_JSON_NONE;
+    static const enum raft_json_kind kinds[] = {
+        [JSON_OBJECT] = RAFT_JSON_OBJECT, [JSON_ARRAY] = RAFT_JSON_ARRAY,
+        [JSON_STRING] = RAFT_JSON_STRING, [JSON_INTEGER] = RAFT_JSON_INTEGER,
+        [JSON_REAL] = RAFT_JSON_NUMBER,   [JSON_TRUE] = RAFT_JSON_BOOL,
+        [JSON_FALSE] = RAFT_JSON_BOOL,    [JSON_NULL] = RAFT_JSON_NULL};
+    return value != NULL ? kinds[json_typeof(unwrap_value(value))] : RAFT_JSON_NONE;
 }
 
 /* Counts brackets outside strings; the parser recurses once for each. */
@@ -324,7 +304,7 @@ enum raft_error raft_json_parse(const char *text, size_t bytes, struct raft_json
 static char *make_text(const struct raft_json *json, size_t flags)
 {
     char *text =
-        json_dumps(view_value(json), flags | JSON_ENCODE_ANY | JSON_REAL_PRECISION(REAL_DIGITS));
+        json_dumps(unwrap_value(json), flags | JSON_ENCODE_ANY | JSON_REAL_PRECISION(REAL_DIGITS));
     ASSERT(text != NULL);
     return text;
 }

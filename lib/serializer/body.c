@@ -88,49 +88,33 @@ static const struct raft_body_field state[] = {WORD(state.features),
                                                STAMP};
 _Static_assert(RAFT_STATE_DIGESTS == 4, "each digest has its fields");
 
-#define SCHEMA(fields) ((struct raft_body_schema){fields, sizeof fields / sizeof fields[0]})
+#define SCHEMA(fields) fields, sizeof fields / sizeof fields[0]
 
-static struct raft_body_schema find_message(enum raft_message_type type)
-{
-    switch (type) {
-    case RAFT_MESSAGE_VOTE:
-        return SCHEMA(vote);
-    case RAFT_MESSAGE_VOTE_REPLY:
-        return SCHEMA(vote_reply);
-    case RAFT_MESSAGE_APPEND:
-        return SCHEMA(append);
-    case RAFT_MESSAGE_APPEND_REPLY:
-        return SCHEMA(append_reply);
-    case RAFT_MESSAGE_TIMEOUT_NOW:
-    case RAFT_MESSAGE_READ:
-        return SCHEMA(term_only);
-    case RAFT_MESSAGE_SNAPSHOT:
-        return SCHEMA(snapshot);
-    case RAFT_MESSAGE_READ_REPLY:
-        return SCHEMA(read_reply);
-    }
-    return (struct raft_body_schema){NULL, 0};
-}
+/* By the type in the header of a datagram: that of the message, or else the kind of the packet. */
+static const struct raft_body_schema schemas[] = {
+    [RAFT_MESSAGE_VOTE] = {SCHEMA(vote)},
+    [RAFT_MESSAGE_VOTE_REPLY] = {SCHEMA(vote_reply)},
+    [RAFT_MESSAGE_APPEND] = {SCHEMA(append)},
+    [RAFT_MESSAGE_APPEND_REPLY] = {SCHEMA(append_reply)},
+    [RAFT_MESSAGE_TIMEOUT_NOW] = {SCHEMA(term_only)},
+    [RAFT_MESSAGE_SNAPSHOT] = {SCHEMA(snapshot)},
+    [RAFT_MESSAGE_READ] = {SCHEMA(term_only)},
+    [RAFT_MESSAGE_READ_REPLY] = {SCHEMA(read_reply)},
+    [RAFT_PACKET_REQUEST] = {SCHEMA(request)},
+    [RAFT_PACKET_REPLY] = {SCHEMA(reply)},
+    [RAFT_PACKET_FETCH] = {SCHEMA(fetch)},
+    [RAFT_PACKET_CHUNK] = {SCHEMA(chunk)},
+    [RAFT_PACKET_LINE] = {SCHEMA(line)},
+    [RAFT_PACKET_STATE] = {SCHEMA(state)},
+};
 
 static struct raft_body_schema find_packet(const struct raft_packet *packet)
 {
-    switch (packet->kind) {
-    case RAFT_PACKET_MESSAGE:
-        return find_message(packet->message.type);
-    case RAFT_PACKET_REQUEST:
-        return SCHEMA(request);
-    case RAFT_PACKET_REPLY:
-        return SCHEMA(reply);
-    case RAFT_PACKET_FETCH:
-        return SCHEMA(fetch);
-    case RAFT_PACKET_CHUNK:
-        return SCHEMA(chunk);
-    case RAFT_PACKET_LINE:
-        return SCHEMA(line);
-    case RAFT_PACKET_STATE:
-        return SCHEMA(state);
-    }
-    return (struct raft_body_schema){NULL, 0};
+    bool is_message = packet->kind == RAFT_PACKET_MESSAGE;
+    size_t type = is_message ? (size_t)packet->message.type : (size_t)packet->kind;
+    bool is_known =
+        type < sizeof schemas / sizeof schemas[0] && is_message == (type < RAFT_PACKET_REQUEST);
+    return is_known ? schemas[type] : (struct raft_body_schema){NULL, 0};
 }
 
 struct raft_body_schema raft_body_schema(const struct raft_packet *packet)

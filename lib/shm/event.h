@@ -91,7 +91,7 @@ struct raft_shm_event_data {
                                      it, or the whole of a text that is cut */
     struct raft_sides nodes;   /* the sides that a fault makes; FREEZE: the nodes, without sides */
     struct raft_sides network; /* the sides that all faults make after this change */
-    uint32_t has_cuts;         /* 1: a link is cut after this change */
+    uint32_t has_cuts;         /* 1: links are cut then; 2: more than `network` shows */
 };
 
 struct raft_shm_event {

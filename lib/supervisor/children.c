@@ -206,7 +206,7 @@ static void fill_line(const struct raft_supervisor *supervisor, const struct raf
 /* Starts the node's process; false: child->failure says why not. */
 static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
 {
-    child->incarnation = raft_random_system() | 1;
+    child->incarnation = raft_random_system() | 1; /* never 0 */
     child->end_asked = false;
     child->failure[0] = 0;
     child->lacks_port = false;

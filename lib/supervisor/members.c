@@ -23,8 +23,8 @@ enum {
 
 void raft_members_expect(struct raft_supervisor *supervisor)
 {
-    supervisor->members_watch = raft_clock_ms() + WATCH_MS;
-    supervisor->members_look = 0;
+    supervisor->expects_change_until = raft_clock_ms() + WATCH_MS;
+    supervisor->next_members_poll = 0;
 }
 
 /* SIGUSR1 ends a process that has no handler for it yet. A node that has written its record has
@@ -113,16 +113,13 @@ static void watch_host(struct raft_supervisor *supervisor, const struct raft_end
         const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
         raft_supervisor_report(supervisor, &event, "cannot watch n%u: %s", http->id, message);
     }
-    for (uint32_t i = 0; node != NULL && i < supervisor->children_count; i++) {
-        struct raft_child *child = &supervisor->children[i];
-        if (child->id == http->id && memcmp(&node->server, &server, sizeof server) != 0 &&
-            raft_child_read(supervisor, child, &record) &&
-            (record.unknown & RAFT_SHM_SILENT) != 0) {
-            spec.nodes[node - spec.nodes].server = server;
-            if (raft_supervisor_set_spec(supervisor, &spec, NULL, 0) == RAFT_OK) {
-                raft_children_stop(supervisor, UINT64_C(1) << child->slot, 0);
-                raft_child_start(supervisor, child);
-            }
+    struct raft_child *child = node != NULL ? raft_child_find(supervisor, http->id) : NULL;
+    if (child != NULL && memcmp(&node->server, &server, sizeof server) != 0 &&
+        raft_child_read(supervisor, child, &record) && (record.unknown & RAFT_SHM_SILENT) != 0) {
+        spec.nodes[node - spec.nodes].server = server;
+        if (raft_supervisor_set_spec(supervisor, &spec, NULL, 0) == RAFT_OK) {
+            raft_children_stop(supervisor, UINT64_C(1) << child->slot, 0);
+            raft_child_start(supervisor, child);
         }
     }
 }
@@ -162,7 +159,7 @@ enum raft_error raft_members_remove(struct raft_supervisor *supervisor, raft_id 
     node->member = RAFT_SPEC_GONE;
     enum raft_error error = raft_supervisor_set_spec(supervisor, &spec, message, message_bytes);
     if (error == RAFT_OK) {
-        supervisor->members_look = 0;
+        supervisor->next_members_poll = 0;
         const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER, .node = id};
         raft_supervisor_report(supervisor, &event, "n%u is no member: it is stopped for good", id);
     }
@@ -323,7 +320,7 @@ static bool is_expected(const struct raft_supervisor *supervisor, uint64_t now)
             return true;
         }
     }
-    return now < supervisor->members_watch || is_awaited(supervisor) ||
+    return now < supervisor->expects_change_until || is_awaited(supervisor) ||
            raft_spec_is_watched(&supervisor->spec);
 }
 
@@ -332,8 +329,8 @@ void raft_members_poll(struct raft_supervisor *supervisor, uint64_t now)
     if (supervisor->leaving || !is_expected(supervisor, now)) {
         return;
     }
-    if (now >= supervisor->members_look || is_awaited(supervisor)) {
-        supervisor->members_look = now + REST_MS;
+    if (now >= supervisor->next_members_poll || is_awaited(supervisor)) {
+        supervisor->next_members_poll = now + REST_MS;
         raft_members_copy(supervisor);
     }
     remove_gone(supervisor);
@@ -347,5 +344,5 @@ uint64_t raft_members_next(const struct raft_supervisor *supervisor, uint64_t no
     if (is_awaited(supervisor)) {
         return now + POLL_MS;
     }
-    return supervisor->members_look != 0 ? supervisor->members_look : now;
+    return supervisor->next_members_poll != 0 ? supervisor->next_members_poll : now;
 }

@@ -33,7 +33,7 @@ uint64_t raft_members_next(const struct raft_supervisor *supervisor, uint64_t no
 /* Makes all running nodes read the endpoints of the others from the table. */
 void raft_members_announce(const struct raft_supervisor *supervisor);
 
-/* Copies the committed membership into cluster.json. If that fails, the next look tries again. */
+/* Copies the committed membership into cluster.json. If that fails, the next poll tries again. */
 void raft_members_copy(struct raft_supervisor *supervisor);
 
 #endif

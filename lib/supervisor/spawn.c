@@ -172,7 +172,7 @@ void raft_spawn_read_ready(int fd, int timeout_ms, char *line, size_t bytes)
 _Noreturn static void exec_self(char *const *argv, int output, int kept)
 {
     int null = open("/dev/null", O_RDONLY);
-    int out = fcntl(output, F_DUPFD, 10);
+    int out = fcntl(output, F_DUPFD, 10); /* out of the way of 0 to 3, which are replaced */
     int copy = fcntl(kept >= 0 ? kept : null, F_DUPFD, 10);
     setpgid(0, 0);
     if (null >= 0 && out >= 0 && copy >= 0 && dup2(null, 0) >= 0 && dup2(out, 1) >= 0 &&

@@ -91,11 +91,11 @@ struct raft_supervisor {
     int run_lock;   /* run/lock: keeps out supervisors of versions that do not know data/lock */
     int run_folder; /* locked (flock) so that systemd-tmpfiles leaves its old files alone */
     int signals;
-    int watch;              /* inotify: a file left the data directory */
-    bool is_successor;      /* the table was there: a former supervisor was killed */
-    bool leaving;           /* down, or a signal: ends when all nodes are down */
-    uint64_t members_watch; /* until then the members may change without a request */
-    uint64_t members_look;  /* when to look for a change */
+    int watch;                     /* inotify: a file left the data directory */
+    bool is_successor;             /* the table was there: a former supervisor was killed */
+    bool leaving;                  /* down, or a signal: ends when all nodes are down */
+    uint64_t expects_change_until; /* until then the members may change without a request */
+    uint64_t next_members_poll;    /* when to look for a change; 0 = at once */
     uint32_t children_count;
     struct raft_child children[RAFT_NODES_MAX];
     struct raft_control_server *server;
