@@ -88,6 +88,7 @@ static bool has_loose_terms(void)
  */
 static void tell_observers(void)
 {
+    static bool had_role; /* The first role that is seen is no change from another one. */
     struct raft_node_status now = {.unknown = 0};
     if (adapter.common.base.observers == NULL) { /* The node has not started yet. */
         return;
@@ -113,7 +114,7 @@ static void tell_observers(void)
     for (struct raft_node_observer *o = adapter.common.base.observers;
          o != NULL && is_changed && !probes.has_wire_facts; o = o->next) {
         if (o->role != NULL && is_new_role) {
-            o->role(o->context, told.core.role, core->role, term);
+            o->role(o->context, had_role ? told.core.role : core->role, core->role, term);
         }
         if (o->leader != NULL && is_new_leader) {
             /* A follower's term from another probe may not be the term of this leader. */
@@ -127,6 +128,7 @@ static void tell_observers(void)
     now.core.role = is_new_role ? core->role : told.core.role;
     now.core.leader = is_new_leader ? core->leader : told.core.leader;
     now.core.term = is_new_term ? core->term : told.core.term;
+    had_role |= (now.unknown & RAFT_KNOWN_ROLE) == 0;
     told = now;
 }
 

@@ -230,7 +230,8 @@ static void take_process(struct raft_recording *recording, const struct raft_shm
     } else if (is_up && role == RAFT_SCENE_DOWN) {
         bool is_first = (recording->is_simulated || recording->is_whole) && recording->steps == 0;
         role = RAFT_SCENE_FOLLOWER;
-        seat->lacks_role = false;
+        seat->lacks_role = (node->unknown & RAFT_SHM_POLLED) != 0; /* until a probe shows it */
+        raft_recording_unknown(recording, node->id, node->unknown);
         fact.kind = is_first ? RAFT_FACT_START : fact.kind;
         fact.way = node->term > 0 && !is_first ? RAFT_FACT_RESTARTS : RAFT_FACT_STARTS;
         /* A simulated restart has no event for the end of the former process. */

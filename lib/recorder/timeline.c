@@ -168,7 +168,7 @@ static void add_role(struct raft_timeline *timeline, struct raft_timeline_node *
     timeline->term = term;
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         struct raft_timeline_node *other = &timeline->nodes[i];
-        if (other != node && last_state(other) == RAFT_TIMELINE_LEADER) {
+        if (last_state(other) == RAFT_TIMELINE_LEADER && last_term(other) < term) {
             add_span(other, time, RAFT_TIMELINE_STALE, last_term(other));
         }
     }
@@ -183,6 +183,24 @@ static void outdate_others(struct raft_timeline *timeline, const struct raft_tim
         other->role = other->role == RAFT_TIMELINE_LEADER ? RAFT_TIMELINE_STALE : other->role;
         if (other != node && last_state(other) == RAFT_TIMELINE_LEADER) {
             add_span(other, time, RAFT_TIMELINE_STALE, last_term(other));
+        }
+    }
+}
+
+/* Without terms, the node that a majority names is the leader, even if another one came later. */
+static void follow_majority(struct raft_timeline *timeline, uint64_t time)
+{
+    for (uint32_t i = 0; i < timeline->nodes_count; i++) {
+        struct raft_timeline_node *node = &timeline->nodes[i];
+        bool is_outdated = last_state(node) == RAFT_TIMELINE_STALE && last_term(node) == 0;
+        uint32_t count = 1;
+        for (uint32_t k = 0; k < timeline->nodes_count && is_outdated; k++) {
+            const struct raft_timeline_node *other = &timeline->nodes[k];
+            count += last_state(other) == RAFT_TIMELINE_FOLLOWER && other->leader == node->id;
+        }
+        if (is_outdated && count > timeline->nodes_count / 2) {
+            add_span(node, time, RAFT_TIMELINE_LEADER, 0);
+            outdate_others(timeline, node, time);
         }
     }
 }
@@ -218,6 +236,10 @@ static void take_leader(struct raft_timeline *timeline, struct raft_timeline_nod
 {
     enum raft_timeline_state state = last_state(node);
     node->lacks_role = event->b != 0 ? event->b == 1 : node->lacks_role;
+    if (event->b == 1 && state == RAFT_TIMELINE_FOLLOWER &&
+        (node->count == 1 || node->spans[node->count - 2].state == RAFT_TIMELINE_DOWN)) {
+        node->spans[node->count - 1].state = RAFT_TIMELINE_UNKNOWN; /* It was only assumed. */
+    }
     if (event->b != 0 && state != RAFT_TIMELINE_DOWN && state != RAFT_TIMELINE_PAUSED) {
         state =
             event->b == 1 ? RAFT_TIMELINE_UNKNOWN : name_role(event->b - 2, RAFT_SUBSTATE_VOTING);
@@ -295,9 +317,10 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
         node->is_undecided =
             event->b == RAFT_ROLE_CANDIDATE && last_state(node) != RAFT_TIMELINE_CANDIDATE;
         add_role(timeline, node, time, name_role(event->b, RAFT_SUBSTATE_VOTING), event->c);
-        if (event->d != 0 && event->b == RAFT_ROLE_LEADER && event->a != RAFT_ROLE_LEADER) {
+        if (event->d != 0 && event->b == RAFT_ROLE_LEADER) {
             outdate_others(timeline, node, time);
         }
+        follow_majority(timeline, time);
         note_election(timeline, event, time);
         break;
     case RAFT_SHM_EVENT_SUBSTATE:
@@ -314,7 +337,9 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
         }
         break;
     case RAFT_SHM_EVENT_LEADER:
+        node->leader = event->b == 0 ? (raft_id)event->a : node->leader;
         take_leader(timeline, node, event, time);
+        follow_majority(timeline, time);
         break;
     case RAFT_SHM_EVENT_PROCESS:
         if (!is_watcher) {

@@ -51,6 +51,7 @@ struct raft_timeline_node {
     enum raft_timeline_state role; /* while it is paused: its state before */
     bool is_undecided;  /* a new candidate; its next substate tells whether it asks for pre-votes */
     bool lacks_role;    /* an event of this process has said that it is not known */
+    raft_id leader;     /* the one that it has named last; 0 = none */
     bool has_forgotten; /* spans before the first one */
     uint32_t count;
     size_t room;

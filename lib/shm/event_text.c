@@ -128,7 +128,10 @@ void raft_shm_event_text(const struct raft_shm_event *event, char *text, size_t 
     text[0] = '\0';
     /* The term of a new candidate may still be the one before its election. */
     bool begins = event->b == RAFT_ROLE_CANDIDATE && event->a != event->b;
-    if (event->type == RAFT_SHM_EVENT_ROLE && (event->d != 0 || begins)) { /* d: no term is known */
+    bool lacks_term = event->d != 0 || event->c == 0;
+    if (event->type == RAFT_SHM_EVENT_ROLE && event->a == event->b && lacks_term) {
+        SAY("%s", name_role(event->b));
+    } else if (event->type == RAFT_SHM_EVENT_ROLE && (event->d != 0 || begins)) {
         SAY("%s -> %s", name_role(event->a), name_role(event->b));
     } else if (event->type == RAFT_SHM_EVENT_LEADER && event->b != 0) {
         SAY("its role is %s", event->b == 1 ? "not known" : name_role(event->b - 2));

@@ -159,3 +159,25 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   run -2 raftctl config far.yaml
   assert_output --partial "n2 has the host and port of n1"
 }
+
+@test "connect: a member that is restored alone does not make the leader stale in the timeline" {
+  serve_states
+  write_state n2 b leader 2
+  raftctl -c far wait event 'n2 role .*leader in term 2' --after 0 -t 60
+  run -0 raftctl -c far timeline
+  assert_line --regexp '^n1 [^S]*L[^S]*$'
+  raftctl -c far down
+}
+
+@test "connect: without terms, the timeline shows the leader that a majority names" {
+  printf '%s\n' "probe: {command: 'cat $PWD/n{id}', leader: '(n.)'}" \
+    "nodes: [$(printf '{host: 127.0.0.1, port: %s},' 9101 9102) {host: 127.0.0.1, port: 9103}]" > far.yaml
+  echo n1 | tee n1 n2 > n3
+  raftctl -c far connect far.yaml -t 60
+  raftctl -c far wait converged -t 60
+  echo n3 > new && mv new n3
+  raftctl -c far wait event 'n3 leader +leads' --after 0 -t 60
+  run -0 raftctl -c far timeline
+  assert_line --regexp '^n1 [^S]*L[^S]*$'
+  raftctl -c far down
+}

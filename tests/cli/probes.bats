@@ -49,7 +49,7 @@ END
   assert_equal "$output" -
   seq=$(raftctl status --json | json '["seq"]')
   rm "$(raftctl port n1 --format '{folder}')/commit"
-  wait_for event 'does not answer its probe' --after "$seq"
+  wait_for event 'its last probe has failed' --after "$seq"
   raftctl assert commit=5
   until_true config_has 'line 4: it fails: a signal has ended the command'
 }
@@ -120,7 +120,7 @@ END
   until_true config_has '^n2, .*role=follower'
   wait_for state n3=follower
   rm n2
-  wait_for event 'does not answer its probe' --after 0
+  wait_for event 'its last probe has failed' --after 0
   echo candidate > new && mv new n3
   wait_for event 'follower -> candidate' --after 0
   wait_for leader=n1
@@ -319,7 +319,7 @@ END
   raftctl down
 }
 
-@test "probes: the cause of an unknown role is named" {
+@test "probes: the cause of an unknown role is named, and no role is shown before it is seen" {
   cat > recipe.yaml << END
 run: sh -c 'exec sleep 600' {port} {port2}
 probe: {command: 'sh $PWD/answer', role: 'role (\w+)'}
@@ -333,6 +333,10 @@ END
   until_true wait_says 'n1: the rule for role finds nothing'
   set_answer 'echo role leader'
   wait_for leader
+  run -0 raftctl events
+  refute_output --partial follower
+  run -0 raftctl timeline --json
+  refute_output --partial '"follower"'
   set_answer 'exec sleep 600'
   status_says() { { raftctl status 2>&1 || true; } | grep -F "$1"; }
   until_true status_says 'its last probe has failed: no answer within'
