@@ -13,6 +13,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/hash.h"
 #include "base/text.h"
 #include "relay/internal.h"
@@ -262,11 +263,28 @@ static void check_unix(struct socket_call *call)
     }
 }
 
-static bool is_group(const struct raft_shm_port *port)
+/* Finds the broadcast address of a subnet: connect gives EACCES without SO_BROADCAST (connect(2)).
+ */
+static bool is_broadcast(const struct socket_call *call)
 {
+    if (call->port.protocol != RAFT_SHM_UDP ||
+        raft_relay_get_option(call->fd, SOL_SOCKET, SO_BROADCAST) != 1) {
+        return false;
+    }
+    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    const struct raft_relay_name name = raft_relay_make_name(fd, &call->port);
+    bool is_denied = fd >= 0 && connect(fd, &name.any, name.bytes) != 0 && errno == EACCES;
+    raft_file_close(&fd);
+    return is_denied;
+}
+
+static bool is_group(const struct socket_call *call)
+{
+    const struct raft_shm_port *port = &call->port;
     uint32_t ipv4 = ntohl(port->ip.s6_addr32[3]);
-    return raft_relay_is_ipv4(port) ? IN_MULTICAST(ipv4) || ipv4 == INADDR_BROADCAST
-                                    : IN6_IS_ADDR_MULTICAST(&port->ip);
+    return raft_relay_is_ipv4(port)
+               ? IN_MULTICAST(ipv4) || ipv4 == INADDR_BROADCAST || is_broadcast(call)
+               : IN6_IS_ADDR_MULTICAST(&port->ip);
 }
 
 /* -- all calls --------------------------------------------------------------------------------- */
@@ -316,11 +334,12 @@ static int64_t make_ip_call(struct socket_call *call, bool has_address)
     if (number == SYS_listen) {
         return protocol == IPPROTO_UDP ? RAFT_SOCKETS_PASS : make_listen(call);
     }
-    if (has_address && is_group(&call->port)) {
+    bool has_group = has_address && is_group(call);
+    if (has_group) {
         raft_relay_report(call->relay, RAFT_RELAY_GROUP,
                           "faults miss its multicast or broadcast to port %u", call->port.port);
     }
-    bool is_local = has_address && !is_group(&call->port) && raft_relay_is_local(&call->port);
+    bool is_local = has_address && !has_group && raft_relay_is_local(&call->port);
     if (number == SYS_connect) {
         return is_local ? make_connect(call) : RAFT_SOCKETS_PASS;
     }

@@ -41,6 +41,17 @@ up_script() {
   assert_line --regexp '^n.: faults miss its traffic with n.'
 }
 
+@test "servers: a broadcast to a subnet is reported" {
+  up_script 'exec python3 -Sc "import socket, sys
+s = socket.socket(type=socket.SOCK_DGRAM)
+s.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
+s.bind((\"127.255.255.255\", $1))
+s.sendto(bytes(1), s.getsockname())
+sys.stdin.read()"'
+  need_faults
+  wait_for event 'faults miss its multicast or broadcast' --after 0
+}
+
 @test "servers: cuts and delays work in real time too" {
   up_chatter 'program_real_time: true'
   need_faults
