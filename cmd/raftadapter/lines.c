@@ -68,6 +68,7 @@ static enum raft_error spawn(struct lines *lines, const struct lines_options *op
                                                          : open_pipe(&lines->errors, 0),
                                            .end_file = options->end_file,
                                            .has_clock = options->has_clock,
+                                           .is_server = options->is_all_log,
                                            .time = options->time};
     if (program.input < 0 || program.output < 0 || program.errors < 0 ||
         (options->is_all_log && dup3(program.errors, program.output, O_CLOEXEC) < 0)) {

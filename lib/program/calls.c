@@ -115,7 +115,29 @@ static void add_exceptions(struct filter *filter, const struct raft_calls *call)
     }
 }
 
-bool raft_calls_filter(void)
+static bool is_used_by_go(long number)
+{
+    return number == SYS_futex || number == SYS_nanosleep || number == SYS_epoll_pwait;
+}
+
+bool raft_calls_is_light(const raft_tracee_registers *registers)
+{
+    return is_used_by_go((long)registers->orig_rax) && registers->rip >> 32 == 0 &&
+           (registers->orig_rax != SYS_futex || (int)registers->rsi == FUTEX_WAIT_PRIVATE);
+}
+
+/* Allows the uses of a call for which raft_calls_is_light() holds. */
+static void add_light(struct filter *filter, const struct raft_calls *call)
+{
+    if (call->number == SYS_futex) {
+        load_argument(filter, 1);
+        add(filter, BPF_JMP | BPF_JEQ | BPF_K, FUTEX_WAIT_PRIVATE, 0, 3);
+    }
+    load(filter, offsetof(struct seccomp_data, instruction_pointer) + sizeof(uint32_t));
+    allow_if(filter, BPF_JEQ, 0);
+}
+
+static struct filter make_filter(bool is_light)
 {
     struct filter filter = {.count = 0};
     load(&filter, offsetof(struct seccomp_data, arch));
@@ -128,14 +150,34 @@ bool raft_calls_filter(void)
     for (int i = 0; i < CALLS; i++) {
         unsigned short test = filter.count;
         add(&filter, BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)calls[i].number, 0, 0);
+        if (is_light && is_used_by_go(calls[i].number)) {
+            add_light(&filter, &calls[i]);
+        }
         add_exceptions(&filter, &calls[i]);
         add_return(&filter, SECCOMP_RET_TRACE);
         filter.lines[test].jf = (uint8_t)(filter.count - test - 1);
     }
     add_return(&filter, SECCOMP_RET_ALLOW);
+    return filter;
+}
+
+bool raft_calls_filter(bool is_light)
+{
+    struct filter filter = make_filter(is_light);
     struct sock_fprog program = {.len = filter.count, .filter = filter.lines};
     return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
            syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, 0, &program) == 0;
+}
+
+void raft_calls_add_filter(struct raft_tracee *thread)
+{
+    const struct filter filter = make_filter(false);
+    uintptr_t data = thread->page + RAFT_INSIDE_TIMEOUTS; /* No thread waits yet. */
+    const uint64_t program[] = {filter.count, data + sizeof(struct sock_fprog)};
+    const unsigned long long arguments[6] = {SECCOMP_SET_MODE_FILTER, 0, data};
+    raft_tracee_write(thread, data, program, sizeof program);
+    raft_tracee_write(thread, program[1], filter.lines, sizeof filter.lines);
+    raft_tracee_call(thread, thread->page, SYS_seccomp, arguments);
 }
 
 #else
@@ -146,8 +188,9 @@ const struct raft_calls *raft_calls_find(long number)
     return 0;
 }
 
-bool raft_calls_filter(void)
+bool raft_calls_filter(bool is_light)
 {
+    (void)is_light;
     return false;
 }
 

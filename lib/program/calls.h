@@ -2,11 +2,18 @@
  *
  * The system calls that read a clock or wait with a timeout, and the seccomp filter that stops a
  * traced program at them.
+ *
+ * The runtime of Go waits hundreds of times a second, and each stop costs more than the wait. But
+ * these waits are relative, may end early, and are followed by a read of the clock. So they need no
+ * tracer while the clock has real speed. The light filter lets them pass. It knows them by their
+ * call and by the address of their code: Go links programs below 4 GiB, and the C library is above.
  */
 #ifndef RAFT_PROGRAM_CALLS_H
 #define RAFT_PROGRAM_CALLS_H
 
 #include <stdbool.h>
+
+#include "program/tracee.h"
 
 enum raft_calls_kind {
     RAFT_CALLS_READ,         /* reads a clock */
@@ -32,6 +39,15 @@ struct raft_calls {
 const struct raft_calls *raft_calls_find(long number);
 
 /* Sets the filter for this process and all that it starts. Returns false if the kernel refuses. */
-bool raft_calls_filter(void);
+bool raft_calls_filter(bool is_light);
 
+#ifdef __x86_64__
+
+/* Returns whether the light filter lets this call pass as a wait of Go. */
+bool raft_calls_is_light(const raft_tracee_registers *registers);
+
+/* Adds the full filter to a program that has just been loaded. */
+void raft_calls_add_filter(struct raft_tracee *thread);
+
+#endif
 #endif

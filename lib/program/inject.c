@@ -9,7 +9,10 @@
 #include <sys/mman.h>
 #include <sys/syscall.h>
 
+#include "program/calls.h"
+
 enum { CODE_SEGMENT_64 = 0x33, WORD = sizeof(uint64_t), ERRNO_MAX = 4095 };
+enum { GO_START = 0x400000, GO_HEADER_BYTES = 4096 };
 
 static const unsigned char call_instruction[] = {0x0f, 0x05};
 
@@ -20,9 +23,9 @@ static uint64_t read_word(const struct raft_tracee *thread, uintptr_t from)
     return word;
 }
 
-/* Finds the vDSO in the auxiliary vector, which follows argc, argv and the environment on the stack
- * of a new program. Returns the address of its entry, or 0. */
-static uintptr_t find_vdso(struct raft_tracee *thread, uintptr_t stack)
+/* Searches the auxiliary vector, which follows argc, argv and the environment on the stack of a new
+ * program. Returns the address of the entry, or 0. Its value is the next word. */
+static uintptr_t find_auxiliary(const struct raft_tracee *thread, uintptr_t stack, uint64_t wanted)
 {
     uintptr_t at = stack + WORD * (read_word(thread, stack) + 2);
     uint64_t type;
@@ -30,8 +33,7 @@ static uintptr_t find_vdso(struct raft_tracee *thread, uintptr_t stack)
         at += WORD;
     }
     for (at += WORD; (type = read_word(thread, at)) != AT_NULL; at += 2 * WORD) {
-        if (type == AT_SYSINFO_EHDR) {
-            thread->vdso = read_word(thread, at + WORD);
+        if (type == wanted) {
             return at;
         }
     }
@@ -126,7 +128,22 @@ static bool redirect_all(const struct raft_tracee *thread, const struct raft_ins
     return is_redirected && *kernel != 0;
 }
 
-void raft_inject(struct raft_tracee *thread, const struct raft_inside *clock, size_t timeouts)
+/* Go's linker puts a note with the build id into the first page. Another program with code below
+ * 4 GiB needs the full filter. */
+static void choose_filter(struct raft_tracee *thread, uintptr_t stack)
+{
+    static const char note[] = "\4\0\0\0Go\0"; /* its type and name */
+    char header[GO_HEADER_BYTES];
+    thread->is_go = raft_tracee_read(thread, GO_START, header, sizeof header) &&
+                    memmem(header, sizeof header, note, sizeof note) != NULL;
+    uint64_t entry = read_word(thread, find_auxiliary(thread, stack, AT_ENTRY) + WORD);
+    if (!thread->is_go && entry >> 32 == 0) {
+        raft_calls_add_filter(thread);
+    }
+}
+
+void raft_inject(struct raft_tracee *thread, const struct raft_inside *clock, size_t timeouts,
+                 bool is_light)
 {
     const uint64_t ignore = AT_IGNORE;
     struct raft_inside own = *clock;
@@ -141,11 +158,15 @@ void raft_inject(struct raft_tracee *thread, const struct raft_inside *clock, si
     if (registers.cs != CODE_SEGMENT_64 || !raft_inside_code(&code)) {
         return;
     }
-    uintptr_t vdso = find_vdso(thread, registers.rsp);
+    uintptr_t vdso = find_auxiliary(thread, registers.rsp, AT_SYSINFO_EHDR);
+    thread->vdso = vdso != 0 ? read_word(thread, vdso + WORD) : 0;
     thread->page = map_memory(thread, registers.rip,
                               RAFT_INSIDE_TIMEOUTS + timeouts * RAFT_INSIDE_TIMEOUT_BYTES);
     if (thread->page == 0) {
         return;
+    }
+    if (is_light) {
+        choose_filter(thread, registers.rsp);
     }
     raft_tracee_force(thread, thread->page + RAFT_INSIDE_CODE, code.bytes, code.size);
     own.kernel = 0;

@@ -10,8 +10,10 @@
 
 #ifdef __x86_64__
 
-/* thread is stopped in execve(). Other kinds of program, such as 32-bit ones, keep real time. */
-void raft_inject(struct raft_tracee *thread, const struct raft_inside *clock, size_t timeouts);
+/* thread is stopped in execve(). Other kinds of program, such as 32-bit ones, keep real time.
+ * is_light: it has the light filter of calls.h. */
+void raft_inject(struct raft_tracee *thread, const struct raft_inside *clock, size_t timeouts,
+                 bool is_light);
 
 #endif
 #endif

@@ -85,7 +85,7 @@ _Noreturn static void exec_program(const struct raft_program_options *options, i
         exit_with_failure(FAILURE_FD, RAFT_KEEPER_FOLDER);
     }
     reset_signals();
-    if (options->has_clock && !raft_calls_filter()) {
+    if (options->has_clock && !raft_calls_filter(options->is_server)) {
         exit_with_failure(FAILURE_FD, RAFT_KEEPER_FILTER);
     }
     execvpe(options->argv[0], options->argv, options->environment);
@@ -105,7 +105,7 @@ static void start(struct keeper *keeper, const struct raft_program_options *opti
         exec_program(options, failure, go[0], self);
     }
     if (options->has_clock) {
-        keeper->tracer = raft_tracer_begin(keeper->program, &options->time, options->date);
+        keeper->tracer = raft_tracer_begin(keeper->program, options);
         if (keeper->tracer == NULL) {
             exit_with_failure(failure, RAFT_KEEPER_TRACE);
         }

@@ -43,6 +43,7 @@ struct raft_program_options {
     int output;
     int errors;
     bool has_clock; /* false: real time; raft_program_set_time() has no effect */
+    bool is_server; /* if it is written in Go, it is cheaper at real speed and dearer at others */
     struct raft_program_time time;
     /* The date (CLOCK_REALTIME, in ns) when its clock shows 0. Nodes with the same value have the
      * same date. 0: the program starts with the date of this machine. */

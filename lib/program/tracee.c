@@ -102,6 +102,7 @@ void raft_tracee_resume(struct raft_tracee *thread, int how, int signal)
     if (thread->must_stop) { /* Any stop cancels a pending PTRACE_INTERRUPT. */
         ptrace(PTRACE_INTERRUPT, thread->tid, NULL, NULL);
     }
+    how = how == PTRACE_CONT && thread->is_watched ? PTRACE_SYSCALL : how;
     ptrace((enum __ptrace_request)how, thread->tid, NULL, signal);
 }
 

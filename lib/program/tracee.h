@@ -32,6 +32,8 @@ struct raft_tracee {
     bool has_stopped; /* for whatever reason */
     bool is_paused;   /* by a signal of the user, not for a change of the clock */
     bool is_forking;  /* it cannot stop before its child runs another program */
+    bool is_go;       /* with the light filter of calls.h */
+    bool is_watched;  /* it stops at each system call */
     uintptr_t page;   /* our memory in its process, see inside.h; 0: it has real time */
     uintptr_t vdso;
     uint64_t deadline;          /* of its latest wait, by the program's clock */

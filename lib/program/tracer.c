@@ -22,6 +22,7 @@ enum { THREADS_MAX = 4096, CALL_BIT = 0x80, CALL_STOP = SIGTRAP | CALL_BIT, EVEN
 struct raft_tracer {
     struct raft_inside clock;
     struct raft_timer_fds timers;
+    bool is_light; /* the filter, see calls.h */
     bool is_stopping;
     int count; /* threads from here on are unused */
     struct raft_tracee threads[THREADS_MAX];
@@ -58,9 +59,9 @@ static size_t index_of(const struct raft_tracer *tracer, const struct raft_trace
     return (size_t)(thread - tracer->threads);
 }
 
-struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_time *time,
-                                      uint64_t date)
+struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_options *program)
 {
+    const struct raft_program_time *time = &program->time;
     struct raft_tracer *tracer =
         mmap(NULL, sizeof *tracer, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     long options = PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACESECCOMP | PTRACE_O_TRACEEXEC |
@@ -70,8 +71,9 @@ struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_tim
         return NULL;
     }
     tracer->clock = (struct raft_inside){
-        .real = time->real, .shown = time->shown, .rate = time->rate, .date = date};
-    if (date == 0) {
+        .real = time->real, .shown = time->shown, .rate = time->rate, .date = program->date};
+    tracer->is_light = program->is_server;
+    if (program->date == 0) {
         tracer->clock.date = raft_clock_read(CLOCK_REALTIME) -
                              raft_inside_shown(&tracer->clock, raft_clock_read(CLOCK_BOOTTIME));
     }
@@ -79,9 +81,16 @@ struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_tim
     return tracer;
 }
 
-/* Resumes a thread after a PTRACE_EVENT_STOP. */
-static void resume(struct raft_tracee *thread)
+/* The waits that the light filter lets pass need the tracer at every speed but the real one. */
+static void choose_stops(const struct raft_tracer *tracer, struct raft_tracee *thread)
 {
+    thread->is_watched = thread->is_go && tracer->clock.rate != UINT64_C(1) << 32;
+}
+
+/* Resumes a thread after a PTRACE_EVENT_STOP. */
+static void resume(const struct raft_tracer *tracer, struct raft_tracee *thread)
+{
+    choose_stops(tracer, thread);
     if (!thread->is_paused) {
         raft_waits_restart(thread);
     }
@@ -95,7 +104,7 @@ static void note_stop(const struct raft_tracer *tracer, struct raft_tracee *thre
     thread->has_stopped = true;
     thread->is_paused = signal != SIGTRAP;
     if (!tracer->is_stopping && thread->is_known) {
-        resume(thread);
+        resume(tracer, thread);
     }
 }
 
@@ -134,13 +143,14 @@ static void note_child(struct raft_tracer *tracer, struct raft_tracee *parent, i
     child->is_known = true;
     child->page = parent->page;
     child->vdso = parent->vdso;
+    child->is_go = parent->is_go;
     child->pid = event == PTRACE_EVENT_CLONE ? parent->pid : child->tid;
     if (event == PTRACE_EVENT_FORK && child->page != 0) { /* Its processor time begins at 0. */
         const struct raft_inside_used none = {.real = 0};
         raft_tracee_write(child, find_used(child), &none, sizeof none);
     }
     if (child->has_stopped && !tracer->is_stopping) {
-        resume(child);
+        resume(tracer, child);
     }
 }
 
@@ -158,7 +168,8 @@ static void note_exec(struct raft_tracer *tracer, struct raft_tracee *thread)
                                    .is_known = true,
                                    .must_stop = tracer->is_stopping,
                                    .changed = -1};
-    raft_inject(thread, &tracer->clock, THREADS_MAX);
+    raft_inject(thread, &tracer->clock, THREADS_MAX, tracer->is_light);
+    choose_stops(tracer, thread);
 }
 
 void raft_tracer_handle(struct raft_tracer *tracer, pid_t tid, int status)
@@ -199,6 +210,10 @@ void raft_tracer_handle(struct raft_tracer *tracer, pid_t tid, int status)
         if (WSTOPSIG(status) != CALL_STOP) {
             raft_waits_signal(thread, WSTOPSIG(status));
             raft_tracee_resume(thread, PTRACE_CONT, WSTOPSIG(status));
+            return;
+        }
+        if (thread->is_watched && raft_waits_is_entry(thread)) {
+            raft_waits_enter(thread, &tracer->clock, &tracer->timers, index_of(tracer, thread));
             return;
         }
         raft_waits_leave(thread, &tracer->clock);
@@ -277,19 +292,17 @@ void raft_tracer_set(struct raft_tracer *tracer, const struct raft_program_time 
     for (int i = 0; i < tracer->count; i++) {
         struct raft_tracee *thread = &tracer->threads[i];
         if (thread->tid != 0 && thread->has_stopped && thread->is_known) {
-            resume(thread);
+            resume(tracer, thread);
         }
     }
 }
 
 #else
 
-struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_time *time,
-                                      uint64_t date)
+struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_options *program)
 {
     (void)child;
-    (void)time;
-    (void)date;
+    (void)program;
     errno = ENOSYS;
     return NULL;
 }

@@ -18,8 +18,7 @@
 struct raft_tracer;
 
 /* Attaches to a child before its execve(). It is killed when this process ends. NULL: see errno. */
-struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_time *time,
-                                      uint64_t date);
+struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_options *program);
 
 /* Handles a thread's status from waitpid(), and resumes the thread. */
 void raft_tracer_handle(struct raft_tracer *tracer, pid_t thread, int status);

@@ -230,6 +230,13 @@ static bool is_short_sleep(const struct raft_calls *call, const struct wait *wai
            !wait->is_absolute && wait->ns <= SHORT_NS;
 }
 
+bool raft_waits_is_entry(const struct raft_tracee *thread)
+{
+    raft_tracee_registers registers;
+    raft_tracee_get(thread, &registers);
+    return (long)registers.rax == -ENOSYS && raft_calls_is_light(&registers);
+}
+
 void raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *clock,
                       struct raft_timer_fds *timers, size_t place)
 {
@@ -248,7 +255,8 @@ void raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *cloc
         raft_tracee_resume(thread, PTRACE_CONT, 0);
         return;
     }
-    if (!read_wait(thread, call, &registers, &wait) ||
+    /* With both filters, a watched thread comes here twice. */
+    if (thread->changed >= 0 || !read_wait(thread, call, &registers, &wait) ||
         !raft_inside_ahead(clock, wait.clock, &ahead)) {
         raft_tracee_resume(thread, PTRACE_CONT, 0);
         return;
@@ -343,6 +351,12 @@ void raft_waits_restart(struct raft_tracee *thread)
     long number = find_number(thread, &registers);
     const struct raft_calls *call = raft_calls_find(number);
     if (number == SYS_close) { /* close() must not be repeated: the descriptor is gone. */
+        return;
+    }
+    if (thread->is_go && raft_calls_is_light(&registers)) {
+        registers.rax = (unsigned long long)-EINTR;
+        registers.orig_rax = (unsigned long long)-1;
+        raft_tracee_set(thread, &registers);
         return;
     }
     thread->is_again = call != NULL && read_wait(thread, call, &registers, &wait);

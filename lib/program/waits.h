@@ -12,15 +12,19 @@
 
 #ifdef __x86_64__
 
-/* Handles the entry of a call that the filter has stopped, and resumes the thread. place: the index
- * of its timeout in inside.h. */
+/* Has a watched thread stopped at the entry of a wait that the light filter lets pass? */
+bool raft_waits_is_entry(const struct raft_tracee *thread);
+
+/* Handles the entry of such a wait, or of a call that the filter has stopped, and resumes the
+ * thread. place: the index of its timeout in inside.h. */
 void raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *clock,
                       struct raft_timer_fds *timers, size_t place);
 
 /* Handles the exit of a call: restores its argument and corrects the remaining time. */
 void raft_waits_leave(struct raft_tracee *thread, const struct raft_inside *clock);
 
-/* Restarts a call that the tracer's stop has interrupted. */
+/* Restarts a call that the tracer's stop has interrupted. A wait of Go ends with EINTR instead:
+ * its deadline may be unknown, and Go computes a new timeout. */
 void raft_waits_restart(struct raft_tracee *thread);
 
 /* The thread is about to get a signal. If the program has a handler for it, the call ends with

@@ -43,6 +43,8 @@ static void open_pipes(struct run *run)
     assert_int_equal(pipe2(run->out, O_CLOEXEC), 0);
 }
 
+static bool is_server; /* what launch() starts */
+
 /* rate: of its clock, which begins with 0. */
 static enum raft_error launch(struct run *run, char *const *argv, bool has_clock, uint64_t rate)
 {
@@ -54,6 +56,7 @@ static enum raft_error launch(struct run *run, char *const *argv, bool has_clock
                                            .output = run->out[1],
                                            .errors = STDERR_FILENO,
                                            .has_clock = has_clock,
+                                           .is_server = is_server,
                                            .time = run->time,
                                            .date = 1000 * SECOND};
     enum raft_error error =

@@ -12,10 +12,11 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
+#include "base/file.h"
 #include "base/process.h"
 #include "program_fixture.h"
 
-enum { WAYS = 27, REST_MS = 60000, HOUR = 3600 };
+enum { WAYS = 27, REST_MS = 60000, HOUR = 3600, NAPS = 200 };
 
 static char folder[512]; /* of the programs of tests/clock */
 
@@ -93,6 +94,88 @@ static void waits_end_by_its_clock(void **state)
     set(&run, HOUR * SECOND - 1, 0);
     expect_silence(&run);
     set(&run, HOUR * SECOND, 0);
+    expect_names(&run, WAYS);
+    expect_end(&run, 0, 0);
+    stop(&run);
+}
+
+static int begin_servers(void **state)
+{
+    (void)state;
+    is_server = true;
+    return 0;
+}
+
+static int end_servers(void **state)
+{
+    (void)state;
+    is_server = false;
+    return 0;
+}
+
+/* How often the keeper has slept. A stop of the program wakes it. */
+static long count_stops(const struct run *run)
+{
+    static const char name[] = "\nvoluntary_ctxt_switches:";
+    char path[64];
+    char status[4096];
+    snprintf(path, sizeof path, "/proc/%d/status",
+             (int)raft_process_parent((pid_t)raft_program_pid(run->program)));
+    assert_true(raft_file_read(path, status, sizeof status));
+    return strtol(strstr(status, name) + strlen(name), NULL, 10);
+}
+
+/* Returns the stops during the short waits of naps.go. */
+static long count_naps(const struct run *run)
+{
+    long before = count_stops(run);
+    write_line(run);
+    expect_line(run, "naps");
+    return count_stops(run) - before;
+}
+
+static void a_server_in_go_stops_only_at_other_speeds(void **state)
+{
+    char program[600];
+    char command[2000];
+    struct run run;
+    (void)state;
+    skip_without_clock();
+    if (system("go version >/dev/null 2>&1") != 0) {
+        print_message("There is no go.\n");
+        skip();
+    }
+    snprintf(program, sizeof program, "%s/clock_naps", folder);
+    snprintf(command, sizeof command, "go build -o '%s' '%s/naps.go'", program, PROBES);
+    assert_int_equal(system(command), 0);
+    char *argv[] = {"env", program, NULL};
+    start(&run, argv, REAL_TIME);
+    expect_line(&run, "ready");
+    assert_true(count_naps(&run) < NAPS);
+    change_rate(&run, REAL_TIME / 2);
+    assert_true(count_naps(&run) >= NAPS);
+    change_rate(&run, REAL_TIME);
+    assert_true(count_naps(&run) < NAPS);
+    set(&run, (HOUR - 1) * SECOND, 0); /* Its long wait has begun unseen. */
+    expect_silence(&run);
+    set(&run, 2 * HOUR * SECOND, REAL_TIME);
+    expect_line(&run, "hour");
+    change_rate(&run, 10000 * REAL_TIME);
+    expect_line(&run, "hour");
+    stop(&run);
+}
+
+/* Its code lies where that of Go does. Its waits must still be seen at real speed. */
+static void a_static_server_keeps_its_deadlines(void **state)
+{
+    struct run run;
+    (void)state;
+    skip_without_clock();
+    start_waits(&run, "clock_waits_static", "3600", REAL_TIME);
+    expect_silence(&run);
+    set(&run, (HOUR - 1) * SECOND, 0);
+    expect_silence(&run);
+    set(&run, (HOUR + 300) * SECOND, 0);
     expect_names(&run, WAYS);
     expect_end(&run, 0, 0);
     stop(&run);
@@ -344,6 +427,10 @@ int main(void)
         WITH(all_ways_to_read_it_show_the_same, "clock_waits_static"),
         WITH(processor_time_stops_with_it, "clock_waits"),
         WITH(processor_time_stops_with_it, "clock_waits_static"),
+        cmocka_unit_test_setup_teardown(a_server_in_go_stops_only_at_other_speeds, begin_servers,
+                                        end_servers),
+        cmocka_unit_test_setup_teardown(a_static_server_keeps_its_deadlines, begin_servers,
+                                        end_servers),
         cmocka_unit_test(it_never_goes_back),
         cmocka_unit_test(waits_are_never_early),
         cmocka_unit_test(programs_that_it_starts_have_its_clock),
