@@ -186,18 +186,22 @@ static void destroy(struct raft_node *node)
 static void poll_parts(struct raft_node *node)
 {
     char text[RAFT_SHM_TEXT];
+    struct epoll_event event;
     (void)node;
     (void)server_poll_relay();
-    /* epoll learns late of output to a terminal, and a step must show it. */
-    if (adapter.lines.program != NULL && (adapter_is_frozen() || lines_wait(&adapter.lines, 0)) &&
-        server_read_output(text, sizeof text)) {
+    /* Most turns only carry a message. But epoll learns late of output to a terminal, and a step
+     * must show it. */
+    bool has_work = adapter_is_frozen() || epoll_wait(server.ready, &event, 1, 0) > 0;
+    if (has_work && adapter.lines.program != NULL && server_read_output(text, sizeof text)) {
         if (!is_terminated) {
             adapter_publish_end(text);
             adapter_end();
         }
         kill(getpid(), SIGTERM); /* The second signal ends the node. */
     }
-    probes_poll();
+    if (has_work) {
+        probes_poll();
+    }
     wire_poll();
 }
 

@@ -378,6 +378,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     run->limit_ms = (uint32_t)MAX(PROBE_MS, MIN(slow_pause, COMMAND_MS));
     run->status = answer->text.status;
     take_cause(run, answer, wrong);
+    noted_ms = pause >= WIRE_MS ? 0 : noted_ms; /* A rare answer is published at once. */
     run->is_asking = false;
     run->due_ms = now + pause;
 }
@@ -406,7 +407,8 @@ void probes_poll(void)
         }
         raft_probe_wake(probes.asker, (uint32_t)(run->due_ms - now));
     }
-    if (now >= noted_ms + NOTE_MS) {
+    uint64_t note_ms = probes.has_wire_facts && told.core.leader != 0 ? 2 * WIRE_MS : NOTE_MS;
+    if (now >= noted_ms + note_ms) {
         noted_ms = now;
         probes_write_note();
         read_notes();
@@ -416,7 +418,7 @@ void probes_poll(void)
         }
     }
     if (probes.recipe.probes_count > 0 || !probes.is_set_up) {
-        raft_probe_wake(probes.asker, (uint32_t)(noted_ms + NOTE_MS - now));
+        raft_probe_wake(probes.asker, (uint32_t)(noted_ms + note_ms - now));
     }
     tell_observers();
 }

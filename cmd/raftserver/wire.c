@@ -22,6 +22,7 @@
 #include "raft/known.h"
 
 enum { LATE_MS = 250 }; /* The probes overrule the messages when they have differed so long. */
+enum { LOOK_MS = 200 }; /* between two looks for the marker; each verdict looks too */
 
 struct wire_link {
     struct raft_etcd_flow flow;
@@ -40,6 +41,7 @@ static struct {
     bool is_plain;      /* new connections are not decoded */
     uint64_t id;        /* of the newest message */
     uint64_t agreed_ms; /* when probes and messages last agreed */
+    uint64_t looked_ms; /* when a poll last looked for the marker */
     raft_index commit;  /* the highest one that was shown while messages gave the facts */
 } wire;
 
@@ -285,8 +287,12 @@ void wire_poll(void)
     struct raft_node_status probed = {.unknown = 0};
     uint64_t now = raft_clock_ms();
     probes_status(&probed);
+    if (now >= wire.looked_ms + LOOK_MS || adapter_is_frozen()) {
+        wire.looked_ms = now;
+        (void)check_rules_apply();
+    }
     bool is_read =
-        check_rules_apply() && (probed.unknown & (RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM)) == 0;
+        probes.has_wire_facts && (probed.unknown & (RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM)) == 0;
     if (!is_read || raft_etcd_follow(adapter.common.facts, probed.core.role, probed.core.term,
                                      now >= wire.agreed_ms + LATE_MS)) {
         wire.agreed_ms = now;
