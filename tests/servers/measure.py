@@ -4,7 +4,7 @@
   silence [SERVER..]  tcpdump sees no byte reach a server while all links are cut. Needs root, for a network namespace.
   freezes [N]         N freezes of Consul (100) cause no election; SIGSTOP is the control.
   leases              etcd keeps its leases in a freeze; SIGSTOP is the control.
-  cost [PUTS]         CPU and rate of etcd: by hand, with the relay, with the clock too, and with its whole recipe.
+  cost [ROUNDS]       CPU and rate of etcd: by hand, with the relay, with the clock too, and with its whole recipe.
 
 RAFTCTL_BIN names raftctl. These tests take real time, so they sleep.
 """
@@ -134,15 +134,21 @@ def leases():
         assert alive == (5 if stop[0] == "freeze" else 0)
 
 
-def read_cpu():
-    """Returns the CPU seconds of all processes of this home but this one, and of those that are not etcd."""
-    ticks = collections.Counter()
+def find_processes(home):
+    """Returns the processes that were started with this home: whether each is etcd, by its pid."""
+    found = {}
     for process in pathlib.Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError):
-            if f"RAFTCTL_HOME={WORK}/home\0".encode() in (process / "environ").read_bytes():
-                name, numbers = (process / "stat").read_text().rsplit(")", 1)
-                ticks[name.endswith("(etcd")] += sum(map(int, numbers.split()[11:13]))
-    return [count / os.sysconf("SC_CLK_TCK") for count in (ticks[True] + ticks[False], ticks[False])]
+            if f"RAFTCTL_HOME={home}\0".encode() in (process / "environ").read_bytes():
+                found[int(process.name)] = (process / "comm").read_text() == "etcd\n"
+    assert sum(found.values()) == 3
+    return found
+
+
+def read_cpu(processes):
+    """Returns their CPU seconds, in all and without etcd."""
+    seconds = {pid: time.clock_gettime(~pid << 3 | 2) for pid in processes}  # the id from clock_getcpuclockid()
+    return sum(seconds.values()), sum(seconds[pid] for pid, is_etcd in processes.items() if not is_etcd)
 
 
 @contextlib.contextmanager
@@ -161,35 +167,87 @@ def etcd_by_hand():
         yield urls[3:]
 
 
-def measure_etcd(urls, puts):
-    """Returns puts a second, CPU ms for a put, and % of a core when it is idle; the last two also for raftctl alone."""
-    time.sleep(5)
-    clients = [connect(url) for url in urls or raftctl("port").split(",")]
-    states = [post(client, "/v3/maintenance/status", {}) for client in clients]
-    client, = [c for c, state in zip(clients, states) if state["leader"] == state["header"]["member_id"]]
-    began = read_cpu()
-    time.sleep(10)
-    idle = read_cpu()
-    seconds = time.monotonic()
-    for _ in range(puts):
+# How each kind starts, and its limit for the CPU time of a put, in % above that by hand.
+KINDS = {"by hand": (etcd_by_hand, None),
+         "relay": (lambda: cluster("etcd", (*ASKING, "wire"), "program_real_time: true\n"), 20),
+         "relay, clock": (lambda: cluster("etcd", (*ASKING, "wire")), 55),
+         "whole recipe": (lambda: cluster("etcd"), 55)}
+RATE_MIN, IDLE_MAX = 85, 6  # % of the rate by hand, % of a core
+STARTS, IDLE_SECONDS, TURN_PUTS = 3, 8, 100
+
+
+@contextlib.contextmanager
+def start_etcd(kind):
+    """Gives its processes, and a connection to its leader."""
+    home = os.environ["RAFTCTL_HOME"] = str(WORK / str(list(KINDS).index(kind)))
+    with KINDS[kind][0]() as urls:
+        try:
+            urls = urls or raftctl("port").split(",")
+            end, leaders = time.monotonic() + 30, []
+            while not leaders:
+                assert time.monotonic() < end, f"{kind}: no leader"
+                time.sleep(0.2)
+                with contextlib.suppress(OSError):
+                    states = {url: post(connect(url), "/v3/maintenance/status", {}) for url in urls}
+                    leaders = [url for url, state in states.items() if state.get("leader") == state["header"]["member_id"]]
+            yield find_processes(home), connect(leaders[0])
+        finally:
+            os.environ["RAFTCTL_HOME"] = home
+
+
+def measure_idle(kind):
+    """Returns % of a core, in all and for raftctl. The cluster runs alone."""
+    with start_etcd(kind) as (processes, _):
+        time.sleep(3)
+        before = read_cpu(processes)
+        time.sleep(IDLE_SECONDS)
+        return [(b - a) * 100 / IDLE_SECONDS for a, b in zip(before, read_cpu(processes))]
+
+
+def measure_puts(processes, client):
+    """Returns puts a second, and CPU ms for a put, in all and for raftctl."""
+    before, began = read_cpu(processes), time.monotonic()
+    for _ in range(TURN_PUTS):
         assert "header" in post(client, "/v3/kv/put", {"key": "a2V5", "value": "dmFsdWU="})
-    return (puts / (time.monotonic() - seconds), *((b - a) * 1000 / puts for a, b in zip(idle, read_cpu())),
-            *((b - a) * 10 for a, b in zip(began, idle)))
+    rate = TURN_PUTS / (time.monotonic() - began)
+    return [rate, *((b - a) * 1000 / TURN_PUTS for a, b in zip(before, read_cpu(processes)))]
 
 
-def cost(puts=2000):
-    kinds = {"by hand": etcd_by_hand,
-             "relay": lambda: cluster("etcd", (*ASKING, "wire"), "program_real_time: true\n"),
-             "relay, clock": lambda: cluster("etcd", (*ASKING, "wire")),
-             "whole recipe": lambda: cluster("etcd")}
-    results = {name: [] for name in kinds}
-    for _ in range(3):
-        for name, start in kinds.items():
-            with start() as urls:
-                results[name].append(measure_etcd(urls, int(puts)))
-    print(f"{'medians of 3':14} puts/s  CPU ms a put  (raftctl)  idle, % of a core  (raftctl)")
-    for name, runs in results.items():
-        print("{:14} {:6.0f}  {:12.2f}  {:9.2f}  {:17.1f}  {:9.1f}".format(name, *map(statistics.median, zip(*runs))))
+def read_others(clusters):
+    """Returns the CPU seconds of this machine without this process and the clusters."""
+    user, nice, system, _, _, irq, softirq = map(int, pathlib.Path("/proc/stat").read_text().split()[1:8])
+    ticks = user + nice + system + irq + softirq
+    return ticks / os.sysconf("SC_CLK_TCK") - time.process_time() - sum(read_cpu(one)[0] for one, _ in clusters.values())
+
+
+def cost(rounds=20):
+    """The speed of a machine changes within seconds. So the clusters take short turns, and are compared within a round."""
+    puts, idle, others = collections.defaultdict(list), collections.defaultdict(list), []
+    for _ in range(STARTS):
+        for kind in KINDS:
+            idle[kind].append(measure_idle(kind))
+        with contextlib.ExitStack() as stack:
+            clusters = {kind: stack.enter_context(start_etcd(kind)) for kind in KINDS}
+            before, began = read_others(clusters), time.monotonic()
+            for _ in range(int(rounds)):
+                for kind in random.sample(list(KINDS), len(KINDS)):
+                    puts[kind].append(measure_puts(*clusters[kind]))
+            others.append(100 * (read_others(clusters) - before) / (time.monotonic() - began))
+    print(f"{'medians':12}  puts/s  of by hand  CPU ms a put  (raftctl)  above by hand  idle, % of a core  (raftctl)")
+    missed = []
+    for kind, (_, cpu_max) in KINDS.items():
+        rate, cpu, own, rest, own_rest = (statistics.median(values) for runs in (puts, idle) for values in zip(*runs[kind]))
+        share, ratio = (100 * statistics.median(a[i] / b[i] for a, b in zip(puts[kind], puts["by hand"])) for i in (0, 1))
+        print(f"{kind:12}  {rate:6.0f}  {share:8.0f} %  {cpu:12.2f}  {own:9.2f}  {ratio - 100:11.0f} %",
+              f" {rest:17.1f}  {own_rest:9.1f}")
+        if cpu_max is not None:
+            limits = {f"rate at least {RATE_MIN} %": share >= RATE_MIN, f"CPU at most +{cpu_max} %": ratio - 100 <= cpu_max,
+                      f"idle at most {IDLE_MAX} %": rest <= IDLE_MAX}
+            missed += [f"{kind}: {limit}" for limit, holds in limits.items() if not holds]
+    print(f"During the puts, other work took up to {max(0, *others):.0f} % of a core.")
+    if missed:
+        sys.exit("These limits are missed:\n  " + "\n  ".join(missed))
+    print("All limits hold.")
 
 
 if __name__ == "__main__":
