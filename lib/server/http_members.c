@@ -58,8 +58,10 @@ static void change_members(struct raft_http_call *call)
         raft_http_refuse(call, 400, "change: force: expected true or false");
         return;
     }
+    raft_server_turn_begin(server);
     struct raft_json *answer = raft_server_answer_change(
         server, body, raft_json_bool(body, "force", false) ? 0 : RAFT_HEARD_RECENTLY);
+    raft_server_turn_end(server);
     const char *refusal = raft_json_string(answer, "refusal", "");
     raft_json_free(&body);
     if (!raft_json_bool(answer, "ok", false)) {
@@ -95,7 +97,9 @@ static void change_leader(struct raft_http_call *call)
         raft_http_refuse(call, 400, "id: expected a node's number, or 0 for any follower");
         return;
     }
+    raft_server_turn_begin(server);
     enum raft_refusal refusal = raft_node_transfer(server->node, (raft_id)to, &chosen);
+    raft_server_turn_end(server);
     if (refusal == RAFT_REFUSAL_NOT_LEADER) {
         raft_http_refuse_status(call, RAFT_REPLY_NOT_LEADER);
     } else if (refusal != RAFT_REFUSAL_NONE) {
