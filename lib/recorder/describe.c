@@ -4,11 +4,12 @@
  */
 #include "recorder/describe.h"
 
+/* Quotes the failed check. For a program that leads with too few votes, names the missing ones. */
 static void describe_broken(const struct raft_recording *recording, struct raft_describe *tell)
 {
     const struct raft_scene *scene = &recording->past;
     const struct raft_scene_node *leader = raft_scene_leader(scene);
-    struct raft_describe_group late = {.places = 0};
+    uint64_t places = 0;
     *tell = recording->verdict;
     if (leader == NULL || scene->is_joint || raft_scene_knows(leader, RAFT_KNOWN_TIMER) ||
         (uint32_t)__builtin_popcountll(leader->ballots) >= raft_scene_quorum(scene)) {
@@ -16,9 +17,9 @@ static void describe_broken(const struct raft_recording *recording, struct raft_
     }
     for (uint32_t i = 0; i < scene->count; i++) {
         bool has_voted = scene->nodes[i].term == leader->term && scene->nodes[i].vote == leader->id;
-        late.places |= ((uint64_t)has_voted << i) & ~leader->ballots;
+        places |= ((uint64_t)has_voted << i) & ~leader->ballots;
     }
-    raft_describe_names(recording, &late);
+    struct raft_scene_group late = raft_scene_group(scene, places);
     if (late.count > 0) {
         WHY(late.count == 1 ? " The vote of %s was not seen to reach n%u."
                             : " The votes of %s were not seen to reach n%u.",
@@ -43,7 +44,7 @@ static void describe_drop(const struct raft_recording *recording, struct raft_de
 static void name_source(const struct raft_recording *recording, struct raft_describe *tell)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    const struct raft_scene_node *node = raft_describe_find(recording, fact->node);
+    const struct raft_scene_node *node = raft_scene_find(&recording->past, fact->node);
     bool is_log = fact->kind == RAFT_FACT_BUSY ||
                   (fact->kind >= RAFT_FACT_WRITE && fact->kind <= RAFT_FACT_LEARN &&
                    fact->kind != RAFT_FACT_MISFIT);
@@ -82,28 +83,17 @@ bool raft_describe_step(const struct raft_recording *recording, struct raft_desc
     return tell->text[0] != '\0';
 }
 
-const struct raft_scene_node *raft_describe_find(const struct raft_recording *recording, raft_id id)
+uint64_t raft_describe_bit(const struct raft_recording *recording, raft_id id)
 {
-    return raft_scene_find((struct raft_scene *)&recording->past, id);
-}
-
-uint64_t raft_describe_slot(const struct raft_recording *recording, raft_id id)
-{
-    const struct raft_scene_node *node = raft_describe_find(recording, id);
+    const struct raft_scene_node *node = raft_scene_find(&recording->past, id);
     return node != NULL ? UINT64_C(1) << raft_scene_slot(&recording->past, node) : 0;
 }
 
-void raft_describe_names(const struct raft_recording *recording, struct raft_describe_group *group)
+struct raft_scene_group raft_describe_nodes(const struct raft_recording *recording)
 {
-    group->count = (uint32_t)__builtin_popcountll(group->places);
-    raft_scene_names(&recording->past, group->places, group->names, sizeof group->names);
-}
-
-void raft_describe_gather(const struct raft_recording *recording, struct raft_describe_group *group)
-{
-    *group = (struct raft_describe_group){.places = 0};
+    uint64_t places = 0;
     for (uint32_t i = 0; i < recording->facts.count; i++) {
-        group->places |= raft_describe_slot(recording, recording->facts.list[i].node);
+        places |= raft_describe_bit(recording, recording->facts.list[i].node);
     }
-    raft_describe_names(recording, group);
+    return raft_scene_group(&recording->past, places);
 }

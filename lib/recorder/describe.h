@@ -27,21 +27,9 @@ raft_describe_function raft_describe_write, raft_describe_misfit, raft_describe_
 #define SAY(...) raft_text_append(tell->text, sizeof tell->text, __VA_ARGS__)
 #define WHY(...) raft_text_append(tell->why.text, sizeof tell->why.text, __VA_ARGS__)
 
-/* Some nodes. `places` has a bit for each one, by its index in the scene. */
-struct raft_describe_group {
-    uint64_t places;
-    uint32_t count;
-    char names[RAFT_SCENE_TEXT];
-};
-
-/* Fills count and names. */
-void raft_describe_names(const struct raft_recording *recording, struct raft_describe_group *group);
-/* Finds the nodes of all facts of the step. */
-void raft_describe_gather(const struct raft_recording *recording,
-                          struct raft_describe_group *group);
-/* Returns the node as it is after the step; NULL = it is unknown. */
-const struct raft_scene_node *raft_describe_find(const struct raft_recording *recording,
-                                                 raft_id id);
-uint64_t raft_describe_slot(const struct raft_recording *recording, raft_id id);
+/* Returns the nodes of all facts of the step. */
+struct raft_scene_group raft_describe_nodes(const struct raft_recording *recording);
+/* Returns the bit of a node in a mask of places; 0 = the node is unknown. */
+uint64_t raft_describe_bit(const struct raft_recording *recording, raft_id id);
 
 #endif

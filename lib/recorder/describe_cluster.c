@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Sentences about processes, the network and the members.
+ * recording_internal.h explains the fields way, number and limit of each kind of fact.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -10,10 +11,9 @@
 void raft_describe_start(const struct raft_recording *recording, struct raft_describe *tell)
 {
     const struct raft_terms *log = &recording->past.nodes[0].log;
-    struct raft_describe_group group;
+    struct raft_scene_group group = raft_describe_nodes(recording);
     bool is_same = true;
     bool is_known = true;
-    raft_describe_gather(recording, &group);
     if (recording->facts.list[0].number != 0) { /* The nodes run elsewhere. */
         SAY("raftctl begins to watch %s.", group.names);
         return;
@@ -46,9 +46,8 @@ void raft_describe_process(const struct raft_recording *recording, struct raft_d
         [RAFT_FACT_DOWN] = {"goes down", "go down"},
         [RAFT_FACT_KILLED] = {"is killed", "are killed"}};
     uint32_t way = recording->facts.list[0].way;
-    struct raft_describe_group group;
+    struct raft_scene_group group = raft_describe_nodes(recording);
     bool led = false;
-    raft_describe_gather(recording, &group);
     for (uint32_t i = 0; i < recording->facts.count; i++) {
         const struct raft_fact *fact = &recording->facts.list[i];
         led |= fact->limit != 0;
@@ -102,11 +101,10 @@ void raft_describe_network(const struct raft_recording *recording, struct raft_d
     uint32_t count = 0;
     char sides[RAFT_SCENE_TEXT] = "";
     for (uint32_t i = 0; i < scene->count; i++) {
-        struct raft_describe_group side = {.places = raft_scene_side(scene, i)};
-        if (side.places != 0) {
-            uint64_t present = side.places & ~find_down(scene, true);
-            side.places = present != 0 ? present : side.places;
-            raft_describe_names(recording, &side);
+        uint64_t places = raft_scene_side(scene, i);
+        if (places != 0) {
+            uint64_t present = places & ~find_down(scene, true);
+            struct raft_scene_group side = raft_scene_group(scene, present != 0 ? present : places);
             raft_text_append(sides, sizeof sides, "%s%s", count++ == 0 ? "" : " | ", side.names);
         }
     }
@@ -137,14 +135,14 @@ static void describe_member(const struct raft_recording *recording, struct raft_
 void raft_describe_members(const struct raft_recording *recording, struct raft_describe *tell)
 {
     const struct raft_fact *fact = &recording->facts.list[recording->facts.count - 1];
-    struct raft_describe_group voters = {.places = 0};
-    struct raft_describe_group learners = {.places = 0};
+    uint64_t voting = 0;
+    uint64_t learning = 0;
     for (uint32_t i = 0; i < recording->past.count; i++) {
-        voters.places |= recording->past.nodes[i].votes ? UINT64_C(1) << i : 0;
-        learners.places |= recording->past.nodes[i].learns ? UINT64_C(1) << i : 0;
+        voting |= recording->past.nodes[i].votes ? UINT64_C(1) << i : 0;
+        learning |= recording->past.nodes[i].learns ? UINT64_C(1) << i : 0;
     }
-    raft_describe_names(recording, &voters);
-    raft_describe_names(recording, &learners);
+    struct raft_scene_group voters = raft_scene_group(&recording->past, voting);
+    struct raft_scene_group learners = raft_scene_group(&recording->past, learning);
     if (fact->number > 0) {
         describe_member(recording, tell);
         if (!recording->past.is_joint) {
@@ -171,15 +169,13 @@ void raft_describe_members(const struct raft_recording *recording, struct raft_d
 void raft_describe_time(const struct raft_recording *recording, struct raft_describe *tell)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    struct raft_describe_group group;
-    raft_describe_gather(recording, &group);
+    struct raft_scene_group group = raft_describe_nodes(recording);
     uint32_t frozen = 0;
     for (uint32_t i = 0; i < recording->past.count; i++) {
         frozen += recording->past.nodes[i].is_frozen;
     }
     bool is_all = (fact->number != 0 ? frozen : group.count) == recording->past.count;
-    group.places &= ~find_down(&recording->past, false);
-    raft_describe_names(recording, &group);
+    group = raft_scene_group(&recording->past, group.places & ~find_down(&recording->past, false));
     bool is_one = group.count == 1;
     if (!is_all && group.count == 0) {
         return;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Sentences about elections.
+ * recording_internal.h explains the fields way, number and limit of each kind of fact.
  */
 #include <inttypes.h>
 
@@ -12,8 +13,9 @@
 static void explain_timer(const struct raft_recording *recording, struct raft_describe *tell)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    const struct raft_scene_node *rival = raft_describe_find(recording, fact->peer);
-    bool is_race = rival != NULL && rival->side == raft_describe_find(recording, fact->node)->side;
+    const struct raft_scene_node *rival = raft_scene_find(&recording->past, fact->peer);
+    bool is_race =
+        rival != NULL && rival->side == raft_scene_find(&recording->past, fact->node)->side;
     for (uint32_t i = 0; i < recording->past.count && is_race; i++) {
         const struct raft_scene_node *node = &recording->past.nodes[i];
         is_race = node->role != RAFT_SCENE_LEADER || node->side != rival->side;
@@ -25,7 +27,7 @@ static void explain_timer(const struct raft_recording *recording, struct raft_de
         WHY("It had timed out before n%" PRIu64 " asked. ", fact->first);
     } else if (is_race) {
         tell->why.claim = RAFT_CLAIM_RACE;
-        tell->why.places = raft_describe_slot(recording, fact->peer);
+        tell->why.places = raft_describe_bit(recording, fact->peer);
         WHY("The timer of n%u had %" PRIu64 " ms left. ", fact->peer, fact->limit);
     }
 }
@@ -33,8 +35,7 @@ static void explain_timer(const struct raft_recording *recording, struct raft_de
 void raft_describe_ask(const struct raft_recording *recording, struct raft_describe *tell)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    struct raft_describe_group group;
-    raft_describe_gather(recording, &group);
+    struct raft_scene_group group = raft_describe_nodes(recording);
     const char *s = group.count == 1 ? "s" : "";
     SAY("%s ", group.names);
     if (fact->way == RAFT_FACT_TIMER) {
@@ -121,9 +122,8 @@ static void explain_refusal(const struct raft_fact *fact, bool is_one, struct ra
 void raft_describe_answer(const struct raft_recording *recording, struct raft_describe *tell)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    const struct raft_scene_node *candidate = raft_describe_find(recording, fact->peer);
-    struct raft_describe_group group;
-    raft_describe_gather(recording, &group);
+    const struct raft_scene_node *candidate = raft_scene_find(&recording->past, fact->peer);
+    struct raft_scene_group group = raft_describe_nodes(recording);
     bool is_one = group.count == 1;
     const char *verb = fact->is_pre        ? (fact->number == 0 ? "would vote" : "would not vote")
                        : fact->number == 0 ? (is_one ? "votes" : "vote")
@@ -136,7 +136,7 @@ void raft_describe_answer(const struct raft_recording *recording, struct raft_de
     } else if (fact->way != 0 && fact->number != 1 + RAFT_VOTE_REASON_VOTED) {
         compare_logs(fact, candidate, is_one ? "The voter’s" : "Each voter’s", tell);
     } else if (fact->number == 1 + RAFT_VOTE_REASON_LEADER && is_one &&
-               raft_describe_find(recording, fact->node)->role == RAFT_SCENE_LEADER) {
+               raft_scene_find(&recording->past, fact->node)->role == RAFT_SCENE_LEADER) {
         WHY("It is a leader itself.");
     } else if (fact->number == 1 + RAFT_VOTE_REASON_LEADER && is_one && fact->limit > 0) {
         WHY("It has heard its leader %" PRIu64 " ms ago.", fact->limit - 1);
@@ -190,7 +190,8 @@ void raft_describe_won(const struct raft_recording *recording, struct raft_descr
 void raft_describe_leave(const struct raft_recording *recording, struct raft_describe *tell)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    bool is_told = raft_scene_knows(raft_describe_find(recording, fact->node), RAFT_KNOWN_TIMER);
+    bool is_told =
+        raft_scene_knows(raft_scene_find(&recording->past, fact->node), RAFT_KNOWN_TIMER);
     SAY("n%u %s leading", fact->node, is_told ? "stops" : "has stopped");
     SAY(fact->term != 0 ? " term %" PRIu64 "." : ".", fact->term);
     WHY("%s", is_told ? raft_reasons_step_down(fact->number) : "It was not seen when or why.");
@@ -199,8 +200,7 @@ void raft_describe_leave(const struct raft_recording *recording, struct raft_des
 void raft_describe_role(const struct raft_recording *recording, struct raft_describe *tell)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    struct raft_describe_group group;
-    raft_describe_gather(recording, &group);
+    struct raft_scene_group group = raft_describe_nodes(recording);
     if (fact->way == 0 && fact->term == 0) {
         SAY(group.count == 1 ? "The role of %s is not known." : "The roles of %s are not known.",
             group.names);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Describes and explains the steps of log replication in a recorded run.
+ * recording_internal.h explains the fields way, number and limit of each kind of fact.
  */
 #include <inttypes.h>
 
@@ -23,7 +24,7 @@ void raft_describe_write(const struct raft_recording *recording, struct raft_des
 {
     char text[RAFT_SCENE_ENTRIES];
     const struct raft_fact *fact = &recording->facts.list[0];
-    const struct raft_scene_node *node = raft_describe_find(recording, fact->node);
+    const struct raft_scene_node *node = raft_scene_find(&recording->past, fact->node);
     bool is_empty = fact->number == 1 + RAFT_ENTRY_NOOP;
     SAY("%sn%u appends %s at %s.",
         fact->number == 1 + RAFT_ENTRY_COMMAND ? "A client writes: " : "", fact->node,
@@ -44,10 +45,9 @@ void raft_describe_misfit(const struct raft_recording *recording, struct raft_de
 {
     char text[RAFT_SCENE_ENTRIES];
     const struct raft_fact *fact = &recording->facts.list[0];
-    const struct raft_scene_node *node = raft_describe_find(recording, fact->node);
+    const struct raft_scene_node *node = raft_scene_find(&recording->past, fact->node);
     const struct raft_scene_node *leader = find_leader(recording, node);
-    struct raft_describe_group group;
-    raft_describe_gather(recording, &group);
+    struct raft_scene_group group = raft_describe_nodes(recording);
     SAY("%s reject%s AppendEntries from n%u.", group.names, group.count == 1 ? "s" : "",
         fact->peer);
     if (leader == NULL || leader->id != fact->peer) {
@@ -65,7 +65,7 @@ void raft_describe_misfit(const struct raft_recording *recording, struct raft_de
 void raft_describe_delete(const struct raft_recording *recording, struct raft_describe *tell)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    const struct raft_scene_node *node = raft_describe_find(recording, fact->node);
+    const struct raft_scene_node *node = raft_scene_find(&recording->past, fact->node);
     const struct raft_scene_node *leader = find_leader(recording, node);
     raft_term other = leader != NULL ? raft_terms_at(&leader->log, fact->first) : 0;
     bool is_one = fact->first == fact->last;
@@ -127,11 +127,10 @@ void raft_describe_store(const struct raft_recording *recording, struct raft_des
 {
     char text[RAFT_SCENE_ENTRIES];
     const struct raft_fact *fact = &recording->facts.list[0];
-    const struct raft_scene_node *node = raft_describe_find(recording, fact->node);
+    const struct raft_scene_node *node = raft_scene_find(&recording->past, fact->node);
     const struct raft_scene_node *leader = find_leader(recording, node);
     raft_index last = find_last(recording);
-    struct raft_describe_group group;
-    raft_describe_gather(recording, &group);
+    struct raft_scene_group group = raft_describe_nodes(recording);
     /* A real node reports an entry before it is on its disk; a program's reply comes after. */
     bool is_early = !recording->is_simulated && raft_scene_is_seen(node);
     SAY("%s %s%s the %s at %s.", group.names, is_early ? "append" : "store",
@@ -147,7 +146,7 @@ void raft_describe_commit(const struct raft_recording *recording, struct raft_de
 {
     char text[RAFT_SCENE_ENTRIES];
     const struct raft_fact *fact = &recording->facts.list[0];
-    const struct raft_scene_node *leader = raft_describe_find(recording, fact->node);
+    const struct raft_scene_node *leader = raft_scene_find(&recording->past, fact->node);
     raft_term term = raft_terms_at(&leader->log, fact->last);
     uint32_t copies =
         (uint32_t)__builtin_popcountll(raft_scene_holders(&recording->past, fact->last, term));
@@ -166,12 +165,11 @@ void raft_describe_commit(const struct raft_recording *recording, struct raft_de
 
 void raft_describe_learn(const struct raft_recording *recording, struct raft_describe *tell)
 {
-    struct raft_describe_group group;
-    raft_describe_gather(recording, &group);
+    struct raft_scene_group group = raft_describe_nodes(recording);
     SAY("%s learn%s that the log is committed up to index %" PRIu64 ".", group.names,
         group.count == 1 ? "s" : "", find_last(recording));
     say_further(recording, find_last(recording), tell);
-    if (!raft_scene_knows(raft_describe_find(recording, recording->facts.list[0].node),
+    if (!raft_scene_knows(raft_scene_find(&recording->past, recording->facts.list[0].node),
                           RAFT_KNOWN_LOG | RAFT_KNOWN_ROLE | RAFT_KNOWN_TIMER)) {
         return;
     }
@@ -181,8 +179,7 @@ void raft_describe_learn(const struct raft_recording *recording, struct raft_des
 
 void raft_describe_snapshot(const struct raft_recording *recording, struct raft_describe *tell)
 {
-    struct raft_describe_group group;
-    raft_describe_gather(recording, &group);
+    struct raft_scene_group group = raft_describe_nodes(recording);
     SAY("%s get%s a snapshot of everything up to index %" PRIu64 ".", group.names,
         group.count == 1 ? "s" : "", find_last(recording));
     WHY("A leader sends InstallSnapshot if it does not have the needed entries any more.");
@@ -192,7 +189,7 @@ void raft_describe_busy(const struct raft_recording *recording, struct raft_desc
 {
     char text[RAFT_SCENE_ENTRIES];
     const struct raft_scene_node *node =
-        raft_describe_find(recording, recording->facts.list[0].node);
+        raft_scene_find(&recording->past, recording->facts.list[0].node);
     SAY("%s ", tell->text[0] == '\0' ? "The" : "the");
     if (node->log.last == 0) {
         SAY("commit index of n%u grows to %" PRIu64 ".", node->id, node->commit);

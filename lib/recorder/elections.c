@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* shm/event.h explains the fields a to d of each event. */
 #include "recorder/elections.h"
 
 #include <stdio.h>
@@ -114,7 +115,8 @@ static struct raft_candidacy *begin_one(struct raft_elections *elections,
 
 /* -- answers ------------------------------------------------------------------------------------*/
 
-static struct raft_answered *find_answer(struct raft_candidacy *one, raft_id voter, bool is_pre)
+const struct raft_answered *raft_elections_answer(const struct raft_candidacy *one, raft_id voter,
+                                                  bool is_pre)
 {
     uint32_t i = 0;
     while (i < one->answers_count &&
@@ -124,16 +126,11 @@ static struct raft_answered *find_answer(struct raft_candidacy *one, raft_id vot
     return i < one->answers_count ? &one->answers[i] : NULL;
 }
 
-const struct raft_answered *raft_elections_answer(const struct raft_candidacy *one, raft_id voter,
-                                                  bool is_pre)
-{
-    return find_answer((struct raft_candidacy *)one, voter, is_pre);
-}
-
 /* Notes an answer, which the voter and then the candidate report. A vote may be given again. */
 static void note_answer(struct raft_candidacy *one, const struct raft_answered *answer)
 {
-    struct raft_answered *place = find_answer(one, answer->voter, answer->is_pre);
+    struct raft_answered *place =
+        (struct raft_answered *)raft_elections_answer(one, answer->voter, answer->is_pre);
     if (place == NULL && one->answers_count < RAFT_ELECTIONS_ANSWERS) {
         place = &one->answers[one->answers_count++];
         *place = (struct raft_answered){.answer = RAFT_ANSWER_NONE};
@@ -161,7 +158,7 @@ static void take_count(struct raft_candidacy *own, const struct raft_shm_event *
                                          .answer = is_granted ? RAFT_ANSWER_COUNTED
                                                               : RAFT_ANSWER_REFUSED};
     /* A lower term refuses an older request, unless a program's voter has not raised its own. */
-    const struct raft_answered *told = find_answer(own, answer.voter, is_pre);
+    const struct raft_answered *told = raft_elections_answer(own, answer.voter, is_pre);
     if (is_granted || is_pre || event->c >= own->term ||
         (told != NULL && told->answer == RAFT_ANSWER_REFUSED)) {
         note_answer(own, &answer);
@@ -435,6 +432,18 @@ void raft_elections_round(const struct raft_elections *elections, raft_term term
                     : is_split       ? RAFT_RESULT_SPLIT
                     : candidates > 0 ? RAFT_RESULT_LOST
                                      : RAFT_RESULT_NOT_STARTED;
+}
+
+raft_term raft_elections_next_term(const struct raft_elections *elections, raft_term term,
+                                   uint64_t begin, uint64_t end)
+{
+    raft_term next = UINT64_MAX;
+    for (size_t i = 0; i < elections->count; i++) {
+        const struct raft_candidacy *one = &elections->list[i];
+        bool is_inside = one->begin >= begin && one->begin < end;
+        next = is_inside && one->term > term && one->term < next ? one->term : next;
+    }
+    return next != UINT64_MAX ? next : 0;
 }
 
 uint32_t raft_elections_newest(const struct raft_elections *elections,

@@ -138,6 +138,10 @@ bool raft_elections_has_rival(const struct raft_elections *elections,
 void raft_elections_round(const struct raft_elections *elections, raft_term term, uint32_t voters,
                           struct raft_round *round);
 
+/* Returns the lowest term above this one of a candidacy that began in [begin, end); 0 = none. */
+raft_term raft_elections_next_term(const struct raft_elections *elections, raft_term term,
+                                   uint64_t begin, uint64_t end);
+
 /* Lists the candidacies for the term that was asked for last, the newest first; returns their
  * number, at most RAFT_NODES_MAX. */
 uint32_t raft_elections_newest(const struct raft_elections *elections,

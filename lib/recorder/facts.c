@@ -21,7 +21,7 @@ enum { ROUTINE_AGAIN = 8 };
 
 static bool joins_last(const struct raft_recording *recording, const struct raft_fact *fact);
 static bool extends_own_fact(struct raft_recording *recording, const struct raft_fact *fact);
-static void say(struct raft_recording *recording, size_t place);
+static void insert_sentence(struct raft_recording *recording, size_t place);
 
 static bool is_routine(const struct raft_fact *fact)
 {
@@ -98,6 +98,16 @@ void raft_facts_more(struct raft_recording *recording)
 {
     recording->facts_end = recording->count;
     recording->facts_last = recording->now;
+}
+
+void raft_facts_record(struct raft_recording *recording, const struct raft_fact *fact,
+                       const struct raft_recording_change *change)
+{
+    raft_facts_add(recording, fact);
+    if (change != NULL) {
+        raft_recording_change(recording, change);
+    }
+    raft_facts_more(recording);
 }
 
 void raft_facts_outdate(struct raft_recording *recording, raft_id id)
@@ -189,7 +199,7 @@ void raft_facts_describe(struct raft_recording *recording, size_t place)
         raft_recording_apply(&recording->past, &recording->changes[recording->told++]);
     }
     bool is_one_of_many = is_routine(&recording->facts.list[0]);
-    say(recording, place);
+    insert_sentence(recording, place);
     recording->facts.count = 0;
     recording->facts_end = recording->told;
     if (is_one_of_many) {
@@ -228,7 +238,8 @@ static char *copy_trimmed(const char *text)
     return mine;
 }
 
-static void say(struct raft_recording *recording, size_t place)
+/* Inserts the sentence of the present step at this place, if there is one. */
+static void insert_sentence(struct raft_recording *recording, size_t place)
 {
     struct raft_describe tell;
     if (!raft_describe_step(recording, &tell)) {

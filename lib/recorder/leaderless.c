@@ -13,7 +13,7 @@
 #include "recorder/reasons.h"
 
 /* A gap is a time without a leader. What lasted for less than 1/SHARE of it is not named. */
-enum { FAULTS_NAMED = 3, SHARE = 5 };
+enum { FAULTS_NAMED = 3, FAULT_BYTES = 150, SHARE = 5 };
 
 struct gap {
     uint64_t begin;
@@ -242,8 +242,8 @@ static void explain_faults(const struct raft_leaderless_run *run, uint32_t voter
             return;
         }
         if (count++ < FAULTS_NAMED) {
-            raft_text_append(list, sizeof list, "%s%.150s%s", count > 1 ? "; " : "", fault->text,
-                             strlen(fault->text) > 150 ? ".." : "");
+            raft_text_append(list, sizeof list, "%s%.*s%s", count > 1 ? "; " : "", FAULT_BYTES,
+                             fault->text, strlen(fault->text) > FAULT_BYTES ? ".." : "");
         }
     }
     if (count > FAULTS_NAMED) {
@@ -251,20 +251,6 @@ static void explain_faults(const struct raft_leaderless_run *run, uint32_t voter
     } else if (count > 0) {
         add_reason(gap, "The network had faults: %s.", list);
     }
-}
-
-/* Returns the lowest term after this one that a candidate asked for in the gap; UINT64_MAX = none.
- */
-static raft_term find_next_term(const struct raft_elections *elections,
-                                const struct raft_leaderless *gap, raft_term term)
-{
-    raft_term next = UINT64_MAX;
-    for (size_t i = 0; i < elections->count; i++) {
-        const struct raft_candidacy *one = &elections->list[i];
-        bool is_inside = one->begin >= gap->begin && one->begin < gap->end;
-        next = is_inside && one->term > term && one->term < next ? one->term : next;
-    }
-    return next;
 }
 
 /* Explains the first term that got no leader, and counts the others. One that did not begin, for
@@ -275,8 +261,8 @@ static void explain_elections(const struct raft_leaderless_run *run, struct raft
     char text[RAFT_LEADERLESS_TEXT / 2] = "";
     char early[RAFT_LEADERLESS_TEXT / 2] = "";
     uint32_t count = 0;
-    raft_term term = find_next_term(elections, gap, 0);
-    for (; term != UINT64_MAX; term = find_next_term(elections, gap, term)) {
+    raft_term term = 0;
+    while ((term = raft_elections_next_term(elections, term, gap->begin, gap->end)) != 0) {
         struct raft_round round;
         raft_elections_round(elections, term, run->view->voters, &round);
         if (round.result == RAFT_RESULT_ELECTED || raft_timeline_leader(run->timeline, term) != 0) {

@@ -62,6 +62,7 @@ static bool are_all_silent(const struct raft_view *view)
     return is_silent;
 }
 
+/* For servers and for programs of users, whose leader may not be visible. */
 static bool explain_unknown(const struct present *present, struct raft_reason *reason)
 {
     if (present->view->health != RAFT_HEALTH_UNKNOWN) {

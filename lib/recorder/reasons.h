@@ -44,7 +44,8 @@ bool raft_reasons_view(const struct raft_view *view, struct raft_reason *reason)
 /* Says that time stands still. This may be true beside another reason. */
 bool raft_reasons_frozen(const struct raft_view *view, struct raft_reason *reason);
 
-/* Returns how many voters of a half can answer this node, itself included. */
+/* Returns how many voters can answer this node, itself included. half: RAFT_MEMBER_VOTER, or
+ * RAFT_MEMBER_OLD_VOTER for the old half of a joint configuration. */
 uint32_t raft_reasons_reached(const struct raft_view *view, const struct raft_view_node *node,
                               uint32_t half);
 

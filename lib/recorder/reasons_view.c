@@ -37,7 +37,7 @@ bool raft_reasons_frozen(const struct raft_view *view, struct raft_reason *reaso
 }
 
 __attribute__((format(printf, 3, 4))) static bool
-tell(struct raft_reason *reason, enum raft_reason_kind kind, const char *format, ...)
+set_reason(struct raft_reason *reason, enum raft_reason_kind kind, const char *format, ...)
 {
     va_list list;
     reason->kind = kind;
@@ -76,9 +76,9 @@ static bool explain_lost_data(const struct raft_view *view, struct raft_reason *
     }
     advise(reason, can_return ? "The other voters must elect a leader: bring them back."
                               : "Put the lost folders back, or see raftctl-troubleshooting(7).");
-    return tell(reason, RAFT_REASON_DOWN,
-                "n%u lost its data and has no vote: %u can vote, %u needed.", emptied, able,
-                view->quorum);
+    return set_reason(reason, RAFT_REASON_DOWN,
+                      "n%u lost its data and has no vote: %u can vote, %u needed.", emptied, able,
+                      view->quorum);
 }
 
 /* Names why a voter did not start or ended. */
@@ -95,8 +95,9 @@ static bool explain_down(const struct raft_view *view, struct raft_reason *reaso
             reason->node = node->id;
         }
     }
-    return tell(reason, RAFT_REASON_DOWN, "%u of %u %s are up, a quorum is %u.", view->voters_up,
-                view->voters, view->nodes_count != view->voters ? "voters" : "nodes", view->quorum);
+    return set_reason(reason, RAFT_REASON_DOWN, "%u of %u %s are up, a quorum is %u.",
+                      view->voters_up, view->voters,
+                      view->nodes_count != view->voters ? "voters" : "nodes", view->quorum);
 }
 
 /* -- disks and networks -------------------------------------------------------------------------*/
@@ -157,7 +158,7 @@ static bool name_nodes(const struct raft_view *view, enum raft_reason_kind kind,
     }
     advise(reason, worst->cause.more);
     reason->node = worst->id;
-    return tell(reason, kind, "%s%s: %s", names, count > 3 ? " .." : "", worst->cause.text);
+    return set_reason(reason, kind, "%s%s: %s", names, count > 3 ? " .." : "", worst->cause.text);
 }
 
 static bool explain_unable_majority(const struct raft_view *view, struct raft_reason *reason)
@@ -239,10 +240,10 @@ static bool explain_cut(const struct raft_view *view, struct raft_reason *reason
     const char *noun = view->nodes_count != view->voters ? "voters" : "nodes";
     const char *ways = is_one_way ? " both ways" : "";
     if (leader != NULL) {
-        return tell(reason, RAFT_REASON_CUT, "n%u reaches %u of %u %s%s, a commit needs %u.",
-                    leader->id, raft_reasons_reached(view, leader, RAFT_MEMBER_VOTER), view->voters,
-                    noun, ways, view->quorum);
+        return set_reason(reason, RAFT_REASON_CUT, "n%u reaches %u of %u %s%s, a commit needs %u.",
+                          leader->id, raft_reasons_reached(view, leader, RAFT_MEMBER_VOTER),
+                          view->voters, noun, ways, view->quorum);
     }
-    return tell(reason, RAFT_REASON_CUT, "No node reaches %u of %u %s%s, as a leader must.",
-                view->quorum, view->voters, noun, ways);
+    return set_reason(reason, RAFT_REASON_CUT, "No node reaches %u of %u %s%s, as a leader must.",
+                      view->quorum, view->voters, noun, ways);
 }

@@ -153,6 +153,13 @@ void raft_recording_change(struct raft_recording *recording,
     raft_recording_insert(recording, recording->count, &mine);
 }
 
+void raft_recording_set(struct raft_recording *recording, enum raft_recording_kind kind, raft_id id,
+                        uint64_t a)
+{
+    const struct raft_recording_change change = {.kind = kind, .node = id, .a = a};
+    raft_recording_change(recording, &change);
+}
+
 struct raft_recording_seat *raft_recording_seat(struct raft_recording *recording, raft_id id)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
@@ -278,31 +285,21 @@ void raft_recording_load(struct raft_recording *recording, const struct raft_sce
     raft_recording_seat(recording, node->id)->input = recording->count; /* Its start shows this. */
     raft_recording_match(recording, present, node, false);
     if (is_new) {
-        const struct raft_recording_change old = {.kind = RAFT_RECORDING_OLD, .node = node->id};
-        raft_recording_change(recording, &old);
+        raft_recording_set(recording, RAFT_RECORDING_OLD, node->id, 0);
     }
     if (present->role != node->role || present->term != node->term || present->vote != node->vote) {
         raft_recording_change(recording, &role);
     }
 }
 
-void raft_recording_members(struct raft_recording *recording, const struct raft_config *config,
-                            raft_index index)
-{
-    recording->members = *config;
-    recording->config = index;
-}
-
 void raft_recording_hide_majorities(struct raft_recording *recording, bool hide)
 {
-    const struct raft_recording_change change = {
-        .kind = RAFT_RECORDING_JOINT, .node = recording->seats[0].id, .a = hide ? 1 : 0};
     if (recording->present.count == 0) {
         recording->base.is_joint = hide;
         recording->past.is_joint = hide;
         recording->present.is_joint = hide;
     } else if (recording->present.is_joint != hide) {
-        raft_recording_change(recording, &change);
+        raft_recording_set(recording, RAFT_RECORDING_JOINT, recording->seats[0].id, hide ? 1 : 0);
     }
 }
 
@@ -315,11 +312,9 @@ void raft_recording_unknown(struct raft_recording *recording, raft_id id, uint32
         unknown &= seat->has_role ? ~(uint32_t)RAFT_KNOWN_ROLE : UINT32_MAX;
         unknown |= seat->lacks_role ? RAFT_KNOWN_ROLE : 0;
     }
-    const struct raft_recording_change change = {
-        .kind = RAFT_RECORDING_UNKNOWN, .node = id, .a = unknown};
-    if (change.a != (node != NULL ? node->unknown : 0) &&
+    if (unknown != (node != NULL ? node->unknown : 0) &&
         raft_recording_seat(recording, id) != NULL) {
-        raft_recording_change(recording, &change);
+        raft_recording_set(recording, RAFT_RECORDING_UNKNOWN, id, unknown);
     }
 }
 
@@ -394,25 +389,6 @@ void raft_recording_end(struct raft_recording *recording, uint64_t time)
 size_t raft_recording_steps(const struct raft_recording *recording)
 {
     return recording->steps;
-}
-
-void raft_recording_step(const struct raft_recording *recording, size_t step, const char **text,
-                         const char **why)
-{
-    *text = NULL;
-    *why = NULL;
-    for (size_t i = 0; i < recording->told; i++) {
-        if (recording->changes[i].kind == RAFT_RECORDING_SAY && step-- == 0) {
-            *text = recording->changes[i].text;
-            *why = recording->changes[i].why;
-            return;
-        }
-    }
-}
-
-const struct raft_scene *raft_recording_scene(const struct raft_recording *recording)
-{
-    return &recording->past;
 }
 
 const struct raft_scene *raft_recording_present(const struct raft_recording *recording)

@@ -29,9 +29,6 @@ void raft_recording_free(struct raft_recording **recording); /* NULL is fine */
 void raft_recording_load(struct raft_recording *recording, const struct raft_scene_node *node,
                          uint64_t time);
 
-/* At the beginning: the members, which nodes that come later belong to. */
-void raft_recording_members(struct raft_recording *recording, const struct raft_config *config,
-                            raft_index index);
 /* While it is not known who votes, nothing is said about majorities. */
 void raft_recording_hide_majorities(struct raft_recording *recording, bool hide);
 
@@ -60,8 +57,6 @@ const struct raft_message *raft_recording_open(const struct raft_recording *reco
 /* Returns the open message with this number in the recording; NULL = there is none. */
 const struct raft_message *raft_recording_find(const struct raft_recording *recording,
                                                uint64_t number);
-/* When it was sent. */
-uint64_t raft_recording_sent(const struct raft_recording *recording, size_t i);
 enum raft_recording_fate { RAFT_RECORDING_HELD, RAFT_RECORDING_LOST };
 /* Of the open message i. A lost one is not open any more. */
 void raft_recording_fate(struct raft_recording *recording, size_t i, enum raft_recording_fate fate,
@@ -103,12 +98,8 @@ void raft_recording_rest(struct raft_recording *recording, uint64_t time);
 /* Tells what is left. */
 void raft_recording_end(struct raft_recording *recording, uint64_t time);
 
-/* The number of steps so far, and the sentence of one of them. */
+/* The number of steps so far. */
 size_t raft_recording_steps(const struct raft_recording *recording);
-void raft_recording_step(const struct raft_recording *recording, size_t step, const char **text,
-                         const char **why);
-/* The state after the last step that was told. */
-const struct raft_scene *raft_recording_scene(const struct raft_recording *recording);
 /* The state after all that was added. */
 const struct raft_scene *raft_recording_present(const struct raft_recording *recording);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Faults, frozen nodes and members: what happens to a cluster from outside.
+ * Faults, frozen nodes and members: what happens to a cluster from outside. shm/event.h explains
+ * the fields a to d of each event.
  */
 #include "faults/split.h"
 #include "raft/config.h"
@@ -30,9 +31,7 @@ void raft_recording_take_sides(struct raft_recording *recording)
     }
     raft_facts_add(recording, &fact);
     for (uint32_t i = 0; i < scene->count; i++) {
-        const struct raft_recording_change side = {
-            .kind = RAFT_RECORDING_SIDE, .node = scene->nodes[i].id, .a = sides[i]};
-        raft_recording_change(recording, &side);
+        raft_recording_set(recording, RAFT_RECORDING_SIDE, scene->nodes[i].id, sides[i]);
     }
     raft_facts_more(recording);
 }
@@ -54,8 +53,7 @@ static void take_fault(struct raft_recording *recording, const struct raft_shm_e
     if (is_hidden && is_told && data->change != RAFT_SHM_CHANGE_EXTENDED) {
         fact.number = hides && event->b == 1;
         raft_shm_event_fault_text(event, fact.text, sizeof fact.text);
-        raft_facts_add(recording, &fact);
-        raft_facts_more(recording);
+        raft_facts_record(recording, &fact, NULL);
     }
 }
 
@@ -76,9 +74,7 @@ void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is
     }
     raft_recording_advance(recording, time);
     recording->hit = is_frozen ? recording->hit : 0;
-    raft_facts_add(recording, &fact);
-    raft_recording_change(recording, &change);
-    raft_facts_more(recording);
+    raft_facts_record(recording, &fact, &change);
 }
 
 static void take_freeze(struct raft_recording *recording, const struct raft_shm_event *event)
@@ -145,19 +141,16 @@ static void take_member(struct raft_recording *recording, const struct raft_shm_
         ((event->data.member_was | event->data.member_now) & RAFT_MEMBER_JOINING) != 0;
     if (node != NULL && node->votes == (member == RAFT_RECORDING_VOTER) &&
         (!is_joining || node->votes)) { /* A joining learner is told when it is promoted. */
-        raft_facts_add(recording, &fact);
-        raft_facts_more(recording);
+        raft_facts_record(recording, &fact, NULL);
     }
 }
 
 static void set_member(struct raft_recording *recording, const struct raft_scene_node *node,
                        enum raft_recording_member member)
 {
-    const struct raft_recording_change change = {
-        .kind = RAFT_RECORDING_MEMBER, .node = node->id, .a = member};
     if (node->votes != (member == RAFT_RECORDING_VOTER) ||
         node->learns != (member == RAFT_RECORDING_LEARNER)) {
-        raft_recording_change(recording, &change);
+        raft_recording_set(recording, RAFT_RECORDING_MEMBER, node->id, member);
     }
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads the events of the status table into a recording.
+ * Reads the events of the status table into a recording. shm/event.h explains the fields a to d of
+ * each event, and recording_internal.h the facts, changes and seats that are made of them.
  */
 #include <signal.h>
 #include <stdlib.h>
@@ -256,6 +257,7 @@ static void take_process(struct raft_recording *recording, const struct raft_shm
 
 /* -- elections ----------------------------------------------------------------------------------*/
 
+/* A candidate begins a round of votes or pre-votes. */
 static void take_request(struct raft_recording *recording, const struct raft_shm_event *event,
                          bool is_pre)
 {
@@ -333,8 +335,7 @@ static bool tell_answers(struct raft_recording *recording, const struct raft_fac
             (voter->id == answer->node || voter->role >= RAFT_SCENE_FOLLOWER)) {
             fact->way = explain_answer(fact, voter, candidate);
             fact->first = leads ? voter->id : 0; /* Its reason is its own, and so is its step. */
-            raft_facts_add(recording, fact);
-            raft_facts_more(recording);
+            raft_facts_record(recording, fact, NULL);
             fact->last = 1;
         }
     }
@@ -402,8 +403,6 @@ static bool is_split(const struct raft_scene *scene, raft_term term)
 static void count_vote(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     raft_term term = find(recording, event->node)->term;
-    const struct raft_recording_change vote = {
-        .kind = RAFT_RECORDING_VOTES, .node = event->node, .a = event->b};
     const struct raft_fact split = {.kind = RAFT_FACT_SPLIT, .term = term};
     if (event->d != 0) {
         return; /* a pre-vote */
@@ -413,7 +412,7 @@ static void count_vote(struct raft_recording *recording, const struct raft_shm_e
         raft_facts_add(recording, &split);
     }
     if (event->a == RAFT_TRACE_VOTE_RECEIVED) {
-        raft_recording_change(recording, &vote);
+        raft_recording_set(recording, RAFT_RECORDING_VOTES, event->node, event->b);
         raft_facts_more(recording);
     }
 }
@@ -478,8 +477,7 @@ static void take_trace(struct raft_recording *recording, const struct raft_shm_e
         seat->leave = event->c + 1;
         break;
     case RAFT_TRACE_APPEND_REFUSED:
-        raft_facts_add(recording, &misfit);
-        raft_facts_more(recording);
+        raft_facts_record(recording, &misfit, NULL);
         break;
     case RAFT_TRACE_TRUNCATED:
         seat->deleted = event->c;

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * The inside of a recording, for the files of lib/recorder only.
+ *
+ * A change is one edit of the scene. A fact is one act of a node, and one or more facts make a
+ * step. A step is "told" when its sentence has been written.
  */
 #ifndef RAFT_RECORDER_RECORDING_INTERNAL_H
 #define RAFT_RECORDER_RECORDING_INTERNAL_H
@@ -186,7 +189,8 @@ enum { RAFT_RECORDING_PRINTS = 2000 };
 
 struct raft_recording {
     bool is_simulated;
-    /* Gets each step when it is told: `facts` and `past` are those of the step. NULL = none. */
+    /* For tests. Gets each step when it is told: `facts` and `past` are those of the step. NULL =
+     * none. */
     void (*watch)(const struct raft_recording *recording, const struct raft_describe *tell);
     char *about;                /* owned; NULL = nothing */
     bool is_whole;              /* it has the first event of the cluster */
@@ -230,6 +234,9 @@ void raft_recording_advance(struct raft_recording *recording, uint64_t time);
 /* Adds a change, and applies it to the present scene. */
 void raft_recording_change(struct raft_recording *recording,
                            const struct raft_recording_change *change);
+/* The same for a change that has no other number than a. */
+void raft_recording_set(struct raft_recording *recording, enum raft_recording_kind kind, raft_id id,
+                        uint64_t a);
 void raft_recording_apply(struct raft_scene *scene, const struct raft_recording_change *change);
 /* Inserts a change at a place that no step contains yet. */
 void raft_recording_insert(struct raft_recording *recording, size_t place,
@@ -255,6 +262,9 @@ void raft_recording_adopt(struct raft_recording *recording, const struct raft_sh
  * fact is about, and raft_facts_more() after them. */
 void raft_facts_add(struct raft_recording *recording, const struct raft_fact *fact);
 void raft_facts_more(struct raft_recording *recording);
+/* Does all three for a fact with one change, or with none (NULL). */
+void raft_facts_record(struct raft_recording *recording, const struct raft_fact *fact,
+                       const struct raft_recording_change *change);
 /* Role, term or log of a node change without a fact: ends a step whose picture needs the former
  * ones. */
 void raft_facts_outdate(struct raft_recording *recording, raft_id id);

@@ -71,30 +71,43 @@ static void begin_term(struct raft_recording_writer *writer, size_t first)
     }
 }
 
+/* Writes what a reader needs before the first change: the state if asked, and who does not vote. */
+static void write_start(struct raft_recording_writer *writer, bool has_state)
+{
+    if (has_state) {
+        raft_recording_write_state(writer, writer->begin);
+    }
+    if (raft_scene_voters(writer->scene) < writer->scene->count) {
+        raft_recording_write_members(writer, writer->begin);
+    }
+}
+
+/* Writes the changes from this one to the end of the last step, with or without "Term N". */
+static void write_changes(struct raft_recording_writer *writer, size_t first, bool has_headings)
+{
+    const struct raft_recording_change *changes = writer->recording->changes;
+    for (size_t i = first; i < writer->recording->told; i++) {
+        if (has_headings && (i == 0 || changes[i - 1].kind == RAFT_RECORDING_SAY)) {
+            begin_term(writer, i);
+        }
+        raft_recording_apply(writer->scene, &changes[i]);
+        raft_recording_write_change(writer, &changes[i]);
+    }
+}
+
 static void write_events(struct raft_recording_writer *writer, size_t begin)
 {
     const struct raft_recording *recording = writer->recording;
     bool has_parts = false;
-    bool is_first = true; /* change of a step */
     for (size_t i = 0; i < recording->told; i++) {
         has_parts |= recording->changes[i].kind == RAFT_RECORDING_PART;
+        if (i < begin) {
+            raft_recording_apply(writer->scene, &recording->changes[i]);
+        }
     }
-    for (size_t i = 0; i < recording->told; i++) {
-        const struct raft_recording_change *change = &recording->changes[i];
-        if (i == begin && (begin > 0 || recording->is_cut)) {
-            raft_recording_write_state(writer, writer->begin);
-        }
-        if (i == begin && raft_scene_voters(writer->scene) < writer->scene->count) {
-            raft_recording_write_members(writer, writer->begin);
-        }
-        if (i >= begin && is_first && !has_parts) {
-            begin_term(writer, i);
-        }
-        raft_recording_apply(writer->scene, change);
-        is_first = change->kind == RAFT_RECORDING_SAY;
-        if (i >= begin) {
-            raft_recording_write_change(writer, change);
-        }
+    if (begin < recording->told) {
+        write_start(writer, begin > 0 || recording->is_cut);
+        write_changes(writer, begin, !has_parts);
     }
 }
 
@@ -198,12 +211,7 @@ static void begin_again(struct raft_recording_stream *stream)
     stream->next = recording->dropped;
     stream->nodes = recording->present.count;
     raft_json_add(stream->writer.events, NULL, write_head(recording, stream->title, NULL, NULL));
-    if (recording->dropped > 0) {
-        raft_recording_write_state(&stream->writer, recording->begin);
-    }
-    if (raft_scene_voters(stream->writer.scene) < stream->writer.scene->count) {
-        raft_recording_write_members(&stream->writer, recording->begin);
-    }
+    write_start(&stream->writer, recording->dropped > 0);
 }
 
 struct raft_json *raft_recording_stream_read(struct raft_recording_stream *stream)
@@ -217,14 +225,7 @@ struct raft_json *raft_recording_stream_read(struct raft_recording_stream *strea
     if (stream->nodes != recording->present.count || stream->next < recording->dropped) {
         begin_again(stream);
     }
-    for (size_t i = stream->next - recording->dropped; i < recording->told; i++) {
-        const struct raft_recording_change *change = &recording->changes[i];
-        if (i == 0 || recording->changes[i - 1].kind == RAFT_RECORDING_SAY) {
-            begin_term(writer, i);
-        }
-        raft_recording_apply(writer->scene, change);
-        raft_recording_write_change(writer, change);
-    }
+    write_changes(writer, stream->next - recording->dropped, true);
     stream->next = recording->dropped + recording->told;
     return writer->events;
 }

@@ -66,9 +66,7 @@ void raft_recording_append(struct raft_recording *recording, raft_id id,
         raft_recording_change(recording, &change); /* A message shows what a program has had. */
         return;
     }
-    raft_facts_add(recording, &fact);
-    raft_recording_change(recording, &change);
-    raft_facts_more(recording);
+    raft_facts_record(recording, &fact, &change);
 }
 
 /* Yes only if a node knows it, no only if the logs prove it. */
@@ -112,9 +110,7 @@ void raft_recording_truncate(struct raft_recording *recording, raft_id id, raft_
         .number = (uint64_t)__builtin_popcountll(raft_scene_holders(scene, first, term))};
     (void)raft_scene_entries(&node->log, first, node->log.last, fact.text);
     seat->deleted = 0;
-    raft_facts_add(recording, &fact);
-    raft_recording_change(recording, &change);
-    raft_facts_more(recording);
+    raft_facts_record(recording, &fact, &change);
 }
 
 void raft_recording_install(struct raft_recording *recording, raft_id id,
@@ -128,9 +124,7 @@ void raft_recording_install(struct raft_recording *recording, raft_id id,
                                                  .c = keep_suffix ? 1 : 0};
     raft_recording_advance(recording, time);
     if (raft_recording_seat(recording, id) != NULL) {
-        raft_facts_add(recording, &fact);
-        raft_recording_change(recording, &change);
-        raft_facts_more(recording);
+        raft_facts_record(recording, &fact, &change);
     }
 }
 
@@ -150,7 +144,5 @@ void raft_recording_commit(struct raft_recording *recording, raft_id id, raft_in
                                    .node = id,
                                    .first = node->commit + 1,
                                    .last = commit};
-    raft_facts_add(recording, &fact);
-    raft_recording_change(recording, &change);
-    raft_facts_more(recording);
+    raft_facts_record(recording, &fact, &change);
 }

@@ -61,11 +61,10 @@ static void receive(struct raft_recording *recording, const struct raft_message 
     to->input = recording->count;
     for (size_t i = 0; i < recording->flights_count; i++) {
         if (raft_shm_is_same_message(&recording->flights[i].message, message)) {
-            const struct raft_recording_change got = {
-                .kind = RAFT_RECORDING_GOT, .node = message->to, .a = recording->flights[i].number};
             to->peers[message->from % RAFT_NODES_MAX].processed = message->id;
+            raft_recording_set(recording, RAFT_RECORDING_GOT, message->to,
+                               recording->flights[i].number);
             end_flight(recording, i);
-            raft_recording_change(recording, &got);
             return;
         }
     }
@@ -95,15 +94,13 @@ static void follow_log(struct raft_recording *recording, const struct raft_messa
     if (is_end && shown.index > node->log.last) {
         shown = (struct raft_last){shown.index - 1, 0};
     }
-    struct raft_recording_change change = {
+    const struct raft_recording_change change = {
         .kind = RAFT_RECORDING_LOG, .node = node->id, .a = shown.index, .b = shown.term, .c = 1};
     if (shown.index > node->log.last ||
         (is_end && shown.index > 0 && raft_terms_at(&node->log, shown.index) != shown.term)) {
         raft_recording_change(recording, &change);
     } else if (is_end && shown.index < node->log.last) {
-        change = (struct raft_recording_change){
-            .kind = RAFT_RECORDING_CUT, .node = node->id, .a = shown.index + 1};
-        raft_recording_change(recording, &change);
+        raft_recording_set(recording, RAFT_RECORDING_CUT, node->id, shown.index + 1);
     }
 }
 
@@ -135,26 +132,18 @@ const struct raft_message *raft_recording_find(const struct raft_recording *reco
     return NULL;
 }
 
-uint64_t raft_recording_sent(const struct raft_recording *recording, size_t i)
-{
-    return recording->flights[i].sent;
-}
-
 void raft_recording_fate(struct raft_recording *recording, size_t i, enum raft_recording_fate fate,
                          uint64_t time)
 {
     struct raft_recording_flight *flight = &recording->flights[i];
-    struct raft_recording_change change = {.kind = RAFT_RECORDING_WAITS, .a = flight->number};
     raft_recording_advance(recording, time);
     if (fate == RAFT_RECORDING_LOST) {
-        change.kind = RAFT_RECORDING_GONE;
+        raft_recording_set(recording, RAFT_RECORDING_GONE, 0, flight->number);
         end_flight(recording, i);
-    } else if (flight->is_held) {
-        return;
-    } else {
+    } else if (!flight->is_held) {
         flight->is_held = true;
+        raft_recording_set(recording, RAFT_RECORDING_WAITS, 0, flight->number);
     }
-    raft_recording_change(recording, &change);
 }
 
 /* Entries that are sent again because no answer came are not shown again. */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* shm/event.h explains the fields a to d of each event. */
 #include "recorder/recording_table.h"
 
 #include <stdlib.h>
@@ -15,7 +16,8 @@ void raft_recording_table_begin(struct raft_recording_table *table, const struct
 {
     *table = (struct raft_recording_table){
         .recording = raft_recording_create(false), .shm = shm, .events_cursor = {.next = 1}};
-    raft_recording_members(table->recording, &view->config, view->config_index);
+    table->recording->members = view->config;
+    table->recording->config = view->config_index;
 }
 
 void raft_recording_table_free(struct raft_recording_table *table)
@@ -72,7 +74,8 @@ static void find_first_members(struct raft_recording_table *table, const struct 
             (void)raft_config_set(&config, event->node, (was & RAFT_MEMBER_JOINING) != 0 ? 0 : was);
         }
     }
-    raft_recording_members(table->recording, &config, has_changes(table) ? 0 : view->config_index);
+    table->recording->members = config;
+    table->recording->config = has_changes(table) ? 0 : view->config_index;
 }
 
 /* The event of a start may be overwritten. The node ran at the beginning if its first process event
@@ -129,9 +132,7 @@ static void take_loss(struct raft_recording *recording, const struct raft_scene_
         .kind = RAFT_FACT_LOSS, .node = node->id, .first = first, .last = node->log.last};
     if (first <= node->log.last && raft_scene_is_seen(node)) {
         (void)raft_scene_entries(&node->log, first, node->log.last, fact.text);
-        raft_facts_add(recording, &fact);
-        raft_recording_change(recording, &cut);
-        raft_facts_more(recording);
+        raft_facts_record(recording, &fact, &cut);
     }
 }
 
@@ -139,11 +140,11 @@ static void take_loss(struct raft_recording *recording, const struct raft_scene_
 static void take_kept(struct raft_recording *recording, const struct raft_scene_node *node,
                       const struct raft_shm_log_change *run)
 {
-    struct raft_recording_change change = {.kind = RAFT_RECORDING_LOG,
-                                           .node = node->id,
-                                           .a = run->first,
-                                           .b = run->term,
-                                           .c = run->last + 1 - run->first};
+    const struct raft_recording_change change = {.kind = RAFT_RECORDING_LOG,
+                                                 .node = node->id,
+                                                 .a = run->first,
+                                                 .b = run->term,
+                                                 .c = run->last + 1 - run->first};
     if (run->last == 0 ||
         (run->last <= node->log.last && raft_terms_at(&node->log, run->last) == run->term &&
          raft_terms_at(&node->log, run->first) == run->term)) {
@@ -159,25 +160,22 @@ static void take_kept(struct raft_recording *recording, const struct raft_scene_
         return; /* The scene has these entries without their terms, and later ones. */
     }
     raft_recording_change(recording, &change);
-    change = (struct raft_recording_change){.kind = RAFT_RECORDING_OLD, .node = node->id};
-    raft_recording_change(recording, &change);
+    raft_recording_set(recording, RAFT_RECORDING_OLD, node->id, 0);
 }
 
 /* What a node has found on its disk. After its data was lost, that is less than before. */
 static void take_loaded(struct raft_recording *recording, const struct raft_scene_node *node,
                         const struct raft_shm_log_change *found)
 {
-    const struct raft_recording_change changes[] = {
-        {.kind = RAFT_RECORDING_COMMIT, .node = node->id, .a = found->commit},
-        {.kind = RAFT_RECORDING_NODE,
-         .node = node->id,
-         .a = node->role,
-         .b = found->own_term,
-         .c = found->vote}};
+    const struct raft_recording_change state = {.kind = RAFT_RECORDING_NODE,
+                                                .node = node->id,
+                                                .a = node->role,
+                                                .b = found->own_term,
+                                                .c = found->vote};
     take_loss(recording, node, found->last + 1);
-    raft_recording_change(recording, &changes[0]);
+    raft_recording_set(recording, RAFT_RECORDING_COMMIT, node->id, found->commit);
     if (found->has_vote && (node->term != found->own_term || node->vote != found->vote)) {
-        raft_recording_change(recording, &changes[1]);
+        raft_recording_change(recording, &state);
     }
 }
 
@@ -186,16 +184,15 @@ static void take_loaded(struct raft_recording *recording, const struct raft_scen
 static void take_late(struct raft_recording *recording, const struct raft_scene_node *node,
                       const struct raft_shm_log_change *change)
 {
-    const struct raft_recording_change late = {
-        .kind = RAFT_RECORDING_LATE, .node = node->id, .a = change->is_late};
     bool is_shown = node->log.last >= change->last &&
                     node->log.last >= raft_recording_seat(recording, node->id)->acked &&
                     (change->last > 0 || raft_scene_knows(node, RAFT_KNOWN_TIMER));
     if (node->is_late != change->is_late && (change->is_late || is_shown)) {
-        raft_recording_change(recording, &late);
+        raft_recording_set(recording, RAFT_RECORDING_LATE, node->id, change->is_late);
     }
 }
 
+/* Adds a record from the ring of a node: a message, a change of its log, or what it has loaded. */
 static void take_message(struct raft_recording_table *table, const struct raft_shm_message *record)
 {
     const struct raft_shm_log_change *change = &record->change;
@@ -280,7 +277,7 @@ static void end_lost(struct raft_recording_table *table, uint64_t now)
 {
     size_t i = 0;
     while (raft_recording_open(table->recording, i) != NULL) {
-        if (now > raft_recording_sent(table->recording, i) + RAFT_FLOWS_LOST_NS) {
+        if (now > table->recording->flights[i].sent + RAFT_FLOWS_LOST_NS) {
             raft_recording_fate(table->recording, i, RAFT_RECORDING_LOST, 0);
         } else {
             i++;

@@ -9,10 +9,11 @@
 
 /* -- helpers ------------------------------------------------------------------------------------*/
 
-static struct raft_json *begin_event(const struct raft_recording_writer *writer, uint64_t time,
-                                     const char *kind)
+/* Adds an event with its time and kind, and returns it for its values. */
+static struct raft_json *add_event(const struct raft_recording_writer *writer, uint64_t time,
+                                   const char *kind)
 {
-    struct raft_json *event = raft_json_array();
+    struct raft_json *event = raft_json_add_array(writer->events, NULL);
     uint64_t us = time > writer->begin ? (time - writer->begin) / 1000 : 0;
     raft_json_add_number(event, NULL, (double)us / 1000);
     raft_json_add_string(event, NULL, kind);
@@ -36,9 +37,13 @@ static void add_places(struct raft_json *to, uint64_t places)
     }
 }
 
-static void end_event(const struct raft_recording_writer *writer, struct raft_json *event)
+/* Adds an event whose first value is a node. */
+static struct raft_json *add_node_event(const struct raft_recording_writer *writer, uint64_t time,
+                                        const char *kind, raft_id id)
 {
-    raft_json_add(writer->events, NULL, event);
+    struct raft_json *event = add_event(writer, time, kind);
+    add_node(writer, event, id);
+    return event;
 }
 
 /* -- changes ------------------------------------------------------------------------------------*/
@@ -46,8 +51,7 @@ static void end_event(const struct raft_recording_writer *writer, struct raft_js
 static void write_node(const struct raft_recording_writer *writer, uint64_t time,
                        const struct raft_scene_node *node)
 {
-    struct raft_json *event = begin_event(writer, time, "node");
-    add_node(writer, event, node->id);
+    struct raft_json *event = add_node_event(writer, time, "node", node->id);
     bool has_role = node->role != RAFT_SCENE_FOLLOWER || raft_scene_knows(node, RAFT_KNOWN_ROLE);
     raft_json_add_string(event, NULL, has_role ? raft_scene_role_name(node->role) : NULL);
     bool has_term =
@@ -57,17 +61,14 @@ static void write_node(const struct raft_recording_writer *writer, uint64_t time
     if (node->is_pre) {
         raft_json_add_bool(event, NULL, true);
     }
-    end_event(writer, event);
 }
 
 static void write_snapshot(const struct raft_recording_writer *writer, uint64_t time, raft_id id,
                            raft_index index, raft_term term)
 {
-    struct raft_json *event = begin_event(writer, time, "snapshot");
-    add_node(writer, event, id);
+    struct raft_json *event = add_node_event(writer, time, "snapshot", id);
     raft_json_add_count(event, NULL, index);
     raft_json_add_count(event, NULL, term);
-    end_event(writer, event);
 }
 
 /* Of many entries only the last ones are written. */
@@ -79,21 +80,18 @@ static void write_log(const struct raft_recording_writer *writer, uint64_t time,
         count = RAFT_RECORDING_ENTRIES_SHOWN;
         write_snapshot(writer, time, id, first - 1, term);
     }
-    struct raft_json *event = begin_event(writer, time, "log");
-    add_node(writer, event, id);
+    struct raft_json *event = add_node_event(writer, time, "log", id);
     raft_json_add_count(event, NULL, first);
     struct raft_json *terms = raft_json_add_array(event, NULL);
     for (uint64_t i = 0; i < count; i++) {
         raft_json_add_count(terms, NULL, term);
     }
-    end_event(writer, event);
 }
 
 static void write_commit(const struct raft_recording_writer *writer, uint64_t time,
                          const struct raft_scene_node *node)
 {
-    struct raft_json *event = begin_event(writer, time, "commit");
-    add_node(writer, event, node->id);
+    struct raft_json *event = add_node_event(writer, time, "commit", node->id);
     raft_json_add_known(
         event, NULL, raft_scene_knows(node, RAFT_KNOWN_COMMIT | RAFT_KNOWN_LOG) || node->commit > 0,
         (int64_t)node->commit);
@@ -101,42 +99,34 @@ static void write_commit(const struct raft_recording_writer *writer, uint64_t ti
         raft_json_add_string(event, NULL,
                              (node->unknown & RAFT_SHM_POLLED) != 0 ? "probes" : "messages");
     }
-    end_event(writer, event);
 }
 
 static void write_late(const struct raft_recording_writer *writer, uint64_t time,
                        const struct raft_scene_node *node)
 {
-    struct raft_json *event = begin_event(writer, time, "late");
-    add_node(writer, event, node->id);
+    struct raft_json *event = add_node_event(writer, time, "late", node->id);
     raft_json_add_bool(event, NULL, node->is_late);
-    end_event(writer, event);
 }
 
 static void write_votes(const struct raft_recording_writer *writer,
                         const struct raft_recording_change *change)
 {
-    struct raft_json *event = begin_event(writer, change->time, "votes");
-    const struct raft_scene_node *node = raft_scene_find(writer->scene, change->node);
-    add_node(writer, event, change->node);
-    add_places(event, node->ballots);
-    end_event(writer, event);
+    struct raft_json *event = add_node_event(writer, change->time, "votes", change->node);
+    add_places(event, raft_scene_find(writer->scene, change->node)->ballots);
 }
 
 static void write_timer(const struct raft_recording_writer *writer,
                         const struct raft_recording_change *change)
 {
-    struct raft_json *event = begin_event(writer, change->time, "timer");
+    struct raft_json *event = add_node_event(writer, change->time, "timer", change->node);
     uint64_t us = change->a / 1000;
-    add_node(writer, event, change->node);
     raft_json_add_number(event, NULL, (double)us / 1000);
-    end_event(writer, event);
 }
 
 static void write_send(const struct raft_recording_writer *writer,
                        const struct raft_recording_change *change)
 {
-    struct raft_json *event = begin_event(writer, change->time, "send");
+    struct raft_json *event = add_event(writer, change->time, "send");
     const struct raft_scene_node *sender = raft_scene_find(writer->scene, change->node);
     char text[32];
     raft_json_add_count(event, NULL, change->a);
@@ -150,14 +140,12 @@ static void write_send(const struct raft_recording_writer *writer,
         (void)snprintf(text, sizeof text, "%u entries", change->count);
         raft_json_add_string(load, "text", text);
     } else {
-        struct raft_json *terms = raft_json_array();
+        raft_json_add_count(load, "from", change->c);
+        struct raft_json *terms = raft_json_add_array(load, "terms");
         for (uint32_t i = 0; i < change->count; i++) {
             raft_json_add_count(terms, NULL, raft_terms_at(&sender->log, change->c + i));
         }
-        raft_json_add_count(load, "from", change->c);
-        raft_json_add(load, "terms", terms);
     }
-    end_event(writer, event);
 }
 
 static void write_flight(const struct raft_recording_writer *writer,
@@ -166,9 +154,8 @@ static void write_flight(const struct raft_recording_writer *writer,
     static const char *const kinds[] = {[RAFT_RECORDING_GOT] = "got",
                                         [RAFT_RECORDING_WAITS] = "held",
                                         [RAFT_RECORDING_GONE] = "lost"};
-    struct raft_json *event = begin_event(writer, change->time, kinds[change->kind]);
+    struct raft_json *event = add_event(writer, change->time, kinds[change->kind]);
     raft_json_add_count(event, NULL, change->a);
-    end_event(writer, event);
 }
 
 /* An empty list: all nodes reach each other. */
@@ -176,7 +163,7 @@ static void write_sides(struct raft_recording_writer *writer)
 {
     const struct raft_scene *scene = writer->scene;
     uint64_t all = scene->count < 64 ? (UINT64_C(1) << scene->count) - 1 : UINT64_MAX;
-    struct raft_json *event = begin_event(writer, writer->sides_at, "sides");
+    struct raft_json *event = add_event(writer, writer->sides_at, "sides");
     struct raft_json *sides = raft_json_add_array(event, NULL);
     for (uint32_t i = 0; i < scene->count && raft_scene_side(scene, 0) != all; i++) {
         uint64_t side = raft_scene_side(scene, i);
@@ -185,14 +172,13 @@ static void write_sides(struct raft_recording_writer *writer)
             add_places(list, side);
         }
     }
-    end_event(writer, event);
     writer->sides_at = 0;
 }
 
 void raft_recording_write_members(const struct raft_recording_writer *writer, uint64_t time)
 {
     const struct raft_scene *scene = writer->scene;
-    struct raft_json *event = begin_event(writer, time, "members");
+    struct raft_json *event = add_event(writer, time, "members");
     struct raft_json *voters = raft_json_add_array(event, NULL);
     struct raft_json *learners = raft_json_add_array(event, NULL);
     for (uint32_t i = 0; i < scene->count; i++) {
@@ -200,14 +186,13 @@ void raft_recording_write_members(const struct raft_recording_writer *writer, ui
             raft_json_add_count(scene->nodes[i].votes ? voters : learners, NULL, i + 1);
         }
     }
-    end_event(writer, event);
 }
 
 /* Whether all nodes are frozen, and which ones are. */
 static void write_frozen(const struct raft_recording_writer *writer, uint64_t time)
 {
     const struct raft_scene *scene = writer->scene;
-    struct raft_json *event = begin_event(writer, time, "frozen");
+    struct raft_json *event = add_event(writer, time, "frozen");
     struct raft_json *nodes = raft_json_array();
     uint32_t count = 0;
     bool is_all = true;
@@ -223,7 +208,6 @@ static void write_frozen(const struct raft_recording_writer *writer, uint64_t ti
     }
     raft_json_add_count(event, NULL, is_all && count > 0 ? 1 : 0);
     raft_json_add(event, NULL, nodes);
-    end_event(writer, event);
 }
 
 static void write_say(const struct raft_recording_writer *writer,
@@ -235,7 +219,7 @@ static void write_say(const struct raft_recording_writer *writer,
         RAFT_FACT_KINDS(X)
 #undef X
     };
-    struct raft_json *event = begin_event(writer, change->time, "fact");
+    struct raft_json *event = add_event(writer, change->time, "fact");
     raft_json_add_string(event, NULL, kinds[change->count]);
     add_node(writer, event, change->node);
     raft_json_add_count(event, NULL, change->term);
@@ -244,8 +228,7 @@ static void write_say(const struct raft_recording_writer *writer,
     } else if (change->count == 1 + RAFT_FACT_PROCESS && change->c != 0) {
         raft_json_add_bool(event, NULL, true);
     }
-    end_event(writer, event);
-    event = begin_event(writer, change->time, "say");
+    event = add_event(writer, change->time, "say");
     raft_json_add_string(event, NULL, change->text);
     if (change->why != NULL) {
         raft_json_add_string(event, NULL, change->why);
@@ -258,15 +241,12 @@ static void write_say(const struct raft_recording_writer *writer,
             raft_json_add_bool(focus, "doomed", true);
         }
     }
-    end_event(writer, event);
 }
 
 void raft_recording_write_part(const struct raft_recording_writer *writer, uint64_t time,
                                const char *text)
 {
-    struct raft_json *event = begin_event(writer, time, "part");
-    raft_json_add_string(event, NULL, text);
-    end_event(writer, event);
+    raft_json_add_string(add_event(writer, time, "part"), NULL, text);
 }
 
 void raft_recording_write_change(struct raft_recording_writer *writer,

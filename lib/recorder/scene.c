@@ -14,11 +14,11 @@ const char *raft_scene_role_name(enum raft_scene_role role)
     return names[role];
 }
 
-struct raft_scene_node *raft_scene_find(struct raft_scene *scene, raft_id id)
+struct raft_scene_node *raft_scene_find(const struct raft_scene *scene, raft_id id)
 {
     for (uint32_t i = 0; i < scene->count; i++) {
         if (scene->nodes[i].id == id) {
-            return &scene->nodes[i];
+            return (struct raft_scene_node *)&scene->nodes[i];
         }
     }
     return NULL;
@@ -82,7 +82,7 @@ uint32_t raft_scene_slot(const struct raft_scene *scene, const struct raft_scene
 
 /* -- logs ---------------------------------------------------------------------------------------*/
 
-/* The log consists of unknown entries up to this one. */
+/* Replaces a log by one that ends at this index, and whose terms are all unknown. */
 static void forget(struct raft_terms *log_terms, raft_index last)
 {
     log_terms->count = 0;

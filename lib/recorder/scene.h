@@ -4,7 +4,8 @@
  * that follow from it.
  *
  * Logs are known as terms without contents (raft/terms.h). Of a long one only the newest runs of
- * equal terms are kept. All sentences end with a full stop.
+ * equal terms are kept. All sentences end with a full stop. The place of a node is its index in
+ * the scene, and `places` is a mask with one bit for each place.
  */
 #ifndef RAFT_RECORDER_SCENE_H
 #define RAFT_RECORDER_SCENE_H
@@ -73,14 +74,14 @@ struct raft_scene_sentence {
     uint64_t places;
 };
 
-/* After a scene was copied: its trails point to its own runs. */
+/* After a scene was copied: points the term tables of its nodes to their own runs. */
 void raft_scene_connect(struct raft_scene *scene);
 
 /* Returns the node, which is added if it is new: down, with an empty log. NULL: there is no room.
  */
 struct raft_scene_node *raft_scene_take(struct raft_scene *scene, raft_id id);
 /* Returns NULL if there is none. */
-struct raft_scene_node *raft_scene_find(struct raft_scene *scene, raft_id id);
+struct raft_scene_node *raft_scene_find(const struct raft_scene *scene, raft_id id);
 uint32_t raft_scene_slot(const struct raft_scene *scene, const struct raft_scene_node *node);
 
 /* Are these fields known? A term, log or commit index that the run has shown is known, even if the
@@ -141,8 +142,13 @@ bool raft_scene_explain_conflict(const struct raft_scene *scene,
 void raft_scene_explain_majority(const struct raft_scene *scene,
                                  struct raft_scene_sentence *sentence);
 
-/* Writes "n1", "n1 and n2" or "n1, n2 and n4" for the places in the mask. */
-void raft_scene_names(const struct raft_scene *scene, uint64_t places, char *text, size_t bytes);
+/* Some nodes, as a sentence needs them. */
+struct raft_scene_group {
+    uint64_t places;
+    uint32_t count;
+    char names[RAFT_SCENE_TEXT]; /* "n1", "n1 and n2" or "n1, n2 and n4" */
+};
+struct raft_scene_group raft_scene_group(const struct raft_scene *scene, uint64_t places);
 
 /* Writes "index 3 (term 5)" or "indexes 2 to 3 (terms 2 and 4)", and returns it. Terms that are not
  * known are left out. */

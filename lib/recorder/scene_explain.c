@@ -13,8 +13,6 @@ typedef bool explain_function(const struct raft_scene *scene, const struct raft_
                               struct raft_scene_sentence *sentence);
 static explain_function explain_old_term, explain_waiting, explain_behind;
 
-enum { NAMES = RAFT_SCENE_TEXT };
-
 void raft_scene_explain(const struct raft_scene *scene, struct raft_scene_sentence *sentence)
 {
     static explain_function *const explain[] = {explain_old_term, raft_scene_explain_conflict,
@@ -41,18 +39,16 @@ void raft_scene_explain(const struct raft_scene *scene, struct raft_scene_senten
 
 #define WRITE(...) raft_text_append(sentence->text, sizeof sentence->text, __VA_ARGS__)
 
-void raft_scene_names(const struct raft_scene *scene, uint64_t places, char *text, size_t bytes)
+struct raft_scene_group raft_scene_group(const struct raft_scene *scene, uint64_t places)
 {
-    size_t used = 0;
-    text[0] = '\0';
-    for (uint32_t i = 0; i < scene->count && used < bytes; i++) {
-        if ((places >> i & 1) == 0) {
-            continue;
+    struct raft_scene_group group = {.places = places};
+    for (uint32_t i = 0; i < scene->count; i++) {
+        if ((places >> i & 1) != 0) {
+            const char *before = group.count++ == 0 ? "" : places >> i == 1 ? " and " : ", ";
+            raft_text_append(group.names, sizeof group.names, "%sn%u", before, scene->nodes[i].id);
         }
-        places &= ~(UINT64_C(1) << i);
-        const char *before = used == 0 ? "" : places == 0 ? " and " : ", ";
-        used += (size_t)snprintf(text + used, bytes - used, "%sn%u", before, scene->nodes[i].id);
     }
+    return group;
 }
 
 static uint32_t count_places(uint64_t places)
@@ -99,7 +95,6 @@ void raft_scene_explain_majority(const struct raft_scene *scene,
     uint32_t quorum = raft_scene_quorum(scene);
     uint32_t voters = raft_scene_voters(scene);
     uint64_t running = 0;
-    char names[NAMES];
     if (scene->is_joint) {
         return;
     }
@@ -109,15 +104,14 @@ void raft_scene_explain_majority(const struct raft_scene *scene,
         running |= side;
     }
     sentence->claim = sentence->places != 0 ? RAFT_CLAIM_MAJORITY : RAFT_CLAIM_NO_MAJORITY;
-    raft_scene_names(scene, sentence->places, names, sizeof names);
     if (running == 0) {
         WRITE("No voter runs.");
     } else if (sentence->places == running) {
         WRITE("%u of %u voters run%s. An election or a commit needs %u.", count_places(running),
               voters, voters == 1 ? "s" : "", quorum);
     } else if (sentence->places != 0) {
-        WRITE("Only the side of %s has a majority: that takes %u of %u voters.", names, quorum,
-              voters);
+        WRITE("Only the side of %s has a majority: that takes %u of %u voters.",
+              raft_scene_group(scene, sentence->places).names, quorum, voters);
     } else if (count_places(running) < quorum) {
         WRITE("Only %u of %u voters run%s. An election or a commit needs %u.",
               count_places(running), voters, count_places(running) == 1 ? "s" : "", quorum);
@@ -181,7 +175,6 @@ static bool explain_old_term(const struct raft_scene *scene, const struct raft_s
 static raft_index find_conflict(const struct raft_scene_node *leader,
                                 const struct raft_scene_node *node)
 {
-    raft_index conflict = 0;
     for (uint32_t i = 0; i < node->log.count; i++) {
         raft_index first = node->log.runs[i].first;
         raft_index last =
@@ -190,14 +183,13 @@ static raft_index find_conflict(const struct raft_scene_node *leader,
         /* Within a run only its end may differ, where the leader's log has a later term. */
         raft_index same = raft_terms_find(&leader->log, last, term);
         same = raft_terms_at(&leader->log, same) == term ? same : first - 1;
-        raft_index differs = same + 1 > first ? same + 1 : first;
-        if (differs <= last && differs <= leader->log.last &&
-            raft_terms_knows(&leader->log, differs)) {
-            conflict = differs;
-            break;
+        raft_index conflict = same + 1 > first ? same + 1 : first;
+        if (conflict <= last && conflict <= leader->log.last &&
+            raft_terms_knows(&leader->log, conflict)) {
+            return conflict;
         }
     }
-    return conflict;
+    return 0;
 }
 
 /* A node of a later term may have the better log. */
@@ -205,7 +197,6 @@ bool raft_scene_explain_conflict(const struct raft_scene *scene,
                                  const struct raft_scene_node *leader,
                                  struct raft_scene_sentence *sentence)
 {
-    char names[NAMES];
     struct raft_scene_focus first = {.is_doomed = true};
     bool is_same = true;
     uint64_t losers = 0;
@@ -224,16 +215,15 @@ bool raft_scene_explain_conflict(const struct raft_scene *scene,
     if (losers == 0) {
         return false;
     }
-    bool is_one = count_places(losers) == 1;
-    raft_scene_names(scene, losers, names, sizeof names);
+    struct raft_scene_group group = raft_scene_group(scene, losers);
     sentence->claim = RAFT_CLAIM_CONFLICT;
     sentence->places = losers;
     if (is_same) {
         sentence->focus = first;
-        WRITE("%s %s a conflict at index %" PRIu64 " (term %" PRIu64 "): ", names,
-              is_one ? "has" : "have", first.index, first.term);
+        WRITE("%s %s a conflict at index %" PRIu64 " (term %" PRIu64 "): ", group.names,
+              group.count == 1 ? "has" : "have", first.index, first.term);
     } else {
-        WRITE("%s have conflicting entries: ", names);
+        WRITE("%s have conflicting entries: ", group.names);
     }
     WRITE("n%u replaces %s if its AppendEntries arrive.", leader->id,
           is_same ? "that entry" : "them");
@@ -263,19 +253,18 @@ static bool explain_behind(const struct raft_scene *scene, const struct raft_sce
         bool gets_log = node->role >= RAFT_SCENE_FOLLOWER && (node->votes || node->learns);
         *group |= gets_log && node->commit < leader->commit ? UINT64_C(1) << i : 0;
     }
-    char names[NAMES];
     uint64_t places = apart != 0 ? apart : lacking != 0 ? lacking : behind;
-    bool is_one = count_places(places) == 1;
-    raft_scene_names(scene, places, names, sizeof names);
+    struct raft_scene_group group = raft_scene_group(scene, places);
+    bool is_one = group.count == 1;
     if (apart != 0) {
-        WRITE("%s %s cut off, and %s not know that index %" PRIu64 " is committed.", names,
+        WRITE("%s %s cut off, and %s not know that index %" PRIu64 " is committed.", group.names,
               is_one ? "is" : "are", is_one ? "does" : "do", leader->commit);
     } else if (lacking != 0) {
-        WRITE("%s still %s committed entries. The last one has index %" PRIu64 ".", names,
+        WRITE("%s still %s committed entries. The last one has index %" PRIu64 ".", group.names,
               is_one ? "lacks" : "lack", leader->commit);
     } else if (behind != 0) {
         WRITE("%s %s not know yet that index %" PRIu64 " is committed: a heartbeat carries that.",
-              names, is_one ? "does" : "do", leader->commit);
+              group.names, is_one ? "does" : "do", leader->commit);
     }
     return places != 0;
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* shm/event.h explains the fields a to d of each event. */
 #include "recorder/timeline.h"
 
 #include <stdlib.h>
@@ -28,7 +29,7 @@ const char *raft_timeline_role_name(enum raft_timeline_state state)
 }
 
 /* A candidate first asks for pre-votes. */
-static enum raft_timeline_state name_role(uint64_t role, uint64_t substate)
+static enum raft_timeline_state state_of_role(uint64_t role, uint64_t substate)
 {
     if (role == RAFT_ROLE_LEADER) {
         return RAFT_TIMELINE_LEADER;
@@ -55,7 +56,7 @@ enum raft_timeline_state raft_timeline_state(const struct raft_view_node *node)
         raft_view_knows(node, RAFT_KNOWN_SUBSTATE) ? node->node.substate : RAFT_SUBSTATE_VOTING;
     return !raft_view_knows(node, RAFT_KNOWN_ROLE) ? RAFT_TIMELINE_UNKNOWN
            : node->stale_leader                    ? RAFT_TIMELINE_STALE
-                                                   : name_role(node->node.role, substate);
+                                                   : state_of_role(node->node.role, substate);
 }
 
 /* -- spans --------------------------------------------------------------------------------------*/
@@ -152,7 +153,7 @@ static enum raft_timeline_state read_state(const struct raft_timeline_node *node
 {
     enum raft_timeline_state last = last_state(node);
     bool begins = role == RAFT_ROLE_CANDIDATE && substate != RAFT_SUBSTATE_PRE_VOTE;
-    return begins && last == RAFT_TIMELINE_CANDIDATE ? last : name_role(role, substate);
+    return begins && last == RAFT_TIMELINE_CANDIDATE ? last : state_of_role(role, substate);
 }
 
 /* Adds a role. A leader of a higher term makes all others stale. */
@@ -241,8 +242,8 @@ static void take_leader(struct raft_timeline *timeline, struct raft_timeline_nod
         node->spans[node->count - 1].state = RAFT_TIMELINE_UNKNOWN; /* It was only assumed. */
     }
     if (event->b != 0 && state != RAFT_TIMELINE_DOWN && state != RAFT_TIMELINE_PAUSED) {
-        state =
-            event->b == 1 ? RAFT_TIMELINE_UNKNOWN : name_role(event->b - 2, RAFT_SUBSTATE_VOTING);
+        state = event->b == 1 ? RAFT_TIMELINE_UNKNOWN
+                              : state_of_role(event->b - 2, RAFT_SUBSTATE_VOTING);
     } else if (state == RAFT_TIMELINE_UNKNOWN && event->a != 0) {
         state = event->a == node->id ? RAFT_TIMELINE_LEADER : RAFT_TIMELINE_FOLLOWER;
     }
@@ -316,7 +317,7 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
     case RAFT_SHM_EVENT_ROLE:
         node->is_undecided =
             event->b == RAFT_ROLE_CANDIDATE && last_state(node) != RAFT_TIMELINE_CANDIDATE;
-        add_role(timeline, node, time, name_role(event->b, RAFT_SUBSTATE_VOTING), event->c);
+        add_role(timeline, node, time, state_of_role(event->b, RAFT_SUBSTATE_VOTING), event->c);
         if (event->d != 0 && event->b == RAFT_ROLE_LEADER) {
             outdate_others(timeline, node, time);
         }

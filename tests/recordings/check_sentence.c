@@ -15,7 +15,7 @@ static uint32_t kinds_seen, claims_seen;
 
 static const struct raft_scene_node *find(const struct raft_scene *scene, raft_id id)
 {
-    return raft_scene_find((struct raft_scene *)scene, id);
+    return raft_scene_find(scene, id);
 }
 
 static const char *check_logs(uint32_t way, const struct raft_terms *voter,

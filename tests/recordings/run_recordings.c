@@ -18,6 +18,7 @@
 #include "base/text.h"
 #include "record/record_sim.h"
 #include "recordings/check_sentence.h"
+#include "recordings/steps.h"
 #include "sim/internal.h"
 #include "story/story.h"
 
@@ -114,7 +115,7 @@ static void write_steps(const struct raft_recording *recording, char *text)
     const char *why;
     size_t count = raft_recording_steps(recording);
     for (size_t i = 0; i < count && i < STEPS_COMPARED && used < TEXT_BYTES; i++) {
-        raft_recording_step(recording, i, &say, &why);
+        read_step(recording, i, &say, &why);
         used += (size_t)snprintf(text + used, TEXT_BYTES - used, "%zu. %s\n", i + 1, say);
         if (why != NULL && used < TEXT_BYTES) {
             used += (size_t)snprintf(text + used, TEXT_BYTES - used, "   %s\n", why);

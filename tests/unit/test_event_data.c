@@ -13,7 +13,7 @@
 
 #include "base/text.h"
 #include "record/report.h"
-#include "recorder/recording.h"
+#include "recordings/steps.h"
 #include "shm/event_text.h"
 #include "status/status_json.h"
 
@@ -94,7 +94,7 @@ static const char *last_step(void)
     const char *text;
     const char *why;
     raft_recording_end(recording, last.seq * 1000000000);
-    raft_recording_step(recording, raft_recording_steps(recording) - 1, &text, &why);
+    read_step(recording, raft_recording_steps(recording) - 1, &text, &why);
     return text;
 }
 

@@ -13,7 +13,7 @@
 
 #include "raft/effect.h"
 #include "raft/vote_refusal.h"
-#include "recorder/recording.h"
+#include "recordings/steps.h"
 
 #define INFERRED "According to the messages, "
 #define UNSEEN   "Only messages are seen, not what a node does or when."
@@ -47,7 +47,7 @@ static void expect(const char *text, const char *why)
 {
     const char *said[2];
     raft_recording_end(recording, ++now);
-    raft_recording_step(recording, raft_recording_steps(recording) - 1, &said[0], &said[1]);
+    read_step(recording, raft_recording_steps(recording) - 1, &said[0], &said[1]);
     assert_string_equal(said[0], text);
     assert_string_equal(said[1] != NULL ? said[1] : "", why);
 }
@@ -100,7 +100,7 @@ static void a_state_without_messages_has_no_reason(void **state)
     expect("n2 is a leader.", "");
     pass((struct raft_shm_event){.type = RAFT_SHM_EVENT_LEADER, .node = 2, .b = 1});
     expect("The role of n2 is not known.", "");
-    assert_null(raft_scene_leader(raft_recording_scene(recording)));
+    assert_null(raft_scene_leader(&recording->past));
     pass((struct raft_shm_event){
         .type = RAFT_SHM_EVENT_LEADER, .node = 2, .b = 2 + RAFT_ROLE_LEADER});
     expect("n2 is a leader.", "");
@@ -224,7 +224,7 @@ static void the_wrong_act_is_in_the_step_of_its_verdict(void **state)
     raft_recording_fail(recording, &failure);
     trace(2, RAFT_TRACE_VOTE_GRANTED, 3, 1, 0);
     expect("n2 voted twice.", "Broken rule: one vote.");
-    assert_int_equal(raft_recording_scene(recording)->nodes[1].vote, 3);
+    assert_int_equal(recording->past.nodes[1].vote, 3);
 }
 
 static void a_later_election_is_not_in_the_step_of_a_verdict(void **state)
@@ -234,7 +234,7 @@ static void a_later_election_is_not_in_the_step_of_a_verdict(void **state)
     begin(RAFT_KNOWN_TIMER);
     raft_recording_fail(recording, &failure);
     trace(2, RAFT_TRACE_ELECTION_STARTED, 0, 2, 0);
-    assert_int_equal(raft_recording_scene(recording)->nodes[1].term, 1);
+    assert_int_equal(recording->past.nodes[1].term, 1);
     expect("n2 begins an election for term 2.", "A candidate votes for itself and asks the others "
                                                 "with RequestVote. It needs 2 of 3 votes.");
 }
@@ -364,8 +364,8 @@ static void a_candidate_has_no_entry_of_its_own_term(void **state)
     trace(2, RAFT_TRACE_VOTE_GRANTED, 3, 2, 0);
     append(3, 1, 2); /* The message that shows its win has this entry. */
     trace(3, RAFT_TRACE_WON, 0, 2, 3);
-    assert_int_equal(raft_recording_scene(recording)->nodes[2].role, RAFT_SCENE_CANDIDATE);
-    assert_int_equal(raft_recording_scene(recording)->nodes[2].log.last, 0);
+    assert_int_equal(recording->past.nodes[2].role, RAFT_SCENE_CANDIDATE);
+    assert_int_equal(recording->past.nodes[2].log.last, 0);
 }
 
 static void a_leader_without_an_election_has_the_term_of_its_message(void **state)
@@ -375,7 +375,7 @@ static void a_leader_without_an_election_has_the_term_of_its_message(void **stat
     trace(2, RAFT_TRACE_WON, 3, 0, 3);
     turn(2, RAFT_ROLE_LEADER, 4);
     expect("n2 acts as the leader of term 4.", "It was not seen to ask for votes in this term.");
-    assert_int_equal(raft_recording_scene(recording)->nodes[1].vote, 0);
+    assert_int_equal(recording->past.nodes[1].vote, 0);
 }
 
 static void the_commit_of_a_program_is_told_as_its_message(void **state)
@@ -387,7 +387,7 @@ static void the_commit_of_a_program_is_told_as_its_message(void **state)
     raft_recording_commit(recording, 1, 2, ++now);
     expect(INFERRED "n1 commits its log up to index 2 (term 1).", UNSEEN);
     struct raft_scene_sentence sentence;
-    raft_scene_explain(raft_recording_scene(recording), &sentence);
+    raft_scene_explain(&recording->past, &sentence);
     assert_string_equal(sentence.text, "");
     raft_recording_commit(recording, 2, 2, ++now);
     expect(INFERRED "n2 learns that the log is committed up to index 2.", UNSEEN);
@@ -423,14 +423,14 @@ static void entries_that_a_program_gets_again_keep_its_later_ones(void **state)
     }
     append(2, 2, 1);
     raft_recording_end(recording, ++now);
-    assert_int_equal(raft_recording_scene(recording)->nodes[1].log.last, 4);
+    assert_int_equal(recording->past.nodes[1].log.last, 4);
     size_t steps = raft_recording_steps(recording);
     const char *said[2];
     append(2, 3, 2);
     raft_recording_end(recording, ++now);
-    raft_recording_step(recording, steps, &said[0], &said[1]);
+    read_step(recording, steps, &said[0], &said[1]);
     assert_string_equal(said[0], INFERRED "n2 deletes its entries at indexes 3 to 4 (term 1).");
-    assert_int_equal(raft_recording_scene(recording)->nodes[1].log.last, 3);
+    assert_int_equal(recording->past.nodes[1].log.last, 3);
 }
 
 static int finish(void **state)

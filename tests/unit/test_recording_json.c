@@ -14,6 +14,7 @@
 
 #include "record/record_sim.h"
 #include "recorder/recording_table.h"
+#include "recordings/steps.h"
 
 enum { NODES_MAX = 9, FACTOR = 11 /* n3 becomes n33 */, STEPS_MAX = 3000, ANY_BYTES = 1 << 30 };
 
@@ -112,10 +113,10 @@ static void read_events(struct page *page, const struct raft_json *events)
 
 static void assert_shows(const struct page *page, const struct raft_recording *recording)
 {
-    const struct raft_scene *scene = raft_recording_scene(recording);
+    const struct raft_scene *scene = &recording->past;
     const char *say;
     const char *why;
-    raft_recording_step(recording, raft_recording_steps(recording) - 1, &say, &why);
+    read_step(recording, raft_recording_steps(recording) - 1, &say, &why);
     assert_string_equal(page->say, say);
     for (uint32_t n = 1; n <= scene->count; n++) {
         const struct raft_scene_node *node = &scene->nodes[n - 1];

@@ -182,17 +182,6 @@ static void find_voters(const struct raft_elections *elections, const struct raf
     }
 }
 
-/* The next higher term of a candidacy that the timeline shows; UINT64_MAX = none. */
-static raft_term find_next(const struct raft_elections *elections, raft_term term, uint64_t begin)
-{
-    raft_term next = UINT64_MAX;
-    for (size_t i = 0; i < elections->count; i++) {
-        const struct raft_candidacy *one = &elections->list[i];
-        next = one->begin >= begin && one->term > term && one->term < next ? one->term : next;
-    }
-    return next;
-}
-
 struct raft_json *elections_json(const struct raft_elections *elections,
                                  const struct raft_view *view, const struct raft_timeline *timeline)
 {
@@ -202,8 +191,8 @@ struct raft_json *elections_json(const struct raft_elections *elections,
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         has_unread |= (view->nodes[i].node.unknown & RAFT_KNOWN_VOTE) != 0;
     }
-    raft_term term = find_next(elections, 0, begin);
-    for (; term != UINT64_MAX; term = find_next(elections, term, begin)) {
+    raft_term term = 0;
+    while ((term = raft_elections_next_term(elections, term, begin, UINT64_MAX)) != 0) {
         struct raft_json *candidates = raft_json_array();
         struct raft_target voters = {.count = 0};
         struct raft_round round;

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Reads the steps of a recording, for tests.
+ */
+#ifndef TESTS_RECORDINGS_STEPS_H
+#define TESTS_RECORDINGS_STEPS_H
+
+#include "recorder/recording_internal.h"
+
+/* Finds the sentence and the reason of a step; "" and NULL = there is none. */
+static inline void read_step(const struct raft_recording *recording, size_t step, const char **text,
+                             const char **why)
+{
+    *text = "";
+    *why = NULL;
+    for (size_t i = 0; i < recording->told; i++) {
+        if (recording->changes[i].kind == RAFT_RECORDING_SAY && step-- == 0) {
+            *text = recording->changes[i].text;
+            *why = recording->changes[i].why;
+            return;
+        }
+    }
+}
+
+#endif
