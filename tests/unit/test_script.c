@@ -3,16 +3,22 @@
  * The language of `raftctl run`: how a line is split, which scripts are valid, and what `expect`
  * checks.
  */
+#include <fcntl.h>
+#include <poll.h>
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
+#include "base/process.h"
 #include "scripts/script.h"
+#include "scripts/script_child.h"
 
 /* Splits a line and joins its words with bars; an error gives "! reason". */
 static const char *join(const char *line)
@@ -220,6 +226,28 @@ static void checks_the_expected_output(void **state)
     raft_words_finish(&words);
 }
 
+static void collects_the_output_of_a_child_that_has_ended(void **state)
+{
+    (void)state;
+    struct raft_process process;
+    char output[6];
+    size_t bytes = 0;
+    int code = 0;
+    process.pid = raft_spawn_worker(&process.ready);
+    if (process.pid == 0) {
+        dprintf(process.ready, "last words");
+        raise(SIGKILL);
+    }
+    process.pidfd = raft_process_open(process.pid);
+    assert_int_equal(fcntl(process.ready, F_SETFL, O_NONBLOCK), 0);
+    assert_int_equal(poll(&(struct pollfd){.fd = process.pidfd, .events = POLLIN}, 1, -1), 1);
+    assert_true(child_collect(&process, NULL, output, sizeof output, &bytes, &code));
+    assert_string_equal(output, "last ");
+    assert_int_equal(code, EXIT_SIGNAL + SIGKILL);
+    assert_int_equal(process.ready, -1);
+    assert_int_equal(process.pidfd, -1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -229,6 +257,7 @@ int main(void)
         cmocka_unit_test(reads_scripts),
         cmocka_unit_test(explains_the_error_in_a_script),
         cmocka_unit_test(checks_the_expected_output),
+        cmocka_unit_test(collects_the_output_of_a_child_that_has_ended),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

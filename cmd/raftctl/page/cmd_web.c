@@ -79,19 +79,19 @@ static void open_web(struct web *web)
     const char *own_text = options_text(options, "listen", "127.0.0.1");
     struct in_addr shared = {.s_addr = htonl(INADDR_ANY)};
     struct in_addr own;
-    web->port = (uint16_t)options_number(options, "port", 0);
+    uint16_t own_port = (uint16_t)options_number(options, "port", 0);
     if (text != NULL && inet_pton(AF_INET, text, &shared) != 1) {
         fatal(web->call, EXIT_USAGE, "--share-on: \"%s\" is no IPv4 address", text);
     }
     if (inet_pton(AF_INET, own_text, &own) != 1) {
         fatal(web->call, EXIT_USAGE, "--listen: \"%s\" is no IPv4 address", own_text);
     }
-    web->listener = listen_on(ntohl(own.s_addr), &web->port);
+    web->listener = listen_on(ntohl(own.s_addr), &own_port);
     if (web->listener < 0) {
-        fatal(web->call, exit_of_errno(errno), "cannot listen on %s:%u: %s", own_text, web->port,
+        fatal(web->call, exit_of_errno(errno), "cannot listen on %s:%u: %s", own_text, own_port,
               strerror(errno));
     }
-    printf("http://%s:%u/#key=%s\n", own.s_addr != 0 ? own_text : "127.0.0.1", web->port, web->key);
+    printf("http://%s:%u/#key=%s\n", own.s_addr != 0 ? own_text : "127.0.0.1", own_port, web->key);
     if (text != NULL || options_given(options, "share")) {
         uint16_t port = 0;
         web->shared = listen_on(ntohl(shared.s_addr), &port);

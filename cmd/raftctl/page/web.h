@@ -86,7 +86,8 @@ struct web_connection {
     bool is_finite; /* it is closed when it has got the whole stream */
 };
 
-/* A command that runs. A write to a frozen cluster waits while others go on. */
+/* The command of a button, while it runs and after. A write to a frozen cluster waits while others
+ * go on. */
 struct web_act {
     uint64_t number; /* from 1; 0 = the place was never used */
     bool is_running;
@@ -103,7 +104,6 @@ struct web {
     struct call *call;
     int listener; /* for the address with the key */
     int shared;   /* for viewers; -1 = none */
-    uint16_t port;
     char key[WEB_KEY_BYTES];
     struct web_stream stream;
     struct web_connection connections[WEB_CONNECTIONS_MAX];

@@ -4,11 +4,13 @@
  */
 #include <inttypes.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "gate/gate.h"
 #include "page/web.h"
+#include "scripts/script_child.h"
 #include "time/parked.h"
+
+enum { WORDS_MAX = 11 }; /* of a command line */
 
 /* The words of the page, the commands that do the same, and what follows each command. */
 enum { NOTHING = 0, NODE = 1, GROUP = 2, MESSAGE = 4, VALUE = 8 };
@@ -111,15 +113,14 @@ static const char *read_request(struct web *web, struct web_act *act,
 static bool start(struct web *web, struct web_act *act, char *message, size_t message_bytes)
 {
     char line[sizeof act->command];
-    char *argv[12] = {"raftctl", "-c", web->call->paths.name, NULL};
+    char *argv[WORDS_MAX + 1] = {"raftctl", "-c", web->call->paths.name};
     char *rest = NULL;
     size_t count = 3;
     (void)snprintf(line, sizeof line, "%s", act->command);
-    for (char *word = strtok_r(line, " ", &rest); word != NULL && count < 11;
+    for (char *word = strtok_r(line, " ", &rest); word != NULL && count < WORDS_MAX;
          word = strtok_r(NULL, " ", &rest)) {
         argv[count++] = word;
     }
-    argv[count] = NULL;
     return raft_spawn_self(argv, -1, &act->process, message, message_bytes) == RAFT_OK;
 }
 
@@ -178,22 +179,13 @@ void web_act_begin(struct web *web, struct web_connection *connection)
 static bool reap_command(struct web_act *act)
 {
     int code = 0;
-    int signal = 0;
-    char rest[512];
-    size_t room = sizeof act->output - 1 - act->bytes;
-    ssize_t got = read(act->process.ready, room > 0 ? act->output + act->bytes : rest,
-                       room > 0 ? room : sizeof rest);
-    act->bytes += got > 0 && room > 0 ? (size_t)got : 0;
-    if (got > 0 || !raft_spawn_reap(act->process.pidfd, &code, &signal)) {
+    if (!child_collect(&act->process, NULL, act->output, sizeof act->output, &act->bytes, &code)) {
         return false;
     }
-    close(act->process.ready);
-    close(act->process.pidfd);
     while (act->bytes > 0 && act->output[act->bytes - 1] == '\n') {
-        act->bytes--;
+        act->output[--act->bytes] = '\0';
     }
-    act->output[act->bytes] = '\0';
-    act->has_succeeded = code == 0 && signal == 0;
+    act->has_succeeded = code == 0;
     return true;
 }
 

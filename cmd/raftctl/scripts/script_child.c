@@ -13,7 +13,7 @@
 #include "base/assert.h"
 #include "base/file.h"
 #include "base/process.h"
-#include "supervisor/spawn.h"
+#include "exit_watcher.h"
 
 enum { OUTPUT_BYTES_MAX = 1 << 20, READ_BYTES = 4096 };
 
@@ -22,7 +22,7 @@ void script_child_open(const struct call *call, struct script_child *child)
     child->output = raft_malloc(OUTPUT_BYTES_MAX + 1);
     child->output[0] = 0;
     child->result = raft_spawn_result_open();
-    child->signals = raft_process_catch((const int[]){SIGINT, SIGTERM, SIGHUP, 0}, NULL);
+    child->signals = catch_signals();
     if (child->signals < 0) {
         fatal(call, EXIT_FALSE, "cannot watch signals: %s", strerror(errno));
     }
@@ -36,33 +36,31 @@ void script_child_close(struct script_child *child)
     child->output = NULL;
 }
 
-static void keep(struct script_child *child, const char *bytes, size_t count)
+bool child_collect(struct raft_process *process, FILE *shown, char *output, size_t room,
+                   size_t *bytes, int *code)
 {
-    size_t room = OUTPUT_BYTES_MAX - child->bytes;
-    size_t taken = count < room ? count : room;
-    if (child->shown != NULL) {
-        fwrite(bytes, 1, count, child->shown);
-        fflush(child->shown);
-    }
-    memcpy(child->output + child->bytes, bytes, taken);
-    child->bytes += taken;
-    child->output[child->bytes] = 0;
-}
-
-/* Reads what is in the pipe. False: its other end is closed. */
-static bool read_output(struct script_child *child, int descriptor)
-{
-    char bytes[READ_BYTES];
-    for (;;) {
-        ssize_t got = read(descriptor, bytes, sizeof bytes);
-        if (got < 0 && errno == EINTR) {
-            continue;
+    char piece[READ_BYTES];
+    int number = 0;
+    bool has_ended = raft_spawn_reap(process->pidfd, code, &number); /* first: no output is lost */
+    ssize_t got = 0;
+    while (process->ready >= 0 && (got = read(process->ready, piece, sizeof piece)) > 0) {
+        size_t taken = (size_t)got < room - 1 - *bytes ? (size_t)got : room - 1 - *bytes;
+        memcpy(output + *bytes, piece, taken);
+        *bytes += taken;
+        if (shown != NULL) {
+            fwrite(piece, 1, (size_t)got, shown);
+            fflush(shown);
         }
-        if (got <= 0) {
-            return got < 0 && errno == EAGAIN;
-        }
-        keep(child, bytes, (size_t)got);
     }
+    output[*bytes] = '\0';
+    if (has_ended || got == 0 || errno != EAGAIN) {
+        raft_file_close(&process->ready);
+    }
+    if (has_ended) {
+        raft_file_close(&process->pidfd);
+        *code = number != 0 ? EXIT_SIGNAL + number : *code;
+    }
+    return has_ended;
 }
 
 /* The first signal interrupts the command, unless it has a guard; a second one kills it. */
@@ -77,27 +75,6 @@ static void hand_on_signals(struct script_child *child, int pidfd)
     }
 }
 
-/* Reads until the child has ended. Does not wait for later output of its own children. */
-static int watch(struct script_child *child, const struct raft_process *process)
-{
-    int code = 0;
-    int number = 0;
-    struct pollfd watched[] = {
-        {.fd = process->pidfd, .events = POLLIN},
-        {.fd = child->signals, .events = POLLIN},
-        {.fd = process->ready, .events = POLLIN},
-    };
-    do {
-        (void)poll(watched, sizeof watched / sizeof watched[0], -1); /* The loop retries. */
-        hand_on_signals(child, process->pidfd);
-        if (!read_output(child, process->ready)) {
-            watched[2].fd = -1;
-        }
-    } while (!raft_spawn_reap(process->pidfd, &code, &number));
-    (void)read_output(child, process->ready); /* The rest, if it was not the end before. */
-    return number != 0 ? EXIT_SIGNAL + number : code;
-}
-
 int script_child_run(struct script_child *child, char *const *argv, char *message,
                      size_t message_bytes)
 {
@@ -108,8 +85,16 @@ int script_child_run(struct script_child *child, char *const *argv, char *messag
     if (raft_spawn_self(argv, kept, &process, message, message_bytes) != RAFT_OK) {
         return -1;
     }
-    int code = watch(child, &process);
-    close(process.ready);
-    close(process.pidfd);
+    int code = 0;
+    do {
+        struct pollfd watched[] = {
+            {.fd = process.pidfd, .events = POLLIN},
+            {.fd = child->signals, .events = POLLIN},
+            {.fd = process.ready, .events = POLLIN},
+        };
+        (void)poll(watched, sizeof watched / sizeof watched[0], -1); /* The loop retries. */
+        hand_on_signals(child, process.pidfd);
+    } while (!child_collect(&process, child->shown, child->output, OUTPUT_BYTES_MAX + 1,
+                            &child->bytes, &code));
     return code;
 }

@@ -18,8 +18,8 @@ struct script_child {
     char *output; /* of the last command, terminated; what is beyond the bound is left out */
     size_t bytes;
     int result; /* for raft_spawn_result_take() */
-    /* If set, the command does not get the first signal, and keeps this process's output open. So
-     * its effect is complete before anything undoes it. */
+    /* The process that undoes the faults of `chaos`; NULL = none. With it, the command does not get
+     * the first signal, and keeps the guard's output open. So it ends before anything is undone. */
     const struct raft_process *guard;
 };
 
@@ -32,5 +32,11 @@ int script_child_run(struct script_child *child, char *const *argv, char *messag
                      size_t message_bytes);
 
 void script_child_close(struct script_child *child);
+
+/* Adds the new output of a child of raft_spawn_self() to a terminated text, as far as it has room,
+ * and prints all of it to `shown` unless that is NULL. It does not wait. True: the child has ended
+ * with *code (128 + n after signal n), and its descriptors are closed and -1. */
+bool child_collect(struct raft_process *process, FILE *shown, char *output, size_t room,
+                   size_t *bytes, int *code);
 
 #endif

@@ -97,14 +97,8 @@ static char *copy_output(const struct script_seen *seen)
 static uint64_t count_lines(const struct pattern *pattern, char *text)
 {
     uint64_t count = 0;
-    char *line = text;
-    while (line != NULL) {
-        char *next = strchr(line, '\n');
-        if (next != NULL) {
-            *next++ = 0;
-        }
-        count += matches(pattern, line) ? 1 : 0;
-        line = next;
+    while (text != NULL) {
+        count += matches(pattern, strsep(&text, "\n")) ? 1 : 0;
     }
     return count;
 }

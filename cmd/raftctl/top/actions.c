@@ -1,19 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 #include "top/actions.h"
 
-#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/file.h"
 #include "base/process.h"
-#include "control/exits.h"
-#include "supervisor/spawn.h"
-#include "top/model.h"
+#include "scripts/script_child.h"
 
 enum { WORDS_MAX = 64, FIXED_WORDS = 4, OUTPUT_BYTES = TOP_TEXT_BYTES, COULD_NOT_RUN = 126 };
 
@@ -26,9 +22,8 @@ struct top_actions {
     char line[TOP_COMMAND_BYTES];
     char words_text[TOP_COMMAND_BYTES * 2];
     char *words[WORDS_MAX];
-    size_t next_step; /* index in `words`; a step is one command of a line "a; b" */
-    int pidfd;        /* -1 = no child */
-    int output_fd;    /* -1 = at its end */
+    size_t next_step;          /* index in `words`; a step is one command of a line "a; b" */
+    struct raft_process child; /* pidfd -1 = there is none */
     int result_fd;
     bool cancelled;
     int exit_code;
@@ -36,12 +31,13 @@ struct top_actions {
     char output[OUTPUT_BYTES];
 };
 
+static const struct raft_process no_child = {.pidfd = -1, .ready = -1};
+
 struct top_actions *top_actions_create(const char *cluster)
 {
     struct top_actions *actions = raft_calloc(1, sizeof *actions);
     snprintf(actions->cluster, sizeof actions->cluster, "%s", cluster);
-    actions->pidfd = -1;
-    actions->output_fd = -1;
+    actions->child = no_child;
     actions->result_fd = raft_spawn_result_open();
     return actions;
 }
@@ -53,11 +49,11 @@ void top_actions_destroy(struct top_actions **actions)
         return;
     }
     *actions = NULL;
-    if (destroyed->pidfd >= 0) {
-        raft_spawn_kill(destroyed->pidfd);
+    if (destroyed->child.pidfd >= 0) {
+        raft_spawn_kill(destroyed->child.pidfd);
     }
-    raft_file_close(&destroyed->pidfd);
-    raft_file_close(&destroyed->output_fd);
+    raft_file_close(&destroyed->child.pidfd);
+    raft_file_close(&destroyed->child.ready);
     raft_file_close(&destroyed->result_fd);
     free(destroyed);
 }
@@ -142,14 +138,6 @@ bool top_actions_add(struct top_actions *actions, const char *line, char *messag
     return true;
 }
 
-/* Ends the line with this message, because a step could not be started. */
-static void fail_step(struct top_actions *actions, const char *message)
-{
-    int wrote = snprintf(actions->output, sizeof actions->output, "raftctl: %s\n", message);
-    actions->output_length = wrote > 0 ? (size_t)wrote : 0;
-    actions->exit_code = COULD_NOT_RUN;
-}
-
 static void start_step(struct top_actions *actions)
 {
     char *argv[WORDS_MAX + FIXED_WORDS] = {(char[]){"raftctl"}, (char[]){"-c"}, actions->cluster};
@@ -161,14 +149,14 @@ static void start_step(struct top_actions *actions)
     }
     argv[count] = NULL;
     actions->next_step++;
-    struct raft_process process;
     char message[256];
-    if (raft_spawn_self(argv, actions->result_fd, &process, message, sizeof message) != RAFT_OK) {
-        fail_step(actions, message);
-        return;
+    if (raft_spawn_self(argv, actions->result_fd, &actions->child, message, sizeof message) !=
+        RAFT_OK) {
+        actions->child = no_child;
+        actions->exit_code = COULD_NOT_RUN;
+        actions->output_length =
+            (size_t)snprintf(actions->output, sizeof actions->output, "raftctl: %s\n", message);
     }
-    actions->output_fd = process.ready;
-    actions->pidfd = process.pidfd;
 }
 
 static void start_line(struct top_actions *actions)
@@ -188,44 +176,6 @@ static void start_line(struct top_actions *actions)
     start_step(actions);
 }
 
-/* Reads the available output; drops what exceeds the limit. */
-static void read_output(struct top_actions *actions)
-{
-    char bytes[4096];
-    while (actions->output_fd >= 0) {
-        ssize_t got = read(actions->output_fd, bytes, sizeof bytes);
-        if (got < 0 && errno == EINTR) {
-            continue;
-        }
-        if (got < 0 && errno == EAGAIN) {
-            return;
-        }
-        if (got <= 0) {
-            raft_file_close(&actions->output_fd);
-            return;
-        }
-        size_t room = sizeof actions->output - 1 - actions->output_length;
-        size_t taken = (size_t)got < room ? (size_t)got : room;
-        memcpy(actions->output + actions->output_length, bytes, taken);
-        actions->output_length += taken;
-    }
-}
-
-/* True if the child has ended. Does not wait for output of its own children. */
-static bool reap_child(struct top_actions *actions)
-{
-    int code = 0;
-    int number = 0;
-    if (!raft_spawn_reap(actions->pidfd, &code, &number)) {
-        return false;
-    }
-    read_output(actions);
-    raft_file_close(&actions->output_fd);
-    raft_file_close(&actions->pidfd);
-    actions->exit_code = number ? EXIT_SIGNAL + number : code;
-    return true;
-}
-
 bool top_actions_work(struct top_actions *actions, struct top_outcome *outcome)
 {
     if (!actions->running && actions->waiting_count > 0) {
@@ -236,19 +186,19 @@ bool top_actions_work(struct top_actions *actions, struct top_outcome *outcome)
     if (!actions->running) {
         return false;
     }
-    read_output(actions);
-    if (actions->pidfd >= 0 && !reap_child(actions)) {
+    if (actions->child.pidfd >= 0 &&
+        !child_collect(&actions->child, NULL, actions->output, sizeof actions->output,
+                       &actions->output_length, &actions->exit_code)) {
         return false;
     }
     bool more = actions->exit_code == 0 && actions->words[actions->next_step];
     if (more && !actions->cancelled) {
         start_step(actions);
     }
-    if (actions->pidfd >= 0) {
+    if (actions->child.pidfd >= 0) {
         return false;
     }
     actions->running = false;
-    actions->output[actions->output_length] = '\0';
     *outcome = (struct top_outcome){
         .command = actions->line,
         .has_ended = true,
@@ -264,11 +214,11 @@ bool top_actions_work(struct top_actions *actions, struct top_outcome *outcome)
 size_t top_actions_fds(const struct top_actions *actions, struct pollfd fds[TOP_ACTIONS_FDS])
 {
     size_t count = 0;
-    if (actions->output_fd >= 0) {
-        fds[count++] = (struct pollfd){.fd = actions->output_fd, .events = POLLIN};
+    if (actions->child.ready >= 0) {
+        fds[count++] = (struct pollfd){.fd = actions->child.ready, .events = POLLIN};
     }
-    if (actions->pidfd >= 0) {
-        fds[count++] = (struct pollfd){.fd = actions->pidfd, .events = POLLIN};
+    if (actions->child.pidfd >= 0) {
+        fds[count++] = (struct pollfd){.fd = actions->child.pidfd, .events = POLLIN};
     }
     return count;
 }
@@ -280,8 +230,8 @@ bool top_actions_runs(const struct top_actions *actions)
 
 void top_actions_cancel(struct top_actions *actions)
 {
-    if (actions->pidfd >= 0) {
+    if (actions->child.pidfd >= 0) {
         actions->cancelled = true;
-        (void)raft_process_signal(actions->pidfd, SIGTERM); /* It may have ended already. */
+        (void)raft_process_signal(actions->child.pidfd, SIGTERM); /* It may have ended already. */
     }
 }
