@@ -5,7 +5,7 @@
 #include "command.h"
 #include "top/actions.h"
 #include "top/edit.h"
-#include "top/results.h"
+#include "top/source.h"
 #include "unit/top_fixture.h"
 
 /* Every row is complete, and every key finds its own row. */

@@ -11,7 +11,7 @@ static const char *read_lane(raft_id id, uint32_t count)
 {
     static char text[256];
     for (uint32_t i = 0; i < count; i++) {
-        text[i] = top_pane_role_letter(&tf_model, id, count - 1 - i);
+        text[i] = tf_role_letter(id, count - 1 - i);
     }
     text[count] = '\0';
     return text;
@@ -86,13 +86,13 @@ static void test_wrong_times(void **state)
     tf_begin(3);
     role_event(1, RAFT_ROLE_CANDIDATE, RAFT_ROLE_LEADER, 5000);
     role_event(1, RAFT_ROLE_LEADER, RAFT_ROLE_FOLLOWER, 1000);
-    assert_int_equal(top_pane_role_letter(&tf_model, 1, 0), '.'); /* It led for no time. */
+    assert_int_equal(tf_role_letter(1, 0), '.'); /* It led for no time. */
     top_model_tick(&tf_model, TF_NOW + 1000000000 * TF_MS);
-    assert_int_equal(top_pane_role_letter(&tf_model, 1, 0), '.');
-    assert_int_equal(top_pane_role_letter(&tf_model, 1, 255), '.');
-    assert_int_equal(top_pane_role_letter(&tf_model, 1, UINT32_MAX), ' ');
+    assert_int_equal(tf_role_letter(1, 0), '.');
+    assert_int_equal(tf_role_letter(1, 255), '.');
+    assert_int_equal(tf_role_letter(1, UINT32_MAX), ' ');
     role_event(99, RAFT_ROLE_CANDIDATE, RAFT_ROLE_LEADER, 6000);
-    assert_int_equal(top_pane_role_letter(&tf_model, 98, 0), ' ');
+    assert_int_equal(tf_role_letter(98, 0), ' ');
 }
 
 static void test_samples(void **state)
@@ -102,15 +102,15 @@ static void test_samples(void **state)
     tf_trouble();
     tf_node(2)->stale_leader = true;
     tf_update();
-    assert_int_equal(top_pane_role_letter(&tf_model, 1, 0), 'z');
-    assert_int_equal(top_pane_role_letter(&tf_model, 2, 0), 'l');
-    assert_int_equal(top_pane_role_letter(&tf_model, 3, 0), 'L');
-    assert_int_equal(top_pane_role_letter(&tf_model, 4, 0), 'p');
-    assert_int_equal(top_pane_role_letter(&tf_model, 5, 0), 'x');
+    assert_int_equal(tf_role_letter(1, 0), 'z');
+    assert_int_equal(tf_role_letter(2, 0), 'l');
+    assert_int_equal(tf_role_letter(3, 0), 'L');
+    assert_int_equal(tf_role_letter(4, 0), 'p');
+    assert_int_equal(tf_role_letter(5, 0), 'x');
     tf_model.view.frozen = true;
     top_model_vanish(&tf_model, TF_NOW + TF_SECOND);
     assert_false(tf_model.view.frozen);
-    assert_int_equal(top_pane_role_letter(&tf_model, 3, 0), 'x');
+    assert_int_equal(tf_role_letter(3, 0), 'x');
     assert_int_equal(tf_model.view.leader, 0);
 }
 

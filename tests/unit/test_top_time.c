@@ -2,9 +2,8 @@
  *
  * Keys that stop the time of the cluster, and those of the list of held messages.
  */
-#include "top/pointer.h"
-#include "top/results.h"
 #include "top/session.h"
+#include "top/source.h"
 #include "unit/top_fixture.h"
 
 /* f stops and continues time; tags limit it to nodes. */

@@ -328,7 +328,7 @@ static void test_members_come_and_go(void **state)
     /* The selected node has left the cluster. */
     assert_int_equal(tf_model.selected, tf_model.view.leader);
     /* The slot does not show the history of n5. */
-    assert_int_equal(top_pane_role_letter(&tf_model, 6, 8), ' ');
+    assert_int_equal(tf_role_letter(6, 8), ' ');
     n6->member = RAFT_MEMBER_LEARNER;
     check_shows("n6   learner", true);
     n6->member = 0;

@@ -16,7 +16,9 @@
 #include <cmocka.h>
 
 #include "top/input.h"
+#include "top/panes.h"
 #include "top/view.h"
+#include "top/words.h"
 #include "unit/top_picture.h"
 
 /* 2026-01-02 12:04:31 UTC in nanoseconds. */
@@ -423,6 +425,12 @@ static inline void tf_golden(const char *name, int width, int height)
     assert_string_equal(drawn, golden);
     free(golden);
     free(drawn);
+}
+
+/* Returns the letter of a node in a column of the roles; age 0 is the newest. */
+static inline char tf_role_letter(raft_id id, uint32_t age)
+{
+    return top_roles[top_pane_role_at(&tf_model, id, age)].letter;
 }
 
 #endif

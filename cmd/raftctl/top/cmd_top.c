@@ -27,10 +27,7 @@ const struct command command_top = {
 
 static int run_top(struct call *call)
 {
-    int code = call_open(call, false);
-    if (code != EXIT_DONE) {
-        return code;
-    }
+    must(call_open(call, false));
     struct raft_top_options options = {
         .paths = &call->paths,
         .frames = (uint32_t)options_number(&call->options, "frames", 0),

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "top/complete.h"
-
+/* Completes the last word in the prompt. */
 #include <stdio.h>
 #include <string.h>
 

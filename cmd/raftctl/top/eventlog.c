@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* shm/event.h explains the fields a to d of each event. */
 #include "top/eventlog.h"
 
 #include <stdio.h>

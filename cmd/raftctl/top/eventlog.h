@@ -31,8 +31,7 @@ struct top_event_ring {
 
 struct top_eventlog {
     uint64_t order;
-    raft_id
-        waiting[RAFT_NODES_MAX]; /* nodes that timed out and have had no new role since; 0 = free */
+    raft_id waiting[RAFT_NODES_MAX]; /* nodes with no new role since their timeout; 0 = free */
     raft_id leading[RAFT_NODES_MAX]; /* nodes that lead or led; 0 = free */
     struct top_event_ring notable;
     struct top_event_ring routine;

@@ -160,13 +160,10 @@ static void fetch(struct top_fetcher *fetcher, struct remote *remote, const stru
 static void take_log(struct remote *remote, const struct raft_json *answer)
 {
     const struct raft_json *entries = raft_json_get(answer, "entries");
-    size_t count = entries != NULL ? raft_json_count(entries) : 0;
     remote->log = (struct top_log){.id = remote->id};
-    for (size_t i = 0; i < count && i < TOP_LOG_ENTRIES; i++) {
+    remote->log.first = (raft_index)raft_json_integer(raft_json_at(entries, 0), "index", 0);
+    for (size_t i = 0; i < raft_json_count(entries) && i < TOP_LOG_ENTRIES; i++) {
         const struct raft_json *entry = raft_json_at(entries, i);
-        if (i == 0) {
-            remote->log.first = (raft_index)raft_json_integer(entry, "index", 0);
-        }
         remote->log.terms[remote->log.count++] = (raft_term)raft_json_integer(entry, "term", 0);
     }
 }
@@ -229,12 +226,11 @@ static void take_message(struct remote *remote, const struct raft_json *row)
 static void take_held(struct remote *remote, const struct raft_json *answer)
 {
     const struct raft_json *list = raft_json_get(answer, "held");
-    size_t count = list != NULL ? raft_json_count(list) : 0;
     remote->held_count = 0;
     remote->held_more = 0;
     remote->held_others = (uint64_t)(raft_json_integer(answer, "writes", 0) +
                                      raft_json_integer(answer, "requests", 0));
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < raft_json_count(list); i++) {
         const struct raft_json *row = raft_json_at(list, i);
         if (strcmp(raft_json_string(row, "type", ""), "request") == 0) {
             remote->held_others++;

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "top/complete.h"
 #include "top/edit.h"
 #include "top/requests.h"
 
@@ -104,18 +103,14 @@ static void open_cut(struct top_model *model)
 static void open_command(struct top_model *model, const struct top_key *key)
 {
     char command[TOP_COMMAND_BYTES];
-    top_request_expand(model, key->command, command, sizeof command);
-    if (model->simulated && key->key == 'S') { /* `raftctl sim --story` plays it. */
+    const struct top_held *held = model->mode == TOP_MODE_HELD ? top_model_held(model) : NULL;
+    if (key->key == 'b' && held != NULL) {
+        top_request_break(held, command, sizeof command);
+    } else if (key->key == 'S' && model->simulated) { /* `raftctl sim --story` plays it. */
         snprintf(command, sizeof command, "save session.story");
+    } else {
+        top_request_expand(model, key->command, command, sizeof command);
     }
-    open_edit(model, TOP_MODE_PROMPT, command);
-}
-
-/* The user completes the breakpoint. */
-static void open_break(struct top_model *model, const struct top_key *key)
-{
-    char command[TOP_COMMAND_BYTES];
-    top_request_break(model, key, command, sizeof command);
     open_edit(model, TOP_MODE_PROMPT, command);
 }
 
@@ -180,9 +175,6 @@ static void act(struct top_model *model, const struct top_key *key, uint32_t pre
         return;
     case TOP_ACT_PROMPT:
         open_edit(model, TOP_MODE_PROMPT, "");
-        return;
-    case TOP_ACT_BREAK:
-        open_break(model, key);
         return;
     case TOP_ACT_HELD:
         open_held(model);
@@ -271,8 +263,8 @@ static void press_held(struct top_model *model, uint32_t key, struct top_request
         top_model_choose_held(model, (int64_t)model->held_place + step);
     } else if (row && model->readonly) {
         top_request_refuse(model, row->command, "not run: --readonly disables this key");
-    } else if (row && row->act == TOP_ACT_BREAK) {
-        open_break(model, row);
+    } else if (row && row->act == TOP_ACT_EDIT) {
+        open_command(model, row);
     } else if (row) {
         top_request_command(model, row->command, request);
     } else if (other && (!other->command || !strstr(other->command, "%n"))) {

@@ -9,8 +9,7 @@
 #define RAFTCTL_TOP_INPUT_H
 
 #include "top/keyboard.h"
-#include "top/keys.h"
-#include "top/model.h"
+#include "top/layout.h"
 
 enum top_want {
     TOP_WANT_NOTHING, /* only draw again */
@@ -38,5 +37,10 @@ bool top_input_has_line(const struct top_model *model);
 /* Inserts the first line of pasted text into the open input line. It never runs a command. The
  * notice explains if text was left out. */
 void top_input_paste(struct top_model *model, const struct top_paste *paste);
+
+/* Selects the node or held message under the mouse. Returns the wheel's key; 0 = none. The mouse is
+ * off until o is pressed, because the terminal's own selection of text needs it. */
+uint32_t top_pointer_press(struct top_model *model, const struct top_layout *layout,
+                           const struct top_mouse *mouse);
 
 #endif

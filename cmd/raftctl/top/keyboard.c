@@ -267,6 +267,7 @@ static bool finish_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t
     return *key != 0;
 }
 
+/* Reads a byte of the three numbers of a mouse report. */
 static void take_report(struct top_keyboard *keyboard, uint8_t byte)
 {
     uint32_t *number = &keyboard->report[keyboard->place];
@@ -339,8 +340,8 @@ static bool take_skipped(struct top_keyboard *keyboard, uint8_t byte, uint32_t *
 static bool opens_line(uint8_t byte)
 {
     const struct top_key *row = top_key_find(byte);
-    return row && (row->act == TOP_ACT_PROMPT || row->act == TOP_ACT_FILTER ||
-                   row->act == TOP_ACT_EDIT || row->act == TOP_ACT_BREAK);
+    return row &&
+           (row->act == TOP_ACT_PROMPT || row->act == TOP_ACT_FILTER || row->act == TOP_ACT_EDIT);
 }
 
 /* Returns the number of bytes before the next escape sequence. */

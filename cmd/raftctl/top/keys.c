@@ -6,7 +6,7 @@ static const struct top_key held_keys[] = {
      .section = "The selected message (after Tab)"},
     {'x', "drop it", "held drop %m", .changes = true},
     {'r', "deliver a copy", "held copy %m", .changes = true},
-    {'b', "break at such messages", "break add before-process", .act = TOP_ACT_BREAK,
+    {'b', "break at such messages", "break add before-process", .act = TOP_ACT_EDIT,
      .changes = true},
 };
 
@@ -43,7 +43,7 @@ static const struct top_key keys[] = {
      .section = "Time"},
     {'.', "process one input", "step", .act = TOP_ACT_STEP, .changes = true},
     {'g', "go on to a breakpoint", "continue", .changes = true},
-    {'b', "break at the selected node", "break add before-process --node %n", .act = TOP_ACT_BREAK,
+    {'b', "break at the selected node", "break add before-process --node %n", .act = TOP_ACT_EDIT,
      .changes = true},
     {TOP_KEY_TAB, "choose a message that waits", .act = TOP_ACT_HELD},
     {',', "take one step back", "step --back", .changes = true, .simulated = true},

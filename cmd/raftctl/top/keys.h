@@ -49,7 +49,6 @@ enum top_act {
     TOP_ACT_HELP,
     TOP_ACT_FREEZE, /* freeze or thaw */
     TOP_ACT_STEP,
-    TOP_ACT_BREAK,   /* the user edits a breakpoint at the selected node or message */
     TOP_ACT_HELD,    /* to the list of held messages, and back */
     TOP_ACT_PAUSE,   /* pause or resume */
     TOP_ACT_ISOLATE, /* isolate or rejoin */

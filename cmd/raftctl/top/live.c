@@ -33,10 +33,10 @@ struct top_live {
 
 static void read_checks(struct top_live *live, struct top_model *model)
 {
-    if (live->checked != live->table.inode) { /* Perhaps another cluster. */
+    if (live->checked != live->table.file.st_ino) { /* Perhaps another cluster. */
         raft_view_checks_finish(&live->checks);
         raft_view_checks_init(&live->checks);
-        live->checked = live->table.inode;
+        live->checked = live->table.file.st_ino;
         top_tap_close(&live->tap);
     }
     raft_view_checks_read(&live->checks, live->table.shm);

@@ -18,6 +18,9 @@ enum raft_error top_live_open(const struct raft_paths *paths, struct top_live **
 /* Returns the present time of the events (raft_shm_wall). */
 uint64_t top_live_time(const struct top_live *live);
 
+/* Opens a page with the end of a node's log file, or with the reason why it cannot be read. */
+void top_tail_show(const struct raft_paths *paths, raft_id id, struct top_model *model);
+
 /* Ends a running command. NULL is fine. */
 void top_live_close(struct top_live **live);
 

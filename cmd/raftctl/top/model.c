@@ -15,18 +15,13 @@ void top_model_init(struct top_model *model, const char *name, bool readonly)
     model->readonly = readonly;
 }
 
-static const struct raft_view_node *find_node(const struct top_model *model, raft_id id)
-{
-    return id ? raft_view_find(&model->view, id) : NULL;
-}
-
 /* Keeps the seq of the event that stopped or paused a node, for undo. */
 static void note_stopped(struct top_model *model, uint32_t slot, const struct raft_shm_event *event)
 {
     if (event->a == RAFT_SHM_PROCESS_DOWN || event->a == RAFT_SHM_PROCESS_PAUSED) {
-        model->broken[slot] = event->seq;
+        model->stopped_seq[slot] = event->seq;
     } else if (event->a == RAFT_SHM_PROCESS_UP) {
-        model->broken[slot] = 0;
+        model->stopped_seq[slot] = 0;
     }
 }
 
@@ -63,7 +58,7 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
     model->timeline.is_complete = model->lost == 0;
     raft_timeline_event(&model->timeline, event, time);
     raft_elections_event(&model->elections, event, raft_timeline_order(&model->timeline, time));
-    const struct raft_view_node *node = find_node(model, event->node);
+    const struct raft_view_node *node = raft_view_find(&model->view, event->node);
     if (node != NULL && event->type == RAFT_SHM_EVENT_PROCESS && node->slot < RAFT_NODES_MAX) {
         note_stopped(model, node->slot, event);
     }
@@ -95,7 +90,7 @@ void top_model_update(struct top_model *model, uint64_t real)
     if (model->view.commit > 0 || model->rates.column > 0) {
         top_rates_add(&model->rates, read_clock(model, real) / 1000000, model->view.commit);
     }
-    if (!find_node(model, model->selected) && model->view.nodes_count > 0) {
+    if (!raft_view_find(&model->view, model->selected) && model->view.nodes_count > 0) {
         model->selected = model->view.leader ? model->view.leader : model->view.nodes[0].id;
     }
 }
@@ -120,7 +115,7 @@ void top_model_forget(struct top_model *model)
     raft_elections_free(&model->elections);
     memset(&model->rates, 0, sizeof model->rates);
     memset(&model->log, 0, sizeof model->log);
-    memset(model->broken, 0, sizeof model->broken);
+    memset(model->stopped_seq, 0, sizeof model->stopped_seq);
     model->frozen_total = 0;
     model->frozen_since = 0;
 }
@@ -138,7 +133,7 @@ void top_model_tick(struct top_model *model, uint64_t real)
 
 const struct raft_view_node *top_model_selected(const struct top_model *model)
 {
-    return find_node(model, model->selected);
+    return raft_view_find(&model->view, model->selected);
 }
 
 const struct top_held *top_model_held(const struct top_model *model)
@@ -246,7 +241,7 @@ void top_model_undo(const struct top_model *model, char *command, size_t bytes)
         const struct raft_view_node *node = &model->view.nodes[i];
         bool paused = node->process == RAFT_SHM_PROCESS_PAUSED;
         bool down = node->process == RAFT_SHM_PROCESS_DOWN;
-        uint64_t seq = node->slot < RAFT_NODES_MAX ? model->broken[node->slot] : 0;
+        uint64_t seq = node->slot < RAFT_NODES_MAX ? model->stopped_seq[node->slot] : 0;
         if ((paused || down) && (seq > newest || command[0] == '\0')) {
             newest = seq;
             snprintf(command, bytes, "%s n%u", paused ? "resume" : "start", node->id);
@@ -343,9 +338,8 @@ void top_model_show(struct top_model *model, const char *title, const char *byte
 {
     struct top_text *text = &model->text;
     size_t skipped = length >= sizeof text->bytes ? length - sizeof text->bytes + 1 : 0;
-    text->length = length - skipped;
-    memcpy(text->bytes, bytes + skipped, text->length);
-    text->bytes[text->length] = '\0';
+    memcpy(text->bytes, bytes + skipped, length - skipped);
+    text->bytes[length - skipped] = '\0';
     text->scroll = 0;
     snprintf(text->title, sizeof text->title, "%s", title);
     model->mode = TOP_MODE_TEXT;

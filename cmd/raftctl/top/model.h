@@ -65,7 +65,6 @@ struct top_dialog {
 
 struct top_text {
     char title[TOP_TITLE_BYTES];
-    size_t length;
     int scroll;
     char bytes[TOP_TEXT_BYTES];
 };
@@ -77,15 +76,14 @@ struct top_model {
     bool is_deleted;                      /* it is gone, and so are its files */
     uint64_t real;                        /* raft_shm_wall() of the last update */
     uint64_t lost;                        /* events that were overwritten before they were read */
-    uint64_t
-        frozen_total; /* ns for which the cluster was frozen before; left out of the timeline */
+    uint64_t frozen_total;                /* ns of earlier freezes; left out of the timeline */
     uint64_t frozen_since; /* when it was frozen, raft_shm_wall(); 0 = time goes on */
     struct raft_view view;
     struct raft_timeline timeline; /* while it is frozen, no time passes there */
     struct raft_elections elections;
     struct top_rates rates;
     struct top_eventlog log;
-    uint64_t broken[RAFT_NODES_MAX]; /* by slot: seq of the event that stopped or paused the node */
+    uint64_t stopped_seq[RAFT_NODES_MAX]; /* by slot: the event that stopped or paused the node */
     struct raft_sides sides;
     bool has_load;   /* W: entries are written all the time */
     bool has_steps;  /* a step was taken, or a breakpoint was set */

@@ -19,7 +19,7 @@ static uint64_t column_ms(const struct top_model *model)
     return model->simulated ? 5 : 500;
 }
 
-static enum raft_timeline_state find_state(const struct top_model *model, raft_id id, uint32_t age)
+enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id id, uint32_t age)
 {
     const struct raft_timeline_node *node = raft_timeline_find(&model->timeline, id);
     uint64_t length = column_ms(model) * NS_PER_MS;
@@ -33,11 +33,6 @@ static enum raft_timeline_state find_state(const struct top_model *model, raft_i
         from = from > node->spans[1].begin ? from : node->spans[1].begin; /* its first start */
     }
     return from < to ? raft_timeline_summarize(node, from, to).state : RAFT_TIMELINE_UNKNOWN;
-}
-
-char top_pane_role_letter(const struct top_model *model, raft_id id, uint32_t age)
-{
-    return top_roles[find_state(model, id, age)].letter;
 }
 
 /* Draws columns of one state. Returns true if they show its letter. */
@@ -68,9 +63,10 @@ static uint32_t draw_line(const struct top_model *model, raft_id id, struct top_
 {
     uint32_t letters = 0;
     for (int left = pen->end - pen->x; left > 0;) {
-        enum raft_timeline_state state = find_state(model, id, (uint32_t)left - 1);
+        enum raft_timeline_state state = top_pane_role_at(model, id, (uint32_t)left - 1);
         int columns = 1;
-        while (columns < left && find_state(model, id, (uint32_t)(left - 1 - columns)) == state) {
+        while (columns < left &&
+               top_pane_role_at(model, id, (uint32_t)(left - 1 - columns)) == state) {
             columns++;
         }
         letters |= draw_stretch(state, columns, pen) ? 1U << state : 0;

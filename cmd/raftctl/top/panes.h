@@ -43,8 +43,8 @@ top_pane_function top_pane_messages, top_pane_links, top_pane_votes, top_pane_ch
 /* Draws the nodes of a tiny screen, without a border. */
 top_pane_function top_pane_node_lines;
 
-/* Returns the letter of a node's role in a column of the roles; age 0 is the newest. */
-char top_pane_role_letter(const struct top_model *model, raft_id id, uint32_t age);
+/* Returns a node's role in a column of the roles; age 0 is the newest. */
+enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id id, uint32_t age);
 
 /* Returns how many entries of each log fit. */
 uint32_t top_pane_logs_entries(const struct top_model *model, const struct top_box *box);

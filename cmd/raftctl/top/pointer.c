@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-#include "top/pointer.h"
-
+/* Handles clicks and the wheel of the mouse. */
+#include "top/input.h"
 #include "top/panes.h"
 
 /* Buttons as xterm reports them (ctlseqs, "SGR (1006)"). */

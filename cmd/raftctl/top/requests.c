@@ -112,8 +112,7 @@ static void request_undo(struct top_model *model, struct top_request *request)
     }
 }
 
-static void request_transfer(struct top_model *model, const struct top_key *key,
-                             struct top_request *request)
+static void request_transfer(struct top_model *model, struct top_request *request)
 {
     if (model->view.leader && model->selected == model->view.leader) {
         char why[TOP_TITLE_BYTES];
@@ -121,9 +120,8 @@ static void request_transfer(struct top_model *model, const struct top_key *key,
         top_request_refuse(model, "transfer", why);
         return;
     }
-    char command[TOP_COMMAND_BYTES];
-    snprintf(command, sizeof command, "transfer n%u", model->selected);
-    top_request_command(model, model->selected ? command : key->command, request);
+    snprintf(request->text, sizeof request->text, "transfer n%u", model->selected); /* no tags */
+    request->want = TOP_WANT_RUN;
 }
 
 /* Writes one entry for the cluster's app. Its name or value contains the commit index, so it
@@ -157,7 +155,7 @@ void top_request_key(struct top_model *model, const struct top_key *key,
     } else if (key->act == TOP_ACT_UNDO) {
         request_undo(model, request);
     } else if (key->act == TOP_ACT_TRANSFER) {
-        request_transfer(model, key, request);
+        request_transfer(model, request);
     } else if (key->act == TOP_ACT_WRITE) {
         request_write(model, request);
     } else if (key->act == TOP_ACT_LOAD) {
@@ -170,14 +168,8 @@ void top_request_key(struct top_model *model, const struct top_key *key,
     }
 }
 
-void top_request_break(const struct top_model *model, const struct top_key *key, char *text,
-                       size_t bytes)
+void top_request_break(const struct top_held *held, char *text, size_t bytes)
 {
-    const struct top_held *held = model->mode == TOP_MODE_HELD ? top_model_held(model) : NULL;
-    if (held == NULL) {
-        top_request_expand(model, key->command, text, bytes);
-        return;
-    }
     const struct raft_gate_message *message = &held->message;
     char type[48] = "";
     char peer[32] = "";

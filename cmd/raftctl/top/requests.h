@@ -19,9 +19,8 @@ void top_request_command(const struct top_model *model, const char *command,
 void top_request_key(struct top_model *model, const struct top_key *key,
                      struct top_request *request);
 
-/* Writes a command that breaks at messages like the selected one, or at the selected nodes. */
-void top_request_break(const struct top_model *model, const struct top_key *key, char *text,
-                       size_t bytes);
+/* Writes a command that breaks at messages like this one. */
+void top_request_break(const struct top_held *held, char *text, size_t bytes);
 
 /* Shows a refusal like the result of a command. */
 void top_request_refuse(struct top_model *model, const char *what, const char *why);

@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "top/source.h"
 
+#include <stdio.h>
+#include <string.h>
+
+#include "control/exits.h"
+
 enum { EVENTS_AT_ONCE = 20000 };
 
 void top_source_read(const struct raft_shm *shm, struct raft_shm_cursor *cursor,
@@ -13,5 +18,62 @@ void top_source_read(const struct raft_shm *shm, struct raft_shm_cursor *cursor,
     for (int i = 0; i < EVENTS_AT_ONCE && raft_shm_event_next(shm, cursor, &event); i++) {
         model->lost = cursor->lost;
         top_model_event(model, &event);
+    }
+}
+
+static bool has_several_lines(const char *output)
+{
+    const char *end = strchr(output, '\n');
+    return end != NULL && end[strspn(end, " \t\r\n")] != '\0';
+}
+
+/* A simulator's command that goes to a comment of the story: the caption shows that comment. */
+static bool is_told_by_caption(const struct top_model *model, const struct top_outcome *outcome)
+{
+    static const char end[] = " comment";
+    size_t length = strlen(outcome->command);
+    return model->simulated && outcome->exit_code == EXIT_DONE && length >= sizeof end &&
+           strcmp(outcome->command + length - (sizeof end - 1), end) == 0;
+}
+
+static void show_end(struct top_model *model, uint64_t real, const struct top_outcome *outcome)
+{
+    const char *output = outcome->output;
+    struct top_prompt running = model->prompt;
+    top_model_ran(model, real, outcome->command);
+    /* A write that waited beside other commands is noted in the events even if it has a seq. */
+    bool has_event = outcome->result.has_seq && !outcome->is_beside;
+    top_model_result(model, real, outcome->exit_code, has_event,
+                     outcome->was_killed ? "ended by Esc" : output);
+    if (outcome->is_beside) {
+        model->prompt = running.state == TOP_RUN_RUNNING ? running : model->prompt;
+    }
+    if (is_told_by_caption(model, outcome)) {
+        model->prompt.state = TOP_RUN_NONE;
+        return;
+    }
+    bool free_to_show = model->mode == TOP_MODE_NODES;
+    if (top_model_is_step(outcome->command) && outcome->exit_code == 0) {
+        return; /* The events show it. */
+    }
+    if (free_to_show && outcome->result.can_force && !strchr(outcome->command, ';')) {
+        top_model_ask_force(model, outcome->command, outcome->output);
+    } else if (free_to_show && outcome->exit_code == EXIT_DONE && has_several_lines(output)) {
+        char title[TOP_TITLE_BYTES];
+        snprintf(title, sizeof title, "%.150s", outcome->command);
+        top_model_show(model, title, output, strlen(output));
+    }
+}
+
+void top_results_take(struct top_model *model, uint64_t real, const struct top_outcome *outcome)
+{
+    if (outcome->is_beside) {
+        snprintf(model->waiting, sizeof model->waiting, "%s",
+                 outcome->has_ended ? "" : outcome->command);
+    }
+    if (outcome->has_ended) {
+        show_end(model, real, outcome);
+    } else if (!outcome->is_beside) {
+        top_model_ran(model, real, outcome->command);
     }
 }

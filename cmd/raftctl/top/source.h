@@ -13,7 +13,7 @@
  *    the state went back in time, call top_model_forget() first and begin with a fresh cursor.
  * 3. run: accept command lines as a user types them after "raftctl", such as "step" or "kill n3",
  *    and report the start and the end of each by work(). keys.c lists the lines that keys send;
- * some rows are for simulated clusters only. Refuse all others.
+ *    some rows are for simulated clusters only. Refuse all others.
  * 4. Set struct raft_top_options.source and call raft_top_run().
  *
  * No function may wait. All are called by one thread.
@@ -72,5 +72,9 @@ struct top_source {
 /* Reads the view and the new events of a status table into the model. */
 void top_source_read(const struct raft_shm *shm, struct raft_shm_cursor *cursor,
                      struct top_model *model);
+
+/* Shows that a command has started or ended at this time: on the prompt line, as a page, or as a
+ * question. */
+void top_results_take(struct top_model *model, uint64_t real, const struct top_outcome *outcome);
 
 #endif

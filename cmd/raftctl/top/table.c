@@ -3,25 +3,10 @@
 
 #include <limits.h>
 #include <stdio.h>
-#include <sys/stat.h>
 
 #include "base/clock.h"
 #include "shm/history.h"
 #include "top/source.h"
-
-/* Finds the file that the path names now; false if there is none. */
-static bool find_file(const struct raft_paths *paths, dev_t *device, ino_t *inode)
-{
-    char path[PATH_MAX];
-    struct stat status;
-    raft_paths_table(paths, path, sizeof path);
-    if (stat(path, &status) != 0) {
-        return false;
-    }
-    *device = status.st_dev;
-    *inode = status.st_ino;
-    return true;
-}
 
 enum raft_error top_table_open(struct top_table *table, const struct raft_paths *paths,
                                char *message, size_t message_bytes)
@@ -29,7 +14,7 @@ enum raft_error top_table_open(struct top_table *table, const struct raft_paths 
     char path[PATH_MAX];
     *table = (struct top_table){.paths = paths, .ahead = table->ahead, .cursor = {.next = 1}};
     raft_paths_table(paths, path, sizeof path);
-    if (!find_file(paths, &table->device, &table->inode)) {
+    if (stat(path, &table->file) != 0) {
         snprintf(message, message_bytes, "cluster %s is not running; raftctl -c %s up starts it",
                  paths->name, paths->name);
         return RAFT_NOT_FOUND;
@@ -50,10 +35,11 @@ void top_table_close(struct top_table *table)
 
 bool top_table_is_current(const struct top_table *table)
 {
-    dev_t device = 0;
-    ino_t inode = 0;
-    return table->shm && find_file(table->paths, &device, &inode) && device == table->device &&
-           inode == table->inode;
+    char path[PATH_MAX];
+    struct stat file;
+    raft_paths_table(table->paths, path, sizeof path);
+    return table->shm && stat(path, &file) == 0 && file.st_dev == table->file.st_dev &&
+           file.st_ino == table->file.st_ino;
 }
 
 void top_table_check(struct top_table *table)

@@ -5,16 +5,15 @@
 #ifndef RAFTCTL_TOP_TABLE_H
 #define RAFTCTL_TOP_TABLE_H
 
-#include <sys/types.h>
+#include <sys/stat.h>
 
 #include "top/model.h"
 
 struct top_table {
     const struct raft_paths *paths;
     struct raft_shm *shm; /* NULL = not there */
-    dev_t device;         /* of the file that is mapped */
-    ino_t inode;
-    uint64_t ahead; /* of raft_clock_ns(), when there was a table last */
+    struct stat file;     /* that is mapped */
+    uint64_t ahead;       /* raft_shm_wall() minus raft_clock_ns(), when there was a table last */
     struct raft_shm_cursor cursor;
     uint32_t bell; /* counter of changes when the table was read */
 };

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "top/tail.h"
-
+/* Shows the end of a node's log file. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -10,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "spec/paths.h"
+#include "top/live.h"
 
 enum { LOG_TAIL_BYTES = 48 * 1024 };
 

@@ -23,11 +23,8 @@
 #include "top/keyboard.h"
 #include "top/live.h"
 #include "top/plain.h"
-#include "top/pointer.h"
-#include "top/results.h"
 #include "top/screen.h"
 #include "top/session.h"
-#include "top/tail.h"
 #include "top/view.h"
 
 enum {
@@ -163,14 +160,12 @@ static void run_line(struct top *top, const char *line)
 static void show_log(struct top *top)
 {
     const struct raft_view_node *node = top_model_selected(&top->model);
-    if (node && !top->live) {
+    if (node && top->live) {
+        top_tail_show(top->options->paths, node->id, &top->model);
+    } else if (node) {
         char line[32];
         snprintf(line, sizeof line, "logs n%u", node->id);
         run_line(top, line);
-        return;
-    }
-    if (node) {
-        top_tail_show(top->options->paths, node->id, &top->model);
     }
 }
 
@@ -288,6 +283,7 @@ static uint64_t find_quiet_ms(const struct top *top)
 
 /* -- results of commands ----------------------------------------------------------------------- */
 
+/* Continues the commands, and shows each one that has started or ended. */
 static void work_source(struct top *top)
 {
     struct top_outcome outcome;
@@ -373,7 +369,7 @@ static int choose_timeout(const struct top *top)
     return until > now_ms ? (int)(until - now_ms) : 0;
 }
 
-static void wait_and_take(struct top *top)
+static void wait_for_input(struct top *top)
 {
     enum { TERMINAL, SIGNALS, SOURCE, COUNT = SOURCE + TOP_SOURCE_FDS };
     struct pollfd fds[COUNT] = {
@@ -420,7 +416,7 @@ static void run_loop(struct top *top)
         work_source(top);
         refresh_screen(top);
         if (!top->done) {
-            wait_and_take(top);
+            wait_for_input(top);
         }
     }
 }
