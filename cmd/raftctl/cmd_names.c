@@ -270,6 +270,7 @@ static void complete_line(struct call *call, int argc, const char *const *argv)
     }
 }
 
+/* Reads a complete word before the one that is being typed. */
 static void read_word(struct line *line, const char *word)
 {
     const char *value = NULL;

@@ -15,6 +15,8 @@
 #include "base/clock.h"
 #include "base/text.h"
 
+enum { COLUMNS_MAX = 64, GAP = 2 }; /* the bits of a mask; blanks between columns */
+
 static const char *const sequences[] = {
     [PLAIN] = "\033[0m", [BOLD] = "\033[1m",     [DIM] = "\033[2m",
     [RED] = "\033[31m",  [GREEN] = "\033[32m",   [YELLOW] = "\033[33m",
@@ -74,17 +76,7 @@ void table_add(struct table *table, enum colour colour, const char *format, ...)
     ASSERT(bytes >= 0);
 }
 
-static int column_width(const struct table *table, uint32_t column)
-{
-    size_t width = 0;
-    for (uint32_t i = column; i < table->count; i += table->columns) {
-        size_t bytes = strlen(table->cells[i].text);
-        width = bytes > width ? bytes : width;
-    }
-    return (int)width;
-}
-
-static void print_cell(const struct table *table, uint32_t i, FILE *file, bool colour)
+static void print_cell(const struct table *table, uint32_t i, int width, FILE *file, bool colour)
 {
     const struct table_cell *cell = &table->cells[i];
     uint32_t column = i % table->columns;
@@ -92,7 +84,6 @@ static void print_cell(const struct table *table, uint32_t i, FILE *file, bool c
         return;
     }
     bool last = column + 1 == table->columns || i + 1 == table->count;
-    int width = column_width(table, column);
     bool paint = colour && cell->colour != PLAIN;
     int padding = width - (int)strlen(cell->text);
     bool right = (table->right >> column & 1) != 0;
@@ -107,32 +98,36 @@ static void print_cell(const struct table *table, uint32_t i, FILE *file, bool c
     fputs(last ? "\n" : "  ", file);
 }
 
-static int count_width(const struct table *table)
-{
-    int width = -2;
-    for (uint32_t c = 0; c < table->columns; c++) {
-        width += (table->hidden >> c & 1) != 0 ? 0 : column_width(table, c) + 2;
-    }
-    return width;
-}
-
 /* Hides optional columns until the table fits the terminal. */
-static void fit(struct table *table, FILE *file)
+static void fit(struct table *table, const int *widths, FILE *file)
 {
     struct winsize size = {.ws_col = 0};
+    int total = -GAP;
     if (table->spare == 0 || ioctl(fileno(file), TIOCGWINSZ, &size) != 0 || size.ws_col == 0) {
         return;
     }
-    for (uint32_t c = table->columns; c > 0 && count_width(table) > size.ws_col; c--) {
-        table->hidden |= table->spare & UINT64_C(1) << (c - 1);
+    for (uint32_t c = 0; c < table->columns; c++) {
+        total += (table->hidden >> c & 1) != 0 ? 0 : widths[c] + GAP;
+    }
+    for (uint32_t c = table->columns; c-- > 0 && total > size.ws_col;) {
+        uint64_t bit = table->spare & ~table->hidden & UINT64_C(1) << c;
+        table->hidden |= bit;
+        total -= bit != 0 ? widths[c] + GAP : 0;
     }
 }
 
 void table_print(struct table *table, FILE *file, bool colour)
 {
-    fit(table, file);
+    int widths[COLUMNS_MAX] = {0};
+    ASSERT(table->columns <= COLUMNS_MAX);
     for (uint32_t i = 0; i < table->count; i++) {
-        print_cell(table, i, file, colour);
+        int *width = &widths[i % table->columns];
+        int bytes = (int)strlen(table->cells[i].text);
+        *width = bytes > *width ? bytes : *width;
+    }
+    fit(table, widths, file);
+    for (uint32_t i = 0; i < table->count; i++) {
+        print_cell(table, i, widths[i % table->columns], file, colour);
     }
     table_free(table);
 }

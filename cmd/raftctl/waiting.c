@@ -8,7 +8,7 @@
 #include "exit_watcher.h"
 #include "status/explain.h"
 
-enum { SETTLE_MS = 1000, LOOK_NS = 20000000 };
+enum { SETTLE_MS = 1000, RECHECK_NS = 20000000 };
 enum { WAITS = -1 }; /* in place of an exit code */
 
 /* One run of waiting_run. */
@@ -71,7 +71,7 @@ int waiting_settle(struct call *call, struct waiting *waiting, int code)
     uint64_t end = raft_clock_ms() + SETTLE_MS;
     while (!raft_view_can(call->view, RAFT_CAN_CUT) && !call->view->frozen &&
            call->view->health == RAFT_HEALTH_DEGRADED && raft_clock_ms() < end) {
-        (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), LOOK_NS);
+        (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), RECHECK_NS);
         call_refresh(call);
     }
     return had_leader && call->view->leader == 0 ? waiting_for(call, waiting, "leader") : code;

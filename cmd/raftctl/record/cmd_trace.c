@@ -59,7 +59,7 @@ struct trace {
     uint64_t reached; /* --election: bit id % 64 = the new leader has sent to this node */
 };
 
-static bool is_beat(const struct raft_message *message)
+static bool is_heartbeat_or_ack(const struct raft_message *message)
 {
     return (message->type == RAFT_MESSAGE_APPEND && message->append.count == 0) ||
            (message->type == RAFT_MESSAGE_APPEND_REPLY && message->append_reply.ok);
@@ -74,7 +74,7 @@ static bool is_on_link(const struct trace *trace, const struct raft_message *mes
 }
 
 /* Reads the view. The links follow when nodes come or leave. */
-static void look(struct trace *trace)
+static void refresh_view(struct trace *trace)
 {
     call_refresh(trace->call);
     const raft_id *ids = trace->call->view->faults.ids;
@@ -125,7 +125,7 @@ static void take_flow(void *context, const struct raft_message_flow *flow)
     const struct raft_message *message = &flow->message;
     char text[RAFT_GATE_TEXT];
     bool is_type = trace->types == 0 || (trace->types >> message->type & 1) != 0;
-    bool is_hidden = is_beat(message) && !options_given(&trace->call->options, "all");
+    bool is_hidden = is_heartbeat_or_ack(message) && !options_given(&trace->call->options, "all");
     bool is_later = trace->end != 0 && (flow->sent != 0 ? flow->sent : flow->received) > trace->end;
     if (trace->left == 0 || is_later || !is_type || !is_on_link(trace, message)) {
         return;
@@ -171,7 +171,8 @@ static void take_past(void *context, const struct raft_message_flow *flow)
 }
 
 /* Takes the messages of the last election, which the nodes have recorded. */
-static void recall(struct trace *trace, struct raft_flows *flows, struct raft_timeline *timeline)
+static void read_election(struct trace *trace, struct raft_flows *flows,
+                          struct raft_timeline *timeline)
 {
     raft_timeline_read(timeline, trace->call->shm);
     trace->election = raft_timeline_election(timeline);
@@ -234,7 +235,7 @@ static void follow(struct trace *trace, struct raft_flows *flows, struct raft_sh
     raft_shm_messages_skip(shm, &flows->reader.cursor);
     while (!is_last) {
         bool is_stopped = poll(ends, trace->end == 0 ? 2 : 1, POLL_MS) > 0;
-        look(trace);
+        refresh_view(trace);
         if (trace->end == 0 && (is_stopped || (for_ms != 0 && raft_clock_ms() >= end))) {
             trace->end = raft_shm_wall(shm);
         }
@@ -282,7 +283,7 @@ static int run_trace(struct call *call)
     must_succeed(call, raft_shm_open(path, true, &shm, message, sizeof message), message);
     trace.diagram = svg != NULL ? diagram_create(call->view) : NULL;
     if (is_past) {
-        recall(&trace, &flows, &timeline);
+        read_election(&trace, &flows, &timeline);
     } else {
         follow(&trace, &flows, shm);
         raft_timeline_read(&timeline, shm);

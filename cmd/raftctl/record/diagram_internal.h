@@ -7,7 +7,7 @@
 
 #include "record/diagram.h"
 
-/* Pixels. */
+/* Pixels. A lane is the vertical line of a node, and the room around it. */
 enum {
     LEFT = 90,
     LANE = 230,
@@ -18,15 +18,14 @@ enum {
     CROSS = 5,
     LETTER = 7
 };
-enum {
-    PAGE = 1080 - TOP - MARGIN
-}; /* the rows of a diagram that fits a screen, or a sheet of paper */
+/* The height of all rows of a diagram that fits a screen, or a sheet of paper. */
+enum { PAGE = 1080 - TOP - MARGIN };
 
 enum { TEXT = 160 };
 
 typedef unsigned long long ull;
 
-enum kind { SENT, RECEIVED, LOST, ROLE, END, COMMIT, COMMENT };
+enum kind { SENT, RECEIVED, ROLE, END, COMMIT, COMMENT }; /* END: it goes down or is paused */
 
 /* Something that happens on the line of a node. */
 struct drawn_item {

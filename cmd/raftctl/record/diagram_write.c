@@ -17,8 +17,7 @@ static int compare_items(const void *a, const void *b)
 /* What is in one row: an item on each line, and a text in each gap beside the lines. */
 struct row {
     const struct drawn_item *lanes[RAFT_NODES_MAX];
-    const struct drawn_item
-        *gaps[RAFT_NODES_MAX + 1]; /* left of the first line, .., right of the last */
+    const struct drawn_item *gaps[RAFT_NODES_MAX + 1]; /* from left to right */
 };
 
 /* Is it the same message to another node? */
@@ -112,11 +111,11 @@ static uint32_t row_y(const struct diagram *diagram, uint32_t row)
     return TOP + (row + 1) * diagram->row_height;
 }
 
-static void write_text(FILE *file, const char *text)
+/* Writes a text with the escapes of XML, and then `markup` as it is. */
+static void write_text(FILE *file, const char *text, const char *markup)
 {
     for (; *text != 0; text++) {
-        const char *special = strchr("<>&\"'", *text);
-        if (special != NULL) {
+        if (strchr("<>&\"'", *text) != NULL) {
             fprintf(file, "&#%d;", *text);
         } else if ((unsigned char)*text < ' ' || *text == 0x7f) {
             fputs("&#65533;", file); /* XML has no control characters. */
@@ -124,6 +123,7 @@ static void write_text(FILE *file, const char *text)
             fputc(*text, file);
         }
     }
+    fputs(markup, file);
 }
 
 static void write_head(const struct diagram *diagram, uint32_t height, FILE *file)
@@ -133,8 +133,8 @@ static void write_head(const struct diagram *diagram, uint32_t height, FILE *fil
             "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"%u\" height=\"%u\" "
             "viewBox=\"0 0 %u %u\" font-family=\"sans-serif\" font-size=\"12\">\n<title>",
             width, height, width, height);
-    write_text(file, diagram->title);
-    fputs("</title>\n<style>\n"
+    write_text(file, diagram->title, "</title>\n");
+    fputs("<style>\n"
           "text{fill:#1f2933}.time{fill:#7b8794;font-size:10px;text-anchor:end}\n"
           ".name{font-size:15px;font-weight:bold;text-anchor:middle}\n"
           ".follower{stroke:#9aa5b1;stroke-width:2}.candidate{stroke:#e67700;stroke-width:6}\n"
@@ -158,8 +158,7 @@ static void write_head(const struct diagram *diagram, uint32_t height, FILE *fil
     }
     fputs("</defs>\n<rect width=\"100%\" height=\"100%\" fill=\"#fff\"/>\n", file);
     fprintf(file, "<text x=\"%d\" y=\"28\" class=\"note\">", MARGIN / 2);
-    write_text(file, diagram->title);
-    fputs("</text>\n", file);
+    write_text(file, diagram->title, "</text>\n");
 }
 
 /* Draws a node's line piece by piece, from one change of its role to the next. A restarted node may
@@ -171,9 +170,8 @@ static void write_lane(const struct diagram *diagram, uint32_t lane, uint32_t ro
     uint32_t x = lane_x(lane);
     uint32_t y = TOP;
     fprintf(file, "<text x=\"%u\" y=\"%d\" class=\"name\">", x, TOP - 26);
-    write_text(file, diagram->names[lane]);
-    fprintf(file, "</text>\n<text x=\"%u\" y=\"%d\" class=\"label\">%s</text>\n", x, TOP - 10,
-            is_down ? "down" : raft_role_name(diagram->roles[lane]));
+    write_text(file, diagram->names[lane], "</text>\n");
+    fprintf(file, "<text x=\"%u\" y=\"%d\" class=\"label\">%s</text>\n", x, TOP - 10, class);
     for (uint32_t i = 0; i <= diagram->items_count; i++) {
         const struct drawn_item *item = i < diagram->items_count ? &diagram->items[i] : NULL;
         bool is_role = item != NULL && (item->kind == ROLE || item->kind == END);
@@ -238,7 +236,7 @@ static void write_label(const struct diagram *diagram, const struct arrow *arrow
     int x = (int)lane_x(arrow->from) + side * (CROSS + LANE / 2);
     fprintf(file, "<text x=\"%d\" y=\"%d\" class=\"label\">%s: ", x,
             (int)row_y(diagram, arrow->begin) - 3, raft_message_type_name(arrow->type));
-    write_text(file, arrow->text);
+    write_text(file, arrow->text, "");
     if (arrow->count > 1) {
         fprintf(file, " (%u times)", arrow->count);
     }
@@ -252,8 +250,7 @@ static void write_item(const struct diagram *diagram, uint32_t i, FILE *file)
     uint32_t y = row_y(diagram, item->row) + 4;
     if (item->kind == COMMENT) {
         fprintf(file, "<text x=\"%d\" y=\"%u\" class=\"comment\">", LEFT, y);
-        write_text(file, item->text);
-        fputs("</text>\n", file);
+        write_text(file, item->text, "</text>\n");
         return;
     }
     if (i == 0 || item[-1].row != item->row) {

@@ -13,15 +13,14 @@ enum { RECORD_SIM_MAX = 12, RECORDING_BYTES = 900000 }; /* bytes: of all recordi
 
 struct record_sim {
     struct raft_player *player;
-    struct raft_recording *recording; /* of the present cluster; one of .. */
+    struct raft_recording *recording; /* of the present cluster: the last of `recordings` */
     uint32_t count;
-    struct raft_recording
-        *recordings[RECORD_SIM_MAX]; /* owned; a story may have several clusters */
-    uint32_t cluster;                /* of the story, as a number */
+    struct raft_recording *recordings[RECORD_SIM_MAX]; /* owned; one for each cluster */
+    uint32_t cluster;                                  /* of the story, as a number */
     uint64_t now;
     struct report *report; /* gets the events too; NULL = none */
     struct raft_player_observer observer;
-    bool is_exact;       /* each step is looked at */
+    bool is_exact;       /* it sees each step, so it knows which messages are lost or held */
     const char *verdict; /* after the end: how the run has failed; NULL = it has not */
 };
 
@@ -34,7 +33,7 @@ void record_sim_begin(struct record_sim *sim, struct raft_player *player);
 /* After each step; the view is that of the player's table. */
 void record_sim_step(struct record_sim *sim, const struct raft_view *view);
 
-/* Tells what is left, and stops watching. */
+/* Writes the last step and the verdict, and stops observing the player. */
 void record_sim_end(struct record_sim *sim);
 
 /* Plays a story from its beginning to its end, and records it. */

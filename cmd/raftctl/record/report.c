@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* shm/event.h explains the fields a to d of each event. */
 #include "record/report.h"
 
 #include <errno.h>
@@ -303,7 +304,6 @@ static struct raft_json *list_leaderless(const struct report *report, const stru
                                             .faults_count = report->faults_count,
                                             .faults = report->faults};
     struct raft_json *json = raft_json_array();
-    memset(list, 0, sizeof list);
     uint32_t count = raft_leaderless_find(&run, list);
     for (uint32_t i = 0; i < count; i++) {
         struct raft_json *one = raft_json_add_object(json, NULL);

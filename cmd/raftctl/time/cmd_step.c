@@ -56,7 +56,8 @@ struct passed {
     char text[160]; /* those that have changed something: "put a b at n1" */
 };
 
-static struct next_step choose(struct call *call, const struct raft_target *nodes)
+/* Asks each node for its next input, and returns the one that comes first. */
+static struct next_step find_next(struct call *call, const struct raft_target *nodes)
 {
     struct next_step best = {.id = 0};
     for (uint32_t i = 0; i < nodes->count; i++) {
@@ -95,12 +96,12 @@ static void pass_client(struct call *call, const struct next_step *choice, struc
  * clients are left. */
 static void step_message(struct call *call, const struct raft_target *nodes)
 {
-    struct next_step choice = choose(call, nodes);
+    struct next_step choice = find_next(call, nodes);
     struct passed passed = {.count = 0};
     while (passed.count < MANY_STEPS &&
            (choice.is_client || (choice.next.kind == RAFT_GATE_OUTCOME && passed.count > 0))) {
         pass_client(call, &choice, &passed);
-        choice = choose(call, nodes);
+        choice = find_next(call, nodes);
     }
     if (passed.count > 0 && !call->json && !call->quiet) {
         printf("passed %llu input%s of clients%s\n", (unsigned long long)passed.count,
@@ -116,7 +117,7 @@ static int step_all(struct call *call, const struct raft_target *nodes)
 {
     uint64_t most = options_number(&call->options, "count", MANY_STEPS);
     for (uint64_t i = 0;; i++) {
-        struct next_step choice = choose(call, nodes);
+        struct next_step choice = find_next(call, nodes);
         if (choice.next.kind >= RAFT_GATE_TIMER) {
             return EXIT_DONE;
         }
@@ -163,7 +164,7 @@ static int step_until(struct call *call, const struct raft_target *nodes, const 
             raft_condition_explain(condition, call->view, stderr);
             end_program(EXIT_FALSE);
         }
-        struct next_step choice = choose(call, nodes);
+        struct next_step choice = find_next(call, nodes);
         struct raft_json *answer = parked_ask(call, choice.id, "step");
         bool has_changed = raft_json_count(raft_json_get(answer, "changes")) > 0;
         bool is_silent = choice.next.kind == RAFT_GATE_TIMER && !has_changed &&
@@ -201,7 +202,7 @@ static int run_step(struct call *call)
         if (to_message) {
             step_message(call, &nodes);
         } else {
-            step_node(call, choose(call, &nodes).id);
+            step_node(call, find_next(call, &nodes).id);
         }
     }
     return EXIT_DONE;
