@@ -163,10 +163,21 @@ static void a_node_of_unknown_role_may_lead(void **state)
     const struct raft_shm_event unknown = {.type = RAFT_SHM_EVENT_LEADER, .node = 2, .b = 1};
     const struct raft_leaderless_run run = {
         .timeline = &report.timeline, .elections = &report.elections, .view = &view};
+    turn(2, RAFT_ROLE_CANDIDATE, 1, 5);
     report_event(&report, &unknown, 10);
     raft_timeline_end(&report.timeline, &view, 1000);
     assert_int_equal(raft_leaderless_find(&run, gaps), 1);
     assert_int_equal(gaps[0].end, 10);
+}
+
+static void a_role_that_was_never_seen_is_unknown_from_the_start(void **state)
+{
+    (void)state;
+    const struct raft_shm_event unknown = {.type = RAFT_SHM_EVENT_LEADER, .node = 2, .b = 1};
+    report_event(&report, &unknown, 10);
+    raft_timeline_end(&report.timeline, &view, 1000);
+    assert_int_equal(report.timeline.nodes[1].count, 1);
+    assert_int_equal(report.timeline.nodes[1].spans[0].state, RAFT_TIMELINE_UNKNOWN);
 }
 
 /* An hour of commits does not push out what matters. */
@@ -234,6 +245,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_leader_leads_on_after_a_pause, begin, finish),
         cmocka_unit_test_setup_teardown(a_refusal_of_an_older_request_is_no_answer, begin, finish),
         cmocka_unit_test_setup_teardown(a_node_of_unknown_role_may_lead, begin, finish),
+        cmocka_unit_test_setup_teardown(a_role_that_was_never_seen_is_unknown_from_the_start, begin,
+                                        finish),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
