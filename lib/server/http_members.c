@@ -100,8 +100,12 @@ static void change_leader(struct raft_http_call *call)
     raft_server_turn_begin(server);
     enum raft_refusal refusal = raft_node_transfer(server->node, (raft_id)to, &chosen);
     raft_server_turn_end(server);
+    struct raft_node_status status;
+    raft_node_status(server->node, &status);
     if (refusal == RAFT_REFUSAL_NOT_LEADER) {
         raft_http_refuse_status(call, RAFT_REPLY_NOT_LEADER);
+    } else if (refusal == RAFT_REFUSAL_ALREADY && to != status.core.id) {
+        raft_http_refuse(call, 409, "a transfer to this node is under way");
     } else if (refusal != RAFT_REFUSAL_NONE) {
         raft_http_refuse(call, 409, raft_refusal_text(refusal));
     } else {

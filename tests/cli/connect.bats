@@ -93,6 +93,25 @@ teardown() { cluster_down; }
   raftctl -c far down
 }
 
+@test "connect: member move refuses an address that the probes contradict" {
+  mkdir n1 n2
+  echo '{"id": "n1", "role": "leader", "term": 1}' > n1/status
+  echo '{"id": "n2", "role": "follower", "term": 1, "leader": "n1"}' > n2/status
+  raftctl up 2 -d -- python3 -m http.server -b 127.0.0.1 -d "$PWD/n{id}" '{port}'
+  IFS=, read -ra at <<< "$(raftctl port)"
+  printf '%s\n' "name: far" "nodes:" "- {host: 127.0.0.1, port: 9100, http: '${at[0]}'}" \
+    "- {host: 127.0.0.1, port: 9101, http: '${at[1]}'}" > far.yaml
+  raftctl export systemd -f far.yaml -o far
+  raftctl -c far connect far/cluster.json -t 60
+  move_says() { { raftctl -c far member move -t 1 "${@:2}" 2>&1 || echo "exit $?"; } | tr '\n' ' ' | grep -E "$1"; }
+  until_true move_says "n2 answers on 127.0.0.1, .* exit 5" n2 127.0.0.77:9101
+  until_true move_says "n1 answers on 127.0.0.1, .* exit 5" n2 127.0.0.1:9100 "${at[0]}"
+  # These requests reach the leader, which is a plain web server and cannot do them.
+  move_says "^raftctl.*(outcome unknown|not done)" n2 127.0.0.1:9101
+  move_says "^raftctl.*(outcome unknown|not done)" n2 127.0.0.77:9101 --force
+  raftctl -c far down
+}
+
 # serve_states: two servers that answer with what write_state NODE SELF ROLE TERM gives them.
 write_state() { echo "{\"self\": \"$2\", \"role\": \"$3\", \"term\": $4}" > new && mv new "$1/status"; }
 serve_states() {

@@ -19,7 +19,7 @@ static int run_member(struct call *call);
 static const struct option_row member_options[] = {
     FLAG_OPTION(0, "learner", "add: the node gets the log and never votes"),
     FLAG_OPTION(0, "wipe", "remove, replace: delete its data too"),
-    FLAG_OPTION(0, "force", "continue even if too few voters are up for a quorum afterwards"),
+    FLAG_OPTION(0, "force", "skip the checks of the quorum, and of the address for move"),
     TIMEOUT_OPTION("how long to wait until the change is committed (60)"),
     YES_OPTION,
     {.kind = OPTION_END},
@@ -249,7 +249,7 @@ static const struct {
     {"promote", true, false, "", run_promote},
     {"demote", true, false, "force", run_demote},
     {"replace", true, false, "wipe yes force", run_replace},
-    {"move", true, false, "", NULL},
+    {"move", true, false, "force", NULL},
 };
 
 static int run_member(struct call *call)

@@ -3,11 +3,14 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "app/kv.h"
 #include "base/clock.h"
+#include "comms/endpoint.h"
 #include "data/ask.h"
 #include "raft/config.h"
+#include "raft/known.h"
 #include "spec/recipe.h"
 
 enum { ANSWER_MS = 5000, PAUSE_NS = 100000000, ADDRESS_BYTES = 80 };
@@ -111,6 +114,50 @@ static int64_t request_change(struct call *call, const struct raft_json *body, u
     return index;
 }
 
+static bool answers(const struct call *call, raft_id id)
+{
+    const struct raft_view_node *node = raft_view_find(call->view, id);
+    return node != NULL && node->has_record && !node->is_silent &&
+           (node->node.unknown & RAFT_KNOWN_TERM) == 0;
+}
+
+/* Refuses a move that the probes contradict. The nodes would go on, because they answer a peer at
+ * its source. But they would redirect clients to the wrong host. */
+static void check_move(struct call *call, raft_id id)
+{
+    struct raft_spec spec;
+    struct raft_endpoint to = {.port = 0};
+    must(call_spec(call, &spec));
+    const struct raft_spec_node *moved = raft_spec_find(&spec, id);
+    if (moved == NULL || raft_endpoint_read_name(call->argv[call->argc - 1], &to) != RAFT_OK) {
+        return; /* The leader explains a malformed address. */
+    }
+    uint16_t http_port = call->argc > 3 ? to.port : moved->server.ports[0];
+    for (uint32_t i = 0; i < spec.nodes_count; i++) {
+        const struct raft_spec_node *node = &spec.nodes[i];
+        bool is_there =
+            strcasecmp(node->server.host, to.host) == 0 && node->server.ports[0] == http_port;
+        if (is_there != (node == moved) && answers(call, node->id)) {
+            fatal(call, EXIT_REFUSED,
+                  "n%u answers on %s, HTTP port %u, which contradicts this move of n%u. Check the "
+                  "id and "
+                  "the address, and connect with the new cluster.json (--force skips this check)",
+                  node->id, node->server.host, node->server.ports[0], id);
+        }
+    }
+}
+
+/* Returns what a change has done to the member. kind NULL = it was a move. */
+static const char *describe_change(const struct call *call, raft_id id, const char *kind)
+{
+    if (kind == NULL) {
+        return answers(call, id) ? "has moved" : "has the new address, and has not answered yet";
+    }
+    return strcmp(kind, "none") == 0    ? "removed"
+           : strcmp(kind, "voter") == 0 ? "is a voter"
+                                        : "is a learner";
+}
+
 int watched_member(struct call *call, uint64_t timeout_ms)
 {
     const char *verb = call->argv[0];
@@ -133,6 +180,9 @@ int watched_member(struct call *call, uint64_t timeout_ms)
     if (is_add && (flags & RAFT_MEMBER_JOINING) == 0 && flags != 0) {
         fatal(call, EXIT_REFUSED, "n%u is a member already (member move changes its address)", id);
     }
+    if (kind == NULL && !options_given(&call->options, "force")) {
+        check_move(call, id);
+    }
     struct raft_json *body = raft_json_object();
     struct raft_json *member = raft_json_add_object(raft_json_add_array(body, "members"), NULL);
     raft_json_add_bool(body, "force", options_given(&call->options, "force"));
@@ -148,10 +198,7 @@ int watched_member(struct call *call, uint64_t timeout_ms)
     note_command(call);
     await_member(call, id, kind, request_change(call, body, end_ms), end_ms);
     raft_json_free(&body);
-    print_change(call, call->answer, &(struct raft_target){.count = 1, .ids = {id}}, "n%u %s%s", id,
-                 kind == NULL                ? "has moved"
-                 : strcmp(kind, "none") == 0 ? "removed"
-                                             : "is a ",
-                 kind != NULL && strcmp(kind, "none") != 0 ? kind : "");
+    print_change(call, call->answer, &(struct raft_target){.count = 1, .ids = {id}}, "n%u %s", id,
+                 describe_change(call, id, kind));
     return EXIT_DONE;
 }
