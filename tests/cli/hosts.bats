@@ -361,12 +361,20 @@ restore() {
   run -0 on 0 raftctl status
   assert_line --regexp '^n3 +silent +- '
   assert_line --regexp "^n3: its last probe has failed.* its values are old$"
+  run -1 on 0 raftctl transfer n3
   run -5 on 0 raftctl kill n1
   assert_output --partial "runs elsewhere, and raftctl only watches it"
   export_again '$a\  - {id: 4, host: 10.9.0.4, port: 9100}'
   install_node 4
   on 0 raftctl member remove n3
-  on 0 raftctl member add n4 10.9.0.4:9100
+  # A mistyped address gives no vote. The short limit may also end the command before that.
+  is_learner() { on 0 raftctl member ls | grep -E '^n4 +learner'; }
+  add_mistyped() { ! on 0 raftctl member add n4 10.9.0.77:9100 -t 2 && is_learner; }
+  until_true add_mistyped
+  run -5 on 0 raftctl member promote n4 -t 1
+  assert_output --partial "n4 does not answer at its address"
+  on 0 raftctl member move n4 10.9.0.4:9100
+  on 0 raftctl member promote n4
   on 0 raftctl wait up n4
   run -0 on 0 raftctl status -o id
   assert_output $'n1\nn2\nn4'

@@ -19,7 +19,7 @@ static int run_member(struct call *call);
 static const struct option_row member_options[] = {
     FLAG_OPTION(0, "learner", "add: the node gets the log and never votes"),
     FLAG_OPTION(0, "wipe", "remove, replace: delete its data too"),
-    FLAG_OPTION(0, "force", "skip the checks of the quorum, and of the address for move"),
+    FLAG_OPTION(0, "force", "skip the checks of the quorum, and of an address on another host"),
     TIMEOUT_OPTION("how long to wait until the change is committed (60)"),
     YES_OPTION,
     {.kind = OPTION_END},
@@ -244,9 +244,9 @@ static const struct {
     void (*run)(struct member_run *run);
 } verbs[] = {
     {"ls", false, true, "", run_list},
-    {"add", false, false, "learner", run_add},
+    {"add", false, false, "learner force", run_add},
     {"remove", true, false, "wipe yes force", run_remove},
-    {"promote", true, false, "", run_promote},
+    {"promote", true, false, "force", run_promote},
     {"demote", true, false, "force", run_demote},
     {"replace", true, false, "wipe yes force", run_replace},
     {"move", true, false, "force", NULL},

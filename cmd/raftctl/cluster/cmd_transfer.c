@@ -73,6 +73,9 @@ static int run_transfer(struct call *call)
         return complain(call, EXIT_FALSE, "n%u is %s and cannot lead", to,
                         raft_shm_process_name(node->process));
     }
+    if (node != NULL && node->is_silent) {
+        return complain(call, EXIT_FALSE, "n%u does not answer, so no transfer was begun", to);
+    }
     if (to == leader) {
         return complain(call, EXIT_FALSE, "n%u leads already", to);
     }

@@ -121,29 +121,76 @@ static bool answers(const struct call *call, raft_id id)
            (node->node.unknown & RAFT_KNOWN_TERM) == 0;
 }
 
-/* Refuses a move that the probes contradict. The nodes would go on, because they answer a peer at
- * its source. But they would redirect clients to the wrong host. */
-static void check_move(struct call *call, raft_id id)
+/* Refuses an address that the probes contradict. The nodes would go on, because they answer a peer
+ * at its source, but they would redirect clients to the wrong place. Writes where the node answers
+ * to http, or "" if it does not. */
+static void check_address(struct call *call, raft_id id, char http[ADDRESS_BYTES])
 {
     struct raft_spec spec;
     struct raft_endpoint to = {.port = 0};
+    http[0] = '\0';
     must(call_spec(call, &spec));
-    const struct raft_spec_node *moved = raft_spec_find(&spec, id);
-    if (moved == NULL || raft_endpoint_read_name(call->argv[call->argc - 1], &to) != RAFT_OK) {
+    if (raft_endpoint_read_name(call->argv[call->argc - 1], &to) != RAFT_OK) {
         return; /* The leader explains a malformed address. */
     }
-    uint16_t http_port = call->argc > 3 ? to.port : moved->server.ports[0];
+    const struct raft_spec_node *own = raft_spec_find(&spec, id);
+    to.port = call->argc > 3 ? to.port : own != NULL ? own->server.ports[0] : 0;
     for (uint32_t i = 0; i < spec.nodes_count; i++) {
         const struct raft_spec_node *node = &spec.nodes[i];
         bool is_there =
-            strcasecmp(node->server.host, to.host) == 0 && node->server.ports[0] == http_port;
-        if (is_there != (node == moved) && answers(call, node->id)) {
+            strcasecmp(node->server.host, to.host) == 0 && node->server.ports[0] == to.port;
+        if (is_there != (node == own) && answers(call, node->id)) {
             fatal(call, EXIT_REFUSED,
-                  "n%u answers on %s, HTTP port %u, which contradicts this move of n%u. Check the "
-                  "id and "
-                  "the address, and connect with the new cluster.json (--force skips this check)",
+                  "n%u answers on %s, HTTP port %u, which contradicts this address of n%u. "
+                  "Check the id and the address, and connect with the new cluster.json "
+                  "(--force skips this check)",
                   node->id, node->server.host, node->server.ports[0], id);
         }
+    }
+    if (answers(call, id)) {
+        raft_endpoint_text(&to, http, ADDRESS_BYTES);
+    }
+}
+
+/* Makes one change, with the addresses of the command line. kind NULL: only these change. */
+static void change_member(struct call *call, raft_id id, const char *kind, uint64_t end_ms)
+{
+    bool is_forced = options_given(&call->options, "force");
+    char http[ADDRESS_BYTES] = "";
+    if (call->argc > 2 && !is_forced) {
+        check_address(call, id, http);
+    }
+    struct raft_json *body = raft_json_object();
+    struct raft_json *member = raft_json_add_object(raft_json_add_array(body, "members"), NULL);
+    raft_json_add_bool(body, "force", is_forced);
+    raft_json_add_integer(member, "id", id);
+    if (kind != NULL) {
+        raft_json_add_string(member, "as", strcmp(kind, "voter") == 0 ? "joining" : kind);
+    }
+    for (int i = 2; i < call->argc; i++) {
+        raft_json_add_bytes(member, i == 2 ? "endpoint" : "http", call->argv[i],
+                            strnlen(call->argv[i], ADDRESS_BYTES));
+    }
+    if (call->argc == 3 && http[0] != '\0') {
+        raft_json_add_string(member, "http", http); /* The leader would have to guess the port. */
+    }
+    await_member(call, id, kind, request_change(call, body, end_ms), end_ms);
+    raft_json_free(&body);
+}
+
+/* A learner never leads, so no client is redirected to its address before that is confirmed. */
+static void await_answer(struct call *call, raft_id id, uint64_t end_ms)
+{
+    while (!answers(call, id)) {
+        if (raft_clock_ms() >= end_ms) {
+            fatal(call, EXIT_REFUSED,
+                  "n%u does not answer at its address, so it stays a learner. Start it, or correct "
+                  "the address with member move; then type raftctl member promote n%u "
+                  "(--force skips this check)",
+                  id, id);
+        }
+        (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), PAUSE_NS);
+        call_refresh(call);
     }
 }
 
@@ -178,26 +225,22 @@ int watched_member(struct call *call, uint64_t timeout_ms)
     must(is_add ? EXIT_DONE : call_node(call, call->argv[1], &id));
     uint32_t flags = raft_config_flags(&call->view->config, id);
     if (is_add && (flags & RAFT_MEMBER_JOINING) == 0 && flags != 0) {
-        fatal(call, EXIT_REFUSED, "n%u is a member already (member move changes its address)", id);
-    }
-    if (kind == NULL && !options_given(&call->options, "force")) {
-        check_move(call, id);
-    }
-    struct raft_json *body = raft_json_object();
-    struct raft_json *member = raft_json_add_object(raft_json_add_array(body, "members"), NULL);
-    raft_json_add_bool(body, "force", options_given(&call->options, "force"));
-    raft_json_add_integer(member, "id", id);
-    if (kind != NULL) {
-        raft_json_add_string(member, "as", strcmp(kind, "voter") == 0 ? "joining" : kind);
-    }
-    for (int i = 2; i < call->argc; i++) {
-        raft_json_add_bytes(member, i == 2 ? "endpoint" : "http", call->argv[i],
-                            strnlen(call->argv[i], ADDRESS_BYTES));
+        fatal(call, EXIT_REFUSED,
+              "n%u is a member already (member move changes its address, member promote makes a "
+              "learner a voter)",
+              id);
     }
     uint64_t end_ms = raft_clock_ms() + timeout_ms;
     note_command(call);
-    await_member(call, id, kind, request_change(call, body, end_ms), end_ms);
-    raft_json_free(&body);
+    if (kind != NULL && strcmp(kind, "voter") == 0 && !options_given(&call->options, "force")) {
+        if (is_add && flags == 0) {
+            change_member(call, id, "learner", end_ms);
+        }
+        if (raft_config_flags(&call->view->config, id) == RAFT_MEMBER_LEARNER) {
+            await_answer(call, id, end_ms);
+        }
+    }
+    change_member(call, id, kind, end_ms);
     print_change(call, call->answer, &(struct raft_target){.count = 1, .ids = {id}}, "n%u %s", id,
                  describe_change(call, id, kind));
     return EXIT_DONE;
