@@ -15,6 +15,7 @@ enum { RAFT_PROBE_ANSWER_MAX = 2 << 20 };
 
 struct raft_probe;
 
+/* Its texts are valid until the callback returns. */
 struct raft_probe_answer {
     const char *failure; /* why no whole answer came; NULL = one came */
     bool is_sent;        /* false: the server certainly got nothing */

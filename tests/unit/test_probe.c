@@ -192,6 +192,7 @@ struct mock {
     bool is_done;
     struct raft_probe_answer answer;
     char text[64];
+    char failure[256];
 };
 
 static void note_answer(void *context, struct raft_probe_answer *answer)
@@ -199,6 +200,10 @@ static void note_answer(void *context, struct raft_probe_answer *answer)
     struct mock *mock = context;
     mock->is_done = true;
     mock->answer = *answer;
+    if (answer->failure != NULL) {
+        (void)snprintf(mock->failure, sizeof mock->failure, "%s", answer->failure);
+        mock->answer.failure = mock->failure;
+    }
     (void)snprintf(mock->text, sizeof mock->text, "%.*s", (int)answer->text.bytes.bytes,
                    (const char *)answer->text.bytes.data);
 }
