@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "comms/endpoint.h"
 #include "probes.h"
 #include "raft/config.h"
 
@@ -21,11 +22,21 @@ static uint32_t read_flags(const char *kind, bool is_joint)
                                           : RAFT_MEMBER_LEARNER;
 }
 
+/* Whether this member is watched on the port of its Raft endpoint. */
+static bool is_http_port(raft_id id, const char *text)
+{
+    const struct raft_spec_node *node = raft_spec_find(&server.parts->spec, id);
+    struct raft_endpoint endpoint = {.port = 0};
+    return node != NULL && raft_endpoint_read_name(text, &endpoint) == RAFT_OK &&
+           endpoint.port == node->server.ports[0];
+}
+
 static void take_members(void *context, struct raft_probe_answer *answer)
 {
     struct raft_json *json = NULL;
     struct raft_config config = {.count = 0};
     char why[128];
+    bool has_one_port = false;
     (void)context;
     is_asking = false;
     bool is_fine =
@@ -35,6 +46,7 @@ static void take_members(void *context, struct raft_probe_answer *answer)
     for (size_t i = 0; is_fine && i < raft_json_count(members); i++) {
         const struct raft_json *member = raft_json_at(members, i);
         raft_id id = raft_text_node(raft_json_string(member, "id", ""));
+        has_one_port |= is_http_port(id, raft_json_string(member, "endpoint", ""));
         is_fine = id != 0 && raft_config_set(&config, id,
                                              read_flags(raft_json_string(member, "as", ""),
                                                         raft_json_bool(json, "joint", false)));
@@ -42,6 +54,7 @@ static void take_members(void *context, struct raft_probe_answer *answer)
     if (is_fine && raft_config_is_valid(&config) && raft_json_integer(json, "index", -1) >= 0) {
         raft_json_free(&probes.members);
         probes.members = raft_json_take(json, "members");
+        probes.has_one_port = has_one_port;
         probes_write_note(); /* before the record, which makes the supervisor read it */
         known.config = config;
         known.config_index = (raft_index)raft_json_integer(json, "index", 0);

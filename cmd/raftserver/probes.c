@@ -171,6 +171,7 @@ void probes_write_note(void)
     uint64_t read_ms = raft_clock_ms(); /* No reading is older. */
     raft_json_add_bool(note, "set_up", probes.is_set_up);
     raft_json_add_string(note, "answers_as", probes.answers_as);
+    raft_json_add_bool(note, "has_one_port", probes.has_one_port);
     struct raft_json *hosts = raft_json_add_object(note, "http");
     for (size_t i = 0; i < raft_json_count(probes.members); i++) {
         const struct raft_json *member = raft_json_at(probes.members, i);

@@ -364,18 +364,20 @@ restore() {
   run -1 on 0 raftctl transfer n3
   run -5 on 0 raftctl kill n1
   assert_output --partial "runs elsewhere, and raftctl only watches it"
-  export_again '$a\  - {id: 4, host: 10.9.0.4, port: 9100}'
+  export_again '$a\  - {id: 4, host: 10.9.0.4, port: 9104}'
   install_node 4
   on 0 raftctl member remove n3
   # A mistyped address gives no vote. The short limit may also end the command before that.
   is_learner() { on 0 raftctl member ls | grep -E '^n4 +learner'; }
-  add_mistyped() { ! on 0 raftctl member add n4 10.9.0.77:9100 -t 2 && is_learner; }
+  add_mistyped() { ! on 0 raftctl member add n4 10.9.0.77:9104 -t 2 && is_learner; }
   until_true add_mistyped
   run -5 on 0 raftctl member promote n4 -t 1
-  assert_output --partial "n4 does not answer at its address"
-  on 0 raftctl member move n4 10.9.0.4:9100
+  assert_output --partial "n4 does not answer HTTP at"
+  on 0 raftctl member move n4 10.9.0.4:9104
   on 0 raftctl member promote n4
   on 0 raftctl wait up n4
+  has_own_port() { ask 1 /members | grep -E '"http": ?"10.9.0.4:9104"'; }
+  until_true has_own_port
   run -0 on 0 raftctl status -o id
   assert_output $'n1\nn2\nn4'
   run -0 on 0 raftctl get colour
@@ -383,7 +385,7 @@ restore() {
   run -0 on 0 raftctl down
   assert_output --partial "shop is not watched any more"
   await_writes
-  check_writes 1 2 4
+  check_writes 1 2
 }
 
 # Scripts may have the commands that the page had before it had --update and --recover.

@@ -64,17 +64,18 @@ static int run_transfer(struct call *call)
     must(call->argc > 0 ? call_open_node(call, &to) : call_open(call, false));
     raft_id leader = call->view->leader;
     uint64_t after = call->view->seq;
-    if (leader == 0) {
-        return complain(call, EXIT_NO_LEADER, "cluster %s has no leader that a majority follows",
-                        call->paths.name);
-    }
     const struct raft_view_node *node = to != 0 ? raft_view_find(call->view, to) : NULL;
+    if (node != NULL && node->is_silent) {
+        return complain(call, EXIT_FALSE, "n%u does not answer, so no transfer was begun", to);
+    }
+    if (leader == 0) {
+        return complain(call, EXIT_NO_LEADER, "cluster %s has no %sleader that a majority follows",
+                        call->paths.name,
+                        call->view->health == RAFT_HEALTH_UNKNOWN ? "known " : "");
+    }
     if (node != NULL && node->process != RAFT_SHM_PROCESS_UP) {
         return complain(call, EXIT_FALSE, "n%u is %s and cannot lead", to,
                         raft_shm_process_name(node->process));
-    }
-    if (node != NULL && node->is_silent) {
-        return complain(call, EXIT_FALSE, "n%u does not answer, so no transfer was begun", to);
     }
     if (to == leader) {
         return complain(call, EXIT_FALSE, "n%u leads already", to);

@@ -12,6 +12,7 @@
 #include "raft/config.h"
 #include "raft/known.h"
 #include "spec/recipe.h"
+#include "view/checks.h"
 
 enum { ANSWER_MS = 5000, PAUSE_NS = 100000000, ADDRESS_BYTES = 80 };
 enum { REFUSED_MS = 3000 }; /* how long to retry: a leader that is new or in a change refuses */
@@ -122,13 +123,11 @@ static bool answers(const struct call *call, raft_id id)
 }
 
 /* Refuses an address that the probes contradict. The nodes would go on, because they answer a peer
- * at its source, but they would redirect clients to the wrong place. Writes where the node answers
- * to http, or "" if it does not. */
-static void check_address(struct call *call, raft_id id, char http[ADDRESS_BYTES])
+ * at its source, but they would redirect clients to the wrong place. */
+static void check_address(struct call *call, raft_id id)
 {
     struct raft_spec spec;
     struct raft_endpoint to = {.port = 0};
-    http[0] = '\0';
     must(call_spec(call, &spec));
     if (raft_endpoint_read_name(call->argv[call->argc - 1], &to) != RAFT_OK) {
         return; /* The leader explains a malformed address. */
@@ -147,18 +146,50 @@ static void check_address(struct call *call, raft_id id, char http[ADDRESS_BYTES
                   node->id, node->server.host, node->server.ports[0], id);
         }
     }
-    if (answers(call, id)) {
-        raft_endpoint_text(&to, http, ADDRESS_BYTES);
+}
+
+/* Writes the address at which the node is probed. */
+static void find_probed(struct call *call, raft_id id, char text[ADDRESS_BYTES])
+{
+    struct raft_spec spec;
+    struct raft_endpoint http = {.port = 0};
+    must(call_spec(call, &spec));
+    const struct raft_spec_node *node = raft_spec_find(&spec, id);
+    if (node != NULL) {
+        memcpy(http.host, node->server.host, sizeof node->server.host);
+        http.port = node->server.ports[0];
     }
+    raft_endpoint_text(&http, text, ADDRESS_BYTES);
+}
+
+/* The leader would guess the HTTP port. Where the node answers is better. So is the port of its
+ * endpoint, in a cluster whose nodes use one number for both. */
+static void add_http(struct call *call, raft_id id, bool is_forced, struct raft_json *member)
+{
+    const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
+    struct raft_json *note =
+        leader != NULL ? raft_view_note(call->shm, RAFT_SHM_NOTE_PROBED, leader->slot) : NULL;
+    char probed[ADDRESS_BYTES];
+    char name[16];
+    snprintf(name, sizeof name, "n%u", id);
+    find_probed(call, id, probed);
+    const char *known = raft_json_string(raft_json_get(note, "http"), name, probed);
+    if (!is_forced && answers(call, id)) {
+        if (call->argc == 3 || strcmp(known, probed) != 0) {
+            raft_json_add_string(member, "http", probed);
+        }
+    } else if (call->argc == 3 && raft_json_bool(note, "has_one_port", false)) {
+        raft_json_add_bytes(member, "http", call->argv[2], strnlen(call->argv[2], ADDRESS_BYTES));
+    }
+    raft_json_free(&note);
 }
 
 /* Makes one change, with the addresses of the command line. kind NULL: only these change. */
 static void change_member(struct call *call, raft_id id, const char *kind, uint64_t end_ms)
 {
     bool is_forced = options_given(&call->options, "force");
-    char http[ADDRESS_BYTES] = "";
     if (call->argc > 2 && !is_forced) {
-        check_address(call, id, http);
+        check_address(call, id);
     }
     struct raft_json *body = raft_json_object();
     struct raft_json *member = raft_json_add_object(raft_json_add_array(body, "members"), NULL);
@@ -171,8 +202,8 @@ static void change_member(struct call *call, raft_id id, const char *kind, uint6
         raft_json_add_bytes(member, i == 2 ? "endpoint" : "http", call->argv[i],
                             strnlen(call->argv[i], ADDRESS_BYTES));
     }
-    if (call->argc == 3 && http[0] != '\0') {
-        raft_json_add_string(member, "http", http); /* The leader would have to guess the port. */
+    if (call->argc == 3 || (call->argc == 2 && kind != NULL && strcmp(kind, "voter") == 0)) {
+        add_http(call, id, is_forced, member);
     }
     await_member(call, id, kind, request_change(call, body, end_ms), end_ms);
     raft_json_free(&body);
@@ -183,11 +214,13 @@ static void await_answer(struct call *call, raft_id id, uint64_t end_ms)
 {
     while (!answers(call, id)) {
         if (raft_clock_ms() >= end_ms) {
+            char probed[ADDRESS_BYTES];
+            find_probed(call, id, probed);
             fatal(call, EXIT_REFUSED,
-                  "n%u does not answer at its address, so it stays a learner. Start it, or correct "
-                  "the address with member move; then type raftctl member promote n%u "
-                  "(--force skips this check)",
-                  id, id);
+                  "n%u does not answer HTTP at %s, so it stays a learner. Start it, or type "
+                  "raftctl member move n%u HOST:PORT HOST:HTTP_PORT; then raftctl member promote "
+                  "n%u (--force skips this check)",
+                  id, probed, id, id);
         }
         (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), PAUSE_NS);
         call_refresh(call);
@@ -236,7 +269,7 @@ int watched_member(struct call *call, uint64_t timeout_ms)
         if (is_add && flags == 0) {
             change_member(call, id, "learner", end_ms);
         }
-        if (raft_config_flags(&call->view->config, id) == RAFT_MEMBER_LEARNER) {
+        if ((flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_JOINING)) == 0) {
             await_answer(call, id, end_ms);
         }
     }
