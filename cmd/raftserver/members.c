@@ -3,14 +3,19 @@
  * Reads the members from a raftnode on another host. The supervisor follows them, and finds their
  * addresses in the note of the probes.
  */
+#include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/text.h"
 #include "comms/endpoint.h"
 #include "probes.h"
 #include "raft/config.h"
+#include "shm/cause.h"
+#include "shm/notes.h"
 
 static bool is_asking;
+static char warning[160];
 static struct raft_status known; /* only its configuration; config.count 0 = none was read */
 
 static uint32_t read_flags(const char *kind, bool is_joint)
@@ -29,6 +34,31 @@ static bool is_http_port(raft_id id, const char *text)
     struct raft_endpoint endpoint = {.port = 0};
     return node != NULL && raft_endpoint_read_name(text, &endpoint) == RAFT_OK &&
            endpoint.port == node->server.ports[0];
+}
+
+/* Members can redirect to different addresses of this node, so the notes of all are read. */
+static void check_redirects(void)
+{
+    const struct raft_spec *spec = &server.parts->spec;
+    const struct raft_spec_node *own = raft_spec_find(spec, adapter.common.id);
+    char name[16];
+    (void)snprintf(name, sizeof name, "n%u", adapter.common.id);
+    warning[0] = '\0';
+    for (uint32_t i = 0; own != NULL && i < spec->nodes_count; i++) {
+        struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
+        const char *address = raft_json_string(raft_json_get(note, "http"), name, "");
+        struct raft_endpoint http = {.port = 0};
+        struct raft_shm_node other;
+        if (raft_shm_node_read(adapter.shm, spec->nodes[i].slot, &other) &&
+            (other.unknown & RAFT_SHM_SILENT) == 0 &&
+            raft_endpoint_read_name(address, &http) == RAFT_OK &&
+            (http.port != own->server.ports[0] || strcasecmp(http.host, own->server.host) != 0)) {
+            (void)snprintf(warning, sizeof warning,
+                           "redirects to it name %.72s, not its watched address: see member move",
+                           address);
+        }
+        raft_json_free(&note);
+    }
 }
 
 static void take_members(void *context, struct raft_probe_answer *answer)
@@ -61,6 +91,7 @@ static void take_members(void *context, struct raft_probe_answer *answer)
         known.config_committed = raft_json_bool(json, "committed", false);
     }
     raft_json_free(&json);
+    check_redirects();
 }
 
 void members_ask(void)
@@ -69,6 +100,11 @@ void members_ask(void)
     char why[256];
     is_asking = is_asking || clients_ask(&step, (struct raft_recipe_words){0},
                                          (struct raft_probe_request){.done = take_members}, why);
+}
+
+const char *members_cause(void)
+{
+    return warning;
 }
 
 void members_status(struct raft_status *core)

@@ -300,8 +300,7 @@ static void follow_file(uint32_t index, bool is_first)
 
 /* -- requests ---------------------------------------------------------------------------------- */
 
-/* Checks that the answer comes from the right server. Returns the problem, or
- * NULL if none was found. */
+/* Checks that the answer comes from the right server. Returns the problem, or NULL. */
 static const char *check_self(uint32_t index, struct raft_probe_answer *answer)
 {
     static char text[96];
@@ -337,8 +336,9 @@ static void take_cause(struct probe_run *run, const struct raft_probe_answer *an
     const struct raft_json *json = is_own ? answer->text.json : NULL;
     const char *text = answer->text.status == 401 || answer->text.status == 403
                            ? "it denies its probe (HTTP 401 or 403): is http_token right?"
-                       : wrong != NULL ? wrong
-                                       : raft_json_string(json, "cause", "");
+                       : wrong != NULL
+                           ? wrong
+                           : raft_json_string(json, "cause", json != NULL ? members_cause() : "");
     char cause[sizeof run->cause];
     probes.lacks_vote = raft_json_bool(json, "lacks_vote", false);
     raft_text_escape((struct raft_span){text, strlen(text)}, cause, sizeof cause);

@@ -43,6 +43,8 @@ void probes_write_note(void);
 /* -- members.c: for a raftnode on another host ------------------------------------------------- */
 
 void members_ask(void);
+/* Returns a warning if the members know another HTTP address of this node, else "". */
+const char *members_cause(void);
 /* Sets the configuration, if it was read. */
 void members_status(struct raft_status *core);
 

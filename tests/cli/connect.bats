@@ -107,8 +107,15 @@ teardown() { cluster_down; }
   until_true move_says "n2 answers on 127.0.0.1, .* exit 5" n2 127.0.0.77:9101
   until_true move_says "n1 answers on 127.0.0.1, .* exit 5" n2 127.0.0.1:9100 "${at[0]}"
   # These requests reach the leader, which is a plain web server and cannot do them.
-  move_says "^raftctl.*(outcome unknown|not done)" n2 127.0.0.1:9101
-  move_says "^raftctl.*(outcome unknown|not done)" n2 127.0.0.77:9101 --force
+  until_true move_says "^raftctl.*(outcome unknown|not done)" n2 127.0.0.1:9101
+  until_true move_says "^raftctl.*(outcome unknown|not done)" n2 127.0.0.77:9101 --force
+  echo '{"index": 5, "committed": true, "members": [{"id": "n1", "as": "voter"},
+    {"id": "n2", "as": "voter", "http": "127.0.0.1:1"}]}' > new
+  mv new n2/members
+  is_warned() { { raftctl -c far status 2>&1 || true; } | grep -F "n2: redirects to it name 127.0.0.1:1,"; }
+  until_true is_warned
+  rm n2/status
+  until_true move_says "n2 does not answer, so its HTTP port is not known.* exit 5" n2 127.0.0.77:9101
   raftctl -c far down
 }
 

@@ -133,7 +133,7 @@ static void check_address(struct call *call, raft_id id)
         return; /* The leader explains a malformed address. */
     }
     const struct raft_spec_node *own = raft_spec_find(&spec, id);
-    to.port = call->argc > 3 ? to.port : own != NULL ? own->server.ports[0] : 0;
+    to.port = call->argc > 3 || own == NULL ? to.port : own->server.ports[0];
     for (uint32_t i = 0; i < spec.nodes_count; i++) {
         const struct raft_spec_node *node = &spec.nodes[i];
         bool is_there =
@@ -180,6 +180,11 @@ static void add_http(struct call *call, raft_id id, bool is_forced, struct raft_
         }
     } else if (call->argc == 3 && raft_json_bool(note, "has_one_port", false)) {
         raft_json_add_bytes(member, "http", call->argv[2], strnlen(call->argv[2], ADDRESS_BYTES));
+    } else if (!is_forced && raft_json_get(member, "as") == NULL) {
+        fatal(call, EXIT_REFUSED,
+              "n%u does not answer, so its HTTP port is not known. Start it, or add "
+              "HOST:HTTP_PORT to this command",
+              id);
     }
     raft_json_free(&note);
 }
