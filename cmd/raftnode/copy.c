@@ -185,7 +185,8 @@ enum raft_error copy_log(struct copy *copy, const char *directory)
 {
     char folder[PATH_MAX];
     struct raft_log_state state;
-    const struct raft_log_lmdb_options options = {.directory = folder, .identity = copy->identity};
+    const struct raft_log_lmdb_options options = {
+        .directory = folder, .identity = copy->identity, .is_temporary = true};
     copy->fd = make_file(directory);
     enum raft_error error =
         !make_folder(directory, copy->fd, folder)

@@ -194,6 +194,7 @@ static void choose_founding(const struct node_options *options, const struct raf
     }
     node->folder = raft_random_system() | 1;
     node->founding = by_supervisor ? RAFT_FOUNDING_NEVER : spec->founding;
+    node->copies = spec->copies;
     node->founded = by_supervisor && options->fresh && is_founder ? spec->founded : 0;
     for (uint32_t i = 0; !by_supervisor && i < spec->nodes_count; i++) {
         if (!is_founder || !raft_spec_is_founder(spec, spec->nodes[i].id)) {

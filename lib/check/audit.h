@@ -102,6 +102,13 @@ struct raft_check_config {
     uint64_t joining; /* learners that become voters by themselves */
 };
 
+struct raft_audit_disk {
+    raft_term term;
+    raft_id vote;
+    raft_index commit;
+    struct raft_chain chain;
+};
+
 /* What the audit knows of one node. */
 struct raft_audit_node {
     raft_id id;
@@ -112,12 +119,7 @@ struct raft_audit_node {
     raft_index commit;
     raft_index applied;
     struct raft_chain chain; /* the log in memory */
-    struct {
-        raft_term term;
-        raft_id vote;
-        raft_index commit;
-        struct raft_chain chain;
-    } disk;
+    struct raft_audit_disk disk;
     struct {
         raft_term term;
         raft_id vote;

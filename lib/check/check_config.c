@@ -3,8 +3,8 @@
  * Configuration safety (Raft thesis 4.1, 4.3, and Ongaro's correction of 2015): the quorums of any
  * two adjacent configurations intersect. A leader changes the configuration only after the one
  * before and an entry of its own term are committed. A joint configuration is followed by its new
- * half. Only the founding, the first entry, repeats the voters at once. Each node uses the newest
- * configuration in its own log.
+ * half. Only the first entry of a term may repeat the members at once, to register their data
+ * folders. Each node uses the newest configuration in its own log.
  */
 #include "check/check.h"
 
@@ -66,6 +66,11 @@ static void on_append(struct raft_audit *audit, const struct raft_check_event *e
                         event->id);
         return;
     }
+    if (config.voters == before->voters && config.old == before->old &&
+        config.learners == before->learners &&
+        raft_chain_last(&node->chain).term < event->entry->term) {
+        return;
+    }
     /* A node that joins knows no configuration before its first one. */
     if (before->voters != 0 && !raft_check_config_intersect(before, &config)) {
         raft_audit_fail(audit, "configurations %llu and %llu have quorums that do not meet",
@@ -75,8 +80,7 @@ static void on_append(struct raft_audit *audit, const struct raft_check_event *e
         raft_audit_fail(audit, "joint configuration %llu is left for another one at %llu",
                         (ull)before->index, (ull)config.index);
     }
-    bool is_founding = config.index == 1 && config.voters == before->voters;
-    if (node->role == RAFT_ROLE_LEADER && !is_founding) {
+    if (node->role == RAFT_ROLE_LEADER) {
         judge_leader(audit, node, before, event->entry);
     }
 }

@@ -47,7 +47,8 @@ static const struct field fields[] = {FIELD(TEXT, cluster),
                                       FIELD(TEXT, founding),
                                       FIELD(POINTER, snapshot_piece),
                                       FIELD(POINTER, freeze),
-                                      FIELD(POINTER, load_piece)};
+                                      FIELD(POINTER, load_piece),
+                                      FIELD(TEXT, copies)};
 
 enum { FIELDS = sizeof fields / sizeof fields[0] };
 

@@ -66,6 +66,7 @@ static bool read_members(const struct raftctl_config *config, struct member_list
 #define X(name, text) text,
 static const char *const transports[] = {RAFT_TRANSPORTS(X) NULL};
 static const char *const foundings[] = {RAFT_FOUNDINGS(X) NULL};
+static const char *const copies[] = {RAFT_COPIES(X) NULL};
 #undef X
 
 /* Returns the index of a word in a list, or the list's length. A missing word gives 0. */
@@ -102,6 +103,11 @@ static bool fill_options(const struct raftctl_config *config, const struct membe
     if (options->founding == RAFT_FOUNDING_COUNT) {
         return fail(why, why_bytes, "founding: expected all, majority or never, not '%s'",
                     config->founding);
+    }
+    options->copies = (enum raft_copies)find_word(copies, config->copies);
+    if (options->copies == RAFT_COPIES_COUNT) {
+        return fail(why, why_bytes, "copies: expected detect, assume or trust, not '%s'",
+                    config->copies);
     }
     if (options->transport == RAFT_TRANSPORT_COUNT) {
         return fail(why, why_bytes, "transport: expected udp or tcp, not '%s'", config->transport);

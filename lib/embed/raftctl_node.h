@@ -104,6 +104,10 @@ struct raftctl_config {
      * image from offset on. Offset 0: begin with an empty second state, also if bytes is 0. After
      * the last piece restore is called, and only has to put the second state in place. */
     size_t (*load_piece)(void *context, const void *rest, size_t bytes, uint64_t offset);
+
+    /* A copy of the directory may be old, so it gets its vote from the other members. "detect"
+     * (default) notices copied files, "assume" treats each start so, "trust" none. */
+    const char *copies;
 };
 
 /* Adds bytes to a result, an answer or an image. Returns 0, or RAFTCTL_NO_ROOM: a result has at

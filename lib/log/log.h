@@ -45,7 +45,7 @@ struct raft_log_identity {
 
 /* What tells a store from every other one of the same node. */
 struct raft_log_label {
-    uint64_t folder;   /* a random number that the store gets once; 0 = none yet */
+    uint64_t folder;   /* random; a copy of the store gets another one (origin.h); 0 = none yet */
     uint64_t founding; /* of the cluster that its entries are from; 0 = not known */
 };
 
@@ -171,6 +171,9 @@ void raft_log_memory_fail(struct raft_log *log, enum raft_error error);
 /* For tests: loses the entries after last, but none that the snapshot contains. */
 void raft_log_memory_lose(struct raft_log *log, raft_index last);
 
+/* For tests: copies a memory log. With `random` the copy gets another folder id, as on a disk. */
+struct raft_log *raft_log_memory_copy(struct raft_log *log, uint64_t random);
+
 struct raft_serializer; /* serializer/serializer.h */
 
 /* Makes a log that stores its entries as records of a serializer in another log, which it takes
@@ -194,9 +197,10 @@ struct raft_log_lmdb_options {
     struct raft_log_seed *seed;        /* written together with a new store; NULL = none */
     bool read_only;                    /* reads the store as it is now, also while a node uses it */
     size_t journal_bytes;              /* size of a new journal; 0 = 16 MiB */
-    bool repairable; /* other nodes have the log: if the disk has lost entries, go on without them
-                        (raft_log_state.lost); false = RAFT_CORRUPT, and all files stay as they are.
-                        With read_only: find out what is lost */
+    bool repairable;   /* other nodes have the log: if the disk has lost entries, go on without them
+                          (raft_log_state.lost); false = RAFT_CORRUPT, and all files stay as they are.
+                          With read_only: find out what is lost */
+    bool is_temporary; /* data.mdb will be moved to another folder, and is no copy there */
 };
 
 /* Opens or makes a store. On error, *log is NULL and message, if not NULL, says why. */

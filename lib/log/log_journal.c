@@ -19,6 +19,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/lock.h"
@@ -440,6 +441,10 @@ static void close_log(struct raft_log *log)
     struct raft_log_journal *self = cast_log(log);
     enum raft_error error = wait_for_store(self);
     raft_worker_free(&self->worker);
+    if (self->is_active && !self->is_broken && error == RAFT_OK) {
+        raft_origin_renew(&self->store->origin);
+        error = fsync(self->store->origin.directory_fd) == 0 ? RAFT_OK : RAFT_IO;
+    }
     if (self->is_active && !self->is_broken && error == RAFT_OK) {
         error = raft_replay(self->store, self->journal, &self->journal->head, self->summary.base,
                             false);

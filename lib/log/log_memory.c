@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "log/log.h"
+#include "log/origin.h"
 #include "log/rules.h"
 
 struct stored_entry {
@@ -342,4 +343,25 @@ void raft_log_memory_lose(struct raft_log *log, raft_index last)
         self->summary.commit = self->summary.commit < last ? self->summary.commit : last;
         raft_log_summary_note_loss(&self->summary, former);
     }
+}
+
+static void *duplicate(const void *data, size_t bytes)
+{
+    return data != NULL && bytes > 0 ? memcpy(raft_malloc(bytes), data, bytes) : NULL;
+}
+
+struct raft_log *raft_log_memory_copy(struct raft_log *log, uint64_t random)
+{
+    const struct memory_log *self = cast_log(log);
+    struct memory_log *copy = duplicate(self, sizeof *self);
+    copy->records = duplicate(self->records, self->room * sizeof *self->records);
+    copy->image = duplicate(self->image, self->summary.snapshot.bytes);
+    for (raft_index i = self->summary.base + 1; i <= self->summary.last; i++) {
+        find_record(copy, i)->data =
+            duplicate(find_record(self, i)->data, find_record(self, i)->bytes);
+    }
+    if (random != 0 && self->label.folder != 0) {
+        copy->label.folder = raft_folder_of_copy(self->label.folder, random);
+    }
+    return &copy->base;
 }

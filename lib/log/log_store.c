@@ -174,6 +174,9 @@ static enum raft_error put_summary(struct raft_store *self, const struct raft_lo
     if (error == RAFT_OK && !self->is_loaded && self->label.folder != 0) {
         error = raft_store_put_label(self);
     }
+    if (error == RAFT_OK && self->origin.next.files != 0) {
+        error = put_record(self, "origin", &self->origin.next, sizeof self->origin.next);
+    }
     if (error == RAFT_OK && self->is_mark_new) {
         error = put_mark(self);
     }
@@ -189,6 +192,7 @@ enum raft_error raft_store_end(struct raft_store *self, const struct raft_log_su
         self->claimed = summary->snapshot.index >= self->claimed ? 0 : self->claimed;
         self->is_marked = self->mark.salt != 0;
         self->is_mark_new = false;
+        raft_origin_stored(&self->origin);
     }
     self->has_lost = self->summary.lost.index != 0;
     raft_unlock(&self->mutex);
@@ -467,6 +471,7 @@ static void close_log(struct raft_log *log)
 {
     struct raft_store *self = cast_log(log);
     raft_table_close(&self->table);
+    raft_file_close(&self->origin.directory_fd);
     raft_file_close(&self->lock_fd); /* releases the lock */
     int failed = pthread_mutex_destroy(&self->mutex);
     ASSERT(failed == 0);

@@ -16,6 +16,7 @@
 #include <pthread.h>
 
 #include "log/log.h"
+#include "log/origin.h"
 #include "log/record.h"
 #include "log/rules.h"
 #include "log/table.h"
@@ -28,6 +29,7 @@ struct raft_store {
     uint64_t boots;
     struct raft_log_identity identity;
     struct raft_log_label label;
+    struct raft_origin origin;
     bool is_fresh;
     bool is_loaded;
     struct raft_record_journal mark; /* salt 0 = none */

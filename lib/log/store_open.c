@@ -2,6 +2,8 @@
  *
  * Opens an LMDB log: makes a new store, or reads and checks the state of an old one.
  */
+#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -10,6 +12,7 @@
 
 #include "base/assert.h"
 #include "base/lock.h"
+#include "base/random.h"
 #include "log/directory.h"
 #include "log/store.h"
 
@@ -20,6 +23,7 @@ static enum raft_error create_store(struct raft_store *self,
 {
     struct raft_log_summary summary = self->summary;
     self->is_fresh = true;
+    raft_origin_renew(&self->origin);
     enum raft_error error = raft_store_put_identity(self);
     if (error == RAFT_OK) {
         error = raft_store_put_snapshot(self, &summary);
@@ -120,6 +124,20 @@ static enum raft_error read_label(struct raft_store *self, struct raft_table_vie
     return format >= RAFT_LOG_FORMAT_FOUNDED ? error : RAFT_OK;
 }
 
+/* Gives a copy another folder id. It becomes durable together with the new origin. */
+static enum raft_error read_origin(struct raft_store *self, struct raft_table_view *view)
+{
+    struct raft_record_origin record;
+    enum raft_error error = read_record(view, "origin", &record, sizeof record);
+    if (error == RAFT_OK) {
+        self->origin.stored = record;
+    }
+    if (self->label.folder != 0 && raft_origin_is_copy(&self->origin)) {
+        self->label.folder = raft_folder_of_copy(self->label.folder, raft_random_system());
+    }
+    return error == RAFT_NOT_FOUND ? RAFT_OK : error;
+}
+
 /* Takes the owner from the store, because a reader need not name one. */
 static enum raft_error read_identity(struct raft_store *self, struct raft_table_view *view,
                                      char *message, size_t message_bytes)
@@ -188,6 +206,9 @@ static enum raft_error read_store(struct raft_store *self, struct raft_table_vie
         self->boots = state.boots;
         error = read_snapshot(self, view);
     }
+    if (error == RAFT_OK) {
+        error = read_origin(self, view);
+    }
     if (error == RAFT_OK && self->has_lost) {
         error = read_lost(self, view);
     }
@@ -201,8 +222,10 @@ static enum raft_error read_store(struct raft_store *self, struct raft_table_vie
 
 /* The last process may have been killed after it made the store or its journal, and before it
  * synced the directory. */
-static enum raft_error sync_names(const char *directory, char *message, size_t message_bytes)
+static enum raft_error sync_names(struct raft_store *self, const char *directory, char *message,
+                                  size_t message_bytes)
 {
+    raft_origin_renew(&self->origin);
     enum raft_error error = raft_directory_sync(directory);
     snprintf(message, message_bytes, "log: cannot sync the directory %s: %s", directory,
              raft_error_text(error));
@@ -223,6 +246,12 @@ static enum raft_error open_store(struct raft_store *self,
     if (!options->read_only) {
         error = raft_directory_lock(options->directory, &self->lock_fd, message, message_bytes);
     }
+    if (error == RAFT_OK && !options->read_only && !options->is_temporary) {
+        self->origin.directory_fd = open(options->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        error = self->origin.directory_fd < 0 ? raft_error_of_errno(errno) : RAFT_OK;
+        snprintf(message, message_bytes, "log: cannot open %s: %s", options->directory,
+                 raft_error_text(error));
+    }
     if (error != RAFT_OK) {
         return error;
     }
@@ -241,7 +270,7 @@ static enum raft_error open_store(struct raft_store *self,
     }
     raft_table_view_close(&view);
     return error == RAFT_OK && !options->read_only
-               ? sync_names(options->directory, message, message_bytes)
+               ? sync_names(self, options->directory, message, message_bytes)
                : error;
 }
 
@@ -256,6 +285,7 @@ enum raft_error raft_store_open(const struct raft_log_lmdb_options *options,
     }
     self->base.ops = &raft_store_ops;
     self->lock_fd = -1;
+    self->origin.directory_fd = -1;
     int failed = pthread_mutex_init(&self->mutex, NULL);
     ASSERT(failed == 0);
     self->identity = options->identity;

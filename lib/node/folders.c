@@ -61,6 +61,8 @@ void raft_node_folders_load(struct raft_native *node, const struct raft_event *s
         newest = &start->start.configs[i];
         committed = newest->index <= start->start.commit ? newest : committed;
     }
+    find_voter_folders(node, newest, &node->folders.voter_folders);
+    raft_node_copies_load(node);
     read_folders_of_configs(node, committed, newest);
     raft_node_founding_begin(node);
 }
@@ -69,7 +71,10 @@ enum raft_standing raft_node_folders_begin_step(struct raft_native *node)
 {
     struct raft_node_folders *folders = &node->folders;
     enum raft_standing standing = RAFT_STANDING_NORMAL;
-    if (folders->abstains || folders->has_failed) {
+    folders->needs_all = !node->founding.is_requested && raft_node_copies_need_all(node);
+    if (folders->needs_all) {
+        standing = RAFT_STANDING_UNANIMOUS;
+    } else if (folders->abstains || folders->has_failed) {
         standing = RAFT_STANDING_ABSTAINS;
     } else if (node->founding.is_requested) {
         standing = RAFT_STANDING_FOUNDS;
@@ -77,7 +82,7 @@ enum raft_standing raft_node_folders_begin_step(struct raft_native *node)
                folders->voter_folders.founding == 0) {
         standing = raft_node_founding_standing(node);
     }
-    folders->is_founding = standing == RAFT_STANDING_FOUNDS;
+    folders->is_founding = standing == RAFT_STANDING_FOUNDS || folders->needs_all;
     return standing;
 }
 
@@ -148,7 +153,7 @@ bool raft_node_store_founding(struct raft_native *node, uint64_t founding)
     }
     enum raft_error error = raft_log_label(node->ports.log, &label);
     if (error == RAFT_OK) {
-        node->folders.label = label;
+        node->folders.label.founding = label.founding;
         node->folders.is_stale = true;
     } else if (error == RAFT_FULL) {
         node->folders.retry = node->now + node->options.core.election_timeout;
@@ -209,6 +214,7 @@ static void read_folders_of_configs(struct raft_native *node,
         raft_metadata_find_voter(&folders->voter_folders, node->options.core.id) != NULL;
     folders->is_unregistered = !is_voter || names_other_folder(node, &folders->voter_folders);
     folders->abstains = names_other_folder(node, is_voter ? &folders->voter_folders : &before);
+    raft_node_copies_update(node, &newest->config);
 }
 
 /* Reads the folders that a configuration names. If it names none, derives them from the label. */

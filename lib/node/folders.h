@@ -20,9 +20,9 @@
  * A cluster of an earlier version has no founding. Its leader writes one when all members send
  * stamps and have caught up.
  *
- * folders.c tracks the folders, stamps.c checks packets against them, and founding.c decides when
- * to found. With options.folder 0, or a log or serializer without support, all of this is off, and
- * the node acts as one of an earlier version.
+ * folders.c tracks the folders, stamps.c checks packets against them, founding.c decides when to
+ * found, and copies.c when a copy of a folder may vote. With options.folder 0, or a log or
+ * serializer without support, all of this is off, and the node acts as one of an earlier version.
  */
 #ifndef RAFT_NODE_FOLDERS_H
 #define RAFT_NODE_FOLDERS_H
@@ -32,7 +32,7 @@
 #include "node/wait.h"
 
 struct raft_node_folders {
-    struct raft_log_label label; /* as stored; folder 0 = all of this is off */
+    struct raft_log_label label; /* folder 0 = all of this is off; options.copies may change it */
     struct raft_voter_folders
         voter_folders;    /* by the newest configuration; the label's founding comes first */
     bool is_stale;        /* the configurations have changed in this step */
@@ -41,7 +41,16 @@ struct raft_node_folders {
     bool has_entries;     /* the log has or had entries */
     bool has_failed;
     raft_time retry;  /* after a full disk: when to write the label again */
-    bool is_founding; /* a configuration of this step is a founding */
+    bool is_founding; /* a configuration of this step registers the folders that were heard */
+    bool needs_all;   /* this step has RAFT_STANDING_UNANIMOUS */
+};
+
+/* What the folders of the voters in the newest configuration were last heard to be. */
+struct raft_node_copies {
+    raft_id one;       /* a voter that runs on a copy, this node first; 0 = none */
+    bool can_all_vote; /* each voter was heard, and none has lost its disk */
+    bool has_majority; /* the registered folders are a majority */
+    raft_time led_at;  /* when a leader was last heard; at first the start */
 };
 
 struct raft_node_founding {
@@ -85,6 +94,15 @@ bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet 
 /* Whether the present process of a peer is known to send stamps, or to send none. */
 bool raft_peer_sends_stamps(const struct raft_peer_info *peer_info);
 bool raft_peer_is_older_version(const struct raft_peer_info *peer_info);
+
+/* copies.c: applies options.copies to the label. */
+void raft_node_copies_load(struct raft_native *node);
+/* With RAFT_COPIES_TRUST, a copy takes the id that has this node's vote. */
+void raft_node_copies_trust(struct raft_native *node, uint64_t registered);
+/* Call it when the configuration or the folder of a peer has changed. */
+void raft_node_copies_update(struct raft_native *node, const struct raft_config *newest);
+/* Whether copies may vote for this node, which then needs all votes. */
+bool raft_node_copies_need_all(const struct raft_native *node);
 
 /* founding.c */
 void raft_node_founding_begin(struct raft_native *node);

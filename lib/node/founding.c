@@ -59,6 +59,7 @@ void raft_node_founding_note_packet(struct raft_native *node, struct raft_peer_i
         is_state && packet->stamp.folder != 0 && packet->state.known == node->options.incarnation;
     bool is_leader = !is_state && (packet->message.type == RAFT_MESSAGE_APPEND ||
                                    packet->message.type == RAFT_MESSAGE_SNAPSHOT);
+    node->copies.led_at = is_leader ? node->now : node->copies.led_at;
     if (is_leader && !is_empty_founder(node)) {
         founding->due = node->now + silence_time(node);
     }
@@ -176,6 +177,9 @@ struct raft_node_wait raft_native_wait(struct raft_node *base)
     }
     if (status.leader != 0) {
         return (struct raft_node_wait){RAFT_WAIT_NOTHING, 0};
+    }
+    if (node->copies.one != 0) {
+        return (struct raft_node_wait){RAFT_WAIT_COPY, node->copies.one};
     }
     if (has_no_vote) {
         return (struct raft_node_wait){RAFT_WAIT_LEADER, 0};

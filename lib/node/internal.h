@@ -133,6 +133,7 @@ struct raft_native {
 
     struct raft_node_folders folders;
     struct raft_node_founding founding;
+    struct raft_node_copies copies;
     struct raft_node_rtt rtts[RAFT_NODES_MAX];
     struct raft_peer_info peer_infos[RAFT_NODES_MAX];
     struct raft_digest digests[RAFT_NODE_STEPS][RAFT_NODE_DIGESTS]; /* rings */

@@ -104,6 +104,7 @@ struct raft_node_options {
     uint64_t founded; /* the launcher has founded the cluster with this id, and this log is new */
     struct raft_config others; /* further nodes to ask while there is no leader */
     raft_id founder;           /* the only founder, if that is another node; else 0 */
+    enum raft_copies copies;
 };
 
 /* Where a member is reached. A host is a numeric address or a name; port 0 = not known. */

@@ -4,8 +4,11 @@
  * of received ones. In a stamp, is_settled means that the founding is in the sender's label, and
  * `expects` is the folder that has the receiver's vote in the sender's configuration.
  */
+#include "log/origin.h"
 #include "node/internal.h"
 
+static void note_folder(struct raft_native *node, struct raft_peer_info *peer_info,
+                        uint64_t folder);
 static bool is_foreign(const struct raft_native *node, const struct raft_packet *packet);
 static bool adopt_founding(struct raft_native *node, const struct raft_packet *packet);
 static void refuse(struct raft_native *node, struct raft_peer_info *peer_info,
@@ -38,6 +41,9 @@ void raft_node_folders_stamp(struct raft_native *node, struct raft_packet *packe
                                         .founding = folders->voter_folders.founding,
                                         .is_settled = folders->label.founding != 0,
                                         .expects = voter != NULL && !is_reply ? voter->folder : 0};
+    if (folders->needs_all && is_message && packet->message.type == RAFT_MESSAGE_VOTE) {
+        packet->stamp.expects = raft_node_peer_info(node, packet->to)->folder;
+    }
 }
 
 bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet *packet)
@@ -51,9 +57,7 @@ bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet 
     peer_info->incarnation = packet->incarnation;
     if (stamp->folder != 0) {
         peer_info->stamp_sender = packet->incarnation;
-        peer_info->must_reach =
-            peer_info->folder != stamp->folder ? node->commit : peer_info->must_reach;
-        peer_info->folder = stamp->folder;
+        note_folder(node, peer_info, stamp->folder);
     } else if (is_state && node->folders.label.founding != 0) {
         refuse(node, peer_info, RAFT_WAIT_OLDER);
     }
@@ -102,6 +106,16 @@ bool raft_peer_sends_stamps(const struct raft_peer_info *peer_info)
 bool raft_peer_is_older_version(const struct raft_peer_info *peer_info)
 {
     return peer_info->stamp_sender != peer_info->incarnation;
+}
+
+static void note_folder(struct raft_native *node, struct raft_peer_info *peer_info, uint64_t folder)
+{
+    if (peer_info->folder != folder) {
+        peer_info->folder = folder;
+        peer_info->must_reach = node->commit;
+        node->folders.is_stale = true;
+        raft_node_folders_update(node);
+    }
 }
 
 /* Whether the packet is from another founding. An uncommitted founding is an ordinary entry, which
@@ -160,10 +174,13 @@ static bool admit_request(struct raft_native *node, const struct raft_packet *pa
                (!is_vote || folders->has_entries || raft_node_founding_is_allowed(node) ||
                 raft_node_founding_awaits(node) == packet->from);
     }
+    raft_node_copies_trust(node, packet->stamp.expects);
     if (packet->stamp.expects == folders->label.folder) {
         return true;
     }
-    note_loss(node, packet);
+    if (!raft_folder_is_related(packet->stamp.expects, folders->label.folder)) {
+        note_loss(node, packet);
+    }
     return !is_vote;
 }
 

@@ -193,6 +193,9 @@ void raft_node_wait_text(const struct raft_node_wait *wait, char *text, size_t b
         [RAFT_WAIT_VOTE] = "this node's data folder has no vote until $n has sent it all entries",
         [RAFT_WAIT_VOTERS] = "the data folder of $n has no vote. Start the nodes that have data. "
                              "If most have lost it, restore the cluster",
+        [RAFT_WAIT_COPY] =
+            "the data folder of $n may be an older copy. It has no vote until a leader has sent it "
+            "all entries, or all voters run: see COPIES in raftctl-hosts(7)",
         [RAFT_WAIT_JOINS] = "this node joins, and waits for entries from $n",
         [RAFT_WAIT_FOREIGN] = "$n has the data of another founding of this cluster, and is "
                               "ignored. Keep the data that you want, and empty the other nodes",

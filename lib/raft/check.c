@@ -130,8 +130,7 @@ static const char *check_candidate(const struct raft *r)
         FAIL_IF(!raft_ids_has(&candidate->answered, candidate->granted.ids[i]),
                 "a granted vote is not marked as answered");
     }
-    FAIL_IF(candidate->vote_seq == 0 && raft_persist_has_slot(r) &&
-                raft_quorum_has(raft_members(r), &candidate->granted),
+    FAIL_IF(candidate->vote_seq == 0 && raft_persist_has_slot(r) && raft_election_has_votes(r),
             "a candidate has a majority and does not continue");
     return NULL;
 }

@@ -38,6 +38,20 @@ enum raft_founding {
         RAFT_FOUNDING_COUNT
 };
 
+/* When a node's data counts as a copy, which may be old: if its files are other ones than before,
+ * at each start, or never. */
+#define RAFT_COPIES(X)                                                                             \
+    X(DETECT, "detect")                                                                            \
+    X(ASSUME, "assume")                                                                            \
+    X(TRUST, "trust")
+
+enum raft_copies {
+#define X(name, text) RAFT_COPIES_##name,
+    RAFT_COPIES(X)
+#undef X
+        RAFT_COPIES_COUNT
+};
+
 /* Returns the flags of a member, 0 if it is none. */
 uint32_t raft_config_flags(const struct raft_config *config, raft_id id);
 

@@ -19,6 +19,7 @@ bool raft_election_can_start(const struct raft *r)
         return false;
     }
     if (r->role == RAFT_ROLE_LEADER || r->standing == RAFT_STANDING_ABSTAINS ||
+        (r->standing == RAFT_STANDING_UNANIMOUS && !raft_members_has_room(r)) ||
         raft_persist_is_installing(r) ||
         (r->role == RAFT_ROLE_CANDIDATE && r->candidate.vote_seq != 0)) {
         return false;
@@ -32,6 +33,16 @@ bool raft_election_is_alone(const struct raft *r)
 {
     struct raft_ids self = {1, {r->options.id}};
     return raft_quorum_has(raft_members(r), &self);
+}
+
+/* Whether the candidate has enough votes: a majority, or all if it needs them. */
+bool raft_election_has_votes(const struct raft *r)
+{
+    const struct raft_config *config = raft_members(r);
+    const struct raft_ids *granted = &r->candidate.granted;
+    return raft_quorum_has(config, granted) &&
+           (!r->candidate.needs_all ||
+            raft_quorum_count(config, granted) == raft_config_count(config, ANY_VOTER));
 }
 
 /* Raft paper 5.2: a follower that hears no leader for an election timeout starts an election; a
@@ -118,6 +129,7 @@ void raft_election_append_noop(struct raft *r)
 static void start_pre_vote(struct raft *r)
 {
     r->candidate.pre = true;
+    r->candidate.needs_all = r->standing == RAFT_STANDING_UNANIMOUS;
     r->candidate.first_id = r->next_id;
     raft_effect_trace(r, RAFT_TRACE_PRE_VOTE_STARTED, 0, r->term + 1, 0);
     raft_role_set_substate(r, RAFT_SUBSTATE_PRE_VOTE);
@@ -132,7 +144,9 @@ static void start_vote(struct raft *r, bool transfer)
 {
     raft_role_claim_term(r);
     raft_effect_trace(r, RAFT_TRACE_ELECTION_STARTED, 0, r->term, 0);
-    r->candidate = (struct raft_candidate){.transfer = transfer, .first_id = r->next_id};
+    r->candidate = (struct raft_candidate){.transfer = transfer,
+                                           .needs_all = r->standing == RAFT_STANDING_UNANIMOUS,
+                                           .first_id = r->next_id};
     raft_role_set_substate(r, RAFT_SUBSTATE_VOTING);
     raft_members_reset_timer(r);
     raft_persist_flush(r);
@@ -167,7 +181,7 @@ void raft_election_request_votes(struct raft *r)
 /* Raft paper 5.2: a majority of the votes of one term wins the election. */
 static void count_votes(struct raft *r)
 {
-    if (r->candidate.vote_seq != 0 || !raft_quorum_has(raft_members(r), &r->candidate.granted)) {
+    if (r->candidate.vote_seq != 0 || !raft_election_has_votes(r)) {
         return;
     }
     if (!r->candidate.pre) {
@@ -189,7 +203,8 @@ static void win_election(struct raft *r)
     raft_election_lead(r, &granted);
     r->as_leader.term_start = r->log_terms.last + 1;
     r->as_leader.own_first = r->log_terms.last + 2; /* Proposals follow the term's first entry. */
-    if (r->standing == RAFT_STANDING_FOUNDS && raft_members_has_room(r)) {
+    bool repeats = r->standing == RAFT_STANDING_FOUNDS || r->standing == RAFT_STANDING_UNANIMOUS;
+    if (repeats && raft_members_has_room(r)) {
         raft_change_repeat(r);
     } else {
         raft_election_append_noop(r);

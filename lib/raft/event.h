@@ -71,8 +71,10 @@ enum raft_event_type {
 enum raft_standing {
     RAFT_STANDING_NORMAL,
     RAFT_STANDING_ABSTAINS, /* it does not campaign */
-    RAFT_STANDING_FOUNDS    /* if it wins, its first entry repeats the configuration, so that the
+    RAFT_STANDING_FOUNDS,   /* if it wins, its first entry repeats the configuration, so that the
                                host can write notes (config.h) */
+    RAFT_STANDING_UNANIMOUS /* the same, but it needs the votes of all voters; a leader steps down
+                             */
 };
 
 struct raft_event {

@@ -170,8 +170,14 @@ static void tick_probe(struct raft *r, struct raft_peer *peer)
 static void send_entries(struct raft *r, struct raft_peer *peer)
 {
     if (!raft_peer_can_append(r, peer->next)) {
-        raft_peer_snapshot(r, peer);
-        offer_snapshot(r, peer);
+        if (peer->state == RAFT_PROGRESS_PROBE && peer->verifies &&
+            raft_terms_knows(&r->log_terms, peer->next - 1)) {
+            send_heartbeat(r, peer, peer->next - 1);
+            peer->waiting = true;
+        } else {
+            raft_peer_snapshot(r, peer);
+            offer_snapshot(r, peer);
+        }
         return;
     }
     peer->batch_prev = peer->next - 1;

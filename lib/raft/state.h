@@ -63,6 +63,7 @@ struct raft_peer {
     raft_index round_last;   /* joining: the round ends when it has this entry */
     raft_time round_began;
     bool caught_up;             /* joining: its last round was short enough */
+    bool verifies;              /* probe: the entry before next is compared ahead of a snapshot */
     bool behind;                /* it had to fetch a snapshot, and needs the entries after it */
     raft_time moved;            /* last progress of match, or first append in flight */
     struct raft_flight *flight; /* appends in flight: a ring of inflight_max */
@@ -77,6 +78,7 @@ struct raft_candidate {
     bool forced;       /* made by a start state */
     bool pre;          /* pre-vote phase */
     bool transfer;     /* started by the leader's TimeoutNow */
+    bool needs_all;    /* a step of this campaign had RAFT_STANDING_UNANIMOUS */
     uint64_t first_id; /* first request id of this campaign */
     struct raft_ids granted;
     struct raft_ids answered; /* granted or refused */
@@ -242,6 +244,7 @@ void raft_election_count(struct raft *r, raft_id voter);
 void raft_election_persisted(struct raft *r);
 bool raft_election_can_start(const struct raft *r);
 bool raft_election_is_alone(const struct raft *r);
+bool raft_election_has_votes(const struct raft *r);
 void raft_election_request_votes(struct raft *r);
 void raft_election_lead(struct raft *r, const struct raft_ids *granted);
 void raft_election_append_noop(struct raft *r);

@@ -11,6 +11,7 @@
  */
 #include "raft/state.h"
 
+static void apply_standing(struct raft *r);
 static void dispatch(struct raft *r, const struct raft_event *event);
 static void campaign(struct raft *r);
 static void pass_time(struct raft *r);
@@ -29,9 +30,7 @@ void raft_step(struct raft *r, const struct raft_event *event, struct raft_effec
     r->entropy = event->entropy;
     r->standing = event->standing;
     r->effects_count = 0;
-    if (r->role == RAFT_ROLE_CANDIDATE && r->standing == RAFT_STANDING_ABSTAINS) {
-        raft_role_step_down(r, r->term, RAFT_STEP_DOWN_ABSTAINS);
-    }
+    apply_standing(r);
     dispatch(r, event);
     raft_repair_proceed(r);
     if (r->persists.issued == issued) { /* At most one persist per step. */
@@ -43,6 +42,17 @@ void raft_step(struct raft *r, const struct raft_event *event, struct raft_effec
     report_deadline(r);
     effects->list = r->effects;
     effects->count = r->effects_count;
+}
+
+static void apply_standing(struct raft *r)
+{
+    if (r->role == RAFT_ROLE_CANDIDATE && r->standing == RAFT_STANDING_ABSTAINS) {
+        raft_role_step_down(r, r->term, RAFT_STEP_DOWN_ABSTAINS);
+    } else if (r->role == RAFT_ROLE_CANDIDATE && r->standing == RAFT_STANDING_UNANIMOUS) {
+        r->candidate.needs_all = true;
+    } else if (r->role == RAFT_ROLE_LEADER && r->standing == RAFT_STANDING_UNANIMOUS) {
+        raft_role_step_down(r, r->term, RAFT_STEP_DOWN_QUORUM);
+    }
 }
 
 static void dispatch(struct raft *r, const struct raft_event *event)

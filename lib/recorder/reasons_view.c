@@ -76,9 +76,10 @@ static bool explain_lost_data(const struct raft_view *view, struct raft_reason *
     }
     advise(reason, can_return ? "The other voters must elect a leader: bring them back."
                               : "Put the lost folders back, or see raftctl-troubleshooting(7).");
-    return set_reason(reason, RAFT_REASON_DOWN,
-                      "n%u lost its data and has no vote: %u can vote, %u needed.", emptied, able,
-                      view->quorum);
+    return set_reason(
+        reason, RAFT_REASON_DOWN,
+        "n%u has no vote (its data is lost, or may be a copy): %u can vote, %u needed.", emptied,
+        able, view->quorum);
 }
 
 /* Names why a voter did not start or ended. */

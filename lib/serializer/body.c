@@ -21,7 +21,7 @@
 #define STAMP                                                                                      \
     WORD(stamp.folder), WORD(stamp.founding), BOOLEAN(stamp.is_settled), WORD(stamp.expects)
 /* The last fields of a message and of a STATE packet. They are left out if there is no stamp. */
-enum { STAMP_FIELDS = 4, STAMPED_STATE_FIELDS = 3 + STAMP_FIELDS };
+enum { STAMP_FIELDS = 4, STAMPED_STATE_FIELDS = 4 + STAMP_FIELDS };
 
 static const struct raft_body_field vote[] = {
     NUMBER(message.term),           BOOLEAN(message.vote.pre),
@@ -85,7 +85,8 @@ static const struct raft_body_field state[] = {WORD(state.features),
                                                SMALL(state.extent, RAFT_EXTENT_COMMITTED),
                                                BOOLEAN(state.asks),
                                                SMALL(state.awaits, UINT32_MAX),
-                                               STAMP};
+                                               STAMP,
+                                               NUMBER(state.commit)};
 _Static_assert(RAFT_STATE_DIGESTS == 4, "each digest has its fields");
 
 #define SCHEMA(fields) fields, sizeof fields / sizeof fields[0]

@@ -92,8 +92,9 @@ struct raft_state {
     raft_index lost;   /* the sender has come back without its data, up to this entry; 0 = no */
     raft_index removed; /* the receiver is not in this committed configuration; 0 = it is */
     enum raft_extent extent;
-    bool asks;      /* the sender wants an answer */
-    raft_id awaits; /* the sender is empty and waits for this only founder; 0 = it does not */
+    bool asks;         /* the sender wants an answer */
+    raft_id awaits;    /* the sender is empty and waits for this only founder; 0 = it does not */
+    raft_index commit; /* of the sender */
 };
 
 /* The data folder that a message or a state comes from. A message with a stamp has more fields, and

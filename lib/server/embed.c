@@ -163,6 +163,9 @@ static const char *check_fields(const struct raft_server_config *config,
         return "founding: expected RAFT_FOUNDING_MAJORITY, RAFT_FOUNDING_ALL or "
                "RAFT_FOUNDING_NEVER";
     }
+    if ((unsigned)config->copies >= RAFT_COPIES_COUNT) {
+        return "copies: expected RAFT_COPIES_DETECT, RAFT_COPIES_ASSUME or RAFT_COPIES_TRUST";
+    }
     if (config->key != NULL && config->key_file != NULL) {
         return "key_file: expected NULL, because key is set";
     }
@@ -279,7 +282,8 @@ static void fill_parts(const struct raft_server_config *config, struct raft_serv
         .forwards = config->forward,
         .folder =
             config->log == NULL || !raft_log_is_memory(config->log) ? raft_random_system() | 1 : 0,
-        .founding = config->founding};
+        .founding = config->founding,
+        .copies = config->copies};
     for (uint32_t i = 0; i <= config->others_count; i++) {
         struct raft_endpoint *endpoint = &parts->nodes.list[parts->nodes.count++];
         endpoint->id = find_node(config, i)->id;

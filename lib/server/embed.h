@@ -68,6 +68,7 @@ struct raft_server_config {
     struct raft_server_lines lines; /* for the program's own log; gets the events without `trace` */
     bool forward; /* a follower brings commands to the leader, and the results back */
     enum raft_founding founding; /* when empty nodes begin a new cluster; 0 = by a majority */
+    enum raft_copies copies; /* when the data counts as a copy; 0 = if its files are other ones */
 };
 
 /* The defaults suit a cluster in a local network: LMDB, UDP, msgpack, elections after 500 ms,

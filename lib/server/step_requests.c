@@ -305,7 +305,8 @@ static struct raft_json *refuse_campaign(struct raft_node *node, const struct ra
     } else if ((raft_config_flags(&status->config, status->id) & RAFT_MEMBER_VOTER) == 0) {
         why = "it is no voter";
     } else if (raft_node_is_unregistered(node)) {
-        why = "its data folder is new, and has no vote until a leader has sent it all entries";
+        why = "its data folder is new or may be a copy, and has no vote until a leader has sent it "
+              "all entries";
     }
     return raft_control_error(EXIT_FALSE, "campaign: n%u cannot begin an election: %s", status->id,
                               why);

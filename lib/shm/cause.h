@@ -20,7 +20,7 @@ enum raft_shm_cause_kind {
     RAFT_SHM_CAUSE_WAITS,     /* it leads, and has committed nothing for long */
     RAFT_SHM_CAUSE_REPAIRS,   /* it has lost entries, and waits for them */
     RAFT_SHM_CAUSE_DISK_SLOW, /* each write takes so long that elections may fail */
-    RAFT_SHM_CAUSE_NO_VOTE,   /* it came back without its data */
+    RAFT_SHM_CAUSE_NO_VOTE,   /* it came back without its data, or with a copy */
     RAFT_SHM_CAUSE_FOREIGN,   /* it has no leader, and hears a node of another founding */
     RAFT_SHM_CAUSE_SILENT,    /* a server does not answer its probe */
     RAFT_SHM_CAUSE_TOLD,      /* the answer to its probe names a cause; set by lib/view */
@@ -29,8 +29,8 @@ enum raft_shm_cause_kind {
     RAFT_SHM_CAUSE_COUNT
 };
 
-/* Special value of the time `waiting`: the node has lost its data and may not vote yet. Earlier
- * versions read it as a time in the far future. */
+/* Special value of the time `waiting`: the data folder is new or a copy, and has no vote yet.
+ * Earlier versions read it as a time in the far future. */
 #define RAFT_SHM_WAITS_FOR_VOTE (UINT64_C(1) << 62)
 #define RAFT_SHM_WAITS_FOREIGN  (RAFT_SHM_WAITS_FOR_VOTE + 1) /* the same for another founding */
 

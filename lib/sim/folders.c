@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "log/origin.h"
 #include "sim/internal.h"
 
 enum { GIVEN_FOUNDING = 0x10001 };
@@ -90,6 +91,13 @@ uint64_t raft_sim_unregistered(const struct raft_sim *sim)
                << (id - 1);
     }
     return set;
+}
+
+bool raft_sim_is_copy(const struct raft_sim *sim, raft_id id)
+{
+    const struct raft_sim_process *process = &sim->processes[id - 1];
+    uint64_t named = sim->named != 0 ? process->named : raft_folder_derive(GIVEN_FOUNDING, id);
+    return raft_folder_is_related(read_label(process).folder, named);
 }
 
 uint64_t raft_sim_without_founding(const struct raft_sim *sim)

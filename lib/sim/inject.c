@@ -35,7 +35,6 @@ static void hit_decay(struct raft_sim *sim, raft_id id);
 static void hit_hang(struct raft_sim *sim, raft_id id);
 static void act_transfer(struct raft_sim *sim);
 static void hit_snapshot(struct raft_sim *sim, raft_id id);
-static bool may_lose(const struct raft_sim *sim, raft_id id);
 static void plan_next(struct raft_sim *sim, enum raft_sim_fault fault);
 static void plan_end(struct raft_sim *sim, enum raft_sim_fault fault, raft_id id, raft_time after);
 
@@ -68,6 +67,7 @@ static const struct {
     [RAFT_SIM_FAULT_SPLIT] = {raft_sim_inject_split, .step = raft_sim_inject_split_step},
     [RAFT_SIM_FAULT_DECAY] = {.hit = hit_decay},
     [RAFT_SIM_FAULT_HANG] = {.hit = hit_hang, .end = raft_sim_inject_repair_disk},
+    [RAFT_SIM_FAULT_COPY] = {.hit = raft_sim_inject_copy},
 };
 
 static bool is_injected(const struct raft_sim *sim, uint64_t fault)
@@ -291,7 +291,7 @@ static void hit_io(struct raft_sim *sim, raft_id id)
 /* The next read finds the damage, and the node is lost. */
 static void hit_rot(struct raft_sim *sim, raft_id id)
 {
-    if (!may_lose(sim, id)) {
+    if (!raft_sim_inject_may_lose(sim, id)) {
         return;
     }
     raft_sim_process(sim, id)->disk.rotten = true;
@@ -302,7 +302,7 @@ static void hit_wipe(struct raft_sim *sim, raft_id id)
 {
     if (raft_sim_is_founded(sim)) {
         raft_sim_inject_empty(sim, id);
-    } else if (may_lose(sim, id)) {
+    } else if (raft_sim_inject_may_lose(sim, id)) {
         raft_sim_lose_disk(sim, id);
     }
 }
@@ -360,8 +360,7 @@ static void hit_snapshot(struct raft_sim *sim, raft_id id)
     }
 }
 
-/* The nodes that have lost nothing must still be able to go on without this one. */
-static bool may_lose(const struct raft_sim *sim, raft_id id)
+bool raft_sim_inject_may_lose(const struct raft_sim *sim, raft_id id)
 {
     uint64_t lost = raft_sim_gone(sim) | raft_sim_repairing(sim) | raft_sim_unregistered(sim);
     uint64_t bit = UINT64_C(1) << (id - 1);

@@ -39,6 +39,12 @@ void raft_sim_inject_tail(struct raft_sim *sim);
 void raft_sim_inject_partition(struct raft_sim *sim);
 void raft_sim_inject_repair_disk(struct raft_sim *sim, raft_id id);
 
+/* Whether the nodes that have lost nothing can still go on without this one. */
+bool raft_sim_inject_may_lose(const struct raft_sim *sim, raft_id id);
+
+/* inject_copy.c */
+void raft_sim_inject_copy(struct raft_sim *sim, raft_id id);
+
 /* inject_empty.c */
 void raft_sim_inject_empty(struct raft_sim *sim, raft_id id);
 void raft_sim_inject_empty_elected(struct raft_sim *sim, raft_id leader);

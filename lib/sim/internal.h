@@ -155,6 +155,8 @@ bool raft_sim_is_founded(const struct raft_sim *sim);
 void raft_sim_upgrade(struct raft_sim *sim, raft_id id);
 /* Returns the nodes whose disks have no vote yet, although they may be voters by their ids. */
 uint64_t raft_sim_unregistered(const struct raft_sim *sim);
+/* Whether the node's disk is a copy of one that has its vote. */
+bool raft_sim_is_copy(const struct raft_sim *sim, raft_id id);
 /* Returns the started nodes that know no founding. */
 uint64_t raft_sim_without_founding(const struct raft_sim *sim);
 /* Whether so many founders would be empty without this node's disk that they could found again. */

@@ -22,6 +22,13 @@ struct raft_sim_clock {
     bool stopped;
 };
 
+/* A copy of a node's disk, and what the audit knew of that disk then. */
+struct raft_sim_copy {
+    struct raft_log *log; /* owned; NULL = no copy was taken */
+    raft_index snapshot;
+    struct raft_audit_disk facts;
+};
+
 struct raft_sim_process {
     struct raft_sim *sim;
     raft_id id;
@@ -34,6 +41,7 @@ struct raft_sim_process {
     struct raft_watched_app app;          /* app.inner is owned */
     struct raft_node_observer observer;
     struct raft_sim_disk disk;
+    struct raft_sim_copy copy;
     raft_time timeout;    /* a fixed election timeout, 0 = drawn */
     enum raft_role given; /* start state: the role in its first life */
     uint32_t given_peers_count;
@@ -63,6 +71,9 @@ struct raft_sim_process {
     uint32_t seen;     /* substates since the story's last command, one bit each */
     struct raft_audit_node *facts; /* what the audit knows of it; borrowed */
 };
+
+/* inject_copy.c */
+void raft_sim_copy_finish(struct raft_sim_copy *copy);
 
 /* clock.c */
 /* Returns the world's time at which the clock shows local; at least now. */

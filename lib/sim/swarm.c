@@ -46,6 +46,7 @@ void raft_sim_swarm_draw(struct raft_sim_swarm *swarm, struct raft_sim_choices *
     draw_workload(swarm);
     draw_extra(swarm, RAFT_SIM_FAULT_DECAY, faults);
     draw_extra(swarm, RAFT_SIM_FAULT_HANG, faults);
+    draw_extra(swarm, RAFT_SIM_FAULT_COPY, faults);
     draw_figure8(swarm);
     swarm->options.compares = choose(swarm, 2) == 1;
     draw_founding(swarm);

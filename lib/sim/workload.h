@@ -43,7 +43,8 @@
     X(SPLIT, "schism", "a new leader reaches only some, and shall change one voter at once")       \
     X(START, "start", "a few nodes begin with a log, as in a cluster file")                        \
     X(DECAY, "decay", "a disk loses the end of a log, which the leader sends again")               \
-    X(HANG, "hang", "a disk finishes nothing for a while")
+    X(HANG, "hang", "a disk finishes nothing for a while")                                         \
+    X(COPY, "copy", "a node restarts on an older copy of its disk, or many on exact ones")
 
 enum raft_sim_fault {
 #define X(name, text, what) RAFT_SIM_FAULT_##name,

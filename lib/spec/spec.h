@@ -98,6 +98,7 @@ struct raft_spec {
     raft_id founders[RAFT_NODES_MAX]; /* the configuration at index 0; ascending */
     uint32_t founders_count;
     enum raft_founding founding; /* how nodes without a supervisor bootstrap the cluster */
+    enum raft_copies copies;     /* when a node's data counts as a copy */
     uint64_t founded;            /* id of the bootstrap, set by `up`; 0 = the nodes choose it */
     raft_index members_index;    /* index of the configuration in nodes[].member */
     uint32_t nodes_count;

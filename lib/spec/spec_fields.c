@@ -27,6 +27,12 @@ static const char *const foundings[] = {
 #undef X
         NULL,
 };
+static const char *const copies[] = {
+#define X(name, text) text,
+    RAFT_COPIES(X)
+#undef X
+        NULL,
+};
 static const char *const stored_restarts[] = {"no", "crash", NULL};
 
 static bool is_recipe(const char *text)
@@ -118,6 +124,8 @@ static const struct raft_fields_row rows[] = {
      .wanted = "1 to 63 ids"},
     {"founding", RAFT_FIELD_WORD, IN_BOTH, 0, RAFT_SPEC_GIVEN_FOUNDING, SPEC(founding),
      .words = foundings, .wanted = "majority, all or never"},
+    {"copies", RAFT_FIELD_WORD, IN_BOTH, 0, RAFT_SPEC_GIVEN_COPIES, SPEC(copies), .words = copies,
+     .wanted = "detect, assume or trust"},
     {"founded", RAFT_FIELD_HEX, IN_STORE, 0, 0, SPEC(founded)},
     {"members_index", RAFT_FIELD_NUMBER, IN_STORE, 0, 0, SPEC(members_index), 0, INT64_MAX,
      .wanted = "a number"},

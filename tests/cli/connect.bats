@@ -43,7 +43,7 @@ teardown() { cluster_down; }
   until_true far_has "n1: another key"
   write_status follower 0 ', "lacks_vote": true'
   raftctl -c far wait not quorum
-  far_has "n1 lost its data and has no vote"
+  far_has "n1 has no vote (its data is lost, or may be a copy)"
   run raftctl -c far check
   assert_line --regexp '^monotone +not checked +0 +a node that runs elsewhere'
   raftctl -c far down

@@ -166,10 +166,10 @@ await_vote() {
   raftctl start n2 n3
   wait_for "not quorum"
   run -1 raftctl campaign n2
-  assert_output --partial "its data folder is new, and has no vote"
+  assert_output --partial "its data folder is new or may be a copy, and has no vote"
   run -1 raftctl status
   assert_output --partial "no quorum"
-  assert_output --partial "n2 lost its data and has no vote: 1 can vote, 2 needed."
+  assert_output --partial "n2 has no vote (its data is lost, or may be a copy): 1 can vote, 2 needed."
   run raftctl member ls
   assert_line --regexp '^n2 +voter, no vote'
   run -6 raftctl get a --timeout 0.5

@@ -232,7 +232,7 @@ static void note_before(struct chaos *chaos)
     for (uint32_t i = 0; i < call->view->nodes_count && !call->view->has_quorum; i++) {
         if (raft_view_lacks_vote(&call->view->nodes[i])) {
             fatal(call, EXIT_NOT_LIVE,
-                  "there is no quorum, and n%u has lost its data (raftctl status says more)",
+                  "there is no quorum, and n%u has no vote (raftctl status says more)",
                   call->view->nodes[i].id);
         }
     }

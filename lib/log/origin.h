@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Notices that a store is a copy. A copy may be older than what its node has promised, so it gets
+ * another folder id (node/folders.h).
+ *
+ * No tool can copy the inode number and the birth time of a file. The store has a hash of both, for
+ * data.mdb and for an empty file beside it. That file is made anew at each start and each clean
+ * stop, so that an older data.mdb is noticed also if it was written into the present file. Two
+ * names take turns: after a crash, the file that the record names is still there.
+ *
+ * A snapshot of the whole disk has the same inodes, and is not noticed.
+ */
+#ifndef RAFT_LOG_ORIGIN_H
+#define RAFT_LOG_ORIGIN_H
+
+#include "log/record.h"
+
+struct raft_origin {
+    int directory_fd;                 /* -1 = the store is read only or temporary */
+    struct raft_record_origin stored; /* files 0 = the store has no such record */
+    struct raft_record_origin next;   /* for the next transaction; files 0 = nothing is new */
+};
+
+/* Whether the files are other ones than the stored record names. */
+bool raft_origin_is_copy(const struct raft_origin *origin);
+
+/* Makes the next file. The caller syncs the directory before it stores origin->next. If no file can
+ * be made, the former one stays in use. */
+void raft_origin_renew(struct raft_origin *origin);
+
+/* Call it when origin->next is durable. */
+void raft_origin_stored(struct raft_origin *origin);
+
+/* A copy keeps the upper half of the folder id, and gets a random lower half. */
+uint64_t raft_folder_of_copy(uint64_t folder, uint64_t random);
+
+/* Whether two folder ids are equal, or of copies of one folder. */
+static inline bool raft_folder_is_related(uint64_t one, uint64_t other)
+{
+    return one != 0 && other != 0 && one >> 32 == other >> 32;
+}
+
+#endif

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The fault "copy": a node restarts on an older copy of its disk, or many nodes on exact copies, as
+ * when their folders are moved. Each copy has a new folder id (node/copies.c).
+ */
+#include "log/origin.h"
+#include "sim/inject.h"
+
+enum { MOVE_PERMILLE = 300, MOVED_PERMILLE = 800 };
+
+static uint32_t copy_stream(void)
+{
+    return raft_sim_inject_stream(RAFT_SIM_FAULT_COPY);
+}
+
+static void take_copy(const struct raft_sim_process *process, struct raft_sim_copy *copy)
+{
+    raft_log_close(&copy->log);
+    copy->log = raft_log_memory_copy(process->disk.log, 0);
+    copy->snapshot = process->disk.snapshot;
+    copy->facts.term = process->facts->disk.term;
+    copy->facts.vote = process->facts->disk.vote;
+    copy->facts.commit = process->facts->disk.commit;
+    raft_chain_copy(&copy->facts.chain, &process->facts->disk.chain,
+                    process->facts->disk.chain.count);
+}
+
+/* The node is down. For the checkers it gets a new disk, which has promised nothing. */
+static void put_copy_back(struct raft_sim_process *process, const struct raft_sim_copy *copy)
+{
+    struct raft_audit_disk *facts = &process->facts->disk;
+    uint64_t random = raft_sim_below(process->sim, copy_stream(), UINT32_MAX);
+    raft_log_close(&process->disk.log);
+    process->disk.log = raft_log_memory_copy(copy->log, (process->facts->wipes + 1) << 20 ^ random);
+    raft_log_memory_fail(process->disk.log, process->disk.full ? RAFT_FULL : RAFT_OK);
+    process->disk.snapshot = copy->snapshot;
+    raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_WIPE});
+    facts->term = copy->facts.term;
+    facts->vote = copy->facts.vote;
+    facts->commit = copy->facts.commit;
+    raft_chain_copy(&facts->chain, &copy->facts.chain, copy->facts.chain.count);
+}
+
+/* Without a majority of registered folders all voters must vote, so none may have lost its disk. */
+static bool may_move(struct raft_sim *sim)
+{
+    uint64_t unregistered = raft_sim_unregistered(sim);
+    for (raft_id id = 1; id <= sim->started_max; id++) {
+        if ((unregistered >> (id - 1) & 1) != 0 && !raft_sim_is_copy(sim, id)) {
+            return false;
+        }
+    }
+    return (raft_sim_gone(sim) | raft_sim_repairing(sim)) == 0;
+}
+
+static void move_folders(struct raft_sim *sim)
+{
+    struct raft_sim_copy exact = {.log = NULL};
+    for (raft_id id = 1; id <= sim->started_max; id++) {
+        struct raft_sim_process *process = raft_sim_process(sim, id);
+        if (raft_sim_chance(sim, copy_stream(), MOVED_PERMILLE)) {
+            raft_sim_inject_crash(sim, id);
+            take_copy(process, &exact);
+            put_copy_back(process, &exact);
+            raft_sim_trace(sim, RAFT_SIM_WORLD, id, "gets an exact copy of its disk");
+        }
+    }
+    raft_sim_copy_finish(&exact);
+}
+
+/* The first hit takes a copy, and the next one puts it back, if a majority keeps its data. */
+void raft_sim_inject_copy(struct raft_sim *sim, raft_id id)
+{
+    struct raft_sim_process *process = raft_sim_process(sim, id);
+    if (!raft_sim_is_founded(sim) || !raft_sim_inject_may_lose(sim, id)) {
+        if (raft_sim_is_founded(sim) && may_move(sim)) {
+            move_folders(sim);
+        }
+    } else if (process->copy.log == NULL) {
+        take_copy(process, &process->copy);
+    } else {
+        raft_sim_inject_crash(sim, id);
+        put_copy_back(process, &process->copy);
+        raft_sim_copy_finish(&process->copy);
+        raft_sim_trace(sim, RAFT_SIM_WORLD, id, "gets an older copy of its disk");
+        if (raft_sim_chance(sim, copy_stream(), MOVE_PERMILLE) && may_move(sim)) {
+            move_folders(sim);
+        }
+    }
+}
+
+void raft_sim_copy_finish(struct raft_sim_copy *copy)
+{
+    raft_log_close(&copy->log);
+    raft_chain_finish(&copy->facts.chain);
+    *copy = (struct raft_sim_copy){.log = NULL};
+}
