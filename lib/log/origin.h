@@ -37,7 +37,7 @@ uint64_t raft_folder_of_copy(uint64_t folder, uint64_t random);
 /* Whether two folder ids are equal, or of copies of one folder. */
 static inline bool raft_folder_is_related(uint64_t one, uint64_t other)
 {
-    return one != 0 && other != 0 && one >> 32 == other >> 32;
+    return one == other ? one != 0 : one >> 32 != 0 && one >> 32 == other >> 32;
 }
 
 #endif

@@ -60,8 +60,7 @@ void raft_node_copies_update(struct raft_native *node, const struct raft_config 
         copies->can_all_vote &= is_related || (folder != 0 && voter->folder == 0);
         if (folder != voter->folder) {
             (void)raft_config_set(&registered, voter->id, 0); /* A removal cannot fail. */
-            bool is_first = copies->one == 0 || voter->id == node->options.core.id;
-            copies->one = is_related && is_first ? voter->id : copies->one;
+            copies->one = is_related ? voter->id : copies->one;
         }
     }
     copies->has_majority = true;
@@ -75,11 +74,11 @@ bool raft_node_copies_need_all(const struct raft_native *node)
 {
     const struct raft_node_copies *copies = &node->copies;
     struct raft_config_at newest;
-    if (!copies->can_all_vote || node->folders.has_failed) {
+    if (!copies->can_all_vote || node->folders.has_failed || (node->folders.abstains && !node->folders.is_copy)) {
         return false;
     }
     if (copies->has_majority) {
-        return node->folders.abstains &&
+        return node->folders.is_copy &&
                node->now - copies->led_at >=
                    PATIENCE_TIMEOUTS * node->options.core.election_timeout;
     }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/hash.h"
+#include "log/origin.h"
 #include "node/internal.h"
 
 enum { TERM_MASK = 0xffff }; /* the bits of a founding's id that stand for its term */
@@ -16,8 +17,6 @@ static void read_folders_of_configs(struct raft_native *node,
                                     const struct raft_config_at *newest);
 static void find_voter_folders(const struct raft_native *node, const struct raft_config_at *at,
                                struct raft_voter_folders *voter_folders);
-static bool names_other_folder(const struct raft_native *node,
-                               const struct raft_voter_folders *voter_folders);
 static void record_folders(struct raft_native *node, const struct raft_config *config,
                            const struct raft_voter_folders *former);
 static void end_loss(struct raft_native *node, const struct raft_config_at *newest);
@@ -210,10 +209,12 @@ static void read_folders_of_configs(struct raft_native *node,
     if (node->founding.is_requested) {
         record_folders(node, &newest->config, NULL);
     }
-    bool is_voter =
-        raft_metadata_find_voter(&folders->voter_folders, node->options.core.id) != NULL;
-    folders->is_unregistered = !is_voter || names_other_folder(node, &folders->voter_folders);
-    folders->abstains = names_other_folder(node, is_voter ? &folders->voter_folders : &before);
+    raft_id id = node->options.core.id;
+    const struct raft_voter_folder *voter = raft_metadata_find_voter(&folders->voter_folders, id);
+    const struct raft_voter_folder *named = voter != NULL ? voter : raft_metadata_find_voter(&before, id);
+    folders->abstains = named != NULL && named->folder != folders->label.folder;
+    folders->is_unregistered = voter == NULL || folders->abstains;
+    folders->is_copy = folders->abstains && raft_folder_is_related(named->folder, folders->label.folder);
     raft_node_copies_update(node, &newest->config);
 }
 
@@ -233,14 +234,6 @@ static void find_voter_folders(const struct raft_native *node, const struct raft
                 (struct raft_voter_folder){member->id, raft_folder_derive(settled, member->id)};
         }
     }
-}
-
-static bool names_other_folder(const struct raft_native *node,
-                               const struct raft_voter_folders *voter_folders)
-{
-    const struct raft_voter_folder *self =
-        raft_metadata_find_voter(voter_folders, node->options.core.id);
-    return self != NULL && self->folder != node->folders.label.folder;
 }
 
 /* Records a folder for each voter. An existing voter keeps its folder. A new one gets the folder

@@ -37,6 +37,7 @@ struct raft_node_folders {
         voter_folders;    /* by the newest configuration; the label's founding comes first */
     bool is_stale;        /* the configurations have changed in this step */
     bool abstains;        /* another folder has this node's vote */
+    bool is_copy; /* the same, and this folder is a copy of that one */
     bool is_unregistered; /* the newest configuration does not name this folder */
     bool has_entries;     /* the log has or had entries */
     bool has_failed;
@@ -47,7 +48,7 @@ struct raft_node_folders {
 
 /* What the folders of the voters in the newest configuration were last heard to be. */
 struct raft_node_copies {
-    raft_id one;       /* a voter that runs on a copy, this node first; 0 = none */
+    raft_id one;       /* a voter that runs on a copy; 0 = none */
     bool can_all_vote; /* each voter was heard, and none has lost its disk */
     bool has_majority; /* the registered folders are a majority */
     raft_time led_at;  /* when a leader was last heard; at first the start */

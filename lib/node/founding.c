@@ -178,8 +178,8 @@ struct raft_node_wait raft_native_wait(struct raft_node *base)
     if (status.leader != 0) {
         return (struct raft_node_wait){RAFT_WAIT_NOTHING, 0};
     }
-    if (node->copies.one != 0) {
-        return (struct raft_node_wait){RAFT_WAIT_COPY, node->copies.one};
+    if (folders->is_copy || (node->copies.one != 0 && !folders->is_unregistered)) {
+        return (struct raft_node_wait){RAFT_WAIT_COPY, folders->is_copy ? status.id : node->copies.one};
     }
     if (has_no_vote) {
         return (struct raft_node_wait){RAFT_WAIT_LEADER, 0};

@@ -73,8 +73,8 @@ enum raft_error raft_native_start(struct raft_node *base, raft_time now)
         raft_node_step(node, &start);
         raft_node_apply(node);
         raft_node_state_begin(node);
-        if (node->copies.one == node->options.core.id) {
-            NOTIFY(node, waits, &(struct raft_node_wait){RAFT_WAIT_COPY, node->copies.one});
+        if (node->folders.is_copy) {
+            NOTIFY(node, waits, &(struct raft_node_wait){RAFT_WAIT_COPY, node->options.core.id});
         }
     }
     free(configs);

@@ -29,6 +29,7 @@ void raft_receive_append_reply(struct raft *r, const struct raft_message *messag
     }
     note_heard(r, peer, message->id - r->as_leader.first_id);
     peer->full = reply->full;
+    peer->last = reply->last;
     if (is_only_slow(r, peer, reply)) {
         peer->moved = r->now;
     }
@@ -92,7 +93,6 @@ static void step_back(struct raft *r, struct raft_peer *peer, const struct raft_
 {
     const struct raft_append_reply *reply = &message->append_reply;
     raft_index hint = reply->hint_index < reply->index ? reply->hint_index : reply->index;
-    const raft_index named = hint;
     if (reply->hint_term != 0) {
         hint = raft_terms_find(&r->log_terms, hint, reply->hint_term);
     }
@@ -105,11 +105,5 @@ static void step_back(struct raft *r, struct raft_peer *peer, const struct raft_
         raft_effect_trace(r, RAFT_TRACE_APPEND_DENIED, peer->id, reply->index, reply->hint_index);
     }
     raft_index next = hint + 1 < reply->index ? hint + 1 : reply->index;
-    next = next > peer->match ? next : peer->match + 1;
-    /* The peer has another entry at next, and a snapshot would replace it unseen. If that entry is
-     * committed there, writes were lost, and only the peer has them. So it is compared first. */
-    bool verifies = next <= named && next < reply->index && !raft_peer_can_append(r, next) &&
-                    raft_terms_knows(&r->log_terms, next);
-    raft_peer_probe(r, peer, verifies ? next + 1 : next);
-    peer->verifies = verifies;
+    raft_peer_probe(r, peer, next > peer->match ? next : peer->match + 1);
 }

@@ -89,7 +89,6 @@ void raft_peer_probe(struct raft *r, struct raft_peer *peer, raft_index next)
     peer->state = RAFT_PROGRESS_PROBE;
     peer->next = next;
     peer->probed = next - 1;
-    peer->verifies = false;
     peer->waiting = false;
     peer->batch = 0;
     forget_flight(peer);

@@ -11,6 +11,7 @@
 static uint64_t request_batch(struct raft *r, const struct raft_peer *peer, raft_index prev,
                               raft_index last);
 static void send_entries(struct raft *r, struct raft_peer *peer);
+static bool compare_entry(struct raft *r, struct raft_peer *peer);
 static void offer_snapshot(struct raft *r, struct raft_peer *peer);
 static void send_heartbeat(struct raft *r, struct raft_peer *peer, raft_index prev);
 static bool has_unsent_commit(const struct raft *r, const struct raft_peer *peer);
@@ -170,11 +171,7 @@ static void tick_probe(struct raft *r, struct raft_peer *peer)
 static void send_entries(struct raft *r, struct raft_peer *peer)
 {
     if (!raft_peer_can_append(r, peer->next)) {
-        if (peer->state == RAFT_PROGRESS_PROBE && peer->verifies &&
-            raft_terms_knows(&r->log_terms, peer->next - 1)) {
-            send_heartbeat(r, peer, peer->next - 1);
-            peer->waiting = true;
-        } else {
+        if (!compare_entry(r, peer)) {
             raft_peer_snapshot(r, peer);
             offer_snapshot(r, peer);
         }
@@ -189,6 +186,26 @@ static void send_entries(struct raft *r, struct raft_peer *peer)
         peer->waiting = true;
         peer->probe = peer->batch - r->as_leader.first_id;
     }
+}
+
+/* A snapshot would replace the peer's entries from next on. If the first one differs from ours and
+ * is committed there, a disk has gone back in time, and the peer may have the only copy of some
+ * writes. A heartbeat after that entry lets it notice this. Returns whether one was sent. */
+static bool compare_entry(struct raft *r, struct raft_peer *peer)
+{
+    bool may_have = !peer->replied || (peer->last >= peer->next && peer->last != RAFT_LAST_LOST);
+    if (may_have && (peer->compared == 0 || peer->next < peer->compared) &&
+        raft_terms_knows(&r->log_terms, peer->next)) {
+        peer->compared = peer->next;
+        raft_peer_probe(r, peer, peer->next + 1);
+    }
+    if (peer->compared <= peer->match || peer->compared != peer->next - 1 ||
+        !raft_terms_knows(&r->log_terms, peer->compared)) {
+        return false;
+    }
+    send_heartbeat(r, peer, peer->compared);
+    peer->waiting = true;
+    return true;
 }
 
 /* Raft paper 7: a follower gets the snapshot if the leader has already discarded the entries it

@@ -45,6 +45,8 @@ struct raft_peer {
     raft_index next;         /* next entry to send; above match */
     raft_index known_commit; /* highest commit index that it may know */
     raft_index probed;       /* probe: last entry of the append */
+    raft_index last;         /* of its log, by its newest reply */
+    raft_index compared;     /* the entry that was compared before a snapshot; 0 = none */
     uint64_t probe;          /* probe: number of its request */
     uint64_t batch;          /* id of the batch that the host is sending; 0 = none */
     raft_index batch_prev;   /* the entry before it */
@@ -63,7 +65,6 @@ struct raft_peer {
     raft_index round_last;   /* joining: the round ends when it has this entry */
     raft_time round_began;
     bool caught_up;             /* joining: its last round was short enough */
-    bool verifies;              /* probe: the entry before next is compared ahead of a snapshot */
     bool behind;                /* it had to fetch a snapshot, and needs the entries after it */
     raft_time moved;            /* last progress of match, or first append in flight */
     struct raft_flight *flight; /* appends in flight: a ring of inflight_max */

@@ -125,6 +125,8 @@ struct raft_body_schema raft_body_schema(const struct raft_packet *packet)
         schema.count -= STAMP_FIELDS;
     } else if (packet->kind == RAFT_PACKET_STATE && packet->stamp.folder == 0) {
         schema.count -= STAMPED_STATE_FIELDS;
+    } else if (packet->kind == RAFT_PACKET_STATE && packet->state.commit == 0) {
+        schema.count--;
     }
     return schema;
 }

@@ -112,8 +112,7 @@ static void answer_status(struct raft_http_call *call)
     raft_json_add_known(json, "durable", known & RAFT_KNOWN_STORE, (int64_t)status.core.durable);
     add_members(json, &status.core.config);
     add_differences(call, json);
-    raft_json_add_bool(json, "lacks_vote",
-                       server->publisher.record.waiting == RAFT_SHM_WAITS_FOR_VOTE);
+    raft_json_add_bool(json, "lacks_vote", raft_shm_lacks_vote(&server->publisher.record));
     raft_json_add_string(json, "cause",
                          text != NULL ? text : find_warning(server, status.core.leader, words));
     raft_http_answer_json(call, 200, json);

@@ -360,8 +360,10 @@ static uint64_t find_folder_wait(struct raft_node *node, raft_id leader)
     if (kind == RAFT_WAIT_FOREIGN && leader == 0) {
         return RAFT_SHM_WAITS_FOREIGN;
     }
-    bool lacks_vote = is_unregistered && (kind == RAFT_WAIT_LEADER || kind == RAFT_WAIT_VOTE ||
-                                          kind == RAFT_WAIT_COPY);
+    if (is_unregistered && kind == RAFT_WAIT_COPY) {
+        return RAFT_SHM_WAITS_AS_COPY;
+    }
+    bool lacks_vote = is_unregistered && (kind == RAFT_WAIT_LEADER || kind == RAFT_WAIT_VOTE);
     return lacks_vote ? RAFT_SHM_WAITS_FOR_VOTE : 0;
 }
 

@@ -154,7 +154,7 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
         cause->kind = RAFT_SHM_CAUSE_NETWORK;
         write_text(cause->text, "no message leaves: %s", strerror((int)record->send_error));
         write_text(cause->more, "%s", advise_network(record->send_error));
-    } else if (record->waiting == RAFT_SHM_WAITS_FOR_VOTE) {
+    } else if (raft_shm_lacks_vote(record)) {
         cause->kind = RAFT_SHM_CAUSE_NO_VOTE;
         write_text(cause->text, "its data folder is new or may be a copy, and has no vote");
         write_text(cause->more, "It votes again when a leader has sent it all entries.");

@@ -55,7 +55,7 @@ struct raft_sim_track {
 };
 
 /* What the choices mean: the number grows when worlds draw other things, or in another order. */
-enum { RAFT_SIM_CHOICES_VERSION = 5 };
+enum { RAFT_SIM_CHOICES_VERSION = 6 };
 
 /* Recorded choices; all zero is an empty recording. */
 struct raft_sim_recording {

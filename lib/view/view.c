@@ -144,22 +144,26 @@ bool raft_view_is_voter(const struct raft_view_node *node)
 bool raft_view_lacks_vote(const struct raft_view_node *node)
 {
     return node->process == RAFT_SHM_PROCESS_UP && raft_view_is_current(node) &&
-           node->node.waiting == RAFT_SHM_WAITS_FOR_VOTE;
+           raft_shm_lacks_vote(&node->node);
 }
 
-/* Is a majority of the voters in one half up? True for an empty half. */
+/* Is a majority of the voters in one half up? True for an empty half. Copies of data folders count
+ * only if all voters can vote. */
 static bool has_majority_up(const struct raft_view *view, const struct raft_config *config,
                             uint32_t half, bool counts_silent)
 {
     uint32_t voters = raft_config_count(config, half);
     uint32_t up = 0;
+    uint32_t copies = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        bool votes =
-            (raft_config_flags(config, node->id) & half) != 0 && !raft_view_lacks_vote(node);
-        up += votes && (node->is_silent ? counts_silent : node->process == RAFT_SHM_PROCESS_UP);
+        if ((raft_config_flags(config, node->id) & half) != 0 &&
+            (node->is_silent ? counts_silent : node->process == RAFT_SHM_PROCESS_UP)) {
+            up += !raft_view_lacks_vote(node);
+            copies += raft_view_lacks_vote(node) && node->node.waiting == RAFT_SHM_WAITS_AS_COPY;
+        }
     }
-    return voters == 0 || up > voters / 2;
+    return up > voters / 2 || up + copies == voters;
 }
 
 bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft_config *config)
