@@ -93,22 +93,66 @@ teardown() { cluster_down; }
   raftctl -c far down
 }
 
-@test "connect: member move refuses an address that the probes contradict" {
+# serve_members AS HTTP: the leader n1 and n2, which is a member of this kind with this HTTP address (default: its own).
+# A server answers a PUT with what the script on_put prints, and with 409 if that fails.
+serve_members() {
+  cat > server.py << 'END'
+import functools, http.server, subprocess, sys
+class Handler(http.server.SimpleHTTPRequestHandler):
+    def do_PUT(self):
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        script = subprocess.run(["sh", "on_put"], input=body, stdout=subprocess.PIPE, cwd=f"{self.directory}/..")
+        self.send_response(409 if script.returncode else 200)
+        self.send_header("Content-Length", len(script.stdout))
+        self.end_headers()
+        self.wfile.write(script.stdout)
+http.server.ThreadingHTTPServer(("127.0.0.1", int(sys.argv[2])), functools.partial(Handler, directory=sys.argv[1])).serve_forever()
+END
   mkdir n1 n2
   echo '{"id": "n1", "role": "leader", "term": 1}' > n1/status
   echo '{"id": "n2", "role": "follower", "term": 1, "leader": "n1"}' > n2/status
-  raftctl up 2 -d -- python3 -m http.server -b 127.0.0.1 -d "$PWD/n{id}" '{port}'
+  raftctl up 2 -d -- python3 "$PWD/server.py" "$PWD/n{id}" '{port}'
   IFS=, read -ra at <<< "$(raftctl port)"
+  echo '{"index": 5, "committed": true, "members": [{"id": "n1", "as": "voter"},
+    {"id": "n2", "as": "'"$1"'", "http": "'"${2-${at[1]}}"'"}]}' | tee n1/members > n2/members
   printf '%s\n' "name: far" "nodes:" "- {host: 127.0.0.1, port: 9100, http: '${at[0]}'}" \
     "- {host: 127.0.0.1, port: 9101, http: '${at[1]}'}" > far.yaml
   raftctl export systemd -f far.yaml -o far
   raftctl -c far connect far/cluster.json -t 60
-  move_says() { { raftctl -c far member move -t 1 "${@:2}" 2>&1 || echo "exit $?"; } | tr '\n' ' ' | grep -E "$1"; }
+}
+
+# far_does PATTERN COMMAND..: its output and "exit CODE", in one line, match the pattern.
+far_does() { { raftctl -c far "${@:2}" 2>&1 && echo "exit 0" || echo "exit $?"; } | tr '\n' ' ' | grep -E "$1"; }
+
+@test "connect: each verb of member sends its request to the leader" {
+  serve_members learner
+  echo 'tr -d " " > request; echo "{\"index\": 5}"' > on_put
+  sends() { far_does "$1" member "${@:3}" -t 1 && grep -F "$2" request; }
+  until_true sends "^n2 is a learner .*exit 0" '[{"id":2,"as":"learner"}]' demote n2
+  until_true sends "may still be completed.*exit 7" '[{"id":2,"as":"joining"}]' promote n2
+  until_true sends "may still be completed.*exit 7" '[{"id":2,"as":"none"}]' remove n2
+  until_true sends "may still be completed.*exit 7" '[{"id":3,"as":"learner","endpoint":"127.0.0.1:3","http":"127.0.0.1:4"}]' \
+    add n3 127.0.0.1:3 127.0.0.1:4
+  until_true sends "may still be completed.*exit 7" '[{"id":3,"as":"joining","endpoint":"127.0.0.1:3"}]' add n3 127.0.0.1:3 --force
+  until_true sends "^n2 has moved .*exit 0" \
+    '[{"id":2,"endpoint":"127.0.0.1:3","http":"'"${at[1]}"'"}]' move n2 127.0.0.1:3
+  far_does "n2 is a member already.*exit 5" member add n2 127.0.0.1:3
+  for words in add "add n3" "add x 127.0.0.1:3" "move n2" remove "remove n2 --wipe" "demote n2 127.0.0.1:3" "replace n2"; do
+    # shellcheck disable=SC2086
+    far_does "for nodes on other hosts there are.*exit 2" member $words
+  done
+  raftctl -c far down
+}
+
+@test "connect: member move refuses an address that the probes contradict" {
+  serve_members voter
+  echo 'echo "{\"index\": 5}"' > on_put
+  move_says() { far_does "$1" member move -t 1 "${@:2}"; }
   until_true move_says "n2 answers on 127.0.0.1, .* exit 5" n2 127.0.0.77:9101
   until_true move_says "n1 answers on 127.0.0.1, .* exit 5" n2 127.0.0.1:9100 "${at[0]}"
-  # These requests reach the leader, which is a plain web server and cannot do them.
-  until_true move_says "^raftctl.*(outcome unknown|not done)" n2 127.0.0.1:9101
-  until_true move_says "^raftctl.*(outcome unknown|not done)" n2 127.0.0.77:9101 --force
+  # These requests reach the leader.
+  until_true move_says "exit 0" n2 127.0.0.1:9101
+  until_true move_says "exit 0" n2 127.0.0.77:9101 --force
   echo '{"index": 5, "committed": true, "members": [{"id": "n1", "as": "voter"},
     {"id": "n2", "as": "voter", "http": "127.0.0.1:1"}]}' > new
   mv new n2/members

@@ -17,6 +17,21 @@
 enum { ANSWER_MS = 5000, PAUSE_NS = 100000000, ADDRESS_BYTES = 80 };
 enum { REFUSED_MS = 3000 }; /* how long to retry: a leader that is new or in a change refuses */
 
+enum { ADD, ADD_LEARNER, MOVE, REMOVE, PROMOTE, DEMOTE, VERBS };
+static const struct verb {
+    const char *name;
+    const char *as, *kind; /* in the request, and in the view when it is done; NULL = no change */
+    const char *done;
+    bool takes_address, is_new, gives_vote;
+} verbs[VERBS] = {
+    [ADD] = {"add", "joining", "voter", "is a voter", true, .is_new = true, .gives_vote = true},
+    [ADD_LEARNER] = {"add", "learner", "learner", "is a learner", true, .is_new = true},
+    [MOVE] = {"move", .done = "has moved", .takes_address = true},
+    [REMOVE] = {"remove", "none", "none", .done = "removed"},
+    [PROMOTE] = {"promote", "joining", "voter", "is a voter", .gives_vote = true},
+    [DEMOTE] = {"demote", "learner", "learner", .done = "is a learner"},
+};
+
 /* Sends PUT /ROUTE to the leader. Returns an exit code, and its answer or the reason. */
 static int send_to_leader(struct call *call, const char *route, const struct raft_json *body,
                           int64_t *index, char why[256])
@@ -70,13 +85,17 @@ void watched_transfer(struct call *call, raft_id to)
     }
 }
 
-/* Waits until the change with this index is committed, and the watchers are those of the members.
- */
+static void pause_and_refresh(struct call *call)
+{
+    (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), PAUSE_NS); /* only a pause */
+    call_refresh(call);
+}
+
+/* Waits until the change with this index is committed, and the watchers follow the members. */
 static void await_member(struct call *call, raft_id id, const char *kind, int64_t index,
                          uint64_t end_ms)
 {
-    for (;; (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), PAUSE_NS)) {
-        call_refresh(call);
+    for (call_refresh(call);; pause_and_refresh(call)) {
         const struct raft_view *view = call->view;
         uint32_t flags = raft_config_flags(&view->config, id);
         const char *now = raft_view_member_name(flags);
@@ -86,17 +105,15 @@ static void await_member(struct call *call, raft_id id, const char *kind, int64_
             return;
         }
         if (raft_clock_ms() >= end_ms) {
-            fatal(
-                call, EXIT_UNKNOWN,
-                "the leader has accepted the change, and it may still be completed: n%u is \"%s\" "
-                "at present (raftctl member ls shows it)",
-                id, now);
+            fatal(call, EXIT_UNKNOWN,
+                  "the leader has accepted the change, and it may still be completed: n%u is "
+                  "\"%s\" at present (raftctl member ls shows it)",
+                  id, now);
         }
     }
 }
 
-/* A request describes a state, not a step, so it can be repeated. Returns the index of its entry.
- */
+/* Returns the index of the entry. A request describes a state, so it can be repeated. */
 static int64_t request_change(struct call *call, const struct raft_json *body, uint64_t end_ms)
 {
     uint64_t patience_ms = raft_clock_ms() + REFUSED_MS;
@@ -109,8 +126,7 @@ static int64_t request_change(struct call *call, const struct raft_json *body, u
             fatal(call, may_have_run ? EXIT_UNKNOWN : code, "%s: %s",
                   may_have_run ? "outcome unknown" : "not done", why);
         }
-        (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), PAUSE_NS); /* a pause */
-        call_refresh(call);
+        pause_and_refresh(call);
     }
     return index;
 }
@@ -118,8 +134,7 @@ static int64_t request_change(struct call *call, const struct raft_json *body, u
 static bool answers(const struct call *call, raft_id id)
 {
     const struct raft_view_node *node = raft_view_find(call->view, id);
-    return node != NULL && node->has_record && !node->is_silent &&
-           (node->node.unknown & RAFT_KNOWN_TERM) == 0;
+    return node != NULL && !node->is_silent && raft_view_knows(node, RAFT_KNOWN_TERM);
 }
 
 /* Refuses an address that the probes contradict. The nodes would go on, because they answer a peer
@@ -164,8 +179,10 @@ static void find_probed(struct call *call, raft_id id, char text[ADDRESS_BYTES])
 
 /* The leader would guess the HTTP port. Where the node answers is better. So is the port of its
  * endpoint, in a cluster whose nodes use one number for both. */
-static void add_http(struct call *call, raft_id id, bool is_forced, struct raft_json *member)
+static void add_http(struct call *call, const struct verb *verb, raft_id id,
+                     struct raft_json *member)
 {
+    bool is_forced = options_given(&call->options, "force");
     const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
     struct raft_json *note =
         leader != NULL ? raft_view_note(call->shm, RAFT_SHM_NOTE_PROBED, leader->slot) : NULL;
@@ -174,13 +191,11 @@ static void add_http(struct call *call, raft_id id, bool is_forced, struct raft_
     snprintf(name, sizeof name, "n%u", id);
     find_probed(call, id, probed);
     const char *known = raft_json_string(raft_json_get(note, "http"), name, probed);
-    if (!is_forced && answers(call, id)) {
-        if (call->argc == 3 || strcmp(known, probed) != 0) {
-            raft_json_add_string(member, "http", probed);
-        }
-    } else if (call->argc == 3 && raft_json_bool(note, "has_one_port", false)) {
+    if (!is_forced && answers(call, id) && (verb->takes_address || strcmp(known, probed) != 0)) {
+        raft_json_add_string(member, "http", probed);
+    } else if (verb->takes_address && raft_json_bool(note, "has_one_port", false)) {
         raft_json_add_bytes(member, "http", call->argv[2], strnlen(call->argv[2], ADDRESS_BYTES));
-    } else if (!is_forced && raft_json_get(member, "as") == NULL) {
+    } else if (!is_forced && verb->as == NULL) {
         fatal(call, EXIT_REFUSED,
               "n%u does not answer, so its HTTP port is not known. Start it, or add "
               "HOST:HTTP_PORT to this command",
@@ -189,35 +204,35 @@ static void add_http(struct call *call, raft_id id, bool is_forced, struct raft_
     raft_json_free(&note);
 }
 
-/* Makes one change, with the addresses of the command line. kind NULL: only these change. */
-static void change_member(struct call *call, raft_id id, const char *kind, uint64_t end_ms)
+/* Makes one change, with the addresses of the command line. */
+static void change_member(struct call *call, const struct verb *verb, raft_id id, uint64_t end_ms)
 {
     bool is_forced = options_given(&call->options, "force");
-    if (call->argc > 2 && !is_forced) {
+    if (verb->takes_address && !is_forced) {
         check_address(call, id);
     }
     struct raft_json *body = raft_json_object();
     struct raft_json *member = raft_json_add_object(raft_json_add_array(body, "members"), NULL);
     raft_json_add_bool(body, "force", is_forced);
     raft_json_add_integer(member, "id", id);
-    if (kind != NULL) {
-        raft_json_add_string(member, "as", strcmp(kind, "voter") == 0 ? "joining" : kind);
+    if (verb->as != NULL) {
+        raft_json_add_string(member, "as", verb->as);
     }
     for (int i = 2; i < call->argc; i++) {
         raft_json_add_bytes(member, i == 2 ? "endpoint" : "http", call->argv[i],
                             strnlen(call->argv[i], ADDRESS_BYTES));
     }
-    if (call->argc == 3 || (call->argc == 2 && kind != NULL && strcmp(kind, "voter") == 0)) {
-        add_http(call, id, is_forced, member);
+    if ((verb->takes_address || verb->gives_vote) && raft_json_get(member, "http") == NULL) {
+        add_http(call, verb, id, member);
     }
-    await_member(call, id, kind, request_change(call, body, end_ms), end_ms);
+    await_member(call, id, verb->kind, request_change(call, body, end_ms), end_ms);
     raft_json_free(&body);
 }
 
 /* A learner never leads, so no client is redirected to its address before that is confirmed. */
 static void await_answer(struct call *call, raft_id id, uint64_t end_ms)
 {
-    while (!answers(call, id)) {
+    for (; !answers(call, id); pause_and_refresh(call)) {
         if (raft_clock_ms() >= end_ms) {
             char probed[ADDRESS_BYTES];
             find_probed(call, id, probed);
@@ -227,42 +242,25 @@ static void await_answer(struct call *call, raft_id id, uint64_t end_ms)
                   "n%u (--force skips this check)",
                   id, probed, id, id);
         }
-        (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), PAUSE_NS);
-        call_refresh(call);
     }
-}
-
-/* Returns what a change has done to the member. kind NULL = it was a move. */
-static const char *describe_change(const struct call *call, raft_id id, const char *kind)
-{
-    if (kind == NULL) {
-        return answers(call, id) ? "has moved" : "has the new address, and has not answered yet";
-    }
-    return strcmp(kind, "none") == 0    ? "removed"
-           : strcmp(kind, "voter") == 0 ? "is a voter"
-                                        : "is a learner";
 }
 
 int watched_member(struct call *call, uint64_t timeout_ms)
 {
-    const char *verb = call->argv[0];
-    bool is_add = strcmp(verb, "add") == 0;
-    bool has_address = is_add || strcmp(verb, "move") == 0;
-    const char *kind = strcmp(verb, "remove") == 0 ? "none"
-                       : strcmp(verb, "demote") == 0 || options_given(&call->options, "learner")
-                           ? "learner"
-                       : is_add || strcmp(verb, "promote") == 0 ? "voter"
-                                                                : NULL;
-    raft_id id = call->argc > 1 && is_add ? raft_text_node(call->argv[1]) : 0;
-    if ((has_address ? call->argc < 3 : call->argc != 2) || (is_add && id == 0) ||
-        (kind == NULL && !has_address) || options_given(&call->options, "wipe")) {
+    const struct verb *verb = &verbs[options_given(&call->options, "learner") ? ADD_LEARNER : ADD];
+    while (verb < verbs + VERBS && strcmp(verb->name, call->argv[0]) != 0) {
+        verb++;
+    }
+    raft_id id = call->argc > 1 ? raft_text_node(call->argv[1]) : 0;
+    if (verb == verbs + VERBS || (verb->takes_address ? call->argc < 3 : call->argc != 2) ||
+        (verb->is_new && id == 0) || options_given(&call->options, "wipe")) {
         fatal(call, EXIT_USAGE,
               "for nodes on other hosts there are: add NODE HOST:PORT, move NODE HOST:PORT, remove "
               "NODE, promote NODE, demote NODE (man raftctl-hosts)");
     }
-    must(is_add ? EXIT_DONE : call_node(call, call->argv[1], &id));
+    must(verb->is_new ? EXIT_DONE : call_node(call, call->argv[1], &id));
     uint32_t flags = raft_config_flags(&call->view->config, id);
-    if (is_add && (flags & RAFT_MEMBER_JOINING) == 0 && flags != 0) {
+    if (verb->is_new && (flags & RAFT_MEMBER_JOINING) == 0 && flags != 0) {
         fatal(call, EXIT_REFUSED,
               "n%u is a member already (member move changes its address, member promote makes a "
               "learner a voter)",
@@ -270,16 +268,16 @@ int watched_member(struct call *call, uint64_t timeout_ms)
     }
     uint64_t end_ms = raft_clock_ms() + timeout_ms;
     note_command(call);
-    if (kind != NULL && strcmp(kind, "voter") == 0 && !options_given(&call->options, "force")) {
-        if (is_add && flags == 0) {
-            change_member(call, id, "learner", end_ms);
+    if (verb->gives_vote && (flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_JOINING)) == 0 &&
+        !options_given(&call->options, "force")) {
+        if (verb->is_new) {
+            change_member(call, &verbs[ADD_LEARNER], id, end_ms);
         }
-        if ((flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_JOINING)) == 0) {
-            await_answer(call, id, end_ms);
-        }
+        await_answer(call, id, end_ms);
     }
-    change_member(call, id, kind, end_ms);
+    change_member(call, verb, id, end_ms);
+    bool is_silent = verb == &verbs[MOVE] && !answers(call, id);
     print_change(call, call->answer, &(struct raft_target){.count = 1, .ids = {id}}, "n%u %s", id,
-                 describe_change(call, id, kind));
+                 is_silent ? "has the new address, and has not answered yet" : verb->done);
     return EXIT_DONE;
 }
