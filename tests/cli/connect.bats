@@ -93,7 +93,7 @@ teardown() { cluster_down; }
   raftctl -c far down
 }
 
-# serve_members AS HTTP: the leader n1 and n2, which is a member of this kind with this HTTP address (default: its own).
+# serve_members KIND: the leader n1, and n2 as a voter or a learner.
 # A server answers a PUT with what the script on_put prints, and with 409 if that fails.
 serve_members() {
   cat > server.py << 'END'
@@ -114,7 +114,7 @@ END
   raftctl up 2 -d -- python3 "$PWD/server.py" "$PWD/n{id}" '{port}'
   IFS=, read -ra at <<< "$(raftctl port)"
   echo '{"index": 5, "committed": true, "members": [{"id": "n1", "as": "voter"},
-    {"id": "n2", "as": "'"$1"'", "http": "'"${2-${at[1]}}"'"}]}' | tee n1/members > n2/members
+    {"id": "n2", "as": "'"$1"'", "http": "'"${at[1]}"'"}]}' | tee n1/members > n2/members
   printf '%s\n' "name: far" "nodes:" "- {host: 127.0.0.1, port: 9100, http: '${at[0]}'}" \
     "- {host: 127.0.0.1, port: 9101, http: '${at[1]}'}" > far.yaml
   raftctl export systemd -f far.yaml -o far
@@ -134,7 +134,7 @@ far_does() { { raftctl -c far "${@:2}" 2>&1 && echo "exit 0" || echo "exit $?"; 
   until_true sends "may still be completed.*exit 7" '[{"id":3,"as":"learner","endpoint":"127.0.0.1:3","http":"127.0.0.1:4"}]' \
     add n3 127.0.0.1:3 127.0.0.1:4
   until_true sends "may still be completed.*exit 7" '[{"id":3,"as":"joining","endpoint":"127.0.0.1:3"}]' add n3 127.0.0.1:3 --force
-  until_true sends "^n2 has moved .*exit 0" \
+  until_true sends "^n2 has the new address in the log; its Raft port is not checked .*exit 0" \
     '[{"id":2,"endpoint":"127.0.0.1:3","http":"'"${at[1]}"'"}]' move n2 127.0.0.1:3
   far_does "n2 is a member already.*exit 5" member add n2 127.0.0.1:3
   for words in add "add n3" "add x 127.0.0.1:3" "move n2" remove "remove n2 --wipe" "demote n2 127.0.0.1:3" "replace n2"; do
@@ -158,8 +158,19 @@ far_does() { { raftctl -c far "${@:2}" 2>&1 && echo "exit 0" || echo "exit $?"; 
   mv new n2/members
   is_warned() { { raftctl -c far status 2>&1 || true; } | grep -F "n2: redirects to it name 127.0.0.1:1,"; }
   until_true is_warned
+  until_true far_does "^warning: n2: redirects to it name 127.0.0.1:1," transfer n2 -t 1
+  until_true far_does "^warning: n2: redirects to it name 127.0.0.1:1," transfer -t 1
   rm n2/status
   until_true move_says "n2 does not answer, so its HTTP port is not known.* exit 5" n2 127.0.0.77:9101
+  until_true move_says "not checked, and it has not answered yet .*exit 0" n2 127.0.0.1:9101 "${at[1]}"
+  raftctl -c far down
+}
+
+@test "connect: transfer says why a node cannot take over" {
+  serve_members learner
+  echo 'echo "{\"error\": \"no such voter\"}"; false' > on_put
+  until_true far_does "n2 cannot lead: it is no voter .*member promote n2.*exit 5" transfer n2
+  until_true far_does "there is no other voter.*member add.*exit 5" transfer
   raftctl -c far down
 }
 

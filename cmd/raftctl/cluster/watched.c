@@ -26,7 +26,8 @@ static const struct verb {
 } verbs[VERBS] = {
     [ADD] = {"add", "joining", "voter", "is a voter", true, .is_new = true, .gives_vote = true},
     [ADD_LEARNER] = {"add", "learner", "learner", "is a learner", true, .is_new = true},
-    [MOVE] = {"move", .done = "has moved", .takes_address = true},
+    [MOVE] = {"move", .done = "has the new address in the log; its Raft port is not checked",
+              .takes_address = true},
     [REMOVE] = {"remove", "none", "none", .done = "removed"},
     [PROMOTE] = {"promote", "joining", "voter", "is a voter", .gives_vote = true},
     [DEMOTE] = {"demote", "learner", "learner", .done = "is a learner"},
@@ -76,12 +77,27 @@ void watched_transfer(struct call *call, raft_id to)
     struct raft_json *body = raft_json_object();
     int64_t index = 0;
     char why[256];
+    for (uint32_t i = 0; i < call->view->nodes_count; i++) {
+        const struct raft_view_node *node = &call->view->nodes[i];
+        bool may_lead = raft_view_is_voter(node) && (to == 0 || to == node->id);
+        if (may_lead && node->id != call->view->leader && node->cause.kind == RAFT_SHM_CAUSE_TOLD) {
+            say(call, "warning: n%u: %s", node->id, node->cause.text);
+        }
+    }
     raft_json_add_integer(body, "id", to);
     note_command(call);
     int code = send_to_leader(call, "leader", body, &index, why);
     raft_json_free(&body);
+    bool is_no_voter = strcmp(why, raft_refusal_text(RAFT_REFUSAL_NO_SUCH_PEER)) == 0;
+    if (is_no_voter && to != 0) {
+        fatal(call, code,
+              "n%u cannot lead: it is no voter (raftctl member promote n%u makes it one)", to, to);
+    }
     if (code != EXIT_DONE) {
-        fatal(call, code, "%s", why);
+        fatal(call, code, "%s",
+              is_no_voter ? "no node can take over: there is no other voter, or its data "
+                            "differs (see raftctl status; raftctl member add adds a voter)"
+                          : why);
     }
 }
 
@@ -276,8 +292,8 @@ int watched_member(struct call *call, uint64_t timeout_ms)
         await_answer(call, id, end_ms);
     }
     change_member(call, verb, id, end_ms);
-    bool is_silent = verb == &verbs[MOVE] && !answers(call, id);
-    print_change(call, call->answer, &(struct raft_target){.count = 1, .ids = {id}}, "n%u %s", id,
-                 is_silent ? "has the new address, and has not answered yet" : verb->done);
+    print_change(call, call->answer, &(struct raft_target){.count = 1, .ids = {id}}, "n%u %s%s", id,
+                 verb->done,
+                 verb == &verbs[MOVE] && !answers(call, id) ? ", and it has not answered yet" : "");
     return EXIT_DONE;
 }
