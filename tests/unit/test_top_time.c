@@ -251,8 +251,11 @@ static void test_session(void **state)
     tf_model.view.term++;
     top_session_add(&session, "put 'a; b' $x#", 0, &tf_model.view);
     top_session_add(&session, "get none", 1, &tf_model.view);
+    top_session_add(&session, "get 'a; b'", 1, &tf_model.view);
+    top_session_add(&session, "get a;b", 1, &tf_model.view);
+    top_session_add(&session, "put a 1; get b", 1, &tf_model.view);
     assert_string_equal(session.text, "kill n3\nstart n3\nwait leader\nput 'a; b' \\$x\\#\n"
-                                      "! get none\n");
+                                      "! get none\n! get 'a; b'\n! get a;b\nput a 1\nget b\n");
     for (int i = 0; i < 40000; i++) {
         top_session_add(&session, "freeze", 0, &tf_model.view);
     }

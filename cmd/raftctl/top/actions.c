@@ -118,6 +118,18 @@ size_t top_actions_parse(const char *line, char *buffer, size_t buffer_bytes, ch
     return count;
 }
 
+bool top_actions_is_one_step(const char *line)
+{
+    char text[TOP_COMMAND_BYTES * 2];
+    char *words[WORDS_MAX];
+    size_t count = top_actions_parse(line, text, sizeof text, words, WORDS_MAX);
+    size_t first_end = 0;
+    while (first_end < count && words[first_end] != NULL) {
+        first_end++;
+    }
+    return first_end + 2 == count;
+}
+
 /* -- running ----------------------------------------------------------------------------------- */
 
 bool top_actions_add(struct top_actions *actions, const char *line, char *message,

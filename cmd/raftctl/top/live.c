@@ -92,7 +92,7 @@ static bool is_client(const char *line)
     size_t length = strcspn(line, " \t");
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strlen(verbs[i]) == length && strncmp(line, verbs[i], length) == 0) {
-            return strchr(line, ';') == NULL;
+            return top_actions_is_one_step(line);
         }
     }
     return false;

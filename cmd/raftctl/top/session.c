@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "control/exits.h"
 #include "new_file.h"
+#include "top/actions.h"
 
 enum { ROOM_MIN = 2048 }; /* for one more line, with every character escaped */
 
@@ -18,14 +19,13 @@ static bool needs_escape(char character, char quote)
            (character == '\\' || character == '$' || (character == '#' && quote == 0));
 }
 
-/* Writes one line for each step of a command line: "kill n3; start n3". A step that is expected to
- * fail begins with "! ". */
+/* Writes one line for each step of a command line: "kill n3; start n3". A single step that has
+ * failed begins with "! ". Of several steps it is not known which one has failed. */
 static void add_steps(struct top_session *session, const char *line, bool has_failed)
 {
     char quote = 0;
-    const char *sign = has_failed ? "! " : "";
     raft_text_append(session->text, sizeof session->text, "%s",
-                     strchr(line, ';') == NULL ? sign : "");
+                     has_failed && top_actions_is_one_step(line) ? "! " : "");
     for (const char *at = line; *at != '\0'; at++) {
         if (quote == 0 && *at == ';' && (at[1] == ' ' || at[1] == '\0')) {
             raft_text_append(session->text, sizeof session->text, "\n");
