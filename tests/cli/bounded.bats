@@ -20,3 +20,17 @@ EOF
   assert_line "ok 4 fine"
   assert_line "# torn down"
 }
+
+@test "bounded: SIGTERM also ends a daemon that no teardown knows" {
+  cd "$BATS_TEST_TMPDIR"
+  mkfifo started
+  sed 's/^AT/@/' > inner.bats << 'EOF'
+ATtest "a daemon" { setsid sh -c 'echo $$ > started; exec tail -f /dev/null' > /dev/null 2>&1 3>&- & tail -f /dev/null; }
+EOF
+  TMPDIR=$PWD BOUNDED_GRACE=1 setsid "$BATS_TEST_DIRNAME/bounded" inner.bats > /dev/null 2>&1 3>&- &
+  bounded=$!
+  read -r daemon < started
+  kill -- "-$bounded"
+  wait "$bounded" || true
+  run ! grep -qs . "/proc/$daemon/cmdline"
+}
