@@ -13,9 +13,22 @@
 #include <sys/stat.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "log/folder.h"
 #include "node/sessions.h"
 #include "parts.h"
+
+/* Returns whether the store of any node in this folder has no entry, no term and no vote. */
+static bool is_unused(const char *data)
+{
+    const struct raft_log_lmdb_options any = {.directory = data, .read_only = true};
+    struct raft_log *log = NULL;
+    struct raft_log_state state;
+    bool is_read =
+        raft_log_lmdb_open(&any, &log, NULL, 0) == RAFT_OK && raft_log_load(log, &state) == RAFT_OK;
+    raft_log_close(&log);
+    return is_read && state.last == 0 && state.term == 0 && state.lost.index == 0;
+}
 
 static enum raft_error open_durable(const struct node_options *options,
                                     const struct raft_log_lmdb_options *lmdb, struct parts *parts)
@@ -30,6 +43,12 @@ static enum raft_error open_durable(const struct node_options *options,
     enum raft_error error = raft_log_journal_open(lmdb, log, parts->message, sizeof parts->message);
     if (error == RAFT_OK && options->table != NULL) { /* The supervisor's home may be renamed. */
         raft_folder_follow_parent(raft_log_folder(*log));
+    }
+    if (error == RAFT_FOREIGN && options->table == NULL && is_unused(options->data)) {
+        raft_text_append(parts->message, sizeof parts->message,
+                         ". It has no entries, no term and no vote: a start with a wrong --id or "
+                         "--spec may have made it. If they are right this time, delete %s/data.mdb",
+                         options->data);
     }
     return error;
 }

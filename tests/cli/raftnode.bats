@@ -177,9 +177,23 @@ end() {
   run "$RAFTNODE" --spec "$DIR/other" --id 1 --data "$DIR/n1"
   assert_failure 65
   assert_output --partial "belongs to node n1 of cluster 00000000000000aa"
+  refute_output --partial delete
   run "$RAFTNODE" --dump "$DIR/n1"
   assert_success
   assert_output --partial noop
+}
+
+@test "a data directory that a mistyped id has claimed is refused with the way out" {
+  serve
+  end TERM
+  launch --spec "$DIR/spec" --id 11 --endpoint "127.0.0.1:$PORT" --data "$DIR/new"
+  assert_equal "$READY" ok
+  end KILL
+  run -65 "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/new"
+  assert_output --regexp "belongs to node n11 .* no entries, no term and no vote: .*--id .*delete $DIR/new/data.mdb$"
+  rm "$DIR/new/data.mdb"
+  launch --spec "$DIR/spec" --id 1 --data "$DIR/new"
+  assert_equal "$READY" ok
 }
 
 @test "a data directory or a port in use exits 75" {
