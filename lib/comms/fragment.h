@@ -84,7 +84,7 @@ struct raft_span raft_fragment_out_part(const struct raft_fragment_out *out, uin
 
 /* Takes a report. Returns false if it is malformed or for another packet, or brings nothing new.
  * *sent becomes the latest time at which a part left that was sent once and is new in the report;
- * 0 = there is none. */
+ * 0 if the report has no such part. */
 bool raft_fragment_out_report(struct raft_fragment_out *out, struct raft_span report,
                               raft_time *sent);
 

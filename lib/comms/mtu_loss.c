@@ -19,7 +19,7 @@ static struct raft_mtu_loss_node *find_node(struct raft_mtu_loss *mtu_loss, raft
     return oldest;
 }
 
-/* Returns a number that all copies of a packet share; 0 = there is none. */
+/* Returns a number that all copies of a packet share, or 0 if its kind has no such number. */
 static uint64_t hash_packet(const struct raft_packet *packet)
 {
     const struct raft_message *message = &packet->message;

@@ -73,7 +73,7 @@ bool raft_tcp_links_is_connected(struct raft_tcp_links *links, raft_id id);
 void raft_tcp_links_run(struct raft_tcp_links *links, uint32_t mark, uint32_t events);
 
 /* Copies the next datagram that a node has sent back, because it has no address of this one. The
- * connection may end while the copy is in use. Returns its size; 0 = there is none. */
+ * connection may end while the copy is in use. Returns its size, or 0 if no datagram waits. */
 size_t raft_tcp_links_take(struct raft_tcp_links *links, uint32_t mark,
                            uint8_t buffer[RAFT_STREAM_FRAME_MAX],
                            union raft_socket_address *source);

@@ -7,7 +7,7 @@
 
 #include "faults/breakpoint.h"
 
-/* Reads = == != < <= > or >= at the start of a text. Returns its length; 0 = there is none. */
+/* Reads = == != < <= > or >= at the start of a text. Returns its length; 0 = no operator. */
 size_t raft_compare_read(const char *text, enum raft_break_test *test);
 
 bool raft_compare(uint64_t value, enum raft_break_test test, uint64_t with);

@@ -20,7 +20,7 @@ static const size_t stack_bytes_max = (size_t)256 * 1024 * 1024;
 struct node {
     uint64_t at;
     uint32_t operation;
-    uint32_t answer; /* a call's answer; 0 = this is an answer, UINT32_MAX = there is none */
+    uint32_t answer; /* link to a call's answer, or UINT32_MAX if it got none; 0 in an answer */
     uint32_t before;
     uint32_t after;
 };

@@ -56,7 +56,7 @@ struct raft_relay_target {
 /* A port that the program has opened. If it is a UDP socket that is connected to a local port,
  * it is connected to `proxy` instead, which passes the datagrams on in both directions. */
 struct raft_relay_port {
-    struct raft_relay_watch proxy; /* fd -1 = none */
+    struct raft_relay_watch proxy; /* its fd is -1 if the port has no proxy */
     struct raft_relay_port *next;
     struct raft_shm_port port;
     struct raft_shm_port target; /* of the proxy */

@@ -19,7 +19,7 @@ enum { CLIENTS_MAX = 4096, WORDS_MAX = 4 };
 struct check {
     struct raft_history *history;
     uint64_t line;
-    struct raft_history_operation pending[CLIENTS_MAX]; /* call 0 = none */
+    struct raft_history_operation pending[CLIENTS_MAX]; /* .call is 0 if nothing is pending */
     uint64_t unknown;
 };
 

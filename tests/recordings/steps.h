@@ -7,7 +7,7 @@
 
 #include "recorder/recording_internal.h"
 
-/* Finds the sentence and the reason of a step; "" and NULL = there is none. */
+/* Finds the sentence and the reason of a step. Without such a step, *text is "" and *why NULL. */
 static inline void read_step(const struct raft_recording *recording, size_t step, const char **text,
                              const char **why)
 {

@@ -261,7 +261,7 @@ static void test_100_continue_is_sent_once(void **state)
     raft_http_reader_next(&reader);
 }
 
-/* Returns the status of the refusal; 0 = there is none. */
+/* Returns the status of the refusal, or 0 if the request is not refused. */
 static int read_refusal(const char *text, size_t piece)
 {
     struct raft_http_reader reader = {.part = RAFT_HTTP_START};

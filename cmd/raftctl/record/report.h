@@ -21,7 +21,7 @@ struct report_sample {
     uint64_t time;
     raft_index commit;
     bool has_commit;             /* it is known */
-    raft_term term;              /* of the leader; 0 = there is none */
+    raft_term term;              /* of the leader; 0 = no leader */
     uint32_t rtt_us;             /* median of the leader's round trips; 0 = unknown */
     uint32_t count;              /* of the nodes below */
     raft_id ids[RAFT_NODES_MAX]; /* 0 = its log is unknown */

@@ -23,7 +23,7 @@ struct top_actions {
     char words_text[TOP_COMMAND_BYTES * 2];
     char *words[WORDS_MAX];
     size_t next_step;          /* index in `words`; a step is one command of a line "a; b" */
-    struct raft_process child; /* pidfd -1 = there is none */
+    struct raft_process child; /* the step that runs; its pidfd is -1 while no step runs */
     int result_fd;
     bool cancelled;
     int exit_code;

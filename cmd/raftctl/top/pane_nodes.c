@@ -66,7 +66,7 @@ static const struct column {
 
 enum { COLUMNS_COUNT = sizeof columns / sizeof columns[0] };
 
-/* Returns the width of the column of names with its gap; 0 = there is none. */
+/* Returns the width of the column of names with its gap, or 0 if no name is shown. */
 static int measure_names(const struct raft_view *view, const struct top_box *box)
 {
     int width = 0;
