@@ -3,20 +3,7 @@
  * Requests that clients and proxies send although the node has no use for them: headers that change
  * what a request means, encoded paths, HTTP/1.0, the wish to end the connection.
  */
-#include "unit/http_fixture.h"
-
-static int make_plain(void **state)
-{
-    const struct raft_http_options options = {.app = "kv"};
-    (void)state;
-    return make_http_world(1, &options);
-}
-
-static void serve(void)
-{
-    start_server();
-    (void)wait_for(is_leading);
-}
+#include "unit/http_kv_fixture.h"
 
 /* A header of an update can change its meaning. Ignored, it would make the update do something that
  * the client does not want. */
@@ -146,8 +133,6 @@ static void test_a_refused_head_is_answered_without_a_body(void **state)
     forget(&answer);
     check_closed(fd);
 }
-
-#define WITH(test, make) cmocka_unit_test_setup_teardown(test, make, end_http_world)
 
 int main(void)
 {
