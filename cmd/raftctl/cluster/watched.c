@@ -18,7 +18,7 @@ enum { ANSWER_MS = 5000, PAUSE_NS = 100000000, ADDRESS_BYTES = 80 };
 enum { REFUSED_MS = 3000 }; /* how long to retry: a leader that is new or in a change refuses */
 
 enum { ADD, ADD_LEARNER, MOVE, REMOVE, PROMOTE, DEMOTE, VERBS };
-static const struct verb {
+static const struct member_verb {
     const char *name;
     const char *as, *kind; /* in the request, and in the view when it is done; NULL = no change */
     const char *done;
@@ -195,7 +195,7 @@ static void find_probed(struct call *call, raft_id id, char text[ADDRESS_BYTES])
 
 /* The leader would guess the HTTP port. Where the node answers is better. So is the port of its
  * endpoint, in a cluster whose nodes use one number for both. */
-static void add_http(struct call *call, const struct verb *verb, raft_id id,
+static void add_http(struct call *call, const struct member_verb *verb, raft_id id,
                      struct raft_json *member)
 {
     bool is_forced = options_given(&call->options, "force");
@@ -221,7 +221,8 @@ static void add_http(struct call *call, const struct verb *verb, raft_id id,
 }
 
 /* Makes one change, with the addresses of the command line. */
-static void change_member(struct call *call, const struct verb *verb, raft_id id, uint64_t end_ms)
+static void change_member(struct call *call, const struct member_verb *verb, raft_id id,
+                          uint64_t end_ms)
 {
     bool is_forced = options_given(&call->options, "force");
     if (verb->takes_address && !is_forced) {
@@ -263,7 +264,8 @@ static void await_answer(struct call *call, raft_id id, uint64_t end_ms)
 
 int watched_member(struct call *call, uint64_t timeout_ms)
 {
-    const struct verb *verb = &verbs[options_given(&call->options, "learner") ? ADD_LEARNER : ADD];
+    const struct member_verb *verb =
+        &verbs[options_given(&call->options, "learner") ? ADD_LEARNER : ADD];
     while (verb < verbs + VERBS && strcmp(verb->name, call->argv[0]) != 0) {
         verb++;
     }
