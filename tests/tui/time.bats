@@ -62,6 +62,17 @@ process_all() {
   screen_until 'put top1 w[0-9]+ --timeout 1h: ok '
 }
 
+@test "a put with a quoted semicolon also waits beside the other keys" {
+  screen_keys f
+  screen_until ' FROZEN '
+  screen_keys :
+  screen_send "put a 'b; c' --timeout 1h"
+  screen_keys Enter
+  screen_until "^:put a 'b; c' --timeout 1h  waits for its answer"
+  screen_keys f
+  screen_until_not ' FROZEN '
+}
+
 @test "held messages are delivered, repeated and dropped from a list" {
   screen_keys f
   screen_until ' FROZEN '
