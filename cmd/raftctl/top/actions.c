@@ -23,7 +23,7 @@ struct top_actions {
     char words_text[TOP_COMMAND_BYTES * 2];
     char *words[WORDS_MAX];
     size_t next_step;          /* index in `words`; a step is one command of a line "a; b" */
-    struct raft_process child; /* pidfd -1 = there is none */
+    struct raft_process child; /* the step that runs; its pidfd is -1 while no step runs */
     int result_fd;
     bool cancelled;
     int exit_code;
@@ -116,6 +116,18 @@ size_t top_actions_parse(const char *line, char *buffer, size_t buffer_bytes, ch
     }
     words[count++] = NULL;
     return count;
+}
+
+bool top_actions_is_one_step(const char *line)
+{
+    char text[TOP_COMMAND_BYTES * 2];
+    char *words[WORDS_MAX];
+    size_t count = top_actions_parse(line, text, sizeof text, words, WORDS_MAX);
+    size_t first_end = 0;
+    while (first_end < count && words[first_end] != NULL) {
+        first_end++;
+    }
+    return first_end + 2 == count;
 }
 
 /* -- running ----------------------------------------------------------------------------------- */
