@@ -10,35 +10,52 @@
 
 static const char *const names[2] = {"origin.0", "origin.1"};
 
-/* Returns 0 if a file is missing or cannot be examined. */
-static uint64_t identify_files(const struct raft_origin *origin, uint64_t turn)
+static uint64_t to_nanoseconds(struct statx_timestamp time)
+{
+    return (uint64_t)time.tv_sec * 1000000000 + time.tv_nsec;
+}
+
+/* The field `files` is 0 if a file is missing or cannot be examined. */
+static struct raft_record_origin examine(const struct raft_origin *origin, uint64_t turn)
 {
     const char *const files[2] = {"data.mdb", names[turn % 2]};
+    struct raft_record_origin found = {.turn = turn};
+    struct statx about;
     uint64_t hash = RAFT_HASH_SEED;
     for (int i = 0; i < 2; i++) {
-        struct statx about;
-        if (statx(origin->directory_fd, files[i], 0, STATX_INO | STATX_BTIME, &about) != 0) {
-            return 0;
+        if (statx(origin->directory_fd, files[i], 0, STATX_BASIC_STATS | STATX_BTIME, &about) !=
+            0) {
+            return found;
         }
         hash = raft_hash_u64(hash, about.stx_ino);
         if ((about.stx_mask & STATX_BTIME) != 0) {
-            hash = raft_hash_u64(hash, (uint64_t)about.stx_btime.tv_sec);
-            hash = raft_hash_u64(hash, about.stx_btime.tv_nsec);
+            hash = raft_hash_u64(hash, to_nanoseconds(about.stx_btime));
         }
     }
-    return hash | 1;
+    found.files = hash | 1;
+    found.access = raft_hash_u64(raft_hash_u64(about.stx_mode, about.stx_nlink),
+                                 (uint64_t)about.stx_uid << 32 | about.stx_gid);
+    found.changed = to_nanoseconds(about.stx_ctime);
+    return found;
 }
 
-bool raft_origin_is_copy(const struct raft_origin *origin)
+/* Writing over the empty file changes its ctime. So do chown and chmod, as Kubernetes does them at
+ * each start; then the ctime shows nothing. */
+bool raft_origin_is_copy(const struct raft_origin *origin, bool was_open)
 {
-    return origin->directory_fd >= 0 && origin->stored.files != 0 &&
-           origin->stored.files != identify_files(origin, origin->stored.turn);
+    const struct raft_record_origin *stored = &origin->stored;
+    if (origin->directory_fd < 0 || stored->files == 0) {
+        return false;
+    }
+    const struct raft_record_origin found = examine(origin, stored->turn);
+    return found.files != stored->files ||
+           (was_open && found.access == stored->access && found.changed != stored->changed);
 }
 
 void raft_origin_renew(struct raft_origin *origin)
 {
     uint64_t turn = origin->stored.turn + 1;
-    origin->next = (struct raft_record_origin){.turn = turn};
+    origin->next.files = 0;
     if (origin->directory_fd < 0) {
         return;
     }
@@ -47,7 +64,7 @@ void raft_origin_renew(struct raft_origin *origin)
                     0600);
     if (fd >= 0) {
         (void)close(fd); /* Nothing was written. */
-        origin->next.files = identify_files(origin, turn);
+        origin->next = examine(origin, turn);
     }
 }
 

@@ -21,8 +21,9 @@ struct raft_origin {
     struct raft_record_origin next;   /* for the next transaction; files 0 = nothing is new */
 };
 
-/* Whether the files are other ones than the stored record names. */
-bool raft_origin_is_copy(const struct raft_origin *origin);
+/* Whether the files are other ones than the stored record names. was_open: the store was not
+ * closed, so it may be a copy of this same run that was written into the files. */
+bool raft_origin_is_copy(const struct raft_origin *origin, bool was_open);
 
 /* Makes the next file. The caller syncs the directory before it stores origin->next. If no file can
  * be made, the former one stays in use. */

@@ -91,9 +91,11 @@ struct raft_record_label {
 
 /* The files that the store was last written in (origin.h). Other versions ignore this record. */
 struct raft_record_origin {
-    uint64_t hash;  /* over the rest */
-    uint64_t files; /* a hash of their identities */
-    uint64_t turn;  /* chooses the name of the empty file */
+    uint64_t hash;    /* over the rest */
+    uint64_t files;   /* a hash of their identities */
+    uint64_t turn;    /* chooses the name of the empty file */
+    uint64_t access;  /* a hash of that file's mode, owner and number of links */
+    uint64_t changed; /* its ctime, in nanoseconds */
 };
 
 /* The journal's format; raft_hash_words() is a part of it. */
@@ -102,7 +104,7 @@ enum { RAFT_JOURNAL_VERSION = 2 }; /* version 1 had no images of snapshots and n
 _Static_assert(sizeof(struct raft_record_journal) == 40, "no padding");
 _Static_assert(sizeof(struct raft_record_lost) == 24, "no padding");
 _Static_assert(sizeof(struct raft_record_label) == 24, "no padding");
-_Static_assert(sizeof(struct raft_record_origin) == 24, "no padding");
+_Static_assert(sizeof(struct raft_record_origin) == 40, "no padding");
 _Static_assert(sizeof(struct raft_record_head) == 24, "no padding");
 _Static_assert(sizeof(struct raft_record_state) == 40, "no padding");
 _Static_assert(sizeof(struct raft_record_snapshot) == 48, "no padding");

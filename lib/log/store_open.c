@@ -132,7 +132,7 @@ static enum raft_error read_origin(struct raft_store *self, struct raft_table_vi
     if (error == RAFT_OK) {
         self->origin.stored = record;
     }
-    if (self->label.folder != 0 && raft_origin_is_copy(&self->origin)) {
+    if (self->label.folder != 0 && raft_origin_is_copy(&self->origin, self->is_marked)) {
         self->label.folder = raft_folder_of_copy(self->label.folder, raft_random_system());
     }
     return error == RAFT_NOT_FOUND ? RAFT_OK : error;

@@ -17,7 +17,7 @@ _Static_assert((int)RAFT_SPEC_COMMAND_BYTES_MAX >= (int)RAFT_KV_COMMAND_BYTES_MA
 /* A command as a verb, a word, and the rest of the line. */
 struct words {
     struct raft_span verb;
-    struct raft_span first; /* data NULL = there is none */
+    struct raft_span first; /* its data is NULL if the command has no such word */
     struct raft_span rest;  /* likewise */
 };
 

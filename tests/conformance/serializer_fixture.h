@@ -73,7 +73,8 @@ static inline void make_state_sample(struct raft_packet *packet)
                             .removed = 70,
                             .extent = RAFT_EXTENT_COMMITTED,
                             .asks = true,
-                            .awaits = 5};
+                            .awaits = 5,
+                            .commit = 60};
     packet->stamp = (struct raft_stamp){~0ULL, 3, true, 0};
 }
 

@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A store gets another folder id if its files are a copy, and keeps its id otherwise.
+ */
+#include <ftw.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "log/log_journal.h"
+
+#define FIRST_ID UINT64_C(0x1234567800000001)
+
+static char top[PATH_MAX];
+static struct raft_log *opened;
+
+static void run(const char *command)
+{
+    int status = -1;
+    pid_t pid = fork();
+    if (pid == 0) {
+        execl("/bin/sh", "sh", "-ec", command, (char *)NULL);
+        _exit(127);
+    }
+    assert_int_equal(waitpid(pid, &status, 0), pid);
+    assert_int_equal(status, 0);
+}
+
+/* Waits until a file that is changed gets a later time than all present ones. */
+static void await_file_clock(void)
+{
+    run("touch before; until touch after && [ -n \"$(find after -newer before)\" ]; do :; done");
+}
+
+/* Opens the store in n1, writes until its journal is in use, and returns its folder id. */
+static uint64_t start(void)
+{
+    const struct raft_log_lmdb_options options = {
+        .directory = "n1", .identity = {.cluster = 1, .node = 1}, .journal_bytes = 65536};
+    struct raft_log_label label = {.folder = FIRST_ID};
+    struct raft_log_state state;
+    assert_int_equal(raft_log_journal_open(&options, &opened, NULL, 0), RAFT_OK);
+    assert_int_equal(raft_log_label(opened, &label), RAFT_OK);
+    assert_int_equal(raft_log_load(opened, &state), RAFT_OK);
+    do {
+        const struct raft_log_write write = {.term = ++state.term};
+        assert_int_equal(raft_log_write(opened, &write, 1), RAFT_OK);
+    } while (!raft_log_is_quick(opened));
+    await_file_clock();
+    return label.folder;
+}
+
+static uint64_t start_and_stop(void)
+{
+    uint64_t folder = start();
+    raft_log_close(&opened);
+    return folder;
+}
+
+/* A child process starts the store, runs the command, and ends without closing the store. */
+static void start_and_crash(const char *command)
+{
+    int status = -1;
+    pid_t pid = fork();
+    if (pid == 0) {
+        (void)start();
+        run(command);
+        _exit(0);
+    }
+    assert_int_equal(waitpid(pid, &status, 0), pid);
+    assert_int_equal(status, 0);
+}
+
+/* Returns the new id, which stays at later starts. */
+static uint64_t assert_copy_of(uint64_t former)
+{
+    uint64_t folder = start_and_stop();
+    assert_int_not_equal(folder, former);
+    assert_true(raft_folder_is_related(folder, FIRST_ID));
+    assert_int_equal(start_and_stop(), folder);
+    return folder;
+}
+
+static int set_up(void **state)
+{
+    const char *temporary = getenv("TMPDIR");
+    (void)state;
+    (void)snprintf(top, sizeof top, "%s/origin.XXXXXX", temporary != NULL ? temporary : "/tmp");
+    return mkdtemp(top) == NULL || chdir(top) != 0 || mkdir("n1", 0700) != 0 ||
+           start_and_stop() != FIRST_ID;
+}
+
+static int remove_one(const char *path, const struct stat *about, int type, struct FTW *place)
+{
+    (void)about, (void)type, (void)place;
+    return remove(path);
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    raft_log_close(&opened);
+    return chdir("/") | nftw(top, remove_one, 8, FTW_DEPTH | FTW_PHYS);
+}
+
+static void restarts_and_renames_keep_the_id(void **state)
+{
+    (void)state;
+    start_and_crash("true");
+    run("mv n1 away; mv away n1");
+    assert_int_equal(start_and_stop(), FIRST_ID);
+    run("chmod 600 n1/*; cp -a n1 backup; [ \"$(ls n1 | grep -c origin)\" = 1 ]");
+    assert_int_equal(start_and_stop(), FIRST_ID);
+    start_and_crash("chmod g+rw n1/*");
+    assert_int_equal(start_and_stop(), FIRST_ID);
+}
+
+static void each_copy_gets_a_new_id(void **state)
+{
+    (void)state;
+    run("mv n1 former; cp -a former n1");
+    uint64_t folder = assert_copy_of(FIRST_ID);
+    run("mv n1 second; cp -a former n1");
+    assert_int_not_equal(assert_copy_of(FIRST_ID), folder);
+    run("rm -r n1; mv second n1; rm n1/origin.*");
+    (void)assert_copy_of(folder);
+}
+
+static void an_older_database_in_the_present_file_is_a_copy(void **state)
+{
+    (void)state;
+    run("cp -a n1 backup");
+    start_and_crash("true");
+    run("cp -a backup/data.mdb n1");
+    (void)assert_copy_of(FIRST_ID);
+}
+
+static void a_copy_of_the_last_run_is_noticed_after_a_stop(void **state)
+{
+    (void)state;
+    (void)start();
+    run("cp -a n1 backup");
+    raft_log_close(&opened);
+    run("cp -a backup/data.mdb backup/journal n1");
+    (void)assert_copy_of(FIRST_ID);
+}
+
+static void a_copy_of_the_last_run_is_noticed_after_a_crash(void **state)
+{
+    (void)state;
+    start_and_crash("cp -a n1 backup");
+    run("cp -a backup/. n1");
+    (void)assert_copy_of(FIRST_ID);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(restarts_and_renames_keep_the_id),
+        TEST(each_copy_gets_a_new_id),
+        TEST(an_older_database_in_the_present_file_is_a_copy),
+        TEST(a_copy_of_the_last_run_is_noticed_after_a_stop),
+        TEST(a_copy_of_the_last_run_is_noticed_after_a_crash),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
