@@ -11,7 +11,7 @@ setup() {
 
 @test "disks: five nodes lose no write and all vote after each kind of fault" {
   local rounds=(empty_founders+kill_leader delete_running+terminate empty_again+kill empty_witness empty_and_kill
-    empty_and_cut never_found+replace+empty_removed shrink_and_grow+empty+cut grow_and_shrink empty_two+kill_all)
+    empty_and_cut never_found+replace+empty_removed shrink_and_grow+empty+cut grow_and_shrink empty_two+kill_all copy_witness+move_all)
   run "$DISKS" 0 1 "${rounds[@]}" 3>&-
   assert_success
   for fault in $(tr + " " <<< "${rounds[*]}"); do assert_line --regexp "^faults:.* $fault [1-9]"; done
