@@ -197,10 +197,11 @@ struct raft_log_lmdb_options {
     struct raft_log_seed *seed;        /* written together with a new store; NULL = none */
     bool read_only;                    /* reads the store as it is now, also while a node uses it */
     size_t journal_bytes;              /* size of a new journal; 0 = 16 MiB */
-    bool repairable;   /* other nodes have the log: if the disk has lost entries, go on without them
-                          (raft_log_state.lost); false = RAFT_CORRUPT, and all files stay as they are.
-                          With read_only: find out what is lost */
-    bool is_temporary; /* data.mdb will be moved to another folder, and is no copy there */
+    bool repairable; /* other nodes have the log: if the disk has lost entries, go on without them
+                        (raft_log_state.lost); false = RAFT_CORRUPT, and all files stay as they are.
+                        With read_only: find out what is lost */
+    /* data.mdb will be moved to another folder, and is no copy there. */
+    bool is_temporary;
 };
 
 /* Opens or makes a store. On error, *log is NULL and message, if not NULL, says why. */

@@ -74,13 +74,13 @@ bool raft_node_copies_need_all(const struct raft_native *node)
 {
     const struct raft_node_copies *copies = &node->copies;
     struct raft_config_at newest;
-    if (!copies->can_all_vote || node->folders.has_failed || (node->folders.abstains && !node->folders.is_copy)) {
+    if (!copies->can_all_vote || node->folders.has_failed ||
+        (node->folders.abstains && !node->folders.is_copy)) {
         return false;
     }
     if (copies->has_majority) {
-        return node->folders.is_copy &&
-               node->now - copies->led_at >=
-                   PATIENCE_TIMEOUTS * node->options.core.election_timeout;
+        return node->folders.is_copy && node->now - copies->led_at >=
+                                            PATIENCE_TIMEOUTS * node->options.core.election_timeout;
     }
     return node->folders.voter_folders.count > 1 || copies->one != node->options.core.id ||
            (node->started && raft_config_at(node->core, UINT64_MAX, &newest) &&

@@ -211,10 +211,12 @@ static void read_folders_of_configs(struct raft_native *node,
     }
     raft_id id = node->options.core.id;
     const struct raft_voter_folder *voter = raft_metadata_find_voter(&folders->voter_folders, id);
-    const struct raft_voter_folder *named = voter != NULL ? voter : raft_metadata_find_voter(&before, id);
+    const struct raft_voter_folder *named =
+        voter != NULL ? voter : raft_metadata_find_voter(&before, id);
     folders->abstains = named != NULL && named->folder != folders->label.folder;
     folders->is_unregistered = voter == NULL || folders->abstains;
-    folders->is_copy = folders->abstains && raft_folder_is_related(named->folder, folders->label.folder);
+    folders->is_copy =
+        folders->abstains && raft_folder_is_related(named->folder, folders->label.folder);
     raft_node_copies_update(node, &newest->config);
 }
 

@@ -37,7 +37,7 @@ struct raft_node_folders {
         voter_folders;    /* by the newest configuration; the label's founding comes first */
     bool is_stale;        /* the configurations have changed in this step */
     bool abstains;        /* another folder has this node's vote */
-    bool is_copy; /* the same, and this folder is a copy of that one */
+    bool is_copy;         /* the same, and this folder is a copy of that one */
     bool is_unregistered; /* the newest configuration does not name this folder */
     bool has_entries;     /* the log has or had entries */
     bool has_failed;

@@ -179,7 +179,8 @@ struct raft_node_wait raft_native_wait(struct raft_node *base)
         return (struct raft_node_wait){RAFT_WAIT_NOTHING, 0};
     }
     if (folders->is_copy || (node->copies.one != 0 && !folders->is_unregistered)) {
-        return (struct raft_node_wait){RAFT_WAIT_COPY, folders->is_copy ? status.id : node->copies.one};
+        return (struct raft_node_wait){RAFT_WAIT_COPY,
+                                       folders->is_copy ? status.id : node->copies.one};
     }
     if (has_no_vote) {
         return (struct raft_node_wait){RAFT_WAIT_LEADER, 0};

@@ -129,8 +129,10 @@ struct raft_json *raft_server_answer_refused_transfer(enum raft_refusal refusal,
         return raft_control_error(EXIT_FALSE, "n%u is the only voter: no node can take over", self);
     }
     if (refusal == RAFT_REFUSAL_NO_SUCH_PEER) {
-        return raft_control_error(EXIT_NO_SUCH, "n%u cannot hand leadership to n%u: %s", self, to,
-                                  why);
+        return raft_control_error(EXIT_NO_SUCH,
+                                  "n%u cannot hand leadership to n%u, which is no voter (raftctl "
+                                  "member ls shows the voters)",
+                                  self, to);
     }
     bool has_no_leader = refusal == RAFT_REFUSAL_NOT_LEADER || refusal == RAFT_REFUSAL_NO_LEADER;
     return raft_control_error(has_no_leader ? EXIT_NO_LEADER : EXIT_FALSE,

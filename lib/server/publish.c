@@ -229,51 +229,6 @@ void raft_server_publish_init(struct raft_server_publisher *publisher, struct ra
     raft_shm_node_write(shm, slot, &publisher->record);
 }
 
-/* Is this node the only voter? Then no leader can send it what its disk has lost. */
-static bool is_only_voter(const struct raft_status *status)
-{
-    const uint32_t voter = RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER;
-    return raft_config_count(&status->config, voter) == 1 &&
-           (raft_config_flags(&status->config, status->id) & voter) != 0;
-}
-
-enum raft_error raft_server_publish_check(struct raft_server_publisher *publisher, char *message,
-                                          size_t message_bytes)
-{
-    struct raft_shm_node *promised = &publisher->record;
-    struct raft_node_status status;
-    raft_node_status(publisher->node, &status);
-    if (status.core.lost.index != 0 && is_only_voter(&status.core)) {
-        (void)snprintf(message, message_bytes,
-                       "the disk of n%u has lost the entries %llu to %llu, and no other voter can "
-                       "send them",
-                       promised->id, (unsigned long long)status.core.last + 1,
-                       (unsigned long long)status.core.lost.index);
-        return RAFT_CORRUPT;
-    }
-    if (status.core.term == 0 && raft_node_is_unregistered(publisher->node)) {
-        promised->promised_term = 0; /* They belonged to a former data folder. */
-        promised->promised_vote = 0;
-        promised->promised_index = 0;
-    }
-    bool is_same_term = status.core.term == promised->promised_term;
-    bool is_vote_kept = promised->promised_vote == 0 || status.core.vote == promised->promised_vote;
-    /* Entries that the disk has lost will come from the leader. */
-    bool is_log_kept = status.core.last >= promised->promised_index ||
-                       status.core.lost.index >= promised->promised_index;
-    if (status.core.term > promised->promised_term || (status.unknown & RAFT_SHM_POLLED) != 0 ||
-        (is_same_term && is_vote_kept && is_log_kept)) {
-        return RAFT_OK;
-    }
-    (void)snprintf(message, message_bytes,
-                   "n%u has forgotten what it promised (term %llu, entry %llu; it finds term %llu, "
-                   "entry %llu): its data was lost or replaced",
-                   promised->id, (unsigned long long)promised->promised_term,
-                   (unsigned long long)promised->promised_index,
-                   (unsigned long long)status.core.term, (unsigned long long)status.core.last);
-    return RAFT_CORRUPT;
-}
-
 static void copy_peers(struct raft_shm_node *record, const struct raft_node_status *status)
 {
     record->peers_count = status->core.peers_count;

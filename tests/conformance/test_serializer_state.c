@@ -48,7 +48,7 @@ static void msgpack(void **state)
 {
     static const char few[] = "\x91\x05";
     static const char more[] = "\xdc\0\x1a\x05\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\xc2\0\0\0\xc2\0\0"
-"\x92"
+                               "\x92"
                                "\x93\1\2\3\xc3\xc4\2ab\xcd\2\3";
     const struct raft_serializer *serializer = raft_serializer_msgpack();
     struct raft_state got;
