@@ -6,7 +6,7 @@
 #include "log/origin.h"
 #include "sim/inject.h"
 
-enum { MOVE_PERMILLE = 300, MOVED_PERMILLE = 800 };
+enum { MOVE_PERMILLE = 300, MOVED_PERMILLE = 800, SPARED_PERMILLE = 600 };
 
 static uint32_t copy_stream(void)
 {
@@ -56,9 +56,11 @@ static bool may_move(struct raft_sim *sim)
 static void move_folders(struct raft_sim *sim)
 {
     struct raft_sim_copy exact = {.log = NULL};
+    raft_id spared =
+        raft_sim_chance(sim, copy_stream(), SPARED_PERMILLE) ? raft_sim_leader(sim) : 0;
     for (raft_id id = 1; id <= sim->started_max; id++) {
         struct raft_sim_process *process = raft_sim_process(sim, id);
-        if (raft_sim_chance(sim, copy_stream(), MOVED_PERMILLE)) {
+        if (id != spared && raft_sim_chance(sim, copy_stream(), MOVED_PERMILLE)) {
             raft_sim_inject_crash(sim, id);
             take_copy(process, &exact);
             put_copy_back(process, &exact);
@@ -72,20 +74,19 @@ static void move_folders(struct raft_sim *sim)
 void raft_sim_inject_copy(struct raft_sim *sim, raft_id id)
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
-    if (!raft_sim_is_founded(sim) || !raft_sim_inject_may_lose(sim, id)) {
-        if (raft_sim_is_founded(sim) && may_move(sim)) {
-            move_folders(sim);
-        }
-    } else if (process->copy.log == NULL) {
+    if (!raft_sim_is_founded(sim)) {
+        return;
+    }
+    if (process->copy.log == NULL) {
         take_copy(process, &process->copy);
-    } else {
+    } else if (raft_sim_inject_may_lose(sim, id)) {
         raft_sim_inject_crash(sim, id);
         put_copy_back(process, &process->copy);
         raft_sim_copy_finish(&process->copy);
         raft_sim_trace(sim, RAFT_SIM_WORLD, id, "gets an older copy of its disk");
-        if (raft_sim_chance(sim, copy_stream(), MOVE_PERMILLE) && may_move(sim)) {
-            move_folders(sim);
-        }
+    }
+    if (raft_sim_chance(sim, copy_stream(), MOVE_PERMILLE) && may_move(sim)) {
+        move_folders(sim);
     }
 }
 
