@@ -74,6 +74,7 @@ static void move_folders(struct raft_sim *sim)
 void raft_sim_inject_copy(struct raft_sim *sim, raft_id id)
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
+    uint32_t moves = MOVE_PERMILLE;
     if (!raft_sim_is_founded(sim)) {
         return;
     }
@@ -84,8 +85,9 @@ void raft_sim_inject_copy(struct raft_sim *sim, raft_id id)
         put_copy_back(process, &process->copy);
         raft_sim_copy_finish(&process->copy);
         raft_sim_trace(sim, RAFT_SIM_WORLD, id, "gets an older copy of its disk");
+        moves = 2 * MOVE_PERMILLE; /* Only all voters together notice what it lacks. */
     }
-    if (raft_sim_chance(sim, copy_stream(), MOVE_PERMILLE) && may_move(sim)) {
+    if (raft_sim_chance(sim, copy_stream(), moves) && may_move(sim)) {
         move_folders(sim);
     }
 }
