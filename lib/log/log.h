@@ -150,8 +150,9 @@ enum raft_error raft_log_prepare(struct raft_log *log, const struct raft_snapsho
 
 /* Stores label->folder if the log has none, and label->founding unless it is 0. Then copies the
  * stored label to *label. Before raft_log_load() it becomes durable with that call, later at once;
- * then another thread may call it while the log is used. A log without this function sets both to
- * 0: the cluster cannot notice that such a log was lost. */
+ * then another thread may call it while the log is used, and a log may also store a folder with the
+ * same upper half (origin.h). A log without this function sets both to 0: the cluster cannot notice
+ * that such a log was lost. */
 enum raft_error raft_log_label(struct raft_log *log, struct raft_log_label *label) RAFT_MUST_USE;
 
 /* Copies a part of the stored image. RAFT_NOT_FOUND if the stored snapshot has another index,

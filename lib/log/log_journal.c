@@ -179,6 +179,14 @@ static void prepare_start(struct raft_log_journal *self)
     raft_unlock(&self->store->mutex);
 }
 
+/* Makes an earlier data.mdb of this run a copy, from the next transaction on. */
+static enum raft_error renew_origin(struct raft_log_journal *self)
+{
+    struct raft_origin *origin = &self->store->origin;
+    raft_origin_renew(origin);
+    return origin->next.files == 0 || fsync(origin->directory_fd) == 0 ? RAFT_OK : RAFT_IO;
+}
+
 /* Takes over the state of the store after one of its functions has changed it. */
 static enum raft_error adopt_store_state(struct raft_log_journal *self, enum raft_error error)
 {
@@ -195,6 +203,10 @@ static enum raft_error write_directly(struct raft_log_journal *self,
                                       const struct raft_log_write *writes, uint32_t count)
 {
     enum raft_error error = empty_journal(self);
+    if (error == RAFT_OK && self->journal != NULL && !self->is_active) {
+        error = renew_origin(self); /* The present data.mdb would ignore the journal. */
+        note_error(self, error);
+    }
     if (error == RAFT_OK) {
         prepare_start(self);
         error = adopt_store_state(self, raft_log_write(&self->store->base, writes, count));
@@ -442,8 +454,7 @@ static void close_log(struct raft_log *log)
     enum raft_error error = wait_for_store(self);
     raft_worker_free(&self->worker);
     if (self->is_active && !self->is_broken && error == RAFT_OK) {
-        raft_origin_renew(&self->store->origin);
-        error = fsync(self->store->origin.directory_fd) == 0 ? RAFT_OK : RAFT_IO;
+        error = renew_origin(self);
     }
     if (self->is_active && !self->is_broken && error == RAFT_OK) {
         error = raft_replay(self->store, self->journal, &self->journal->head, self->summary.base,

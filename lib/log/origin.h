@@ -4,9 +4,9 @@
  * another folder id (node/folders.h).
  *
  * No tool can copy the inode number and the birth time of a file. The store has a hash of both, for
- * data.mdb and for an empty file beside it. That file is made anew at each start and each clean
- * stop, so that an older data.mdb is noticed also if it was written into the present file. Two
- * names take turns: after a crash, the file that the record names is still there.
+ * data.mdb and for an empty file beside it. That file is made anew at each start, at each clean
+ * stop and with the journal, so that an older data.mdb is noticed also if it was written into the
+ * present file. Two names take turns: after a crash, the file that the record names is still there.
  *
  * A snapshot of the whole disk has the same inodes, and is not noticed.
  */

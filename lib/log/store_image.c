@@ -147,7 +147,13 @@ enum raft_error raft_store_label(struct raft_log *log, struct raft_log_label *la
     enum raft_error error = RAFT_OK;
     raft_lock(&self->mutex);
     const struct raft_log_label former = self->label;
+    uint64_t wanted = label->folder;
     bool is_new = raft_log_label_merge(&former, label);
+    if (self->is_loaded && wanted != former.folder &&
+        raft_folder_is_related(wanted, former.folder)) {
+        label->folder = wanted; /* A copy takes the id of its original. */
+        is_new = true;
+    }
     self->label = *label;
     if (is_new && self->lock_fd < 0) {
         error = RAFT_PERMISSION;

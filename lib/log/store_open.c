@@ -124,18 +124,21 @@ static enum raft_error read_label(struct raft_store *self, struct raft_table_vie
     return format >= RAFT_LOG_FORMAT_FOUNDED ? error : RAFT_OK;
 }
 
-/* Gives a copy another folder id. It becomes durable together with the new origin. */
+/* Gives a copy another folder id. It becomes durable together with the new origin. Stores of
+ * earlier versions, and temporary ones, have no origin. */
 static enum raft_error read_origin(struct raft_store *self, struct raft_table_view *view)
 {
-    struct raft_record_origin record;
-    enum raft_error error = read_record(view, "origin", &record, sizeof record);
-    if (error == RAFT_OK) {
-        self->origin.stored = record;
+    struct raft_span bytes = {0};
+    if (raft_table_view_named(view, "origin", &bytes) != RAFT_OK) {
+        return RAFT_OK;
     }
-    if (self->label.folder != 0 && raft_origin_is_copy(&self->origin, self->is_marked)) {
+    enum raft_error error =
+        raft_record_open(bytes, &self->origin.stored, sizeof self->origin.stored);
+    if (error == RAFT_OK && self->label.folder != 0 &&
+        raft_origin_is_copy(&self->origin, self->is_marked)) {
         self->label.folder = raft_folder_of_copy(self->label.folder, raft_random_system());
     }
-    return error == RAFT_NOT_FOUND ? RAFT_OK : error;
+    return error;
 }
 
 /* Takes the owner from the store, because a reader need not name one. */

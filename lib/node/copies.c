@@ -5,7 +5,8 @@
  * A copy has another id than its original (log/origin.h). So it is unregistered, and gets its vote
  * again like a lost disk (folders.h). That needs a majority of registered folders. If there is
  * none, for example after all folders were moved, the election must be unanimous: copies vote, and
- * the winner needs the vote of every voter. Its first entry registers the folders that have voted.
+ * the winner needs the vote of every voter. Its first entry registers the copies. Lost disks vote
+ * too, to show that they have nothing newer; the others must be a majority without them.
  *
  * Why that is safe: a committed entry, and a vote that has elected a leader, are on a majority. If
  * a majority keeps its data, one voter still has them. It refuses a candidate that lacks the entry,
@@ -14,8 +15,8 @@
 #include "log/origin.h"
 #include "node/internal.h"
 
-/* After so many election timeouts without a leader a copy campaigns, although the registered
- * folders are a majority. They may use another configuration, in which they need its vote. */
+/* After so many election timeouts without a leader an unregistered node campaigns too. The others
+ * may use another configuration, in which they need its vote, and its log may be the newest. */
 enum { PATIENCE_TIMEOUTS = 8 };
 
 static uint64_t find_folder(const struct raft_native *node, raft_id id);
@@ -39,52 +40,83 @@ void raft_node_copies_trust(struct raft_native *node, uint64_t registered)
     struct raft_node_folders *folders = &node->folders;
     if (node->options.copies == RAFT_COPIES_TRUST && registered != folders->label.folder &&
         raft_folder_is_related(registered, folders->label.folder)) {
+        struct raft_log_label label = {.folder = registered};
         folders->label.folder = registered;
         folders->is_stale = true;
+        if (raft_log_label(node->ports.log, &label) ==
+            RAFT_IO) { /* Else only the next start misses it. */
+            folders->has_failed = true;
+            NOTIFY(node, failed, RAFT_IO, "the log cannot store the id of its folder");
+        }
     }
 }
 
-/* A founder whose folder was never registered has promised nothing, so any folder may vote for it.
- * A lost disk must not vote. */
+static bool is_majority(const struct raft_config *part, const struct raft_config *whole)
+{
+    uint32_t old = raft_config_count(whole, RAFT_MEMBER_OLD_VOTER);
+    return 2 * raft_config_count(part, RAFT_MEMBER_VOTER) >
+               raft_config_count(whole, RAFT_MEMBER_VOTER) &&
+           (old == 0 || 2 * raft_config_count(part, RAFT_MEMBER_OLD_VOTER) > old);
+}
+
 void raft_node_copies_update(struct raft_native *node, const struct raft_config *newest)
 {
     const struct raft_voter_folders *voter_folders = &node->folders.voter_folders;
     struct raft_node_copies *copies = &node->copies;
     struct raft_config registered = *newest;
+    struct raft_config not_lost = *newest;
     copies->one = 0;
-    copies->can_all_vote = true;
+    copies->are_all_heard = true;
     for (uint32_t i = 0; i < voter_folders->count; i++) {
         const struct raft_voter_folder *voter = &voter_folders->voters[i];
         uint64_t folder = find_folder(node, voter->id);
-        bool is_related = raft_folder_is_related(folder, voter->folder);
-        copies->can_all_vote &= is_related || (folder != 0 && voter->folder == 0);
-        if (folder != voter->folder) {
-            (void)raft_config_set(&registered, voter->id, 0); /* A removal cannot fail. */
-            copies->one = is_related ? voter->id : copies->one;
+        copies->are_all_heard &= folder != 0;
+        if (folder == voter->folder) {
+            continue;
+        }
+        (void)raft_config_set(&registered, voter->id, 0); /* A removal cannot fail. */
+        if (raft_folder_is_related(folder, voter->folder)) {
+            copies->one = voter->id;
+        } else if (folder != 0) {
+            (void)raft_config_set(&not_lost, voter->id, 0);
         }
     }
-    copies->has_majority = true;
-    for (uint32_t half = RAFT_MEMBER_VOTER; half <= RAFT_MEMBER_OLD_VOTER; half++) {
-        uint32_t voters = raft_config_count(newest, half);
-        copies->has_majority &= voters == 0 || 2 * raft_config_count(&registered, half) > voters;
-    }
+    copies->has_majority = is_majority(&registered, newest);
+    copies->are_most_lost = !is_majority(&not_lost, newest);
 }
 
 bool raft_node_copies_need_all(const struct raft_native *node)
 {
+    const struct raft_node_folders *folders = &node->folders;
     const struct raft_node_copies *copies = &node->copies;
+    raft_id self = node->options.core.id;
     struct raft_config_at newest;
-    if (!copies->can_all_vote || node->folders.has_failed ||
-        (node->folders.abstains && !node->folders.is_copy)) {
+    if ((copies->one == 0 && !folders->is_copy) || !copies->are_all_heard ||
+        copies->are_most_lost || folders->has_failed) {
         return false;
     }
-    if (copies->has_majority) {
-        return node->folders.is_copy && node->now - copies->led_at >=
-                                            PATIENCE_TIMEOUTS * node->options.core.election_timeout;
+    bool is_late =
+        node->now - copies->led_at >= PATIENCE_TIMEOUTS * node->options.core.election_timeout;
+    if (folders->abstains &&
+        !folders->is_copy) { /* It may have the newest log, but must not count. */
+        return is_late && raft_metadata_find_voter(&folders->voter_folders, self) == NULL;
     }
-    return node->folders.voter_folders.count > 1 || copies->one != node->options.core.id ||
+    if (copies->has_majority) {
+        return is_late && folders->is_copy;
+    }
+    return folders->voter_folders.count > 1 || copies->one != self ||
            (node->started && raft_config_at(node->core, UINT64_MAX, &newest) &&
             may_lead_alone(node, &newest.config));
+}
+
+void raft_node_copies_register(struct raft_native *node)
+{
+    struct raft_voter_folders *voter_folders = &node->folders.voter_folders;
+    for (uint32_t i = 0; i < voter_folders->count; i++) {
+        struct raft_voter_folder *voter = &voter_folders->voters[i];
+        uint64_t folder = find_folder(node, voter->id);
+        voter->folder = raft_folder_is_related(folder, voter->folder) ? folder : voter->folder;
+    }
 }
 
 /* Returns the folder that a node was last heard with; 0 = it was not heard. */
@@ -111,14 +143,17 @@ static bool have_all_answered(const struct raft_native *node, const struct raft_
 }
 
 /* The copy of an only voter may be from before the cluster grew. So it listens first, all nodes
- * that it knows must have answered, and none may have committed more than it has. */
+ * that it knows must have answered, and none may have committed more than it has. If it knows no
+ * other node, nothing can be checked: RAFT_COPIES_ASSUME then waits. */
 static bool may_lead_alone(const struct raft_native *node, const struct raft_config *config)
 {
+    const struct raft_node_options *options = &node->options;
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         if (node->peer_infos[i].commit >= raft_tail_next(&node->tail)) {
             return false;
         }
     }
-    return node->now >= node->founding.listens_until && have_all_answered(node, config) &&
-           have_all_answered(node, &node->options.others);
+    return (options->copies != RAFT_COPIES_ASSUME || config->count > 1) &&
+           node->now >= node->founding.listens_until && have_all_answered(node, config) &&
+           have_all_answered(node, &options->config) && have_all_answered(node, &options->others);
 }

@@ -81,7 +81,7 @@ enum raft_standing raft_node_folders_begin_step(struct raft_native *node)
                folders->voter_folders.founding == 0) {
         standing = raft_node_founding_standing(node);
     }
-    folders->is_founding = standing == RAFT_STANDING_FOUNDS || folders->needs_all;
+    folders->is_founding = standing == RAFT_STANDING_FOUNDS;
     return standing;
 }
 
@@ -108,6 +108,9 @@ void raft_node_folders_assign(struct raft_native *node, const struct raft_config
                               raft_index index)
 {
     struct raft_node_folders *folders = &node->folders;
+    if (folders->needs_all) {
+        raft_node_copies_register(node);
+    }
     const struct raft_voter_folders former = folders->voter_folders;
     if (folders->is_founding && former.founding == 0) {
         uint64_t random = raft_hash_u64(node->options.folder, node->term);

@@ -42,16 +42,17 @@ struct raft_node_folders {
     bool has_entries;     /* the log has or had entries */
     bool has_failed;
     raft_time retry;  /* after a full disk: when to write the label again */
-    bool is_founding; /* a configuration of this step registers the folders that were heard */
+    bool is_founding; /* a configuration of this step is a founding */
     bool needs_all;   /* this step has RAFT_STANDING_UNANIMOUS */
 };
 
 /* What the folders of the voters in the newest configuration were last heard to be. */
 struct raft_node_copies {
-    raft_id one;       /* a voter that runs on a copy; 0 = none */
-    bool can_all_vote; /* each voter was heard, and none has lost its disk */
-    bool has_majority; /* the registered folders are a majority */
-    raft_time led_at;  /* when a leader was last heard; at first the start */
+    raft_id one; /* a voter that runs on a copy; 0 = none */
+    bool are_all_heard;
+    bool are_most_lost; /* registered folders and copies together cannot be a majority */
+    bool has_majority;  /* the registered folders are a majority */
+    raft_time led_at;   /* when a leader was last heard; at first the start */
 };
 
 struct raft_node_founding {
@@ -104,6 +105,8 @@ void raft_node_copies_trust(struct raft_native *node, uint64_t registered);
 void raft_node_copies_update(struct raft_native *node, const struct raft_config *newest);
 /* Whether copies may vote for this node, which then needs all votes. */
 bool raft_node_copies_need_all(const struct raft_native *node);
+/* Puts the copies in place of their originals, after a unanimous election. */
+void raft_node_copies_register(struct raft_native *node);
 
 /* founding.c */
 void raft_node_founding_begin(struct raft_native *node);

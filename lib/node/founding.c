@@ -12,6 +12,7 @@
  * and are configured with this node as the only founder.
  */
 #include "base/hash.h"
+#include "log/origin.h"
 #include "node/internal.h"
 
 enum {
@@ -178,9 +179,10 @@ struct raft_node_wait raft_native_wait(struct raft_node *base)
     if (status.leader != 0) {
         return (struct raft_node_wait){RAFT_WAIT_NOTHING, 0};
     }
-    if (folders->is_copy || (node->copies.one != 0 && !folders->is_unregistered)) {
-        return (struct raft_node_wait){RAFT_WAIT_COPY,
-                                       folders->is_copy ? status.id : node->copies.one};
+    raft_id copy = folders->is_copy ? status.id : has_no_vote ? 0 : node->copies.one;
+    if (copy != 0 && !node->copies.are_most_lost) {
+        bool is_alone = folders->voter_folders.count == 1 && node->copies.one == status.id;
+        return (struct raft_node_wait){is_alone ? RAFT_WAIT_ALONE : RAFT_WAIT_COPY, copy};
     }
     if (has_no_vote) {
         return (struct raft_node_wait){RAFT_WAIT_LEADER, 0};
@@ -188,7 +190,7 @@ struct raft_node_wait raft_native_wait(struct raft_node *base)
     for (uint32_t i = 0; i < folders->voter_folders.count; i++) {
         const struct raft_voter_folder *voter = &folders->voter_folders.voters[i];
         uint64_t folder = voter->id != status.id ? raft_node_peer_info(node, voter->id)->folder : 0;
-        if (folder != 0 && folder != voter->folder) {
+        if (folder != 0 && !raft_folder_is_related(folder, voter->folder)) {
             return (struct raft_node_wait){RAFT_WAIT_VOTERS, voter->id};
         }
     }
@@ -227,6 +229,9 @@ static void query_members(struct raft_native *node)
     node->founding.due = node->now + silence_time(node) / 2;
     query_all(node, &status.config);
     query_all(node, &node->options.others);
+    if (node->folders.is_copy && node->folders.voter_folders.count == 1) {
+        query_all(node, &node->options.config);
+    }
 }
 
 /* Returns what a packet shows of the sender's log: nothing, entries, or committed entries. For

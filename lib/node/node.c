@@ -74,7 +74,8 @@ enum raft_error raft_native_start(struct raft_node *base, raft_time now)
         raft_node_apply(node);
         raft_node_state_begin(node);
         if (node->folders.is_copy) {
-            NOTIFY(node, waits, &(struct raft_node_wait){RAFT_WAIT_COPY, node->options.core.id});
+            const struct raft_node_wait wait = raft_native_wait(base);
+            NOTIFY(node, waits, &wait);
         }
     }
     free(configs);

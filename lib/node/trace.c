@@ -175,7 +175,8 @@ void raft_node_difference_text(const struct raft_node_difference *difference, ch
                         (unsigned long long)difference->differs, equal);
     if (difference->is_sure && used > 0 && (size_t)used < bytes) {
         (void)snprintf(text + used, bytes - (size_t)used,
-                       ". Replace n%u, unless the others copied a wrong state", difference->node);
+                       ". Replace n%u, but keep its data: the others may be wrong",
+                       difference->node);
     }
 }
 
@@ -196,6 +197,9 @@ void raft_node_wait_text(const struct raft_node_wait *wait, char *text, size_t b
         [RAFT_WAIT_COPY] =
             "the data folder of $n may be an older copy. It has no vote until a leader has sent it "
             "all entries, or all voters run: see COPIES in raftctl-hosts(7)",
+        [RAFT_WAIT_ALONE] = "the data folder of $n may be a copy from before the cluster grew. "
+                            "Start all other nodes. If there is none, and it waits for long, see "
+                            "trust under COPIES in raftctl-hosts(7)",
         [RAFT_WAIT_JOINS] = "this node joins, and waits for entries from $n",
         [RAFT_WAIT_FOREIGN] = "$n has the data of another founding of this cluster, and is "
                               "ignored. Keep the data that you want, and empty the other nodes",

@@ -220,7 +220,7 @@ static enum raft_error check_founders(struct raft_server *server, char *message,
         raft_config_equals(given, &status.core.config)) {
         return RAFT_OK;
     }
-    if (status.core.config.count == 1) {
+    if (status.core.config.count == 1 && !raft_node_is_unregistered(server->node)) {
         return raft_text_fail(
             message, message_bytes, RAFT_INVALID,
             "members: this data is of a cluster that n%u has founded alone. List only n%u, and add "

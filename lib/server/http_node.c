@@ -57,9 +57,9 @@ static const char *find_warning(const struct raft_server *server, raft_id leader
     if (!is_self) {
         return NULL;
     }
-    return list[0].lost != 0
-               ? "its data was lost: let a new node take its place"
-               : "its state differs from that of the others: let a new node take its place";
+    return list[0].lost != 0 ? "its data was lost: let a new node take its place"
+                             : "its state differs from that of the others: let a new node take its "
+                               "place, and keep its data";
 }
 
 /* Says why the node cannot work; NULL = no reason is known. */

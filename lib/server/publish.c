@@ -315,7 +315,7 @@ static uint64_t find_folder_wait(struct raft_node *node, raft_id leader)
     if (kind == RAFT_WAIT_FOREIGN && leader == 0) {
         return RAFT_SHM_WAITS_FOREIGN;
     }
-    if (is_unregistered && kind == RAFT_WAIT_COPY) {
+    if (is_unregistered && (kind == RAFT_WAIT_COPY || kind == RAFT_WAIT_ALONE)) {
         return RAFT_SHM_WAITS_AS_COPY;
     }
     bool lacks_vote = is_unregistered && (kind == RAFT_WAIT_LEADER || kind == RAFT_WAIT_VOTE);

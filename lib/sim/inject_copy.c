@@ -41,16 +41,15 @@ static void put_copy_back(struct raft_sim_process *process, const struct raft_si
     raft_chain_copy(&facts->chain, &copy->facts.chain, copy->facts.chain.count);
 }
 
-/* Without a majority of registered folders all voters must vote, so none may have lost its disk. */
+/* Without a majority of registered folders all voters must vote, and most must have their data. */
 static bool may_move(struct raft_sim *sim)
 {
-    uint64_t unregistered = raft_sim_unregistered(sim);
+    uint64_t emptied = raft_sim_unregistered(sim);
     for (raft_id id = 1; id <= sim->started_max; id++) {
-        if ((unregistered >> (id - 1) & 1) != 0 && !raft_sim_is_copy(sim, id)) {
-            return false;
-        }
+        emptied &= ~((uint64_t)raft_sim_is_copy(sim, id) << (id - 1));
     }
-    return (raft_sim_gone(sim) | raft_sim_repairing(sim)) == 0;
+    return (raft_sim_gone(sim) | raft_sim_repairing(sim)) == 0 &&
+           raft_audit_can_go_on(sim->audit, ~emptied);
 }
 
 static void move_folders(struct raft_sim *sim)

@@ -115,9 +115,10 @@ static void read_node(struct raft_sim_process *process, struct raft_view_node *n
     if (process->node != NULL && raft_node_is_unregistered(process->node)) {
         enum raft_wait_kind kind = raft_node_wait(process->node).kind;
         bool lacks_vote = kind == RAFT_WAIT_LEADER || kind == RAFT_WAIT_VOTE;
-        node->node.waiting = lacks_vote               ? RAFT_SHM_WAITS_FOR_VOTE
-                             : kind == RAFT_WAIT_COPY ? RAFT_SHM_WAITS_AS_COPY
-                                                      : 0;
+        node->node.waiting = lacks_vote ? RAFT_SHM_WAITS_FOR_VOTE
+                             : kind == RAFT_WAIT_COPY || kind == RAFT_WAIT_ALONE
+                                 ? RAFT_SHM_WAITS_AS_COPY
+                                 : 0;
     }
 }
 

@@ -114,6 +114,35 @@ assert_write_is_kept() {
   set_copies trust
   up_without n3
   must_put last 1
+  raftctl down
+  set_copies detect
+  up_without n3
+  assert_equal "$(raftctl get colour)" red
+}
+
+@test "copies go on with an emptied node" {
+  cluster_up 3 --timing fast
+  must_put colour red
+  wait_for converged
+  raftctl down
+  set_copies assume
+  rm -r "$(folder n3)"
+  raftctl up -d
+  raftctl wait event "n3 has caught up after the loss" --after 0
+  wait_for converged
+  assert_equal "$(raftctl get colour --at n3 --stale)" red
+}
+
+@test "with copies: assume, a node that knows no other one waits" {
+  cluster_up 1 --timing fast
+  must_put colour red
+  raftctl down
+  set_copies assume
+  run -124 raftctl up -d --timeout 1.5
+  assert_regex "$(raftctl logs n1)" "may be a copy from before the cluster grew"
+  raftctl down
+  set_copies trust
+  raftctl up -d
   assert_equal "$(raftctl get colour)" red
 }
 

@@ -19,6 +19,7 @@
 
 static char top[PATH_MAX];
 static struct raft_log *opened;
+static const char *before_journal = "true"; /* start() runs it before its first write */
 
 static void run(const char *command)
 {
@@ -48,6 +49,7 @@ static uint64_t start(void)
     assert_int_equal(raft_log_journal_open(&options, &opened, NULL, 0), RAFT_OK);
     assert_int_equal(raft_log_label(opened, &label), RAFT_OK);
     assert_int_equal(raft_log_load(opened, &state), RAFT_OK);
+    run(before_journal);
     do {
         const struct raft_log_write write = {.term = ++state.term};
         assert_int_equal(raft_log_write(opened, &write, 1), RAFT_OK);
@@ -159,6 +161,17 @@ static void a_copy_of_the_last_run_is_noticed_after_a_crash(void **state)
     (void)assert_copy_of(FIRST_ID);
 }
 
+static void a_database_from_before_the_journal_is_a_copy(void **state)
+{
+    (void)state;
+    run("rm n1/*");
+    before_journal = "cp -a n1 backup; [ ! -e backup/journal ]";
+    start_and_crash("true");
+    before_journal = "true";
+    run("cp -a backup/data.mdb n1");
+    (void)assert_copy_of(FIRST_ID);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -169,6 +182,7 @@ int main(void)
         TEST(an_older_database_in_the_present_file_is_a_copy),
         TEST(a_copy_of_the_last_run_is_noticed_after_a_stop),
         TEST(a_copy_of_the_last_run_is_noticed_after_a_crash),
+        TEST(a_database_from_before_the_journal_is_a_copy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
