@@ -4,13 +4,15 @@
  *
  * A copy has another id than its original (log/origin.h). So it is unregistered, and gets its vote
  * again like a lost disk (folders.h). That needs a majority of registered folders. If there is
- * none, for example after all folders were moved, the election must be unanimous: copies vote, and
- * the winner needs the vote of every voter. Its first entry registers the copies. Lost disks vote
- * too, to show that they have nothing newer; the others must be a majority without them.
+ * none, for example after all folders were moved, the election must be unanimous: the winner needs
+ * the vote of every member, and its first entry registers the copies. Lost disks vote too, to show
+ * that they have nothing newer; the others must be a majority without them.
  *
- * Why that is safe: a committed entry, and a vote that has elected a leader, are on a majority. If
- * a majority keeps its data, one voter still has them. It refuses a candidate that lacks the entry,
- * and a second candidate in that term.
+ * Why that is safe: a committed entry, and the votes that have elected a leader, are on a majority.
+ * If a majority keeps its data, one voter still has them. It refuses a candidate that lacks the
+ * entry, and a second candidate in that term. The candidate's configuration may be old, so that
+ * voter may be a learner in it, or no member. So learners vote too, and the other nodes that the
+ * candidate knows must have answered.
  */
 #include "log/origin.h"
 #include "node/internal.h"
@@ -20,7 +22,7 @@
 enum { PATIENCE_TIMEOUTS = 8 };
 
 static uint64_t find_folder(const struct raft_native *node, raft_id id);
-static bool may_lead_alone(const struct raft_native *node, const struct raft_config *config);
+static bool may_be_newest(const struct raft_native *node);
 
 void raft_node_copies_load(struct raft_native *node)
 {
@@ -67,10 +69,12 @@ void raft_node_copies_update(struct raft_native *node, const struct raft_config 
     struct raft_config not_lost = *newest;
     copies->one = 0;
     copies->are_all_heard = true;
+    for (uint32_t i = 0; i < newest->count; i++) {
+        copies->are_all_heard &= find_folder(node, newest->members[i].id) != 0;
+    }
     for (uint32_t i = 0; i < voter_folders->count; i++) {
         const struct raft_voter_folder *voter = &voter_folders->voters[i];
         uint64_t folder = find_folder(node, voter->id);
-        copies->are_all_heard &= folder != 0;
         if (folder == voter->folder) {
             continue;
         }
@@ -89,24 +93,14 @@ bool raft_node_copies_need_all(const struct raft_native *node)
 {
     const struct raft_node_folders *folders = &node->folders;
     const struct raft_node_copies *copies = &node->copies;
-    raft_id self = node->options.core.id;
-    struct raft_config_at newest;
     if ((copies->one == 0 && !folders->is_copy) || !copies->are_all_heard ||
-        copies->are_most_lost || folders->has_failed) {
+        copies->are_most_lost || folders->has_failed || (!node->leading && !may_be_newest(node))) {
         return false;
     }
     bool is_late =
         node->now - copies->led_at >= PATIENCE_TIMEOUTS * node->options.core.election_timeout;
-    if (folders->abstains &&
-        !folders->is_copy) { /* It may have the newest log, but must not count. */
-        return is_late && raft_metadata_find_voter(&folders->voter_folders, self) == NULL;
-    }
-    if (copies->has_majority) {
-        return is_late && folders->is_copy;
-    }
-    return folders->voter_folders.count > 1 || copies->one != self ||
-           (node->started && raft_config_at(node->core, UINT64_MAX, &newest) &&
-            may_lead_alone(node, &newest.config));
+    bool is_emptied = folders->abstains && !folders->is_copy;
+    return (!copies->has_majority && !is_emptied) || (is_late && folders->abstains);
 }
 
 void raft_node_copies_register(struct raft_native *node)
@@ -115,7 +109,9 @@ void raft_node_copies_register(struct raft_native *node)
     for (uint32_t i = 0; i < voter_folders->count; i++) {
         struct raft_voter_folder *voter = &voter_folders->voters[i];
         uint64_t folder = find_folder(node, voter->id);
-        voter->folder = raft_folder_is_related(folder, voter->folder) ? folder : voter->folder;
+        if (raft_folder_is_related(folder, voter->folder) || voter->id == node->options.core.id) {
+            voter->folder = folder;
+        }
     }
 }
 
@@ -129,31 +125,42 @@ static uint64_t find_folder(const struct raft_native *node, raft_id id)
     return peer_info != NULL ? peer_info->folder : 0;
 }
 
-static bool have_all_answered(const struct raft_native *node, const struct raft_config *nodes)
+/* Whether each of these nodes that is no member has answered lately. */
+static bool have_all_answered(const struct raft_native *node, const struct raft_config *nodes,
+                              const struct raft_config *members)
 {
     for (uint32_t i = 0; i < nodes->count; i++) {
-        const struct raft_peer_info *peer_info =
-            raft_node_find_peer_info(node, nodes->members[i].id);
-        if (nodes->members[i].id != node->options.core.id &&
-            (peer_info == NULL || !peer_info->has_reported)) {
+        raft_id id = nodes->members[i].id;
+        const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
+        if (id == node->options.core.id || raft_config_flags(members, id) != 0) {
+            continue;
+        }
+        if (peer_info == NULL || !peer_info->has_reported ||
+            node->now - peer_info->heard >= 2 * node->options.core.election_timeout) {
             return false;
         }
     }
     return true;
 }
 
-/* The copy of an only voter may be from before the cluster grew. So it listens first, all nodes
- * that it knows must have answered, and none may have committed more than it has. If it knows no
- * other node, nothing can be checked: RAFT_COPIES_ASSUME then waits. */
-static bool may_lead_alone(const struct raft_native *node, const struct raft_config *config)
+/* Checks that no node is known to be ahead, as after the cluster has grown. An only member also
+ * listens first. If it knows no other node, nothing can be checked: RAFT_COPIES_ASSUME then
+ * waits. */
+static bool may_be_newest(const struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
+    struct raft_config_at newest;
+    if (node->events <= 1 /* The core has not started. */ ||
+        !raft_config_at(node->core, UINT64_MAX, &newest) ||
+        !have_all_answered(node, &options->others, &newest.config)) {
+        return false;
+    }
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         if (node->peer_infos[i].commit >= raft_tail_next(&node->tail)) {
             return false;
         }
     }
-    return (options->copies != RAFT_COPIES_ASSUME || config->count > 1) &&
-           node->now >= node->founding.listens_until && have_all_answered(node, config) &&
-           have_all_answered(node, &options->config) && have_all_answered(node, &options->others);
+    return newest.config.count > 1 ||
+           (options->copies != RAFT_COPIES_ASSUME && node->now >= node->founding.listens_until &&
+            have_all_answered(node, &options->config, &newest.config));
 }

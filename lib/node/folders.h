@@ -46,7 +46,7 @@ struct raft_node_folders {
     bool needs_all;   /* this step has RAFT_STANDING_UNANIMOUS */
 };
 
-/* What the folders of the voters in the newest configuration were last heard to be. */
+/* What the folders of the members in the newest configuration were last heard to be. */
 struct raft_node_copies {
     raft_id one; /* a voter that runs on a copy; 0 = none */
     bool are_all_heard;
@@ -105,7 +105,7 @@ void raft_node_copies_trust(struct raft_native *node, uint64_t registered);
 void raft_node_copies_update(struct raft_native *node, const struct raft_config *newest);
 /* Whether copies may vote for this node, which then needs all votes. */
 bool raft_node_copies_need_all(const struct raft_native *node);
-/* Puts the copies in place of their originals, after a unanimous election. */
+/* After a unanimous election: registers the copies, and the folder of this winner. */
 void raft_node_copies_register(struct raft_native *node);
 
 /* founding.c */

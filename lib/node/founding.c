@@ -181,7 +181,7 @@ struct raft_node_wait raft_native_wait(struct raft_node *base)
     }
     raft_id copy = folders->is_copy ? status.id : has_no_vote ? 0 : node->copies.one;
     if (copy != 0 && !node->copies.are_most_lost) {
-        bool is_alone = folders->voter_folders.count == 1 && node->copies.one == status.id;
+        bool is_alone = status.config.count == 1 && copy == status.id;
         return (struct raft_node_wait){is_alone ? RAFT_WAIT_ALONE : RAFT_WAIT_COPY, copy};
     }
     if (has_no_vote) {

@@ -33,7 +33,7 @@ struct raft_peer_info {
     uint64_t folder;         /* the folder id in that stamp */
     raft_index must_reach;   /* the commit index when that id first arrived */
     uint64_t counted_folder; /* the folder whose replies the core got last; 0 = none */
-    raft_index commit;       /* the highest commit index that it has reported */
+    raft_index commit;       /* by its newest state packet */
     bool is_empty;           /* it has reported an empty log since this node started */
     raft_id awaits;          /* the only founder, for which this empty peer waits; 0 = none */
     uint64_t refused;        /* the last incarnation that was refused for its founding or version */

@@ -261,7 +261,7 @@ void raft_node_state_take(struct raft_native *node, const struct raft_packet *pa
     peer_info->features = state->features;
     peer_info->heard = node->now;
     peer_info->tries = 0;
-    peer_info->commit = state->commit > peer_info->commit ? state->commit : peer_info->commit;
+    peer_info->commit = state->commit;
     /* A restarted peer must learn which entries it had, even if it has not asked. */
     if (is_new || state->asks || state->known != node->options.incarnation) {
         send_state(node, peer_info, false);

@@ -196,7 +196,7 @@ void raft_node_wait_text(const struct raft_node_wait *wait, char *text, size_t b
                              "If most have lost it, restore the cluster",
         [RAFT_WAIT_COPY] =
             "the data folder of $n may be an older copy. It has no vote until a leader has sent it "
-            "all entries, or all voters run: see COPIES in raftctl-hosts(7)",
+            "all entries, or all nodes run: see COPIES in raftctl-hosts(7)",
         [RAFT_WAIT_ALONE] = "the data folder of $n may be a copy from before the cluster grew. "
                             "Start all other nodes. If there is none, and it waits for long, see "
                             "trust under COPIES in raftctl-hosts(7)",

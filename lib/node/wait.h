@@ -17,7 +17,7 @@ enum raft_wait_kind {
     RAFT_WAIT_VOTE,     /* its folder has no vote, and peer leads */
     RAFT_WAIT_VOTERS,   /* no leader is known, and the folder of peer has no vote */
     RAFT_WAIT_COPY,     /* no leader is known, and the folder of peer may be an older copy */
-    RAFT_WAIT_ALONE,    /* the same, where peer is this node and its only voter */
+    RAFT_WAIT_ALONE,    /* the same, where peer is this node and its only member */
     RAFT_WAIT_JOINS,    /* it is a new member, and peer leads */
     RAFT_WAIT_FOREIGN,  /* peer has the data of another founding */
     RAFT_WAIT_OLDER,    /* peer sends no stamps, which this cluster needs */

@@ -45,8 +45,9 @@ void raft_change(struct raft *r, const struct raft_event *event)
     }
 }
 
-/* A member answers with a new, empty disk. A voter becomes a joining learner, but only when the
- * former disk is silent: two processes may run with one id. The host repeats the event. */
+/* A member answers with another disk. A voter becomes a joining learner, but only when the former
+ * disk is silent (two processes may run with one id) and a majority of the other voters answers.
+ * The host repeats the event. */
 void raft_change_replaced(struct raft *r, raft_id id)
 {
     struct raft_peer *peer = raft_peer_find(r, id);
@@ -61,7 +62,8 @@ void raft_change_replaced(struct raft *r, raft_id id)
     (void)raft_config_set(&target, id, RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING);
     if (r->now - peer->heard >= r->options.election_timeout && raft_members_is_committed(r) &&
         !raft_config_is_joint(raft_members(r)) && check_can_append(r) == RAFT_REFUSAL_NONE &&
-        raft_config_is_valid(&target)) {
+        raft_config_is_valid(&target) &&
+        check_quorum(r, &target, UINT32_MAX) == RAFT_REFUSAL_NONE) {
         raft_effect_trace(r, RAFT_TRACE_REPLACED, id, 0, 0);
         raft_peer_renew(r, peer);
         append_config(r, &target);

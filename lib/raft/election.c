@@ -35,14 +35,16 @@ bool raft_election_is_alone(const struct raft *r)
     return raft_quorum_has(raft_members(r), &self);
 }
 
-/* Whether the candidate has enough votes: a majority, or all if it needs them. */
+/* Whether the candidate has enough votes: a majority, or those of all members if it needs them. */
 bool raft_election_has_votes(const struct raft *r)
 {
     const struct raft_config *config = raft_members(r);
-    const struct raft_ids *granted = &r->candidate.granted;
-    return raft_quorum_has(config, granted) &&
-           (!r->candidate.needs_all ||
-            raft_quorum_count(config, granted) == raft_config_count(config, ANY_VOTER));
+    for (uint32_t i = 0; r->candidate.needs_all && i < config->count; i++) {
+        if (!raft_ids_has(&r->candidate.granted, config->members[i].id)) {
+            return false;
+        }
+    }
+    return raft_quorum_has(config, &r->candidate.granted);
 }
 
 /* Raft paper 5.2: a follower that hears no leader for an election timeout starts an election; a
@@ -169,7 +171,8 @@ void raft_election_request_votes(struct raft *r)
     r->candidate.resend_at = r->now + r->options.heartbeat_interval;
     for (uint32_t i = 0; i < config->count; i++) {
         const struct raft_member *member = &config->members[i];
-        if (member->id == r->options.id || (member->flags & ANY_VOTER) == 0 ||
+        bool is_asked = (member->flags & ANY_VOTER) != 0 || r->candidate.needs_all;
+        if (member->id == r->options.id || !is_asked ||
             raft_ids_has(&r->candidate.answered, member->id)) {
             continue;
         }

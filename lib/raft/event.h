@@ -73,7 +73,7 @@ enum raft_standing {
     RAFT_STANDING_ABSTAINS, /* it does not campaign */
     RAFT_STANDING_FOUNDS,   /* if it wins, its first entry repeats the configuration, so that the
                                host can write notes (config.h) */
-    RAFT_STANDING_UNANIMOUS /* the same, but it needs the votes of all voters; a leader steps down
+    RAFT_STANDING_UNANIMOUS /* the same, but it needs the votes of all members; a leader steps down
                              */
 };
 

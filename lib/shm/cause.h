@@ -33,7 +33,7 @@ enum raft_shm_cause_kind {
  * Earlier versions read it as a time in the far future. */
 #define RAFT_SHM_WAITS_FOR_VOTE (UINT64_C(1) << 62)
 #define RAFT_SHM_WAITS_FOREIGN  (RAFT_SHM_WAITS_FOR_VOTE + 1) /* the same for another founding */
-#define RAFT_SHM_WAITS_AS_COPY  (RAFT_SHM_WAITS_FOR_VOTE + 2) /* it votes only if all voters do */
+#define RAFT_SHM_WAITS_AS_COPY  (RAFT_SHM_WAITS_FOR_VOTE + 2) /* it votes only if all members do */
 
 static inline bool raft_shm_lacks_vote(const struct raft_shm_node *record)
 {

@@ -41,7 +41,7 @@ static void put_copy_back(struct raft_sim_process *process, const struct raft_si
     raft_chain_copy(&facts->chain, &copy->facts.chain, copy->facts.chain.count);
 }
 
-/* Without a majority of registered folders all voters must vote, and most must have their data. */
+/* Without a majority of registered folders all members must vote, and most must have their data. */
 static bool may_move(struct raft_sim *sim)
 {
     uint64_t emptied = raft_sim_unregistered(sim);
