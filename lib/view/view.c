@@ -148,7 +148,7 @@ bool raft_view_lacks_vote(const struct raft_view_node *node)
 }
 
 /* Is a majority of the voters in one half up? True for an empty half. Copies of data folders count
- * only if all voters are up. */
+ * only if all members are up. */
 static bool has_majority_up(const struct raft_view *view, const struct raft_config *config,
                             uint32_t half, bool counts_silent)
 {
@@ -158,14 +158,15 @@ static bool has_majority_up(const struct raft_view *view, const struct raft_conf
     uint32_t running = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        if ((raft_config_flags(config, node->id) & half) != 0 &&
-            (node->is_silent ? counts_silent : node->process == RAFT_SHM_PROCESS_UP)) {
-            running++;
+        uint32_t flags = raft_config_flags(config, node->id);
+        bool is_up = node->is_silent ? counts_silent : node->process == RAFT_SHM_PROCESS_UP;
+        running += is_up && flags != 0;
+        if (is_up && (flags & half) != 0) {
             up += !raft_view_lacks_vote(node);
             copies += raft_view_lacks_vote(node) && node->node.waiting == RAFT_SHM_WAITS_AS_COPY;
         }
     }
-    return voters == 0 || up + (running == voters ? copies : 0) > voters / 2;
+    return voters == 0 || up + (running == config->count ? copies : 0) > voters / 2;
 }
 
 bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft_config *config)

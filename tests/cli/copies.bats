@@ -97,7 +97,7 @@ assert_write_is_kept() {
   assert_regex "$(raftctl logs "$HOLDER")" "which is committed here: the cluster has lost writes"
 }
 
-@test "moved folders vote if all voters run, or with copies: trust" {
+@test "moved folders vote if all nodes run, or with copies: trust" {
   cluster_up 3 --timing fast
   must_put colour red
   for round in 1 2; do
