@@ -97,8 +97,8 @@ bool raft_node_copies_need_all(const struct raft_native *node)
         copies->are_most_lost || folders->has_failed || (!node->leading && !may_be_newest(node))) {
         return false;
     }
-    bool is_late =
-        node->now - copies->led_at >= PATIENCE_TIMEOUTS * node->options.core.election_timeout;
+    bool is_late = !node->leading && node->now - copies->led_at >=
+                                         PATIENCE_TIMEOUTS * node->options.core.election_timeout;
     bool is_emptied = folders->abstains && !folders->is_copy;
     return (!copies->has_majority && !is_emptied) || (is_late && folders->abstains);
 }

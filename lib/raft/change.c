@@ -46,12 +46,13 @@ void raft_change(struct raft *r, const struct raft_event *event)
 }
 
 /* A member answers with another disk. A voter becomes a joining learner, but only when the former
- * disk is silent (two processes may run with one id) and a majority of the other voters answers.
- * The host repeats the event. */
-void raft_change_replaced(struct raft *r, raft_id id)
+ * disk is silent: two processes may run with one id. A copy stays a voter unless a majority of the
+ * others answers. The host repeats the event. */
+void raft_change_replaced(struct raft *r, raft_id id, bool is_copy)
 {
     struct raft_peer *peer = raft_peer_find(r, id);
     struct raft_config target = *raft_members(r);
+    uint32_t within_ms = (uint32_t)(2 * r->options.heartbeat_interval / 1000 + 1);
     if (peer == NULL) {
         return;
     }
@@ -63,7 +64,7 @@ void raft_change_replaced(struct raft *r, raft_id id)
     if (r->now - peer->heard >= r->options.election_timeout && raft_members_is_committed(r) &&
         !raft_config_is_joint(raft_members(r)) && check_can_append(r) == RAFT_REFUSAL_NONE &&
         raft_config_is_valid(&target) &&
-        check_quorum(r, &target, UINT32_MAX) == RAFT_REFUSAL_NONE) {
+        (!is_copy || check_quorum(r, &target, within_ms) == RAFT_REFUSAL_NONE)) {
         raft_effect_trace(r, RAFT_TRACE_REPLACED, id, 0, 0);
         raft_peer_renew(r, peer);
         append_config(r, &target);

@@ -41,25 +41,24 @@ static void put_copy_back(struct raft_sim_process *process, const struct raft_si
     raft_chain_copy(&facts->chain, &copy->facts.chain, copy->facts.chain.count);
 }
 
-/* Without a majority of registered folders all members must vote, and most must have their data. */
-static bool may_move(struct raft_sim *sim)
+/* Without a majority of registered folders all members must vote, and most must have their data. A
+ * leader that has not noticed a loss yet could take the vote from a copy, so it is moved too. */
+static void move_folders(struct raft_sim *sim)
 {
+    struct raft_sim_copy exact = {.log = NULL};
     uint64_t emptied = raft_sim_unregistered(sim);
     for (raft_id id = 1; id <= sim->started_max; id++) {
         emptied &= ~((uint64_t)raft_sim_is_copy(sim, id) << (id - 1));
     }
-    return (raft_sim_gone(sim) | raft_sim_repairing(sim)) == 0 &&
-           raft_audit_can_go_on(sim->audit, ~emptied);
-}
-
-static void move_folders(struct raft_sim *sim)
-{
-    struct raft_sim_copy exact = {.log = NULL};
-    raft_id spared =
-        raft_sim_chance(sim, copy_stream(), SPARED_PERMILLE) ? raft_sim_leader(sim) : 0;
+    if ((raft_sim_gone(sim) | raft_sim_repairing(sim)) != 0 ||
+        !raft_audit_can_go_on(sim->audit, ~emptied)) {
+        return;
+    }
+    bool spares_leader = emptied == 0 && raft_sim_chance(sim, copy_stream(), SPARED_PERMILLE);
     for (raft_id id = 1; id <= sim->started_max; id++) {
         struct raft_sim_process *process = raft_sim_process(sim, id);
-        if (id != spared && raft_sim_chance(sim, copy_stream(), MOVED_PERMILLE)) {
+        bool leads = process->facts->role == RAFT_ROLE_LEADER;
+        if (leads ? !spares_leader : raft_sim_chance(sim, copy_stream(), MOVED_PERMILLE)) {
             raft_sim_inject_crash(sim, id);
             take_copy(process, &exact);
             put_copy_back(process, &exact);
@@ -86,7 +85,7 @@ void raft_sim_inject_copy(struct raft_sim *sim, raft_id id)
         raft_sim_trace(sim, RAFT_SIM_WORLD, id, "gets an older copy of its disk");
         moves = 2 * MOVE_PERMILLE; /* Only all voters together notice what it lacks. */
     }
-    if (raft_sim_chance(sim, copy_stream(), moves) && may_move(sim)) {
+    if (raft_sim_chance(sim, copy_stream(), moves)) {
         move_folders(sim);
     }
 }

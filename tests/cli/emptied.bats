@@ -173,7 +173,7 @@ await_vote() {
   run raftctl member ls
   assert_line --regexp '^n2 +voter, no vote'
   run -6 raftctl get a --timeout 0.5
-  assert_output --partial "n2 lost its data"
+  assert_output --partial "n2 has no vote (its data is lost"
   run ! raftctl chaos --for 1
   assert_output --partial "n2 has lost its data"
   # Its store does not count, also after its end, until the former one is back.
