@@ -196,8 +196,10 @@ static void choose_founding(const struct node_options *options, const struct raf
     node->founding = by_supervisor ? RAFT_FOUNDING_NEVER : spec->founding;
     node->copies = spec->copies;
     node->founded = by_supervisor && options->fresh && is_founder ? spec->founded : 0;
-    for (uint32_t i = 0; !by_supervisor && i < spec->nodes_count; i++) {
-        if (!is_founder || !raft_spec_is_founder(spec, spec->nodes[i].id)) {
+    node->has_launcher = by_supervisor;
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        bool is_gone = by_supervisor && spec->nodes[i].member == RAFT_SPEC_GONE;
+        if (!is_gone && (!is_founder || !raft_spec_is_founder(spec, spec->nodes[i].id))) {
             (void)raft_config_set(&node->others, spec->nodes[i].id,
                                   RAFT_MEMBER_LEARNER); /* They fit. */
         }

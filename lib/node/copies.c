@@ -11,8 +11,8 @@
  * Why that is safe: a committed entry, and the votes that have elected a leader, are on a majority.
  * If a majority keeps its data, one voter still has them. It refuses a candidate that lacks the
  * entry, and a second candidate in that term. The candidate's configuration may be old, so that
- * voter may be a learner in it, or no member. So learners vote too, and the other nodes that the
- * candidate knows must have answered.
+ * voter may be a learner in it, or no member. So learners vote too, and all other nodes that a
+ * member knows must have answered.
  */
 #include "log/origin.h"
 #include "node/internal.h"
@@ -70,7 +70,11 @@ void raft_node_copies_update(struct raft_native *node, const struct raft_config 
     copies->one = 0;
     copies->are_all_heard = true;
     for (uint32_t i = 0; i < newest->count; i++) {
-        copies->are_all_heard &= find_folder(node, newest->members[i].id) != 0;
+        raft_id id = newest->members[i].id;
+        copies->are_all_heard &= find_folder(node, id) != 0;
+        if (id != node->options.core.id) {
+            raft_node_peer_info(node, id)->was_member = true;
+        }
     }
     for (uint32_t i = 0; i < voter_folders->count; i++) {
         const struct raft_voter_folder *voter = &voter_folders->voters[i];
@@ -125,42 +129,75 @@ static uint64_t find_folder(const struct raft_native *node, raft_id id)
     return peer_info != NULL ? peer_info->folder : 0;
 }
 
-/* Whether each of these nodes that is no member has answered lately. */
-static bool have_all_answered(const struct raft_native *node, const struct raft_config *nodes,
-                              const struct raft_config *members)
+/* Whether a node of options.others may be a voter of a configuration that this log lacks. */
+static bool may_be_later(const struct raft_native *node, raft_id id)
 {
-    for (uint32_t i = 0; i < nodes->count; i++) {
-        raft_id id = nodes->members[i].id;
-        const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
-        if (id == node->options.core.id || raft_config_flags(members, id) != 0) {
-            continue;
-        }
-        if (peer_info == NULL || !peer_info->has_reported ||
-            node->now - peer_info->heard >= 2 * node->options.core.election_timeout) {
-            return false;
-        }
-    }
-    return true;
+    const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
+    return id != node->options.core.id && (peer_info == NULL || !peer_info->was_member);
 }
 
-/* Checks that no node is known to be ahead, as after the cluster has grown. An only member also
- * listens first. If it knows no other node, nothing can be checked: RAFT_COPIES_ASSUME then
+raft_id raft_node_copies_find_silent(const struct raft_native *node)
+{
+    const struct raft_config *others = &node->options.others;
+    for (uint32_t i = 0; i < others->count; i++) {
+        raft_id id = others->members[i].id;
+        const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
+        if (may_be_later(node, id) &&
+            (peer_info == NULL || !peer_info->has_reported ||
+             node->now - peer_info->heard >= 2 * node->options.core.election_timeout)) {
+            return id;
+        }
+    }
+    return 0;
+}
+
+void raft_node_copies_describe(const struct raft_native *node, struct raft_state *state)
+{
+    const struct raft_config *others = &node->options.others;
+    state->commit = node->commit;
+    state->commit_of_others = raft_node_copies_find_silent(node) != 0 ? RAFT_INDEX_MAX : 0;
+    for (uint32_t i = 0; i < others->count; i++) {
+        const struct raft_peer_info *peer_info =
+            raft_node_find_peer_info(node, others->members[i].id);
+        if (peer_info != NULL && !peer_info->was_member &&
+            peer_info->commit > state->commit_of_others) {
+            state->commit_of_others = peer_info->commit;
+        }
+    }
+}
+
+raft_id raft_node_copies_find_ahead(const struct raft_native *node)
+{
+    for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
+        const struct raft_peer_info *peer_info = &node->peer_infos[i];
+        if (peer_info->commit >= raft_tail_next(&node->tail) &&
+            raft_metadata_find_voter(&node->folders.voter_folders, peer_info->peer) == NULL) {
+            return peer_info->peer;
+        }
+    }
+    return 0;
+}
+
+/* Checks that the cluster has not grown beyond this log, as far as any member knows. An only member
+ * also listens first. If it knows no other node, nothing can be checked: RAFT_COPIES_ASSUME then
  * waits. */
 static bool may_be_newest(const struct raft_native *node)
 {
-    const struct raft_node_options *options = &node->options;
     struct raft_config_at newest;
     if (node->events <= 1 /* The core has not started. */ ||
-        !raft_config_at(node->core, UINT64_MAX, &newest) ||
-        !have_all_answered(node, &options->others, &newest.config)) {
+        raft_node_copies_find_silent(node) != 0 || raft_node_copies_find_ahead(node) != 0 ||
+        !raft_config_at(node->core, UINT64_MAX, &newest)) {
         return false;
     }
-    for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
-        if (node->peer_infos[i].commit >= raft_tail_next(&node->tail)) {
+    for (uint32_t i = 0; i < newest.config.count; i++) {
+        raft_id id = newest.config.members[i].id;
+        const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
+        if (id != node->options.core.id &&
+            (peer_info == NULL || !peer_info->has_reported ||
+             peer_info->commit_of_others >= raft_tail_next(&node->tail))) {
             return false;
         }
     }
-    return newest.config.count > 1 ||
-           (options->copies != RAFT_COPIES_ASSUME && node->now >= node->founding.listens_until &&
-            have_all_answered(node, &options->config, &newest.config));
+    return newest.config.count > 1 || (node->options.copies != RAFT_COPIES_ASSUME &&
+                                       node->now >= node->founding.listens_until);
 }

@@ -105,6 +105,11 @@ void raft_node_copies_trust(struct raft_native *node, uint64_t registered);
 void raft_node_copies_update(struct raft_native *node, const struct raft_config *newest);
 /* Whether copies may vote for this node, which then needs all votes. */
 bool raft_node_copies_need_all(const struct raft_native *node);
+/* Return a node that keeps copies from an election; 0 = none. It is no member and does not answer,
+ * or it is no voter and has committed more than this node has. */
+raft_id raft_node_copies_find_silent(const struct raft_native *node);
+raft_id raft_node_copies_find_ahead(const struct raft_native *node);
+void raft_node_copies_describe(const struct raft_native *node, struct raft_state *state);
 /* After a unanimous election: registers the copies, and the folder of this winner. */
 void raft_node_copies_register(struct raft_native *node);
 

@@ -39,6 +39,8 @@ static bool is_empty_founder(const struct raft_native *node);
 static void query_founders(struct raft_native *node);
 static void consider_restore(struct raft_native *node);
 static void consider_upgrade(struct raft_native *node);
+static struct raft_node_wait find_copy_wait(const struct raft_native *node, raft_id copy,
+                                            bool is_alone);
 static struct raft_node_wait find_founder_wait(struct raft_native *node);
 
 void raft_node_founding_begin(struct raft_native *node)
@@ -125,13 +127,14 @@ enum raft_standing raft_node_founding_standing(struct raft_native *node)
                                                 : RAFT_STANDING_FOUNDS;
 }
 
-/* No timer is needed for a voter that never founds and knows only members: it has its election
- * timeout. */
+/* No timer is needed for a voter that never founds, hears no copy, and knows no node that could
+ * found: it has its election timeout. */
 raft_time raft_node_founding_due(const struct raft_native *node)
 {
-    bool is_idle = node->folders.label.folder == 0 || node->leading ||
-                   (node->options.founding == RAFT_FOUNDING_NEVER &&
-                    !node->folders.is_unregistered && node->options.others.count == 0);
+    bool is_idle =
+        node->folders.label.folder == 0 || node->leading ||
+        (node->options.founding == RAFT_FOUNDING_NEVER && !node->folders.is_unregistered &&
+         node->copies.one == 0 && (node->options.others.count == 0 || node->options.has_launcher));
     return is_idle ? UINT64_MAX : node->founding.due;
 }
 
@@ -181,8 +184,7 @@ struct raft_node_wait raft_native_wait(struct raft_node *base)
     }
     raft_id copy = folders->is_copy ? status.id : has_no_vote ? 0 : node->copies.one;
     if (copy != 0 && !node->copies.are_most_lost) {
-        bool is_alone = status.config.count == 1 && copy == status.id;
-        return (struct raft_node_wait){is_alone ? RAFT_WAIT_ALONE : RAFT_WAIT_COPY, copy};
+        return find_copy_wait(node, copy, status.config.count == 1);
     }
     if (has_no_vote) {
         return (struct raft_node_wait){RAFT_WAIT_LEADER, 0};
@@ -229,9 +231,6 @@ static void query_members(struct raft_native *node)
     node->founding.due = node->now + silence_time(node) / 2;
     query_all(node, &status.config);
     query_all(node, &node->options.others);
-    if (node->folders.is_copy && node->folders.voter_folders.count == 1) {
-        query_all(node, &node->options.config);
-    }
 }
 
 /* Returns what a packet shows of the sender's log: nothing, entries, or committed entries. For
@@ -364,6 +363,23 @@ static void consider_upgrade(struct raft_native *node)
     node->founding.is_requested = true;
     (void)raft_node_request_change(&node->base, &request, NULL); /* Else at the next heartbeat. */
     node->founding.is_requested = false;
+}
+
+/* A node that is no member is asked only after a silence, so it is named only after that. */
+static struct raft_node_wait find_copy_wait(const struct raft_native *node, raft_id copy,
+                                            bool is_alone)
+{
+    raft_id ahead = raft_node_copies_find_ahead(node);
+    raft_id silent = raft_node_copies_find_silent(node);
+    if (ahead != 0) {
+        return (struct raft_node_wait){RAFT_WAIT_AHEAD, ahead};
+    }
+    if (silent != 0 && node->now - node->copies.led_at >= listen_time(node)) {
+        return (struct raft_node_wait){RAFT_WAIT_SILENT, silent};
+    }
+    return (struct raft_node_wait){
+        is_alone && node->options.copies == RAFT_COPIES_ASSUME ? RAFT_WAIT_ALONE : RAFT_WAIT_COPY,
+        copy};
 }
 
 /* Returns why this node, if it is an empty founder, may not found the cluster yet. */

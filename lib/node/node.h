@@ -105,6 +105,7 @@ struct raft_node_options {
     struct raft_config others; /* further nodes to ask while there is no leader */
     raft_id founder;           /* the only founder, if that is another node; else 0 */
     enum raft_copies copies;
+    bool has_launcher; /* no other node founds a cluster by itself */
 };
 
 /* Where a member is reached. A host is a numeric address or a name; port 0 = not known. */

@@ -29,14 +29,16 @@ struct raft_peer_info {
     struct raft_node_proof proofs[2]; /* of its last two processes, the newest first */
 
     /* Its data folder (folders.h). */
-    uint64_t stamp_sender;   /* the last incarnation that sent a stamp */
-    uint64_t folder;         /* the folder id in that stamp */
-    raft_index must_reach;   /* the commit index when that id first arrived */
-    uint64_t counted_folder; /* the folder whose replies the core got last; 0 = none */
-    raft_index commit;       /* by its newest state packet */
-    bool is_empty;           /* it has reported an empty log since this node started */
-    raft_id awaits;          /* the only founder, for which this empty peer waits; 0 = none */
-    uint64_t refused;        /* the last incarnation that was refused for its founding or version */
+    uint64_t stamp_sender;       /* the last incarnation that sent a stamp */
+    uint64_t folder;             /* the folder id in that stamp */
+    raft_index must_reach;       /* the commit index when that id first arrived */
+    uint64_t counted_folder;     /* the folder whose replies the core got last; 0 = none */
+    raft_index commit;           /* by its newest state packet */
+    raft_index commit_of_others; /* likewise */
+    bool was_member;             /* in a newest configuration of this process */
+    bool is_empty;               /* it has reported an empty log since this node started */
+    raft_id awaits;              /* the only founder, for which this empty peer waits; 0 = none */
+    uint64_t refused; /* the last incarnation that was refused for its founding or version */
 
     /* The comparison of states; only on a leader. */
     struct raft_digest digests[RAFT_STATE_DIGESTS]; /* its newest ones */

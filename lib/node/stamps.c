@@ -113,6 +113,7 @@ static void note_folder(struct raft_native *node, struct raft_peer_info *peer_in
     if (peer_info->folder != folder) {
         peer_info->folder = folder;
         peer_info->must_reach = node->commit;
+        peer_info->heard = node->now; /* So the update does not reuse its slot. */
         node->folders.is_stale = true;
         raft_node_folders_update(node);
     }

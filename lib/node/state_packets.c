@@ -262,6 +262,7 @@ void raft_node_state_take(struct raft_native *node, const struct raft_packet *pa
     peer_info->heard = node->now;
     peer_info->tries = 0;
     peer_info->commit = state->commit;
+    peer_info->commit_of_others = state->commit_of_others;
     /* A restarted peer must learn which entries it had, even if it has not asked. */
     if (is_new || state->asks || state->known != node->options.incarnation) {
         send_state(node, peer_info, false);
@@ -337,7 +338,7 @@ static void send_state(struct raft_native *node, const struct raft_peer_info *pe
     state->lost = node->data_loss.lost;
     state->removed = raft_node_removal_find(node, peer_info->peer);
     state->asks = asks;
-    state->commit = node->commit;
+    raft_node_copies_describe(node, state);
     raft_node_founding_describe(node, state);
     if (find_own_digest(node, &state->digests[0])) {
         for (uint32_t i = 0; i < RAFT_NODE_STEPS; i++) {

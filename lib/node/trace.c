@@ -197,9 +197,15 @@ void raft_node_wait_text(const struct raft_node_wait *wait, char *text, size_t b
         [RAFT_WAIT_COPY] =
             "the data folder of $n may be an older copy. It has no vote until a leader has sent it "
             "all entries, or all nodes run: see COPIES in raftctl-hosts(7)",
-        [RAFT_WAIT_ALONE] = "the data folder of $n may be a copy from before the cluster grew. "
-                            "Start all other nodes. If there is none, and it waits for long, see "
-                            "trust under COPIES in raftctl-hosts(7)",
+        [RAFT_WAIT_ALONE] =
+            "the data folder of $n may be a copy from before the cluster grew. Start the other "
+            "nodes. If there are none, see trust under COPIES in raftctl-hosts(7)",
+        [RAFT_WAIT_SILENT] =
+            "data folders may be older copies, so $n must answer too. Start it. If it is no "
+            "member, delete it from the list of nodes and restart this node",
+        [RAFT_WAIT_AHEAD] =
+            "data folders may be older copies, and $n has newer entries. Start all nodes. If they "
+            "elect no leader, restore the cluster from the newest data",
         [RAFT_WAIT_JOINS] = "this node joins, and waits for entries from $n",
         [RAFT_WAIT_FOREIGN] = "$n has the data of another founding of this cluster, and is "
                               "ignored. Keep the data that you want, and empty the other nodes",

@@ -17,7 +17,9 @@ enum raft_wait_kind {
     RAFT_WAIT_VOTE,     /* its folder has no vote, and peer leads */
     RAFT_WAIT_VOTERS,   /* no leader is known, and the folder of peer has no vote */
     RAFT_WAIT_COPY,     /* no leader is known, and the folder of peer may be an older copy */
-    RAFT_WAIT_ALONE,    /* the same, where peer is this node and its only member */
+    RAFT_WAIT_ALONE,    /* the same with RAFT_COPIES_ASSUME, where peer is the only member */
+    RAFT_WAIT_SILENT,   /* copies wait for peer, which is no member */
+    RAFT_WAIT_AHEAD,    /* peer is no voter, and has entries that a copy lacks */
     RAFT_WAIT_JOINS,    /* it is a new member, and peer leads */
     RAFT_WAIT_FOREIGN,  /* peer has the data of another founding */
     RAFT_WAIT_OLDER,    /* peer sends no stamps, which this cluster needs */
@@ -30,6 +32,13 @@ struct raft_node_wait {
 };
 
 struct raft_node_wait raft_node_wait(struct raft_node *node);
+
+/* Whether an unregistered node with this wait is kept from voting by its data folder. */
+static inline bool raft_node_wait_is_for_vote(enum raft_wait_kind kind)
+{
+    return kind == RAFT_WAIT_LEADER || kind == RAFT_WAIT_VOTE ||
+           (kind >= RAFT_WAIT_COPY && kind <= RAFT_WAIT_AHEAD);
+}
 
 /* Whether the node's data folder has an id, but no vote. */
 bool raft_node_is_unregistered(const struct raft_node *node);

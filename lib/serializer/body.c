@@ -21,7 +21,7 @@
 #define STAMP                                                                                      \
     WORD(stamp.folder), WORD(stamp.founding), BOOLEAN(stamp.is_settled), WORD(stamp.expects)
 /* The last fields of a message and of a STATE packet. They are left out if there is no stamp. */
-enum { STAMP_FIELDS = 4, STAMPED_STATE_FIELDS = 4 + STAMP_FIELDS };
+enum { STAMP_FIELDS = 4, STAMPED_STATE_FIELDS = 5 + STAMP_FIELDS };
 
 static const struct raft_body_field vote[] = {
     NUMBER(message.term),           BOOLEAN(message.vote.pre),
@@ -86,7 +86,8 @@ static const struct raft_body_field state[] = {WORD(state.features),
                                                BOOLEAN(state.asks),
                                                SMALL(state.awaits, UINT32_MAX),
                                                STAMP,
-                                               NUMBER(state.commit)};
+                                               NUMBER(state.commit),
+                                               NUMBER(state.commit_of_others)};
 _Static_assert(RAFT_STATE_DIGESTS == 4, "each digest has its fields");
 
 #define SCHEMA(fields) fields, sizeof fields / sizeof fields[0]
@@ -125,8 +126,9 @@ struct raft_body_schema raft_body_schema(const struct raft_packet *packet)
         schema.count -= STAMP_FIELDS;
     } else if (packet->kind == RAFT_PACKET_STATE && packet->stamp.folder == 0) {
         schema.count -= STAMPED_STATE_FIELDS;
-    } else if (packet->kind == RAFT_PACKET_STATE && packet->state.commit == 0) {
-        schema.count--;
+    } else if (packet->kind == RAFT_PACKET_STATE &&
+               (packet->state.commit | packet->state.commit_of_others) == 0) {
+        schema.count -= 2;
     }
     return schema;
 }

@@ -95,6 +95,9 @@ struct raft_state {
     bool asks;         /* the sender wants an answer */
     raft_id awaits;    /* the sender is empty and waits for this only founder; 0 = it does not */
     raft_index commit; /* of the sender */
+    /* The highest one of the nodes that it knows and that are no members; RAFT_INDEX_MAX = one of
+     * them does not answer. */
+    raft_index commit_of_others;
 };
 
 /* The data folder that a message or a state comes from. A message with a stamp has more fields, and

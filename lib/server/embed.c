@@ -289,6 +289,7 @@ static void fill_parts(const struct raft_server_config *config, struct raft_serv
         endpoint->id = find_node(config, i)->id;
         enum raft_error error = raft_endpoint_read_name(find_node(config, i)->endpoint, endpoint);
         ASSERT(error == RAFT_OK); /* The endpoints and their number were checked. */
+        (void)raft_config_set(&options->node.others, endpoint->id, RAFT_MEMBER_LEARNER);
         if (!config->joins) {
             (void)raft_config_set(&options->node.config, endpoint->id, RAFT_MEMBER_VOTER);
         }

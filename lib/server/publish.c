@@ -315,11 +315,10 @@ static uint64_t find_folder_wait(struct raft_node *node, raft_id leader)
     if (kind == RAFT_WAIT_FOREIGN && leader == 0) {
         return RAFT_SHM_WAITS_FOREIGN;
     }
-    if (is_unregistered && (kind == RAFT_WAIT_COPY || kind == RAFT_WAIT_ALONE)) {
-        return RAFT_SHM_WAITS_AS_COPY;
+    if (!is_unregistered || !raft_node_wait_is_for_vote(kind)) {
+        return 0;
     }
-    bool lacks_vote = is_unregistered && (kind == RAFT_WAIT_LEADER || kind == RAFT_WAIT_VOTE);
-    return lacks_vote ? RAFT_SHM_WAITS_FOR_VOTE : 0;
+    return kind == RAFT_WAIT_COPY ? RAFT_SHM_WAITS_AS_COPY : RAFT_SHM_WAITS_FOR_VOTE;
 }
 
 /* Notes since when the oldest uncommitted entry of a leader waits for the others, or that an

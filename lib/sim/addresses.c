@@ -12,7 +12,7 @@
 struct raft_sim_addresses {
     struct raft_peers peers;
     struct raft_node_observer observer;
-    raft_id founders; /* the ids up to this one */
+    raft_id listed; /* its file has the ids up to this one */
 };
 
 static union raft_socket_address make_address(raft_id id)
@@ -40,12 +40,27 @@ static void note_config(void *context, raft_index index, const struct raft_confi
     (void)index;
     for (uint32_t i = peers->count; i-- > 0;) {
         raft_id id = peers->nodes[i].id;
-        if (id > addresses->founders && raft_peers_is_removed(config, committed, id)) {
+        if (id > addresses->listed && raft_peers_is_removed(config, committed, id)) {
             raft_peers_forget(peers, id);
         }
     }
     for (uint32_t i = 0; i < config->count; i++) {
         introduce(peers, config->members[i].id);
+    }
+}
+
+static void read_file(struct raft_sim_addresses *addresses, raft_id listed)
+{
+    addresses->listed = listed > addresses->listed ? listed : addresses->listed;
+    for (raft_id id = 1; id <= addresses->listed; id++) {
+        introduce(&addresses->peers, id);
+    }
+}
+
+void raft_sim_addresses_reload(struct raft_sim_process *process)
+{
+    if (process->addresses != NULL) {
+        read_file(process->addresses, process->listed);
     }
 }
 
@@ -57,10 +72,8 @@ struct raft_sim_addresses *raft_sim_addresses_create(struct raft_sim_process *pr
     peers->self = process->id;
     peers->nodes[peers->count++] =
         (struct raft_node_address){.id = process->id, .address = make_address(process->id)};
-    addresses->founders = options->voters;
-    for (raft_id id = 1; id <= addresses->founders; id++) {
-        introduce(peers, id);
-    }
+    addresses->listed = options->voters;
+    read_file(addresses, process->listed);
     addresses->observer = (struct raft_node_observer){.context = addresses, .config = note_config};
     raft_node_observe(process->node, &addresses->observer);
     return addresses;

@@ -36,6 +36,9 @@ void raft_sim_folders_fill(struct raft_sim_process *process, struct raft_node_op
         return;
     }
     options->folder = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, process->id), process->lives) | 1;
+    for (raft_id id = 1; id <= process->listed && read_label(process).founding != 0; id++) {
+        (void)raft_config_set(&options->others, id, RAFT_MEMBER_LEARNER); /* They fit. */
+    }
     options->fresh = options->fresh && process->lives == 1;
     options->founding = founding == RAFT_SIM_FOUNDING_ALL     ? RAFT_FOUNDING_ALL
                         : founding == RAFT_SIM_FOUNDING_GIVEN ? RAFT_FOUNDING_NEVER

@@ -25,11 +25,16 @@ static void take_copy(const struct raft_sim_process *process, struct raft_sim_co
                     process->facts->disk.chain.count);
 }
 
-/* The node is down. For the checkers it gets a new disk, which has promised nothing. */
+/* The node is down. For the checkers it gets a new disk, which has promised nothing. As the manual
+ * says, all hosts get a file with all nodes. */
 static void put_copy_back(struct raft_sim_process *process, const struct raft_sim_copy *copy)
 {
     struct raft_audit_disk *facts = &process->facts->disk;
     uint64_t random = raft_sim_below(process->sim, copy_stream(), UINT32_MAX);
+    for (raft_id id = 1; id <= process->sim->started_max; id++) {
+        raft_sim_process(process->sim, id)->listed = process->sim->started_max;
+        raft_sim_addresses_reload(raft_sim_process(process->sim, id));
+    }
     raft_log_close(&process->disk.log);
     process->disk.log = raft_log_memory_copy(copy->log, (process->facts->wipes + 1) << 20 ^ random);
     raft_log_memory_fail(process->disk.log, process->disk.full ? RAFT_FULL : RAFT_OK);

@@ -42,6 +42,7 @@ struct raft_sim_process {
     struct raft_node_observer observer;
     struct raft_sim_disk disk;
     struct raft_sim_copy copy;
+    raft_id listed;       /* its file has the nodes up to this id, and the first members */
     raft_time timeout;    /* a fixed election timeout, 0 = drawn */
     enum raft_role given; /* start state: the role in its first life */
     uint32_t given_peers_count;
@@ -98,6 +99,8 @@ void raft_sim_report(struct raft_sim_process *process, struct raft_check_event *
 
 /* addresses.c: call the first one when the node is made; free() ends them. */
 struct raft_sim_addresses *raft_sim_addresses_create(struct raft_sim_process *process);
+/* Reads the file of a running process again. */
+void raft_sim_addresses_reload(struct raft_sim_process *process);
 /* Whether the process can send to a node. */
 bool raft_sim_addresses_has(struct raft_sim_process *process, raft_id to);
 /* A packet of a node has arrived. Returns whether the process accepts it. */

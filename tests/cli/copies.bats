@@ -160,8 +160,23 @@ assert_write_is_kept() {
   raftctl down
   rm -r "$(folder n1)"
   mv "$CLUSTER_HOME/copy" "$(folder n1)"
-  raftctl up -d
+  raftctl up -d --frozen
+  raftctl kill n2 n3
+  raftctl thaw
+  run ! raftctl put colour blue --timeout 1
+  raftctl start n2 n3
   assert_equal "$(raftctl get colour)" green
   wait_for converged
   assert_equal "$(raftctl get colour --at n1 --stale)" green
+}
+
+@test "a moved folder goes on after the cluster has shrunk to one node" {
+  cluster_up 3 --timing fast
+  must_put colour red
+  raftctl member remove n3
+  raftctl member remove n2
+  raftctl down
+  move n1
+  raftctl up -d
+  assert_equal "$(raftctl get colour)" red
 }

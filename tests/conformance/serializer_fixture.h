@@ -74,7 +74,8 @@ static inline void make_state_sample(struct raft_packet *packet)
                             .extent = RAFT_EXTENT_COMMITTED,
                             .asks = true,
                             .awaits = 5,
-                            .commit = 60};
+                            .commit = 60,
+                            .commit_of_others = 50};
     packet->stamp = (struct raft_stamp){~0ULL, 3, true, 0};
 }
 

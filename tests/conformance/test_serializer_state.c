@@ -47,7 +47,7 @@ static void check_fields(const struct raft_serializer *serializer, const char *b
 static void msgpack(void **state)
 {
     static const char few[] = "\x91\x05";
-    static const char more[] = "\xdc\0\x1a\x05\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\xc2\0\0\0\xc2\0\0"
+    static const char more[] = "\xdc\0\x1b\x05\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\xc2\0\0\0\xc2\0\0\0"
                                "\x92"
                                "\x93\1\2\3\xc3\xc4\2ab\xcd\2\3";
     const struct raft_serializer *serializer = raft_serializer_msgpack();
@@ -62,7 +62,7 @@ static void msgpack(void **state)
 static void json(void **state)
 {
     static const char more[] =
-        "[5,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,false,0,0,0,false,0,0,[[1,2,3],true],\"YWI=\",515]";
+        "[5,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,false,0,0,0,false,0,0,0,[[1,2,3],true],\"YWI=\",515]";
     struct raft_serializer *serializer = raft_serializer_json_create();
     (void)state;
     check_round_trip(serializer);

@@ -30,7 +30,7 @@ static void the_wrong_node_is_not_healthy(void **state)
     (void)wait_for(is_leading);
     check_call("GET", "/health", "", 503,
                "{\"error\":\"its state differs from that of the others: let a new node take its "
-               "place\"}\n");
+               "place, and keep its data\"}\n");
     check_body("/status", "\"state_differs\":[\"n3\"]");
     check_body("/metrics", "\nraft_state_differs 1\n");
 }
