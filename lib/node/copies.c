@@ -117,6 +117,7 @@ void raft_node_copies_register(struct raft_native *node)
             voter->folder = folder;
         }
     }
+    NOTIFY(node, waits, &(struct raft_node_wait){.kind = RAFT_WAIT_ELECTED});
 }
 
 /* Returns the folder that a node was last heard with; 0 = it was not heard. */

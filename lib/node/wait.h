@@ -23,6 +23,7 @@ enum raft_wait_kind {
     RAFT_WAIT_JOINS,    /* it is a new member, and peer leads */
     RAFT_WAIT_FOREIGN,  /* peer has the data of another founding */
     RAFT_WAIT_OLDER,    /* peer sends no stamps, which this cluster needs */
+    RAFT_WAIT_ELECTED,  /* it has won a unanimous election */
     RAFT_WAIT_RESTORES  /* it founds the cluster anew from its own data */
 };
 

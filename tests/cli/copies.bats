@@ -107,6 +107,7 @@ assert_write_is_kept() {
     run ! raftctl put colour green --timeout 1
     raftctl start n3
     must_put round "$round"
+    assert_regex "$(raftctl logs)" "all members have elected this node"
     wait_for converged
   done
   raftctl down
