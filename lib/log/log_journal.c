@@ -19,7 +19,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/lock.h"
@@ -179,14 +178,6 @@ static void prepare_start(struct raft_log_journal *self)
     raft_unlock(&self->store->mutex);
 }
 
-/* Makes an earlier data.mdb of this run a copy, from the next transaction on. */
-static enum raft_error renew_origin(struct raft_log_journal *self)
-{
-    struct raft_origin *origin = &self->store->origin;
-    raft_origin_renew(origin);
-    return origin->next.files == 0 || fsync(origin->directory_fd) == 0 ? RAFT_OK : RAFT_IO;
-}
-
 /* Takes over the state of the store after one of its functions has changed it. */
 static enum raft_error adopt_store_state(struct raft_log_journal *self, enum raft_error error)
 {
@@ -204,7 +195,8 @@ static enum raft_error write_directly(struct raft_log_journal *self,
 {
     enum raft_error error = empty_journal(self);
     if (error == RAFT_OK && self->journal != NULL && !self->is_active) {
-        error = renew_origin(self); /* The present data.mdb would ignore the journal. */
+        /* A copy of the present data.mdb would ignore the journal, so it must be noticed. */
+        error = raft_origin_renew_and_sync(&self->store->origin);
         note_error(self, error);
     }
     if (error == RAFT_OK) {
@@ -454,7 +446,7 @@ static void close_log(struct raft_log *log)
     enum raft_error error = wait_for_store(self);
     raft_worker_free(&self->worker);
     if (self->is_active && !self->is_broken && error == RAFT_OK) {
-        error = renew_origin(self);
+        error = raft_origin_renew_and_sync(&self->store->origin);
     }
     if (self->is_active && !self->is_broken && error == RAFT_OK) {
         error = raft_replay(self->store, self->journal, &self->journal->head, self->summary.base,

@@ -28,6 +28,7 @@ bool raft_origin_is_copy(const struct raft_origin *origin, bool was_open);
 /* Makes the next file. The caller syncs the directory before it stores origin->next. If no file can
  * be made, the former one stays in use. */
 void raft_origin_renew(struct raft_origin *origin);
+enum raft_error raft_origin_renew_and_sync(struct raft_origin *origin) RAFT_MUST_USE;
 
 /* Call it when origin->next is durable. */
 void raft_origin_stored(struct raft_origin *origin);

@@ -200,9 +200,9 @@ void raft_node_wait_text(const struct raft_node_wait *wait, char *text, size_t b
         [RAFT_WAIT_ALONE] =
             "the data folder of $n may be a copy from before the cluster grew. Start the other "
             "nodes. If there are none, see trust under COPIES in raftctl-hosts(7)",
-        [RAFT_WAIT_SILENT] =
-            "data folders may be older copies, so $n must answer too. Start it. If it is no "
-            "member, delete it from the list of nodes and restart this node",
+        [RAFT_WAIT_SILENT] = "the members known here may be old, and $n may have newer writes: "
+                             "start it. Only if you have removed it, or never added it, delete it "
+                             "from the list of nodes and restart this node",
         [RAFT_WAIT_AHEAD] =
             "data folders may be older copies, and $n has newer entries. Start all nodes. If they "
             "elect no leader, restore the cluster from the newest data",

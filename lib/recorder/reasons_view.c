@@ -75,9 +75,11 @@ static bool explain_lost_data(const struct raft_view *view, struct raft_reason *
         return false;
     }
     bool is_copy = raft_view_find(view, emptied)->node.waiting == RAFT_SHM_WAITS_AS_COPY;
-    advise(reason, is_copy      ? "Start all nodes, or see COPIES in raftctl-hosts(7)."
-                   : can_return ? "The other voters must elect a leader: bring them back."
-                                : "Put the lost folders back, or see raftctl-troubleshooting(7).");
+    advise(reason,
+           is_copy ? "Start all nodes, or see COPIES in raftctl-hosts(7)."
+           : can_return
+               ? "The other voters must elect a leader: bring them back."
+               : "See LOST DISKS and COPIES in raftctl-hosts(7), and raftctl-troubleshooting(7).");
     return set_reason(
         reason, RAFT_REASON_DOWN,
         "n%u has no vote (its data is lost, or may be a copy): %u can vote, %u needed.", emptied,

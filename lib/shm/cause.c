@@ -156,7 +156,7 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
         write_text(cause->more, "%s", advise_network(record->send_error));
     } else if (raft_shm_lacks_vote(record)) {
         cause->kind = RAFT_SHM_CAUSE_NO_VOTE;
-        write_text(cause->text, "its data folder is new or may be a copy, and has no vote");
+        write_text(cause->text, "the data folder is new or may be a copy, and has no vote");
         write_text(cause->more, "It votes when a leader has sent it all entries. Without a leader, "
                                 "see LOST DISKS and COPIES in raftctl-hosts(7).");
     } else if (record->waiting == RAFT_SHM_WAITS_FOREIGN) {

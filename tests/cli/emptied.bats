@@ -86,6 +86,7 @@ await_vote() {
   for node in n1 n2 n3; do rm -r "$(folder $node)"; done
   for node in n1 n2; do mv "$CLUSTER_HOME/$node.old" "$(folder $node)"; done
   touch "$(folder n3)" # no folder: n3 does not start
+  sed -i '0,/"app"/s//"copies": "trust", "app"/' "$(folder cluster.json)"
   run -1 raftctl up -d
   for _ in {1..8}; do raftctl transfer; done
   rm "$(folder n3)"
@@ -175,7 +176,7 @@ await_vote() {
   run -6 raftctl get a --timeout 0.5
   assert_output --partial "n2 has no vote (its data is lost"
   run ! raftctl chaos --for 1
-  assert_output --partial "n2 has lost its data"
+  assert_output --partial "there is no quorum, and n2 has no vote"
   # Its store does not count, also after its end, until the former one is back.
   raftctl stop n2
   mv "$(folder n1)" "$CLUSTER_HOME/n1"
