@@ -8,7 +8,7 @@ teardown() { cluster_down; }
 folder() { echo "$CLUSTER_HOME/data/default/$1"; }
 
 # set_copies WORD: the cluster is down.
-set_copies() { sed -i -E "/\"copies\"/d; 0,/\"app\"/s//\"copies\": \"$1\",\n  \"app\"/" "$(folder cluster.json)"; }
+set_copies() { sed -i -E "s/(\"copies\": *\")[a-z]+/\1$1/" "$(folder cluster.json)"; }
 
 # move NODE..: as to another disk.
 move() {

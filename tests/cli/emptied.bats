@@ -86,7 +86,7 @@ await_vote() {
   for node in n1 n2 n3; do rm -r "$(folder $node)"; done
   for node in n1 n2; do mv "$CLUSTER_HOME/$node.old" "$(folder $node)"; done
   touch "$(folder n3)" # no folder: n3 does not start
-  sed -i '0,/"app"/s//"copies": "trust", "app"/' "$(folder cluster.json)"
+  sed -i '/"copies"/s/detect/trust/' "$(folder cluster.json)"
   run -1 raftctl up -d
   for _ in {1..8}; do raftctl transfer; done
   rm "$(folder n3)"
