@@ -76,7 +76,7 @@ static int back_up(const struct node_options *options)
     enum raft_error error = copy_open_folder(&copy, options->data);
     error = error == RAFT_OK ? check_no_entries_lost(options, &copy) : error;
     error = error == RAFT_OK ? copy_log(&copy, is_stdout ? options->data : dirname(path)) : error;
-    error = error == RAFT_OK ? copy_save(&copy, file, (uid_t)-1, (gid_t)-1) : error;
+    error = error == RAFT_OK ? copy_save(&copy, file, NULL, (uid_t)-1, (gid_t)-1) : error;
     if (error == RAFT_OK) {
         (void)fprintf(is_stdout ? stderr : stdout, "backup of n%u up to entry %" PRIu64 "\n",
                       copy.identity.node, copy.state.last);
@@ -276,7 +276,7 @@ static int recover(struct node_options *options)
         memcpy(copy.message, present.message, sizeof copy.message);
     }
     (void)snprintf(file, sizeof file, "%s/data.mdb", options->data);
-    error = error == RAFT_OK ? copy_save(&copy, file, owner, group) : error;
+    error = error == RAFT_OK ? copy_save(&copy, file, options->data, owner, group) : error;
     if (error == RAFT_OK) {
         (void)printf("%s has the data of n%u up to entry %" PRIu64
                      ". Start n%u first, and then the other nodes without data\n",

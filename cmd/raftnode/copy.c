@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "log/directory.h"
 #include "log/log_journal.h"
+#include "log/origin.h"
 #include "node/image.h"
 #include "serializer/serializer.h"
 #include "server/errors.h"
@@ -74,7 +75,8 @@ static bool make_folder(const char *directory, int fd, char folder[PATH_MAX])
 /* Removes the temporary folder. A log that is open in it stays usable. */
 static void remove_folder(const char *folder)
 {
-    static const char *const names[] = {"data.mdb", "lock.mdb", "owner.lock", ""};
+    static const char *const names[] = {"data.mdb", "lock.mdb", "owner.lock", RAFT_ORIGIN_FIRST,
+                                        ""};
     char path[PATH_MAX + 16];
     for (size_t i = 0; folder[0] != '\0' && i < sizeof names / sizeof names[0]; i++) {
         (void)snprintf(path, sizeof path, "%s/%s", folder, names[i]);
@@ -206,8 +208,31 @@ enum raft_error copy_log(struct copy *copy, const char *directory)
                           "cannot copy the log to %s: %s", directory, raft_error_text(error));
 }
 
+/* Opens the file as a store, so that it gets an origin (log/origin.h), and moves the origin's file
+ * to the directory. The store there may be in use by a node that has started empty. */
+static enum raft_error add_origin(struct copy *copy, const char *directory, int fd)
+{
+    char folder[PATH_MAX] = "";
+    char from[PATH_MAX + 16];
+    char to[PATH_MAX + 16];
+    struct raft_log_state state;
+    const struct raft_log_lmdb_options options = {.directory = folder, .identity = copy->identity};
+    enum raft_error error = make_folder(directory, fd, folder)
+                                ? raft_log_lmdb_open(&options, &copy->to, NULL, 0)
+                                : raft_error_of_errno(errno);
+    error = error == RAFT_OK ? raft_log_load(copy->to, &state) : error;
+    raft_log_close(&copy->to);
+    (void)snprintf(from, sizeof from, "%s/" RAFT_ORIGIN_FIRST, folder);
+    (void)snprintf(to, sizeof to, "%s/" RAFT_ORIGIN_FIRST, directory);
+    error = error == RAFT_OK && rename(from, to) != 0 ? raft_error_of_errno(errno) : error;
+    remove_folder(folder);
+    return raft_text_fail(copy->message, sizeof copy->message, error, "cannot write in %s: %s",
+                          directory, raft_error_text(error));
+}
+
 /* Root in a container may lack the right to give files away, and then runs the node itself. */
-enum raft_error copy_save(struct copy *copy, const char *file, uid_t owner, gid_t group)
+enum raft_error copy_save(struct copy *copy, const char *file, const char *store, uid_t owner,
+                          gid_t group)
 {
     char part[PATH_MAX + 8];
     raft_log_close(&copy->to);
@@ -222,9 +247,12 @@ enum raft_error copy_save(struct copy *copy, const char *file, uid_t owner, gid_
     (void)snprintf(part, sizeof part, "%s.part", file);
     (void)unlink(part); /* of a killed process */
     int fd = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    bool is_saved = fd >= 0 && (fchown(fd, owner, group) == 0 || errno == EPERM) &&
-                    copy_to_end(copy->fd, fd) && fsync(fd) == 0 && rename(part, file) == 0;
-    enum raft_error error = is_saved ? RAFT_OK : copy_fail(copy, "write", file);
+    bool is_written = fd >= 0 && copy_to_end(copy->fd, fd);
+    enum raft_error error = is_written ? RAFT_OK : copy_fail(copy, "write", file);
+    error = error == RAFT_OK && store != NULL ? add_origin(copy, store, fd) : error;
+    bool is_saved = error == RAFT_OK && (fchown(fd, owner, group) == 0 || errno == EPERM) &&
+                    fsync(fd) == 0 && rename(part, file) == 0;
+    error = is_saved || error != RAFT_OK ? error : copy_fail(copy, "write", file);
     (void)close(fd); /* It was synced. */
     if (!is_saved) {
         (void)unlink(part);

@@ -45,8 +45,9 @@ enum raft_error copy_open_file(struct copy *copy, const char *file,
 /* Writes snapshot and entries into a new store, which needs disk space in `directory`. */
 enum raft_error copy_log(struct copy *copy, const char *directory) RAFT_MUST_USE;
 
-/* Replaces the file by the new store; "-" is the standard output. -1 leaves owner or group. */
-enum raft_error copy_save(struct copy *copy, const char *file, uid_t owner,
+/* Replaces the file by the new store; "-" is the standard output. store is the data folder in which
+ * it will run, or NULL for a backup. -1 leaves owner or group. */
+enum raft_error copy_save(struct copy *copy, const char *file, const char *store, uid_t owner,
                           gid_t group) RAFT_MUST_USE;
 
 /* Call it also after an error. */

@@ -8,7 +8,7 @@
 
 #include "base/hash.h"
 
-static const char *const names[2] = {"origin.0", "origin.1"};
+static const char *const names[2] = {"origin.0", RAFT_ORIGIN_FIRST};
 
 static uint64_t to_nanoseconds(struct statx_timestamp time)
 {

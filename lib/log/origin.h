@@ -15,6 +15,8 @@
 
 #include "log/record.h"
 
+#define RAFT_ORIGIN_FIRST "origin.1" /* the name of the first empty file */
+
 struct raft_origin {
     int directory_fd;                 /* -1 = the store is read only or temporary */
     struct raft_record_origin stored; /* files 0 = the store has no such record */

@@ -45,8 +45,8 @@ void raft_node_copies_trust(struct raft_native *node, uint64_t registered)
         struct raft_log_label label = {.folder = registered};
         folders->label.folder = registered;
         folders->is_stale = true;
-        if (raft_log_label(node->ports.log, &label) ==
-            RAFT_IO) { /* Else only the next start misses it. */
+        /* After another error the next start still counts as a copy, which is safe. */
+        if (raft_log_label(node->ports.log, &label) == RAFT_IO) {
             folders->has_failed = true;
             NOTIFY(node, failed, RAFT_IO, "the log cannot store the id of its folder");
         }
@@ -201,4 +201,23 @@ static bool may_be_newest(const struct raft_native *node)
     }
     return newest.config.count > 1 || (node->options.copies != RAFT_COPIES_ASSUME &&
                                        node->now >= node->founding.listens_until);
+}
+
+/* Even a disk that is not known to be a copy may be from before the cluster grew. */
+bool raft_node_copies_may_be_outgrown(const struct raft_native *node)
+{
+    const struct raft_config *others = &node->options.others;
+    if (node->leading || node->boots <= 1 || node->folders.voter_folders.count != 1) {
+        return false;
+    }
+    for (uint32_t i = 0; i < others->count; i++) {
+        const struct raft_peer_info *peer_info =
+            raft_node_find_peer_info(node, others->members[i].id);
+        if (may_be_later(node, others->members[i].id) &&
+            (node->now < node->founding.listens_until ||
+             (peer_info != NULL && peer_info->commit >= raft_tail_next(&node->tail)))) {
+            return true;
+        }
+    }
+    return false;
 }

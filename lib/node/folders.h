@@ -109,6 +109,8 @@ bool raft_node_copies_need_all(const struct raft_native *node);
  * or it is no voter and has committed more than this node has. */
 raft_id raft_node_copies_find_silent(const struct raft_native *node);
 raft_id raft_node_copies_find_ahead(const struct raft_native *node);
+/* Whether an only voter must not campaign: it knows later nodes, and still listens or is behind. */
+bool raft_node_copies_may_be_outgrown(const struct raft_native *node);
 void raft_node_copies_describe(const struct raft_native *node, struct raft_state *state);
 /* After a unanimous election: registers the copies, and the folder of this winner. */
 void raft_node_copies_register(struct raft_native *node);

@@ -40,7 +40,7 @@ static void query_founders(struct raft_native *node);
 static void consider_restore(struct raft_native *node);
 static void consider_upgrade(struct raft_native *node);
 static struct raft_node_wait find_copy_wait(const struct raft_native *node, raft_id copy,
-                                            bool is_alone);
+                                            const struct raft_config *members);
 static struct raft_node_wait find_founder_wait(struct raft_native *node);
 
 void raft_node_founding_begin(struct raft_native *node)
@@ -184,7 +184,7 @@ struct raft_node_wait raft_native_wait(struct raft_node *base)
     }
     raft_id copy = folders->is_copy ? status.id : has_no_vote ? 0 : node->copies.one;
     if (copy != 0 && !node->copies.are_most_lost) {
-        return find_copy_wait(node, copy, status.config.count == 1);
+        return find_copy_wait(node, copy, &status.config);
     }
     if (has_no_vote) {
         return (struct raft_node_wait){RAFT_WAIT_LEADER, 0};
@@ -365,21 +365,30 @@ static void consider_upgrade(struct raft_native *node)
     node->founding.is_requested = false;
 }
 
-/* A node that is no member is asked only after a silence, so it is named only after that. */
+/* Names a silent node only after the time that it has for an answer. */
 static struct raft_node_wait find_copy_wait(const struct raft_native *node, raft_id copy,
-                                            bool is_alone)
+                                            const struct raft_config *members)
 {
     raft_id ahead = raft_node_copies_find_ahead(node);
     raft_id silent = raft_node_copies_find_silent(node);
+    bool has_waited = node->now - node->copies.led_at >= listen_time(node);
     if (ahead != 0) {
         return (struct raft_node_wait){RAFT_WAIT_AHEAD, ahead};
     }
-    if (silent != 0 && node->now - node->copies.led_at >= listen_time(node)) {
+    if (silent != 0 && has_waited) {
         return (struct raft_node_wait){RAFT_WAIT_SILENT, silent};
     }
-    return (struct raft_node_wait){
-        is_alone && node->options.copies == RAFT_COPIES_ASSUME ? RAFT_WAIT_ALONE : RAFT_WAIT_COPY,
-        copy};
+    for (uint32_t i = 0; has_waited && i < members->count; i++) {
+        const struct raft_peer_info *peer_info =
+            raft_node_find_peer_info(node, members->members[i].id);
+        if (peer_info != NULL && peer_info->folder == 0) {
+            return (struct raft_node_wait){RAFT_WAIT_ABSENT, peer_info->peer};
+        }
+    }
+    return (struct raft_node_wait){members->count == 1 && node->options.copies == RAFT_COPIES_ASSUME
+                                       ? RAFT_WAIT_ALONE
+                                       : RAFT_WAIT_COPY,
+                                   copy};
 }
 
 /* Returns why this node, if it is an empty founder, may not found the cluster yet. */

@@ -189,17 +189,20 @@ void raft_node_wait_text(const struct raft_node_wait *wait, char *text, size_t b
                                "founders says the same: $n has not",
         [RAFT_WAIT_ALL] = "this node is empty, and founds a cluster when all nodes say the "
                           "same: $n has not",
-        [RAFT_WAIT_LEADER] = "this node's data folder has no vote. It waits for a leader: start "
-                             "the nodes that have data. If most have lost it, restore the cluster",
+        [RAFT_WAIT_LEADER] =
+            "this node's data folder has no vote. It waits for a leader: start "
+            "the nodes that have data. If half or more have lost it, restore the cluster",
         [RAFT_WAIT_VOTE] = "this node's data folder has no vote until $n has sent it all entries",
         [RAFT_WAIT_VOTERS] = "the data folder of $n has no vote. Start the nodes that have data. "
-                             "If most have lost it, restore the cluster",
+                             "If half or more have lost it, restore the cluster",
         [RAFT_WAIT_COPY] =
             "the data folder of $n may be an older copy. It has no vote until a leader has sent it "
             "all entries, or all nodes run: see COPIES in raftctl-hosts(7)",
         [RAFT_WAIT_ALONE] =
             "the data folder of $n may be a copy from before the cluster grew. Start the other "
             "nodes. If there are none, see trust under COPIES in raftctl-hosts(7)",
+        [RAFT_WAIT_ABSENT] = "data folders may be older copies, and $n does not answer: start it. "
+                             "If it is lost, see COPIES in raftctl-hosts(7)",
         [RAFT_WAIT_SILENT] = "the members known here may be old, and $n may have newer writes: "
                              "start it. Only if you have removed it, or never added it, delete it "
                              "from the list of nodes and restart this node",

@@ -18,6 +18,7 @@ enum raft_wait_kind {
     RAFT_WAIT_VOTERS,   /* no leader is known, and the folder of peer has no vote */
     RAFT_WAIT_COPY,     /* no leader is known, and the folder of peer may be an older copy */
     RAFT_WAIT_ALONE,    /* the same with RAFT_COPIES_ASSUME, where peer is the only member */
+    RAFT_WAIT_ABSENT,   /* copies wait for the member peer */
     RAFT_WAIT_SILENT,   /* copies wait for peer, which is no member */
     RAFT_WAIT_AHEAD,    /* peer is no voter, and has entries that a copy lacks */
     RAFT_WAIT_JOINS,    /* it is a new member, and peer leads */

@@ -318,7 +318,8 @@ static uint64_t find_folder_wait(struct raft_node *node, raft_id leader)
     if (!is_unregistered || !raft_node_wait_is_for_vote(kind)) {
         return 0;
     }
-    return kind == RAFT_WAIT_COPY ? RAFT_SHM_WAITS_AS_COPY : RAFT_SHM_WAITS_FOR_VOTE;
+    return kind == RAFT_WAIT_COPY || kind == RAFT_WAIT_ABSENT ? RAFT_SHM_WAITS_AS_COPY
+                                                              : RAFT_SHM_WAITS_FOR_VOTE;
 }
 
 /* Notes since when the oldest uncommitted entry of a leader waits for the others, or that an

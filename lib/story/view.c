@@ -114,8 +114,9 @@ static void read_node(struct raft_sim_process *process, struct raft_view_node *n
     node->parked = node->frozen && node->process == RAFT_SHM_PROCESS_UP;
     if (process->node != NULL && raft_node_is_unregistered(process->node)) {
         enum raft_wait_kind kind = raft_node_wait(process->node).kind;
-        uint64_t waiting =
-            kind == RAFT_WAIT_COPY ? RAFT_SHM_WAITS_AS_COPY : RAFT_SHM_WAITS_FOR_VOTE;
+        uint64_t waiting = kind == RAFT_WAIT_COPY || kind == RAFT_WAIT_ABSENT
+                               ? RAFT_SHM_WAITS_AS_COPY
+                               : RAFT_SHM_WAITS_FOR_VOTE;
         node->node.waiting = raft_node_wait_is_for_vote(kind) ? waiting : 0;
     }
 }

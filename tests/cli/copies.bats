@@ -27,8 +27,14 @@ up_without() {
   raftctl thaw
 }
 
-# Only HOLDER and COPIED get the write "colour". The copy of COPIED is from before it. A second name
-# keeps the inode of its file origin, as a snapshot of the disk would. Then the cluster is down.
+# A second name keeps the inode of the file origin, as a snapshot of the disk would.
+take_copy() {
+  cp -a "$(folder "$COPIED")" "$CLUSTER_HOME/copy"
+  mkdir "$CLUSTER_HOME/links"
+  ln "$(folder "$COPIED")"/origin.* "$CLUSTER_HOME/links"
+}
+
+# Only HOLDER and COPIED get the write "colour". The copy of COPIED is from before it. Then the cluster is down.
 write_after_a_copy() {
   cluster_up 3 --timing fast --snapshot-every 8
   must_put first 1
@@ -36,9 +42,7 @@ write_after_a_copy() {
   HOLDER=$(leader)
   read -r COPIED BEHIND <<< "$(followers | xargs)"
   raftctl stop "$BEHIND" "$COPIED"
-  cp -a "$(folder "$COPIED")" "$CLUSTER_HOME/copy"
-  mkdir "$CLUSTER_HOME/links"
-  ln "$(folder "$COPIED")"/origin.* "$CLUSTER_HOME/links"
+  take_copy
   raftctl start "$COPIED"
   must_put colour red
   must_put second 2 # Both store that colour is committed.
@@ -180,4 +184,38 @@ assert_write_is_kept() {
   move n1
   raftctl up -d
   assert_equal "$(raftctl get colour)" red
+}
+
+@test "a disk from the time when its node was alone does not lead beside the later nodes" {
+  cluster_up 1 --timing fast
+  raftctl down
+  COPIED=n1
+  take_copy
+  raftctl up -d
+  raftctl member add
+  raftctl member add
+  must_put colour green
+  wait_for converged
+  raftctl down
+  roll_back_disk
+  raftctl up -d --frozen
+  assert_equal "$(raftctl status n1 -o term)" 1
+  raftctl thaw
+  assert_equal "$(raftctl get colour)" green
+}
+
+@test "a recovered folder leads at once, and a copy of it counts as a copy" {
+  cluster_up 1 --timing fast
+  must_put colour red
+  raftctl down
+  mv "$(folder n1)" "$CLUSTER_HOME/lost"
+  "${RAFTCTL_BIN%/*}/raftnode" --spec "$(folder cluster.json)" --id 1 --data "$(folder n1)" --recover "$CLUSTER_HOME/lost"
+  cp -a "$(folder n1)" "$CLUSTER_HOME/copy"
+  raftctl up -d
+  refute_regex "$(raftctl logs n1)" "may be an older copy"
+  raftctl down
+  rm -r "$(folder n1)"
+  mv "$CLUSTER_HOME/copy" "$(folder n1)"
+  raftctl up -d
+  assert_regex "$(raftctl logs n1)" "may be an older copy"
 }
