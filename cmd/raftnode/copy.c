@@ -210,7 +210,8 @@ enum raft_error copy_log(struct copy *copy, const char *directory)
 
 /* Opens the file as a store, so that it gets an origin (log/origin.h), and moves the origin's file
  * to the directory. The store there may be in use by a node that has started empty. */
-static enum raft_error add_origin(struct copy *copy, const char *directory, int fd)
+static enum raft_error add_origin(struct copy *copy, const char *directory, int fd, uid_t owner,
+                                  gid_t group)
 {
     char folder[PATH_MAX] = "";
     char from[PATH_MAX + 16];
@@ -224,7 +225,10 @@ static enum raft_error add_origin(struct copy *copy, const char *directory, int 
     raft_log_close(&copy->to);
     (void)snprintf(from, sizeof from, "%s/" RAFT_ORIGIN_FIRST, folder);
     (void)snprintf(to, sizeof to, "%s/" RAFT_ORIGIN_FIRST, directory);
-    error = error == RAFT_OK && rename(from, to) != 0 ? raft_error_of_errno(errno) : error;
+    if (error == RAFT_OK &&
+        ((lchown(from, owner, group) != 0 && errno != EPERM) || rename(from, to) != 0)) {
+        error = raft_error_of_errno(errno);
+    }
     remove_folder(folder);
     return raft_text_fail(copy->message, sizeof copy->message, error, "cannot write in %s: %s",
                           directory, raft_error_text(error));
@@ -249,7 +253,7 @@ enum raft_error copy_save(struct copy *copy, const char *file, const char *store
     int fd = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     bool is_written = fd >= 0 && copy_to_end(copy->fd, fd);
     enum raft_error error = is_written ? RAFT_OK : copy_fail(copy, "write", file);
-    error = error == RAFT_OK && store != NULL ? add_origin(copy, store, fd) : error;
+    error = error == RAFT_OK && store != NULL ? add_origin(copy, store, fd, owner, group) : error;
     bool is_saved = error == RAFT_OK && (fchown(fd, owner, group) == 0 || errno == EPERM) &&
                     fsync(fd) == 0 && rename(part, file) == 0;
     error = is_saved || error != RAFT_OK ? error : copy_fail(copy, "write", file);

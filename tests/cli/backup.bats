@@ -171,7 +171,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   cmp file kept
   echo half > new/data.mdb.part # as after kill -9
   recover new file
-  assert_equal "$(ls -A new)" $'data.mdb\nlock.mdb'
+  assert_equal "$(ls -A new)" $'data.mdb\nlock.mdb\norigin.1'
 }
 
 @test "backup: root recovers for the owner of the folder above" {
