@@ -222,6 +222,7 @@ static enum raft_error add_origin(struct copy *copy, const char *directory, int 
                                 ? raft_log_lmdb_open(&options, &copy->to, NULL, 0)
                                 : raft_error_of_errno(errno);
     error = error == RAFT_OK ? raft_log_load(copy->to, &state) : error;
+    error = error == RAFT_OK ? raft_log_label(copy->to, &copy->label) : error; /* It is no copy. */
     raft_log_close(&copy->to);
     (void)snprintf(from, sizeof from, "%s/" RAFT_ORIGIN_FIRST, folder);
     (void)snprintf(to, sizeof to, "%s/" RAFT_ORIGIN_FIRST, directory);

@@ -201,7 +201,7 @@ struct raft_log_lmdb_options {
     bool repairable; /* other nodes have the log: if the disk has lost entries, go on without them
                         (raft_log_state.lost); false = RAFT_CORRUPT, and all files stay as they are.
                         With read_only: find out what is lost */
-    /* data.mdb will be moved to another folder, and is no copy there. */
+    /* data.mdb will be saved elsewhere, and counts as a copy wherever it is opened. */
     bool is_temporary;
 };
 

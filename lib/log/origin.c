@@ -8,6 +8,8 @@
 
 #include "base/hash.h"
 
+enum { NO_FILES = 2 }; /* The hash of real files is odd, so a store with this is always a copy. */
+
 static const char *const names[2] = {"origin.0", RAFT_ORIGIN_FIRST};
 
 static uint64_t to_nanoseconds(struct statx_timestamp time)
@@ -57,6 +59,7 @@ void raft_origin_renew(struct raft_origin *origin)
     uint64_t turn = origin->stored.turn + 1;
     origin->next.files = 0;
     if (origin->directory_fd < 0) {
+        origin->next = (struct raft_record_origin){.files = NO_FILES};
         return;
     }
     (void)unlinkat(origin->directory_fd, names[turn % 2], 0); /* It is there only after a crash. */

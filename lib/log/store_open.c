@@ -125,7 +125,7 @@ static enum raft_error read_label(struct raft_store *self, struct raft_table_vie
 }
 
 /* Gives a copy another folder id. It becomes durable together with the new origin. Stores of
- * earlier versions, and temporary ones, have no origin. */
+ * earlier versions have no origin. */
 static enum raft_error read_origin(struct raft_store *self, struct raft_table_view *view)
 {
     struct raft_span bytes = {0};

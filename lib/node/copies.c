@@ -14,6 +14,8 @@
  * voter may be a learner in it, or no member. So learners vote too, and all other nodes that a
  * member knows must have answered.
  */
+#include <stdio.h>
+
 #include "log/origin.h"
 #include "node/internal.h"
 
@@ -220,4 +222,19 @@ bool raft_node_copies_may_be_outgrown(const struct raft_native *node)
         }
     }
     return false;
+}
+
+void raft_node_copies_check_leader(struct raft_native *node, const struct raft_peer_info *peer_info,
+                                   const struct raft_packet *packet)
+{
+    char why[RAFT_NODE_WAIT_TEXT];
+    if (!node->leading || packet->message.type != RAFT_MESSAGE_APPEND ||
+        packet->message.term != node->term || !packet->stamp.is_settled || peer_info->was_member) {
+        return;
+    }
+    (void)snprintf(why, sizeof why,
+                   "n%u leads term %llu too, and is no member here: this data is from before the "
+                   "cluster grew. Keep this data folder, and see raftctl-hosts(7)",
+                   packet->from, (unsigned long long)node->term);
+    NOTIFY(node, failed, RAFT_CORRUPT, why);
 }

@@ -172,6 +172,24 @@ static void a_database_from_before_the_journal_is_a_copy(void **state)
     (void)assert_copy_of(FIRST_ID);
 }
 
+static void a_temporary_store_is_a_new_copy_each_time(void **state)
+{
+    const struct raft_log_lmdb_options options = {
+        .directory = "backup", .identity = {.cluster = 1, .node = 1}, .is_temporary = true};
+    struct raft_log_label label = {.folder = FIRST_ID};
+    struct raft_log_state ignored;
+    (void)state;
+    run("mkdir backup");
+    assert_int_equal(raft_log_lmdb_open(&options, &opened, NULL, 0), RAFT_OK);
+    assert_int_equal(raft_log_label(opened, &label), RAFT_OK);
+    assert_int_equal(raft_log_load(opened, &ignored), RAFT_OK);
+    raft_log_close(&opened);
+    run("rm n1/*; cp backup/data.mdb n1");
+    uint64_t folder = assert_copy_of(FIRST_ID);
+    run("rm n1/*; cp backup/data.mdb n1");
+    assert_int_not_equal(assert_copy_of(FIRST_ID), folder);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -183,6 +201,7 @@ int main(void)
         TEST(a_copy_of_the_last_run_is_noticed_after_a_stop),
         TEST(a_copy_of_the_last_run_is_noticed_after_a_crash),
         TEST(a_database_from_before_the_journal_is_a_copy),
+        TEST(a_temporary_store_is_a_new_copy_each_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -275,6 +275,28 @@ static void an_empty_node_adopts_a_committed_founding_and_notices_its_loss(void 
     }
 }
 
+static unsigned failures;
+
+static void note_failure(void *context, enum raft_error error, const char *why)
+{
+    (void)context, (void)why;
+    failures += error == RAFT_CORRUPT;
+}
+
+static void an_only_voter_ends_if_a_later_node_leads_its_term(void **state)
+{
+    (void)state;
+    begin(1, (struct raft_node_options){.founded = OURS});
+    f->observer.failed = note_failure;
+    run_until(SECOND);
+    assert_int_equal(read_status().role, RAFT_ROLE_LEADER);
+    deliver(2, stamp_of(2, OURS), make_vote(1, 0));
+    deliver(2, stamp_of(2, THEIRS), make_append(1, 0));
+    assert_int_equal(failures, 0);
+    deliver(2, stamp_of(2, OURS), make_append(1, 0));
+    assert_int_equal(failures, 1);
+}
+
 static void an_empty_node_changes_its_founding_for_a_leader_only(void **state)
 {
     struct raft_stamp open = stamp_of(2, THEIRS);
@@ -524,6 +546,7 @@ int main(void)
         cmocka_unit_test(the_leader_counts_the_named_folder_only),
         cmocka_unit_test(an_empty_node_adopts_a_committed_founding_and_notices_its_loss),
         cmocka_unit_test(an_empty_node_changes_its_founding_for_a_leader_only),
+        cmocka_unit_test(an_only_voter_ends_if_a_later_node_leads_its_term),
         cmocka_unit_test(an_empty_founder_listens_and_then_needs_enough_answers),
         cmocka_unit_test(entries_of_others_delay_a_founder_and_committed_ones_stop_it),
         cmocka_unit_test(a_founder_that_shows_entries_is_not_empty_any_more),
