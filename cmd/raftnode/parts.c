@@ -200,8 +200,9 @@ static void choose_founding(const struct node_options *options, const struct raf
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         bool is_gone = by_supervisor && spec->nodes[i].member == RAFT_SPEC_GONE;
         if (!is_gone && (!is_founder || !raft_spec_is_founder(spec, spec->nodes[i].id))) {
-            (void)raft_config_set(&node->others, spec->nodes[i].id,
-                                  RAFT_MEMBER_LEARNER); /* They fit. */
+            uint32_t flags = raft_spec_is_founder(spec, spec->nodes[i].id) ? RAFT_MEMBER_VOTER
+                                                                           : RAFT_MEMBER_LEARNER;
+            (void)raft_config_set(&node->others, spec->nodes[i].id, flags); /* They fit. */
         }
     }
     node->founder = spec->founders_count == 1 && !is_founder ? spec->founders[0] : 0;

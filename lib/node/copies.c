@@ -136,7 +136,8 @@ static uint64_t find_folder(const struct raft_native *node, raft_id id)
 static bool may_be_later(const struct raft_native *node, raft_id id)
 {
     const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
-    return id != node->options.core.id && (peer_info == NULL || !peer_info->was_member);
+    return id != node->options.core.id && (peer_info == NULL || !peer_info->was_member) &&
+           raft_config_flags(&node->options.others, id) != RAFT_MEMBER_VOTER;
 }
 
 raft_id raft_node_copies_find_silent(const struct raft_native *node)
@@ -233,8 +234,8 @@ void raft_node_copies_check_leader(struct raft_native *node, const struct raft_p
         return;
     }
     (void)snprintf(why, sizeof why,
-                   "n%u leads term %llu too, and is no member here: this data is from before the "
-                   "cluster grew. Keep this data folder, and see raftctl-hosts(7)",
+                   "another node leads the same term: n%u, in term %llu. Some node runs on old "
+                   "data. Keep all data folders, and see raftctl-hosts(7)",
                    packet->from, (unsigned long long)node->term);
     NOTIFY(node, failed, RAFT_CORRUPT, why);
 }

@@ -111,7 +111,7 @@ raft_id raft_node_copies_find_silent(const struct raft_native *node);
 raft_id raft_node_copies_find_ahead(const struct raft_native *node);
 /* Whether an only voter must not campaign: it knows later nodes, and still listens or is behind. */
 bool raft_node_copies_may_be_outgrown(const struct raft_native *node);
-/* Ends a leader if a node that it has never had as a member leads the same term. */
+/* Ends a leader if a node that it does not know as a member leads the same term. */
 void raft_node_copies_check_leader(struct raft_native *node, const struct raft_peer_info *peer_info,
                                    const struct raft_packet *packet);
 void raft_node_copies_describe(const struct raft_native *node, struct raft_state *state);

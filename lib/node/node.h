@@ -102,7 +102,7 @@ struct raft_node_options {
     uint64_t folder; /* random: the id for a log that has none. 0 = a lost log is not noticed */
     enum raft_founding founding;
     uint64_t founded; /* the launcher has founded the cluster with this id, and this log is new */
-    struct raft_config others; /* further nodes to ask while there is no leader */
+    struct raft_config others; /* to ask while there is no leader; founders as voters */
     raft_id founder;           /* the only founder, if that is another node; else 0 */
     enum raft_copies copies;
     bool has_launcher; /* no other node founds a cluster by itself */
