@@ -74,7 +74,8 @@ void raft_origin_renew(struct raft_origin *origin)
 enum raft_error raft_origin_renew_and_sync(struct raft_origin *origin)
 {
     raft_origin_renew(origin);
-    return origin->next.files == 0 || fsync(origin->directory_fd) == 0 ? RAFT_OK : RAFT_IO;
+    bool has_file = origin->directory_fd >= 0 && origin->next.files != 0;
+    return !has_file || fsync(origin->directory_fd) == 0 ? RAFT_OK : RAFT_IO;
 }
 
 void raft_origin_stored(struct raft_origin *origin)
