@@ -56,7 +56,7 @@ roll_back_disk() {
   mv "$CLUSTER_HOME"/links/* "$(folder "$COPIED")"
 }
 
-# The two others elect nobody. With the holder, the copy gets its vote and the write.
+# While HOLDER is down, no leader is elected. After its start, the write is still there.
 assert_write_is_kept() {
   up_without "$HOLDER"
   run ! raftctl put colour green --timeout 1
