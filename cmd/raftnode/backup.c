@@ -39,6 +39,13 @@ static enum raft_error check_no_entries_lost(const struct node_options *options,
     if (copy->state.lost.index == 0 || options->accept_loss) {
         return RAFT_OK;
     }
+    if (copy->state.lost.index == RAFT_LOG_LOST_UNKNOWN) {
+        return REFUSE(
+            copy, RAFT_CORRUPT,
+            "the journal is missing or damaged, so any entries after %" PRIu64
+            " are lost: use another node's data, or go on without them with --accept-loss",
+            copy->state.last);
+    }
     return REFUSE(copy, RAFT_CORRUPT,
                   "the disk has lost the entries after %" PRIu64 ", up to %" PRIu64
                   ": use another node's data, or go on without them with --accept-loss",

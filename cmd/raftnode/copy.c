@@ -114,6 +114,9 @@ enum raft_error copy_open_file(struct copy *copy, const char *file, const char *
     bool is_copied = to >= 0 && copy_to_end(from, to) && make_folder(directory, to, folder);
     enum raft_error error = is_copied ? copy_open_folder(copy, folder)
                                       : copy_fail(copy, "copy the backup to", directory);
+    if (error == RAFT_OK && copy->state.lost.index == RAFT_LOG_LOST_UNKNOWN) {
+        error = RAFT_CORRUPT; /* a data.mdb without its journal */
+    }
     bool is_empty = is_copied && lseek(to, 0, SEEK_CUR) == 0;
     if (error != RAFT_OK && (is_empty || error == RAFT_CORRUPT || error == RAFT_NOT_FOUND)) {
         error = raft_text_fail(copy->message, sizeof copy->message, RAFT_CORRUPT,

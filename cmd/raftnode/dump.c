@@ -44,14 +44,18 @@ static enum raft_error print_range(struct raft_log *log, const struct node_optio
     return error;
 }
 
-/* Prints {"term": 2, "last": 45, "lost": 51}: entries 46 to 51 are missing; lost is 0 if none is.
- */
+/* Prints {"term": 2, "last": 45, "lost": 51}: entries 46 to 51 are missing; lost is 0 if none is,
+ * and null if it is not known how many. */
 static void print_lost(const struct raft_log_state *state)
 {
     struct raft_json *json = raft_json_object();
     raft_json_add_integer(json, "term", (int64_t)state->term);
     raft_json_add_integer(json, "last", (int64_t)state->last);
-    raft_json_add_integer(json, "lost", (int64_t)state->lost.index);
+    if (state->lost.index == RAFT_LOG_LOST_UNKNOWN) {
+        raft_json_add_null(json, "lost");
+    } else {
+        raft_json_add_integer(json, "lost", (int64_t)state->lost.index);
+    }
     raft_json_print(json, stdout, false);
     raft_json_free(&json);
 }

@@ -164,12 +164,14 @@ static int check(struct node_options *options)
     return (int)raft_server_exit_code(error);
 }
 
-/* Clears the acknowledged index in the table first: a node whose log is shorter cannot start. */
+/* Clears the promises in the table first: a node whose log lacks one cannot start. */
 static int accept_loss(struct node_options *options)
 {
     struct raft_shm_node record;
     enum raft_error error = open_table(options, &parts);
     if (error == RAFT_OK && raft_shm_node_read(parts.shm, parts.self->slot, &record)) {
+        record.promised_term = 0;
+        record.promised_vote = 0;
         record.promised_index = 0;
         record.edited = 1;
         raft_shm_node_write(parts.shm, parts.self->slot, &record);

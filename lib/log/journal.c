@@ -371,3 +371,19 @@ enum raft_error raft_journal_find_later(struct raft_journal_reader *reader)
     }
     return error;
 }
+
+enum raft_error raft_journal_find_any(struct raft_journal_reader *reader)
+{
+    const struct raft_journal *journal = reader->journal;
+    enum raft_error error = RAFT_NOT_FOUND;
+    for (uint64_t offset = 0; offset < journal->bytes && error == RAFT_NOT_FOUND; offset += BLOCK) {
+        struct frame_head head;
+        error = raft_journal_copy(journal, offset, sizeof head, &head);
+        if (error == RAFT_OK) {
+            error = head.position % journal->bytes != offset
+                        ? RAFT_NOT_FOUND
+                        : read_frame(reader, head.position, 1, UINT64_MAX, &head);
+        }
+    }
+    return error;
+}

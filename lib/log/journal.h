@@ -5,10 +5,8 @@
  * The file is allocated and filled with zeros before its first use, so that one fdatasync() makes a
  * frame durable: no block and no size changes. A frame begins at a block and never shares one with
  * another frame, so that a torn write cannot damage an older frame. Frames have consecutive
- * numbers. A frame is written after the previous one is on disk. So if a frame is damaged:
- *
- *     - and no later one is valid, its write was interrupted, and nothing depends on it
- *     - and a later one is valid, the disk has lost data that was on it
+ * numbers. A frame is written after the previous one is on disk. So only the write of the newest
+ * one can have been interrupted; see damage.h.
  *
  * A position counts all bytes since the ring was started; position % bytes is the offset in the
  * file. The checksum covers the salt, which is random for each start: neither old frames nor bytes
@@ -98,5 +96,8 @@ enum raft_error raft_journal_read(struct raft_journal_reader *reader, uint64_t p
 /* The next frame is missing: makes the first valid one after it the next one. RAFT_NOT_FOUND: there
  * is none. */
 enum raft_error raft_journal_find_later(struct raft_journal_reader *reader) RAFT_MUST_USE;
+
+/* RAFT_NOT_FOUND: the file has no valid frame at all, not even an old one. */
+enum raft_error raft_journal_find_any(struct raft_journal_reader *reader) RAFT_MUST_USE;
 
 #endif

@@ -63,6 +63,10 @@ struct raft_log_state {
                               is again as up-to-date; index 0 = it is */
 };
 
+/* raft_log_state.lost.index of a read-only log if it is not known where the log had ended. Such a
+ * store can be written only after raft_log_accept_loss(). */
+#define RAFT_LOG_LOST_UNKNOWN RAFT_INDEX_MAX
+
 /* Makes count writes durable, in order, as one atomic step. */
 struct raft_log_write {
     raft_term term;

@@ -178,6 +178,26 @@ static void prepare_start(struct raft_log_journal *self)
     raft_unlock(&self->store->mutex);
 }
 
+static void note_transaction(struct raft_log_journal *self)
+{
+    struct raft_store *store = self->store;
+    raft_lock(&store->mutex); /* The transaction of another thread may not be durable yet. */
+    raft_last_write_transaction(&self->last_write, store->origin.stored.files,
+                                raft_table_transaction(store->table));
+    raft_unlock(&store->mutex);
+}
+
+/* Makes the prepared frame durable. summary is the state after it. */
+static enum raft_error append_frame(struct raft_log_journal *self, size_t bytes,
+                                    const struct raft_log_summary *summary, uint64_t *position)
+{
+    struct raft_journal *journal = self->journal;
+    uint64_t seq = journal->head.seq;
+    enum raft_error error = raft_journal_append(journal, bytes, position);
+    return error == RAFT_OK ? raft_last_write_frame(&self->last_write, journal->salt, seq, summary)
+                            : error;
+}
+
 /* Takes over the state of the store after one of its functions has changed it. */
 static enum raft_error adopt_store_state(struct raft_log_journal *self, enum raft_error error)
 {
@@ -185,6 +205,7 @@ static enum raft_error adopt_store_state(struct raft_log_journal *self, enum raf
         self->is_active = self->journal != NULL && self->store->lock_fd >= 0; /* writable */
         self->summary = self->store->summary;
         raft_recent_clear(&self->recent, self->summary.last);
+        note_transaction(self);
     }
     note_error(self, error);
     return error;
@@ -250,7 +271,7 @@ static enum raft_error write_log(struct raft_log *log, const struct raft_log_wri
     void *frame = raft_journal_prepare(self->journal, bytes);
     raft_frame_put(frame, writes, count);
     raft_frame_put_end(frame, bytes, &summary);
-    error = raft_journal_append(self->journal, bytes, &position);
+    error = append_frame(self, bytes, &summary, &position);
     if (error == RAFT_OK) {
         raft_recent_add(&self->recent, writes, count, position, position);
         self->summary = summary;
@@ -277,7 +298,7 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
     void *frame = raft_journal_prepare(self->journal, bytes);
     raft_frame_put_compaction(frame, snapshot, image, first);
     raft_frame_put_end(frame, bytes, &summary);
-    error = raft_journal_append(self->journal, bytes, &position);
+    error = append_frame(self, bytes, &summary, &position);
     if (error == RAFT_OK) {
         raft_recent_add_image(&self->recent, snapshot, image, position + used);
         self->summary = summary;
@@ -453,6 +474,7 @@ static void close_log(struct raft_log *log)
                             false);
         (void)error; /* If it fails, the next start does it. */
     }
+    raft_last_write_close(&self->last_write);
     raft_journal_close(&self->journal);
     raft_folder_close(&self->folder);
     raft_recent_finish(&self->recent);
@@ -483,6 +505,7 @@ struct raft_log_journal *raft_log_journal_make(struct raft_store *store,
     self->base.ops = &journal_ops;
     self->store = store;
     self->journal = journal;
+    self->last_write.fd = -1;
     self->recent.journal = journal;
     self->summary = store->summary;
     raft_recent_clear(&self->recent, self->summary.last);

@@ -18,8 +18,9 @@ struct raft_log_journal {
     struct raft_store *store;
     struct raft_journal *journal; /* NULL = no file */
     struct raft_folder *folder;   /* NULL = read only */
-    bool is_active;               /* the store has the mark of the journal */
-    bool is_broken;               /* the outcome of a write is unknown: refuse all others */
+    struct raft_last_write last_write;
+    bool is_active; /* the store has the mark of the journal */
+    bool is_broken; /* the outcome of a write is unknown: refuse all others */
     struct raft_log_summary summary;
     struct raft_recent recent;
     char directory[PATH_MAX];

@@ -77,6 +77,12 @@ enum raft_error raft_table_sync(struct raft_table *table)
     return RAFT_OK;
 }
 
+uint64_t raft_table_transaction(struct raft_table *table)
+{
+    MDB_envinfo info;
+    return mdb_env_info(table->environment->env, &info) == 0 ? info.me_last_txnid : 0;
+}
+
 enum raft_error raft_table_begin(struct raft_table *table)
 {
     ASSERT(table->txn == NULL);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/text.h"
+#include "log/damage.h"
 #include "log/frame.h"
 #include "log/log_journal.h"
 #include "log/replay.h"
@@ -58,8 +59,11 @@ static enum raft_error add_frames(struct raft_log_journal *log)
         }
     }
     if (error == RAFT_NOT_FOUND && log->store->repairable) {
-        bool is_damaged;
-        error = raft_replay_damage(&reader, &log->summary, &is_damaged);
+        enum raft_damage damage;
+        error = raft_damage_find(log->store, &reader, &log->summary, &damage);
+        if (damage == RAFT_DAMAGE_UNKNOWN) {
+            log->summary.lost.index = RAFT_LOG_LOST_UNKNOWN;
+        }
     }
     raft_journal_reader_finish(&reader);
     return error == RAFT_NOT_FOUND ? RAFT_OK : error;
@@ -85,6 +89,9 @@ static enum raft_error open_view(const struct raft_log_lmdb_options *options, st
         struct raft_log_journal *self = raft_log_journal_make(store, journal, options);
         *log = &self->base;
         error = raft_store_has_mark(store) ? add_frames(self) : RAFT_BUSY;
+    } else if (options->repairable && (error == RAFT_NOT_FOUND || error == RAFT_CORRUPT)) {
+        store->summary.lost.index = RAFT_LOG_LOST_UNKNOWN;
+        error = raft_store_has_mark(store) ? RAFT_OK : RAFT_BUSY;
     }
     (void)snprintf(message, message_bytes, "log: cannot read %s/journal: %s", options->directory,
                    raft_error_text(error));
@@ -112,6 +119,7 @@ static enum raft_error add_journal(const struct raft_log_lmdb_options *options,
     struct raft_log_journal *self =
         raft_log_journal_make((struct raft_store *)*log, journal, options);
     self->folder = folder;
+    raft_last_write_open(&self->last_write, self->store->origin.directory_fd);
     *log = &self->base;
     return RAFT_OK;
 }
@@ -197,15 +205,22 @@ enum raft_error raft_log_open_fixed(const char *directory, struct raft_log **log
 enum raft_error raft_log_accept_loss(const struct raft_log_lmdb_options *options, char *message,
                                      size_t message_bytes)
 {
-    struct raft_log_lmdb_options all = *options;
-    struct raft_log *log = NULL;
+    struct raft_store *store;
     struct raft_log_summary summary;
-    all.repairable = true;
-    enum raft_error error = raft_log_lmdb_open(&all, &log, message, message_bytes);
+    enum raft_error error = raft_store_open(options, &store, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
     }
-    struct raft_store *store = (struct raft_store *)log;
+    struct raft_log *log = &store->base;
+    store->repairable = true;
+    store->accepts_loss = true;
+    if (store->is_marked) {
+        error = raft_replay_all(store, options->directory, message, message_bytes);
+    }
+    if (error != RAFT_OK) {
+        raft_log_close(&log);
+        return error;
+    }
     error = raft_store_begin(store, &summary);
     if (error == RAFT_OK) {
         summary.lost = (struct raft_last){.index = 0};

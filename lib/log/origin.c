@@ -43,15 +43,27 @@ static struct raft_record_origin examine(const struct raft_origin *origin, uint6
 
 /* Writing over the empty file changes its ctime. So do chown and chmod, as Kubernetes does them at
  * each start; then the ctime shows nothing. */
-bool raft_origin_is_copy(const struct raft_origin *origin, bool was_open)
+bool raft_origin_is_copy(const struct raft_origin *origin,
+                         const struct raft_last_write_found *last_write, bool is_marked,
+                         uint64_t transaction)
 {
     const struct raft_record_origin *stored = &origin->stored;
     if (origin->directory_fd < 0 || stored->files == 0) {
         return false;
     }
     const struct raft_record_origin found = examine(origin, stored->turn);
-    return found.files != stored->files ||
-           (was_open && found.access == stored->access && found.changed != stored->changed);
+    const struct raft_last_write_record *noted = &last_write->record;
+    bool is_noted = noted->files == stored->files;
+    if (found.files != stored->files || (is_noted && noted->transaction > transaction)) {
+        return true;
+    }
+    bool is_ctime_usable = found.access == stored->access;
+    if (is_noted && !noted->is_closed &&
+        (last_write->is_overwritten || (is_ctime_usable && last_write->is_touched))) {
+        return true;
+    }
+    bool was_open = is_marked || (is_noted && !noted->is_closed);
+    return was_open && is_ctime_usable && found.changed != stored->changed;
 }
 
 void raft_origin_renew(struct raft_origin *origin)

@@ -8,11 +8,14 @@
  * stop and with the journal, so that an older data.mdb is noticed also if it was written into the
  * present file. Two names take turns: after a crash, the file that the record names is still there.
  *
+ * Within one run, last_write.h shows that a file has gone back in time.
+ *
  * A snapshot of the whole disk has the same inodes, and is not noticed.
  */
 #ifndef RAFT_LOG_ORIGIN_H
 #define RAFT_LOG_ORIGIN_H
 
+#include "log/last_write.h"
 #include "log/record.h"
 
 #define RAFT_ORIGIN_FIRST "origin.1" /* the name of the first empty file */
@@ -23,9 +26,11 @@ struct raft_origin {
     struct raft_record_origin next;   /* for the next transaction; files 0 = nothing is new */
 };
 
-/* Whether the files are other ones than the stored record names. was_open: the store was not
- * closed, so it may be a copy of this same run that was written into the files. */
-bool raft_origin_is_copy(const struct raft_origin *origin, bool was_open);
+/* Whether the files are other ones than the stored record names, or an older state of the last run
+ * was written into them. is_marked and transaction are those of data.mdb. */
+bool raft_origin_is_copy(const struct raft_origin *origin,
+                         const struct raft_last_write_found *last_write, bool is_marked,
+                         uint64_t transaction);
 
 /* Makes the next file. The caller syncs the directory before it stores origin->next. If no file can
  * be made, the former one stays in use. */

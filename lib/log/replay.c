@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* Copies the frames of the journal to LMDB, and detects a damaged journal. */
+/* Copies the frames of the journal to LMDB. */
 #include "log/replay.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/random.h"
+#include "log/damage.h"
 #include "log/frame.h"
 
 enum { PART_BYTES = 512 * 1024 }; /* of frames, copied at once if the disk is full */
@@ -16,56 +18,25 @@ struct frame_copy {
     bool is_part;       /* more frames follow */
 };
 
-/* Reads the node's state after a frame; its term is 0 if the frame does not have it. */
-static enum raft_error read_state_after(struct raft_span body, struct raft_frame_end *end)
+/* The node may have lost a vote, so the folder loses its id, like a copy. */
+static enum raft_error accept_unknown_loss(struct raft_store *store)
 {
-    struct raft_frame_reader reader;
-    struct raft_log_write write;
-    enum raft_error error = RAFT_OK;
-    raft_frame_reader_init(&reader, body);
-    while (error == RAFT_OK) {
-        error = raft_frame_next(&reader, &write);
+    store->has_unknown_loss = true;
+    if (store->accepts_loss && store->label.folder != 0) {
+        store->label.folder = raft_folder_of_copy(store->label.folder, raft_random_system());
     }
-    *end = reader.end;
-    raft_frame_reader_finish(&reader);
-    return error == RAFT_NOT_FOUND ? RAFT_OK : error;
-}
-
-/* If no later frame is valid, the write of the missing one was interrupted: that is no damage. */
-enum raft_error raft_replay_damage(struct raft_journal_reader *reader,
-                                   struct raft_log_summary *summary, bool *is_damaged)
-{
-    struct raft_frame_end end = {.term = 0};
-    struct raft_span body;
-    uint64_t position;
-    enum raft_error error = raft_journal_find_later(reader);
-    *is_damaged = error == RAFT_OK;
-    if (error != RAFT_OK) {
-        return error == RAFT_NOT_FOUND ? RAFT_OK : error;
-    }
-    while (error == RAFT_OK) {
-        error = raft_journal_next(reader, &body, &position);
-        error = error == RAFT_OK          ? read_state_after(body, &end)
-                : error == RAFT_NOT_FOUND ? raft_journal_find_later(reader)
-                                          : error;
-    }
-    if (error != RAFT_NOT_FOUND) {
-        return error;
-    }
-    if (end.term == 0 || end.term < summary->last_term) {
-        return RAFT_CORRUPT;
-    }
-    summary->term = end.term;
-    summary->vote = end.vote;
-    raft_log_summary_note_loss(summary,
-                               (struct raft_last){.index = end.last, .term = end.last_term});
-    return RAFT_OK;
+    return store->accepts_loss ? RAFT_OK : RAFT_CORRUPT;
 }
 
 static enum raft_error check_damage(struct raft_store *store, struct raft_journal_reader *reader,
                                     struct raft_log_summary *summary)
 {
-    enum raft_error error = raft_replay_damage(reader, summary, &store->has_damage);
+    enum raft_damage damage;
+    enum raft_error error = raft_damage_find(store, reader, summary, &damage);
+    store->has_damage = damage != RAFT_DAMAGE_NONE;
+    if (error == RAFT_OK && damage == RAFT_DAMAGE_UNKNOWN) {
+        return accept_unknown_loss(store);
+    }
     return error == RAFT_OK && store->has_damage && !store->repairable ? RAFT_CORRUPT : error;
 }
 
@@ -156,13 +127,30 @@ enum raft_error raft_replay(struct raft_store *store, const struct raft_journal 
     return error == RAFT_CORRUPT ? RAFT_IO : error;
 }
 
+/* Removes the mark of a journal that is missing, or has no size that a journal can have. */
+static enum raft_error drop_journal(struct raft_store *store)
+{
+    struct raft_log_summary summary;
+    enum raft_error error = accept_unknown_loss(store);
+    error = error == RAFT_OK ? raft_store_begin(store, &summary) : error;
+    if (error != RAFT_OK) {
+        return error;
+    }
+    raft_store_set_mark(store, &(struct raft_record_journal){.salt = 0});
+    return raft_store_end(store, &summary, RAFT_OK);
+}
+
 enum raft_error raft_replay_all(struct raft_store *store, const char *directory, char *message,
                                 size_t message_bytes)
 {
     struct raft_journal *journal = NULL;
     uint64_t bytes = 0;
     enum raft_error error = raft_journal_open(directory, false, &journal);
-    if (error == RAFT_OK) {
+    bool is_missing = error == RAFT_NOT_FOUND;
+    if (is_missing || error == RAFT_CORRUPT) {
+        store->has_damage = !is_missing;
+        error = drop_journal(store);
+    } else if (error == RAFT_OK) {
         bytes = journal->bytes;
         journal->salt = store->mark.salt;
         struct raft_journal_reader reader = {.journal = journal,
@@ -175,10 +163,11 @@ enum raft_error raft_replay_all(struct raft_store *store, const char *directory,
     if (error == RAFT_OK && store->has_damage) {
         error = raft_journal_set_aside(directory);
     }
-    if (error == RAFT_NOT_FOUND) {
+    if (error == RAFT_CORRUPT && store->has_unknown_loss) {
         snprintf(message, message_bytes,
-                 "log: %s/journal is missing; it has the newest writes of the store", directory);
-        return RAFT_CORRUPT;
+                 "log: %s/journal is %s; it %s the newest writes of the store", directory,
+                 is_missing ? "missing" : "damaged", is_missing ? "has" : "had");
+        return error;
     }
     if (error == RAFT_FULL) { /* Entries may need twice the space that they have there. */
         snprintf(message, message_bytes,

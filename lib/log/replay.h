@@ -17,15 +17,10 @@ enum raft_error raft_replay(struct raft_store *store, const struct raft_journal 
                             struct raft_journal_place *end, raft_index obsolete,
                             bool keeps_mark) RAFT_MUST_USE;
 
-/* After the last frame that could be read: if a later one is valid, the disk has lost writes
- * (*is_damaged), and summary gets the newest term and vote, and where the log had ended. */
-enum raft_error raft_replay_damage(struct raft_journal_reader *reader,
-                                   struct raft_log_summary *summary,
-                                   bool *is_damaged) RAFT_MUST_USE;
-
 /* After a crash: opens the journal of a store with a mark, copies all its frames to the store and
  * removes the mark. If the disk has lost frames that were on it, a repairable store gets those
- * before them and a note of what is missing; any other one is RAFT_CORRUPT. */
+ * before them and a note of what is missing; any other one is RAFT_CORRUPT. So is a loss of
+ * unknown size (damage.h), unless the store accepts it. */
 enum raft_error raft_replay_all(struct raft_store *store, const char *directory, char *message,
                                 size_t message_bytes) RAFT_MUST_USE;
 

@@ -15,6 +15,7 @@
 
 #include <pthread.h>
 
+#include "log/last_write.h"
 #include "log/log.h"
 #include "log/origin.h"
 #include "log/record.h"
@@ -30,6 +31,7 @@ struct raft_store {
     struct raft_log_identity identity;
     struct raft_log_label label;
     struct raft_origin origin;
+    struct raft_last_write_found last_write;
     bool is_fresh;
     bool is_loaded;
     struct raft_record_journal mark; /* salt 0 = none */
@@ -41,12 +43,14 @@ struct raft_store {
     bool has_lost;                   /* RAFT_LOG_FORMAT_LOST is in the table, or being written */
     struct raft_snapshot image;      /* of raft_store_prepare(); index 0 = none */
     bool is_image_whole;
-    bool repairable;      /* as in the options */
-    bool has_damage;      /* the journal has lost frames, which was accepted */
-    raft_index claimed;   /* the journal has this snapshot, the table may not; 0 = none */
-    uint64_t appended;    /* entries in the open transaction */
-    raft_index obsolete;  /* in this transaction: a later write removes the entries up to here */
-    bool has_old_entries; /* entries up to base may still be in the table */
+    bool repairable;       /* as in the options */
+    bool has_damage;       /* the journal has lost frames, which was accepted */
+    bool has_unknown_loss; /* RAFT_DAMAGE_UNKNOWN, or the journal cannot be opened */
+    bool accepts_loss;     /* even such a one: raft_log_accept_loss() */
+    raft_index claimed;    /* the journal has this snapshot, the table may not; 0 = none */
+    uint64_t appended;     /* entries in the open transaction */
+    raft_index obsolete;   /* in this transaction: a later write removes the entries up to here */
+    bool has_old_entries;  /* entries up to base may still be in the table */
 };
 
 /* Opens or makes the store and leaves the journal alone. */

@@ -135,7 +135,8 @@ static enum raft_error read_origin(struct raft_store *self, struct raft_table_vi
     enum raft_error error =
         raft_record_open(bytes, &self->origin.stored, sizeof self->origin.stored);
     if (error == RAFT_OK && self->label.folder != 0 &&
-        raft_origin_is_copy(&self->origin, self->is_marked)) {
+        raft_origin_is_copy(&self->origin, &self->last_write, self->is_marked,
+                            raft_table_transaction(self->table))) {
         self->label.folder = raft_folder_of_copy(self->label.folder, raft_random_system());
     }
     return error;
@@ -267,6 +268,8 @@ static enum raft_error open_store(struct raft_store *self,
     if (error != RAFT_OK) {
         return error;
     }
+    /* Before the journal is read: a running node writes the two in the other order. */
+    raft_last_write_read(options->directory, &self->last_write);
     error = raft_table_view_open(self->table, &view);
     if (error == RAFT_OK) {
         error = read_store(self, view, options, message, message_bytes);

@@ -46,6 +46,9 @@ void raft_table_change_space(struct raft_table *table);
 /* Makes everything that can be read durable. */
 enum raft_error raft_table_sync(struct raft_table *table) RAFT_MUST_USE;
 
+/* Returns the number of the newest committed transaction. It rises with each commit. */
+uint64_t raft_table_transaction(struct raft_table *table);
+
 enum raft_error raft_table_begin(struct raft_table *table) RAFT_MUST_USE;
 
 /* Sets a named record. */

@@ -96,3 +96,39 @@ fill_journal() {
   run -0 "$raftnode" --dump new/log --lost
   assert_equal "$(json '["lost"]' <<< "$output")" 0
 }
+
+@test "a follower whose journal is all zeros gets its entries again" {
+  cluster_up 3 --timing fast
+  node=$(followers | head -n 1)
+  fill_journal "$node"
+  for value in a b c d; do must_put key $value; done
+  wait_for converged
+  raftctl kill "$node"
+  dd if=/dev/zero of="$CLUSTER_HOME/data/default/$node/journal" bs=1M count=16 conv=notrunc status=none
+  run -0 raftctl start "$node"
+  wait_for converged
+  assert_regex "$(raftctl events)" "$node +trace +entries are lost"
+  run -0 raftctl check
+}
+
+@test "the only node goes on without its journal after --accept-loss" {
+  cluster_up 1
+  raftctl put first kept
+  fill_journal n1
+  for value in a b c; do raftctl put key $value; done
+  raftctl kill n1
+  rm "$CLUSTER_HOME/data/default/n1/journal"
+  run -1 raftctl start n1
+  assert_output --partial "raftctl start n1 --accept-loss"
+  raftnode=$(dirname "$(realpath "$RAFTCTL_BIN")")/raftnode
+  run -0 "$raftnode" --dump "$CLUSTER_HOME/data/default/n1" --lost
+  assert_equal "$(json '["lost"]' <<< "$output")" None
+  run -65 "$raftnode" --data "$CLUSTER_HOME/data/default/n1" --backup "$CLUSTER_HOME/file"
+  assert_output --partial "the journal is missing or damaged"
+  run -5 raftctl start n1 --accept-loss
+  assert_output --regexp "any entries after [0-9]+ are lost. The cluster has committed entries up to"
+  run -0 raftctl start n1 --accept-loss --yes
+  wait_for leader=n1
+  assert_equal "$(raftctl get first)" kept
+  raftctl put key new
+}

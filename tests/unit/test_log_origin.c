@@ -172,6 +172,48 @@ static void a_database_from_before_the_journal_is_a_copy(void **state)
     (void)assert_copy_of(FIRST_ID);
 }
 
+/* As rsync --inplace does it: the empty file has not changed, and is left alone. */
+static void changed_files_of_the_last_run_are_a_copy(void **state)
+{
+    (void)state;
+    start_and_crash("cp -a n1 backup");
+    run("cd backup; cp -a data.mdb journal last_write ../n1");
+    uint64_t folder = assert_copy_of(FIRST_ID);
+    start_and_crash("true");
+    run("touch -d '1 minute' n1/last_write; chmod g+r n1/origin.*"); /* The ctime shows nothing. */
+    (void)assert_copy_of(folder);
+}
+
+/* Starts the store without a journal, copies it, writes once and stops it. */
+static void write_around_a_copy(void)
+{
+    const struct raft_log_lmdb_options options = {.directory = "n1",
+                                                  .identity = {.cluster = 1, .node = 1}};
+    struct raft_log_state state;
+    run("rm -rf n1/journal backup");
+    assert_int_equal(raft_log_journal_open(&options, &opened, NULL, 0), RAFT_OK);
+    assert_int_equal(raft_log_load(opened, &state), RAFT_OK);
+    run("cp -a n1 backup");
+    const struct raft_log_write write = {.term = state.term + 1};
+    assert_int_equal(raft_log_write(opened, &write, 1), RAFT_OK);
+    raft_log_close(&opened);
+    await_file_clock();
+}
+
+static void a_store_without_a_journal_notices_older_files(void **state)
+{
+    (void)state;
+    write_around_a_copy();
+    run("touch n1/*");
+    assert_int_equal(start_and_stop(), FIRST_ID);
+    write_around_a_copy();
+    run("cp -a backup/data.mdb n1");
+    uint64_t folder = assert_copy_of(FIRST_ID);
+    write_around_a_copy();
+    run("cp -a backup/data.mdb backup/last_write n1");
+    (void)assert_copy_of(folder);
+}
+
 static void a_temporary_store_is_a_new_copy_each_time(void **state)
 {
     const struct raft_log_lmdb_options options = {
@@ -201,6 +243,8 @@ int main(void)
         TEST(a_copy_of_the_last_run_is_noticed_after_a_stop),
         TEST(a_copy_of_the_last_run_is_noticed_after_a_crash),
         TEST(a_database_from_before_the_journal_is_a_copy),
+        TEST(changed_files_of_the_last_run_are_a_copy),
+        TEST(a_store_without_a_journal_notices_older_files),
         TEST(a_temporary_store_is_a_new_copy_each_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,6 +11,7 @@
 struct loss {
     uint64_t last;
     uint64_t end;
+    bool is_unknown; /* later entries may be missing too */
 };
 
 static void find_loss(const struct call *call, const struct raft_view_node *node, struct loss *loss)
@@ -24,7 +25,9 @@ static void find_loss(const struct call *call, const struct raft_view_node *node
     must(run_raftnode(call, argv, what, &lines));
     const struct raft_json *found = raft_json_at(lines, 0);
     loss->last = (uint64_t)raft_json_integer(found, "last", 0);
-    loss->end = (uint64_t)raft_json_integer(found, "lost", 0);
+    int64_t lost = raft_json_integer(found, "lost", -1);
+    loss->is_unknown = lost < 0;
+    loss->end = loss->is_unknown ? loss->last + 1 : (uint64_t)lost;
     uint64_t term = (uint64_t)raft_json_integer(found, "term", 0);
     /* If the newest entry is lost too, only the status table knows it. */
     if (node->has_record && node->node.promised_term == term &&
@@ -44,11 +47,14 @@ static void add_facts(const struct call *call, raft_id id, const struct loss *lo
         if (node->has_record) {
             commit = node->node.commit > commit ? node->node.commit : commit;
         }
-        if (node->has_record && node->id != id && node->node.last >= loss->end) {
+        if (node->has_record && node->id != id && !loss->is_unknown &&
+            node->node.last >= loss->end) {
             append(text, bytes, " n%u had as many entries when it ran last.", node->id);
         }
     }
-    if (commit > loss->last) {
+    if (commit > loss->last && loss->is_unknown) {
+        append(text, bytes, " The cluster has committed entries up to %" PRIu64 ".", commit);
+    } else if (commit > loss->last) {
         append(text, bytes, " They were committed up to entry %" PRIu64 ".",
                commit < loss->end ? commit : loss->end);
     } else {
@@ -91,8 +97,15 @@ void accept_loss(struct call *call)
     if (loss.end <= loss.last) {
         fatal(call, EXIT_FALSE, "n%u has lost no entries: start it without --accept-loss", id);
     }
-    snprintf(question, sizeof question, "n%u has lost the entries %" PRIu64 " to %" PRIu64 ".", id,
-             loss.last + 1, loss.end);
+    if (loss.is_unknown) {
+        snprintf(question, sizeof question,
+                 "The journal of n%u is missing or damaged, so any entries after %" PRIu64
+                 " are lost.",
+                 id, loss.last);
+    } else {
+        snprintf(question, sizeof question, "n%u has lost the entries %" PRIu64 " to %" PRIu64 ".",
+                 id, loss.last + 1, loss.end);
+    }
     add_facts(call, id, &loss, question, sizeof question);
     call_confirm(call, "%s Continue without them for ever?", question);
     forget_loss(call, id);

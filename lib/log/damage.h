@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Finds out after a crash whether the journal has lost frames that were durable.
+ *
+ * A missing frame is no damage by itself: its write may have been interrupted. It is damage if a
+ * later frame is valid, if last_write has it, or if all earlier frames are missing too.
+ */
+#ifndef RAFT_LOG_DAMAGE_H
+#define RAFT_LOG_DAMAGE_H
+
+#include "log/journal.h"
+#include "log/store.h"
+
+enum raft_damage {
+    RAFT_DAMAGE_NONE,
+    RAFT_DAMAGE_KNOWN,  /* the state after the newest lost frame is known */
+    RAFT_DAMAGE_UNKNOWN /* any number of entries and votes may be lost */
+};
+
+/* Call it after the last frame that could be read. With RAFT_DAMAGE_KNOWN, summary gets the newest
+ * term and vote, and where the log had ended. */
+enum raft_error raft_damage_find(const struct raft_store *store, struct raft_journal_reader *reader,
+                                 struct raft_log_summary *summary,
+                                 enum raft_damage *damage) RAFT_MUST_USE;
+
+#endif

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: MIT */
+/* Reads and writes the file that describes the newest durable write of a log. */
+#include "log/last_write.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/hash.h"
+#include "log/record.h"
+
+/* A write that takes longer looks like a copy, if it is the last one before a crash. */
+#define WRITE_NS_MAX UINT64_C(1000000000)
+
+static const char name[] = "last_write";
+
+/* Returns 0 if the kernel does not show its boot id. */
+static uint64_t read_boot(void)
+{
+    char id[64];
+    size_t bytes = raft_file_read("/proc/sys/kernel/random/boot_id", id, sizeof id);
+    return bytes == 0 ? 0 : raft_hash_bytes(RAFT_HASH_SEED, id, bytes) | 1;
+}
+
+static uint64_t to_nanoseconds(struct timespec time)
+{
+    return (uint64_t)time.tv_sec * 1000000000 + (uint64_t)time.tv_nsec;
+}
+
+void raft_last_write_read(const char *directory, struct raft_last_write_found *found)
+{
+    char path[PATH_MAX + sizeof name];
+    struct raft_last_write_record bytes;
+    struct raft_last_write_record record;
+    struct stat about;
+    *found = (struct raft_last_write_found){.is_exact = false};
+    (void)snprintf(path, sizeof path, "%s/%s", directory, name);
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (fd >= 0 && read(fd, &bytes, sizeof bytes) == sizeof bytes && fstat(fd, &about) == 0 &&
+        raft_record_open((struct raft_span){&bytes, sizeof bytes}, &record, sizeof record) ==
+            RAFT_OK) {
+        uint64_t modified = to_nanoseconds(about.st_mtim);
+        found->record = record;
+        found->is_exact = record.boot != 0 && record.boot == read_boot();
+        /* After a power failure the times can be those of a later write than the content. */
+        found->is_overwritten = found->is_exact && modified > record.time + WRITE_NS_MAX;
+        found->is_touched = modified != to_nanoseconds(about.st_ctim);
+    }
+    raft_file_close(&fd);
+}
+
+/* A file that cannot be written is removed, because it would seem exact. */
+static void remove_file(struct raft_last_write *file)
+{
+    raft_file_close(&file->fd);
+    (void)unlinkat(file->directory_fd, name, 0); /* if there is one */
+}
+
+void raft_last_write_open(struct raft_last_write *file, int directory_fd)
+{
+    *file = (struct raft_last_write){.directory_fd = directory_fd, .record.boot = read_boot()};
+    file->fd = openat(directory_fd, name, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (file->fd < 0) {
+        remove_file(file);
+    }
+}
+
+static void write_record(struct raft_last_write *file)
+{
+    struct raft_last_write_record *record = &file->record;
+    record->time = raft_clock_read(CLOCK_REALTIME);
+    raft_record_set_hash(record, sizeof *record);
+    if (file->fd >= 0 && pwrite(file->fd, record, sizeof *record, 0) != sizeof *record) {
+        remove_file(file);
+    }
+}
+
+void raft_last_write_transaction(struct raft_last_write *file, uint64_t files, uint64_t transaction)
+{
+    file->record.files = files;
+    file->record.transaction = transaction;
+    write_record(file);
+}
+
+enum raft_error raft_last_write_frame(struct raft_last_write *file, uint64_t salt, uint64_t seq,
+                                      const struct raft_log_summary *summary)
+{
+    file->record.salt = salt;
+    file->record.seq = seq;
+    raft_frame_put_end(&file->record.end, sizeof file->record.end, summary);
+    write_record(file);
+    return seq > 1 || file->fd < 0 || fdatasync(file->fd) == 0 ? RAFT_OK : RAFT_IO;
+}
+
+void raft_last_write_close(struct raft_last_write *file)
+{
+    if (file->record.transaction != 0) { /* Else the file still describes the former run. */
+        file->record.is_closed = true;
+        write_record(file);
+    }
+    raft_file_close(&file->fd);
+}
