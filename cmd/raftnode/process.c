@@ -103,8 +103,8 @@ static void add_advice(const struct node_options *options, enum raft_error error
                        options->id);
     } else {
         (void)snprintf(end, room,
-                       "; put its newest data back: no other node has a copy (to continue without "
-                       "what is lost: raftctl start n%u --accept-loss)",
+                       "; put its newest data back: no other node has a copy (or run "
+                       "raftctl start n%u --accept-loss)",
                        options->id);
     }
 }

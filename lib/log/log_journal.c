@@ -24,7 +24,6 @@
 #include "base/lock.h"
 #include "base/random.h"
 #include "log/frame.h"
-#include "log/image.h"
 #include "log/replay.h"
 
 enum {
@@ -381,39 +380,6 @@ static enum raft_error load_log(struct raft_log *log, struct raft_log_state *sta
     return error;
 }
 
-static enum raft_error read_log(struct raft_log *log, raft_index first, raft_index last,
-                                size_t bytes_max, struct raft_entry *entries, uint32_t *count,
-                                void *buffer)
-{
-    struct raft_log_journal *self = cast_log(log);
-    uint32_t room = *count;
-    size_t used = 0;
-    *count = 0;
-    enum raft_error error = raft_log_summary_check_range(&self->summary, first, &last);
-    if (error != RAFT_OK || room == 0) {
-        return error != RAFT_OK ? error : RAFT_INVALID;
-    }
-    uint32_t stored = 0;
-    if (first < self->recent.first) {
-        raft_index end = last < self->recent.first ? last : self->recent.first - 1;
-        stored = room;
-        error = raft_store_read(self->store, first, end, bytes_max, entries, &stored, buffer);
-    }
-    for (uint32_t i = 0; error == RAFT_OK && i < stored; i++) {
-        used += entries[i].bytes;
-    }
-    uint32_t recent = room - stored;
-    if (error == RAFT_OK && first + stored >= self->recent.first) {
-        error =
-            raft_recent_read(&self->recent, first + stored, last, bytes_max - used,
-                             entries + stored, &recent, used == 0 ? buffer : (char *)buffer + used);
-    } else {
-        recent = 0;
-    }
-    *count = error == RAFT_OK ? stored + recent : 0;
-    return error == RAFT_OK && *count == 0 ? RAFT_TOO_LARGE : error;
-}
-
 static enum raft_error read_runs(struct raft_log *log, raft_index from, struct raft_run *runs,
                                  uint32_t runs_max, uint32_t *count)
 {
@@ -445,19 +411,6 @@ static enum raft_error label_log(struct raft_log *log, struct raft_log_label *la
     return raft_log_label(&cast_log(log)->store->base, label);
 }
 
-static enum raft_error read_image(struct raft_log *log, raft_index index, uint64_t offset,
-                                  size_t bytes, void *buffer)
-{
-    const struct raft_log_journal *self = cast_log(log);
-    enum raft_error error = raft_log_summary_check_image(&self->summary, index, offset, bytes);
-    if (error == RAFT_OK && index == self->recent.image) {
-        return raft_journal_copy(self->journal, self->recent.image_position + offset, bytes,
-                                 buffer);
-    }
-    return error == RAFT_OK ? raft_log_image_get(self->store->table, index, offset, bytes, buffer)
-                            : error;
-}
-
 /* -- opening and closing ------------------------------------------------------------------------*/
 
 /* A closed store is complete, and older programs can open it. */
@@ -487,11 +440,11 @@ static const struct raft_log_ops journal_ops = {
     .version = RAFT_LOG_VERSION,
     .load = load_log,
     .write = write_log,
-    .read = read_log,
+    .read = raft_log_journal_read,
     .runs = read_runs,
     .configs = list_configs,
     .compact = compact_log,
-    .read_image = read_image,
+    .read_image = raft_log_journal_read_image,
     .close = close_log,
     .prepare = prepare_image,
     .label = label_log,

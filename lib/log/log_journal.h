@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The state of a log with a journal, for log_journal.c, journal_check.c and log_open.c.
+ * The state of a log with a journal, for log_journal.c, journal_*.c and log_open.c.
  */
 #ifndef RAFT_LOG_LOG_JOURNAL_H
 #define RAFT_LOG_LOG_JOURNAL_H
@@ -57,6 +57,13 @@ enum raft_error raft_log_journal_check(struct raft_log_journal *self,
 enum raft_error raft_log_journal_compact(struct raft_log_journal *self,
                                          const struct raft_snapshot *snapshot, raft_index first,
                                          struct raft_log_summary *summary) RAFT_MUST_USE;
+
+/* raft_log_read() and raft_log_read_image() of this log. */
+enum raft_error raft_log_journal_read(struct raft_log *log, raft_index first, raft_index last,
+                                      size_t bytes_max, struct raft_entry *entries, uint32_t *count,
+                                      void *buffer) RAFT_MUST_USE;
+enum raft_error raft_log_journal_read_image(struct raft_log *log, raft_index index, uint64_t offset,
+                                            size_t bytes, void *buffer) RAFT_MUST_USE;
 
 /* With at_once, a snapshot is in the store when its write returns, so that a damaged journal cannot
  * lose it. An app on disk needs this (node/durable_app.c). Any other log stays as it is. */
