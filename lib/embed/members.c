@@ -157,7 +157,7 @@ static bool is_address_free(struct change *change, const struct raft_node *node,
                             const struct raft_status *status)
 {
     struct raft_peer_status peers[RAFT_NODES_MAX];
-    raft_id owner = status->role == RAFT_ROLE_LEADER ? find_owner(change, &status->config) : 0;
+    raft_id owner = find_owner(change, &status->config);
     if (owner == 0) {
         return true;
     }
@@ -189,6 +189,10 @@ static void request_change(struct change *change, struct raft_node *node,
         .heard_within_ms = (uint32_t)(raft_clock_ms() - change->began) + 1};
     uint32_t flags = raft_config_flags(&target, member->id);
     flags = flags != 0 ? flags : RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING;
+    if (status->role != RAFT_ROLE_LEADER) { /* Its list of members may be old. */
+        change->error = RAFTCTL_NO_LEADER;
+        return;
+    }
     if (adds && is_reached(node, status, member)) {
         change->is_appended = true;
         return;

@@ -118,6 +118,7 @@ static void nodes_join_and_leave(void **state)
                    endpoints[2]);
     await_members(nodes[1], expected); /* It was never told where node 3 is. */
     assert_int_equal(raftctl_remove(nodes[1], 3), RAFTCTL_NO_LEADER);
+    assert_int_equal(raftctl_add(nodes[1], 3, endpoints[2]), RAFTCTL_NO_LEADER);
     change(nodes[0], 2, NULL);
     (void)snprintf(expected, sizeof expected, "1=%s 3=%s", endpoints[0], endpoints[2]);
     await_members(nodes[2], expected);
@@ -197,7 +198,9 @@ static void grow_to_two(struct raftctl_node *nodes[2])
         (void)ask(nodes[1]);
         raft_server_read_record(nodes[0]->server, &record);
     }
-    change(nodes[0], 2, endpoints[1]); /* It waits for the commit. */
+    for (uint32_t i = 0; raftctl_add(nodes[i % 2], 2, endpoints[1]) != RAFTCTL_OK; i++) {
+        (void)ask(nodes[0]); /* The leader waits for the commit. On a busy machine it may change. */
+    }
 }
 
 /* Node 1 goes on as the leader for an election timeout, and cannot commit. */
