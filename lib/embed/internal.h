@@ -33,7 +33,19 @@ struct raftctl_node {
 /* The size of a struct from a program: the smaller of the program's and this library's. */
 #define KNOWN_BYTES(given) ((given)->size < sizeof *(given) ? (given)->size : sizeof *(given))
 
-enum raftctl_error raft_embed_translate(enum raft_error error); /* node.c */
+/* -- node.c -------------------------------------------------------------------------------------*/
+
+enum raftctl_error raft_embed_translate(enum raft_error error);
+
+/* raft_server_call or raft_server_ask. */
+typedef enum raft_error (*raft_embed_caller)(struct raft_server *server, struct raft_span command,
+                                             const struct raft_server_wait *wait,
+                                             struct raft_server_reply *reply);
+
+/* Does the work of raftctl_call and raftctl_ask. All attempts share timeout_ms. */
+enum raftctl_error raft_embed_call(struct raft_server *server, raft_embed_caller send,
+                                   struct raft_span command, uint32_t timeout_ms, void *result,
+                                   size_t *bytes);
 
 /* -- config.c -----------------------------------------------------------------------------------*/
 

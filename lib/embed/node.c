@@ -66,12 +66,8 @@ enum raftctl_error raft_embed_translate(enum raft_error error)
     return RAFTCTL_INVALID;
 }
 
-typedef enum raft_error (*call_function)(struct raft_server *server, struct raft_span command,
-                                         const struct raft_server_wait *wait,
-                                         struct raft_server_reply *reply);
-
 /* Retries a command that was refused because there was no leader. */
-static enum raftctl_error call_with_retries(struct raft_server *server, call_function send,
+static enum raftctl_error call_with_retries(struct raft_server *server, raft_embed_caller send,
                                             struct raft_span command, struct raft_server_wait *wait,
                                             size_t *bytes)
 {
@@ -81,21 +77,23 @@ static enum raftctl_error call_with_retries(struct raft_server *server, call_fun
         enum raft_error error = send(server, command, wait, &reply);
         enum raftctl_error outcome =
             error == RAFT_OK ? translate_status(reply.status) : raft_embed_translate(error);
+        *bytes = outcome == RAFTCTL_OK ? reply.result.bytes : 0;
         uint64_t now = raft_clock_ms();
         if (error != RAFT_OK || reply.status != RAFT_REPLY_NO_LEADER || now >= end) {
-            *bytes = reply.result.bytes;
             return outcome;
         }
-        wait->timeout_ms = (uint32_t)(end - now);
-        if (raft_server_wait_leader(server, wait->timeout_ms, NULL, NULL) != RAFT_OK) {
-            return RAFTCTL_NO_LEADER;
+        error = raft_server_wait_leader(server, (uint32_t)(end - now), NULL, NULL);
+        now = raft_clock_ms();
+        if (error != RAFT_OK || now >= end) {
+            return error == RAFT_CLOSED ? RAFTCTL_CLOSED : RAFTCTL_NO_LEADER;
         }
+        wait->timeout_ms = (uint32_t)(end - now);
     }
 }
 
-static enum raftctl_error call(struct raft_server *server, call_function send,
-                               struct raft_span command, uint32_t timeout_ms, void *result,
-                               size_t *bytes)
+enum raftctl_error raft_embed_call(struct raft_server *server, raft_embed_caller send,
+                                   struct raft_span command, uint32_t timeout_ms, void *result,
+                                   size_t *bytes)
 {
     size_t none = 0;
     bytes = bytes != NULL ? bytes : &none;
@@ -110,16 +108,16 @@ enum raftctl_error raftctl_call(struct raftctl_node *node, const void *command,
                                 size_t command_bytes, uint32_t timeout_ms, void *result,
                                 size_t *bytes)
 {
-    return call(node->server, raft_server_call, (struct raft_span){command, command_bytes},
-                timeout_ms, result, bytes);
+    return raft_embed_call(node->server, raft_server_call,
+                           (struct raft_span){command, command_bytes}, timeout_ms, result, bytes);
 }
 
 enum raftctl_error raftctl_ask(struct raftctl_node *node, const void *question,
                                size_t question_bytes, uint32_t timeout_ms, void *answer,
                                size_t *bytes)
 {
-    return call(node->server, raft_server_ask, (struct raft_span){question, question_bytes},
-                timeout_ms, answer, bytes);
+    return raft_embed_call(node->server, raft_server_ask,
+                           (struct raft_span){question, question_bytes}, timeout_ms, answer, bytes);
 }
 
 static void give_answer(void *context, const struct raft_server_reply *reply)

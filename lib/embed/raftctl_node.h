@@ -118,11 +118,11 @@ enum raftctl_error raftctl_write(struct raftctl_output *to, const void *data, si
 struct raftctl_node *raftctl_open(const struct raftctl_config *config, char *why, size_t why_bytes);
 
 /* Ends the node, and frees it. A leader hands over first, for at most a second. Open commands get
- * RAFTCTL_UNKNOWN or RAFTCTL_BUSY first. */
+ * RAFTCTL_UNKNOWN, RAFTCTL_BUSY or RAFTCTL_CLOSED first. */
 void raftctl_close(struct raftctl_node *node);
 
 /* Runs a command, on any node: if this one does not lead, the leader gets the command. *bytes is
- * the room for the result, and then its size. */
+ * the room for the result, and then its size; after an error it is 0. */
 enum raftctl_error raftctl_call(struct raftctl_node *node, const void *command,
                                 size_t command_bytes, uint32_t timeout_ms, void *result,
                                 size_t *bytes);

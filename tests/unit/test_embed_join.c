@@ -5,6 +5,7 @@
  */
 #include <sys/resource.h>
 
+#include "base/clock.h"
 #include "embed/internal.h"
 #include "server/mailbox.h"
 #include "unit/embed_fixture.h"
@@ -292,6 +293,75 @@ static void a_call_ends_when_the_node_fails(void **state)
     raftctl_close(node);
 }
 
+static struct {
+    pthread_t thread;
+    struct raftctl_node *leader;
+    uint64_t refused_ms; /* when the first attempt was refused */
+    uint64_t added_ms;   /* node 2 knows no leader before this time */
+} late;
+
+static void *add_second(void *context)
+{
+    late.leader = open_node(1);
+    (void)ask(late.leader);
+    late.added_ms = raft_clock_ms();
+    change(late.leader, 2, endpoints[1]);
+    return context;
+}
+
+/* Refuses the first attempt and starts a leader. The second attempt times out. */
+static enum raft_error refuse_once(struct raft_server *server, struct raft_span command,
+                                   const struct raft_server_wait *wait,
+                                   struct raft_server_reply *reply)
+{
+    (void)server;
+    (void)command;
+    *reply = (struct raft_server_reply){.status = RAFT_REPLY_NO_LEADER};
+    if (late.refused_ms == 0) {
+        late.refused_ms = raft_clock_ms();
+        assert_int_equal(pthread_create(&late.thread, NULL, add_second, NULL), 0);
+        return RAFT_OK;
+    }
+    assert_int_equal(pthread_join(late.thread, NULL), 0);
+    assert_true(wait->timeout_ms <= WAIT_MS - (late.added_ms - late.refused_ms));
+    return RAFT_TIMEOUT;
+}
+
+static void the_wait_for_a_leader_uses_up_the_timeout(void **state)
+{
+    struct raftctl_node *node = open_node(2);
+    (void)state;
+    assert_int_equal(
+        raft_embed_call(node->server, refuse_once, (struct raft_span){0}, WAIT_MS, NULL, NULL),
+        RAFTCTL_UNKNOWN);
+    raftctl_close(node);
+    raftctl_close(late.leader);
+}
+
+static enum raft_error refuse_and_quit(struct raft_server *server, struct raft_span command,
+                                       const struct raft_server_wait *wait,
+                                       struct raft_server_reply *reply)
+{
+    (void)command;
+    (void)wait;
+    *reply = (struct raft_server_reply){.status = RAFT_REPLY_NO_LEADER};
+    raft_server_quit(server);
+    return RAFT_OK;
+}
+
+static void a_node_ends_while_a_call_waits_for_a_leader(void **state)
+{
+    struct raftctl_node *node = open_node(2);
+    char result[8];
+    size_t bytes = sizeof result;
+    (void)state;
+    assert_int_equal(raft_embed_call(node->server, refuse_and_quit, (struct raft_span){0}, WAIT_MS,
+                                     result, &bytes),
+                     RAFTCTL_CLOSED);
+    assert_int_equal(bytes, 0);
+    raftctl_close(node);
+}
+
 /* It was heard within the election timeout, but not since the call began. */
 static void a_voter_that_has_just_ended_does_not_count(void **state)
 {
@@ -420,6 +490,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_call_ends_when_the_node_fails, make_directory,
                                         remove_nodes),
         cmocka_unit_test_setup_teardown(results_commands_and_texts_have_limits, make_directory,
+                                        remove_nodes),
+        cmocka_unit_test_setup_teardown(the_wait_for_a_leader_uses_up_the_timeout, make_directory,
+                                        remove_nodes),
+        cmocka_unit_test_setup_teardown(a_node_ends_while_a_call_waits_for_a_leader, make_directory,
                                         remove_nodes),
         cmocka_unit_test(errors_name_the_fields_of_the_program),
         cmocka_unit_test_setup_teardown(a_callback_of_close_may_use_the_node, make_directory,
