@@ -69,7 +69,7 @@ struct client_call {
 static int count_left_ms(uint64_t end_ms)
 {
     uint64_t now = raft_clock_ms();
-    return now >= end_ms ? 0 : (int)(end_ms - now);
+    return now >= end_ms ? 0 : end_ms - now > INT32_MAX ? INT32_MAX : (int)(end_ms - now);
 }
 
 static uint32_t find_member(const struct raft_client *client, raft_id id)

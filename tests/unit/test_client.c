@@ -33,6 +33,14 @@ static void test_not_leader_redirects(void **state)
     assert_int_equal(fixture->nodes[2].asked, 1);
 }
 
+static void test_a_timeout_of_49_days_is_not_over_at_once(void **state)
+{
+    struct fixture *fixture = *state;
+    set_script(fixture, 1, (struct step){.status = RAFT_REPLY_OK, .leader = 1});
+    call_once(fixture, 0, 0, UINT32_MAX);
+    assert_int_equal(fixture->answer.outcome, RAFT_CLIENT_OK);
+}
+
 static void test_no_answer_means_unknown(void **state)
 {
     struct fixture *fixture = *state;
@@ -326,6 +334,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(test_the_hinted_leader_answers),
         CASE(test_not_leader_redirects),
+        CASE(test_a_timeout_of_49_days_is_not_over_at_once),
         CASE(test_no_answer_means_unknown),
         CASE(test_after_a_timeout_another_node_gets_the_same_command),
         CASE(test_a_read_is_never_unknown),
