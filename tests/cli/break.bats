@@ -45,6 +45,10 @@ teardown() { cluster_down; }
   assert_line --regexp '^b2 +0  term=99$'
   run -0 raftctl break rm all
   assert_output --partial "removed 2 breakpoints"
+  raftctl break add term=98
+  raftctl break add term=99
+  run -0 raftctl break rm b3 b4 --json
+  assert_equal "$(json "['removed']" <<< "$output")" 2
 }
 
 @test "break refuses what it does not know and names what there is" {

@@ -172,6 +172,7 @@ static int remove_breaks(struct call *call)
         removed +=
             raft_json_integer(must_send_to_supervisor(call, request, TIMEOUT_MS), "removed", 0);
     }
+    raft_json_add_integer(call->answer, "removed", removed); /* The last answer has one part. */
     print_change(call, call->answer, NULL, "removed %" PRId64 " breakpoint%s", removed,
                  removed == 1 ? "" : "s");
     return EXIT_DONE;
