@@ -191,6 +191,10 @@ static void on_return(struct raft_audit *audit, const struct raft_check_event *e
 static void report(struct linear_state *s, struct raft_audit *audit,
                    const struct raft_check_call *call, uint32_t number, const char *what)
 {
+    static const char *const findings[] = {
+        [RAFT_HISTORY_LINEARIZABLE] = ", though another order would explain it",
+        [RAFT_HISTORY_ILLEGAL] = "; these conflict",
+        [RAFT_HISTORY_UNDECIDED] = "; the search for another order gave up"};
     struct raft_history_report report;
     char text[TEXT_BYTES];
     char line[TEXT_BYTES / 4];
@@ -205,11 +209,7 @@ static void report(struct linear_state *s, struct raft_audit *audit,
         used += (size_t)snprintf(text + used, sizeof text - used, "; %s", line);
     }
     raft_audit_fail(audit, "client %u: command %llu at %llu %s%s%s", call->client, (ull)call->seq,
-                    (ull)call->index, what,
-                    report.verdict == RAFT_HISTORY_ILLEGAL
-                        ? "; these conflict"
-                        : ", though another order would explain it",
-                    text);
+                    (ull)call->index, what, findings[report.verdict], text);
 }
 
 static struct outcome run_command(struct linear_state *s, raft_index index, struct raft_span bytes)

@@ -204,6 +204,29 @@ static void a_wrong_result(void **state)
     end(&f);
 }
 
+/* No put wrote the value that is read, but the search cannot try all orders of 24 puts. */
+static void a_search_that_gives_up_claims_no_order(void **state)
+{
+    struct command puts[24];
+    struct command get = make_command(25, 1, RAFT_KV_GET, "");
+    struct fixture f;
+    (void)state;
+    begin_served(&f);
+    for (uint8_t i = 0; i < 24; i++) {
+        puts[i] = make_command(i + 1, 1, RAFT_KV_PUT, (char[]){(char)('A' + i), 0});
+        ask(&f, &puts[i], false);
+    }
+    for (uint8_t i = 0; i < 24; i++) {
+        run(&f, &puts[i], i + 2u, true);
+        answer(&f, &puts[i], false, i + 2u, done);
+    }
+    ask(&f, &get, true);
+    answer(&f, &get, true, 25, "\0z");
+    expect_broken(&f, "linearizability");
+    assert_non_null(strstr(f.audit->failure, "; the search for another order gave up"));
+    end(&f);
+}
+
 /* A read that began after a write was answered must not return the old value. */
 static void a_stale_read(void **state)
 {
@@ -315,6 +338,7 @@ int main(void)
         cmocka_unit_test(an_answer_with_another_clients_entry),
         cmocka_unit_test(an_answer_with_the_index_of_another_command),
         cmocka_unit_test(a_wrong_result),
+        cmocka_unit_test(a_search_that_gives_up_claims_no_order),
         cmocka_unit_test(a_stale_read),
         cmocka_unit_test(a_read_at_an_index_that_is_not_applied),
         cmocka_unit_test(a_healed_cluster_that_works),

@@ -401,10 +401,9 @@ static int conclude(const struct call *call, struct totals totals)
                totals.operations, all, totals.accounts == all ? "account" : "key",
                all == 1 ? "" : "s", totals.unknown);
         if (undecided > 0) {
-            printf(
-                "undecided: %u. Clients that are not in the record wrote there, or too many orders "
-                "are possible\n",
-                undecided);
+            printf("undecided: %u. Answers there show data that no recorded client wrote, or the "
+                   "search for an order gave up\n",
+                   undecided);
         }
         if (illegal > 0) {
             printf("no order of these operations explains their answers:\n");
