@@ -53,6 +53,39 @@ END
   assert_equal "$seq" "${line##* seq }"
 }
 
+@test "run: repeat and expect take variables, and round belongs to the innermost repeat" {
+  cluster_up 1
+  cat > rounds.raft << 'END'
+put n 2
+let n = get n
+repeat $n
+  repeat 1$round
+    put inner $round
+  end
+  put outer $round
+end
+get inner
+expect =12
+get outer
+expect ~^2{1,$n}$
+END
+  run -0 raftctl -q run rounds.raft
+  assert_output "rounds.raft: passed, 29 commands and 2 expectations"
+}
+
+@test "run: a value that makes a line wrong is an error of the script" {
+  cluster_up 1
+  raftctl put x '('
+  for row in 'expect ~$x;is no regular expression' 'expect exit $x;is no exit code' \
+    $'repeat $x\nend;repeat takes a number' $'repeat $round\nend;repeat takes a number'; do
+    run -2 raftctl run - <<< $'let x = get x\n'"${row%;*}"
+    assert_line "> let x = get x"
+    assert_line --regexp "^raftctl: run: stdin:2: .*${row#*;}"
+  done
+  run -2 --separate-stderr raftctl run --json - <<< $'repeat $seq\nget x\nend'
+  assert_equal "$(head -n 1 <<< "$output" | json '["ok"], value["line"]')" "(False, 1)"
+}
+
 @test "run stops at the first failure with file, line, command and what was seen" {
   cat > bad.raft << 'EOF'
 up 1

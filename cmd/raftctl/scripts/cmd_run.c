@@ -28,7 +28,7 @@ const struct command command_run = {
     .summary = "run a script of commands",
     .usage = "FILE",
     .details = "One command per line, without raftctl; the file - is stdin. The script ends at\n"
-               "the first line that fails (exit code 1). One with an error does not start (2).\n"
+               "the first line that fails (exit code 1). An error in the script gives 2.\n"
                "  COMMAND ..          must end with exit code 0; ! COMMAND .. must not\n"
                "  let NAME = COMMAND  stores the output in $NAME; $seq is the last change's seq,\n"
                "                      $run a number that is new each time the script runs\n"
@@ -128,6 +128,16 @@ static void conclude(const struct script_run *run, const struct script_line *lin
     }
 }
 
+/* Ends the program at a line that the value of a variable has made wrong. */
+static _Noreturn void refuse(const struct script_run *run, const struct script_line *line,
+                             const char *why)
+{
+    if (run->call->json) {
+        report_json(run, line, why);
+    }
+    fatal(run->call, EXIT_USAGE, "%s:%u: %s: %s", run->script.file, line->number, line->text, why);
+}
+
 static void take_output(struct script_run *run, const char *name)
 {
     size_t bytes = run->child.bytes;
@@ -194,8 +204,31 @@ static void play_expect(struct script_run *run, const struct script_line *line)
     char why[300] = "";
     struct script_seen seen = {
         .output = run->child.output, .bytes = run->child.bytes, .exit = run->exit};
+    if (!script_expect(&run->words, NULL, why, sizeof why)) {
+        refuse(run, line, why);
+    }
     run->expectations++;
     conclude(run, line, script_expect(&run->words, &seen, why, sizeof why) ? NULL : why);
+}
+
+/* Starts the next round, or else gives $round back to the repeat around this one. Returns the index
+ * of the next line. */
+static size_t play_end(struct script_run *run, size_t at)
+{
+    struct script_line *lines = run->script.lines;
+    size_t first = lines[at].other;
+    if (lines[first].round < lines[first].rounds) {
+        script_set_number(&run->variables, "round", ++lines[first].round);
+        return first + 1;
+    }
+    lines[first].round = 0;
+    while (first > 0 && lines[first].round == 0) {
+        first--;
+    }
+    if (lines[first].round != 0) {
+        script_set_number(&run->variables, "round", lines[first].round);
+    }
+    return at + 1;
 }
 
 /* Returns the index of the next line. */
@@ -203,20 +236,20 @@ static size_t play_line(struct script_run *run, size_t at)
 {
     char why[300] = "";
     struct script_line *line = &run->script.lines[at];
-    if (line->kind == SCRIPT_REPEAT) {
-        script_set_number(&run->variables, "round", ++line->round);
-    } else if (line->kind == SCRIPT_END) {
-        struct script_line *repeat = &run->script.lines[line->other];
-        if (repeat->round < repeat->rounds) {
-            return line->other;
-        }
-        repeat->round = 0;
-    } else if (!script_split(line->text, &run->variables, &run->words, why, sizeof why)) {
-        fail(run, line, why);
-    } else {
-        (line->kind == SCRIPT_COMMAND ? play_command : play_expect)(run, line);
-        raft_words_finish(&run->words);
+    if (line->kind == SCRIPT_END) {
+        return play_end(run, at);
     }
+    if (!script_split(line->text, &run->variables, &run->words, why, sizeof why)) {
+        refuse(run, line, why);
+    }
+    if (line->kind != SCRIPT_REPEAT) {
+        (line->kind == SCRIPT_COMMAND ? play_command : play_expect)(run, line);
+    } else if (script_read_rounds(&run->words, &line->rounds, why, sizeof why)) {
+        script_set_number(&run->variables, "round", ++line->round);
+    } else {
+        refuse(run, line, why);
+    }
+    raft_words_finish(&run->words);
     return at + 1;
 }
 

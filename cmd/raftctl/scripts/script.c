@@ -126,9 +126,24 @@ static bool parse_command(struct parsing *parsing)
     return true;
 }
 
+/* Does the present line use a variable? Then it cannot be split without any. */
+static bool has_variable(const struct parsing *parsing)
+{
+    char why[200];
+    struct raft_words words;
+    bool is_split =
+        script_split(parsing->line.text, &(struct script_variables){0}, &words, why, sizeof why);
+    raft_words_finish(&words);
+    return !is_split;
+}
+
 static bool parse_expect(struct parsing *parsing)
 {
     char why[200];
+    char *last = parsing->words.words[parsing->words.count - 1];
+    if (last[0] == '~' && has_variable(parsing)) {
+        last[1] = 0; /* A regular expression may be wrong with 0 and right with the real value. */
+    }
     parsing->line.kind = SCRIPT_EXPECT;
     if (!parsing->has_command) {
         return fail(parsing, "expect needs a command in a line above it");
@@ -136,13 +151,22 @@ static bool parse_expect(struct parsing *parsing)
     return script_expect(&parsing->words, NULL, why, sizeof why) || fail(parsing, "%s", why);
 }
 
+bool script_read_rounds(const struct raft_words *words, uint64_t *rounds, char *message,
+                        size_t message_bytes)
+{
+    snprintf(message, message_bytes, "repeat takes a number from 1 to %d", SCRIPT_ROUNDS_MAX);
+    return words->count == 2 && raft_text_number(words->words[1], rounds) && *rounds >= 1 &&
+           *rounds <= SCRIPT_ROUNDS_MAX;
+}
+
 static bool parse_repeat(struct parsing *parsing)
 {
+    char why[200];
+    bool is_read_later = parsing->words.count == 2 && has_variable(parsing);
     parsing->line.kind = SCRIPT_REPEAT;
-    if (parsing->words.count != 2 ||
-        !raft_text_number(parsing->words.words[1], &parsing->line.rounds) ||
-        parsing->line.rounds < 1 || parsing->line.rounds > SCRIPT_ROUNDS_MAX) {
-        return fail(parsing, "repeat takes a number from 1 to %d", SCRIPT_ROUNDS_MAX);
+    if (!is_read_later &&
+        !script_read_rounds(&parsing->words, &parsing->line.rounds, why, sizeof why)) {
+        return fail(parsing, "%s", why);
     }
     if (parsing->depth == SCRIPT_DEPTH_MAX) {
         return fail(parsing, "more than %d repeats in one another", SCRIPT_DEPTH_MAX);

@@ -16,7 +16,7 @@
  *
  * The whole text is read before anything runs. So an unknown word or command, an open quote, a
  * variable that no line above has set are found at once. A line is split a second time when it
- * runs, then with the values.
+ * runs, then with the values. What depends on them is checked only then.
  */
 #ifndef RAFTCTL_SCRIPT_H
 #define RAFTCTL_SCRIPT_H
@@ -69,7 +69,7 @@ struct script_line {
     char *text;                   /* without blanks around it */
     char name[SCRIPT_NAME_BYTES]; /* let: the variable; else empty */
     size_t other;                 /* end: its repeat; repeat: its end */
-    uint64_t rounds;              /* repeat */
+    uint64_t rounds;              /* repeat; with a variable it is read when the line runs */
     uint64_t round;               /* repeat: the one that runs, from 1; 0 = none */
 };
 
@@ -84,6 +84,10 @@ struct script {
 bool script_parse(const char *file, const char *text, size_t bytes, struct script *script,
                   char *message, size_t message_bytes);
 void script_finish(struct script *script);
+
+/* Reads the number of a repeat line. False: message says what is wrong. */
+bool script_read_rounds(const struct raft_words *words, uint64_t *rounds, char *message,
+                        size_t message_bytes);
 
 /* -- what is expected (script_expect.c) -- */
 
