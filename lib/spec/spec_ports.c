@@ -193,10 +193,15 @@ static enum raft_error give_server_ports(struct raft_spec *spec, uint16_t base_p
                 error = raft_text_fail(message, message_bytes, RAFT_INVALID,
                                        "n%u: port %u is given twice", spec->nodes[i].id, given);
             } else if (runs_here && (*port = find_server_port(spec, (uint16_t)given)) == 0) {
-                error = raft_text_fail(message, message_bytes, RAFT_BUSY,
-                                       "n%u: port %u is taken: end the program that has it, or "
-                                       "make a cluster with other ports",
-                                       spec->nodes[i].id, given);
+                error =
+                    given == 0
+                        ? raft_text_fail(message, message_bytes, RAFT_BUSY,
+                                         "n%u: no free port was found for {port%.0u}",
+                                         spec->nodes[i].id, k > 0 ? k + 1 : 0)
+                        : raft_text_fail(message, message_bytes, RAFT_BUSY,
+                                         "n%u: port %u is taken: end the program that has it, or "
+                                         "make a cluster with other ports",
+                                         spec->nodes[i].id, given);
             }
             *port = *port != 0 ? *port : (uint16_t)given;
         }

@@ -2,6 +2,7 @@
  *
  * Recipes: their words, what a client's text becomes, their ports, and errors with their line.
  */
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -196,6 +197,18 @@ static void ports_are_given_or_chosen(void **state)
     assert_string_equal(message, "n1: {port} is not given in nodes or by base_port");
 }
 
+/* A file that takes writes but does not grow makes the counter give the same port each time. It is
+ * held open, so that it keeps its inode number. */
+static void a_lack_of_free_ports_names_no_port(void **state)
+{
+    int fd = open("/proc/self/comm", O_RDONLY | O_CLOEXEC);
+    (void)state;
+    assert_int_equal(setenv("RAFTCTL_PORT_COUNTER", "/proc/self/comm", 1), 0);
+    assert_int_equal(make("run: env {port}", 0), RAFT_BUSY);
+    assert_string_equal(message + 2, ": no free port was found for {port}");
+    assert_int_equal(unsetenv("RAFTCTL_PORT_COUNTER") | close(fd), 0);
+}
+
 static void the_way_of_saving_does_not_change_a_recipe(void **state)
 {
     static const char *const texts[] = {
@@ -267,6 +280,7 @@ int main(void)
         cmocka_unit_test(ports_are_given_or_chosen),
         cmocka_unit_test(the_way_of_saving_does_not_change_a_recipe),
         cmocka_unit_test(each_error_has_its_line),
+        cmocka_unit_test(a_lack_of_free_ports_names_no_port),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
