@@ -2,9 +2,14 @@
  *
  * The supervisor: starts and stops the nodes' processes and notices when they end.
  *
- * It reacts to control requests, pidfds, readiness descriptors, signals and deadlines, and does not
- * poll. Each node has a desired and an actual state (service.h has the table). A node that crashes
- * stays down until `start`, unless the spec has restart_crash: then it starts again after a pause.
+ * It reacts to control requests, pidfds, readiness descriptors, signals and deadlines. It polls
+ * while a client waits for nodes to pause, park or go on, while a change of members is expected,
+ * and for edits while nodes are frozen.
+ *
+ * Each node has a desired and an actual state (service.h has the table). A node that crashes stays
+ * down until `start`. With restart_crash in the spec it starts again after a pause, unless its exit
+ * code reports a wrong configuration or corrupt data.
+ *
  * The supervisor never opens a node's data and does not trust what a node writes into the table.
  * After a kill -9 of the supervisor its nodes go on running; the next one adopts those whose pid,
  * kernel start time and incarnation match, and ends those that are not in the table.
@@ -28,7 +33,8 @@ struct raft_supervisor_options {
     bool frozen;            /* freeze the cluster before the first node starts */
 };
 
-/* Runs until `down`, SIGTERM or SIGINT, and stops the nodes. Returns raftctl's exit code. */
+/* Runs until `down`, SIGTERM, SIGINT or the loss of cluster.json, and stops the nodes. Returns
+ * raftctl's exit code. */
 int raft_supervisor_run(const struct raft_supervisor_options *options);
 
 /* How a supervisor is started. */
