@@ -29,7 +29,8 @@ static bool change(int64_t *balance, enum raft_history_action action, int64_t am
 static int64_t find_former(const struct raft_history_operation *operation)
 {
     int64_t balance = (int64_t)operation->result;
-    if (operation->action == RAFT_HISTORY_QUERY || operation->status != RAFT_HISTORY_OK) {
+    if (balance < 0 || operation->action == RAFT_HISTORY_QUERY ||
+        operation->status != RAFT_HISTORY_OK) {
         return balance;
     }
     enum raft_history_action back =
@@ -52,6 +53,9 @@ static bool step(void *state, const struct raft_history_operation *operation)
             return true;
         }
         *account = (struct account){.balance = find_former(operation), .is_known = true};
+    }
+    if (account->balance < 0) {
+        return false;
     }
     bool is_done =
         is_query || change(&account->balance, operation->action, (int64_t)operation->argument);

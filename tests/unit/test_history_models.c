@@ -65,6 +65,12 @@ static void a_bank_refuses_exactly_what_leaves_its_range(void **state)
     };
     (void)state;
     check_rows(&raft_history_bank, rows, sizeof rows / sizeof rows[0]);
+    static const operation negative[] = {DO(QUERY, 0, OK, -5), DO(DEBIT, 1, OK, -5),
+                                         DO(CREDIT, 1, REFUSED, INT64_MIN)};
+    for (size_t i = 0; i < sizeof negative / sizeof negative[0]; i++) {
+        _Alignas(16) uint8_t account[64] = {0};
+        assert_false(raft_history_bank.step(account, &negative[i]));
+    }
 }
 
 static void a_register_and_a_queue_answer_by_their_content(void **state)
