@@ -71,8 +71,8 @@ static void on_start(struct raft_audit *audit, const struct raft_check_event *ev
                         (ull)node->promised.term);
     }
     if (same_term && node->promised.vote != 0 && node->disk.vote != node->promised.vote) {
-        raft_audit_fail(audit, "n%u comes back and has forgotten its vote in term %llu", event->id,
-                        (ull)node->disk.term);
+        raft_audit_fail(audit, "n%u comes back and has forgotten its vote for n%u in term %llu",
+                        event->id, node->promised.vote, (ull)node->disk.term);
     }
     if (audit->forged) {
         return;

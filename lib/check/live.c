@@ -201,7 +201,10 @@ static void judge_progress(struct raft_live *live, const struct raft_live_node *
                         node->vote != before->promised_vote;
     bool is_log_lost = node->term == before->promised_term && node->last < before->promised_index &&
                        !node->is_repairing;
-    if (node->term < before->promised_term || is_vote_lost || is_log_lost) {
+    if (is_vote_lost) {
+        fail(live, RAFT_LIVE_PROMISES, "n%u restarted without its vote for n%u in term %llu",
+             node->id, before->promised_vote, (ull)node->term);
+    } else if (node->term < before->promised_term || is_log_lost) {
         fail(live, RAFT_LIVE_PROMISES,
              "n%u restarted with term %llu, entry %llu; it had promised term %llu, entry %llu",
              node->id, (ull)node->term, (ull)node->last, (ull)before->promised_term,

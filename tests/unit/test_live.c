@@ -195,6 +195,9 @@ static void test_promises_after_a_restart(void **state)
     node.vote = 3;
     raft_live_node(live, &node);
     assert_int_equal(find_broken(live), 1 << RAFT_LIVE_PROMISES);
+    struct raft_live_result result;
+    raft_live_result(live, RAFT_LIVE_PROMISES, &result);
+    assert_string_equal(result.text, "n1 restarted without its vote for n2 in term 5");
 }
 
 static enum raft_live_state find_state(const struct raft_live *live, enum raft_live_check check)

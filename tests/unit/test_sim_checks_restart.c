@@ -31,8 +31,8 @@ static void a_restarted_node_has_its_term_and_its_vote(void **state)
     } disks[] = {{2, 1, NULL},
                  {3, 0, NULL},
                  {1, 1, "forgotten term 2"},
-                 {2, 0, "forgotten its vote"},
-                 {2, 3, "forgotten its vote"}};
+                 {2, 0, "forgotten its vote for n"},
+                 {2, 3, "forgotten its vote for n"}};
     struct fixture f;
     (void)state;
     for (size_t i = 0; i < sizeof disks / sizeof disks[0]; i++) {
