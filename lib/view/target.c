@@ -304,6 +304,7 @@ static enum raft_error resolve_item(struct choice *choice, const struct item *it
         return refuse(choice, RAFT_NOT_FOUND, "the roles are not known");
     }
     if (count == 0 || (random && wanted == 0)) {
+        memset(in, 0, RAFT_NODES_MAX * sizeof *in);
         return item->minus ? RAFT_OK : refuse(choice, RAFT_NOT_FOUND, explain_empty(item->word));
     }
     if (random) {

@@ -221,6 +221,24 @@ static void nodes_are_described_for_a_message(void **state)
     fixture_close(&fixture);
 }
 
+static void an_empty_minority_leaves_out_no_node(void **state)
+{
+    (void)state;
+    for (uint32_t count = 1; count <= 2; count++) {
+        struct fixture fixture;
+        struct raft_target target;
+        struct raft_random random;
+        char message[256] = "";
+        raft_random_seed(&random, 1);
+        fixture_open(&fixture, count);
+        assert_int_equal(raft_target_parse("!minority", fixture_look(&fixture), &random, &target,
+                                           message, sizeof message),
+                         RAFT_OK);
+        assert_int_equal(target.count, count);
+        fixture_close(&fixture);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -230,6 +248,7 @@ int main(void)
         cmocka_unit_test(no_leader_is_not_found),
         cmocka_unit_test(random_choices_have_their_size_and_depend_on_the_seed),
         cmocka_unit_test(nodes_are_described_for_a_message),
+        cmocka_unit_test(an_empty_minority_leaves_out_no_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
