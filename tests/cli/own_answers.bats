@@ -130,7 +130,30 @@ teardown() { cluster_down; }
   rm answer
   run -0 raftctl chaos --for 0.1 --faults none
   assert_line --partial 'n1 has died before this run: its program ended with exit code 1'
+  assert_line --regexp '^ +0[.][0-9]+ s  start n1$'
   raftctl assert 'up n1'
+}
+
+@test "own answers: the guard of chaos knows a program that had died" {
+  echo 'no JSON' > answer
+  run -7 raftctl put 1 7
+  raftctl wait 'down n1' --timeout 60
+  rm answer
+  "$RAFTCTL_BIN" chaos --for 1h --faults none > out 2>&1 3>&- &
+  pid=$!
+  raftctl wait 'up n1' --timeout 60
+  guard=$(pgrep -P $pid -f 'restore n1 ') || true
+  slay $pid
+  [[ -n $guard ]]
+  await_exit "$guard"
+}
+
+@test "own answers: chaos sees a death that --restart crash has mended" {
+  raftctl down --wipe --yes
+  raftctl up 1 -d --restart crash -- python3 store.py
+  echo 'no JSON' > answer
+  run -20 raftctl chaos --faults none --for 20
+  assert_output --partial 'n1 died by itself'
 }
 
 @test "own answers: log works while a node is down" {

@@ -44,6 +44,7 @@ struct chaos {
     struct {
         uint64_t until_ms;   /* when it runs again; 0 = it runs */
         uint64_t sent;       /* its messages at counted_ms */
+        uint32_t restarts;   /* by the supervisor, before the run */
         bool is_killed;      /* else it is paused */
     } nodes[RAFT_NODES_MAX]; /* as before.nodes */
 };

@@ -106,10 +106,12 @@ int chaos_restore(struct call *call, struct script_child *child, const struct ch
 void chaos_guard_start(struct call *call, const struct chaos_before *before,
                        struct raft_process *guard)
 {
-    char nodes[TARGET_BYTES];
+    char nodes[TARGET_BYTES] = "";
     char fault[24];
     char message[256] = "";
-    (void)find_nodes(call, before, RAFT_SHM_PROCESS_UP, nodes, sizeof nodes); /* There are some. */
+    for (uint32_t i = 0; i < before->nodes.count; i++) {
+        append(nodes, sizeof nodes, "%sn%u", i == 0 ? "" : ",", before->nodes.ids[i]);
+    }
     (void)snprintf(fault, sizeof fault, "%" PRIu64, before->fault);
     char *argv[] = {"raftctl", "-c", call->paths.name, "restore", nodes, fault, NULL};
     if (raft_spawn_self(argv, -1, guard, message, sizeof message) != RAFT_OK) {

@@ -65,8 +65,10 @@ int chaos_look_for_deaths(const struct chaos *chaos)
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
         raft_id id = chaos->before.nodes.ids[i];
         const struct raft_view_node *node = raft_view_find(chaos->call->view, id);
-        if (node != NULL && node->process == RAFT_SHM_PROCESS_DOWN &&
-            node->service.exit_asked == 0 && chaos->nodes[i].until_ms == 0) {
+        /* With `up --restart crash` it may be up again. */
+        if (node != NULL && (node->service.restarts > chaos->nodes[i].restarts ||
+                             (node->process == RAFT_SHM_PROCESS_DOWN &&
+                              node->service.exit_asked == 0 && chaos->nodes[i].until_ms == 0))) {
             const char *text = raft_view_is_current(node) ? node->node.exit_text : "";
             return complain(chaos->call, EXIT_NODE_DIED,
                             "n%u died by itself (raftctl logs n%u may say why)%s%.*s", id, id,

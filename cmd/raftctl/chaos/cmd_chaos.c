@@ -62,12 +62,13 @@ const struct command command_chaos = {
     .run = run_chaos,
 };
 
-/* Starts or resumes the nodes whose fault has ended. */
-static int end_due(struct chaos *chaos)
+/* Starts or resumes the nodes whose fault has ended; with is_all also the others. */
+static int end_due(struct chaos *chaos, bool is_all)
 {
     int code = EXIT_DONE;
     for (uint32_t i = 0; i < chaos->before.nodes.count && code == EXIT_DONE; i++) {
-        if (chaos->nodes[i].until_ms != 0 && chaos->nodes[i].until_ms <= chaos_now_ms(chaos)) {
+        if (chaos->nodes[i].until_ms != 0 &&
+            (is_all || chaos->nodes[i].until_ms <= chaos_now_ms(chaos))) {
             char text[32];
             (void)snprintf(text, sizeof text, "%s n%u",
                            chaos->nodes[i].is_killed ? "start" : "resume",
@@ -127,7 +128,7 @@ static int play(struct chaos *chaos, uint64_t for_ms)
 {
     int code = EXIT_DONE;
     while (code == EXIT_DONE && chaos->child.signal == 0 && chaos_now_ms(chaos) < for_ms) {
-        code = end_due(chaos);
+        code = end_due(chaos, false);
         if (code == EXIT_DONE && chaos->next.at_ms <= chaos_now_ms(chaos)) {
             code = make_fault(chaos);
             chaos->drawn = chaos->made[0] + chaos->made[1] + chaos->made[2] + chaos->made[3];
@@ -153,7 +154,7 @@ static int demand_storage(struct chaos *chaos)
 {
     chaos->next = (struct chaos_fault){.kind = CHAOS_KILL, .nodes = UINT64_MAX};
     int code = make_fault(chaos);
-    code = code == EXIT_DONE ? end_due(chaos) : code;
+    code = code == EXIT_DONE ? end_due(chaos, true) : code;
     return code == EXIT_DONE ? chaos_demand_work(chaos) : code;
 }
 
@@ -166,7 +167,9 @@ static int finish(struct chaos *chaos, int code)
     chaos_tell_clients(chaos, chaos_answers_seal);
     int restored = chaos_restore(chaos->call, &chaos->child, &chaos->before);
     bool is_whole = restored == EXIT_DONE && chaos->child.signal == 0;
-    memset(chaos->nodes, 0, sizeof chaos->nodes);
+    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
+        chaos->nodes[i].until_ms = 0;
+    }
     chaos->is_healed = true;
     code = code == EXIT_DONE ? restored : code;
     code = code == EXIT_DONE && signal == 0 ? chaos_demand_work(chaos) : code;
@@ -202,21 +205,25 @@ static int finish(struct chaos *chaos, int code)
     return code;
 }
 
-/* Notes which nodes run. A program that has died is started first; other nodes are left alone. */
+/* Notes which nodes run. A program that has died is started first, and so is a node that waits for
+ * its restart. Other nodes are left alone. */
 static void note_before(struct chaos *chaos)
 {
     struct call *call = chaos->call;
     struct raft_target *nodes = &chaos->before.nodes;
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
-        bool has_died = node->process == RAFT_SHM_PROCESS_DOWN && node->service.exit_asked == 0 &&
-                        node->service.exit_code == RAFT_SHM_EXIT_PROGRAM;
+        bool has_died = node->process == RAFT_SHM_PROCESS_BACKOFF ||
+                        (node->process == RAFT_SHM_PROCESS_DOWN && node->service.exit_asked == 0 &&
+                         node->service.exit_code == RAFT_SHM_EXIT_PROGRAM);
         if (has_died) {
-            say(call, "n%u has died before this run: %s", node->id, node->service.failure);
+            say(call, "n%u has died before this run%s%s", node->id,
+                node->service.failure[0] != 0 ? ": " : "", node->service.failure);
             chaos->nodes[nodes->count].until_ms = 1;
             chaos->nodes[nodes->count].is_killed = true;
         }
         if (node->process == RAFT_SHM_PROCESS_UP || has_died) {
+            chaos->nodes[nodes->count].restarts = node->service.restarts;
             chaos->plan.ids[nodes->count] = node->id;
             nodes->ids[nodes->count++] = node->id;
         }
@@ -289,7 +296,7 @@ static int run_chaos(struct call *call)
         chaos_plan_next(&chaos.plan, chaos_choose_faults(&chaos), &chaos.next);
     }
     chaos.begin_ms = raft_clock_ms();
-    int code = end_due(&chaos);
+    int code = end_due(&chaos, true);
     if (code == EXIT_DONE && is_program && (chaos.recipe == NULL || chaos_has_data(chaos.recipe))) {
         code = chaos.recipe != NULL ? chaos_trial(&chaos) : code;
         must(chaos_clients_start(call, &chaos.before.nodes, chaos.recipe, &chaos.clients));
