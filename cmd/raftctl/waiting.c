@@ -22,6 +22,7 @@ struct wait_run {
     bool hides_leader;             /* the messages of a program show no leader */
     raft_id dead;                  /* one that died unexpectedly; 0 = none */
     bool has_event;                /* is_awaited was true */
+    uint64_t judged;               /* when the condition was last tested, in ns */
     uint32_t pids[RAFT_NODES_MAX]; /* by index in the view: alive at the last check */
 };
 
@@ -183,11 +184,13 @@ static int judge(struct wait_run *run)
     struct waiting *waiting = run->waiting;
     const struct raft_view *view = run->call->view;
     uint64_t now = raft_clock_ns();
-    bool holds = raft_condition_holds(waiting->condition, view) &&
-                 (!waiting->quorum_matters || have_all_started(view)) &&
-                 (waiting->is_awaited == NULL || run->has_event);
-    bool stable = raft_condition_has_stable(waiting->condition); /* It waits for hold_ms itself. */
-    run->true_since = !holds ? 0 : run->true_since == 0 ? now : run->true_since;
+    run->judged = now;
+    bool is_ready = (!waiting->quorum_matters || have_all_started(view)) &&
+                    (waiting->is_awaited == NULL || run->has_event);
+    bool holds = raft_condition_holds(waiting->condition, view) && is_ready;
+    bool is_holding = raft_condition_is_holding(waiting->condition) && is_ready;
+    bool stable = raft_condition_is_only_stable(waiting->condition); /* It holds by itself. */
+    run->true_since = !is_holding ? 0 : run->true_since == 0 ? now : run->true_since;
     if (holds && (stable || now - run->true_since >= waiting->hold_ms * 1000000)) {
         return EXIT_DONE;
     }
@@ -239,8 +242,8 @@ static uint64_t sleep_ns(const struct wait_run *run)
     if (deadline != UINT64_MAX) {
         ns = least(ns, raft_shm_real_until(shm, deadline));
     }
-    if (run->true_since != 0) {
-        uint64_t hold_end = run->true_since + run->waiting->hold_ms * 1000000;
+    uint64_t hold_end = run->true_since + run->waiting->hold_ms * 1000000;
+    if (run->true_since != 0 && hold_end > run->judged) { /* After it only `stable` is missing. */
         ns = least(ns, hold_end > now ? hold_end - now : 0);
     }
     return ns;

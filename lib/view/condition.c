@@ -12,6 +12,15 @@ static bool evaluate(struct raft_condition *condition, struct raft_condition_ter
 static bool is_known(const struct raft_condition_term *term, const struct raft_view *view);
 static void note_leader(struct raft_condition *condition, const struct raft_view *view);
 
+static bool has_seen(const struct raft_condition_term *term, raft_id id)
+{
+    uint32_t i = 0;
+    while (i < term->seen_count && term->seen_ids[i] != id) {
+        i++;
+    }
+    return i < term->seen_count;
+}
+
 /* A hit counts until the next thaw, also if it was before condition->after. */
 static void note_break(struct raft_condition *condition, const struct raft_shm_event *event)
 {
@@ -33,6 +42,9 @@ void raft_condition_event(struct raft_condition *condition, const struct raft_sh
         condition->role_term = event->c;
         condition->role_since = event->time;
     }
+    if (event->type == RAFT_SHM_EVENT_PROCESS && event->node == condition->role_leader) {
+        condition->role_since = event->time; /* It did not lead during a pause. */
+    }
     if (event->seq <= condition->after) {
         return;
     }
@@ -51,7 +63,8 @@ void raft_condition_event(struct raft_condition *condition, const struct raft_sh
             term->seen = regexec(&term->regex, line, 0, NULL, 0) == 0;
         }
         if (term->kind == RAFT_CONDITION_SUBSTATE && event->type == RAFT_SHM_EVENT_SUBSTATE &&
-            event->a == term->number && term->seen_count < RAFT_NODES_MAX) {
+            event->a == term->number && term->seen_count < RAFT_NODES_MAX &&
+            !has_seen(term, event->node)) {
             term->seen_ids[term->seen_count++] = event->node;
         }
     }
@@ -62,14 +75,10 @@ void raft_condition_set_hold(struct raft_condition *condition, raft_time hold)
     condition->hold = hold;
 }
 
-bool raft_condition_has_stable(const struct raft_condition *condition)
+bool raft_condition_is_only_stable(const struct raft_condition *condition)
 {
-    for (uint32_t i = 0; i < condition->terms_count; i++) {
-        if (condition->terms[i].kind == RAFT_CONDITION_STABLE) {
-            return true;
-        }
-    }
-    return false;
+    return condition->terms_count == 1 && condition->terms[0].kind == RAFT_CONDITION_STABLE &&
+           !condition->terms[0].negated;
 }
 
 bool raft_condition_expects_death(const struct raft_condition *condition)
@@ -92,18 +101,17 @@ raft_time raft_condition_deadline(const struct raft_condition *condition)
     return condition->deadline;
 }
 
-bool raft_condition_holds(struct raft_condition *condition, const struct raft_view *view)
+/* All clauses must hold. A clause is runs joined by |, and a run is terms joined by &. is_early:
+ * a leader is enough for `stable`. */
+static bool join_terms(const struct raft_condition *condition, bool is_early)
 {
-    note_leader(condition, view);
-    condition->deadline = UINT64_MAX;
-    /* All clauses must hold. A clause is runs joined by |, and a run is terms joined by &. */
     bool all = true;  /* the clauses before this one */
     bool any = false; /* the runs of this clause before this one */
     bool run = true;  /* the terms of this run so far */
     for (uint32_t i = 0; i < condition->terms_count; i++) {
-        struct raft_condition_term *term = &condition->terms[i];
-        bool value = is_known(term, view) && evaluate(condition, term, view) != term->negated;
-        term->holds = value;
+        const struct raft_condition_term *term = &condition->terms[i];
+        bool value = term->holds || (is_early && term->kind == RAFT_CONDITION_STABLE &&
+                                     !term->negated && condition->leader != 0);
         if (i == 0 || term->join == RAFT_CONDITION_AND) {
             run = run && value;
         } else if (term->join == RAFT_CONDITION_OR) {
@@ -115,12 +123,28 @@ bool raft_condition_holds(struct raft_condition *condition, const struct raft_vi
             run = value;
         }
     }
-    condition->looked = true;
     return all && (any || run);
 }
 
+bool raft_condition_holds(struct raft_condition *condition, const struct raft_view *view)
+{
+    note_leader(condition, view);
+    condition->deadline = UINT64_MAX;
+    for (uint32_t i = 0; i < condition->terms_count; i++) {
+        struct raft_condition_term *term = &condition->terms[i];
+        term->holds = is_known(term, view) && evaluate(condition, term, view) != term->negated;
+    }
+    condition->looked = true;
+    return join_terms(condition, false);
+}
+
+bool raft_condition_is_holding(const struct raft_condition *condition)
+{
+    return join_terms(condition, true);
+}
+
 /* Notes since when there is this leader, for `stable`: the time of its event, else the time when it
- * was first seen. */
+ * was first seen. A leader that comes back in the same term begins again. */
 static void note_leader(struct raft_condition *condition, const struct raft_view *view)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
@@ -130,11 +154,10 @@ static void note_leader(struct raft_condition *condition, const struct raft_view
     }
     condition->leader = view->leader;
     condition->term = term;
-    condition->since = view->now;
-    if (leader != NULL && condition->role_leader == view->leader && condition->role_term == term &&
-        condition->role_since <= view->now) {
-        condition->since = condition->role_since;
-    }
+    bool has_event = leader != NULL && condition->role_leader == view->leader &&
+                     condition->role_term == term && condition->role_since >= condition->since &&
+                     condition->role_since <= view->now;
+    condition->since = has_event ? condition->role_since : view->now;
 }
 
 enum raft_error raft_condition_check(const struct raft_condition *condition,
@@ -269,11 +292,8 @@ static bool node_meets(const struct raft_condition_term *term, const struct raft
     if (term->kind == RAFT_CONDITION_STATE) {
         return raft_view_has_role(node, (enum raft_role)term->number);
     }
-    bool was_in = is_up && raft_view_is_current(node) && node->node.substate == term->number;
-    for (uint32_t i = 0; i < term->seen_count; i++) {
-        was_in |= term->seen_ids[i] == node->id;
-    }
-    return was_in;
+    return has_seen(term, node->id) ||
+           (is_up && raft_view_is_current(node) && node->node.substate == term->number);
 }
 
 static bool all_meet(const struct raft_condition_term *term, const struct raft_view *view)
@@ -291,13 +311,19 @@ static bool all_meet(const struct raft_condition_term *term, const struct raft_v
     return true;
 }
 
+/* Returns the number of a comparison. A sum that is too large cannot be reached. */
+static uint64_t find_wanted(const struct raft_condition_term *term)
+{
+    return term->number > UINT64_MAX - term->base ? UINT64_MAX : term->base + term->number;
+}
+
 /* Without a leader, a server whose number is old or unknown may have a higher one than all others.
  * Then a comparison is known only if every higher number gives the same result. */
 static bool is_decided(const struct raft_condition_term *term, const struct raft_view *view,
                        uint32_t field)
 {
     uint64_t highest = field == RAFT_KNOWN_TERM ? view->term : view->commit;
-    uint64_t wanted = term->base + term->number;
+    uint64_t wanted = find_wanted(term);
     bool may_be_higher = false;
     for (uint32_t i = 0; i < view->nodes_count && view->leader == 0; i++) {
         const struct raft_view_node *node = &view->nodes[i];
@@ -378,7 +404,7 @@ static bool evaluate(struct raft_condition *condition, struct raft_condition_ter
             term->seen = true;
             term->base = view->commit;
         }
-        return raft_compare(view->commit, term->test, term->base + term->number);
+        return raft_compare(view->commit, term->test, find_wanted(term));
     case RAFT_CONDITION_CONVERGED:
         return is_converged(view);
     case RAFT_CONDITION_STABLE:

@@ -39,8 +39,8 @@ void raft_condition_event(struct raft_condition *condition, const struct raft_sh
 /* Sets how long `stable` needs the same leader, in cluster time; 0 = twice the election timeout. */
 void raft_condition_set_hold(struct raft_condition *condition, raft_time hold);
 
-/* Does it use `stable`? */
-bool raft_condition_has_stable(const struct raft_condition *condition);
+/* Is it `stable` and nothing else? */
+bool raft_condition_is_only_stable(const struct raft_condition *condition);
 
 /* Does it expect a node that is down, so that an exit is no error? */
 bool raft_condition_expects_death(const struct raft_condition *condition);
@@ -51,6 +51,9 @@ raft_time raft_condition_deadline(const struct raft_condition *condition);
 
 /* Is it true now? The first call sets the base of commit+N. */
 bool raft_condition_holds(struct raft_condition *condition, const struct raft_view *view);
+
+/* Was it true at the last look, if `stable` needs only a leader? A hold counts from then on. */
+bool raft_condition_is_holding(const struct raft_condition *condition);
 
 /* Prints the value of each term on a line: "leader: none (term 7, n4 candidate)". */
 void raft_condition_explain(const struct raft_condition *condition, const struct raft_view *view,

@@ -7,6 +7,8 @@
 #include "view/condition_term.h"
 #include "view/target.h"
 
+enum { WORD_BYTES = RAFT_CONDITION_TEXT - 16 }; /* The text of a term also has its name. */
+
 enum follows {
     NOTHING,
     COMPARISON,
@@ -197,9 +199,12 @@ static bool parse_leader(struct parser *parser, struct raft_condition_term *term
 
 static bool check_target(struct parser *parser, const char *target)
 {
-    static const char *const random_words[] = {"follower", "minority", "majority"};
+    static const char *const random_words[] = {",follower,", ",minority,", ",majority,",
+                                               "!follower,", "!minority,", "!majority,"};
+    char items[RAFT_CONDITION_TEXT] = "";
+    raft_text_append(items, sizeof items, ",%s,", target);
     for (size_t i = 0; i < sizeof random_words / sizeof random_words[0]; i++) {
-        if (strcmp(target, random_words[i]) == 0) {
+        if (strstr(items, random_words[i]) != NULL) {
             return refuse(parser, "a condition cannot choose at random:", target);
         }
     }
@@ -225,9 +230,12 @@ static bool parse_state(struct parser *parser, struct raft_condition_term *term,
 
 static bool parse_node(struct parser *parser, struct raft_condition_term *term)
 {
-    char word[RAFT_CONDITION_TEXT];
+    char word[WORD_BYTES];
     if (!next_word(parser) || !take_word(parser, word, sizeof word)) {
-        return refuse(parser, "needs a node:", term->text);
+        bool is_long = parser->at != NULL && word_bytes(parser->at) > 0;
+        return refuse(
+            parser,
+            is_long ? "too many nodes (write a range like n1-n9):" : "needs a node:", term->text);
     }
     raft_text_append(term->text, sizeof term->text, " %s", word);
     if (kinds[term->kind].follows == NODE_VALUE) {
@@ -288,7 +296,7 @@ static bool parse_break(struct parser *parser, struct raft_condition_term *term,
 static bool parse_regex(struct parser *parser, struct raft_condition_term *term)
 {
     int argument = parser->argument;
-    char regex[RAFT_CONDITION_TEXT];
+    char regex[WORD_BYTES];
     if (!next_word(parser)) {
         return refuse(parser, "needs a regular expression:", term->text);
     }
@@ -306,7 +314,7 @@ static bool parse_regex(struct parser *parser, struct raft_condition_term *term)
     memcpy(regex, parser->at, bytes);
     regex[bytes] = 0;
     parser->at = end;
-    raft_text_append(term->text, sizeof term->text, " %.100s", regex);
+    raft_text_append(term->text, sizeof term->text, " %s", regex);
     int error = regcomp(&term->regex, regex, REG_EXTENDED | REG_NOSUB);
     if (error != 0) {
         char why[80];

@@ -18,7 +18,7 @@
 enum {
     RAFT_CONDITION_TERMS_MAX = 32,
     RAFT_CONDITION_EXTENDED_MAX = 128,
-    RAFT_CONDITION_TEXT = 128
+    RAFT_CONDITION_TEXT = 512
 };
 
 /* Kind, name, and what follows the name. */

@@ -232,6 +232,7 @@ static void an_error_names_the_wrong_word(void **state)
         {"up=n1", "needs a space"},
         {"up bo-gus", "not a node"},
         {"up minority", "at random"},
+        {"not up n1,!follower", "at random"},
         {"state n1", "NODE=NAME"},
         {"state n1=boss", "no such state"},
         {"substate n1=boss", "no such substate"},
@@ -293,6 +294,7 @@ static void commit_plus_counts_from_the_first_check(void **state)
     struct fixture fixture;
     char message[200] = "";
     fixture_open(&fixture, 1);
+    assert_false(holds(&fixture, "commit+18446744073709551615"));
     struct raft_condition *condition = parse("commit+2", 0, message, sizeof message);
     assert_false(raft_condition_holds(condition, fixture_look(&fixture)));
     struct raft_shm_node record = fixture_record(&fixture, 1);
@@ -319,6 +321,11 @@ static void a_short_state_is_found_in_the_events(void **state)
         .seq = 7, .type = RAFT_SHM_EVENT_SUBSTATE, .node = 2, .a = RAFT_SUBSTATE_VOTING};
     raft_condition_event(condition, &old);
     assert_false(raft_condition_holds(condition, fixture_look(&fixture)));
+    struct raft_shm_event other = {
+        .seq = 8, .type = RAFT_SHM_EVENT_SUBSTATE, .node = 3, .a = RAFT_SUBSTATE_VOTING};
+    for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) { /* They must leave room for n2. */
+        raft_condition_event(condition, &other);
+    }
     struct raft_shm_event news = {
         .seq = 8, .type = RAFT_SHM_EVENT_SUBSTATE, .node = 2, .a = RAFT_SUBSTATE_VOTING};
     raft_condition_event(condition, &news);
@@ -339,7 +346,7 @@ static void stable_is_a_leader_unchanged_for_the_hold(void **state)
     fixture_open(&fixture, 1);
     struct raft_condition *condition = parse("stable", 0, message, sizeof message);
     raft_condition_set_hold(condition, 60000000);
-    assert_true(raft_condition_has_stable(condition));
+    assert_true(raft_condition_is_only_stable(condition));
     assert_false(raft_condition_holds(condition, fixture_look(&fixture)));
     assert_true(raft_condition_deadline(condition) <= fixture.view.now + 60000000);
     fixture_pass(&fixture, 61000000);
@@ -372,6 +379,22 @@ static void stable_counts_from_the_event_of_the_leader(void **state)
                                    .time = raft_shm_now(fixture.shm) - 61000000};
     raft_condition_event(condition, &event);
     assert_true(raft_condition_holds(condition, fixture_look(&fixture)));
+    /* The same leader after a time without one. */
+    fixture.view.leader = 0;
+    assert_false(raft_condition_holds(condition, &fixture.view));
+    assert_false(raft_condition_holds(condition, fixture_look(&fixture)));
+    raft_condition_free(&condition);
+    /* The same after a pause that ended before the first look. */
+    condition = parse("stable", 0, message, sizeof message);
+    raft_condition_set_hold(condition, 60000000);
+    raft_condition_event(condition, &event);
+    event = (struct raft_shm_event){.seq = 2,
+                                    .type = RAFT_SHM_EVENT_PROCESS,
+                                    .node = 1,
+                                    .a = RAFT_SHM_PROCESS_UP,
+                                    .time = fixture.view.now};
+    raft_condition_event(condition, &event);
+    assert_false(raft_condition_holds(condition, fixture_look(&fixture)));
     raft_condition_free(&condition);
     fixture_close(&fixture);
 }
@@ -487,6 +510,19 @@ static void only_some_conditions_expect_a_node_to_exit(void **state)
     }
 }
 
+static void all_nodes_can_be_listed(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    char text[256] = "up n1";
+    for (raft_id id = 2; id <= RAFT_NODES_MAX; id++) {
+        snprintf(text + strlen(text), sizeof text - strlen(text), ",n%u", id);
+    }
+    fixture_open(&fixture, RAFT_NODES_MAX);
+    assert_true(holds(&fixture, text));
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -504,6 +540,7 @@ int main(void)
         cmocka_unit_test(break_is_true_from_a_hit_to_the_next_thaw),
         cmocka_unit_test(every_term_has_an_explanation),
         cmocka_unit_test(only_some_conditions_expect_a_node_to_exit),
+        cmocka_unit_test(all_nodes_can_be_listed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
