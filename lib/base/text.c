@@ -190,6 +190,19 @@ void raft_text_append(char *text, size_t bytes, const char *format, ...)
     va_end(list);
 }
 
+void raft_text_mark_cut(char *text, size_t bytes)
+{
+    static const char mark[] = " ...";
+    if (strlen(text) + 1 < bytes) {
+        return;
+    }
+    size_t end = bytes - sizeof mark;
+    while (end > 0 && text[end] != ' ' && text[end] != '\n') {
+        end--;
+    }
+    memcpy(text + end, mark, sizeof mark);
+}
+
 enum raft_error raft_text_fail(char *message, size_t message_bytes, enum raft_error error,
                                const char *format, ...)
 {

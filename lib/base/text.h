@@ -41,6 +41,9 @@ size_t raft_text_wrap(const char *text, size_t room);
 void raft_text_append(char *text, size_t bytes, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* If a text fills its buffer, ends it with " ..." after a whole word. bytes is at least 5. */
+void raft_text_mark_cut(char *text, size_t bytes);
+
 /* Writes the message of a function that fails, unless message is NULL. Returns error. */
 enum raft_error raft_text_fail(char *message, size_t message_bytes, enum raft_error error,
                                const char *format, ...) __attribute__((format(printf, 4, 5)));

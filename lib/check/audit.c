@@ -9,6 +9,7 @@
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/text.h"
 
 enum { NAME_BYTES = 24 };
 
@@ -95,6 +96,7 @@ void raft_audit_fail(struct raft_audit *audit, const char *format, ...)
     va_start(arguments, format);
     (void)vsnprintf(audit->failure + used, sizeof audit->failure - (size_t)used, format, arguments);
     va_end(arguments);
+    raft_text_mark_cut(audit->failure, sizeof audit->failure);
 }
 
 struct raft_audit_node *raft_audit_node(struct raft_audit *audit, raft_id id)

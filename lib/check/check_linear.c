@@ -201,15 +201,20 @@ static void report(struct linear_state *s, struct raft_audit *audit,
     size_t used = 0;
     raft_history_search(s->history, raft_history_at(s->history, number)->object, 0, &report);
     text[0] = '\0';
-    for (uint32_t i = 0; i < report.conflict_count && i < RAFT_HISTORY_CONFLICT_MAX; i++) {
+    uint32_t i = 0;
+    for (; i < report.conflict_count && i < RAFT_HISTORY_CONFLICT_MAX; i++) {
         raft_history_text(raft_history_at(s->history, report.conflict[i]), line, sizeof line);
         if (used + strlen(line) + 3 > sizeof text) {
             break;
         }
         used += (size_t)snprintf(text + used, sizeof text - used, "; %s", line);
     }
-    raft_audit_fail(audit, "client %u: command %llu at %llu %s%s%s", call->client, (ull)call->seq,
-                    (ull)call->index, what, findings[report.verdict], text);
+    char more[24] = "";
+    if (i < report.conflict_count) {
+        (void)snprintf(more, sizeof more, "; and %u more", report.conflict_count - i);
+    }
+    raft_audit_fail(audit, "client %u: command %llu at %llu %s%s%s%s", call->client, (ull)call->seq,
+                    (ull)call->index, what, findings[report.verdict], text, more);
 }
 
 static struct outcome run_command(struct linear_state *s, raft_index index, struct raft_span bytes)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 
 /* How many are remembered: the newest terms, and marks by their index. */
 enum { TERMS = 1024, MARKS = 16384 };
@@ -475,5 +476,6 @@ static void fail(struct raft_live *live, enum raft_live_check check, const char 
     va_start(arguments, format);
     (void)vsnprintf(result->text, sizeof result->text, format, arguments);
     va_end(arguments);
+    raft_text_mark_cut(result->text, sizeof result->text);
     result->state = RAFT_LIVE_BROKEN;
 }

@@ -102,6 +102,13 @@ struct raft_history_report {
     uint32_t conflict_count;
 };
 
+/* Returns how many operations of the conflict are not listed. */
+static inline uint32_t raft_history_unlisted(const struct raft_history_report *report)
+{
+    uint32_t count = report->conflict_count;
+    return count > RAFT_HISTORY_CONFLICT_MAX ? count - RAFT_HISTORY_CONFLICT_MAX : 0;
+}
+
 struct raft_history;
 
 struct raft_history *raft_history_create(const struct raft_history_model *model);

@@ -3,6 +3,7 @@
  * The sentences of a recording: what happened, then why or what follows.
  */
 #include "recorder/describe.h"
+#include "base/text.h"
 
 /* Quotes the failed check. For a program that leads with too few votes, names the missing ones. */
 static void describe_broken(const struct raft_recording *recording, struct raft_describe *tell)
@@ -80,6 +81,8 @@ bool raft_describe_step(const struct raft_recording *recording, struct raft_desc
     *tell = (struct raft_describe){.text = ""};
     name_source(recording, tell);
     functions[recording->facts.list[0].kind](recording, tell);
+    raft_text_mark_cut(tell->text, sizeof tell->text);
+    raft_text_mark_cut(tell->why.text, sizeof tell->why.text);
     return tell->text[0] != '\0';
 }
 

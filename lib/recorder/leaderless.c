@@ -115,8 +115,8 @@ __attribute__((format(printf, 2, 3))) static void add_reason(struct raft_leaderl
     va_list list;
     va_start(list, format);
     if (gap->count < RAFT_LEADERLESS_REASONS) {
-        /* A long list may be cut. */
-        (void)vsnprintf(gap->reasons[gap->count++], RAFT_LEADERLESS_TEXT, format, list);
+        (void)vsnprintf(gap->reasons[gap->count], RAFT_LEADERLESS_TEXT, format, list);
+        raft_text_mark_cut(gap->reasons[gap->count++], RAFT_LEADERLESS_TEXT);
     }
     va_end(list);
 }

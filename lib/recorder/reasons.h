@@ -10,7 +10,7 @@
 
 #include "recorder/elections.h"
 
-enum { RAFT_REASONS_TEXT = 160 };
+enum { RAFT_REASONS_TEXT = RAFT_SHM_CAUSE_TEXT + 64 }; /* three nodes and their cause */
 
 enum raft_reason_kind {
     RAFT_REASON_NONE,

@@ -4,6 +4,7 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/text.h"
 #include "recorder/reasons.h"
@@ -100,6 +101,10 @@ void raft_reasons_split(const struct raft_candidacy *const list[], const uint32_
     (void)snprintf(text, RAFT_REASONS_TEXT, "Split vote in term %" PRIu64 ":",
                    count > 0 ? list[0]->term : 0);
     for (uint32_t i = 0; i < count; i++) {
+        if (strlen(text) + 64 > RAFT_REASONS_TEXT) { /* The end of the sentence needs room. */
+            raft_text_append(text, RAFT_REASONS_TEXT, ", and %u more", count - i);
+            break;
+        }
         const char *unit = i > 0 ? "" : votes[i] == 1 ? " vote" : " votes";
         raft_text_append(text, RAFT_REASONS_TEXT, "%s n%u %u%s", i > 0 ? "," : "", list[i]->id,
                          votes[i], unit);
@@ -152,6 +157,7 @@ void raft_reasons_round(const struct raft_elections *elections, const struct raf
         raft_text_append(text, bytes, quorum != 0 ? ", %u needed." : ".", quorum);
         add_refusals(elections, best, text, bytes);
     }
+    raft_text_mark_cut(text, bytes);
 }
 
 static const char *name_step_down(enum raft_step_down_reason reason)

@@ -48,6 +48,7 @@ struct raft_scene_group raft_scene_group(const struct raft_scene *scene, uint64_
             raft_text_append(group.names, sizeof group.names, "%sn%u", before, scene->nodes[i].id);
         }
     }
+    raft_text_mark_cut(group.names, sizeof group.names);
     return group;
 }
 

@@ -87,6 +87,7 @@ void raft_target_describe(const struct raft_view *view, char *text, size_t bytes
         const char *before = i == 0 ? "" : i + 1 == count ? " and " : ", ";
         raft_text_append(text, bytes, "%sn%u", before, view->nodes[i].id);
     }
+    raft_text_mark_cut(text, bytes);
 }
 
 enum raft_error raft_target_parse(const char *text, const struct raft_view *view,

@@ -102,6 +102,16 @@ write_history() {
   done > "$RAFTCTL_HOME/history"
 }
 
+@test "check --history counts the operations of a conflict that it does not list" {
+  local operations=() i
+  for i in {1..17}; do
+    operations+=('"verb":"push","key":"q","value":"x";"status":"ok"' '"verb":"pop","key":"q";"status":"ok","value":"x"')
+  done
+  write_history "${operations[@]}" "${operations[1]}"
+  run -10 raftctl check --history "$RAFTCTL_HOME/history"
+  assert_line --regexp '^  and [0-9]+ more, not listed$'
+}
+
 @test "check --history names answers that contradict each other" {
   write_history '"verb":"put","key":"a","value":"1";"status":"ok"' '"verb":"put","key":"a","value":"2";"status":"ok"' \
     '"verb":"put","key":"b","value":"3";"status":"ok"' '"verb":"get","key":"a";"status":"ok","value":"1"'

@@ -248,6 +248,17 @@ static void test_random_system_differs(void **state)
     assert_true(raft_random_system() != raft_random_system());
 }
 
+static void a_cut_text_is_marked(void **state)
+{
+    (void)state;
+    char text[16] = "n10, n11, n12,";
+    raft_text_mark_cut(text, sizeof text);
+    assert_string_equal(text, "n10, n11, n12,");
+    raft_text_append(text, sizeof text, " n13");
+    raft_text_mark_cut(text, sizeof text);
+    assert_string_equal(text, "n10, n11, ...");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -266,6 +277,7 @@ int main(void)
         cmocka_unit_test(test_random_is_replayable_and_bounded),
         cmocka_unit_test(test_random_is_xoshiro),
         cmocka_unit_test(test_random_system_differs),
+        cmocka_unit_test(a_cut_text_is_marked),
     };
 
     return cmocka_run_group_tests_name("base", tests, NULL, NULL);

@@ -217,6 +217,27 @@ static void old_candidacies_are_forgotten(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+static void long_texts_keep_their_end(void **state)
+{
+    (void)state;
+    struct raft_reason reason;
+    const struct raft_candidacy *list[RAFT_NODES_MAX];
+    const uint32_t votes[RAFT_NODES_MAX] = {0};
+    (void)fixture_look(&fixture);
+    fixture.view.leader = 1;
+    struct raft_shm_cause *cause = &fixture.view.nodes[1].cause;
+    *cause = (struct raft_shm_cause){.kind = RAFT_SHM_CAUSE_TOLD};
+    memset(cause->text, 'x', sizeof cause->text - 1);
+    assert_true(raft_reasons_view(&fixture.view, &reason));
+    assert_non_null(strstr(reason.text, cause->text));
+    trace(1, RAFT_TRACE_ELECTION_STARTED, 0, 7, 0);
+    for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
+        list[i] = last();
+    }
+    raft_reasons_split(list, votes, RAFT_NODES_MAX, 32, reason.text);
+    assert_non_null(strstr(reason.text, " more; a leader needs 32."));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -226,6 +247,7 @@ int main(void)
         TEST(the_first_timer_is_explained),
         TEST(a_term_without_a_leader_is_explained),
         TEST(old_candidacies_are_forgotten),
+        TEST(long_texts_keep_their_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -246,8 +246,12 @@ static struct raft_json *describe(const struct chaos_key *key, struct raft_histo
             add_request(request, list, lines);
         }
     }
+    raft_text_mark_cut(lines, sizeof lines);
     (void)snprintf(text, bytes, "wrong answers for key %" PRIu64 ": no order explains them%s",
                    key->number, lines);
+    if (raft_history_unlisted(report) > 0) {
+        append(text, bytes, "\nand up to %u more, not listed", raft_history_unlisted(report));
+    }
     return json;
 }
 

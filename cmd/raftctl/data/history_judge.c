@@ -330,6 +330,11 @@ static void list_conflict(const struct history_part *part, const struct raft_his
                  operation->answered, operation->text);
         raft_json_add_string(conflict, NULL, text);
     }
+    if (raft_history_unlisted(report) > 0) {
+        char text[64];
+        snprintf(text, sizeof text, "and %u more, not listed", raft_history_unlisted(report));
+        raft_json_add_string(conflict, NULL, text);
+    }
 }
 
 static const struct raft_history_model *find_model(const struct history_part *part)
