@@ -218,6 +218,37 @@ static bool reaches_majority(const struct raft_view *view, const struct raft_vie
            (old == 0 || raft_reasons_reached(view, node, RAFT_MEMBER_OLD_VOTER) > old / 2);
 }
 
+/* Names the majority that is missing. A joint configuration needs two. */
+static bool name_cut(const struct raft_view *view, const char *ways, struct raft_reason *reason)
+{
+    const struct raft_view_node *leader = raft_view_find(view, view->leader);
+    const char *noun = view->nodes_count != view->voters ? "voters" : "nodes";
+    uint32_t old = raft_config_count(&view->config, RAFT_MEMBER_OLD_VOTER);
+    if (leader == NULL && old != 0) {
+        return set_reason(reason, RAFT_REASON_CUT,
+                          "No node reaches %u of %u new and %u of %u old voters%s.", view->quorum,
+                          view->voters, old / 2 + 1, old, ways);
+    }
+    if (leader == NULL) {
+        return set_reason(reason, RAFT_REASON_CUT,
+                          "No node reaches %u of %u %s%s, as a leader must.", view->quorum,
+                          view->voters, noun, ways);
+    }
+    if (!is_up(leader) || is_frozen_alone(view, leader)) {
+        return set_reason(reason, RAFT_REASON_CUT, "n%u leads, but it is %s.", leader->id,
+                          is_up(leader) ? "frozen" : raft_view_process_name(leader));
+    }
+    uint32_t reached = raft_reasons_reached(view, leader, RAFT_MEMBER_VOTER);
+    if (reached >= view->quorum) {
+        return set_reason(reason, RAFT_REASON_CUT,
+                          "n%u reaches %u of %u old voters%s, a commit needs %u.", leader->id,
+                          raft_reasons_reached(view, leader, RAFT_MEMBER_OLD_VOTER), old, ways,
+                          old / 2 + 1);
+    }
+    return set_reason(reason, RAFT_REASON_CUT, "n%u reaches %u of %u %s%s, a commit needs %u.",
+                      leader->id, reached, view->voters, noun, ways, view->quorum);
+}
+
 static bool explain_cut(const struct raft_view *view, struct raft_reason *reason)
 {
     uint32_t running = 0;
@@ -241,14 +272,5 @@ static bool explain_cut(const struct raft_view *view, struct raft_reason *reason
                        running < view->quorum ? "Only " : "", running, view->voters,
                        running == 1 ? "s" : "");
     }
-    const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    const char *noun = view->nodes_count != view->voters ? "voters" : "nodes";
-    const char *ways = is_one_way ? " both ways" : "";
-    if (leader != NULL) {
-        return set_reason(reason, RAFT_REASON_CUT, "n%u reaches %u of %u %s%s, a commit needs %u.",
-                          leader->id, raft_reasons_reached(view, leader, RAFT_MEMBER_VOTER),
-                          view->voters, noun, ways, view->quorum);
-    }
-    return set_reason(reason, RAFT_REASON_CUT, "No node reaches %u of %u %s%s, as a leader must.",
-                      view->quorum, view->voters, noun, ways);
+    return name_cut(view, is_one_way ? " both ways" : "", reason);
 }

@@ -238,6 +238,23 @@ static void long_texts_keep_their_end(void **state)
     assert_non_null(strstr(reason.text, " more; a leader needs 32."));
 }
 
+static void a_leader_that_reaches_all_is_not_called_cut_off(void **state)
+{
+    (void)state;
+    struct raft_reason reason;
+    struct raft_view *view = &fixture.view;
+    (void)fixture_look(&fixture);
+    view->leader = 1;
+    view->frozen = false;
+    view->nodes[0].frozen = true;
+    assert_true(raft_reasons_view(view, &reason));
+    assert_string_equal(reason.text, "n1 leads, but it is frozen.");
+    view->nodes[0].frozen = false;
+    assert_true(raft_config_set(&view->config, 9, RAFT_MEMBER_OLD_VOTER));
+    assert_true(raft_reasons_view(view, &reason));
+    assert_string_equal(reason.text, "n1 reaches 0 of 1 old voters, a commit needs 1.");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -248,6 +265,7 @@ int main(void)
         TEST(a_term_without_a_leader_is_explained),
         TEST(old_candidacies_are_forgotten),
         TEST(long_texts_keep_their_end),
+        TEST(a_leader_that_reaches_all_is_not_called_cut_off),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
