@@ -17,6 +17,7 @@
 void raft_elections_free(struct raft_elections *elections)
 {
     free(elections->list);
+    free(elections->nodes);
     *elections = (struct raft_elections){.count = 0};
 }
 
@@ -84,9 +85,18 @@ static struct raft_candidacy *add_one(struct raft_elections *elections)
     return &elections->list[elections->count++];
 }
 
+/* The result is valid until a call with another id. */
 static struct raft_elections_node *node_of(struct raft_elections *elections, raft_id id)
 {
-    return &elections->nodes[id % (RAFT_NODES_MAX + 1)];
+    for (size_t i = 0; i < elections->nodes_count; i++) {
+        if (elections->nodes[i].id == id) {
+            return &elections->nodes[i];
+        }
+    }
+    elections->nodes = raft_array_reserve(elections->nodes, &elections->nodes_room,
+                                          elections->nodes_count + 1, sizeof *elections->nodes);
+    elections->nodes[elections->nodes_count] = (struct raft_elections_node){.id = id};
+    return &elections->nodes[elections->nodes_count++];
 }
 
 static struct raft_candidacy *begin_one(struct raft_elections *elections,

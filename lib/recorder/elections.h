@@ -102,11 +102,14 @@ struct raft_elections {
     bool has_changed; /* a change of the members was seen */
     bool has_unread;  /* a program was elected by votes that could not be read */
     uint32_t voters;  /* before the first change of the members; 0 = unknown */
+    size_t nodes_count;
+    size_t nodes_room;
     struct raft_elections_node {
+        raft_id id;
         struct raft_trigger trigger; /* of its next candidacy */
         uint64_t commanded;          /* when `campaign` was last sent to it; 0 = never */
         raft_term term;              /* the last one that it showed; 0 = none */
-    } nodes[RAFT_NODES_MAX + 1];     /* by id modulo the size */
+    } * nodes;                       /* owned */
 };
 
 enum raft_result {

@@ -169,6 +169,7 @@ struct raft_recording_seat *raft_recording_seat(struct raft_recording *recording
     uint32_t count = recording->present.count;
     node = raft_scene_take(&recording->present, id);
     if (node == NULL) {
+        recording->lacks_nodes = true;
         return NULL;
     }
     const struct raft_recording_change member = {
@@ -183,6 +184,18 @@ struct raft_recording_seat *raft_recording_seat(struct raft_recording *recording
     memmove(seat + 1, seat, (count - place) * sizeof *seat);
     *seat = (struct raft_recording_seat){.id = id, .input = recording->count};
     return seat;
+}
+
+struct raft_recording_peer *raft_recording_peer(struct raft_recording_seat *seat, raft_id id)
+{
+    struct raft_recording_peer *peer = seat->peers;
+    while (peer->id != id && peer->id != 0 && peer < &seat->peers[RAFT_NODES_MAX - 1]) {
+        peer++;
+    }
+    if (peer->id != id) {
+        *peer = (struct raft_recording_peer){.id = id};
+    }
+    return peer;
 }
 
 static void drop_older_half(struct raft_recording *recording)

@@ -275,7 +275,7 @@ static void take_request(struct raft_recording *recording, const struct raft_shm
     for (uint32_t i = 0; i < recording->present.count; i++) {
         struct raft_fact *timeout = &recording->seats[i].timeout;
         timeout->first = timeout->way == RAFT_FACT_TIMER ? event->node : 0; /* It asks later. */
-        recording->seats[i].peers[event->node % RAFT_NODES_MAX].answer.peer = 0;
+        raft_recording_peer(&recording->seats[i], event->node)->answer.peer = 0;
     }
     raft_facts_add(recording, &fact);
     set_node(recording, event->node, RAFT_SCENE_CANDIDATE, is_pre ? node->term : event->c,
@@ -323,11 +323,11 @@ static bool tell_answers(struct raft_recording *recording, const struct raft_fac
     const struct raft_scene_node *candidate = find(recording, answer->peer);
     for (uint32_t i = 0; i < recording->present.count; i++) {
         const struct raft_fact *fact =
-            &recording->seats[i].peers[answer->peer % RAFT_NODES_MAX].answer;
+            &raft_recording_peer(&recording->seats[i], answer->peer)->answer;
         is_news |= is_repeated(fact, answer) && fact->last != 0;
     }
     for (uint32_t i = 0; i < recording->present.count && is_news; i++) {
-        struct raft_fact *fact = &recording->seats[i].peers[answer->peer % RAFT_NODES_MAX].answer;
+        struct raft_fact *fact = &raft_recording_peer(&recording->seats[i], answer->peer)->answer;
         const struct raft_scene_node *voter = &recording->present.nodes[i];
         bool leads =
             voter->role == RAFT_SCENE_LEADER && fact->number == 1 + RAFT_VOTE_REASON_LEADER;
@@ -358,7 +358,7 @@ static void take_answer(struct raft_recording *recording, const struct raft_shm_
                              .number = is_yes ? 0 : 1 + (event->c & UINT32_MAX),
                              .limit = is_yes ? 0 : event->c >> 32};
     struct raft_recording_seat *seat = raft_recording_seat(recording, event->node);
-    struct raft_fact *queued = &seat->peers[id % RAFT_NODES_MAX].answer;
+    struct raft_fact *queued = &raft_recording_peer(seat, id)->answer;
     if (is_repeated(queued, &fact) ||
         (is_yes && !fact.is_pre && seat->voted == fact.term && node->vote == id)) {
         return; /* to a repeated question */

@@ -170,13 +170,14 @@ struct raft_recording_seat {
     raft_index acked;            /* it has acknowledged this entry, which the scene lacked; or 0 */
     uint64_t leave;              /* reason + 1 of the last step down */
     struct raft_recording_peer {
+        raft_id id;        /* 0 = the place is free */
         raft_index commit; /* the last one that it has sent */
         raft_index first;  /* of the entries that it has sent last .. */
         raft_index last;
         uint64_t asked;          /* 2 * term + pre of the last request for a vote */
         struct raft_fact answer; /* the last one, if that peer has not asked anew since */
         uint64_t processed;      /* id of the last request from there that is shown */
-    } peers[RAFT_NODES_MAX];     /* by id modulo the size */
+    } peers[RAFT_NODES_MAX];     /* see raft_recording_peer() */
 };
 
 /* What a step says: its fact, and the reason for it or what follows from it. */
@@ -196,6 +197,7 @@ struct raft_recording {
     bool is_whole;              /* it has the first event of the cluster */
     struct raft_config members; /* at the beginning; count 0 = all nodes vote */
     bool is_cut;                /* the beginning was left out */
+    bool lacks_nodes;           /* the scene had no room for a node */
     uint64_t begin;
     uint64_t now;
     raft_index config;            /* of the members in the present scene */
@@ -246,6 +248,8 @@ void raft_recording_insert(struct raft_recording *recording, size_t place,
 void raft_recording_match(struct raft_recording *recording, const struct raft_scene_node *from,
                           const struct raft_scene_node *to, bool is_applied);
 struct raft_recording_seat *raft_recording_seat(struct raft_recording *recording, raft_id id);
+/* Returns what a seat remembers of a peer. If there is no room, another peer is forgotten. */
+struct raft_recording_peer *raft_recording_peer(struct raft_recording_seat *seat, raft_id id);
 
 /* recording_cluster.c */
 enum raft_recording_member raft_recording_member(const struct raft_config *config, raft_id id);

@@ -125,7 +125,16 @@ static struct raft_json *write_head(const struct raft_recording *recording, cons
     raft_json_add_string(json, "title", title);
     raft_json_add_string(json, "about", recording->about);
     raft_json_add_string(json, "from", from);
-    raft_json_add_string(json, "begins", begins != NULL || is_whole ? begins : lost);
+    begins = begins != NULL || is_whole ? begins : lost;
+    char note[320];
+    if (recording->lacks_nodes) {
+        (void)snprintf(
+            note, sizeof note,
+            "%s%sOnly the first %d nodes of this run are shown: counts of nodes may be too low.",
+            begins != NULL ? begins : "", begins != NULL ? " " : "", RAFT_NODES_MAX);
+        begins = note;
+    }
+    raft_json_add_string(json, "begins", begins);
     raft_json_add(json, "nodes", nodes);
     raft_json_add_integer(json, "quorum", raft_scene_quorum(&recording->present));
     raft_json_add_string(json, "unit", "ms");
@@ -185,8 +194,9 @@ struct raft_json *raft_recording_json(const struct raft_recording *recording, co
 struct raft_recording_stream {
     struct raft_recording_writer writer;
     char *title;
-    uint32_t nodes; /* in the last head */
-    uint64_t next;  /* change, counted from the beginning of the run */
+    uint32_t nodes;   /* in the last head */
+    bool lacks_nodes; /* as the last head said */
+    uint64_t next;    /* change, counted from the beginning of the run */
 };
 
 struct raft_recording_stream *raft_recording_stream_create(const struct raft_recording *recording,
@@ -210,6 +220,7 @@ static void begin_again(struct raft_recording_stream *stream)
     stream->writer.part = 0;
     stream->next = recording->dropped;
     stream->nodes = recording->present.count;
+    stream->lacks_nodes = recording->lacks_nodes;
     raft_json_add(stream->writer.events, NULL, write_head(recording, stream->title, NULL, NULL));
     write_start(&stream->writer, recording->dropped > 0);
 }
@@ -222,7 +233,8 @@ struct raft_json *raft_recording_stream_read(struct raft_recording_stream *strea
     if (recording->steps == 0) {
         return writer->events;
     }
-    if (stream->nodes != recording->present.count || stream->next < recording->dropped) {
+    if (stream->nodes != recording->present.count ||
+        stream->lacks_nodes != recording->lacks_nodes || stream->next < recording->dropped) {
         begin_again(stream);
     }
     write_changes(writer, stream->next - recording->dropped, true);

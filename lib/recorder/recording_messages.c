@@ -61,7 +61,7 @@ static void receive(struct raft_recording *recording, const struct raft_message 
     to->input = recording->count;
     for (size_t i = 0; i < recording->flights_count; i++) {
         if (raft_shm_is_same_message(&recording->flights[i].message, message)) {
-            to->peers[message->from % RAFT_NODES_MAX].processed = message->id;
+            raft_recording_peer(to, message->from)->processed = message->id;
             raft_recording_set(recording, RAFT_RECORDING_GOT, message->to,
                                recording->flights[i].number);
             end_flight(recording, i);
@@ -161,7 +161,7 @@ static bool is_new_append(struct raft_recording_peer *peer, const struct raft_ap
 
 static bool is_shown(struct raft_recording_seat *from, const struct raft_message *message)
 {
-    struct raft_recording_peer *peer = &from->peers[message->to % RAFT_NODES_MAX];
+    struct raft_recording_peer *peer = raft_recording_peer(from, message->to);
     uint64_t question = 2 * message->term;
     bool is_new = false;
     switch (message->type) {

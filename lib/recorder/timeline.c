@@ -80,25 +80,41 @@ const struct raft_timeline_node *raft_timeline_find(const struct raft_timeline *
                : NULL;
 }
 
+static enum raft_timeline_state last_state(const struct raft_timeline_node *node)
+{
+    return node->count > 0 ? node->spans[node->count - 1].state : RAFT_TIMELINE_UNKNOWN;
+}
+
+/* Forgets the node that has been down longest. If none is down, it is the first one. */
+static void forget_node(struct raft_timeline *timeline)
+{
+    struct raft_timeline_node *old = timeline->nodes;
+    uint64_t since = timeline->end;
+    for (struct raft_timeline_node *n = old; n < timeline->nodes + RAFT_NODES_MAX; n++) {
+        if (last_state(n) == RAFT_TIMELINE_DOWN && n->spans[n->count - 1].begin <= since) {
+            old = n;
+            since = n->spans[n->count - 1].begin;
+        }
+    }
+    timeline->forgotten = since > timeline->forgotten ? since : timeline->forgotten;
+    free(old->spans);
+    memmove(old, old + 1, (size_t)(&timeline->nodes[--timeline->nodes_count] - old) * sizeof *old);
+}
+
 static struct raft_timeline_node *take_node(struct raft_timeline *timeline, raft_id id)
 {
-    struct raft_timeline_node *node = &timeline->nodes[find_place(timeline, id)];
     if (raft_timeline_find(timeline, id) != NULL) {
-        return node;
+        return &timeline->nodes[find_place(timeline, id)];
     }
     if (timeline->nodes_count == RAFT_NODES_MAX) {
-        return NULL; /* Members that left long ago made room for so many others. */
+        forget_node(timeline);
     }
+    struct raft_timeline_node *node = &timeline->nodes[find_place(timeline, id)];
     size_t behind = timeline->nodes_count - (size_t)(node - timeline->nodes);
     memmove(node + 1, node, behind * sizeof *node);
     timeline->nodes_count++;
     *node = (struct raft_timeline_node){.id = id};
     return node;
-}
-
-static enum raft_timeline_state last_state(const struct raft_timeline_node *node)
-{
-    return node->count > 0 ? node->spans[node->count - 1].state : RAFT_TIMELINE_UNKNOWN;
 }
 
 static raft_term last_term(const struct raft_timeline_node *node)
@@ -425,7 +441,7 @@ void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *v
 
 uint64_t raft_timeline_known(const struct raft_timeline *timeline)
 {
-    uint64_t known = timeline->begin;
+    uint64_t known = timeline->forgotten > timeline->begin ? timeline->forgotten : timeline->begin;
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         const struct raft_timeline_node *node = &timeline->nodes[i];
         if (node->has_forgotten && node->spans[0].begin > known) {

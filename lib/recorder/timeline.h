@@ -73,6 +73,7 @@ struct raft_timeline {
     raft_term term;     /* of the newest leader */
     uint64_t contested; /* since when there are candidates; 0 = a leader was alone since */
     struct raft_timeline_election won; /* the last one */
+    uint64_t forgotten; /* last change of the nodes that made room for others; 0 = none did */
     uint32_t nodes_count;
     struct raft_timeline_node nodes[RAFT_NODES_MAX]; /* ascending by id */
 };

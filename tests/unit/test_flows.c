@@ -92,12 +92,30 @@ static void test_the_last_election(void **state)
     raft_timeline_free(&timeline);
 }
 
+static void test_a_node_that_left_makes_room(void **state)
+{
+    (void)state;
+    const struct raft_shm_event down = {
+        .type = RAFT_SHM_EVENT_PROCESS, .node = 7, .a = RAFT_SHM_PROCESS_DOWN};
+    timeline.is_complete = true;
+    for (raft_id id = 1; id <= RAFT_NODES_MAX; id++) {
+        (void)become(id, RAFT_ROLE_FOLLOWER, 1, id);
+    }
+    raft_timeline_event(&timeline, &down, 100);
+    (void)become(64, RAFT_ROLE_LEADER, 2, 110);
+    assert_int_equal(raft_timeline_leader(&timeline, 2), 64);
+    assert_null(raft_timeline_find(&timeline, 7));
+    assert_int_equal(raft_timeline_known(&timeline), 100);
+    raft_timeline_free(&timeline);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_messages_are_paired),
         cmocka_unit_test(test_nothing_is_lost_while_the_cluster_is_frozen),
         cmocka_unit_test(test_the_last_election),
+        cmocka_unit_test(test_a_node_that_left_makes_room),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -255,6 +255,16 @@ static void a_leader_that_reaches_all_is_not_called_cut_off(void **state)
     assert_string_equal(reason.text, "n1 reaches 0 of 1 old voters, a commit needs 1.");
 }
 
+static void nodes_1_and_65_have_their_own_triggers(void **state)
+{
+    (void)state;
+    trace(1, RAFT_TRACE_TRANSFER_ASKED, 2, 0, 0);
+    trace(65, RAFT_TRACE_ELECTION_STARTED, 0, 7, 0);
+    assert_int_equal(last()->trigger.kind, RAFT_TRIGGER_UNSEEN);
+    trace(1, RAFT_TRACE_ELECTION_STARTED, 0, 7, 0);
+    assert_int_equal(last()->trigger.kind, RAFT_TRIGGER_TRANSFER);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -266,6 +276,7 @@ int main(void)
         TEST(old_candidacies_are_forgotten),
         TEST(long_texts_keep_their_end),
         TEST(a_leader_that_reaches_all_is_not_called_cut_off),
+        TEST(nodes_1_and_65_have_their_own_triggers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

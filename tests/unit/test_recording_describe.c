@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -139,6 +140,18 @@ static void a_stream_that_has_missed_changes_begins_again(void **state)
         }
     }
     raft_recording_stream_free(&stream);
+}
+
+static void nodes_without_room_are_mentioned(void **state)
+{
+    (void)state;
+    begin_read(RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM);
+    for (raft_id id = 1; id <= RAFT_NODES_MAX + 1; id++) {
+        turn(id, RAFT_ROLE_FOLLOWER, 1);
+    }
+    struct raft_json *json = raft_recording_json(recording, "title", NULL, 1 << 30);
+    assert_non_null(strstr(raft_json_string(json, "begins", ""), "Only the first 63 nodes"));
+    raft_json_free(&json);
 }
 
 static void a_leader_still_leads_after_a_pause(void **state)
@@ -459,6 +472,7 @@ int main(void)
         cmocka_unit_test(a_state_without_messages_has_no_reason),
         cmocka_unit_test(copies_are_not_counted_while_a_log_is_unknown),
         cmocka_unit_test(a_stream_that_has_missed_changes_begins_again),
+        cmocka_unit_test(nodes_without_room_are_mentioned),
         cmocka_unit_test(a_leader_still_leads_after_a_pause),
         cmocka_unit_test(a_frozen_leader_has_no_heartbeats_that_end),
         cmocka_unit_test(a_program_gets_no_reason_that_was_not_seen),

@@ -149,6 +149,12 @@ static int run_timeline(struct call *call)
     raft_timeline_read(&timeline, call->shm);
     raft_timeline_end(&timeline, call->view,
                       view_runs(call->view) ? raft_shm_wall(call->shm) : timeline.end);
+    if (timeline.forgotten > timeline.begin) {
+        timeline.begin = timeline.forgotten;
+        fprintf(stderr,
+                "more than %d nodes took part: the oldest ones and their time are left out\n",
+                RAFT_NODES_MAX);
+    }
     if (last_ns != 0 && timeline.end - timeline.begin > last_ns) {
         timeline.begin = timeline.end - last_ns;
     }
