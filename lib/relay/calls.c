@@ -43,6 +43,8 @@ static int64_t open_port(struct socket_call *call, struct raft_shm_port port, bo
     int64_t result = failed != 0 ? -errno : 0;
     if (failed != 0) {
         raft_shm_claim_write(options->shm, options->slot, &port, &former);
+    } else {
+        raft_relay_check_shared(call->relay, call->fd, &port);
     }
     call->relay->ports_count += failed == 0;
     return result;
@@ -312,6 +314,17 @@ static bool read_address(struct socket_call *call)
     return raft_sockets_read(&call->made, address, &call->name.path, call->name.bytes);
 }
 
+/* Replaces the target 0.0.0.0 or :: as the kernel does: by the socket's own IPv4 address, or else
+ * by the loopback. */
+static void resolve_any(struct socket_call *call)
+{
+    const struct raft_shm_port own = raft_relay_own_port(call->fd, call->port.protocol);
+    bool is_ipv4 = raft_relay_is_ipv4(&call->port);
+    call->port.ip = is_ipv4 && raft_relay_is_ipv4(&own) && !raft_relay_is_any(&own)
+                        ? own.ip
+                        : raft_relay_loopback(is_ipv4 || raft_relay_is_ipv4(&own), own.protocol).ip;
+}
+
 static int64_t make_ip_call(struct socket_call *call, bool has_address)
 {
     long number = call->made.number;
@@ -333,6 +346,9 @@ static int64_t make_ip_call(struct socket_call *call, bool has_address)
     }
     if (number == SYS_listen) {
         return protocol == IPPROTO_UDP ? RAFT_SOCKETS_PASS : make_listen(call);
+    }
+    if (has_address && raft_relay_is_any(&call->port)) {
+        resolve_any(call);
     }
     bool has_group = has_address && is_group(call);
     if (has_group) {

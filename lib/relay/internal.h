@@ -24,6 +24,7 @@ enum raft_relay_report {
     RAFT_RELAY_GROUP,
     RAFT_RELAY_PROTOCOL,
     RAFT_RELAY_EARLY,
+    RAFT_RELAY_SHARED,
     RAFT_RELAY_RELIABLE,
     RAFT_RELAY_FULL,
     RAFT_RELAY_FAILED
@@ -142,6 +143,9 @@ bool raft_relay_is_local(const struct raft_shm_port *port);
 /* Finds the node of a local port, and the address that it really has. */
 struct raft_relay_target raft_relay_find_owner(const struct raft_relay *relay,
                                                const struct raft_shm_port *port);
+/* Reports if another node has the same address and port as this socket. The kernel then chooses
+ * the receiver. */
+void raft_relay_check_shared(struct raft_relay *relay, int fd, const struct raft_shm_port *port);
 bool raft_relay_is_peer(const struct raft_relay *relay, const struct raft_relay_target *target);
 /* Publishes that this node has a port. */
 struct raft_relay_port *raft_relay_claim(struct raft_relay *relay, const struct raft_shm_port *port,

@@ -106,40 +106,67 @@ bool raft_relay_is_local(const struct raft_shm_port *port)
            can_bind(&(struct raft_shm_port){.ip = port->ip, .protocol = RAFT_SHM_UDP});
 }
 
-/* Ranks a claim for a port; 0 = it does not count. A claim with another address counts too: a node
- * can have one number on several addresses, and only the last one is published. */
+/* Ranks a claim for a port; 0 = it does not count. A claim with another address counts only if it
+ * is for all interfaces. Such a socket is bound to ::1 only if it takes no IPv4. */
 static int rank_claim(const struct raft_shm_claim *claim, const struct raft_shm_port *port)
 {
-    bool is_same = IN6_ARE_ADDR_EQUAL(&claim->ip, &port->ip);
+    const struct raft_shm_port bound = {.ip = claim->ip};
     if (claim->pid == 0 || kill(claim->pid, 0) != 0) {
         return 0;
     }
-    if (port->protocol == RAFT_SHM_UNIX) {
-        return is_same;
+    if (IN6_ARE_ADDR_EQUAL(&claim->ip, &port->ip)) {
+        return 3;
     }
-    return is_same ? 3 : 1 + claim->is_any;
+    if (claim->is_any) {
+        bool is_ipv4 = raft_relay_is_ipv4(&bound);
+        return is_ipv4 == raft_relay_is_ipv4(port) ? 2 : is_ipv4;
+    }
+    return raft_relay_is_any(&bound); /* The kernel has bound it, at a send to another host. */
 }
 
-struct raft_relay_target raft_relay_find_owner(const struct raft_relay *relay,
-                                               const struct raft_shm_port *port)
+static struct raft_relay_target find_best(const struct raft_relay *relay,
+                                          const struct raft_shm_port *port, raft_id ignored)
 {
     struct raft_relay_target target = {.port = *port};
     struct raft_shm_claim best = {.node = 0};
     int best_rank = 0;
     for (uint32_t slot = 0; slot < relay->options.slots_count; slot++) {
-        struct raft_shm_claim claim = raft_shm_claim_read(relay->options.shm, slot, port);
-        int rank = rank_claim(&claim, port);
-        if (rank > best_rank || (rank > 0 && rank == best_rank && claim.made > best.made)) {
-            best = claim;
-            best_rank = rank;
-            target.slot = slot;
+        struct raft_shm_claim claim = {.made = 1};
+        for (uint32_t place = 0; claim.made != 0; place++) {
+            claim = raft_shm_claim_read_at(relay->options.shm, slot, port, place);
+            int rank = claim.node != ignored ? rank_claim(&claim, port) : 0;
+            if (rank > best_rank || (rank > 0 && rank == best_rank && claim.made > best.made)) {
+                best = claim;
+                best_rank = rank;
+                target.slot = slot;
+            }
         }
     }
     target.node = best.node;
     if (best.is_any) {
-        target.port.ip = raft_relay_is_ipv4(port) ? ipv4_loopback : best.ip;
+        target.port.ip = best.ip;
     }
     return target;
+}
+
+struct raft_relay_target raft_relay_find_owner(const struct raft_relay *relay,
+                                               const struct raft_shm_port *port)
+{
+    return find_best(relay, port, 0);
+}
+
+/* Without these options the kernel refuses a second socket, so another claim is an old one. */
+void raft_relay_check_shared(struct raft_relay *relay, int fd, const struct raft_shm_port *port)
+{
+    bool can_share = raft_relay_get_option(fd, SOL_SOCKET, SO_REUSEPORT) == 1 ||
+                     (port->protocol == RAFT_SHM_UDP &&
+                      raft_relay_get_option(fd, SOL_SOCKET, SO_REUSEADDR) == 1);
+    const struct raft_relay_target other = find_best(relay, port, relay->options.self);
+    if (can_share && other.node != 0 && IN6_ARE_ADDR_EQUAL(&other.port.ip, &port->ip)) {
+        raft_relay_report(relay, RAFT_RELAY_SHARED,
+                          "faults miss traffic to port %u: n%u has opened it on the same address",
+                          port->port, other.node);
+    }
 }
 
 bool raft_relay_is_peer(const struct raft_relay *relay, const struct raft_relay_target *target)
@@ -147,9 +174,10 @@ bool raft_relay_is_peer(const struct raft_relay *relay, const struct raft_relay_
     return target->node != 0 && target->node != relay->options.self;
 }
 
-static bool is_same_number(const struct raft_shm_port *one, const struct raft_shm_port *other)
+static bool is_same_port(const struct raft_shm_port *one, const struct raft_shm_port *other)
 {
-    return one->port == other->port && one->protocol == other->protocol;
+    return one->port == other->port && one->protocol == other->protocol &&
+           IN6_ARE_ADDR_EQUAL(&one->ip, &other->ip);
 }
 
 struct raft_relay_port *raft_relay_claim(struct raft_relay *relay, const struct raft_shm_port *port,
@@ -166,15 +194,14 @@ struct raft_relay_port *raft_relay_claim(struct raft_relay *relay, const struct 
                           strerror(errno));
     }
     struct raft_relay_port *own = relay->ports;
-    while (own != NULL && !is_same_number(&own->port, port)) {
+    while (own != NULL && !is_same_port(&own->port, port)) {
         own = own->next;
     }
     if (own == NULL) {
         own = raft_malloc(sizeof *own);
-        *own = (struct raft_relay_port){.proxy.fd = -1, .next = relay->ports};
+        *own = (struct raft_relay_port){.proxy.fd = -1, .next = relay->ports, .port = *port};
         relay->ports = own;
     }
-    own->port = *port;
     return own;
 }
 

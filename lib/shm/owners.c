@@ -5,22 +5,45 @@
 
 #include "shm/layout.h"
 
-static off_t find_offset(uint32_t slot, const struct raft_shm_port *port)
+static off_t find_offset(uint32_t slot, const struct raft_shm_port *port, uint32_t place)
 {
-    size_t number = ((size_t)slot * RAFT_SHM_PROTOCOLS + port->protocol) << 16 | port->port;
+    size_t row = ((size_t)place * RAFT_NODES_MAX + slot) * RAFT_SHM_PROTOCOLS + port->protocol;
+    size_t number = row << 16 | port->port;
     return (off_t)(RAFT_SHM_CLAIMS_OFFSET + number * sizeof(struct raft_shm_claim));
+}
+
+/* Returns the place of this address, or else the first unused one. */
+static uint32_t find_place(const struct raft_shm *shm, uint32_t slot,
+                           const struct raft_shm_port *port)
+{
+    for (uint32_t place = 0;; place++) {
+        const struct raft_shm_claim claim = raft_shm_claim_read_at(shm, slot, port, place);
+        if (claim.made == 0 || IN6_ARE_ADDR_EQUAL(&claim.ip, &port->ip)) {
+            return place;
+        }
+    }
 }
 
 bool raft_shm_claim_write(const struct raft_shm *shm, uint32_t slot,
                           const struct raft_shm_port *port, const struct raft_shm_claim *claim)
 {
-    return pwrite(shm->fd, claim, sizeof *claim, find_offset(slot, port)) == (ssize_t)sizeof *claim;
+    struct raft_shm_claim stored = *claim;
+    stored.ip = port->ip;
+    stored.made += stored.made == 0; /* The place stays in use. */
+    off_t offset = find_offset(slot, port, find_place(shm, slot, port));
+    return pwrite(shm->fd, &stored, sizeof stored, offset) == (ssize_t)sizeof stored;
 }
 
 struct raft_shm_claim raft_shm_claim_read(const struct raft_shm *shm, uint32_t slot,
                                           const struct raft_shm_port *port)
 {
+    return raft_shm_claim_read_at(shm, slot, port, find_place(shm, slot, port));
+}
+
+struct raft_shm_claim raft_shm_claim_read_at(const struct raft_shm *shm, uint32_t slot,
+                                             const struct raft_shm_port *port, uint32_t place)
+{
     struct raft_shm_claim claim;
-    ssize_t got = pread(shm->fd, &claim, sizeof claim, find_offset(slot, port));
+    ssize_t got = pread(shm->fd, &claim, sizeof claim, find_offset(slot, port, place));
     return got == (ssize_t)sizeof claim ? claim : (struct raft_shm_claim){.pid = 0};
 }

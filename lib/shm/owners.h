@@ -3,6 +3,9 @@
  * The ports that the program of each node has opened. Each slot has a claim for each port, which
  * only its node writes. The claims lie in the file of the status table, after the notes, and take
  * no space until they are written. A private table has none.
+ *
+ * A node can have one port number on several addresses. Each address takes the next place for that
+ * number, and keeps it when its claim ends.
  */
 #ifndef RAFT_SHM_OWNERS_H
 #define RAFT_SHM_OWNERS_H
@@ -23,7 +26,7 @@ struct raft_shm_port {
 
 struct raft_shm_claim {
     struct in6_addr ip; /* that it is bound to */
-    uint64_t made;      /* raft_clock_ns() */
+    uint64_t made;      /* raft_clock_ns(); 0 = this place and all later ones are unused */
     raft_id node;
     pid_t pid;   /* of the node; the claim ends with it. 0 = there is no claim */
     bool is_any; /* the program has asked for all interfaces */
@@ -32,8 +35,11 @@ struct raft_shm_claim {
 /* Returns false if the file cannot grow. */
 bool raft_shm_claim_write(const struct raft_shm *shm, uint32_t slot,
                           const struct raft_shm_port *port, const struct raft_shm_claim *claim);
-/* Returns a slot's claim for the protocol and the number of this port, whatever its address is. */
+/* Returns a slot's claim for this protocol, number and address. */
 struct raft_shm_claim raft_shm_claim_read(const struct raft_shm *shm, uint32_t slot,
                                           const struct raft_shm_port *port);
+/* Returns a slot's claim for the protocol and the number of this port, whatever its address is. */
+struct raft_shm_claim raft_shm_claim_read_at(const struct raft_shm *shm, uint32_t slot,
+                                             const struct raft_shm_port *port, uint32_t place);
 
 #endif

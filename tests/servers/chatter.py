@@ -20,6 +20,7 @@ loop = selectors.DefaultSelector()
 client = None
 peers = {}  # their addresses, by id
 routes = {}  # functions that send, by peer and way
+early = {}  # UDP sockets that were connected before their peer opened the port, by peer
 
 
 def tell(value):
@@ -145,6 +146,9 @@ def meet(peer, at):
         "udp-unbound": lambda data: unbound.sendmsg([data[:5], data[5:]], [], 0, to["udp"]),
         "udp-connected": connected.send,
         "udp-once": once(AF_INET, to["udp"], SOCK_DGRAM),
+        "udp-first-address": lambda data: udp.sendto(data, (f"127.0.1.{peer}", to["own"][1])),
+        "udp-zero": lambda data: udp.sendto(data, ("0.0.0.0", to["udp"][1])),
+        "udp-connected-early": early[peer].send,
         "udp-several": lambda data: send_several(to["udp"], data),
         "unix": once(AF_UNIX, at["unix"]),
     }
@@ -155,10 +159,21 @@ def meet(peer, at):
     routes.update({(peer, way): send for way, send in ways.items()})
 
 
+def share_number(number):
+    """All nodes use this port number, each on addresses of its own. 127.0.2.N is opened later."""
+    addresses["own"] = listen(AF_INET, (f"127.0.1.{me}", number))
+    read_datagrams(bind(AF_INET, (f"127.0.1.{me}", number)))
+    for peer in {1, 2, 3} - {me}:
+        early[peer] = socket.socket(type=SOCK_DGRAM)
+        early[peer].connect((f"127.0.2.{peer}", number))
+
+
 def obey(line, _):
     command = json.loads(line)
     if "own" in command and "own" not in addresses:
-        addresses["own"] = listen(AF_INET, (f"127.0.1.{me}", command["own"]))
+        share_number(command["own"])
+    if "meet" in command and not peers:
+        read_datagrams(bind(AF_INET, (f"127.0.2.{me}", addresses["own"][1])))
     for peer, at in command.get("meet", {}).items():
         if int(peer) != me:
             meet(int(peer), at)

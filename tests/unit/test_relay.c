@@ -162,6 +162,49 @@ static void a_port_belongs_to_the_best_claim(void **state)
     assert_int_equal(raft_relay_find_owner(relays[0], &ports[1]).node, 0);
 }
 
+static struct raft_shm_port at_host(uint8_t last)
+{
+    struct raft_shm_port port = ports[1];
+    port.ip.s6_addr[15] = last;
+    return port;
+}
+
+static raft_id find_node(struct raft_shm_port port)
+{
+    return raft_relay_find_owner(relays[0], &port).node;
+}
+
+static void each_address_of_a_number_has_its_own_claim(void **state)
+{
+    const struct raft_shm_port second = at_host(2);
+    const struct raft_shm_port third = at_host(3);
+    const struct raft_shm_port ipv6 = {in6addr_loopback, ports[1].port, RAFT_SHM_UDP};
+    (void)state;
+    raft_relay_claim(relays[1], &second, false);
+    raft_relay_claim(relays[0], &third, false);
+    assert_int_equal(find_node(ports[1]), 2);
+    assert_int_equal(find_node(second), 2);
+    assert_int_equal(find_node(third), 1);
+    raft_relay_claim(relays[0], &ipv6, true);
+    assert_int_equal(find_node(at_host(4)), 0); /* Any node may open it later. */
+    raft_relay_release_ports(relays[1], false); /* Only the first address has a socket. */
+    assert_int_equal(find_node(ports[1]), 2);
+    assert_int_equal(find_node(second), 0);
+}
+
+static void a_port_of_two_nodes_is_reported(void **state)
+{
+    (void)state;
+    raft_relay_claim(relays[0], &ports[1], false);
+    raft_relay_check_shared(relays[1], sockets[1], &ports[1]);
+    setsockopt(sockets[1], SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+    const struct raft_shm_port second = at_host(2);
+    raft_relay_check_shared(relays[1], sockets[1], &second);
+    assert_int_equal(reports, 0);
+    raft_relay_check_shared(relays[1], sockets[1], &ports[1]);
+    assert_int_equal(reports, 1);
+}
+
 static void a_cut_drops_the_datagrams_of_one_direction(void **state)
 {
     (void)state;
@@ -211,6 +254,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_address_needs_its_family_and_its_length, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_port_belongs_to_the_best_claim, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(each_address_of_a_number_has_its_own_claim, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_port_of_two_nodes_is_reported, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_cut_drops_the_datagrams_of_one_direction, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_delayed_datagram_leaves_on_time_unless_the_link_is_cut,
