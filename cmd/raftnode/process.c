@@ -14,6 +14,7 @@
 #include "options.h"
 #include "parts.h"
 #include "raft/config.h"
+#include "server/differences.h"
 #include "supervisor/process_log.h"
 #include "supervisor/spawn.h"
 
@@ -85,6 +86,14 @@ static bool has_other_voter(void)
     return raft_config_count(&record.config, RAFT_MEMBER_VOTER) > 1;
 }
 
+static bool has_lost_commit(const struct node_options *options)
+{
+    char path[PATH_MAX];
+    return options->data != NULL &&
+           snprintf(path, sizeof path, "%s/" RAFT_SERVER_COMMIT_LOST_FILE, options->data) > 0 &&
+           access(path, F_OK) == 0;
+}
+
 /* Adds to the message what the user can do when the node's data was refused. `member replace` needs
  * a supervisor, and other voters that have the data. */
 static void add_advice(const struct node_options *options, enum raft_error error)
@@ -94,7 +103,8 @@ static void add_advice(const struct node_options *options, enum raft_error error
     size_t room = sizeof parts.message - used;
     if (error == RAFT_VERSION) {
         (void)snprintf(end, room, "; start it with the version of raftctl that wrote its data");
-    } else if (raft_server_exit_code(error) != RAFT_SHM_EXIT_CORRUPT || options->table == NULL) {
+    } else if (raft_server_exit_code(error) != RAFT_SHM_EXIT_CORRUPT || options->table == NULL ||
+               has_lost_commit(options)) {
         return;
     } else if (has_other_voter()) {
         (void)snprintf(end, room,

@@ -73,7 +73,7 @@ enum raft_standing raft_node_folders_begin_step(struct raft_native *node)
     folders->needs_all = !node->founding.is_requested && raft_node_copies_need_all(node);
     if (folders->needs_all) {
         standing = RAFT_STANDING_UNANIMOUS;
-    } else if (folders->abstains || folders->has_failed || raft_node_copies_may_be_outgrown(node)) {
+    } else if (folders->abstains || folders->has_failed || raft_node_later_may_be_outgrown(node)) {
         standing = RAFT_STANDING_ABSTAINS;
     } else if (node->founding.is_requested) {
         standing = RAFT_STANDING_FOUNDS;

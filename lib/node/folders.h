@@ -105,18 +105,21 @@ void raft_node_copies_trust(struct raft_native *node, uint64_t registered);
 void raft_node_copies_update(struct raft_native *node, const struct raft_config *newest);
 /* Whether copies may vote for this node, which then needs all votes. */
 bool raft_node_copies_need_all(const struct raft_native *node);
-/* Return a node that keeps copies from an election; 0 = none. It is no member and does not answer,
- * or it is no voter and has committed more than this node has. */
-raft_id raft_node_copies_find_silent(const struct raft_native *node);
-raft_id raft_node_copies_find_ahead(const struct raft_native *node);
-/* Whether an only voter must not campaign: it knows later nodes, and still listens or is behind. */
-bool raft_node_copies_may_be_outgrown(const struct raft_native *node);
-/* Ends a leader if a node that it does not know as a member leads the same term. */
-void raft_node_copies_check_leader(struct raft_native *node, const struct raft_peer_info *peer_info,
-                                   const struct raft_packet *packet);
-void raft_node_copies_describe(const struct raft_native *node, struct raft_state *state);
 /* After a unanimous election: registers the copies, and the folder of this winner. */
 void raft_node_copies_register(struct raft_native *node);
+
+/* later.c: whether the cluster has not grown beyond this log, as far as any member knows. */
+bool raft_node_later_may_be_newest(const struct raft_native *node);
+/* Return a node that keeps copies from an election; 0 = none. It is no member and does not answer,
+ * or it is no voter and has committed more than this node has. */
+raft_id raft_node_later_find_silent(const struct raft_native *node);
+raft_id raft_node_later_find_ahead(const struct raft_native *node);
+/* Whether an only voter must not campaign: it knows later nodes, and still listens or is behind. */
+bool raft_node_later_may_be_outgrown(const struct raft_native *node);
+/* Ends a leader if a node that it does not know as a member leads the same term. */
+void raft_node_later_check_leader(struct raft_native *node, const struct raft_peer_info *peer_info,
+                                  const struct raft_packet *packet);
+void raft_node_later_describe(const struct raft_native *node, struct raft_state *state);
 
 /* founding.c */
 void raft_node_founding_begin(struct raft_native *node);

@@ -369,8 +369,8 @@ static void consider_upgrade(struct raft_native *node)
 static struct raft_node_wait find_copy_wait(const struct raft_native *node, raft_id copy,
                                             const struct raft_config *members)
 {
-    raft_id ahead = raft_node_copies_find_ahead(node);
-    raft_id silent = raft_node_copies_find_silent(node);
+    raft_id ahead = raft_node_later_find_ahead(node);
+    raft_id silent = raft_node_later_find_silent(node);
     bool has_waited = node->now - node->copies.led_at >= listen_time(node);
     if (ahead != 0) {
         return (struct raft_node_wait){RAFT_WAIT_AHEAD, ahead};

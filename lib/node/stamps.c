@@ -82,7 +82,7 @@ bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet 
     if (is_state) {
         return true;
     }
-    raft_node_copies_check_leader(node, peer_info, packet);
+    raft_node_later_check_leader(node, peer_info, packet);
     switch (packet->message.type) {
     case RAFT_MESSAGE_VOTE:
     case RAFT_MESSAGE_APPEND:

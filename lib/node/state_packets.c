@@ -338,7 +338,7 @@ static void send_state(struct raft_native *node, const struct raft_peer_info *pe
     state->lost = node->data_loss.lost;
     state->removed = raft_node_removal_find(node, peer_info->peer);
     state->asks = asks;
-    raft_node_copies_describe(node, state);
+    raft_node_later_describe(node, state);
     raft_node_founding_describe(node, state);
     if (find_own_digest(node, &state->digests[0])) {
         for (uint32_t i = 0; i < RAFT_NODE_STEPS; i++) {

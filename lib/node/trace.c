@@ -199,8 +199,8 @@ void raft_node_wait_text(const struct raft_node_wait *wait, char *text, size_t b
             "the data folder of $n may be an older copy. It has no vote until a leader has sent it "
             "all entries, or all nodes run: see COPIES in raftctl-hosts(7)",
         [RAFT_WAIT_ALONE] =
-            "the data folder of $n may be a copy from before the cluster grew. Start the other "
-            "nodes. If there are none, see trust under COPIES in raftctl-hosts(7)",
+            "with copies: assume, the only member $n waits for nodes that may have joined later. "
+            "Start them. If the cluster has only this node, set copies: detect",
         [RAFT_WAIT_ABSENT] = "data folders may be older copies, and $n does not answer: start it. "
                              "If it is lost, see COPIES in raftctl-hosts(7)",
         [RAFT_WAIT_SILENT] = "the members known here may be old, and $n may have newer writes: "

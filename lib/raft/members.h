@@ -36,6 +36,8 @@ struct raft_ids {
 bool raft_ids_has(const struct raft_ids *set, raft_id id);
 /* Adds a node unless it is in the set or the set is full. */
 void raft_ids_add(struct raft_ids *set, raft_id id);
+/* Whether a set of nodes is a majority. */
+bool raft_quorum_has(const struct raft_config *config, const struct raft_ids *ids);
 
 void raft_members_load(struct raft *r, const struct raft_event *start);
 

@@ -17,7 +17,6 @@ static raft_index match_of_half(const struct raft *r, uint32_t flag);
 static uint32_t own_flags(const struct raft *r);
 static bool is_recent(const struct raft *r, raft_time heard);
 
-/* Whether a set of nodes is a majority. */
 bool raft_quorum_has(const struct raft_config *config, const struct raft_ids *ids)
 {
     struct tally tally = {0};

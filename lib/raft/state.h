@@ -190,7 +190,6 @@ void raft_role_report_leader(struct raft *r);
 void raft_role_report_substate(struct raft *r);
 
 /* quorum.c */
-bool raft_quorum_has(const struct raft_config *config, const struct raft_ids *ids);
 uint32_t raft_quorum_count(const struct raft_config *config, const struct raft_ids *ids);
 raft_index raft_quorum_match(const struct raft *r);
 uint32_t raft_quorum_acks(const struct raft *r, raft_index index);

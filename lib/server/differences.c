@@ -2,9 +2,9 @@
  *
  * Reports problems that an operator must fix: a node's state differs from that of the others or was
  * lost (node/compare.c); or this node was removed, has another key, belongs to another cluster or
- * waits for the cluster's founding (node/wait.h); or its app never ends a snapshot. Two files keep
- * the first two problems across restarts: data_lost (the last lost entry) and state_differs (the
- * entry after which it differed).
+ * waits for the cluster's founding (node/wait.h); or its app never ends a snapshot. Three files
+ * keep problems across restarts: data_lost (the last lost entry), state_differs (the entry after
+ * which it differed) and commit_lost (the id of the data folder, and why the node has ended).
  *
  * After `poke` nothing is reported: a state that was changed by hand may differ, and so may those
  * of the nodes that it has led.
@@ -19,6 +19,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
+#include "log/origin.h"
 #include "raft/config.h"
 #include "server/internal.h"
 #include "shm/event_text.h"
@@ -37,8 +38,8 @@ static bool find_file(const struct raft_server *server, const char *name, char p
            snprintf(path, PATH_MAX, "%.*s/%s", (int)(end - errors), errors, name) < PATH_MAX;
 }
 
-/* A file with this name holds the index of an entry; 0 = there is no such file. */
-static raft_index read_index_file(const struct raft_server *server, const char *name)
+/* Returns the number that the file begins with; 0 = there is no such file. */
+static uint64_t read_file(const struct raft_server *server, const char *name)
 {
     char path[PATH_MAX];
     char text[32];
@@ -46,11 +47,13 @@ static raft_index read_index_file(const struct raft_server *server, const char *
     return is_read ? strtoull(text, NULL, 10) : 0;
 }
 
-static void write_index_file(const struct raft_server *server, const char *name, raft_index index)
+/* Writes a line with the number, and then a comment for people. */
+static void write_file(const struct raft_server *server, const char *name, uint64_t number,
+                       const char *comment)
 {
     char path[PATH_MAX];
-    char text[32];
-    (void)snprintf(text, sizeof text, "%" PRIu64 "\n", index);
+    char text[32 + RAFT_NODE_WAIT_TEXT];
+    (void)snprintf(text, sizeof text, "%" PRIu64 "\n%s", number, comment);
     if (find_file(server, name, path) &&
         !raft_file_replace(path, (struct raft_span){text, strlen(text)}, RAFT_FILE_DURABLE)) {
         raft_errors_say(server->errors, RAFT_LINE_ERROR,
@@ -60,7 +63,7 @@ static void write_index_file(const struct raft_server *server, const char *name,
     }
 }
 
-static void remove_index_file(const struct raft_server *server, const char *name)
+static void remove_file(const struct raft_server *server, const char *name)
 {
     char path[PATH_MAX];
     if (find_file(server, name, path)) {
@@ -95,7 +98,7 @@ static void note_differs(void *context, const struct raft_node_difference *diffe
         server->loss.is_reported = false;
     }
     if (difference->is_over) {
-        remove_index_file(server, difference->lost != 0 ? lost_file : differs_file);
+        remove_file(server, difference->lost != 0 ? lost_file : differs_file);
         if (difference->lost != 0 || !is_edited(server)) {
             raft_errors_say(server->errors, RAFT_LINE_NOTICE, "%s", text);
             publish(server, text);
@@ -104,12 +107,12 @@ static void note_differs(void *context, const struct raft_node_difference *diffe
     }
     if (is_self_lost && difference->lost != server->loss.last) {
         server->loss.last = difference->lost;
-        write_index_file(server, lost_file, difference->lost);
+        write_file(server, lost_file, difference->lost, "");
     }
     if (is_edited(server)) {
         raft_node_ignore_differences(server->node);
     } else if (is_self && !is_self_lost && difference->other != 0) { /* 0: read from the file */
-        write_index_file(server, differs_file, difference->differs);
+        write_file(server, differs_file, difference->differs, "");
     }
     if (is_edited(server) || (is_self_lost && server->loss.is_reported)) {
         return;
@@ -138,11 +141,14 @@ static void note_failed(void *context, enum raft_error error, const char *why)
 {
     struct raft_server *server = context;
     bool is_commit_lost = error == RAFT_CORRUPT;
-    if (!server->stopping && !(is_commit_lost && is_edited(server))) {
-        raft_server_fail(server,
-                         is_commit_lost ? RAFT_TROUBLE_COMMIT_LOST : RAFT_TROUBLE_LOG_FAILED, error,
-                         why);
+    if (server->stopping || (is_commit_lost && is_edited(server))) {
+        return;
     }
+    if (is_commit_lost) {
+        write_file(server, RAFT_SERVER_COMMIT_LOST_FILE, server->folder, why);
+    }
+    raft_server_fail(server, is_commit_lost ? RAFT_TROUBLE_COMMIT_LOST : RAFT_TROUBLE_LOG_FAILED,
+                     error, why);
 }
 
 static void note_removed(void *context, raft_index index)
@@ -190,11 +196,11 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
 
 void raft_server_differences_init(struct raft_server *server)
 {
-    raft_index differs = read_index_file(server, differs_file);
+    raft_index differs = read_file(server, differs_file);
     if (differs != 0) {
         raft_node_recall_difference(server->node, differs);
     }
-    server->loss.last = read_index_file(server, lost_file);
+    server->loss.last = read_file(server, lost_file);
     if (server->loss.last != 0) {
         raft_node_recall_loss(server->node, server->loss.last);
     }
@@ -233,6 +239,30 @@ static enum raft_error check_founders(struct raft_server *server, char *message,
     return RAFT_OK;
 }
 
+/* After a restart the node may not see the proof again. It could then lead beside another leader,
+ * or let a leader overwrite the only copy of a write. A new or recovered log has another id. */
+static enum raft_error check_commit_lost(struct raft_server *server, char *message,
+                                         size_t message_bytes)
+{
+    char path[PATH_MAX];
+    struct raft_log_label label = {.folder = 0};
+    enum raft_error error = raft_log_label(server->options.log, &label);
+    if (error != RAFT_OK) {
+        return raft_text_fail(message, message_bytes, error, "cannot read the id of the log: %s",
+                              raft_error_text(error));
+    }
+    server->folder = label.folder;
+    if (!raft_folder_is_related(read_file(server, RAFT_SERVER_COMMIT_LOST_FILE), label.folder) ||
+        !find_file(server, RAFT_SERVER_COMMIT_LOST_FILE, path)) {
+        remove_file(server, RAFT_SERVER_COMMIT_LOST_FILE);
+        return RAFT_OK;
+    }
+    return raft_text_fail(message, message_bytes, RAFT_CORRUPT,
+                          "this data may have writes that the others lack. Keep it, and see "
+                          "commit_lost in raftctl-hosts(7). The reason is in %s",
+                          path);
+}
+
 enum raft_error raft_server_differences_start(struct raft_server *server, char *message,
                                               size_t message_bytes)
 {
@@ -240,12 +270,13 @@ enum raft_error raft_server_differences_start(struct raft_server *server, char *
     uint32_t count = raft_node_differences(server->node, list);
     if (server->loss.last != 0 && count == 0) {
         server->loss.last = 0; /* The recorded loss belongs to another log. */
-        remove_index_file(server, lost_file);
+        remove_file(server, lost_file);
     }
     if (count == 0) {
-        remove_index_file(server, differs_file);
+        remove_file(server, differs_file);
     }
-    return check_founders(server, message, message_bytes);
+    enum raft_error error = check_commit_lost(server, message, message_bytes);
+    return error == RAFT_OK ? check_founders(server, message, message_bytes) : error;
 }
 
 uint32_t raft_server_differences(const struct raft_server *server,

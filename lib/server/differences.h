@@ -8,10 +8,13 @@
 
 #include "server/server.h"
 
+/* While the data folder has this file, the node does not start. */
+#define RAFT_SERVER_COMMIT_LOST_FILE "commit_lost"
+
 /* Begins to observe the node. */
 void raft_server_differences_init(struct raft_server *server);
 /* Once the node has loaded its log. Returns an error if the stored members contradict the given
- * ones. */
+ * ones, or if the node has ended earlier because a leader contradicted its log. */
 enum raft_error raft_server_differences_start(struct raft_server *server, char *message,
                                               size_t message_bytes) RAFT_MUST_USE;
 /* As raft_node_differences(), which is only right if nobody has edited a node by hand. */

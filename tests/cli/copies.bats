@@ -99,6 +99,16 @@ assert_write_is_kept() {
   raftctl start "$HOLDER" || true # It may end before the command returns.
   wait_for down "$HOLDER"
   assert_regex "$(raftctl logs "$HOLDER")" "which is committed here: the cluster has lost writes"
+  # The refusal holds without any leader, until the log is another one.
+  raftctl kill "$COPIED" "$BEHIND"
+  run -1 raftctl start "$HOLDER"
+  assert_output --partial "this data may have writes that the others lack"
+  refute_regex "$(raftctl logs "$HOLDER")" "member replace"
+  assert_regex "$(cat "$(folder "$HOLDER")/commit_lost")" "which is committed here"
+  rm "$(folder "$HOLDER")"/{data.mdb,journal,last_write} -f
+  raftctl start all
+  wait_for converged
+  assert [ ! -e "$(folder "$HOLDER")/commit_lost" ]
 }
 
 @test "moved folders vote if all nodes run, or with copies: trust" {
@@ -144,9 +154,9 @@ assert_write_is_kept() {
   raftctl down
   set_copies assume
   run -124 raftctl up -d --timeout 1.5
-  assert_regex "$(raftctl logs n1)" "may be a copy from before the cluster grew"
+  assert_regex "$(raftctl logs n1)" "the only member n1 waits for nodes that may have joined later"
   raftctl down
-  set_copies trust
+  set_copies detect
   raftctl up -d
   assert_equal "$(raftctl get colour)" red
 }

@@ -97,9 +97,10 @@ static inline int make_directory(void **state)
 static inline void remove_files(const char *path)
 {
     char name[512];
-    static const char *const parts[] = {
-        "errors.txt",     "data_lost",   "state_differs", "log/data.mdb", "log/lock.mdb",
-        "log/owner.lock", "log/journal", "log/origin.0",  "log/origin.1", "log/last_write"};
+    static const char *const parts[] = {"errors.txt",     "data_lost",     "state_differs",
+                                        "commit_lost",    "log/data.mdb",  "log/lock.mdb",
+                                        "log/owner.lock", "log/journal",   "log/origin.0",
+                                        "log/origin.1",   "log/last_write"};
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
         (void)snprintf(name, sizeof name, "%s/%s", path, parts[i]);
         (void)unlink(name);

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Looks for nodes that have joined later than this node's data was written. An old copy (copies.c)
+ * does not have them in its configuration, and must not elect a leader without them.
+ */
+#include <stdio.h>
+
+#include "node/internal.h"
+
+/* Whether a node of options.others may be a voter of a configuration that this log lacks. */
+static bool may_be_later(const struct raft_native *node, raft_id id)
+{
+    const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
+    return id != node->options.core.id && (peer_info == NULL || !peer_info->was_member) &&
+           raft_config_flags(&node->options.others, id) != RAFT_MEMBER_VOTER;
+}
+
+raft_id raft_node_later_find_silent(const struct raft_native *node)
+{
+    const struct raft_config *others = &node->options.others;
+    for (uint32_t i = 0; i < others->count; i++) {
+        raft_id id = others->members[i].id;
+        const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
+        if (may_be_later(node, id) &&
+            (peer_info == NULL || !peer_info->has_reported ||
+             node->now - peer_info->heard >= 2 * node->options.core.election_timeout)) {
+            return id;
+        }
+    }
+    return 0;
+}
+
+void raft_node_later_describe(const struct raft_native *node, struct raft_state *state)
+{
+    const struct raft_config *others = &node->options.others;
+    state->commit = node->commit;
+    state->commit_of_others = raft_node_later_find_silent(node) != 0 ? RAFT_INDEX_MAX : 0;
+    for (uint32_t i = 0; i < others->count; i++) {
+        const struct raft_peer_info *peer_info =
+            raft_node_find_peer_info(node, others->members[i].id);
+        if (peer_info != NULL && !peer_info->was_member &&
+            peer_info->commit > state->commit_of_others) {
+            state->commit_of_others = peer_info->commit;
+        }
+    }
+}
+
+raft_id raft_node_later_find_ahead(const struct raft_native *node)
+{
+    for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
+        const struct raft_peer_info *peer_info = &node->peer_infos[i];
+        if (peer_info->commit >= raft_tail_next(&node->tail) &&
+            raft_metadata_find_voter(&node->folders.voter_folders, peer_info->peer) == NULL) {
+            return peer_info->peer;
+        }
+    }
+    return 0;
+}
+
+/* An only member also listens first. If it knows no other node, nothing can be checked:
+ * RAFT_COPIES_ASSUME then waits. */
+bool raft_node_later_may_be_newest(const struct raft_native *node)
+{
+    struct raft_config_at newest;
+    if (node->events <= 1 /* The core has not started. */ ||
+        raft_node_later_find_silent(node) != 0 || raft_node_later_find_ahead(node) != 0 ||
+        !raft_config_at(node->core, UINT64_MAX, &newest)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < newest.config.count; i++) {
+        raft_id id = newest.config.members[i].id;
+        const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
+        if (id != node->options.core.id &&
+            (peer_info == NULL || !peer_info->has_reported ||
+             peer_info->commit_of_others >= raft_tail_next(&node->tail))) {
+            return false;
+        }
+    }
+    return newest.config.count > 1 || (node->options.copies != RAFT_COPIES_ASSUME &&
+                                       node->now >= node->founding.listens_until);
+}
+
+/* Even a disk that is not known to be a copy may be from before the cluster grew. */
+bool raft_node_later_may_be_outgrown(const struct raft_native *node)
+{
+    const struct raft_config *others = &node->options.others;
+    if (node->leading || node->boots <= 1 || node->folders.voter_folders.count != 1) {
+        return false;
+    }
+    for (uint32_t i = 0; i < others->count; i++) {
+        const struct raft_peer_info *peer_info =
+            raft_node_find_peer_info(node, others->members[i].id);
+        if (may_be_later(node, others->members[i].id) &&
+            (node->now < node->founding.listens_until ||
+             (peer_info != NULL && peer_info->commit >= raft_tail_next(&node->tail)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void raft_node_later_check_leader(struct raft_native *node, const struct raft_peer_info *peer_info,
+                                  const struct raft_packet *packet)
+{
+    char why[RAFT_NODE_WAIT_TEXT];
+    if (!node->leading || packet->message.type != RAFT_MESSAGE_APPEND ||
+        packet->message.term != node->term || !packet->stamp.is_settled || peer_info->was_member) {
+        return;
+    }
+    (void)snprintf(why, sizeof why,
+                   "another node leads the same term: n%u, in term %llu. Some node runs on old "
+                   "data. Keep all data folders, and see raftctl-hosts(7)",
+                   packet->from, (unsigned long long)node->term);
+    NOTIFY(node, failed, RAFT_CORRUPT, why);
+}
