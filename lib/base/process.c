@@ -99,6 +99,13 @@ bool raft_process_signal(int pidfd, int signal)
     return syscall(CALL_PIDFD_SEND_SIGNAL, pidfd, signal, NULL, 0) == 0;
 }
 
+void raft_process_read_boot(char *id, size_t bytes)
+{
+    memset(id, 0, bytes);
+    (void)raft_file_read("/proc/sys/kernel/random/boot_id", id, bytes);
+    id[strcspn(id, "\n")] = '\0';
+}
+
 pid_t raft_process_parent(pid_t pid)
 {
     char text[STAT_BYTES];

@@ -23,6 +23,10 @@ char raft_process_state(int64_t pid, uint64_t start_ticks);
  * with 0. */
 bool raft_process_works(int64_t pid, uint64_t *used_ms);
 
+/* Reads the id of the present boot, which start times count from; "" if the kernel has none. The
+ * rest of the buffer is filled with NUL bytes. */
+void raft_process_read_boot(char *id, size_t bytes);
+
 /* Returns the parent of a process; 0 = there is no such process. */
 pid_t raft_process_parent(pid_t pid);
 

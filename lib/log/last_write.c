@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/hash.h"
+#include "base/process.h"
 #include "log/record.h"
 
 /* A write that takes longer looks like a copy, if it is the last one before a crash. */
@@ -22,8 +23,8 @@ static const char name[] = "last_write";
 static uint64_t read_boot(void)
 {
     char id[64];
-    size_t bytes = raft_file_read("/proc/sys/kernel/random/boot_id", id, sizeof id);
-    return bytes == 0 ? 0 : raft_hash_bytes(RAFT_HASH_SEED, id, bytes) | 1;
+    raft_process_read_boot(id, sizeof id);
+    return id[0] == '\0' ? 0 : raft_hash_bytes(RAFT_HASH_SEED, id, sizeof id) | 1;
 }
 
 static uint64_t to_nanoseconds(struct timespec time)

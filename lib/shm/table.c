@@ -12,19 +12,12 @@
 
 #include "base/assert.h"
 #include "base/file.h"
+#include "base/process.h"
 #include "base/text.h"
 #include "shm/layout.h"
 
 /* The first cluster time. It is not 0, which means never. */
 #define VIRTUAL_START UINT64_C(1000000)
-
-/* Reads the id of the present boot; "" if the kernel has none. */
-static void read_boot_id(char boot_id[RAFT_SHM_BOOT_ID_BYTES])
-{
-    memset(boot_id, 0, RAFT_SHM_BOOT_ID_BYTES);
-    (void)raft_file_read("/proc/sys/kernel/random/boot_id", boot_id, RAFT_SHM_BOOT_ID_BYTES);
-    boot_id[strcspn(boot_id, "\n")] = '\0';
-}
 
 static struct raft_shm_header make_header(uint64_t cluster)
 {
@@ -42,7 +35,7 @@ static struct raft_shm_header make_header(uint64_t cluster)
     header.ring_events = RAFT_SHM_RING_EVENTS;
     header.cluster = cluster;
     header.created = raft_shm_realtime();
-    read_boot_id(header.boot_id);
+    raft_process_read_boot(header.boot_id, sizeof header.boot_id);
     return header;
 }
 
