@@ -124,6 +124,7 @@ struct raft_native {
     struct raft_image_buffer discarded; /* a list of buffers that are freed in slices */
     struct raft_node_serve serves[RAFT_NODE_SERVES_MAX];
     raft_time served_at; /* when the last chunk was requested; 0 = never */
+    struct raft_node_image_check image_check;
 
     struct {
         raft_term term;

@@ -6,6 +6,9 @@
  *
  * A limited number of chunks is read at a time, for one peer and for all. Further requests are
  * dropped, and the peer repeats them.
+ *
+ * If the disk has damaged the image, a peer would fetch it for ever. So this node checks it too,
+ * and replaces it by a new snapshot of its state.
  */
 #include "base/hash.h"
 #include "node/internal.h"
@@ -38,6 +41,31 @@ void raft_node_serve(struct raft_native *node, const struct raft_packet *packet)
                                         fetch->offset, bytes);
 }
 
+static void check_image(struct raft_native *node, const struct raft_fetch *fetch,
+                        struct raft_span data)
+{
+    struct raft_node_image_check *check = &node->image_check;
+    if (fetch->index != node->stored.index) {
+        return;
+    }
+    if (check->index != fetch->index) {
+        *check = (struct raft_node_image_check){.index = fetch->index, .checksum = RAFT_HASH_SEED};
+    }
+    if (fetch->offset > check->bytes || fetch->offset + data.bytes <= check->bytes) {
+        return;
+    }
+    size_t known = (size_t)(check->bytes - fetch->offset);
+    check->checksum =
+        raft_hash_bytes(check->checksum, (const uint8_t *)data.data + known, data.bytes - known);
+    check->bytes += data.bytes - known;
+    check->has_failed =
+        check->bytes == node->stored.bytes && check->checksum != node->stored.checksum;
+    if (check->has_failed) {
+        NOTIFY(node, trace, RAFT_TRACE_SNAPSHOT_DAMAGED, 0, check->index, 0);
+        raft_node_snapshot_consider(node);
+    }
+}
+
 void raft_native_image(struct raft_node *base, uint64_t token, enum raft_error error,
                        struct raft_span data)
 {
@@ -51,6 +79,7 @@ void raft_native_image(struct raft_node *base, uint64_t token, enum raft_error e
         if (error != RAFT_OK || raft_node_has_diverged(node)) { /* It may differ by now. */
             data.bytes = 0;
         }
+        check_image(node, &serve.fetch, data);
         send_chunk(node, &serve, data);
         return;
     }

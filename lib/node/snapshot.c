@@ -206,8 +206,13 @@ static bool is_due(const struct raft_native *node)
     newest = newest > node->take.abandoned ? newest : node->take.abandoned;
     uint64_t entries = node->applied - newest;
     uint64_t growth = choose_growth(node);
-    if (!raft_node_has_state(node) || node->take.collecting || node->take.storing || entries == 0 ||
-        node->take.bytes < growth || (entries < every && node->take.bytes < BYTES_EVERY)) {
+    if (!raft_node_has_state(node) || node->take.collecting || node->take.storing || entries == 0) {
+        return false;
+    }
+    if (node->image_check.has_failed && node->image_check.index == newest) {
+        return true;
+    }
+    if (node->take.bytes < growth || (entries < every && node->take.bytes < BYTES_EVERY)) {
         return false;
     }
     bool must_wait = node->apply_token != 0 || is_needed(node);

@@ -51,6 +51,14 @@ struct raft_node_serve {
     struct raft_fetch fetch;
 };
 
+/* The check of the stored image, which goes on whenever the next bytes are read for a peer. */
+struct raft_node_image_check {
+    raft_index index; /* of the snapshot */
+    uint64_t bytes;
+    uint64_t checksum;
+    bool has_failed;
+};
+
 /* A second state, which is being read from an image. */
 struct raft_node_load {
     bool is_active;                      /* there is more to read */

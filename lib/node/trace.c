@@ -54,6 +54,7 @@ static const char *const endings[] = {
         " of entry $a: after $b bytes the app announces more, but writes nothing new",
     [RAFT_TRACE_DISK_HANGS] = ": no write finished for $a ms -> another node should lead",
     [RAFT_TRACE_REPLACED] = ": $n -> it votes again when it has caught up",
+    [RAFT_TRACE_SNAPSHOT_DAMAGED] = " -> a snapshot after entry $a will replace it",
 };
 
 static void add_words(const char *ending, raft_id peer, const uint64_t numbers[2], char *text,

@@ -115,7 +115,8 @@ enum raft_effect_type {
     X(REPAIRED, "lost entries received")        /* a: last index now */                            \
     X(SNAPSHOT_ABANDONED, "snapshot abandoned") /* a: its index, b: its bytes so far */            \
     X(DISK_HANGS, "the disk does not answer")   /* a: ms since a write was finished */             \
-    X(REPLACED, "a voter has another data folder") /* peer */
+    X(REPLACED, "a voter has another data folder")        /* peer */                               \
+    X(SNAPSHOT_DAMAGED, "the stored snapshot is damaged") /* a: its index */
 
 enum raft_trace_code {
 #define X(name, text) RAFT_TRACE_##name,

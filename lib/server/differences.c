@@ -137,6 +137,13 @@ static void note_waits(void *context, const struct raft_node_wait *wait)
     }
 }
 
+/* Returns the id of the data folder; 0 = the log has none. */
+static uint64_t read_folder(const struct raft_server *server)
+{
+    struct raft_log_label label = {.folder = 0};
+    return raft_log_label(server->options.log, &label) == RAFT_OK ? label.folder : 0;
+}
+
 static void note_failed(void *context, enum raft_error error, const char *why)
 {
     struct raft_server *server = context;
@@ -145,7 +152,7 @@ static void note_failed(void *context, enum raft_error error, const char *why)
         return;
     }
     if (is_commit_lost) {
-        write_file(server, RAFT_SERVER_COMMIT_LOST_FILE, server->folder, why);
+        write_file(server, RAFT_SERVER_COMMIT_LOST_FILE, read_folder(server), why);
     }
     raft_server_fail(server, is_commit_lost ? RAFT_TROUBLE_COMMIT_LOST : RAFT_TROUBLE_LOG_FAILED,
                      error, why);
@@ -183,9 +190,14 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
                        uint64_t b)
 {
     struct raft_server *server = context;
-    (void)peer, (void)a, (void)b;
+    (void)peer, (void)b;
     if (code == RAFT_TRACE_TIMEOUT) {
         check_key(server);
+    } else if (code == RAFT_TRACE_SNAPSHOT_DAMAGED) {
+        raft_errors_say(server->errors, RAFT_LINE_ERROR,
+                        "the stored snapshot is damaged: check the disk. Do not stop this node "
+                        "before it has taken a new one, which needs an entry after %" PRIu64,
+                        a);
     } else if (code == RAFT_TRACE_SNAPSHOT_ABANDONED) {
         raft_errors_handled(server->errors, RAFT_TROUBLE_SNAPSHOT_ENDLESS,
                             "app.snapshot returned true, which announces another piece, but wrote "
@@ -245,14 +257,8 @@ static enum raft_error check_commit_lost(struct raft_server *server, char *messa
                                          size_t message_bytes)
 {
     char path[PATH_MAX];
-    struct raft_log_label label = {.folder = 0};
-    enum raft_error error = raft_log_label(server->options.log, &label);
-    if (error != RAFT_OK) {
-        return raft_text_fail(message, message_bytes, error, "cannot read the id of the log: %s",
-                              raft_error_text(error));
-    }
-    server->folder = label.folder;
-    if (!raft_folder_is_related(read_file(server, RAFT_SERVER_COMMIT_LOST_FILE), label.folder) ||
+    if (!raft_folder_is_related(read_file(server, RAFT_SERVER_COMMIT_LOST_FILE),
+                                read_folder(server)) ||
         !find_file(server, RAFT_SERVER_COMMIT_LOST_FILE, path)) {
         remove_file(server, RAFT_SERVER_COMMIT_LOST_FILE);
         return RAFT_OK;

@@ -247,7 +247,6 @@ struct raft_server {
         raft_index last; /* of the data that this node has lost, as the file says; 0 = none */
         bool is_reported;
     } loss;
-    uint64_t folder; /* the id of its data folder at the start */
     struct {
         uint64_t received; /* messages until the last election timeout that had any */
         uint64_t dropped;  /* those with another key until then */
