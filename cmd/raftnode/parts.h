@@ -36,6 +36,9 @@ enum raft_error open_store(const struct node_options *options, struct parts *par
 /* process.c: runs the command line and returns the exit code. */
 int run_process(int argc, char **argv, prepare_node prepare);
 
+/* crash.c: ends with 65 after a crash inside LMDB. It borrows the options. */
+void catch_crashes(const struct node_options *options);
+
 /* Jobs that do not serve. Each returns the exit code. */
 int copy_data(struct node_options *options);          /* --backup and --recover (backup.c) */
 int dump_log(const struct node_options *options);     /* --dump (dump.c) */

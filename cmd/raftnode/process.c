@@ -64,7 +64,7 @@ static void close_inherited(const struct node_options *options)
     raft_process_close(high + 1, INT_MAX);
 }
 
-static void report_ready(const struct node_options *options, const char *line)
+static void report_ready(struct node_options *options, const char *line)
 {
     if (options->ready_fd < 0) {
         return;
@@ -73,6 +73,7 @@ static void report_ready(const struct node_options *options, const char *line)
     if (options->ready_fd > STDERR_FILENO) {
         (void)close(options->ready_fd);
     }
+    options->ready_fd = -1;
 }
 
 /* Uses the members that the node knew when it last ran. */
@@ -201,7 +202,7 @@ static int accept_loss(struct node_options *options)
 
 int run_process(int argc, char **argv, prepare_node prepare)
 {
-    struct node_options options;
+    static struct node_options options; /* catch_crashes() keeps it */
     char message[256];
     raft_spawn_below_init();
     if (!read_options(argc, argv, &options, message, sizeof message)) {
@@ -216,6 +217,7 @@ int run_process(int argc, char **argv, prepare_node prepare)
         (void)printf("raftnode %s\n", RAFTCTL_VERSION);
         return 0;
     }
+    catch_crashes(&options);
     if (options.check) {
         return check(&options);
     }

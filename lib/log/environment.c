@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -24,6 +25,7 @@ enum { LOCK_FILE_BYTES = 8192 }; /* as LMDB makes it for its default number of r
 static struct raft_environment *environments; /* all that are open */
 static bool has_warned;                       /* of a network file system */
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static _Thread_local volatile sig_atomic_t uses; /* open transactions of this thread */
 
 static struct raft_environment *find_open(const char *directory);
 static int open_largest(struct raft_environment *self, const struct raft_table_options *options);
@@ -40,6 +42,9 @@ enum raft_error raft_environment_error(int code)
     case MDB_CORRUPTED:
     case MDB_PAGE_NOTFOUND:
     case MDB_INVALID:
+    case MDB_KEYEXIST: /* only keys after the last one are appended */
+    case MDB_CURSOR_FULL:
+    case MDB_PAGE_FULL:
         return RAFT_CORRUPT;
     case MDB_MAP_FULL:
         return RAFT_FULL;
@@ -79,7 +84,9 @@ static enum raft_error make_environment(const struct raft_table_options *options
     } else {
         error = check_file(self);
         if (error == RAFT_OK) {
+            raft_environment_count_use(1);
             error = open_databases(self);
+            raft_environment_count_use(-1);
         }
         snprintf(message, message_bytes, "log: cannot use %s/data.mdb: %s", options->directory,
                  raft_error_text(error));
@@ -135,6 +142,16 @@ void raft_environment_close(struct raft_environment **environment)
         free_environment(old);
     }
     raft_unlock(&mutex);
+}
+
+void raft_environment_count_use(int change)
+{
+    uses += change;
+}
+
+bool raft_table_is_in_use(void)
+{
+    return uses > 0;
 }
 
 void raft_environment_enter(struct raft_environment *environment)

@@ -52,6 +52,9 @@ enum raft_error raft_environment_bound(struct raft_environment *environment,
 void raft_environment_enter(struct raft_environment *environment);
 void raft_environment_leave(struct raft_environment *environment);
 
+/* Call it with 1 before a transaction and with -1 after it, for raft_table_is_in_use(). */
+void raft_environment_count_use(int change);
+
 /* Returns the error for a code of LMDB. */
 enum raft_error raft_environment_error(int code);
 

@@ -14,9 +14,6 @@
 #include "base/process.h"
 #include "log/record.h"
 
-/* A write that takes longer looks like a copy, if it is the last one before a crash. */
-#define WRITE_NS_MAX UINT64_C(1000000000)
-
 static const char name[] = "last_write";
 
 /* Returns 0 if the kernel does not show its boot id. */
@@ -48,7 +45,7 @@ void raft_last_write_read(const char *directory, struct raft_last_write_found *f
         found->record = record;
         found->is_exact = record.boot != 0 && record.boot == read_boot();
         /* After a power failure the times can be those of a later write than the content. */
-        found->is_overwritten = found->is_exact && modified > record.time + WRITE_NS_MAX;
+        found->is_overwritten = found->is_exact && modified > record.time + RAFT_LAST_WRITE_NS_MAX;
         found->is_touched = modified != to_nanoseconds(about.st_ctim);
     }
     raft_file_close(&fd);
@@ -70,13 +67,25 @@ void raft_last_write_open(struct raft_last_write *file, int directory_fd)
     }
 }
 
-static void write_record(struct raft_last_write *file)
+static void write_with_time(struct raft_last_write *file, uint64_t time)
 {
     struct raft_last_write_record *record = &file->record;
-    record->time = raft_clock_read(CLOCK_REALTIME);
+    record->time = time;
     raft_record_set_hash(record, sizeof *record);
     if (file->fd >= 0 && pwrite(file->fd, record, sizeof *record, 0) != sizeof *record) {
         remove_file(file);
+    }
+}
+
+/* After a stall the mtime may be so late that the file looks overwritten. Then it is written again,
+ * with a time that allows for the same stall. */
+static void write_record(struct raft_last_write *file)
+{
+    uint64_t begin = raft_clock_read(CLOCK_REALTIME);
+    write_with_time(file, begin);
+    uint64_t end = raft_clock_read(CLOCK_REALTIME);
+    if (end > begin + RAFT_LAST_WRITE_NS_MAX / 2) {
+        write_with_time(file, end + (end - begin));
     }
 }
 

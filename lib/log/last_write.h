@@ -14,6 +14,9 @@
 
 #include "log/frame.h"
 
+/* The time in the record and the mtime of the file differ by less. */
+#define RAFT_LAST_WRITE_NS_MAX UINT64_C(1000000000)
+
 /* Other versions ignore this file. */
 struct raft_last_write_record {
     uint64_t hash;             /* over the rest */

@@ -90,7 +90,9 @@ enum raft_error raft_table_begin(struct raft_table *table)
     if (table->is_broken) {
         return RAFT_IO;
     }
-    return translate_change(mdb_txn_begin(table->environment->env, NULL, 0, &table->txn));
+    int code = mdb_txn_begin(table->environment->env, NULL, 0, &table->txn);
+    raft_environment_count_use(code == 0 ? 1 : 0);
+    return translate_change(code);
 }
 
 void raft_table_change_space(struct raft_table *table)
@@ -249,6 +251,7 @@ enum raft_error raft_table_commit(struct raft_table *table)
         int code = mdb_txn_commit(table->txn);
         error = code == 0 ? RAFT_OK : code == MDB_MAP_FULL ? RAFT_FULL : RAFT_IO;
         table->txn = NULL;
+        raft_environment_count_use(-1);
         table->environment->has_databases |= error == RAFT_OK; /* Others may use them. */
     }
     /* The pages that a killed reader was reading are never reused: the file would grow. */
@@ -262,6 +265,7 @@ enum raft_error raft_table_commit(struct raft_table *table)
 void raft_table_abort(struct raft_table *table)
 {
     mdb_txn_abort(table->txn);
+    raft_environment_count_use(table->txn != NULL ? -1 : 0);
     table->txn = NULL;
     /* A reader that died may still hold the missing pages. */
     (void)mdb_reader_check(table->environment->env, NULL);
@@ -279,6 +283,7 @@ enum raft_error raft_table_view_open(struct raft_table *table, struct raft_table
     struct raft_table_view *made = raft_calloc(1, sizeof *made);
     made->table = table;
     raft_environment_enter(table->environment);
+    raft_environment_count_use(1);
     made->txn = table->fixed;
     int code = made->txn != NULL
                    ? 0
@@ -303,6 +308,7 @@ void raft_table_view_close(struct raft_table_view **view)
     if ((*view)->txn != (*view)->table->fixed) {
         mdb_txn_abort((*view)->txn);
     }
+    raft_environment_count_use(-1);
     raft_environment_leave((*view)->table->environment);
     free(*view);
     *view = NULL;

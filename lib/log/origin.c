@@ -42,7 +42,7 @@ static struct raft_record_origin examine(const struct raft_origin *origin, uint6
 }
 
 /* Writing over the empty file changes its ctime. So do chown and chmod, as Kubernetes does them at
- * each start; then the ctime shows nothing. */
+ * each start; then the ctime shows nothing. Nor does a change after which the log was written. */
 bool raft_origin_is_copy(const struct raft_origin *origin,
                          const struct raft_last_write_found *last_write, bool is_marked,
                          uint64_t transaction)
@@ -63,7 +63,8 @@ bool raft_origin_is_copy(const struct raft_origin *origin,
         return true;
     }
     bool was_open = is_marked || (is_noted && !noted->is_closed);
-    return was_open && is_ctime_usable && found.changed != stored->changed;
+    bool ran_on = is_noted && noted->time > found.changed + RAFT_LAST_WRITE_NS_MAX;
+    return was_open && is_ctime_usable && found.changed != stored->changed && !ran_on;
 }
 
 void raft_origin_renew(struct raft_origin *origin)

@@ -175,7 +175,7 @@ enum raft_error raft_replay_all(struct raft_store *store, const char *directory,
                  2 * bytes / 1000000);
         return error;
     }
-    snprintf(message, message_bytes, "log: cannot read %s/journal: %s", directory,
+    snprintf(message, message_bytes, "log: cannot copy %s/journal to data.mdb: %s", directory,
              raft_error_text(error));
     return error;
 }

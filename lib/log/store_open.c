@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/lock.h"
@@ -236,6 +238,28 @@ static enum raft_error sync_names(struct raft_store *self, const char *directory
     return error;
 }
 
+/* last_write is written after data.mdb. If both files of the log are gone, the folder was emptied.
+ */
+static enum raft_error check_not_lost(const struct raft_store *self, const char *directory,
+                                      char *message, size_t message_bytes)
+{
+    struct stat about;
+    int fd = self->origin.directory_fd;
+    if (fd < 0 || self->last_write.record.transaction == 0) {
+        return RAFT_OK;
+    }
+    bool is_missing = fstatat(fd, "data.mdb", &about, 0) != 0;
+    if (is_missing ? errno != ENOENT || faccessat(fd, "journal", F_OK, 0) != 0
+                   : about.st_size > 0) {
+        return RAFT_OK;
+    }
+    snprintf(message, message_bytes,
+             "log: %s/data.mdb is %s, but the folder has other files of a log. To start without "
+             "data, move the whole folder away",
+             directory, is_missing ? "missing" : "empty");
+    return RAFT_CORRUPT;
+}
+
 static enum raft_error open_store(struct raft_store *self,
                                   const struct raft_log_lmdb_options *options, char *message,
                                   size_t message_bytes)
@@ -256,6 +280,11 @@ static enum raft_error open_store(struct raft_store *self,
         snprintf(message, message_bytes, "log: cannot open %s: %s", options->directory,
                  raft_error_text(error));
     }
+    /* Before the store and its journal are read: a running node writes them in the other order. */
+    raft_last_write_read(options->directory, &self->last_write);
+    if (error == RAFT_OK) {
+        error = check_not_lost(self, options->directory, message, message_bytes);
+    }
     if (error != RAFT_OK) {
         return error;
     }
@@ -268,8 +297,6 @@ static enum raft_error open_store(struct raft_store *self,
     if (error != RAFT_OK) {
         return error;
     }
-    /* Before the journal is read: a running node writes the two in the other order. */
-    raft_last_write_read(options->directory, &self->last_write);
     error = raft_table_view_open(self->table, &view);
     if (error == RAFT_OK) {
         error = read_store(self, view, options, message, message_bytes);

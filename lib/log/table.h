@@ -63,6 +63,10 @@ enum raft_error raft_table_remove(struct raft_table *table, const char *name) RA
 enum raft_error raft_table_find(struct raft_table *table,
                                 char name[RAFT_TABLE_NAME_BYTES]) RAFT_MUST_USE;
 
+/* Whether this thread has a transaction or view open. LMDB does not check its pages, so a crash at
+ * such a time is a sign of damage. A signal handler may call it. */
+bool raft_table_is_in_use(void);
+
 /* The commit also reserves disk space for so many bytes of later transactions. */
 void raft_table_reserve(struct raft_table *table, size_t bytes);
 

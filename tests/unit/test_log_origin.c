@@ -2,17 +2,20 @@
  *
  * A store gets another folder id if its files are a copy, and keeps its id otherwise.
  */
+#include <fcntl.h>
 #include <ftw.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
+#include "base/clock.h"
 #include "log/log_journal.h"
 
 #define FIRST_ID UINT64_C(0x1234567800000001)
@@ -121,6 +124,42 @@ static void restarts_and_renames_keep_the_id(void **state)
     assert_int_equal(start_and_stop(), FIRST_ID);
     start_and_crash("chmod g+rw n1/*");
     assert_int_equal(start_and_stop(), FIRST_ID);
+}
+
+/* The clock of the file system cannot be set, so the time in the record is. */
+static void a_change_of_the_origin_before_the_last_write_is_no_copy(void **state)
+{
+    struct raft_last_write_found found;
+    struct raft_origin origin = {.directory_fd = open("n1", O_RDONLY | O_DIRECTORY)};
+    (void)state;
+    raft_origin_renew(&origin);
+    origin.stored = origin.next;
+    await_file_clock();
+    run("chmod go-rwx n1/origin.*");
+    found = (struct raft_last_write_found){
+        .record = {.files = origin.stored.files, .time = origin.stored.changed}};
+    assert_true(raft_origin_is_copy(&origin, &found, true, 0));
+    found.record.time = raft_clock_read(CLOCK_REALTIME) + 2 * RAFT_LAST_WRITE_NS_MAX;
+    assert_false(raft_origin_is_copy(&origin, &found, true, 0));
+    assert_int_equal(close(origin.directory_fd), 0);
+}
+
+static void a_lost_database_is_no_new_store(void **state)
+{
+    const struct raft_log_lmdb_options options = {.directory = "n1",
+                                                  .identity = {.cluster = 1, .node = 1}};
+    static const char *const losses[][2] = {{": > n1/data.mdb", "n1/data.mdb is empty"},
+                                            {"rm n1/data.mdb", "n1/data.mdb is missing"}};
+    char message[256];
+    (void)state;
+    for (int i = 0; i < 4; i++) { /* The first refusal changes nothing. */
+        run(i % 2 == 0 ? losses[i / 2][0] : "true");
+        assert_int_equal(raft_log_journal_open(&options, &opened, message, sizeof message),
+                         RAFT_CORRUPT);
+        assert_non_null(strstr(message, losses[i / 2][1]));
+    }
+    run("rm n1/journal");
+    assert_int_equal(raft_log_journal_open(&options, &opened, NULL, 0), RAFT_OK);
 }
 
 static void each_copy_gets_a_new_id(void **state)
@@ -238,6 +277,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(restarts_and_renames_keep_the_id),
+        TEST(a_change_of_the_origin_before_the_last_write_is_no_copy),
+        TEST(a_lost_database_is_no_new_store),
         TEST(each_copy_gets_a_new_id),
         TEST(an_older_database_in_the_present_file_is_a_copy),
         TEST(a_copy_of_the_last_run_is_noticed_after_a_stop),
