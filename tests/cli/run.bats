@@ -73,16 +73,16 @@ END
   assert_output "rounds.raft: passed, 29 commands and 2 expectations"
 }
 
-@test "run: a value that makes a line wrong is an error of the script" {
+@test "run: a line fails if a value makes it wrong" {
   cluster_up 1
   raftctl put x '('
   for row in 'expect ~$x;is no regular expression' 'expect exit $x;is no exit code' \
     $'repeat $x\nend;repeat takes a number' $'repeat $round\nend;repeat takes a number'; do
-    run -2 raftctl run - <<< $'let x = get x\n'"${row%;*}"
+    run -1 raftctl run - <<< $'let x = get x\n'"${row%;*}"
     assert_line "> let x = get x"
     assert_line --regexp "^raftctl: run: stdin:2: .*${row#*;}"
   done
-  run -2 --separate-stderr raftctl run --json - <<< $'repeat $seq\nget x\nend'
+  run -1 --separate-stderr raftctl run --json - <<< $'repeat $seq\nget x\nend'
   assert_equal "$(head -n 1 <<< "$output" | json '["ok"], value["line"]')" "(False, 1)"
 }
 

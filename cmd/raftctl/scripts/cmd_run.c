@@ -28,7 +28,7 @@ const struct command command_run = {
     .summary = "run a script of commands",
     .usage = "FILE",
     .details = "One command per line, without raftctl; the file - is stdin. The script ends at\n"
-               "the first line that fails (exit code 1). An error in the script gives 2.\n"
+               "the first line that fails (exit code 1). One with an error does not start (2).\n"
                "  COMMAND ..          must end with exit code 0; ! COMMAND .. must not\n"
                "  let NAME = COMMAND  stores the output in $NAME; $seq is the last change's seq,\n"
                "                      $run a number that is new each time the script runs\n"
@@ -128,16 +128,6 @@ static void conclude(const struct script_run *run, const struct script_line *lin
     }
 }
 
-/* Ends the program at a line that the value of a variable has made wrong. */
-static _Noreturn void refuse(const struct script_run *run, const struct script_line *line,
-                             const char *why)
-{
-    if (run->call->json) {
-        report_json(run, line, why);
-    }
-    fatal(run->call, EXIT_USAGE, "%s:%u: %s: %s", run->script.file, line->number, line->text, why);
-}
-
 static void take_output(struct script_run *run, const char *name)
 {
     size_t bytes = run->child.bytes;
@@ -205,7 +195,7 @@ static void play_expect(struct script_run *run, const struct script_line *line)
     struct script_seen seen = {
         .output = run->child.output, .bytes = run->child.bytes, .exit = run->exit};
     if (!script_expect(&run->words, NULL, why, sizeof why)) {
-        refuse(run, line, why);
+        conclude(run, line, why);
     }
     run->expectations++;
     conclude(run, line, script_expect(&run->words, &seen, why, sizeof why) ? NULL : why);
@@ -240,14 +230,14 @@ static size_t play_line(struct script_run *run, size_t at)
         return play_end(run, at);
     }
     if (!script_split(line->text, &run->variables, &run->words, why, sizeof why)) {
-        refuse(run, line, why);
+        conclude(run, line, why);
     }
     if (line->kind != SCRIPT_REPEAT) {
         (line->kind == SCRIPT_COMMAND ? play_command : play_expect)(run, line);
     } else if (script_read_rounds(&run->words, &line->rounds, why, sizeof why)) {
         script_set_number(&run->variables, "round", ++line->round);
     } else {
-        refuse(run, line, why);
+        conclude(run, line, why);
     }
     raft_words_finish(&run->words);
     return at + 1;
