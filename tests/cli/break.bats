@@ -47,7 +47,9 @@ teardown() { cluster_down; }
   assert_output --partial "removed 2 breakpoints"
   raftctl break add term=98
   raftctl break add term=99
-  run -0 raftctl break rm b3 b4 --json
+  run -4 raftctl break rm b3 b7
+  assert_output --partial "no breakpoint b7 in cluster default; nothing was removed"
+  run -0 raftctl break rm b3 b4 b3 --json
   assert_equal "$(json "['removed']" <<< "$output")" 2
 }
 

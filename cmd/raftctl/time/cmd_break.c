@@ -155,22 +155,47 @@ static uint64_t read_id(const struct call *call, const char *text)
     return id;
 }
 
+/* Returns the place of a breakpoint in the list. Ends the program if there is none. */
+static uint32_t find_break(const struct call *call, uint64_t id)
+{
+    for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
+        if (call->view->breaks.list[i].id == id) {
+            return i;
+        }
+    }
+    fatal(call, EXIT_NO_SUCH, "no breakpoint b%" PRIu64 " in cluster %s; nothing was removed", id,
+          call->paths.name);
+}
+
+/* Returns the number of removed breakpoints. id 0 = all. */
+static int64_t send_removal(struct call *call, uint64_t id)
+{
+    struct raft_json *request = request_new(call, "break");
+    raft_json_add_string(request, "op", "rm");
+    raft_json_add_count(request, "id", id);
+    return raft_json_integer(must_send_to_supervisor(call, request, TIMEOUT_MS), "removed", 0);
+}
+
 static int remove_breaks(struct call *call)
 {
-    int64_t removed = 0;
+    uint64_t ids[RAFT_BREAKS_MAX] = {0}; /* by place in the list, so each is removed once */
+    bool is_all = false;
     if (call->argc < 2) {
         fatal(call, EXIT_USAGE, "which one? b1, b2 .. or all (break ls lists them)");
     }
     for (int i = 1; i < call->argc; i++) {
-        (void)read_id(call, call->argv[i]); /* Nothing is removed if a name is wrong. */
+        is_all |= read_id(call, call->argv[i]) == 0;
     }
     must(call_open(call, false));
     for (int i = 1; i < call->argc; i++) {
-        struct raft_json *request = request_new(call, "break");
-        raft_json_add_string(request, "op", "rm");
-        raft_json_add_count(request, "id", read_id(call, call->argv[i]));
-        removed +=
-            raft_json_integer(must_send_to_supervisor(call, request, TIMEOUT_MS), "removed", 0);
+        uint64_t id = read_id(call, call->argv[i]);
+        if (id != 0) {
+            ids[find_break(call, id)] = id;
+        }
+    }
+    int64_t removed = is_all ? send_removal(call, 0) : 0;
+    for (uint32_t i = 0; i < RAFT_BREAKS_MAX && !is_all; i++) {
+        removed += ids[i] != 0 ? send_removal(call, ids[i]) : 0;
     }
     raft_json_add_integer(call->answer, "removed", removed); /* The last answer has one part. */
     print_change(call, call->answer, NULL, "removed %" PRId64 " breakpoint%s", removed,
