@@ -2,6 +2,7 @@
 /* Reads the clocks of the machine and formats times. */
 #include "base/clock.h"
 
+#include <limits.h>
 #include <stdio.h>
 
 #include "base/assert.h"
@@ -24,6 +25,12 @@ uint64_t raft_clock_ms(void)
 uint64_t raft_clock_ns(void)
 {
     return raft_clock_read(CLOCK_MONOTONIC);
+}
+
+int raft_clock_left_ms(uint64_t end_ms)
+{
+    uint64_t now = raft_clock_ms();
+    return now >= end_ms ? 0 : end_ms - now > INT_MAX ? INT_MAX : (int)(end_ms - now);
 }
 
 struct timespec raft_clock_after(uint32_t ms)

@@ -14,6 +14,10 @@
 uint64_t raft_clock_ms(void);
 uint64_t raft_clock_ns(void);
 
+/* Returns the milliseconds until a time of raft_clock_ms(), as poll(2) takes them: 0 if it has
+ * passed, and at most INT_MAX. So a wait may end before that time. */
+int raft_clock_left_ms(uint64_t end_ms);
+
 /* Reads another clock of the kernel, in nanoseconds. */
 uint64_t raft_clock_read(clockid_t clock);
 

@@ -66,12 +66,6 @@ struct client_call {
     struct raft_reply reply;
 };
 
-static int count_left_ms(uint64_t end_ms)
-{
-    uint64_t now = raft_clock_ms();
-    return now >= end_ms ? 0 : end_ms - now > INT32_MAX ? INT32_MAX : (int)(end_ms - now);
-}
-
 static uint32_t find_member(const struct raft_client *client, raft_id id)
 {
     return raft_client_members_find(&client->wire.members, id);
@@ -174,8 +168,8 @@ static enum attempt await_reply(struct raft_client *client, struct client_call *
     struct pollfd watched[RAFT_NODES_MAX];
     uint64_t end_ms = raft_clock_ms() + call->wait_ms;
     end_ms = end_ms < client->deadline_ms ? end_ms : client->deadline_ms;
-    while (count_left_ms(end_ms) > 0 && count_left_ms(client->deadline_ms) > 0) {
-        if (!poll_members(client, watched, count_left_ms(end_ms))) {
+    while (raft_clock_left_ms(end_ms) > 0 && raft_clock_left_ms(client->deadline_ms) > 0) {
+        if (!poll_members(client, watched, raft_clock_left_ms(end_ms))) {
             continue; /* EINTR or a timeout: the loop checks the clock */
         }
         for (uint32_t i = 0; i < client->wire.members.count; i++) {
@@ -331,7 +325,7 @@ static bool seems_dead(const struct client_call *call)
 /* Whether the target still receives a large command. Another node would need all of it again. */
 static bool is_arriving(const struct raft_client *client, const struct client_call *call)
 {
-    return call->command.bytes > 0 && count_left_ms(client->deadline_ms) > 0 &&
+    return call->command.bytes > 0 && raft_clock_left_ms(client->deadline_ms) > 0 &&
            raft_client_wire_is_sending(&client->wire, call->target);
 }
 
@@ -380,7 +374,7 @@ static void run_call(struct raft_client *client, struct client_call *call,
     *answer = (struct raft_client_answer){.outcome = RAFT_CLIENT_NO_LEADER,
                                           .status = RAFT_REPLY_NO_LEADER};
     while (!try_once(client, call, answer) &&
-           count_left_ms(client->deadline_ms) > call->retry_left_ms) {
+           raft_clock_left_ms(client->deadline_ms) > call->retry_left_ms) {
     }
     raft_bulk_drop_queues(client->wire.bulk);
     if (answer->outcome == RAFT_CLIENT_NO_LEADER) {

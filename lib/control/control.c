@@ -114,16 +114,15 @@ static enum raft_error wait_ready(int fd, short events, uint64_t deadline_ms)
 {
     struct pollfd watched = {.fd = fd, .events = events};
     for (;;) {
-        uint64_t now = raft_clock_ms();
-        int timeout = deadline_ms == 0 ? -1 : deadline_ms <= now ? 0 : (int)(deadline_ms - now);
+        int timeout = deadline_ms == 0 ? -1 : raft_clock_left_ms(deadline_ms);
         int ready = poll(&watched, 1, timeout);
         if (ready > 0) {
             return RAFT_OK;
         }
-        if (ready == 0) {
+        if (ready == 0 && timeout == 0) {
             return RAFT_TIMEOUT;
         }
-        if (errno != EINTR) {
+        if (ready < 0 && errno != EINTR) {
             return RAFT_IO;
         }
     }

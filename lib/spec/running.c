@@ -200,8 +200,7 @@ enum raft_error raft_running_exclude(const struct raft_paths *paths, int *lock, 
     for (uint32_t left = raft_processes_find(paths, list); left > 0; left--) {
         const struct raft_cluster_process *one = &list[left - 1];
         struct pollfd ending = {raft_process_find((pid_t)one->pid, one->start_ticks), POLLIN, 0};
-        uint64_t now = raft_clock_ms();
-        (void)poll(&ending, 1, ending.fd >= 0 && now < deadline ? (int)(deadline - now) : 0);
+        (void)poll(&ending, 1, ending.fd >= 0 ? raft_clock_left_ms(deadline) : 0);
         raft_file_close(&ending.fd);
     }
     error = raft_processes_find(paths, list) != 0

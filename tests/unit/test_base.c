@@ -259,6 +259,14 @@ static void a_cut_text_is_marked(void **state)
     assert_string_equal(text, "n10, n11, ...");
 }
 
+static void a_long_timeout_does_not_overflow(void **state)
+{
+    (void)state;
+    assert_int_equal(raft_clock_left_ms(raft_clock_ms()), 0);
+    assert_int_equal(raft_clock_left_ms(raft_clock_ms() + UINT32_MAX), INT32_MAX);
+    assert_int_equal(raft_clock_left_ms(UINT64_MAX), INT32_MAX);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -278,6 +286,7 @@ int main(void)
         cmocka_unit_test(test_random_is_xoshiro),
         cmocka_unit_test(test_random_system_differs),
         cmocka_unit_test(a_cut_text_is_marked),
+        cmocka_unit_test(a_long_timeout_does_not_overflow),
     };
 
     return cmocka_run_group_tests_name("base", tests, NULL, NULL);

@@ -239,7 +239,7 @@ static bool wait_until(int signals, uint64_t until_us, struct stop_reason *stop_
     struct signalfd_siginfo info;
     struct pollfd watched[] = {{.fd = signals, .events = POLLIN}, output_reader()};
     for (uint64_t now = raft_clock_ns() / 1000; now < until_us; now = raft_clock_ns() / 1000) {
-        if (poll(watched, 2, (int)((until_us - now + 999) / 1000)) <= 0) {
+        if (poll(watched, 2, raft_clock_left_ms((until_us + 999) / 1000)) <= 0) {
             continue; /* The loop checks the clock. */
         }
         stop_reason->is_reader_gone = watched[1].revents != 0;

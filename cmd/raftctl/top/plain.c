@@ -56,7 +56,7 @@ int top_plain_run(const struct top_source *source, struct top_model *model, stru
     int height = read_number("LINES", DEFAULT_HEIGHT);
     for (uint32_t i = 0; i < frames; i++) {
         struct pollfd reader = output_reader();
-        if (i > 0 && poll(&reader, 1, (int)interval_ms) > 0) {
+        if (i > 0 && poll(&reader, 1, raft_clock_left_ms(raft_clock_ms() + interval_ms)) > 0) {
             return EXIT_DONE;
         }
         read_details(source, model, width, height);
