@@ -189,7 +189,8 @@ bool options_duration(const char *text, uint64_t unit_ms, uint64_t *ms)
     if (!known || value > 1e9) {
         return false;
     }
-    *ms = (uint64_t)(value * (double)unit_ms + 0.5);
+    value *= (double)unit_ms;
+    *ms = (uint64_t)(value < 1e12 ? value + 0.5 : 1e12); /* 31 years: as ns it does not overflow. */
     return true;
 }
 

@@ -227,10 +227,19 @@ static void a_repeated_option_replaces_the_first_or_joins_a_list(void **state)
     options_free(&options);
 }
 
+static void a_very_long_duration_fits_in_nanoseconds(void **state)
+{
+    uint64_t ms = 0;
+    (void)state;
+    assert_true(options_duration("999999999h", 1, &ms));
+    assert_int_equal(ms, UINT64_C(1000000000000));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(options_may_have_any_position),
+        cmocka_unit_test(a_very_long_duration_fits_in_nanoseconds),
         cmocka_unit_test(negative_numbers_are_arguments_and_values),
         cmocka_unit_test(after_the_first_argument_nothing_is_parsed_if_wanted),
         cmocka_unit_test(errors_explain_the_wrong_option),
