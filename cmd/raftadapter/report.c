@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "adapter.h"
+#include "base/text.h"
 #include "shm/event_text.h"
 
 void adapter_tell(struct raft_adapter *common, uint32_t kind, const char *text)
@@ -29,7 +30,7 @@ void adapter_publish_end(const char *text)
     (void)fprintf(stderr, "n%u: %s\n", adapter.common.id, text);
     if (raft_shm_node_read(adapter.shm, adapter.slot, &record)) {
         record.exit_reason = RAFT_SHM_EXIT_PROGRAM;
-        (void)snprintf(record.exit_text, sizeof record.exit_text, "%.115s", text);
+        raft_text_format(record.exit_text, sizeof record.exit_text, "%s", text);
         raft_shm_node_write(adapter.shm, adapter.slot, &record);
     }
 }

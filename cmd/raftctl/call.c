@@ -24,7 +24,7 @@ int complain(const struct call *call, int code, const char *format, ...)
     char text[MESSAGE_BYTES];
     va_list arguments;
     va_start(arguments, format);
-    (void)vsnprintf(text, sizeof text, format, arguments);
+    raft_text_vformat(text, sizeof text, format, arguments);
     va_end(arguments);
     fflush(stdout);
     fprintf(stderr, "raftctl: ");
@@ -44,7 +44,7 @@ void say(const struct call *call, const char *format, ...)
     char text[MESSAGE_BYTES];
     va_list arguments;
     va_start(arguments, format);
-    (void)vsnprintf(text, sizeof text, format, arguments);
+    raft_text_vformat(text, sizeof text, format, arguments);
     va_end(arguments);
     raft_text_print(stderr, text);
     fputc('\n', stderr);

@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/process.h"
+#include "base/text.h"
 #include "options.h"
 #include "parts.h"
 #include "raft/config.h"
@@ -40,7 +41,7 @@ static _Noreturn void end_by_assert(const char *file, int line, const char *text
     }
     if (is_open && raft_shm_node_read(parts.shm, parts.self->slot, &record)) {
         record.exit_reason = code;
-        (void)snprintf(record.exit_text, sizeof record.exit_text, "%.115s", report);
+        raft_text_format(record.exit_text, sizeof record.exit_text, "%s", report);
         raft_shm_node_write(parts.shm, parts.self->slot, &record);
     }
     _exit((int)code);

@@ -192,15 +192,38 @@ void raft_text_append(char *text, size_t bytes, const char *format, ...)
 
 void raft_text_mark_cut(char *text, size_t bytes)
 {
+    enum { WORD_BYTES_MAX = 32 };
     static const char mark[] = " ...";
-    if (strlen(text) + 1 < bytes) {
+    if (bytes < sizeof mark || strlen(text) + 1 < bytes) {
         return;
     }
     size_t end = bytes - sizeof mark;
-    while (end > 0 && text[end] != ' ' && text[end] != '\n') {
+    while (end > 0 && ((unsigned char)text[end] & 0xc0) == 0x80) {
         end--;
     }
+    for (size_t back = 0; back < end && back < WORD_BYTES_MAX; back++) {
+        if (strchr(" \n,", text[end - back]) != NULL) {
+            end -= back;
+            break;
+        }
+    }
     memcpy(text + end, mark, sizeof mark);
+}
+
+void raft_text_format(char *text, size_t bytes, const char *format, ...)
+{
+    va_list list;
+    va_start(list, format);
+    raft_text_vformat(text, bytes, format, list);
+    va_end(list);
+}
+
+void raft_text_vformat(char *text, size_t bytes, const char *format, va_list list)
+{
+    int length = vsnprintf(text, bytes, format, list);
+    if (length > 0 && (size_t)length >= bytes) {
+        raft_text_mark_cut(text, bytes);
+    }
 }
 
 enum raft_error raft_text_fail(char *message, size_t message_bytes, enum raft_error error,
@@ -208,7 +231,7 @@ enum raft_error raft_text_fail(char *message, size_t message_bytes, enum raft_er
 {
     va_list list;
     va_start(list, format);
-    (void)vsnprintf(message, message != NULL ? message_bytes : 0, format, list);
+    raft_text_vformat(message, message != NULL ? message_bytes : 0, format, list);
     va_end(list);
     return error;
 }

@@ -9,6 +9,7 @@
 #ifndef RAFT_BASE_TEXT_H
 #define RAFT_BASE_TEXT_H
 
+#include <stdarg.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -41,8 +42,15 @@ size_t raft_text_wrap(const char *text, size_t room);
 void raft_text_append(char *text, size_t bytes, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* If a text fills its buffer, ends it with " ..." after a whole word. bytes is at least 5. */
+/* If a text fills its buffer, ends it with " ...": after a whole word, or inside of a long word
+ * after a whole character. */
 void raft_text_mark_cut(char *text, size_t bytes);
+
+/* As snprintf(), but a text that does not fit is marked as cut. */
+void raft_text_format(char *text, size_t bytes, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+void raft_text_vformat(char *text, size_t bytes, const char *format, va_list list)
+    __attribute__((format(printf, 3, 0)));
 
 /* Writes the message of a function that fails, unless message is NULL. Returns error. */
 enum raft_error raft_text_fail(char *message, size_t message_bytes, enum raft_error error,

@@ -19,6 +19,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/text.h"
 
 enum { LINE_BYTES_MAX = 1024 * 1024, BACKLOG = 64 };
 
@@ -230,7 +231,7 @@ struct raft_json *raft_control_error(int exit_code, const char *format, ...)
     char text[1024];
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(text, sizeof text, format, arguments);
+    raft_text_vformat(text, sizeof text, format, arguments);
     va_end(arguments);
     raft_json_add_bool(answer, "ok", false);
     raft_json_add_integer(answer, "exit", exit_code);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "shm/messages.h"
 
 enum { HISTORY_STEPS = 2000, SEARCH_US = 60 * 1000 * 1000 };
@@ -43,7 +44,7 @@ struct raft_player *raft_player_open_guest(const char *story, const struct raft_
     bool good = raft_story_play_lines(first, story);
     bool has_failed = first->is_unmet || (first->sim != NULL && raft_sim_failure(first->sim));
     if (!good) {
-        (void)snprintf(message, message_bytes, "%u: %s", first->line, first->why);
+        raft_text_format(message, message_bytes, "%u: %s", first->line, first->why);
     }
     if (has_failed) {
         const struct raft_sim *sim = raft_story_world(first);
@@ -336,7 +337,7 @@ bool raft_player_do(struct raft_player *player, const char *command, char *messa
     }
     bool good = raft_story_play_line(story, command, strlen(command));
     if (!good && raft_player_failure(player) == NULL) {
-        (void)snprintf(message, message_bytes, "%s", story->why);
+        raft_text_format(message, message_bytes, "%s", story->why);
         begin_again(player); /* A part of it may have been done. */
         (void)raft_player_go(player, position);
         return false;

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
+
 enum { STEPS_MAX = 20 * 1000 * 1000 };
 
 static bool play_line(struct raft_story *story, const char **text);
@@ -28,8 +30,8 @@ bool raft_story_play_within(const char *text, uint64_t steps_max, FILE *out, cha
     story.steps_left = steps_max;
     bool good = raft_story_play_lines(&story, text);
     if (story.why[0] != '\0') {
-        (void)snprintf(message, message_bytes, "%u: %s", story.line > 0 ? story.line : 1,
-                       story.why);
+        raft_text_format(message, message_bytes, "%u: %s", story.line > 0 ? story.line : 1,
+                         story.why);
     }
     raft_story_finish(&story);
     return good;
@@ -67,7 +69,7 @@ bool raft_story_fail(struct raft_story *story, const char *format, ...)
     }
     va_list arguments;
     va_start(arguments, format);
-    (void)vsnprintf(story->why, sizeof story->why, format, arguments);
+    raft_text_vformat(story->why, sizeof story->why, format, arguments);
     va_end(arguments);
     return false;
 }

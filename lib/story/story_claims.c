@@ -17,7 +17,7 @@ struct claim {
     raft_id id;
     const struct raft_node_status *status; /* NULL = it is down */
     bool holds;
-    char real[200]; /* the real state */
+    char real[400]; /* the real state */
 };
 
 static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end, bool *holds,
@@ -113,8 +113,8 @@ bool raft_story_judge_term(struct raft_story *story, unsigned first, unsigned en
         char real[20];
         (void)snprintf(real, sizeof real, "%016llx", (unsigned long long)raft_sim_hash(sim));
         *holds = strcmp(word + 5, real) == 0;
-        (void)snprintf(text, text_bytes, "the run differs from the recorded one: hash %s, not %s",
-                       real, word + 5);
+        raft_text_format(text, text_bytes, "the run differs from the recorded one: hash %s, not %s",
+                         real, word + 5);
         return true;
     }
     if (end == first + 1 && !is_set(word)) {
@@ -174,11 +174,12 @@ static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end, 
             }
             if (*holds && is_unknown(&claim)) {
                 *holds = false;
-                (void)snprintf(text, text_bytes, "the messages of n%u do not show whether it is %s",
-                               id, claim.word);
+                raft_text_format(text, text_bytes,
+                                 "the messages of n%u do not show whether it is %s", id,
+                                 claim.word);
             } else if (*holds && !claim.holds) {
                 *holds = false;
-                (void)snprintf(text, text_bytes, "n%u is not %s: %s", id, claim.word, claim.real);
+                raft_text_format(text, text_bytes, "n%u is not %s: %s", id, claim.word, claim.real);
             }
         }
     }
@@ -199,7 +200,7 @@ static bool judge_counts(struct raft_story *story, const char *word, bool *holds
         return false;
     }
     *holds = strchr(word, '<') != NULL ? real <= wanted : real >= wanted;
-    (void)snprintf(text, text_bytes, "not true: %s (%llu)", word, (unsigned long long)real);
+    raft_text_format(text, text_bytes, "not true: %s (%llu)", word, (unsigned long long)real);
     return true;
 }
 
@@ -352,9 +353,10 @@ static bool judge_log(struct raft_story *story, struct claim *claim, const char 
     uint32_t count = raft_sim_log(raft_story_world(story), claim->id, real, TERMS_MAX);
     claim->holds = count == wanted_count && memcmp(wanted, real, count * sizeof *real) == 0;
     size_t used = 0;
-    for (uint32_t i = 0; i < count && used + 24 < sizeof claim->real; i++) {
+    for (uint32_t i = 0; !claim->holds && i < count && used < sizeof claim->real; i++) {
         used += (size_t)snprintf(claim->real + used, sizeof claim->real - used, "%s%llu",
                                  i == 0 ? "" : ",", (unsigned long long)real[i]);
     }
+    raft_text_mark_cut(claim->real, sizeof claim->real);
     return true;
 }

@@ -6,11 +6,12 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "story/story.h"
 #include "story/view.h"
 #include "view/condition_term.h"
 
-enum { RUN_UNTIL_DEFAULT_US = 10 * 1000 * 1000, TEXT_BYTES = 256 };
+enum { RUN_UNTIL_DEFAULT_US = 10 * 1000 * 1000, TEXT_BYTES = 800 };
 
 struct expectation {
     struct raft_story *story;
@@ -115,8 +116,10 @@ static bool fail_unmet(const struct expectation *expectation, const char *before
         fputs(": ", file);
         raft_condition_print_value(expectation->condition, term, &view, file);
     }
-    (void)fclose(file); /* A long text is cut. */
-    return raft_story_fail(story, "%snot true:%.*s", before, TEXT_BYTES - 1, text);
+    (void)fclose(file); /* It fails if the text is cut. */
+    text[sizeof text - 1] = '\0';
+    raft_text_mark_cut(text, sizeof text);
+    return raft_story_fail(story, "%snot true:%s", before, text);
 }
 
 bool raft_story_expect(struct raft_story *story)

@@ -14,6 +14,7 @@
 #include "base/file.h"
 #include "base/process.h"
 #include "base/random.h"
+#include "base/text.h"
 #include "shm/limits.h"
 #include "supervisor/ports.h"
 #include "supervisor/program.h"
@@ -242,6 +243,7 @@ static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
     struct raft_process process;
     raft_ports_share(child, true); /* until it is ready or has ended */
     if (raft_spawn_child(&how, &process, child->failure, sizeof child->failure) != RAFT_OK) {
+        raft_text_mark_cut(child->failure, sizeof child->failure);
         raft_ports_share(child, false);
         return false;
     }
@@ -274,7 +276,7 @@ void raft_child_settled(const struct raft_supervisor *supervisor, raft_id id)
 
 void raft_child_ready(struct raft_supervisor *supervisor, struct raft_child *child)
 {
-    char line[RAFT_CHILD_TEXT];
+    char line[2 * RAFT_CHILD_TEXT]; /* longer than the failure, so that a cut is noticed */
     ssize_t bytes = read(child->process.ready, line, sizeof line - 1);
     if (bytes < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
@@ -286,8 +288,8 @@ void raft_child_ready(struct raft_supervisor *supervisor, struct raft_child *chi
     line[bytes] = 0;
     line[strcspn(line, "\n")] = 0;
     if (strcmp(line, "ok") != 0) {
-        snprintf(child->failure, sizeof child->failure, "%s",
-                 strncmp(line, "error ", 6) == 0 ? line + 6 : line);
+        raft_text_format(child->failure, sizeof child->failure, "%s",
+                         strncmp(line, "error ", 6) == 0 ? line + 6 : line);
         return;
     }
     raft_ports_share(child, false);
@@ -310,6 +312,7 @@ static void find_reason(struct raft_supervisor *supervisor, struct raft_child *c
         child->exit_code = is_known ? (int)record.exit_reason : -1;
     }
     if (is_known && child->failure[0] == 0) {
+        raft_text_mark_cut(record.exit_text, sizeof record.exit_text);
         snprintf(child->failure, sizeof child->failure, "%s", record.exit_text);
     }
 }

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/process.h"
+#include "base/text.h"
 #include "supervisor/children.h"
 
 enum { ANSWER_MS = 5000 };
@@ -19,9 +20,12 @@ bool raft_program_is_missing(const struct raft_supervisor *supervisor, char *why
     if (access(program, X_OK) == 0) {
         return false;
     }
+    const char *reason = strerror(errno);
+    char shown[120]; /* The rest of the text needs room. */
+    raft_text_format(shown, sizeof shown, "%s", program);
     snprintf(why, why_bytes,
-             "cannot run %.120s: %s (install raftctl again; or if it is elsewhere: down, then up)",
-             program, strerror(errno));
+             "cannot run %s: %s (install raftctl again; or if it is elsewhere: down, then up)",
+             shown, reason);
     return true;
 }
 
@@ -63,7 +67,8 @@ bool raft_program_fits(const struct raft_supervisor *supervisor, raft_id id, cha
     if (strncmp(line, "error ", 6) != 0) { /* A version without --check prints no such line. */
         return true;
     }
-    snprintf(why, why_bytes, "%.200s (another version of raftctl was installed: down, then up)",
-             line + 6);
+    raft_text_mark_cut(line, sizeof line);
+    raft_text_format(why, why_bytes, "%s (another version of raftctl was installed: down, then up)",
+                     line + 6);
     return false;
 }

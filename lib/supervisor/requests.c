@@ -88,10 +88,10 @@ static bool is_about_time(const struct raft_client_request *request)
 static void refuse(struct raft_client_request *request, const struct raft_child *child,
                    const char *why)
 {
-    size_t used = strlen(request->refused);
-    size_t room = sizeof request->refused - RAFT_ADVICE_TEXT;
-    snprintf(request->refused + used, room > used ? room - used : 0, "%sn%u %s",
-             used > 0 ? "; " : "", child->id, why);
+    char before[sizeof request->refused];
+    memcpy(before, request->refused, sizeof before);
+    raft_text_format(request->refused, sizeof request->refused - RAFT_ADVICE_TEXT, "%s%sn%u %s",
+                     before, before[0] != 0 ? "; " : "", child->id, why);
     request->failed |= UINT64_C(1) << child->slot;
 }
 

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "shm/cause.h"
 #include "supervisor/children.h"
 #include "supervisor/members.h"
@@ -76,24 +77,28 @@ bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *c
     }
     const char *recover = is_program ? "" : ", or recover: see raftctl-troubleshooting(7)";
     raft_paths_node_data(&supervisor->paths, child->id, path, sizeof path);
+    char shown[120]; /* The rest of the failure needs room. */
+    raft_text_format(shown, sizeof shown, "%s", path);
     if (2 * kept > voters) {
-        snprintf(child->failure, sizeof child->failure,
-                 "its store is gone: put %.120s back, or begin anew: raftctl down, then up --fresh",
-                 path);
+        raft_text_format(
+            child->failure, sizeof child->failure,
+            "its store is gone: put %s back, or begin anew: raftctl down, then up --fresh", shown);
     } else if (kept > 0) {
-        snprintf(child->failure, sizeof child->failure,
-                 "its store is gone, and only %u of %u voters have theirs: put %.120s back%s", kept,
-                 voters, path, recover);
+        raft_text_format(child->failure, sizeof child->failure,
+                         "its store is gone, and only %u of %u voters have theirs: put %s back%s",
+                         kept, voters, shown, recover);
     } else if (other != 0) {
-        snprintf(child->failure, sizeof child->failure,
-                 "the data of all voters is gone, but n%u has a store: keep it. Put %.90s and the "
-                 "others back%s",
-                 other, path, recover);
+        raft_text_format(
+            child->failure, sizeof child->failure,
+            "the data of all voters is gone, but n%u has a store: keep it. Put %s and the "
+            "others back%s",
+            other, shown, recover);
     } else {
-        snprintf(child->failure, sizeof child->failure,
-                 "the stores of all nodes are gone: put %.90s and the others back (is their disk "
-                 "mounted?), or begin anew: raftctl down, then up --fresh",
-                 path);
+        raft_text_format(
+            child->failure, sizeof child->failure,
+            "the stores of all nodes are gone: put %s and the others back (is their disk "
+            "mounted?), or begin anew: raftctl down, then up --fresh",
+            shown);
     }
     return true;
 }
@@ -108,8 +113,11 @@ bool raft_store_is_closed(const struct raft_supervisor *supervisor, struct raft_
     if (access(path, R_OK | W_OK | X_OK) == 0 || errno == ENOENT) {
         return false;
     }
-    snprintf(child->failure, sizeof child->failure,
-             "cannot use %.120s: %s (it must be a folder of user %u)", path, strerror(errno),
-             geteuid());
+    const char *reason = strerror(errno);
+    char shown[120];
+    raft_text_format(shown, sizeof shown, "%s", path);
+    raft_text_format(child->failure, sizeof child->failure,
+                     "cannot use %s: %s (it must be a folder of user %u)", shown, reason,
+                     geteuid());
     return true;
 }

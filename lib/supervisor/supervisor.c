@@ -54,7 +54,7 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
     enum raft_error error = raft_supervisor_set_up(&supervisor, message, sizeof message);
     if (error != RAFT_OK) {
         char line[1024] = "";
-        raft_text_append(line, sizeof line, "%s %s", error == RAFT_BUSY ? "busy" : "error",
+        raft_text_format(line, sizeof line, "%s %s", error == RAFT_BUSY ? "busy" : "error",
                          message);
         report_ready(options, line);
         fprintf(stderr, "supervisor: %s\n", line);

@@ -57,7 +57,7 @@ uint64_t raft_supervisor_report(struct raft_supervisor *supervisor,
     char text[RAFT_SHM_DETAIL];
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(text, sizeof text, format, arguments);
+    raft_text_vformat(text, sizeof text, format, arguments);
     va_end(arguments);
     raft_shm_event_set_text(&told, text);
     return raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &told);

@@ -145,6 +145,10 @@ static inline int run_node(int argc, char **argv)
         dprintf(ready, "error the port is unusable\n");
         return RAFT_SHM_EXIT_CONFIG;
     }
+    if (strcmp(mode, "long") == 0) {
+        dprintf(ready, "error %0600d\n", 0);
+        return RAFT_SHM_EXIT_CONFIG;
+    }
     if (strcmp(mode, "mute") == 0) {
         dprintf(STDERR_FILENO, "cannot continue\n");
         return RAFT_SHM_EXIT_TEMPORARY;

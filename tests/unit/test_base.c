@@ -257,6 +257,11 @@ static void a_cut_text_is_marked(void **state)
     raft_text_append(text, sizeof text, " n13");
     raft_text_mark_cut(text, sizeof text);
     assert_string_equal(text, "n10, n11, ...");
+    raft_text_format(text, sizeof text, "%s", "fits to the end");
+    assert_string_equal(text, "fits to the end");
+    raft_text_format(text, sizeof text, "%s", "\u20ac\u20ac\u20ac\u20ac\u20ac\u20ac");
+    assert_string_equal(text, "\u20ac\u20ac\u20ac ...");
+    assert_int_equal(raft_text_fail(NULL, 8, RAFT_IO, "%s", "no buffer"), RAFT_IO);
 }
 
 static void a_long_timeout_does_not_overflow(void **state)

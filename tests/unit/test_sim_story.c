@@ -316,10 +316,28 @@ static void a_story_that_is_too_long_ends(void **state)
     fclose(nowhere);
 }
 
+static void a_long_failure_is_marked_as_cut(void **state)
+{
+    FILE *nowhere = fopen("/dev/null", "we");
+    char message[1024] = "";
+    char text[1024];
+    (void)state;
+    assert_false(raft_story_play("nodes 1\nstate n1 term=1 log=1*300\nstart n1\nexpect n1 log=2",
+                                 nowhere, message, sizeof message));
+    assert_non_null(strstr(message, "4: n1 is not log=2: 1,1,"));
+    assert_string_equal(strrchr(message, ','), ",1 ...");
+    (void)snprintf(text, sizeof text, "nodes 1\nstart n1\nexpect not n1 term=%0900d+", 0);
+    assert_false(raft_story_play(text, nowhere, message, sizeof message));
+    assert_non_null(strstr(message, "3: not true: not n1 term=000"));
+    assert_string_equal(strrchr(message, '0'), "0 ...");
+    fclose(nowhere);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_wrong_story_is_refused_with_its_line),
+        cmocka_unit_test(a_long_failure_is_marked_as_cut),
         cmocka_unit_test(stories_have_the_conditions_of_wait),
         cmocka_unit_test(words_are_separated_and_quoted_as_in_a_shell),
         cmocka_unit_test(the_words_of_raftctl_do_the_same_as_others),

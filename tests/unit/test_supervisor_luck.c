@@ -94,6 +94,9 @@ static void a_failed_start_is_explained(void **state)
     assert_non_null(strstr(error_text(place), "n3 did not start: exit 75: temporary failure"));
     assert_null(strstr(error_text(place), "n2"));
     assert_int_equal(look(place, 2).process, RAFT_SHM_PROCESS_UP);
+    set_mode(place, 1, "long");
+    assert_int_equal(ask(place, "start", 1 << 1), 1);
+    assert_non_null(strstr(error_text(place), "000 ..."));
     go_down(place);
 }
 
