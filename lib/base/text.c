@@ -190,6 +190,13 @@ void raft_text_append(char *text, size_t bytes, const char *format, ...)
     va_end(list);
 }
 
+void raft_text_append_more(char *text, size_t bytes, const char *joint, uint32_t count)
+{
+    if (count > 0) {
+        raft_text_append(text, bytes, "%sand %u more", joint, count);
+    }
+}
+
 void raft_text_mark_cut(char *text, size_t bytes)
 {
     enum { WORD_BYTES_MAX = 32 };

@@ -42,6 +42,10 @@ size_t raft_text_wrap(const char *text, size_t room);
 void raft_text_append(char *text, size_t bytes, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* Ends a list of which `count` items are left out: adds `joint` and "and 3 more". Adds nothing if
+ * count is 0. */
+void raft_text_append_more(char *text, size_t bytes, const char *joint, uint32_t count);
+
 /* If a text fills its buffer, ends it with " ...": after a whole word, or inside of a long word
  * after a whole character. */
 void raft_text_mark_cut(char *text, size_t bytes);

@@ -14,6 +14,7 @@
 #include "app/kv.h"
 #include "base/array.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "check/check.h"
 #include "history/history.h"
 #include "node/node.h"
@@ -210,9 +211,7 @@ static void report(struct linear_state *s, struct raft_audit *audit,
         used += (size_t)snprintf(text + used, sizeof text - used, "; %s", line);
     }
     char more[24] = "";
-    if (i < report.conflict_count) {
-        (void)snprintf(more, sizeof more, "; and %u more", report.conflict_count - i);
-    }
+    raft_text_append_more(more, sizeof more, "; ", report.conflict_count - i);
     raft_audit_fail(audit, "client %u: command %llu at %llu %s%s%s%s", call->client, (ull)call->seq,
                     (ull)call->index, what, findings[report.verdict], text, more);
 }

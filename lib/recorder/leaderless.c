@@ -246,10 +246,11 @@ static void explain_faults(const struct raft_leaderless_run *run, uint32_t voter
                              fault->text, strlen(fault->text) > FAULT_BYTES ? ".." : "");
         }
     }
-    if (count > FAULTS_NAMED) {
-        add_reason(gap, "The network had faults: %s; %u more.", list, count - FAULTS_NAMED);
-    } else if (count > 0) {
-        add_reason(gap, "The network had faults: %s.", list);
+    if (count > 0) {
+        char more[24] = "";
+        raft_text_append_more(more, sizeof more, "; ",
+                              count > FAULTS_NAMED ? count - FAULTS_NAMED : 0);
+        add_reason(gap, "The network had faults: %s%s.", list, more);
     }
 }
 

@@ -102,7 +102,7 @@ void raft_reasons_split(const struct raft_candidacy *const list[], const uint32_
                    count > 0 ? list[0]->term : 0);
     for (uint32_t i = 0; i < count; i++) {
         if (strlen(text) + 64 > RAFT_REASONS_TEXT) { /* The end of the sentence needs room. */
-            raft_text_append(text, RAFT_REASONS_TEXT, ", and %u more", count - i);
+            raft_text_append_more(text, RAFT_REASONS_TEXT, ", ", count - i);
             break;
         }
         const char *unit = i > 0 ? "" : votes[i] == 1 ? " vote" : " votes";

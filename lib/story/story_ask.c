@@ -237,9 +237,7 @@ static void check_key(const struct asked_request *read)
             before = request;
         }
     }
-    if (raft_history_unlisted(&report) > 0) {
-        raft_text_append(text, sizeof text, "; and %u more", raft_history_unlisted(&report));
-    }
+    raft_text_append_more(text, sizeof text, "; ", raft_history_unlisted(&report));
     uint64_t value = raft_history_at(read->asks->history, read->number - 1)->result;
     const struct asked_request *write =
         value != 0 && value <= read->asks->asked.count ? &read->asks->requests[value - 1] : NULL;

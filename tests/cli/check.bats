@@ -109,7 +109,9 @@ write_history() {
   done
   write_history "${operations[@]}" "${operations[1]}"
   run -10 raftctl check --history "$RAFTCTL_HOME/history"
-  assert_line --regexp '^  and [0-9]+ more, not listed$'
+  assert_line --regexp '^  and [0-9]+ more$'
+  run -10 raftctl --json check --history "$RAFTCTL_HOME/history"
+  assert_equal "$(json '["conflict"][-1][:5], len(value["conflict"]), value["conflict_unlisted"] > 0' <<< "$output")" "('lines', 16, True)"
 }
 
 @test "check --history names answers that contradict each other" {

@@ -223,21 +223,25 @@ static void add_request(const struct chaos_request *request, struct raft_json *l
     append(lines, LINES_BYTES, " at n%u: %s", request->node, request->result);
 }
 
-/* Lists the requests in conflict, and the writes of the values that these have found. */
+/* Lists the requests in conflict, and the writes of the values that these have found. A list that
+ * is cut lacks these writes, because they may be among the requests that it only counts. */
 static struct raft_json *describe(const struct chaos_key *key, struct raft_history *history,
                                   const struct raft_history_report *report, char *text,
                                   size_t bytes, uint64_t *end_ms)
 {
     struct raft_json *json = raft_json_object();
     char lines[LINES_BYTES] = "";
+    uint32_t unlisted = raft_history_unlisted(report);
     raft_json_add_count(json, "key", key->number);
+    raft_json_add_count(json, "requests_unlisted", unlisted);
     struct raft_json *list = raft_json_add_array(json, "requests");
     for (uint32_t i = 0; i < key->count; i++) {
         uint64_t call = key->requests[i].facts.call; /* A write has it as its value. */
         bool is_listed = false;
         for (uint32_t j = 0; j < report->conflict_count && j < RAFT_HISTORY_CONFLICT_MAX; j++) {
             const struct raft_history_operation *at = raft_history_at(history, report->conflict[j]);
-            is_listed |= at->call == call || at->result == call || at->expected == call;
+            is_listed |=
+                at->call == call || (unlisted == 0 && (at->result == call || at->expected == call));
         }
         if (is_listed) {
             const struct chaos_request *request = &key->requests[i];
@@ -249,9 +253,7 @@ static struct raft_json *describe(const struct chaos_key *key, struct raft_histo
     raft_text_mark_cut(lines, sizeof lines);
     (void)snprintf(text, bytes, "wrong answers for key %" PRIu64 ": no order explains them%s",
                    key->number, lines);
-    if (raft_history_unlisted(report) > 0) {
-        append(text, bytes, "\nand up to %u more, not listed", raft_history_unlisted(report));
-    }
+    raft_text_append_more(text, bytes, "\n", unlisted);
     return json;
 }
 

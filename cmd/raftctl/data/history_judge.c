@@ -50,7 +50,8 @@ struct totals {
     uint32_t unknown;
     uint32_t objects[RAFT_HISTORY_UNDECIDED + 1];
     uint32_t accounts;          /* of the objects */
-    struct raft_json *conflict; /* texts */
+    struct raft_json *conflict; /* texts of operations */
+    uint32_t unlisted;          /* operations in conflict that it lacks */
 };
 
 static void read_file(const struct call *call, const char *path, struct history *record);
@@ -330,11 +331,6 @@ static void list_conflict(const struct history_part *part, const struct raft_his
                  operation->answered, operation->text);
         raft_json_add_string(conflict, NULL, text);
     }
-    if (raft_history_unlisted(report) > 0) {
-        char text[64];
-        snprintf(text, sizeof text, "and %u more, not listed", raft_history_unlisted(report));
-        raft_json_add_string(conflict, NULL, text);
-    }
 }
 
 static const struct raft_history_model *find_model(const struct history_part *part)
@@ -347,7 +343,7 @@ static const struct raft_history_model *find_model(const struct history_part *pa
     return is_queue ? &raft_history_queue : &raft_history_register;
 }
 
-static enum raft_history_verdict judge_part(struct history_part *part, struct raft_json *conflict)
+static enum raft_history_verdict judge_part(struct history_part *part, struct totals *totals)
 {
     const struct raft_history_model *model = find_model(part);
     struct raft_history *history = raft_history_create(model);
@@ -364,7 +360,8 @@ static enum raft_history_verdict judge_part(struct history_part *part, struct ra
         if (part->foreign > 0 || removes_foreign(part)) {
             report.verdict = RAFT_HISTORY_UNDECIDED;
         } else {
-            list_conflict(part, &report, conflict);
+            list_conflict(part, &report, totals->conflict);
+            totals->unlisted += raft_history_unlisted(&report);
         }
     }
     raft_history_destroy(&history);
@@ -400,6 +397,7 @@ static int conclude(const struct call *call, struct totals totals)
         raft_json_add_integer(json, "objects_wrong", illegal);
         raft_json_add_integer(json, "objects_undecided", undecided);
         raft_json_add(json, "conflict", totals.conflict);
+        raft_json_add_integer(json, "conflict_unlisted", totals.unlisted);
         print_object(json);
     } else {
         printf("%s: %u operations on %u %s%s, %u with an unknown outcome\n", verdict,
@@ -415,6 +413,11 @@ static int conclude(const struct call *call, struct totals totals)
         }
         for (size_t i = 0; i < raft_json_count(totals.conflict); i++) {
             printf("  %s\n", raft_json_string_at(totals.conflict, i));
+        }
+        if (totals.unlisted > 0) {
+            char more[32] = "";
+            raft_text_append_more(more, sizeof more, "  ", totals.unlisted);
+            puts(more);
         }
         if (illegal > 0 && totals.accounts > 0) {
             printf("This holds if all clients that changed the balance are in the record.\n");
@@ -443,7 +446,8 @@ static struct totals judge_objects(const struct history *record)
             end++;
         }
         struct history_part part = {.operations = &sorted[first], .count = end - first};
-        totals.objects[judge_part(&part, totals.conflict)]++;
+        enum raft_history_verdict verdict = judge_part(&part, &totals);
+        totals.objects[verdict]++;
         totals.accounts += is_of_bank(part.operations[0]->facts.action);
     }
     free(sorted);
