@@ -99,6 +99,11 @@ void raft_history_search(const struct raft_history *history, uint64_t object, ui
     raft_history_part_finish(&part);
 }
 
+const char *raft_history_cause(const struct raft_history_report *report)
+{
+    return report->is_too_long ? "too many operations" : "too many possible orders";
+}
+
 void raft_history_text(const struct raft_history_operation *operation, char *text, size_t bytes)
 {
     bool is_known = operation->done != RAFT_HISTORY_NEVER;
@@ -173,7 +178,12 @@ static void search_part(const struct raft_history_part *part, uint64_t states_ma
                         struct raft_history_report *report)
 {
     uint64_t max = states_max == 0 ? STATES_DEFAULT : states_max;
+    uint64_t before = report->states;
     report->verdict = raft_history_wing_gong(part, max, &report->states);
+    /* A search that needs too much memory visits no state. One order takes a state for each
+     * operation. */
+    report->is_too_long = report->verdict == RAFT_HISTORY_UNDECIDED &&
+                          (report->states == before || part->count > max / 2);
     if (report->verdict == RAFT_HISTORY_ILLEGAL) {
         raft_history_shrink(part, report);
     }

@@ -96,6 +96,7 @@ struct raft_history_report {
     uint32_t witnessed; /* of them proven by the order that their operations give */
     uint64_t states;    /* visited by searches */
     uint64_t object;    /* illegal, undecided: which one */
+    bool is_too_long;   /* undecided: the cause is the number of operations, not of their orders */
     /* Illegal: the numbers of operations whose answers contradict each other. conflict_count may be
      * more than are listed. */
     uint32_t conflict[RAFT_HISTORY_CONFLICT_MAX];
@@ -131,6 +132,9 @@ void raft_history_check(const struct raft_history *history, uint64_t states_max,
 /* Judges one object by a search, without the order that its operations give. */
 void raft_history_search(const struct raft_history *history, uint64_t object, uint64_t states_max,
                          struct raft_history_report *report);
+
+/* Returns why an undecided search gave up: "too many operations" or "too many possible orders". */
+const char *raft_history_cause(const struct raft_history_report *report);
 
 /* One operation as text: "client 3: get -> 7 [12, 15]". */
 void raft_history_text(const struct raft_history_operation *operation, char *text, size_t bytes);

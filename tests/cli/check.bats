@@ -129,7 +129,8 @@ write_history() {
 @test "check --history blames nobody for what other clients wrote" {
   write_history '"verb":"put","key":"a","value":"1";"status":"ok"' '"verb":"get","key":"a";"status":"ok","value":"other"'
   run -11 raftctl check --history "$RAFTCTL_HOME/history"
-  assert_line --partial "Answers there show data that no recorded client wrote, or the search"
+  assert_line "undecided: 1. Answers there show data that no recorded client wrote"
+  refute_output --partial "gave up"
   write_history '"verb":"get","key":"a";"status":"ok","value":"old"' '"verb":"put","key":"a","value":"1";"status":"unknown"' \
     '"verb":"get","key":"a";"status":"ok","value":"1"' '"verb":"put","key":"a","value":"2";"status":"failed"'
   run -0 raftctl check --history "$RAFTCTL_HOME/history"

@@ -92,7 +92,7 @@ static void a_correct_store_gives_all_demanded_answers(void **state)
     serve(3 * CHAOS_KEYS);
     assert_int_equal(chaos_answers_missing(&store.answers), 0);
     assert_false(is_wrong());
-    assert_false(store.answers.is_undecided);
+    assert_null(store.answers.undecided);
     assert_true(store.answers.succeeded[RAFT_HISTORY_CAS] > 0);
     /* A cas does not count as a put, and a put does not count as a cas. */
     for (uint32_t missing = 1; missing <= 2; missing++) {

@@ -429,6 +429,7 @@ static void a_search_stops_at_its_limit(void **state)
     raft_history_check(history, 1000, &report);
     assert_int_equal(report.verdict, RAFT_HISTORY_UNDECIDED);
     assert_true(report.states <= 1001);
+    assert_string_equal(raft_history_cause(&report), "too many possible orders");
     raft_history_destroy(&history);
 }
 
@@ -464,6 +465,25 @@ static void a_conflict_is_printed(void **state)
     raft_history_destroy(&history);
 }
 
+/* It has one order only. The first search meets its limit, and the second needs too much memory. */
+static void a_long_history_is_not_blamed_for_its_orders(void **state)
+{
+    struct raft_history *history = raft_history_create(&raft_history_queue);
+    struct raft_history_report report;
+    (void)state;
+    for (uint64_t i = 1; i <= 10000; i++) {
+        operation push = {
+            .call = 2 * i, .done = 2 * i + 1, .action = RAFT_HISTORY_PUSH, .argument = i};
+        (void)raft_history_add(history, &push);
+        if (i == 100 || i == 10000) {
+            raft_history_search(history, 0, i == 100 ? 50 : 0, &report);
+            assert_int_equal(report.verdict, RAFT_HISTORY_UNDECIDED);
+            assert_string_equal(raft_history_cause(&report), "too many operations");
+        }
+    }
+    raft_history_destroy(&history);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -479,6 +499,7 @@ int main(void)
         cmocka_unit_test(the_given_order_and_the_search_agree),
         cmocka_unit_test(a_wrong_order_is_no_error_but_a_lost_write_is),
         cmocka_unit_test(a_search_stops_at_its_limit),
+        cmocka_unit_test(a_long_history_is_not_blamed_for_its_orders),
         cmocka_unit_test(a_conflict_is_printed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -275,8 +275,9 @@ struct raft_json *chaos_answers_judge(struct chaos_answers *answers, char *text,
         }
         raft_history_check(history, STATES_MAX, &report);
         key->is_changed = false;
-        answers->is_undecided |= report.verdict == RAFT_HISTORY_UNDECIDED;
-        if (report.verdict == RAFT_HISTORY_ILLEGAL) {
+        if (report.verdict == RAFT_HISTORY_UNDECIDED) {
+            answers->undecided = raft_history_cause(&report);
+        } else if (report.verdict == RAFT_HISTORY_ILLEGAL) {
             wrong = describe(key, history, &report, text, bytes, &answers->wrong_ms);
         }
         raft_history_destroy(&history);

@@ -54,13 +54,13 @@ struct chaos_answers {
     uint64_t first_key; /* no key from here on may exist */
     struct raft_random random;
     bool lacks_cas;
-    bool has_stale_reads; /* they may return old values, and are not judged */
-    uint64_t moment;      /* counts calls and answers */
-    uint64_t recorded;    /* requests that may have run; it chooses the keys to write */
-    uint64_t write_after; /* moment after which a put must succeed; 0 = none must */
-    uint64_t cas_after;   /* the same for any answer to a cas */
-    bool has_kept;        /* a demanded read has returned the sealed value of its key */
-    bool is_undecided;    /* a search has met its bound */
+    bool has_stale_reads;  /* they may return old values, and are not judged */
+    uint64_t moment;       /* counts calls and answers */
+    uint64_t recorded;     /* requests that may have run; it chooses the keys to write */
+    uint64_t write_after;  /* moment after which a put must succeed; 0 = none must */
+    uint64_t cas_after;    /* the same for any answer to a cas */
+    bool has_kept;         /* a demanded read has returned the sealed value of its key */
+    const char *undecided; /* why the last search that gave up did so; NULL = none has */
     uint64_t succeeded[RAFT_HISTORY_CAS + 1];
     uint64_t cas_failed;
     uint64_t wrong_ms; /* when the last answer of the last proof came */

@@ -136,8 +136,10 @@ static void print_answers(const struct chaos *chaos, int code, struct raft_json 
              "the recipe does not say reads: linearizable, so an old value or a lost write is not "
              "found");
     }
-    if (clients->answers.is_undecided) {
-        tell(chaos, open, "not checked:", "answers", "a key had too many possible orders");
+    if (clients->answers.undecided != NULL) {
+        char text[64] = "a key had ";
+        append(text, sizeof text, "%s", clients->answers.undecided);
+        tell(chaos, open, "not checked:", "answers", text);
     }
     pthread_mutex_unlock(&clients->lock);
 }

@@ -49,6 +49,8 @@ struct totals {
     uint32_t operations;
     uint32_t unknown;
     uint32_t objects[RAFT_HISTORY_UNDECIDED + 1];
+    uint32_t foreign;           /* undecided objects with data that no recorded client wrote */
+    const char *cause;          /* why the last search that gave up did so */
     uint32_t accounts;          /* of the objects */
     struct raft_json *conflict; /* texts of operations */
     uint32_t unlisted;          /* operations in conflict that it lacks */
@@ -356,8 +358,11 @@ static enum raft_history_verdict judge_part(struct history_part *part, struct to
         (void)raft_history_add(history, &part->operations[i]->facts);
     }
     raft_history_check(history, 0, &report);
-    if (report.verdict == RAFT_HISTORY_ILLEGAL) {
+    if (report.verdict == RAFT_HISTORY_UNDECIDED) {
+        totals->cause = raft_history_cause(&report);
+    } else if (report.verdict == RAFT_HISTORY_ILLEGAL) {
         if (part->foreign > 0 || removes_foreign(part)) {
+            totals->foreign++;
             report.verdict = RAFT_HISTORY_UNDECIDED;
         } else {
             list_conflict(part, &report, totals->conflict);
@@ -403,10 +408,13 @@ static int conclude(const struct call *call, struct totals totals)
         printf("%s: %u operations on %u %s%s, %u with an unknown outcome\n", verdict,
                totals.operations, all, totals.accounts == all ? "account" : "key",
                all == 1 ? "" : "s", totals.unknown);
-        if (undecided > 0) {
-            printf("undecided: %u. Answers there show data that no recorded client wrote, or the "
-                   "search for an order gave up\n",
-                   undecided);
+        if (totals.foreign > 0) {
+            printf("undecided: %u. Answers there show data that no recorded client wrote\n",
+                   totals.foreign);
+        }
+        if (undecided > totals.foreign) {
+            printf("undecided: %u. The search for an order gave up; the last one had %s\n",
+                   undecided - totals.foreign, totals.cause);
         }
         if (illegal > 0) {
             printf("no order of these operations explains their answers:\n");
