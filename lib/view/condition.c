@@ -34,17 +34,29 @@ static void note_break(struct raft_condition *condition, const struct raft_shm_e
     }
 }
 
-void raft_condition_event(struct raft_condition *condition, const struct raft_shm_event *event)
+/* Notes the last leader and since when it leads. The event of its election may be overwritten. Then
+ * the first event that shows it as the leader of its term gives a time since which it has led. */
+static void note_role(struct raft_condition *condition, const struct raft_shm_event *event)
 {
-    note_break(condition, event);
-    if (event->type == RAFT_SHM_EVENT_ROLE && event->b == RAFT_ROLE_LEADER) {
-        condition->role_leader = event->node;
+    bool is_election = event->type == RAFT_SHM_EVENT_ROLE && event->b == RAFT_ROLE_LEADER;
+    bool leads = event->type == RAFT_SHM_EVENT_SUBSTATE && event->b == RAFT_ROLE_LEADER;
+    bool follows = event->type == RAFT_SHM_EVENT_LEADER && event->a != 0;
+    if (is_election || ((leads || follows) && event->c > condition->role_term)) {
+        condition->role_leader = follows ? (raft_id)event->a : event->node;
         condition->role_term = event->c;
         condition->role_since = event->time;
+        condition->is_role_older = !is_election;
     }
     if (event->type == RAFT_SHM_EVENT_PROCESS && event->node == condition->role_leader) {
         condition->role_since = event->time; /* It did not lead during a pause. */
+        condition->is_role_older = false;
     }
+}
+
+void raft_condition_event(struct raft_condition *condition, const struct raft_shm_event *event)
+{
+    note_break(condition, event);
+    note_role(condition, event);
     if (event->seq <= condition->after) {
         return;
     }
@@ -158,6 +170,7 @@ static void note_leader(struct raft_condition *condition, const struct raft_view
                      condition->role_term == term && condition->role_since >= condition->since &&
                      condition->role_since <= view->now;
     condition->since = has_event ? condition->role_since : view->now;
+    condition->is_older = has_event ? condition->is_role_older : !condition->looked;
 }
 
 enum raft_error raft_condition_check(const struct raft_condition *condition,

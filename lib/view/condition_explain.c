@@ -136,7 +136,8 @@ void raft_condition_print_value(const struct raft_condition *condition,
         break;
     case RAFT_CONDITION_STABLE:
         print_leader(view, file);
-        fprintf(file, " for %" PRIu64 " ms",
+        fprintf(file, " for %s%" PRIu64 " ms",
+                view->leader != 0 && condition->is_older ? "at least " : "",
                 view->leader == 0 ? 0 : (view->now - condition->since) / 1000);
         break;
     case RAFT_CONDITION_QUORUM:

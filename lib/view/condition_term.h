@@ -82,9 +82,11 @@ struct raft_condition {
     raft_id leader;      /* the last leader seen, and its term, */
     raft_term term;      /* for stable */
     raft_time since;     /* since when, cluster time */
+    bool is_older;       /* it may have led before that time */
     raft_id role_leader; /* the last node that an event called leader, and since when */
     raft_term role_term;
     raft_time role_since;
+    bool is_role_older; /* it may have led before role_since */
     uint32_t terms_count;
     struct raft_condition_term terms[RAFT_CONDITION_EXTENDED_MAX];
 };

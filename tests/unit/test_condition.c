@@ -523,6 +523,39 @@ static void all_nodes_can_be_listed(void **state)
     fixture_close(&fixture);
 }
 
+static void stable_counts_from_a_later_event_if_the_election_is_overwritten(void **state)
+{
+    static const struct {
+        struct raft_shm_event event;
+        bool holds;
+    } rows[] = {
+        {{.type = RAFT_SHM_EVENT_SUBSTATE, .node = 1, .b = RAFT_ROLE_LEADER, .c = 3}, true},
+        {{.type = RAFT_SHM_EVENT_LEADER, .node = 2, .a = 1, .c = 3}, true},
+        {{.type = RAFT_SHM_EVENT_SUBSTATE, .node = 1, .b = RAFT_ROLE_CANDIDATE, .c = 3}, false},
+        {{.type = RAFT_SHM_EVENT_LEADER, .node = 2, .a = 1, .c = 2}, false},
+    };
+    struct fixture fixture;
+    char text[200] = "";
+    (void)state;
+    fixture_open(&fixture, 2);
+    fixture_pass(&fixture, 100000000);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct raft_condition *condition = parse("stable", 0, text, sizeof text);
+        struct raft_shm_event later = rows[i].event;
+        later.time = raft_shm_now(fixture.shm);
+        raft_condition_set_hold(condition, 60000000);
+        raft_condition_event(condition, &rows[i].event);
+        raft_condition_event(condition, &later);
+        assert_int_equal(raft_condition_holds(condition, fixture_look(&fixture)), rows[i].holds);
+        FILE *file = fmemopen(text, sizeof text, "w");
+        raft_condition_explain(condition, &fixture.view, file);
+        fclose(file);
+        assert_non_null(strstr(text, " for at least "));
+        raft_condition_free(&condition);
+    }
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -536,6 +569,7 @@ int main(void)
         cmocka_unit_test(a_short_state_is_found_in_the_events),
         cmocka_unit_test(stable_is_a_leader_unchanged_for_the_hold),
         cmocka_unit_test(stable_counts_from_the_event_of_the_leader),
+        cmocka_unit_test(stable_counts_from_a_later_event_if_the_election_is_overwritten),
         cmocka_unit_test(frozen_means_that_the_running_nodes_have_parked),
         cmocka_unit_test(break_is_true_from_a_hit_to_the_next_thaw),
         cmocka_unit_test(every_term_has_an_explanation),
