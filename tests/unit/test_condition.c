@@ -537,7 +537,7 @@ static void stable_counts_from_a_later_event_if_the_election_is_overwritten(void
     struct fixture fixture;
     char text[200] = "";
     (void)state;
-    fixture_open(&fixture, 2);
+    fixture_open(&fixture, 1);
     fixture_pass(&fixture, 100000000);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct raft_condition *condition = parse("stable", 0, text, sizeof text);

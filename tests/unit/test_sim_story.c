@@ -322,7 +322,7 @@ static void a_long_failure_is_marked_as_cut(void **state)
     char message[1024] = "";
     char text[1024];
     (void)state;
-    assert_false(raft_story_play("nodes 1\nstate n1 term=1 log=1*300\nstart n1\nexpect n1 log=2",
+    assert_false(raft_story_play("nodes 1\nstate n1 term=1 log=1x300\nstart n1\nexpect n1 log=2",
                                  nowhere, message, sizeof message));
     assert_non_null(strstr(message, "4: n1 is not log=2: 1,1,"));
     assert_string_equal(strrchr(message, ','), ",1 ...");
