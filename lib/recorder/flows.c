@@ -96,31 +96,123 @@ void raft_flows_free(struct raft_flows *flows)
     *flows = (struct raft_flows){.count = 0};
 }
 
-void raft_flows_read(struct raft_flows *flows, const struct raft_shm *shm, enum raft_flows_end end,
-                     raft_flows_handler *handler, void *context)
+/* May this node keep a message that it has sent, or that it has not yet received? */
+static bool is_holding(const struct raft_view_node *node)
 {
-    uint64_t now = raft_shm_wall(shm);
+    return node != NULL && !raft_view_is_down(node) &&
+           (node->frozen || node->process == RAFT_SHM_PROCESS_PAUSED ||
+            node->node.held_in + node->node.held_out > 0);
+}
+
+/* The relay of a server stalls a stream during a cut, and delivers its bytes later. */
+static bool can_stall(const struct raft_view *view)
+{
+    return !raft_view_can(view, RAFT_CAN_CUT);
+}
+
+bool raft_flows_is_dropped(const struct raft_flows_wait *wait, const struct raft_message *message,
+                           const struct raft_view *view)
+{
+    const struct raft_view_node *from = raft_view_find(view, message->from);
+    const struct raft_view_node *to = raft_view_find(view, message->to);
+    if (from == NULL || to == NULL || is_holding(from)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX && !can_stall(view); i++) {
+        const struct raft_fault *fault = &view->faults.list[i];
+        if (fault->id != 0 && fault->made <= wait->sent_time &&
+            (fault->row[from->slot] >> to->slot & 1) != 0 &&
+            (!raft_link_is_shaped(&fault->link) ||
+             fault->link.quality[RAFT_LINK_LOSS] == RAFT_LINK_SHARE_MAX)) {
+            return true;
+        }
+    }
+    /* Without a supervisor the time of a death is not known. */
+    return view->supervised && raft_view_is_down(to) && to->service.process == to->process &&
+           to->service.ended <= wait->sent;
+}
+
+bool raft_flows_is_overdue(struct raft_flows_wait *wait, const struct raft_message *message,
+                           const struct raft_view *view, uint64_t now)
+{
+    enum { NS_PER_US = 1000, REAL_RATE = 1000000 };
+    struct raft_link link;
+    if (raft_faults_link(&view->faults, view->now, message->from, message->to, &link) &&
+        view->rate != 0) {
+        uint64_t us = (uint64_t)link.quality[RAFT_LINK_DELAY] + link.quality[RAFT_LINK_JITTER];
+        uint64_t delay = us * NS_PER_US * REAL_RATE / view->rate;
+        wait->delay = delay > wait->delay ? delay : wait->delay;
+    }
+    bool is_held = is_holding(raft_view_find(view, message->from)) ||
+                   is_holding(raft_view_find(view, message->to)) ||
+                   (can_stall(view) &&
+                    raft_faults_is_cut(&view->faults, view->now, message->from, message->to));
+    if (view->frozen || (is_held && !raft_flows_is_dropped(wait, message, view))) {
+        wait->held = now;
+    }
+    return now > (wait->held != 0 ? wait->held : wait->sent) + wait->delay + RAFT_FLOWS_OVERDUE_NS;
+}
+
+/* Has a message arrived that was sent later on the same link? */
+static bool is_overtaken(const struct raft_flows *flows, const struct raft_message_flow *flow)
+{
+    for (const struct raft_message_flow *other = flow + 1;
+         other < flows->list + flows->count && other - flow < SEARCH_MAX; other++) {
+        if (other->received != 0 && other->sent > flow->sent &&
+            other->message.from == flow->message.from && other->message.to == flow->message.to) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Decides about a message that has not arrived. False: the wait for it goes on. */
+static bool judge(const struct raft_flows *flows, struct raft_message_flow *flow,
+                  const struct raft_view *view, enum raft_flows_end end, uint64_t now)
+{
+    const struct raft_message *message = &flow->message;
+    bool is_overdue = raft_flows_is_overdue(&flow->wait, message, view, now);
+    if (end != RAFT_FLOWS_LAST && (view->frozen || (end == RAFT_FLOWS_MORE && !is_overdue))) {
+        return false;
+    }
+    /* Without a reader, a busy node leaves out records, but none of a vote. */
+    bool is_vote = message->type == RAFT_MESSAGE_VOTE || message->type == RAFT_MESSAGE_VOTE_REPLY;
+    bool is_complete = !flow->has_gap && (end != RAFT_FLOWS_PAST || is_vote);
+    bool is_lost = ((is_overdue || flow->wait.delay == 0) &&
+                    raft_flows_is_dropped(&flow->wait, message, view)) ||
+                   (is_overdue && is_complete && is_overtaken(flows, flow));
+    flow->is_unknown = !is_lost;
+    return true;
+}
+
+void raft_flows_read(struct raft_flows *flows, const struct raft_flows_source *source,
+                     enum raft_flows_end end)
+{
+    uint64_t now = raft_shm_wall(source->shm);
     uint64_t settled = end == RAFT_FLOWS_MORE ? now - RAFT_FLOWS_WRITTEN_NS : UINT64_MAX;
-    uint64_t lost = end == RAFT_FLOWS_MORE ? now - RAFT_FLOWS_LOST_NS : UINT64_MAX;
+    uint64_t overwritten = flows->reader.cursor.lost;
     size_t count = 0;
-    raft_flows_fetch(&flows->reader, shm);
+    raft_flows_fetch(&flows->reader, source->shm);
     for (; count < flows->reader.count && flows->reader.list[count].real < settled; count++) {
         const struct raft_shm_message *record = &flows->reader.list[count];
         if (record->kind == RAFT_SHM_SENT) {
-            (void)raft_flows_add(flows, true, &record->message, record->real);
+            raft_flows_add(flows, true, &record->message, record->real)->wait =
+                (struct raft_flows_wait){.sent = record->real, .sent_time = record->time};
         } else if (record->kind == RAFT_SHM_RECEIVED) {
-            handler(context, raft_flows_add(flows, false, &record->message, record->real));
+            source->handler(source->context,
+                            raft_flows_add(flows, false, &record->message, record->real));
         }
     }
     raft_flows_drop(&flows->reader, count);
-    if (flows->count == 0 || (end != RAFT_FLOWS_LAST && raft_shm_is_frozen(shm))) {
-        return;
-    }
-    for (count = 0; count < flows->count && flows->list[count].sent < lost; count++) {
-        if (flows->list[count].received == 0) {
-            handler(context, &flows->list[count]);
+    count = 0;
+    for (size_t i = 0; i < flows->count; i++) {
+        struct raft_message_flow *flow = &flows->list[i];
+        flow->has_gap |= flows->reader.cursor.lost != overwritten;
+        if (flow->received == 0 && judge(flows, flow, source->view, end, now)) {
+            source->handler(source->context, flow);
+        } else if (flow->received == 0 || flow->received + RAFT_FLOWS_OVERDUE_NS > now) {
+            flows->list[count++] = *flow; /* It may still arrive, or a copy of it. */
         }
     }
-    flows->count -= count;
-    memmove(flows->list, flows->list + count, flows->count * sizeof *flows->list);
+    flows->count = count;
 }

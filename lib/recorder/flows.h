@@ -2,11 +2,17 @@
  *
  * The messages of a run, each with the times at which it was sent and received. They come from the
  * status table of a real cluster, or one by one from a simulated one. Times are in ns.
+ *
+ * No node records that it drops a message, and silence proves nothing. So a message that has not
+ * arrived is lost only if its link was cut or its receiver was down when it was sent, or if it is
+ * overdue and a later message has overtaken it. Otherwise its fate is unknown.
  */
 #ifndef RAFT_RECORDER_FLOWS_H
 #define RAFT_RECORDER_FLOWS_H
 
 #include "shm/messages.h"
+
+#include "view/view.h"
 
 /* What the nodes have written into their rings of messages, in the order of time. */
 struct raft_flows_reader {
@@ -21,11 +27,29 @@ void raft_flows_fetch(struct raft_flows_reader *reader, const struct raft_shm *s
 /* Removes the first records. */
 void raft_flows_drop(struct raft_flows_reader *reader, size_t count);
 
+/* The wait for a message of a real cluster. Starts with the times of its record. */
+struct raft_flows_wait {
+    uint64_t sent;
+    raft_time sent_time; /* on the cluster's clock */
+    uint64_t held;       /* when it was last seen that something may hold it; 0 = never */
+    uint64_t delay;      /* the longest one that its link has had */
+};
+
+/* Notes what may hold or delay a message that has not arrived. Returns whether it is overdue. */
+bool raft_flows_is_overdue(struct raft_flows_wait *wait, const struct raft_message *message,
+                           const struct raft_view *view, uint64_t now);
+/* Does the view show a cut or a dead receiver that has met this message? */
+bool raft_flows_is_dropped(const struct raft_flows_wait *wait, const struct raft_message *message,
+                           const struct raft_view *view);
+
 struct raft_message_flow {
     uint64_t sent;     /* 0 = unknown: it was before the first record */
     uint64_t received; /* 0 = it has not arrived */
     bool is_copy;      /* a fault has repeated it */
     bool is_hidden;    /* for the caller; a copy takes it over */
+    bool is_unknown;   /* it has not arrived, but nothing shows that it is lost */
+    bool has_gap;      /* the record of its arrival may be missing */
+    struct raft_flows_wait wait;
     struct raft_message message;
 };
 
@@ -48,19 +72,26 @@ void raft_flows_free(struct raft_flows *flows);
 
 enum raft_flows_end {
     RAFT_FLOWS_MORE, /* another call follows */
-    RAFT_FLOWS_PAST, /* what has not arrived is lost, unless the cluster is frozen */
-    RAFT_FLOWS_LAST  /* what has not arrived is lost */
+    RAFT_FLOWS_PAST, /* the only call, for what the nodes wrote while no reader asked for all */
+    RAFT_FLOWS_LAST  /* the last call */
 };
 
-/* Reads what is new in a table. The handler gets each message when it has arrived, or when it is
- * known to be lost. Old messages are then forgotten. */
 typedef void raft_flows_handler(void *context, const struct raft_message_flow *flow);
-void raft_flows_read(struct raft_flows *flows, const struct raft_shm *shm, enum raft_flows_end end,
-                     raft_flows_handler *handler, void *context);
+struct raft_flows_source {
+    const struct raft_shm *shm;
+    const struct raft_view *view; /* of this table, read before the call */
+    raft_flows_handler *handler;
+    void *context;
+};
+
+/* Reads what is new in a table. The handler gets each message when it has arrived or is overdue.
+ * At the end it gets all others too; with RAFT_FLOWS_PAST only if the cluster is not frozen. */
+void raft_flows_read(struct raft_flows *flows, const struct raft_flows_source *source,
+                     enum raft_flows_end end);
 
 /* A node writes a record within this time after it has read the clock. */
 #define RAFT_FLOWS_WRITTEN_NS UINT64_C(5000000)
-/* A message that was not received within this time is lost, unless the cluster is frozen. */
-#define RAFT_FLOWS_LOST_NS UINT64_C(1000000000)
+/* A message is overdue after this time and the delay of its link, if nothing holds it. */
+#define RAFT_FLOWS_OVERDUE_NS UINT64_C(1000000000)
 
 #endif

@@ -57,8 +57,9 @@ const struct raft_message *raft_recording_open(const struct raft_recording *reco
 /* Returns the open message with this number in the recording; NULL = there is none. */
 const struct raft_message *raft_recording_find(const struct raft_recording *recording,
                                                uint64_t number);
-enum raft_recording_fate { RAFT_RECORDING_HELD, RAFT_RECORDING_LOST };
-/* Of the open message i. A lost one is not open any more. */
+/* UNSEEN: it is overdue, but nothing shows that it is lost. */
+enum raft_recording_fate { RAFT_RECORDING_HELD, RAFT_RECORDING_LOST, RAFT_RECORDING_UNSEEN };
+/* Of the open message i. Only a held one stays open. */
 void raft_recording_fate(struct raft_recording *recording, size_t i, enum raft_recording_fate fate,
                          uint64_t time);
 

@@ -10,6 +10,8 @@
 
 #include "recorder/recording.h"
 
+#include "recorder/flows.h"
+
 /* The numbers a, b and c of each change are explained behind it. */
 enum raft_recording_kind {
     RAFT_RECORDING_NODE,     /* a: role, b: term, c: vote, count: 1 = it asks for pre-votes */
@@ -22,7 +24,7 @@ enum raft_recording_kind {
     RAFT_RECORDING_SEND,     /* a: number, b: to, term; text, or c: first index and count */
     RAFT_RECORDING_GOT,      /* a: number */
     RAFT_RECORDING_WAITS,    /* a: number; it is held back */
-    RAFT_RECORDING_GONE,     /* a: number; it is lost */
+    RAFT_RECORDING_GONE,     /* a: number; it is lost. b: 1 = that is not known */
     RAFT_RECORDING_SIDE,     /* a: side */
     RAFT_RECORDING_MEMBER,   /* a: enum raft_recording_member */
     RAFT_RECORDING_FROZEN,   /* a: 1 = it is frozen */
@@ -142,7 +144,7 @@ struct raft_recording_facts {
 
 struct raft_recording_flight {
     struct raft_message message;
-    uint64_t sent;
+    struct raft_flows_wait wait;
     uint64_t number;
     bool is_held;
 };

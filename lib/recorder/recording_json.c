@@ -8,11 +8,12 @@
  *   node n role term vote [pre]   votes n voters..    log n first [terms]     commit n index
  *   snapshot n index term         timer n ms          send number from to term {text | from, terms}
  *   got | lost | held number      sides [[n, ..], ..] part text               fact kind n term
- *   say text why entry            late n true|false
+ *   say text why entry            late n true|false   unseen number
  *
  * A simulated program adds "prints": [[ms, "n1", line], ..], the newest lines of its stderr.
  * `fact` is what the next `say` is about. `pre` is true while a candidate asks for pre-votes.
  * The fact of wrong answers adds the ms of the last one; it may be before earlier events.
+ * An `unseen` message is overdue, but nothing shows that it is lost.
  * While a node is `late`, its log and its commit index may be ahead of what the events show.
  * A `commit` of a program or server adds what its state is inferred from: "messages" or "probes".
  * Nodes are numbers from 1, in the order of `nodes`. A role, term or commit index that is unknown

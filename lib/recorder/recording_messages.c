@@ -29,7 +29,7 @@ static void send(struct raft_recording *recording, const struct raft_message *me
         raft_array_reserve(recording->flights, &recording->flights_room,
                            recording->flights_count + 1, sizeof *recording->flights);
     recording->flights[recording->flights_count++] = (struct raft_recording_flight){
-        .message = *message, .sent = recording->now, .number = ++recording->flights_last};
+        .message = *message, .wait.sent = recording->now, .number = ++recording->flights_last};
     struct raft_recording_change change = {.kind = RAFT_RECORDING_SEND,
                                            .node = message->from,
                                            .a = recording->flights_last,
@@ -137,8 +137,10 @@ void raft_recording_fate(struct raft_recording *recording, size_t i, enum raft_r
 {
     struct raft_recording_flight *flight = &recording->flights[i];
     raft_recording_advance(recording, time);
-    if (fate == RAFT_RECORDING_LOST) {
-        raft_recording_set(recording, RAFT_RECORDING_GONE, 0, flight->number);
+    if (fate != RAFT_RECORDING_HELD) {
+        const struct raft_recording_change gone = {
+            .kind = RAFT_RECORDING_GONE, .a = flight->number, .b = fate == RAFT_RECORDING_UNSEEN};
+        raft_recording_change(recording, &gone);
         end_flight(recording, i);
     } else if (!flight->is_held) {
         flight->is_held = true;

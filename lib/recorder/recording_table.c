@@ -192,6 +192,16 @@ static void take_late(struct raft_recording *recording, const struct raft_scene_
     }
 }
 
+static void take_flight(struct raft_recording *recording, const struct raft_shm_message *record)
+{
+    size_t count = recording->flights_count;
+    raft_recording_message(recording, record->kind == RAFT_SHM_SENT, &record->message,
+                           record->real);
+    if (recording->flights_count > count) {
+        recording->flights[count].wait.sent_time = record->time;
+    }
+}
+
 /* Adds a record from the ring of a node: a message, a change of its log, or what it has loaded. */
 static void take_message(struct raft_recording_table *table, const struct raft_shm_message *record)
 {
@@ -220,8 +230,7 @@ static void take_message(struct raft_recording_table *table, const struct raft_s
         return;
     }
     if (record->kind != RAFT_SHM_LOG) {
-        raft_recording_message(table->recording, record->kind == RAFT_SHM_SENT, &record->message,
-                               record->real);
+        take_flight(table->recording, record);
         return;
     }
     const struct raft_entry entry = {
@@ -271,14 +280,17 @@ static void take_failures(struct raft_recording_table *table, const struct raft_
     }
 }
 
-/* Marks what was sent too long ago as lost. Here and in hold_all() the mark has the time of the
- * last record: that of the read would become the time of a step. */
-static void end_lost(struct raft_recording_table *table, uint64_t now)
+/* Ends the flights that are overdue. Here and in hold_all() the mark has the time of the last
+ * record: that of the read would become the time of a step. */
+static void end_overdue(struct raft_recording *recording, const struct raft_view *view,
+                        uint64_t now)
 {
-    size_t i = 0;
-    while (raft_recording_open(table->recording, i) != NULL) {
-        if (now > table->recording->flights[i].sent + RAFT_FLOWS_LOST_NS) {
-            raft_recording_fate(table->recording, i, RAFT_RECORDING_LOST, 0);
+    for (size_t i = 0; i < recording->flights_count;) {
+        struct raft_recording_flight *flight = &recording->flights[i];
+        if (raft_flows_is_overdue(&flight->wait, &flight->message, view, now)) {
+            bool is_lost = raft_flows_is_dropped(&flight->wait, &flight->message, view);
+            raft_recording_fate(recording, i, is_lost ? RAFT_RECORDING_LOST : RAFT_RECORDING_UNSEEN,
+                                0);
         } else {
             i++;
         }
@@ -349,10 +361,9 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
     if (table->events_count == 0 && table->messages.count == 0) { /* A quiet cluster. */
         take_failures(table, NULL, view->frozen ? UINT64_MAX : view->now, now);
     }
+    end_overdue(table->recording, view, now);
     if (view->frozen) {
         hold_all(table);
-    } else {
-        end_lost(table, now);
     }
     bool is_new = view->config_index > table->recording->config ||
                   view->seq + 1 >= table->events_cursor.next; /* The view was read first. */

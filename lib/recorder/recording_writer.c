@@ -154,7 +154,9 @@ static void write_flight(const struct raft_recording_writer *writer,
     static const char *const kinds[] = {[RAFT_RECORDING_GOT] = "got",
                                         [RAFT_RECORDING_WAITS] = "held",
                                         [RAFT_RECORDING_GONE] = "lost"};
-    struct raft_json *event = add_event(writer, change->time, kinds[change->kind]);
+    bool is_unseen = change->kind == RAFT_RECORDING_GONE && change->b == 1;
+    struct raft_json *event =
+        add_event(writer, change->time, is_unseen ? "unseen" : kinds[change->kind]);
     raft_json_add_count(event, NULL, change->a);
 }
 

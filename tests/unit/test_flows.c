@@ -11,6 +11,7 @@
 
 #include "recorder/flows.h"
 #include "recorder/timeline.h"
+#include "view_fixture.h"
 
 static void test_messages_are_paired(void **state)
 {
@@ -31,34 +32,111 @@ static void test_messages_are_paired(void **state)
     raft_flows_free(&flows);
 }
 
-static void count_flow(void *context, const struct raft_message_flow *flow)
+static struct fixture fixture;
+static struct raft_flows traced;
+static char fates[8]; /* in the order of the reports: arrived, lost, ? = unknown */
+
+static void note_fate(void *context, const struct raft_message_flow *flow)
 {
-    uint32_t *counts = context;
-    counts[flow->received != 0]++;
+    (void)context;
+    assert_true(strlen(fates) + 1 < sizeof fates);
+    fates[strlen(fates)] = (char)(flow->received != 0 ? 'a' : flow->is_unknown ? '?' : 'l');
 }
 
-static void test_nothing_is_lost_while_the_cluster_is_frozen(void **state)
+static const char *read_fates(enum raft_flows_end end)
+{
+    const struct raft_flows_source source = {fixture.shm, &fixture.view, note_fate, NULL};
+    memset(fates, 0, sizeof fates);
+    raft_flows_read(&traced, &source, end);
+    return fates;
+}
+
+/* Begins a case in which n1 has sent a message to n2 an hour ago, and it has not arrived. With
+ * is_overtaken a later one has. */
+static void begin_case(bool is_overtaken)
+{
+    struct raft_message append = {.type = RAFT_MESSAGE_APPEND, .from = 1, .to = 2, .id = 1};
+    raft_flows_free(&traced);
+    fixture_close(&fixture);
+    fixture_open(&fixture, 2);
+    (void)fixture_look(&fixture);
+    uint64_t sent = raft_shm_wall(fixture.shm) - UINT64_C(3600000000000);
+    raft_flows_add(&traced, true, &append, sent)->wait =
+        (struct raft_flows_wait){.sent = sent, .sent_time = 10};
+    append.id++;
+    if (is_overtaken) {
+        (void)raft_flows_add(&traced, true, &append, sent + 1);
+        (void)raft_flows_add(&traced, false, &append, sent + 2);
+    }
+}
+
+/* Adds a fault to the link from n1 to n2. Without a delay it is a cut. */
+static void add_fault(raft_time made, uint32_t delay_us)
+{
+    struct raft_fault fault = {.made = made, .row = {2}, .link.quality[RAFT_LINK_DELAY] = delay_us};
+    uint64_t id = 0;
+    raft_faults_init(&fixture.view.faults);
+    raft_faults_follow(&fixture.view.faults, (const raft_id[RAFT_NODES_MAX]){1, 2});
+    assert_int_equal(raft_faults_add(&fixture.view.faults, &fault, false, &id), RAFT_OK);
+}
+
+static int end_cases(void **state)
 {
     (void)state;
-    struct raft_shm *shm = raft_shm_private(1);
-    struct raft_flows flows = {.count = 0};
-    struct raft_message vote = {.type = RAFT_MESSAGE_VOTE, .from = 7, .to = 9};
-    uint32_t counts[2] = {0}; /* lost, arrived */
-    for (vote.id = 1; vote.id <= RAFT_SHM_MESSAGES - 1; vote.id++) {
-        raft_shm_message_write(shm, 0, true, &vote);
-        if (vote.id > 2) {
-            raft_shm_message_write(shm, 1, false, &vote);
-        }
+    raft_flows_free(&traced);
+    fixture_close(&fixture);
+    return 0;
+}
+
+static void test_a_message_is_lost_only_if_something_shows_it(void **state)
+{
+    (void)state;
+    begin_case(false);
+    assert_string_equal(read_fates(RAFT_FLOWS_MORE), "?");
+    begin_case(true);
+    assert_string_equal(read_fates(RAFT_FLOWS_MORE), "l");
+    begin_case(true); /* The receiver may have left out its record. */
+    assert_string_equal(read_fates(RAFT_FLOWS_PAST), "?");
+    begin_case(true); /* Its record may be overwritten. */
+    for (int i = 0; i <= RAFT_SHM_MESSAGES; i++) {
+        raft_shm_log_change_write(fixture.shm, 1, 2, RAFT_SHM_LOG,
+                                  &(struct raft_shm_log_change){0});
     }
-    (void)raft_shm_freeze(shm);
-    raft_flows_read(&flows, shm, RAFT_FLOWS_PAST, count_flow, counts);
-    assert_int_equal(counts[0], 0);
-    assert_int_equal(counts[1], RAFT_SHM_MESSAGES - 3);
-    raft_flows_read(&flows, shm, RAFT_FLOWS_LAST, count_flow, counts);
-    assert_int_equal(counts[0], 2);
-    assert_int_equal(flows.count, 0);
-    raft_flows_free(&flows);
-    raft_shm_close(&shm);
+    assert_string_equal(read_fates(RAFT_FLOWS_MORE), "?");
+    for (raft_time made = 10; made <= 11; made++) { /* A later cut has not met it. */
+        begin_case(false);
+        add_fault(made, 0);
+        assert_string_equal(read_fates(RAFT_FLOWS_MORE), made == 10 ? "l" : "?");
+    }
+    begin_case(false);
+    fixture_service(&fixture, 2, RAFT_SHM_PROCESS_DOWN, 0);
+    (void)fixture_look(&fixture);
+    assert_string_equal(read_fates(RAFT_FLOWS_MORE), "l");
+}
+
+static void test_a_message_that_can_still_arrive_is_not_lost(void **state)
+{
+    enum { FROZEN, PAUSED, HELD, STALLED, DELAYED };
+    (void)state;
+    for (int why = FROZEN; why <= DELAYED; why++) {
+        begin_case(true);
+        fixture.view.frozen = why == FROZEN;
+        fixture.view.nodes[1].process =
+            why == PAUSED ? RAFT_SHM_PROCESS_PAUSED : RAFT_SHM_PROCESS_UP;
+        fixture.view.nodes[0].node.held_out = why == HELD;
+        fixture.view.cluster.lacks = why == STALLED ? RAFT_CAN_CUT : 0;
+        fixture.view.rate = 1000; /* A delay of 10 s takes almost three hours. */
+        if (why >= STALLED) {
+            add_fault(0, why == DELAYED ? 10000000 : 0);
+        }
+        assert_string_equal(read_fates(RAFT_FLOWS_MORE), "");
+        assert_string_equal(read_fates(RAFT_FLOWS_LAST), "?");
+    }
+    begin_case(false);
+    fixture.view.frozen = true;
+    assert_string_equal(read_fates(RAFT_FLOWS_PAST), "");
+    raft_shm_message_write(fixture.shm, 1, false, &traced.list[0].message);
+    assert_string_equal(read_fates(RAFT_FLOWS_LAST), "a");
 }
 
 static struct raft_timeline timeline;
@@ -113,7 +191,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_messages_are_paired),
-        cmocka_unit_test(test_nothing_is_lost_while_the_cluster_is_frozen),
+        cmocka_unit_test_teardown(test_a_message_is_lost_only_if_something_shows_it, end_cases),
+        cmocka_unit_test_teardown(test_a_message_that_can_still_arrive_is_not_lost, end_cases),
         cmocka_unit_test(test_the_last_election),
         cmocka_unit_test(test_a_node_that_left_makes_room),
     };

@@ -461,6 +461,26 @@ static void a_step_does_not_get_the_time_of_the_read(void **state)
     raft_shm_close(&shm);
 }
 
+static void an_overdue_message_is_not_called_lost(void **state)
+{
+    static const struct raft_view view;
+    struct raft_shm *shm = raft_shm_private(1);
+    struct raft_recording_table table;
+    const struct raft_message vote = {.type = RAFT_MESSAGE_VOTE, .from = 1, .to = 1, .term = 1};
+    (void)state;
+    raft_recording_table_begin(&table, shm, &view);
+    tell_process(table.recording, 1, true, raft_shm_wall(shm) - 2 * RAFT_FLOWS_OVERDUE_NS);
+    raft_recording_message(table.recording, true, &vote, 0);
+    raft_recording_table_read(&table, &view, true);
+    struct raft_json *json = raft_recording_json(table.recording, "", NULL, SIZE_MAX);
+    char *text = raft_json_text(json);
+    assert_non_null(strstr(text, "\"unseen\",1]"));
+    free(text);
+    raft_json_free(&json);
+    raft_recording_table_free(&table);
+    raft_shm_close(&shm);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -469,6 +489,7 @@ int main(void)
         cmocka_unit_test(a_long_run_keeps_its_last_steps_and_the_state_before_them),
         cmocka_unit_test(a_log_is_marked_while_no_record_shows_its_end),
         cmocka_unit_test(a_step_does_not_get_the_time_of_the_read),
+        cmocka_unit_test(an_overdue_message_is_not_called_lost),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -167,9 +167,9 @@ function followMessages(film, step) {
     const flight = film.flights.get(id);
     if (kind === "send") film.flights.set(id, { id, from, to, term, load, sent: at });
     if (kind === "held" && flight) flight.isHeld = true;
-    if ((kind === "got" || kind === "lost") && flight) {
+    if (["got", "lost", "unseen"].includes(kind) && flight) {
       flight.end = max(at, flight.sent + 0.12);
-      flight.isLost = kind === "lost";
+      flight.isLost = kind !== "got";
       flight.isStored = kind === "got" && flight.load.terms && stored.has(`${ms} ${flight.to}`);
     }
   }

@@ -38,8 +38,8 @@ const struct command command_trace = {
     .summary = "show messages live",
     .usage = "",
     .details = "Types: vote, vote_reply, append, append_reply, timeout_now, snapshot, read,\n"
-               "read_reply. A message is printed when it arrives, with its travel time, or as\n"
-               "LOST when it did not arrive within a second.\n"
+               "read_reply. A message is printed when it arrives, with its travel time. One\n"
+               "that is overdue is LOST if something shows that, and else \"not seen\".\n"
                "\"1 after 2^3\" is one entry that follows entry 2 of term 3.",
     .options = trace_options,
     .run = run_trace,
@@ -94,7 +94,11 @@ static void print_json(const struct raft_message_flow *flow, const char *text)
     raft_json_add_id(json, "to", 'n', flow->message.to);
     raft_json_add_string(json, "type", raft_message_type_name(flow->message.type));
     raft_json_add_count(json, "term", flow->message.term);
-    raft_json_add_bool(json, "lost", flow->received == 0);
+    if (flow->is_unknown) {
+        raft_json_add_null(json, "lost");
+    } else {
+        raft_json_add_bool(json, "lost", flow->received == 0);
+    }
     bool is_known = flow->sent != 0 && flow->received != 0;
     raft_json_add_number(json, "ms", is_known ? (double)(flow->received - flow->sent) / 1e6 : NAN);
     raft_json_add_string(json, "text", text);
@@ -105,13 +109,15 @@ static void print_flow(const struct call *call, const struct raft_message_flow *
                        const char *text)
 {
     char when[48];
-    char how[24] = "LOST";
-    bool is_lost = flow->received == 0;
+    char how[24];
+    bool is_lost = flow->received == 0 && !flow->is_unknown;
     print_clock(flow->sent != 0 ? flow->sent : flow->received, when, sizeof when);
-    if (!is_lost && flow->sent != 0) {
+    if (flow->received == 0) {
+        snprintf(how, sizeof how, "%s", is_lost ? "LOST" : "not seen");
+    } else if (flow->sent != 0) {
         snprintf(how, sizeof how, "%.2f ms", (double)(flow->received - flow->sent) / 1e6);
-    } else if (!is_lost) {
-        snprintf(how, sizeof how, "again");
+    } else {
+        snprintf(how, sizeof how, "%s", flow->is_copy ? "again" : "arrived");
     }
     printf("%s  n%u>n%-2u  %s%8s%s  %-12s  %s\n", when, flow->message.from, flow->message.to,
            print_colour(call->colour && is_lost, RED), how,
@@ -176,7 +182,8 @@ static void read_election(struct trace *trace, struct raft_flows *flows,
 {
     raft_timeline_read(timeline, trace->call->shm);
     trace->election = raft_timeline_election(timeline);
-    raft_flows_read(flows, trace->call->shm, RAFT_FLOWS_PAST, take_past, trace);
+    const struct raft_flows_source source = {trace->call->shm, trace->call->view, take_past, trace};
+    raft_flows_read(flows, &source, RAFT_FLOWS_PAST);
     if (trace->is_empty) {
         fatal(trace->call, EXIT_FALSE, "%s (raftctl %s starts an election)",
               trace->election.begin == 0 ? "no election was recorded"
@@ -239,9 +246,11 @@ static void follow(struct trace *trace, struct raft_flows *flows, struct raft_sh
         if (trace->end == 0 && (is_stopped || (for_ms != 0 && raft_clock_ms() >= end))) {
             trace->end = raft_shm_wall(shm);
         }
-        is_last = !view_runs(trace->call->view);
+        is_last = !view_runs(trace->call->view) ||
+                  (trace->end != 0 && raft_shm_wall(shm) > trace->end + RAFT_FLOWS_OVERDUE_NS);
         raft_shm_messages_want(shm);
-        raft_flows_read(flows, shm, is_last ? RAFT_FLOWS_LAST : RAFT_FLOWS_MORE, take_flow, trace);
+        const struct raft_flows_source source = {shm, trace->call->view, take_flow, trace};
+        raft_flows_read(flows, &source, is_last ? RAFT_FLOWS_LAST : RAFT_FLOWS_MORE);
         is_last = is_last || trace->left == 0 || ends[0].revents != 0 || fflush(stdout) != 0 ||
                   (trace->end != 0 && !awaits_message(trace, flows));
         if (trace->is_empty && explain_ms != UINT64_MAX &&

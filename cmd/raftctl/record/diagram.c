@@ -83,7 +83,8 @@ static bool is_repeated(struct diagram *diagram, const struct raft_message_flow 
 {
     uint32_t count = diagram->arrows_count;
     struct arrow *last = count > 0 ? &diagram->arrows[count - 1] : NULL;
-    if (last == NULL || flow->received != 0 || !last->is_lost || last->type != flow->message.type ||
+    if (last == NULL || flow->received != 0 || !last->is_lost ||
+        last->is_unknown != flow->is_unknown || last->type != flow->message.type ||
         diagram->ids[last->to] != flow->message.to ||
         diagram->ids[last->from] != flow->message.from || strcmp(last->text, text) != 0) {
         return false;
@@ -112,6 +113,7 @@ void diagram_add_message(struct diagram *diagram, const struct raft_message_flow
     *arrow = (struct arrow){.from = from,
                             .to = to,
                             .is_lost = flow->received == 0,
+                            .is_unknown = flow->is_unknown,
                             .count = 1,
                             .type = flow->message.type};
     snprintf(arrow->text, sizeof arrow->text, "%s", text);

@@ -44,8 +44,9 @@ struct arrow {
     uint32_t to;
     uint32_t begin; /* rows */
     uint32_t end;
-    bool is_lost;
-    uint32_t count; /* equal lost messages in a row are one arrow */
+    bool is_lost;    /* it has not arrived */
+    bool is_unknown; /* but nothing shows that it is lost */
+    uint32_t count;  /* equal lost messages in a row are one arrow */
     enum raft_message_type type;
     char text[TEXT];
 };

@@ -141,6 +141,7 @@ static void write_head(const struct diagram *diagram, uint32_t height, FILE *fil
           ".leader{stroke:#2b8a3e;stroke-width:8}.down{stroke:#c92a2a;stroke-dasharray:2 5}\n"
           ".append{stroke:#1864ab}.reply{stroke:#74a9d8}.vote{stroke:#e67700}\n"
           ".lost{stroke:#c92a2a;stroke-dasharray:5 3}.arrow{fill:none;stroke-width:1.6}\n"
+          ".unseen{stroke:#7b8794;stroke-dasharray:2 3}\n"
           ".label{font-size:10px;text-anchor:middle;paint-order:stroke;stroke:#fff;"
           "stroke-width:3px}\n"
           ".note{font-size:11px;font-weight:bold;paint-order:stroke;stroke:#fff;stroke-width:4px}\n"
@@ -207,6 +208,10 @@ static void write_arrow(const struct diagram *diagram, const struct arrow *arrow
     if (arrow->is_lost) {
         x2 = x1 + (x2 - x1) * 3 / 5;
         y2 = y1 + ROW / 2;
+    }
+    if (arrow->is_unknown) {
+        fprintf(file, "<path class=\"arrow unseen\" d=\"M%d %dL%d %d\"/>\n", x1, y1, x2, y2);
+    } else if (arrow->is_lost) {
         fprintf(file,
                 "<path class=\"arrow lost\" d=\"M%d %dL%d %dm-%d -%dl%d %dm0 -%dl-%d %d\"/>\n", x1,
                 y1, x2, y2, CROSS, CROSS, 2 * CROSS, 2 * CROSS, 2 * CROSS, 2 * CROSS, 2 * CROSS);
