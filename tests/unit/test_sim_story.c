@@ -316,7 +316,7 @@ static void a_story_that_is_too_long_ends(void **state)
     fclose(nowhere);
 }
 
-static void a_long_failure_is_marked_as_cut(void **state)
+static void a_long_failure_is_whole_or_marked_as_cut(void **state)
 {
     FILE *nowhere = fopen("/dev/null", "we");
     char message[1024] = "";
@@ -326,10 +326,10 @@ static void a_long_failure_is_marked_as_cut(void **state)
                                  nowhere, message, sizeof message));
     assert_non_null(strstr(message, "4: n1 is not log=2: 1,1,"));
     assert_string_equal(strrchr(message, ','), ",1 ...");
-    (void)snprintf(text, sizeof text, "nodes 1\nstart n1\nexpect not n1 term=%0900d+", 0);
+    (void)snprintf(text, sizeof text, "nodes 1\nstart n1\nexpect not n1 term=%0400d+", 0);
     assert_false(raft_story_play(text, nowhere, message, sizeof message));
     assert_non_null(strstr(message, "3: not true: not n1 term=000"));
-    assert_string_equal(strrchr(message, '0'), "0 ...");
+    assert_string_equal(strrchr(message, '0'), "0+ (leader: none)");
     fclose(nowhere);
 }
 
@@ -337,7 +337,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_wrong_story_is_refused_with_its_line),
-        cmocka_unit_test(a_long_failure_is_marked_as_cut),
+        cmocka_unit_test(a_long_failure_is_whole_or_marked_as_cut),
         cmocka_unit_test(stories_have_the_conditions_of_wait),
         cmocka_unit_test(words_are_separated_and_quoted_as_in_a_shell),
         cmocka_unit_test(the_words_of_raftctl_do_the_same_as_others),
