@@ -7,51 +7,49 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <netinet/tcp.h>
-#include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "base/file.h"
-#include "base/hash.h"
-#include "base/text.h"
 #include "relay/internal.h"
 
-enum { CALLS_MAX = 64, CONTROL_BYTES = 1024, PROTOCOL_MPTCP = 262, UDP_BYTES_MAX = 65507 };
-
-struct socket_call {
-    struct raft_relay *relay;
-    struct raft_sockets_call made;
-    struct msghdr message; /* of a send; its pointers are the program's */
-    struct raft_relay_name name;
-    struct raft_shm_port port; /* the same, if it is an IP address */
-    int fd;
-};
+enum { CALLS_MAX = 64, CONTROL_BYTES = 1024, UDP_BYTES_MAX = 65507 };
 
 /* -- bind and listen --------------------------------------------------------------------------- */
 
 /* Makes the listen of TCP or the bind of UDP. Publishes the port first, so that no other node can
- * reach it unseen. */
-static int64_t open_port(struct socket_call *call, struct raft_shm_port port, bool is_any)
+ * reach it unseen. But a port that another node has open stays its own if the call fails. */
+static int64_t open_port(struct raft_relay_call *call, struct raft_shm_port port, bool is_any)
 {
-    const struct raft_relay_options *options = &call->relay->options;
+    struct raft_relay *relay = call->relay;
+    const struct raft_relay_options *options = &relay->options;
     const struct raft_shm_claim former = raft_shm_claim_read(options->shm, options->slot, &port);
-    raft_relay_claim(call->relay, &port, is_any);
-    int failed = port.protocol == RAFT_SHM_TCP ? listen(call->fd, (int)call->made.arguments[1])
-                                               : bind(call->fd, &call->name.any, call->name.bytes);
-    int64_t result = failed != 0 ? -errno : 0;
-    if (failed != 0) {
-        raft_shm_claim_write(options->shm, options->slot, &port, &former);
-    } else {
-        raft_relay_check_shared(call->relay, call->fd, &port);
+    if (raft_relay_find_sharer(relay, call->fd, &port, &former) == 0) {
+        raft_relay_claim(relay, &port, is_any);
     }
-    call->relay->ports_count += failed == 0;
-    return result;
+    if ((port.protocol == RAFT_SHM_TCP ? listen(call->fd, (int)call->made.arguments[1])
+                                       : bind(call->fd, &call->name.any, call->name.bytes)) != 0) {
+        int error = errno;
+        raft_shm_claim_write(options->shm, options->slot, &port, &former);
+        return -error;
+    }
+    port = raft_relay_own_port(call->fd, port.protocol); /* After a failed connect it is new. */
+    raft_relay_claim(relay, &port, is_any);
+    relay->ports_count++;
+    raft_id sharer = raft_relay_find_sharer(relay, call->fd, &port, &former);
+    if (sharer != 0) { /* The kernel chooses the receiver. */
+        raft_relay_report(relay, RAFT_RELAY_SHARED,
+                          "faults miss traffic to port %u: n%u has opened it on the same address",
+                          port.port, sharer);
+    }
+    if (port.protocol == RAFT_SHM_UDP) {
+        raft_relay_check_connected(relay, &port);
+    }
+    return 0;
 }
 
 /* A socket for all interfaces is bound to the loopback. Nodes reach it at any local address. */
-static int64_t make_bind(struct socket_call *call)
+static int64_t make_bind(struct raft_relay_call *call)
 {
     struct raft_shm_port *port = &call->port;
     bool is_any = raft_relay_is_any(port);
@@ -81,20 +79,33 @@ static int64_t make_bind(struct socket_call *call)
     return 0;
 }
 
-/* Gives a socket without a port one on the loopback, as the kernel would on all interfaces. */
-static struct raft_shm_port ensure_port(const struct socket_call *call, bool is_ipv4)
+/* Gives a socket without a port one, as the kernel would. If it has no address either, it gets this
+ * one. */
+static struct raft_shm_port ensure_port(const struct raft_relay_call *call, struct in6_addr ip)
 {
-    const struct raft_shm_port loopback = raft_relay_loopback(is_ipv4, call->port.protocol);
-    if (raft_relay_own_port(call->fd, loopback.protocol).port == 0) {
-        raft_relay_bind(call->fd, &loopback); /* After an error the call fails too. */
+    struct raft_shm_port own = raft_relay_own_port(call->fd, call->port.protocol);
+    if (own.port != 0) {
+        return own;
     }
-    return raft_relay_own_port(call->fd, loopback.protocol);
+    own.ip = raft_relay_is_any(&own) ? ip : own.ip;
+    setsockopt(call->fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &(int){0}, sizeof(int));
+    raft_relay_bind(call->fd, &own); /* After an error the call fails too. */
+    return raft_relay_own_port(call->fd, own.protocol);
 }
 
-static int64_t make_listen(struct socket_call *call)
+/* Publishes the port of a UDP socket that sends, because the answers come to it. */
+static void claim_source(const struct raft_relay_call *call, struct in6_addr ip)
 {
-    const struct raft_shm_port port =
-        ensure_port(call, raft_relay_get_option(call->fd, IPPROTO_IPV6, IPV6_V6ONLY) != 1);
+    const struct raft_shm_port own = ensure_port(call, ip);
+    if (raft_relay_find_owner(call->relay, &own).node != call->relay->options.self) {
+        raft_relay_claim(call->relay, &own, false);
+    }
+}
+
+static int64_t make_listen(struct raft_relay_call *call)
+{
+    bool is_ipv4 = raft_relay_get_option(call->fd, IPPROTO_IPV6, IPV6_V6ONLY) != 1;
+    const struct raft_shm_port port = ensure_port(call, raft_relay_loopback(is_ipv4, 0).ip);
     const struct raft_relay_options *options = &call->relay->options;
     return open_port(call, port, raft_shm_claim_read(options->shm, options->slot, &port).is_any);
 }
@@ -102,13 +113,13 @@ static int64_t make_listen(struct socket_call *call)
 /* -- connect ----------------------------------------------------------------------------------- */
 
 /* Returns the address of the call, or the real one if a node has asked for all interfaces. */
-static struct raft_relay_name name_target(const struct socket_call *call,
+static struct raft_relay_name name_target(const struct raft_relay_call *call,
                                           const struct raft_relay_target *target)
 {
     return target->node != 0 ? raft_relay_make_name(call->fd, &target->port) : call->name;
 }
 
-static int64_t connect_tcp(struct socket_call *call, struct raft_relay_target target)
+static int64_t connect_tcp(struct raft_relay_call *call, struct raft_relay_target target)
 {
     struct tcp_info info = {.tcpi_state = TCP_CLOSE};
     getsockopt(call->fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof info});
@@ -136,8 +147,9 @@ static int64_t connect_tcp(struct socket_call *call, struct raft_relay_target ta
 }
 
 /* A UDP socket can connect to a port that a node opens later. So each local target gets a proxy,
- * except the system's services, such as DNS. */
-static int64_t make_connect(struct socket_call *call)
+ * except the node's own ports and the system's services, such as DNS. A node that opens one of
+ * those later finds the socket by its claim, and reports it. */
+static int64_t make_connect(struct raft_relay_call *call)
 {
     const struct raft_relay_target target = raft_relay_find_owner(call->relay, &call->port);
     if (call->port.protocol == RAFT_SHM_TCP) {
@@ -148,13 +160,22 @@ static int64_t make_connect(struct socket_call *call)
         return raft_relay_open_proxy(call->relay, call->fd, &target.port);
     }
     const struct raft_relay_name name = name_target(call, &target);
-    return raft_relay_connect(call->fd, &name);
+    int result = raft_relay_connect(call->fd, &name);
+    if (result == 0) {
+        claim_source(call, target.port.ip);
+        const struct raft_relay_target owner = raft_relay_find_owner(call->relay, &target.port);
+        if (raft_relay_is_peer(call->relay, &owner)) { /* It has opened the port just now. */
+            raft_relay_report_connected(call->relay, call->relay->options.self, owner.node,
+                                        owner.port.port);
+        }
+    }
+    return result;
 }
 
 /* -- send -------------------------------------------------------------------------------------- */
 
 /* Copies the datagram into relay->buffer. Returns its length, or -errno. */
-static int64_t read_datagram(const struct socket_call *call)
+static int64_t read_datagram(const struct raft_relay_call *call)
 {
     size_t bytes = 0;
     for (size_t i = 0; i < call->message.msg_iovlen; i++) {
@@ -177,7 +198,7 @@ static int64_t read_datagram(const struct socket_call *call)
 }
 
 /* Of sendmmsg() only the first datagram is sent; the program repeats the call for the others. */
-static int64_t send_udp(struct socket_call *call, bool is_local)
+static int64_t send_udp(struct raft_relay_call *call, bool is_local)
 {
     char control[CONTROL_BYTES];
     int64_t bytes = read_datagram(call);
@@ -190,12 +211,9 @@ static int64_t send_udp(struct socket_call *call, bool is_local)
                            message.msg_controllen)) {
         return bytes < 0 ? bytes : -ENOBUFS;
     }
-    if (is_local) { /* The answer comes to the port of this socket. */
+    if (is_local) {
         const struct raft_relay_target target = raft_relay_find_owner(call->relay, &call->port);
-        const struct raft_shm_port own = ensure_port(call, raft_relay_is_ipv4(&target.port));
-        if (raft_relay_find_owner(call->relay, &own).node != call->relay->options.self) {
-            raft_relay_claim(call->relay, &own, false);
-        }
+        claim_source(call, raft_relay_loopback(raft_relay_is_ipv4(&target.port), 0).ip);
         int failed = raft_relay_send_datagram(call->relay, call->fd, &call->port, &message);
         bytes = failed != 0 ? failed : bytes;
     } else {
@@ -210,7 +228,7 @@ static int64_t send_udp(struct socket_call *call, bool is_local)
     return raft_sockets_write(&call->made, length, (uint32_t)bytes) ? 1 : -EFAULT;
 }
 
-static int64_t make_send(struct socket_call *call, bool is_local)
+static int64_t make_send(struct raft_relay_call *call, bool is_local)
 {
     uint64_t flags = call->made.arguments[call->made.number == SYS_sendmsg ? 2 : 3];
     if (call->port.protocol == RAFT_SHM_TCP) { /* as if the kernel had no TCP Fast Open */
@@ -220,79 +238,17 @@ static int64_t make_send(struct socket_call *call, bool is_local)
     if (is_several && (uint32_t)call->made.arguments[2] == 0) {
         return 0;
     }
+    const struct raft_shm_port own = raft_relay_own_port(call->fd, RAFT_SHM_UDP);
+    if (!is_local && own.port == 0) { /* For another host it stays on all interfaces. */
+        claim_source(call, own.ip);
+    }
     return is_local || is_several ? send_udp(call, is_local) : RAFT_SOCKETS_PASS;
-}
-
-/* -- traffic that is only reported ------------------------------------------------------------- */
-
-/* Hashes the name of a Unix socket. Its folder counts by identity, however the path is written. */
-static struct raft_shm_port hash_path(const struct socket_call *call, struct raft_span path)
-{
-    char folder[PATH_MAX];
-    struct stat status = {.st_ino = 0};
-    const char *name = path.data;
-    if (name[0] != '\0') { /* not an abstract one */
-        size_t length = strnlen(name, path.bytes);
-        const char *slash = memrchr(name, '/', length);
-        size_t before = slash != NULL ? (size_t)(slash - name) + 1 : 0;
-        snprintf(folder, sizeof folder, "/proc/%d/%s/%.*s", call->made.thread,
-                 name[0] == '/' ? "root" : "cwd", (int)before, name);
-        stat(folder, &status); /* After an error the call fails too. */
-        path = (struct raft_span){name + before, length - before};
-    }
-    uint64_t hash = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, status.st_dev), status.st_ino);
-    hash = raft_hash_bytes(hash, path.data, path.bytes);
-    struct raft_shm_port port = {.port = (uint16_t)(hash >> 24), .protocol = RAFT_SHM_UNIX};
-    memcpy(&port.ip, &hash, sizeof hash);
-    return port;
-}
-
-static void check_unix(struct socket_call *call)
-{
-    char text[RAFT_RELAY_PREVIEW_BYTES];
-    struct raft_span path = {call->name.path.sun_path,
-                             call->name.bytes - offsetof(struct sockaddr_un, sun_path)};
-    const struct raft_shm_port port = hash_path(call, path);
-    const struct raft_relay_target target = raft_relay_find_owner(call->relay, &port);
-    if (call->made.number == SYS_bind) {
-        raft_relay_claim(call->relay, &port, false);
-    } else if (raft_relay_is_peer(call->relay, &target)) {
-        path.bytes = 1 + strnlen(call->name.path.sun_path + 1, path.bytes - 1);
-        raft_text_escape(path, text, sizeof text);
-        raft_relay_report(call->relay, RAFT_RELAY_UNIX,
-                          "faults miss its traffic with n%u: it uses the Unix socket %s",
-                          target.node, text);
-    }
-}
-
-/* Finds the broadcast address of a subnet: connect gives EACCES without SO_BROADCAST (connect(2)).
- */
-static bool is_broadcast(const struct socket_call *call)
-{
-    if (call->port.protocol != RAFT_SHM_UDP ||
-        raft_relay_get_option(call->fd, SOL_SOCKET, SO_BROADCAST) != 1) {
-        return false;
-    }
-    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    const struct raft_relay_name name = raft_relay_make_name(fd, &call->port);
-    bool is_denied = fd >= 0 && connect(fd, &name.any, name.bytes) != 0 && errno == EACCES;
-    raft_file_close(&fd);
-    return is_denied;
-}
-
-static bool is_group(const struct socket_call *call)
-{
-    const struct raft_shm_port *port = &call->port;
-    uint32_t ipv4 = ntohl(port->ip.s6_addr32[3]);
-    return raft_relay_is_ipv4(port)
-               ? IN_MULTICAST(ipv4) || ipv4 == INADDR_BROADCAST || is_broadcast(call)
-               : IN6_IS_ADDR_MULTICAST(&port->ip);
 }
 
 /* -- all calls --------------------------------------------------------------------------------- */
 
 /* Reads the address of a call; name.bytes 0 = it has none. False: see errno. */
-static bool read_address(struct socket_call *call)
+static bool read_address(struct raft_relay_call *call)
 {
     const uint64_t *arguments = call->made.arguments;
     uint64_t address = 0;
@@ -316,7 +272,7 @@ static bool read_address(struct socket_call *call)
 
 /* Replaces the target 0.0.0.0 or :: as the kernel does: by the socket's own IPv4 address, or else
  * by the loopback. */
-static void resolve_any(struct socket_call *call)
+static void resolve_any(struct raft_relay_call *call)
 {
     const struct raft_shm_port own = raft_relay_own_port(call->fd, call->port.protocol);
     bool is_ipv4 = raft_relay_is_ipv4(&call->port);
@@ -325,19 +281,18 @@ static void resolve_any(struct socket_call *call)
                         : raft_relay_loopback(is_ipv4 || raft_relay_is_ipv4(&own), own.protocol).ip;
 }
 
-static int64_t make_ip_call(struct socket_call *call, bool has_address)
+static int64_t make_socket_call(struct raft_relay_call *call)
 {
     long number = call->made.number;
+    bool has_address = raft_relay_read_name(&call->name, &call->port);
     int protocol = raft_relay_get_option(call->fd, SOL_SOCKET, SO_PROTOCOL);
     int family = raft_relay_get_option(call->fd, SOL_SOCKET, SO_DOMAIN);
-    if ((family != AF_INET && family != AF_INET6) ||
-        (family == AF_INET && has_address && call->name.any.sa_family != AF_INET)) {
-        return RAFT_SOCKETS_PASS;
+    if (family == AF_UNIX && call->name.any.sa_family == AF_UNIX && number == SYS_bind) {
+        return raft_relay_bind_unix(call);
     }
-    if (protocol != IPPROTO_TCP && protocol != PROTOCOL_MPTCP && protocol != IPPROTO_UDP) {
-        raft_relay_report(call->relay, RAFT_RELAY_PROTOCOL,
-                          "faults miss its traffic with IP protocol %d: it is not TCP or UDP",
-                          protocol);
+    if (!raft_relay_check_kind(call, family, protocol) ||
+        (has_address ? family == AF_INET && call->name.any.sa_family != AF_INET
+                     : number != SYS_listen && number != SYS_sendmmsg)) {
         return RAFT_SOCKETS_PASS;
     }
     call->port.protocol = protocol == IPPROTO_UDP ? RAFT_SHM_UDP : RAFT_SHM_TCP;
@@ -350,12 +305,8 @@ static int64_t make_ip_call(struct socket_call *call, bool has_address)
     if (has_address && raft_relay_is_any(&call->port)) {
         resolve_any(call);
     }
-    bool has_group = has_address && is_group(call);
-    if (has_group) {
-        raft_relay_report(call->relay, RAFT_RELAY_GROUP,
-                          "faults miss its multicast or broadcast to port %u", call->port.port);
-    }
-    bool is_local = has_address && !has_group && raft_relay_is_local(&call->port);
+    bool is_local =
+        has_address && !raft_relay_check_group(call) && raft_relay_is_local(&call->port);
     if (number == SYS_connect) {
         return is_local ? make_connect(call) : RAFT_SOCKETS_PASS;
     }
@@ -363,7 +314,7 @@ static int64_t make_ip_call(struct socket_call *call, bool has_address)
 }
 
 /* Handles a call that cannot be read. The kernel refuses a bad pointer or descriptor by itself. */
-static int64_t note_unread(struct socket_call *call)
+static int64_t note_unread(struct raft_relay_call *call)
 {
     if (errno == EMFILE || errno == ENFILE) {
         return -errno;
@@ -376,7 +327,7 @@ static int64_t note_unread(struct socket_call *call)
     return RAFT_SOCKETS_PASS;
 }
 
-static int64_t make_call(struct socket_call *call)
+static int64_t make_call(struct raft_relay_call *call)
 {
     if (call->made.number < 0) {
         raft_relay_report(call->relay, RAFT_RELAY_UNSEEN,
@@ -386,21 +337,22 @@ static int64_t make_call(struct socket_call *call)
     if (!read_address(call)) {
         return note_unread(call);
     }
-    if (call->name.any.sa_family == AF_UNIX && call->name.bytes > sizeof(sa_family_t)) {
-        check_unix(call);
+    if (call->name.any.sa_family == AF_UNIX && call->name.bytes > sizeof(sa_family_t) &&
+        call->made.number != SYS_bind) {
+        raft_relay_check_unix(call);
     }
     if (call->name.any.sa_family == AF_UNSPEC && call->made.number != SYS_connect) {
         call->name.any.sa_family = AF_INET; /* The kernel reads such an address as IPv4. */
     }
-    bool has_address = raft_relay_read_name(&call->name, &call->port);
-    if (!has_address && call->made.number != SYS_listen && call->made.number != SYS_sendmmsg) {
+    if (call->name.bytes == 0 && call->made.number != SYS_listen &&
+        call->made.number != SYS_sendmmsg) {
         return RAFT_SOCKETS_PASS;
     }
     call->fd = raft_sockets_copy(&call->made);
     if (call->fd < 0) {
         return note_unread(call);
     }
-    int64_t result = make_ip_call(call, has_address);
+    int64_t result = make_socket_call(call);
     close(call->fd);
     return result;
 }
@@ -411,7 +363,7 @@ void raft_relay_take_calls(struct raft_relay *relay, struct raft_relay_watch *wa
     struct raft_sockets_call made;
     (void)events;
     for (int i = 0; i < CALLS_MAX && raft_sockets_next(watch->fd, &made); i++) {
-        struct socket_call call = {.relay = relay, .made = made};
+        struct raft_relay_call call = {.relay = relay, .made = made};
         raft_sockets_answer(watch->fd, &made, make_call(&call));
         relay->has_calls = true;
     }

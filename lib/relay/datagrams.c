@@ -58,7 +58,9 @@ static void transmit(struct raft_relay *relay, struct raft_relay_datagram *datag
                                    .msg_iovlen = 1,
                                    .msg_control = datagram->data + datagram->bytes,
                                    .msg_controllen = datagram->control_bytes};
-    send_to(datagram->fd, &datagram->to.port, message); /* After an error it is lost. */
+    if (!raft_relay_has_moved(relay, &datagram->to)) {
+        send_to(datagram->fd, &datagram->to.port, message); /* After an error it is lost. */
+    }
     relay->newest_sent[datagram->to.slot] = datagram->id;
 }
 
@@ -215,6 +217,7 @@ void raft_relay_drop_datagrams(struct raft_relay *relay, uint32_t slot)
 static void read_proxy(struct raft_relay *relay, struct raft_relay_watch *proxy, uint32_t events)
 {
     const struct raft_relay_port *own = (struct raft_relay_port *)proxy;
+    const struct raft_relay_target program = {.port = own->port, .node = relay->options.self};
     (void)events;
     for (int i = 0; i < READS_MAX; i++) {
         struct raft_relay_name name = {.bytes = sizeof name.ipv6};
@@ -228,7 +231,7 @@ static void read_proxy(struct raft_relay *relay, struct raft_relay_watch *proxy,
                                        .msg_iovlen = 1};
         if (source.port == own->port.port && IN6_ARE_ADDR_EQUAL(&source.ip, &own->port.ip)) {
             raft_relay_send_datagram(relay, proxy->fd, &own->target, &message);
-        } else if (source.port == own->target.port) {
+        } else if (source.port == own->target.port && !raft_relay_has_moved(relay, &program)) {
             send_to(proxy->fd, &own->port, message);
         }
     }

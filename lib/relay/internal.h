@@ -25,6 +25,7 @@ enum raft_relay_report {
     RAFT_RELAY_PROTOCOL,
     RAFT_RELAY_EARLY,
     RAFT_RELAY_SHARED,
+    RAFT_RELAY_CONNECTED,
     RAFT_RELAY_RELIABLE,
     RAFT_RELAY_FULL,
     RAFT_RELAY_FAILED
@@ -61,6 +62,16 @@ struct raft_relay_port {
     struct raft_relay_port *next;
     struct raft_shm_port port;
     struct raft_shm_port target; /* of the proxy */
+};
+
+/* A socket call of the program. */
+struct raft_relay_call {
+    struct raft_relay *relay;
+    struct raft_sockets_call made;
+    struct msghdr message; /* of a send; its pointers are the program's */
+    struct raft_relay_name name;
+    struct raft_shm_port port; /* the same, if it is an IP address */
+    int fd;
 };
 
 /* A message between two relays. */
@@ -136,22 +147,44 @@ struct raft_shm_port raft_relay_own_port(int fd, uint16_t protocol);
 int raft_relay_get_option(int fd, int level, int option);
 /* Returns 0 or -errno. */
 int raft_relay_bind(int fd, const struct raft_shm_port *port);
+/* Connects without blocking, also if the socket blocks. Returns 0 or -errno. */
+int raft_relay_connect(int fd, const struct raft_relay_name *name);
 /* Returns a non-blocking socket that is bound to this address; -1: see errno. */
 int raft_relay_open_socket(const struct raft_shm_port *port);
 bool raft_relay_is_any(const struct raft_shm_port *port);
+bool raft_relay_is_same_port(const struct raft_shm_port *one, const struct raft_shm_port *other);
 bool raft_relay_is_local(const struct raft_shm_port *port);
 /* Finds the node of a local port, and the address that it really has. */
 struct raft_relay_target raft_relay_find_owner(const struct raft_relay *relay,
                                                const struct raft_shm_port *port);
-/* Reports if another node has the same address and port as this socket. The kernel then chooses
- * the receiver. */
-void raft_relay_check_shared(struct raft_relay *relay, int fd, const struct raft_shm_port *port);
+/* The same among the other nodes. */
+struct raft_relay_target raft_relay_find_other(const struct raft_relay *relay,
+                                               const struct raft_shm_port *port);
+/* Has a different node opened the port of this target since it was found? */
+bool raft_relay_has_moved(const struct raft_relay *relay, const struct raft_relay_target *target);
 bool raft_relay_is_peer(const struct raft_relay *relay, const struct raft_relay_target *target);
 /* Publishes that this node has a port. */
 struct raft_relay_port *raft_relay_claim(struct raft_relay *relay, const struct raft_shm_port *port,
                                          bool is_any);
 /* Ends the claims of the ports that are free, or all claims. */
 void raft_relay_release_ports(struct raft_relay *relay, bool is_all);
+
+/* overlaps.c. Returns another node that has a socket on this address and port; 0 = none. fd opens
+ * the port here, and `former` was this node's claim for it before that. */
+raft_id raft_relay_find_sharer(struct raft_relay *relay, int fd, const struct raft_shm_port *port,
+                               const struct raft_shm_claim *former);
+/* Reports a UDP socket of another node that is connected to this port without a proxy. */
+void raft_relay_check_connected(struct raft_relay *relay, const struct raft_shm_port *port);
+void raft_relay_report_connected(struct raft_relay *relay, raft_id from, raft_id to, uint16_t port);
+
+/* missed.c. Returns the result of the bind, as the functions of calls.c do. */
+int64_t raft_relay_bind_unix(struct raft_relay_call *call);
+/* Reports a connect or a send to the Unix socket of another node. */
+void raft_relay_check_unix(const struct raft_relay_call *call);
+/* Returns whether the call is for multicast or broadcast, and reports it. */
+bool raft_relay_check_group(const struct raft_relay_call *call);
+/* Returns whether the socket is one of TCP or UDP. Reports others that can reach a node. */
+bool raft_relay_check_kind(const struct raft_relay_call *call, int family, int protocol);
 
 /* calls.c */
 void raft_relay_take_calls(struct raft_relay *relay, struct raft_relay_watch *watch,
@@ -165,9 +198,7 @@ bool raft_relay_send_note(struct raft_relay *relay, const struct raft_relay_targ
 /* Reads the notes that wait. */
 void raft_relay_read_notes(struct raft_relay *relay);
 
-/* streams.c. Connects without blocking, also if the socket blocks. Returns 0 or -errno. */
-int raft_relay_connect(int fd, const struct raft_relay_name *name);
-/* Connects a socket of the program to another node. Returns as raft_relay_connect(). */
+/* streams.c. Connects a socket of the program to another node, as raft_relay_connect() does. */
 int raft_relay_open_stream(struct raft_relay *relay, int fd, const struct raft_relay_target *to);
 void raft_relay_take_stream(struct raft_relay *relay, const struct raft_relay_note *note,
                             const int fds[2]);

@@ -3,6 +3,7 @@
  * Converts addresses, publishes the ports of this node, and finds the node of a port.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -73,6 +74,15 @@ int raft_relay_bind(int fd, const struct raft_shm_port *port)
 {
     struct raft_relay_name name = raft_relay_make_name(fd, port);
     return bind(fd, &name.any, name.bytes) == 0 ? 0 : -errno;
+}
+
+int raft_relay_connect(int fd, const struct raft_relay_name *name)
+{
+    int flags = fcntl(fd, F_GETFL);
+    fcntl(fd, F_SETFL, flags | O_NONBLOCK);
+    int result = connect(fd, &name->any, name->bytes) == 0 ? 0 : -errno;
+    fcntl(fd, F_SETFL, flags);
+    return result;
 }
 
 int raft_relay_open_socket(const struct raft_shm_port *port)
@@ -155,18 +165,16 @@ struct raft_relay_target raft_relay_find_owner(const struct raft_relay *relay,
     return find_best(relay, port, 0);
 }
 
-/* Without these options the kernel refuses a second socket, so another claim is an old one. */
-void raft_relay_check_shared(struct raft_relay *relay, int fd, const struct raft_shm_port *port)
+struct raft_relay_target raft_relay_find_other(const struct raft_relay *relay,
+                                               const struct raft_shm_port *port)
 {
-    bool can_share = raft_relay_get_option(fd, SOL_SOCKET, SO_REUSEPORT) == 1 ||
-                     (port->protocol == RAFT_SHM_UDP &&
-                      raft_relay_get_option(fd, SOL_SOCKET, SO_REUSEADDR) == 1);
-    const struct raft_relay_target other = find_best(relay, port, relay->options.self);
-    if (can_share && other.node != 0 && IN6_ARE_ADDR_EQUAL(&other.port.ip, &port->ip)) {
-        raft_relay_report(relay, RAFT_RELAY_SHARED,
-                          "faults miss traffic to port %u: n%u has opened it on the same address",
-                          port->port, other.node);
-    }
+    return find_best(relay, port, relay->options.self);
+}
+
+bool raft_relay_has_moved(const struct raft_relay *relay, const struct raft_relay_target *target)
+{
+    raft_id owner = raft_relay_find_owner(relay, &target->port).node;
+    return owner != 0 && owner != target->node;
 }
 
 bool raft_relay_is_peer(const struct raft_relay *relay, const struct raft_relay_target *target)
@@ -174,7 +182,7 @@ bool raft_relay_is_peer(const struct raft_relay *relay, const struct raft_relay_
     return target->node != 0 && target->node != relay->options.self;
 }
 
-static bool is_same_port(const struct raft_shm_port *one, const struct raft_shm_port *other)
+bool raft_relay_is_same_port(const struct raft_shm_port *one, const struct raft_shm_port *other)
 {
     return one->port == other->port && one->protocol == other->protocol &&
            IN6_ARE_ADDR_EQUAL(&one->ip, &other->ip);
@@ -194,7 +202,7 @@ struct raft_relay_port *raft_relay_claim(struct raft_relay *relay, const struct 
                           strerror(errno));
     }
     struct raft_relay_port *own = relay->ports;
-    while (own != NULL && !is_same_port(&own->port, port)) {
+    while (own != NULL && !raft_relay_is_same_port(&own->port, port)) {
         own = own->next;
     }
     if (own == NULL) {

@@ -11,7 +11,8 @@
  * or later, so the receiver sees the true source.
  *
  * calls.c makes the calls, ports.c knows the owners, streams.c carries flows, datagrams.c
- * datagrams, and peers.c has the sockets between the relays.
+ * datagrams, and peers.c has the sockets between the relays. missed.c and overlaps.c find what
+ * cannot be cut.
  */
 #ifndef RAFT_RELAY_RELAY_H
 #define RAFT_RELAY_RELAY_H

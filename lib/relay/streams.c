@@ -8,7 +8,6 @@
  * between the two relays, and each relay also carries its program's bytes from `local` to `remote`.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -115,15 +114,6 @@ static void write_socket(struct stream_socket *end, struct raft_span bytes)
     flush(end);
 }
 
-int raft_relay_connect(int fd, const struct raft_relay_name *name)
-{
-    int flags = fcntl(fd, F_GETFL);
-    fcntl(fd, F_SETFL, flags | O_NONBLOCK);
-    int result = connect(fd, &name->any, name->bytes) == 0 ? 0 : -errno;
-    fcntl(fd, F_SETFL, flags);
-    return result;
-}
-
 /* -- opening ----------------------------------------------------------------------------------- */
 
 static struct raft_relay_connection *add_connection(struct raft_relay *relay, uint64_t id,
@@ -188,7 +178,8 @@ static void hand_over(struct raft_relay_connection *connection, int far)
     }
     const int theirs[] = {far, is_decoded ? pair[1] : connection->local.watch.fd};
     int *remote = is_decoded ? &pair[0] : &far;
-    connection->is_reset = far < 0 || !raft_relay_send_note(relay, &connection->peer, note, theirs);
+    connection->is_reset = far < 0 || raft_relay_has_moved(relay, &connection->peer) ||
+                           !raft_relay_send_note(relay, &connection->peer, note, theirs);
     if (!connection->is_reset) {
         set_remote(connection, *remote, true);
         *remote = -1;
@@ -445,6 +436,9 @@ static bool run_connection(struct raft_relay *relay, struct raft_relay_connectio
         if (raft_relay_is_cut(relay, relay->options.self, connection->peer.node)) {
             raft_relay_wake_in(relay, RAFT_RELAY_HEAL_NS);
             return true;
+        }
+        if (raft_relay_has_moved(relay, &connection->peer)) {
+            return false;
         }
         hand_over(connection, dial(&connection->source, &connection->peer.port));
     }

@@ -52,6 +52,13 @@ sys.stdin.read()"'
   wait_for event 'faults miss its multicast or broadcast' --after 0
 }
 
+@test "servers: a port that changes its node, and unusual sockets, are cut or reported" {
+  unshare -rn true || skip 'no rights to make a network namespace'
+  run unshare -rn python3 -BS "$servers/ports.py"
+  [[ $output != *'Network faults are off'* ]] || skip 'this system forbids network faults'
+  assert_success
+}
+
 @test "servers: cuts and delays work in real time too" {
   up_chatter 'program_real_time: true'
   need_faults

@@ -192,16 +192,28 @@ static void each_address_of_a_number_has_its_own_claim(void **state)
     assert_int_equal(find_node(second), 0);
 }
 
-static void a_port_of_two_nodes_is_reported(void **state)
+static void a_port_is_shared_only_while_the_other_socket_is_open(void **state)
 {
-    (void)state;
-    raft_relay_claim(relays[0], &ports[1], false);
-    raft_relay_check_shared(relays[1], sockets[1], &ports[1]);
-    setsockopt(sockets[1], SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+    const struct raft_shm_claim none = {.pid = 0};
+    const struct raft_shm_claim newer = {.pid = getpid(), .made = UINT64_MAX};
     const struct raft_shm_port second = at_host(2);
-    raft_relay_check_shared(relays[1], sockets[1], &second);
+    (void)state;
+    assert_int_equal(raft_relay_find_sharer(relays[0], sockets[0], &ports[1], &none), 2);
+    assert_int_equal(raft_relay_find_sharer(relays[0], sockets[0], &ports[1], &newer), 0);
+    assert_int_equal(raft_relay_find_sharer(relays[0], sockets[0], &second, &none), 0);
+    /* The only socket is the one that asks, so the claim of n2 is an old one. */
+    assert_int_equal(raft_relay_find_sharer(relays[0], sockets[1], &ports[1], &none), 0);
+}
+
+static void a_socket_that_is_connected_without_a_proxy_is_reported(void **state)
+{
+    const struct raft_relay_name name = raft_relay_make_name(sockets[0], &ports[1]);
+    (void)state;
+    raft_relay_check_connected(relays[1], &ports[1]);
+    assert_int_equal(raft_relay_connect(sockets[0], &name), 0);
+    raft_relay_check_connected(relays[0], &ports[1]); /* The socket is its own. */
     assert_int_equal(reports, 0);
-    raft_relay_check_shared(relays[1], sockets[1], &ports[1]);
+    raft_relay_check_connected(relays[1], &ports[1]);
     assert_int_equal(reports, 1);
 }
 
@@ -238,6 +250,18 @@ static void a_delayed_datagram_leaves_on_time_unless_the_link_is_cut(void **stat
     expect_at(1, 'c');
 }
 
+static void a_delayed_datagram_is_lost_if_another_node_has_its_port(void **state)
+{
+    (void)state;
+    set_fault(true, RAFT_LINK_DELAY, DELAY_US);
+    send_from(0, 'a');
+    raft_relay_claim(relays[0], &ports[1], false);
+    set_fault(false, RAFT_LINK_DELAY, 0);
+    raft_relay_run_datagrams(relays[0]);
+    send_from(0, 'b');
+    expect_at(1, 'b');
+}
+
 static void a_full_queue_is_reported_once(void **state)
 {
     (void)state;
@@ -256,10 +280,15 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_port_belongs_to_the_best_claim, set_up, tear_down),
         cmocka_unit_test_setup_teardown(each_address_of_a_number_has_its_own_claim, set_up,
                                         tear_down),
-        cmocka_unit_test_setup_teardown(a_port_of_two_nodes_is_reported, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_port_is_shared_only_while_the_other_socket_is_open,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_socket_that_is_connected_without_a_proxy_is_reported,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_cut_drops_the_datagrams_of_one_direction, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_delayed_datagram_leaves_on_time_unless_the_link_is_cut,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_delayed_datagram_is_lost_if_another_node_has_its_port,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_full_queue_is_reported_once, set_up, tear_down),
     };

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Reports the calls whose traffic the faults miss: Unix sockets, multicast, broadcast, and other
+ * protocols than TCP and UDP.
+ */
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/file.h"
+#include "base/hash.h"
+#include "base/text.h"
+#include "relay/internal.h"
+
+enum { PROTOCOL_MPTCP = 262 };
+
+/* Finds the status of a path as the program sees it. */
+static bool find_file(const struct raft_relay_call *call, struct raft_span path,
+                      struct stat *status)
+{
+    char name[PATH_MAX];
+    const char *text = path.data;
+    snprintf(name, sizeof name, "/proc/%d/%s/%.*s", call->made.thread,
+             text[0] == '/' ? "root" : "cwd", (int)path.bytes, text);
+    return stat(name, status) == 0;
+}
+
+static struct raft_span get_path(const struct raft_relay_call *call)
+{
+    return (struct raft_span){call->name.path.sun_path,
+                              call->name.bytes - offsetof(struct sockaddr_un, sun_path)};
+}
+
+/* Hashes the name of a Unix socket. Its folder counts by identity, however the path is written. */
+static struct raft_shm_port hash_path(const struct raft_relay_call *call)
+{
+    struct raft_span path = get_path(call);
+    struct stat status = {.st_ino = 0};
+    const char *name = path.data;
+    if (name[0] != '\0') { /* not an abstract one */
+        size_t length = strnlen(name, path.bytes);
+        const char *slash = memrchr(name, '/', length);
+        size_t before = slash != NULL ? (size_t)(slash - name) + 1 : 0;
+        find_file(call, (struct raft_span){name, before}, &status); /* Else the call fails too. */
+        path = (struct raft_span){name + before, length - before};
+    }
+    uint64_t hash = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, status.st_dev), status.st_ino);
+    hash = raft_hash_bytes(hash, path.data, path.bytes);
+    struct raft_shm_port port = {.port = (uint16_t)(hash >> 24), .protocol = RAFT_SHM_UNIX};
+    memcpy(&port.ip, &hash, sizeof hash);
+    return port;
+}
+
+/* A bind that fails makes no claim. The relay binds an abstract name, which the kernel may choose.
+ * It leaves a path to the kernel, which refuses one that exists. */
+int64_t raft_relay_bind_unix(struct raft_relay_call *call)
+{
+    struct raft_relay_name *name = &call->name;
+    bool is_abstract = name->path.sun_path[0] == '\0';
+    if (is_abstract) {
+        if (bind(call->fd, &name->any, name->bytes) != 0) {
+            return -errno;
+        }
+        name->bytes = sizeof name->path;
+        getsockname(call->fd, &name->any, &name->bytes);
+    }
+    if (is_abstract || !find_file(call, get_path(call), &(struct stat){.st_ino = 0})) {
+        const struct raft_shm_port port = hash_path(call);
+        raft_relay_claim(call->relay, &port, false);
+    }
+    return is_abstract ? 0 : RAFT_SOCKETS_PASS;
+}
+
+void raft_relay_check_unix(const struct raft_relay_call *call)
+{
+    char text[RAFT_RELAY_PREVIEW_BYTES];
+    struct raft_span path = get_path(call);
+    const struct raft_shm_port port = hash_path(call);
+    const struct raft_relay_target target = raft_relay_find_owner(call->relay, &port);
+    if (raft_relay_is_peer(call->relay, &target)) {
+        path.bytes = 1 + strnlen(call->name.path.sun_path + 1, path.bytes - 1);
+        raft_text_escape(path, text, sizeof text);
+        raft_relay_report(call->relay, RAFT_RELAY_UNIX,
+                          "faults miss its traffic with n%u: it uses the Unix socket %s",
+                          target.node, text);
+    }
+}
+
+/* Finds the broadcast address of a subnet: connect gives EACCES without SO_BROADCAST (connect(2)).
+ */
+static bool is_broadcast(const struct raft_relay_call *call)
+{
+    if (call->port.protocol != RAFT_SHM_UDP ||
+        raft_relay_get_option(call->fd, SOL_SOCKET, SO_BROADCAST) != 1) {
+        return false;
+    }
+    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    const struct raft_relay_name name = raft_relay_make_name(fd, &call->port);
+    bool is_denied = fd >= 0 && connect(fd, &name.any, name.bytes) != 0 && errno == EACCES;
+    raft_file_close(&fd);
+    return is_denied;
+}
+
+static bool is_group(const struct raft_relay_call *call)
+{
+    const struct raft_shm_port *port = &call->port;
+    uint32_t ipv4 = ntohl(port->ip.s6_addr32[3]);
+    return raft_relay_is_ipv4(port)
+               ? IN_MULTICAST(ipv4) || ipv4 == INADDR_BROADCAST || is_broadcast(call)
+               : IN6_IS_ADDR_MULTICAST(&port->ip);
+}
+
+bool raft_relay_check_group(const struct raft_relay_call *call)
+{
+    bool has_group = is_group(call);
+    if (has_group) {
+        raft_relay_report(call->relay, RAFT_RELAY_GROUP,
+                          "faults miss its multicast or broadcast to port %u", call->port.port);
+    }
+    return has_group;
+}
+
+bool raft_relay_check_kind(const struct raft_relay_call *call, int family, int protocol)
+{
+    if (family < 0 || family == AF_UNIX || family == AF_NETLINK || family == AF_ALG) {
+        return false;
+    }
+    if (family != AF_INET && family != AF_INET6) {
+        raft_relay_report(call->relay, RAFT_RELAY_PROTOCOL,
+                          "faults miss its traffic with address family %d: it is not IP", family);
+    } else if (protocol != IPPROTO_TCP && protocol != PROTOCOL_MPTCP && protocol != IPPROTO_UDP) {
+        raft_relay_report(call->relay, RAFT_RELAY_PROTOCOL,
+                          "faults miss its traffic with IP protocol %d: it is not TCP or UDP",
+                          protocol);
+    } else if (raft_relay_get_option(call->fd, SOL_SOCKET, SO_TYPE) == SOCK_RAW) {
+        raft_relay_report(call->relay, RAFT_RELAY_PROTOCOL,
+                          "faults miss the traffic of its raw socket");
+    } else {
+        return true;
+    }
+    return false;
+}

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Finds the sockets of other nodes that have a port of this node, or are connected to it without a
+ * proxy. A claim outlasts its socket, so only the kernel's lists in /proc/net show what is open.
+ */
+#include <errno.h>
+#include <netinet/tcp.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "relay/internal.h"
+
+enum { WORD_DIGITS = 8, LINE_BYTES = 256 };
+
+struct row {
+    struct raft_shm_port local, remote;
+    unsigned long state;
+    unsigned long long inode;
+};
+
+/* What is searched for. `find` returns the node of a row that matches, or else 0. */
+struct search {
+    raft_id (*find)(const struct search *search, const struct row *row);
+    struct raft_relay *relay;
+    struct raft_shm_port port;
+    raft_id other; /* the node with a claim for the port */
+    ino_t own;     /* the socket that opens the port */
+};
+
+/* Reads "0100007F:0035". The address is one or four words in the byte order of this machine. */
+static struct raft_shm_port parse_port(const char *text, uint16_t protocol)
+{
+    struct raft_shm_port port = raft_relay_loopback(true, protocol);
+    size_t digits = strcspn(text, ":");
+    for (size_t i = 0, words = digits / WORD_DIGITS; i < words; i++) {
+        char word[WORD_DIGITS + 1] = "";
+        memcpy(word, text + i * WORD_DIGITS, WORD_DIGITS);
+        port.ip.s6_addr32[4 - words + i] = (uint32_t)strtoul(word, NULL, 16);
+    }
+    port.port = text[digits] != '\0' ? (uint16_t)strtoul(text + digits + 1, NULL, 16) : 0;
+    return port;
+}
+
+/* Returns false at the end. Of TCP it reads only the listeners, which come first. */
+static bool read_row(FILE *file, uint16_t protocol, struct row *row)
+{
+    char line[LINE_BYTES];
+    char local[38];
+    char remote[38];
+    char state[3];
+    char inode[21];
+    while (fgets(line, sizeof line, file) != NULL) {
+        if (sscanf(line, " %*[0-9]: %37s %37s %2s %*s %*s %*s %*s %*s %20s", local, remote, state,
+                   inode) == 4) {
+            *row = (struct row){parse_port(local, protocol), parse_port(remote, protocol),
+                                strtoul(state, NULL, 16), strtoull(inode, NULL, 10)};
+            return protocol == RAFT_SHM_UDP || row->state == TCP_LISTEN;
+        }
+    }
+    return false;
+}
+
+static raft_id run_search(const struct search *search)
+{
+    static const char *const paths[][2] = {[RAFT_SHM_TCP] = {"/proc/net/tcp", "/proc/net/tcp6"},
+                                           [RAFT_SHM_UDP] = {"/proc/net/udp", "/proc/net/udp6"}};
+    raft_id found = 0;
+    for (int is_ipv6 = 0; is_ipv6 < 2 && found == 0; is_ipv6++) {
+        const char *path = paths[search->port.protocol][is_ipv6];
+        FILE *file = fopen(path, "re");
+        if (file != NULL) {
+            for (struct row row; found == 0 && read_row(file, search->port.protocol, &row);) {
+                found = search->find(search, &row);
+            }
+            fclose(file);
+        } else if (!is_ipv6 || errno != ENOENT) { /* The machine may have no IPv6. */
+            raft_relay_report(search->relay, RAFT_RELAY_FAILED,
+                              "faults may miss port %u: cannot read %s: %s", search->port.port,
+                              path, strerror(errno));
+        }
+    }
+    return found;
+}
+
+static raft_id find_bound(const struct search *search, const struct row *row)
+{
+    return row->inode != search->own && raft_relay_is_same_port(&row->local, &search->port)
+               ? search->other
+               : 0;
+}
+
+raft_id raft_relay_find_sharer(struct raft_relay *relay, int fd, const struct raft_shm_port *port,
+                               const struct raft_shm_claim *former)
+{
+    struct stat status = {.st_ino = 0};
+    const struct raft_relay_target other = raft_relay_find_other(relay, port);
+    const struct raft_shm_claim claim = raft_shm_claim_read(relay->options.shm, other.slot, port);
+    /* A claim before our former one was checked then. Another socket would be our own. */
+    if (other.node == 0 || claim.pid == 0 ||
+        (former->pid == getpid() && former->made > claim.made)) {
+        return 0;
+    }
+    fstat(fd, &status);
+    return run_search(&(struct search){find_bound, relay, *port, other.node, status.st_ino});
+}
+
+static raft_id find_connected(const struct search *search, const struct row *row)
+{
+    if (!raft_relay_is_same_port(&row->remote, &search->port)) {
+        return 0;
+    }
+    const struct raft_relay_target sender = raft_relay_find_owner(search->relay, &row->local);
+    return raft_relay_is_peer(search->relay, &sender) ? sender.node : 0;
+}
+
+void raft_relay_check_connected(struct raft_relay *relay, const struct raft_shm_port *port)
+{
+    raft_id sender =
+        run_search(&(struct search){.find = find_connected, .relay = relay, .port = *port});
+    if (sender != 0) {
+        raft_relay_report_connected(relay, sender, relay->options.self, port->port);
+    }
+}
+
+void raft_relay_report_connected(struct raft_relay *relay, raft_id from, raft_id to, uint16_t port)
+{
+    raft_relay_report(relay, RAFT_RELAY_CONNECTED,
+                      "faults miss datagrams from n%u to n%u: n%u had connected to port %u before "
+                      "n%u opened it",
+                      from, to, from, port, to);
+}
