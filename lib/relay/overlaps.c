@@ -15,15 +15,15 @@
 
 enum { WORD_DIGITS = 8, LINE_BYTES = 256 };
 
-struct row {
+struct listed_socket {
     struct raft_shm_port local, remote;
     unsigned long state;
     unsigned long long inode;
 };
 
 /* What is searched for. `find` returns the node of a row that matches, or else 0. */
-struct search {
-    raft_id (*find)(const struct search *search, const struct row *row);
+struct socket_search {
+    raft_id (*find)(const struct socket_search *search, const struct listed_socket *row);
     struct raft_relay *relay;
     struct raft_shm_port port;
     raft_id other; /* the node with a claim for the port */
@@ -45,7 +45,7 @@ static struct raft_shm_port parse_port(const char *text, uint16_t protocol)
 }
 
 /* Returns false at the end. Of TCP it reads only the listeners, which come first. */
-static bool read_row(FILE *file, uint16_t protocol, struct row *row)
+static bool read_row(FILE *file, uint16_t protocol, struct listed_socket *row)
 {
     char line[LINE_BYTES];
     char local[38];
@@ -55,15 +55,15 @@ static bool read_row(FILE *file, uint16_t protocol, struct row *row)
     while (fgets(line, sizeof line, file) != NULL) {
         if (sscanf(line, " %*[0-9]: %37s %37s %2s %*s %*s %*s %*s %*s %20s", local, remote, state,
                    inode) == 4) {
-            *row = (struct row){parse_port(local, protocol), parse_port(remote, protocol),
-                                strtoul(state, NULL, 16), strtoull(inode, NULL, 10)};
+            *row = (struct listed_socket){parse_port(local, protocol), parse_port(remote, protocol),
+                                          strtoul(state, NULL, 16), strtoull(inode, NULL, 10)};
             return protocol == RAFT_SHM_UDP || row->state == TCP_LISTEN;
         }
     }
     return false;
 }
 
-static raft_id run_search(const struct search *search)
+static raft_id run_search(const struct socket_search *search)
 {
     static const char *const paths[][2] = {[RAFT_SHM_TCP] = {"/proc/net/tcp", "/proc/net/tcp6"},
                                            [RAFT_SHM_UDP] = {"/proc/net/udp", "/proc/net/udp6"}};
@@ -72,7 +72,8 @@ static raft_id run_search(const struct search *search)
         const char *path = paths[search->port.protocol][is_ipv6];
         FILE *file = fopen(path, "re");
         if (file != NULL) {
-            for (struct row row; found == 0 && read_row(file, search->port.protocol, &row);) {
+            for (struct listed_socket row;
+                 found == 0 && read_row(file, search->port.protocol, &row);) {
                 found = search->find(search, &row);
             }
             fclose(file);
@@ -85,7 +86,7 @@ static raft_id run_search(const struct search *search)
     return found;
 }
 
-static raft_id find_bound(const struct search *search, const struct row *row)
+static raft_id find_bound(const struct socket_search *search, const struct listed_socket *row)
 {
     return row->inode != search->own && raft_relay_is_same_port(&row->local, &search->port)
                ? search->other
@@ -104,10 +105,10 @@ raft_id raft_relay_find_sharer(struct raft_relay *relay, int fd, const struct ra
         return 0;
     }
     fstat(fd, &status);
-    return run_search(&(struct search){find_bound, relay, *port, other.node, status.st_ino});
+    return run_search(&(struct socket_search){find_bound, relay, *port, other.node, status.st_ino});
 }
 
-static raft_id find_connected(const struct search *search, const struct row *row)
+static raft_id find_connected(const struct socket_search *search, const struct listed_socket *row)
 {
     if (!raft_relay_is_same_port(&row->remote, &search->port)) {
         return 0;
@@ -119,7 +120,7 @@ static raft_id find_connected(const struct search *search, const struct row *row
 void raft_relay_check_connected(struct raft_relay *relay, const struct raft_shm_port *port)
 {
     raft_id sender =
-        run_search(&(struct search){.find = find_connected, .relay = relay, .port = *port});
+        run_search(&(struct socket_search){.find = find_connected, .relay = relay, .port = *port});
     if (sender != 0) {
         raft_relay_report_connected(relay, sender, relay->options.self, port->port);
     }

@@ -11,7 +11,7 @@ import subprocess
 import sys
 import threading
 import time
-from socket import AF_PACKET, AF_UNIX, IPPROTO_UDP, SOCK_DGRAM, SOCK_RAW, SOCK_STREAM
+from socket import AF_PACKET, AF_UNIX, SOCK_DGRAM, SOCK_STREAM
 
 from faults import NODES, PATIENCE, raftctl
 
@@ -187,9 +187,9 @@ def unix_names():
 
 
 def raw_sockets():
-    run(1, "socket.socket(type=SOCK_RAW, proto=IPPROTO_UDP).sendto(bytes(8), (HOST, 0))")
+    run(1, "socket.socket(type=socket.SOCK_RAW, proto=socket.IPPROTO_UDP).sendto(bytes(8), (HOST, 0))")
     expect_report(1, "faults miss the traffic of its raw socket")
-    run(2, "socket.socket(AF_PACKET, SOCK_RAW).sendto(bytes(60), ('lo', 0))")
+    run(2, "socket.socket(AF_PACKET, socket.SOCK_RAW).sendto(bytes(60), ('lo', 0))")
     expect_report(2, f"faults miss its traffic with address family {int(AF_PACKET)}: it is not IP")
 
 
