@@ -95,11 +95,8 @@ bool server_read_output(char *why, size_t why_bytes)
 
 void server_rest(void)
 {
-    uint64_t end = raft_clock_ms() + STEP_MS;
-    bool is_working = adapter.lines.program != NULL && adapter_is_frozen();
-    while (is_working) { /* A thread that waits in a socket call sleeps too. */
-        is_working = !raft_program_rest(adapter.lines.program, REST_MS);
-        is_working = (server_poll_relay() || is_working) && raft_clock_ms() < end;
+    if (adapter.lines.program != NULL && adapter_is_frozen()) {
+        raft_program_serve(adapter.lines.program, STEP_MS, server_poll_relay);
     }
 }
 

@@ -20,6 +20,7 @@
 #include "program/keeper.h"
 
 enum {
+    SERVE_MS = 10,  /* A program that works is served at this interval. */
     REST_MS = 2,    /* Threads that sleep so long count as idle. */
     TEST_MS = 10000 /* The self-test fails after this time. */
 };
@@ -149,6 +150,15 @@ bool raft_program_rest(struct raft_program *program, uint32_t ms)
         }
         before = sleeps ? work : 0;
         poll(NULL, 0, REST_MS);
+    }
+}
+
+void raft_program_serve(struct raft_program *program, uint32_t ms, bool (*serve)(void))
+{
+    uint64_t end = raft_clock_ms() + ms;
+    for (bool is_working = true; is_working;) {
+        is_working = !raft_program_rest(program, SERVE_MS);
+        is_working = (serve() || is_working) && raft_clock_ms() < end;
     }
 }
 

@@ -67,6 +67,9 @@ bool raft_program_set_time(struct raft_program *program, const struct raft_progr
 /* Waits until all threads of the program wait for something, at most so many ms of real time.
  * Returns false if it still works. */
 bool raft_program_rest(struct raft_program *program, uint32_t ms);
+/* Calls `serve` until the program is idle and `serve` returns false, at most so many ms of real
+ * time. A thread looks idle while its socket call waits for `serve`. */
+void raft_program_serve(struct raft_program *program, uint32_t ms, bool (*serve)(void));
 
 /* A descriptor that is readable when the program has ended. */
 int raft_program_fd(const struct raft_program *program);

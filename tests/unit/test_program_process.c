@@ -202,6 +202,44 @@ static void it_rests_when_it_waits(void **state)
     stop(&run);
 }
 
+static int rounds;
+static int requests; /* that serve() has yet to answer */
+
+static bool serve(void)
+{
+    rounds++;
+    return requests-- > 0;
+}
+
+static struct run busy;
+
+static bool stop_in_third_round(void)
+{
+    if (++rounds == 3) {
+        write_line(&busy);
+    }
+    return false;
+}
+
+static void it_is_served_until_it_is_idle_and_has_no_request(void **state)
+{
+    /* The child computes until the shell has read a line. */
+    start(&busy, "while :; do :; done & echo ready; read line; kill $!; read line",
+          has_clock(state));
+    expect_line(&busy, "ready");
+    rounds = 0;
+    requests = 5;
+    raft_program_serve(busy.program, 0, serve);
+    assert_int_equal(rounds, 1);
+    rounds = 0;
+    raft_program_serve(busy.program, 60000, stop_in_third_round);
+    assert_true(rounds > 3);
+    requests = 5;
+    raft_program_serve(busy.program, 60000, serve);
+    assert_true(requests < 0);
+    stop(&busy);
+}
+
 #define BOTH(test)                                                                                 \
     {#test ", real time", test, NULL, NULL, NULL},                                                 \
     {                                                                                              \
@@ -222,6 +260,7 @@ int main(void)
         BOTH(its_group_ends_when_the_keeper_is_killed),
         BOTH(a_program_below_a_wrapper_can_clean_up),
         BOTH(it_rests_when_it_waits),
+        BOTH(it_is_served_until_it_is_idle_and_has_no_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
