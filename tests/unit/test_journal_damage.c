@@ -335,6 +335,26 @@ static void a_lost_end_has_no_known_size_after_a_power_failure(void **state)
     assert_int_not_equal(label.folder, 11);
 }
 
+/* Only the frames after the gap show the loss. */
+static void a_gap_of_any_size_is_noticed_without_last_write(void **state)
+{
+    struct fixture *fixture = *state;
+    append_and_die(fixture, ENTRIES);
+    resize_file(fixture, "last_write", 0);
+    fixture->options.repairable = true;
+    fixture->options.read_only = true;
+    for (int first = 1; first < ENTRIES - 1; first++) {
+        for (int last = first; last < ENTRIES - 1; last++) {
+            damage_frames(fixture, first, last);
+            open_and_load(fixture);
+            assert_int_equal(fixture->state.last, first);
+            assert_int_equal(fixture->state.lost.index, ENTRIES);
+            raft_log_close(&fixture->log);
+            damage_frames(fixture, first, last); /* Restores the bytes. */
+        }
+    }
+}
+
 static void a_journal_of_zeros_is_noticed_without_last_write(void **state)
 {
     struct fixture *fixture = *state;
@@ -383,6 +403,7 @@ int main(void)
         CASE(a_lost_last_frame_is_noticed),
         CASE(a_shortened_journal_keeps_the_newest_vote),
         CASE(a_lost_end_has_no_known_size_after_a_power_failure),
+        CASE(a_gap_of_any_size_is_noticed_without_last_write),
         CASE(a_journal_of_zeros_is_noticed_without_last_write),
         CASE(a_journal_that_ends_within_a_block_is_damaged),
     };

@@ -89,6 +89,50 @@ static void a_state_older_than_the_snapshot_is_replaced(void **state)
     assert_int_equal(disk.applies, 3);
 }
 
+/* Starts a node with the app of the fixture from a log that has only this snapshot. */
+static enum raft_error start_from(struct fixture *f, const struct raft_snapshot *snapshot,
+                                  const uint8_t *image)
+{
+    const struct raft_node_options options = choose_node_options(3, T);
+    raft_log_close(&f->log);
+    f->log = raft_log_memory_open(&(struct raft_log_identity){.cluster = 1, .node = 1});
+    const struct raft_log_write write = {
+        .term = snapshot->term, .install = snapshot, .image = image};
+    assert_int_equal(raft_log_write(f->log, &write, 1), RAFT_OK);
+    f->comms = raft_comms_memory_create(1, keep_sent, f);
+    const struct raft_node_ports ports = {.log = f->log, .writer = &f->writer, .comms = f->comms};
+    f->node = make_node(&options, ports, &f->app);
+    enum raft_error error = raft_node_start(f->node, f->now);
+    destroy(f);
+    return error;
+}
+
+/* An app in memory loads the whole image, and one that has the state only the sessions. */
+static void no_app_starts_from_a_snapshot_with_a_changed_byte(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t image[1024] = {0};
+    disk.every = 1;
+    start(f, 1);
+    repeat(f, 1);
+    store_snapshot(f);
+    const struct raft_snapshot snapshot = status_of(f).core.snapshot;
+    assert_in_range(snapshot.bytes, 1, sizeof image - 1);
+    assert_int_equal(raft_log_read_image(f->log, snapshot.index, 0, snapshot.bytes, image),
+                     RAFT_OK);
+    destroy(f);
+    for (int is_durable = 0; is_durable < 2; is_durable++) {
+        for (size_t at = 0; at <= snapshot.bytes; at++) { /* The last round changes nothing. */
+            f->app = is_durable ? kept_open(&disk) : NULL;
+            image[at] ^= 1;
+            assert_int_equal(start_from(f, &snapshot, image),
+                             at < snapshot.bytes ? RAFT_CORRUPT : RAFT_OK);
+            image[at] ^= 1;
+        }
+    }
+    assert_int_equal(disk.restores, 0);
+}
+
 /* Else the log could end before the state after a crash. */
 static void an_entry_is_applied_after_it_is_on_the_own_disk(void **state)
 {
@@ -117,6 +161,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_start_runs_nothing_that_the_state_contains, set_up,
                                         clean_up),
         cmocka_unit_test_setup_teardown(a_state_older_than_the_snapshot_is_replaced, set_up,
+                                        clean_up),
+        cmocka_unit_test_setup_teardown(no_app_starts_from_a_snapshot_with_a_changed_byte, set_up,
                                         clean_up),
         cmocka_unit_test_setup_teardown(an_entry_is_applied_after_it_is_on_the_own_disk, set_up,
                                         clean_up),
