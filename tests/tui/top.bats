@@ -82,7 +82,9 @@ has_colour() { screen_tmux capture-pane -e -p -t screen | grep -qF '[38;5;'; }
 
 @test "top refuses an unknown terminal type, and one that cannot place the cursor" {
   up 1
-  screen_open 80 24 "for type in no-such-thing dumb; do TERM=\$type $quoted top; echo \$type=\$?; done"
+  screen_open 80 24 "for type in \"\" no-such-thing dumb; do TERM=\$type $quoted top; echo \$type=\$?; done"
+  screen_until 'TERM is not set'
+  screen_until '^=1'
   screen_until "unknown terminal type 'no-such-thing'"
   screen_until 'no-such-thing=1'
   screen_until "terminal type 'dumb' cannot place the cursor"
