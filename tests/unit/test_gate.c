@@ -41,6 +41,27 @@ static void a_closed_gate_holds_messages_in_order(void **state)
     assert_int_equal(status_of(f).core.last, 3);
 }
 
+static struct fixture *opening;
+
+static void receive_third_entry(struct raft_gate_input *input)
+{
+    (void)input;
+    receive_append(opening, 2, 1, 0);
+}
+
+static void a_message_that_arrives_during_a_thaw_passes_after_the_held_ones(void **state)
+{
+    static const struct raft_gate_input_ops ops = {.deliver = receive_third_entry};
+    struct raft_gate_input first = {.ops = &ops, .kind = RAFT_GATE_MESSAGE};
+    opening = *state;
+    raft_gate_close(opening->gate);
+    assert_false(raft_gate_give(opening->gate, &first));
+    receive_append(opening, 0, 2, 0);
+    raft_gate_open(opening->gate);
+    expect_counts(opening, 0, 0, 0);
+    assert_int_equal(status_of(opening).core.last, 3);
+}
+
 static void a_held_question_for_the_leader_is_named(void **state)
 {
     struct fixture *f = *state;
@@ -305,6 +326,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_closed_gate_holds_messages_in_order, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(
+            a_message_that_arrives_during_a_thaw_passes_after_the_held_ones, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_held_question_for_the_leader_is_named, set_up, tear_down),
         cmocka_unit_test(a_long_request_is_cut),
         cmocka_unit_test_setup_teardown(the_reply_to_a_held_request_goes_to_its_client, set_up,
