@@ -215,8 +215,9 @@ static void checks_the_expected_output(void **state)
     assert_true(holds("expect 1 times ~^b", "ab\nba", 0));
     assert_true(holds("expect 0 times a", "b\n", 0));
     assert_true(holds("expect 0 times =", "", 0));
-    assert_true(holds("expect exit 6 7", "", 7));
-    assert_false(holds("expect exit 6 7", "", 0));
+    for (int code = 0; code <= 255; code++) {
+        assert_int_equal(holds("expect exit 6 255 0", "", code), code == 6 || code % 255 == 0);
+    }
     char why[200];
     struct raft_words words;
     struct script_variables variables = {0};

@@ -302,6 +302,45 @@ static void data_is_written_and_read(void **state)
     free(told);
 }
 
+static void each_word_of_inject_reaches_the_message(void **state)
+{
+    static const char *const rows[][2] = {
+        {"vote term=4 last=3^2", "term 4, log ends with 3^2"},
+        {"vote term=4 pre", "term 4 pre, log ends with 0^0"},
+        {"vote term=4 transfer", "term 4 transfer, log ends with 0^0"},
+        {"vote_reply term=4", "term 4, refused"},
+        {"vote_reply term=4 granted", "term 4, granted"},
+        {"vote_reply term=4 pre", "term 4 pre, refused"},
+        {"append term=4 prev=5^1 entries=1,2 commit=3", "term 4, 2 after 5^1, commit 3"},
+        {"append_reply term=4 ok index=3 last=3", "term 4, has up to 3"},
+        {"append_reply term=4 index=3 hint=2^1", "term 4, refuses 3, may agree at 2^1"},
+        {"snapshot term=4 last=5^1", "term 4, snapshot of 5^1"},
+        {"timeout_now term=4", "term 4"},
+        {"read term=4", "term 4"},
+        {"read_reply term=4 index=3", "term 4, entry 3"},
+        {"read_reply term=4 refused", "term 4, refuses"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char story[200];
+        char line[200];
+        char told[4096] = "";
+        char message[300] = "";
+        FILE *out = fmemopen(told, sizeof told - 1, "w");
+        assert_non_null(out);
+        (void)snprintf(story, sizeof story,
+                       "nodes 3\nstart n1\ntrace off +messages +beats\ninject n3>n1 %s\n",
+                       rows[i][0]);
+        (void)snprintf(line, sizeof line, "n1 gets %.*s from n3: %s\n",
+                       (int)strcspn(rows[i][0], " "), rows[i][0], rows[i][1]);
+        bool good = raft_story_play(story, out, message, sizeof message);
+        assert_int_equal(fclose(out), 0);
+        if (!good || strstr(told, line) == NULL) {
+            fail_msg("%s: %s%s", rows[i][0], message, told);
+        }
+    }
+}
+
 static void a_story_that_is_too_long_ends(void **state)
 {
     FILE *nowhere = fopen("/dev/null", "we");
@@ -342,6 +381,7 @@ int main(void)
         cmocka_unit_test(words_are_separated_and_quoted_as_in_a_shell),
         cmocka_unit_test(the_words_of_raftctl_do_the_same_as_others),
         cmocka_unit_test(data_is_written_and_read),
+        cmocka_unit_test(each_word_of_inject_reaches_the_message),
         cmocka_unit_test(a_story_that_is_too_long_ends),
     };
     return cmocka_run_group_tests_name("sim_story", tests, NULL, NULL);
