@@ -55,6 +55,10 @@ ended_with() {
   cluster_up 3
   bench --rate 40
   holds "r['loop'] == 'open' and w['requests'] + r['failed'] + r['unsent'] == 40"
+  # Of fewer than 100 requests, p99 and p99.9 are the slowest one.
+  run -0 raftctl -q bench --rate 40 --for 1 --timeout 60
+  run -0 awk '$1 == "writes" { print (0 < $4 && $4 <= $5 && $5 <= $6 && $6 == $7 && $7 == $8), $0 }' <<< "$output"
+  assert_output --regexp '^1 writes'
   bench --rate 1000000 --clients 1
   holds "r['unsent'] > 0 and w['requests'] + r['failed'] + r['unsent'] == 1000000"
   run raftctl -q bench --rate 1000000 --clients 1 --for 100ms --timeout 60

@@ -32,6 +32,18 @@ teardown() { cluster_down; }
   assert_equal "$(json '["nodes"][1]["http"]' <<< "$output")" 127.0.0.1:8351
 }
 
+@test "config --json: each setting changes its own field and no other" {
+  cd "$RAFTCTL_HOME"
+  fields() { printf '%s\n' 'nodes: 3' "$1" > c.yaml && raftctl config c.yaml --json | tr -d ' "{}' | tr , '\n'; }
+  fields '' > default
+  for setting in 'app: bank' 'transport: tcp' 'pre_vote: false' 'check_quorum: false' \
+    'lease_reads: true' 'http_open: true' 'snapshot_every: 77' 'entries_per_append: 5' 'restart: crash'; do
+    assert_equal "$(fields "$setting" | grep -vxFf default)" "${setting/ /}"
+  done
+  assert_equal "$(fields 'election_timeout_ms: 700' | grep -vxFf default | xargs)" \
+    "timing:custom election_timeout_ms:700 heartbeat_ms:70"
+}
+
 @test "config accepts a file for other hosts, which up refuses" {
   cd "$RAFTCTL_HOME"
   printf '%s\n' 'name: shop' 'http_token: secret' 'nodes:' '  - {host: 10.9.0.1, port: 9100}' \

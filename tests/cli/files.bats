@@ -195,6 +195,9 @@ n4	n4"
 n2"
   run -0 raftctl ls
   assert_line --regexp '^\* +here '
+  run -0 raftctl -c other ls
+  assert_line --regexp '^\* +other '
+  assert_line --regexp '^ +here '
   cd /
   run -4 raftctl status
   cd "$RAFTCTL_HOME"

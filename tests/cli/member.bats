@@ -175,6 +175,11 @@ n2"
 n3
 n4"
   [[ $(raftctl get a) == 1 ]]
+  # A step fails after the start of the new node: --wipe cannot remove a path of over 4096 bytes.
+  mkdir -p "$CLUSTER_HOME/data/default/n3/$(printf '%0200d/' {1..21})"
+  run -1 raftctl member replace n3 --wipe --yes
+  assert_line --partial "cannot remove $CLUSTER_HOME/data/default/n3: File name too long"
+  assert_line --partial "n5 was started to replace n3 (raftctl member ls shows its state)"
 }
 
 @test "a node whose store is damaged is replaced" {
