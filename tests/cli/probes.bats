@@ -354,5 +354,8 @@ END
   assert_equal "$(raftctl port 2>&1)" "$(raftctl port --format '{host}:{port2}')"
   run -2 raftctl get a
   assert_output --partial "has no get"
-  run -5 raftctl cas a b 'c d'
+  for _ in {1..9}; do # 8 commands run at once. Neither a refused one nor a finished one counts.
+    run -5 raftctl cas a b 'c d'
+    raftctl put a 'done'
+  done
 }
