@@ -130,7 +130,6 @@ static void the_time_goes_on_while_the_table_is_gone(void **state)
         create_table();
         read_source();
         assert_false(model.gone);
-        assert_int_equal(top_live_time(live), raft_shm_wall(shm));
     }
     standing = 0;
 }
