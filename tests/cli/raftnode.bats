@@ -402,6 +402,22 @@ ends_with() {
   ends_with "its data folder was moved away"
 }
 
+@test "a crash at a damaged page of data.mdb ends the start with 65" {
+  serve
+  await_entry
+  kill "$PID"
+  wait "$PID"
+  # Each leaf becomes a branch without keys, which fails an assertion of LMDB.
+  python3 -c '
+import mmap, struct, sys
+with open(sys.argv[1], "r+b") as file, mmap.mmap(file.fileno(), 0) as data:
+    for flags in range(2 * mmap.PAGESIZE + 10, len(data), mmap.PAGESIZE):
+        if data[flags] == 2:
+            data[flags:flags + 4] = struct.pack("=HH", 1, 16)' "$DIR/n1/data.mdb"
+  run -65 "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1"
+  assert_output --partial "crashed while it used data.mdb, which is probably damaged"
+}
+
 @test "a node ends with 74 when its data folder is unmounted" {
   unshare -Urnm true || skip "no namespaces here"
   write_spec "$DIR/spec" 00000000000000aa 9100
