@@ -58,8 +58,12 @@ static void transmit(struct raft_relay *relay, struct raft_relay_datagram *datag
                                    .msg_iovlen = 1,
                                    .msg_control = datagram->data + datagram->bytes,
                                    .msg_controllen = datagram->control_bytes};
-    if (!raft_relay_has_moved(relay, &datagram->to)) {
-        send_to(datagram->fd, &datagram->to.port, message); /* After an error it is lost. */
+    /* After any error it is lost. This one stays: a socket at ::1 cannot reach 127.0.0.1. */
+    if (!raft_relay_has_moved(relay, &datagram->to) &&
+        send_to(datagram->fd, &datagram->to.port, message) == -ENETUNREACH) {
+        raft_relay_report(relay, RAFT_RELAY_FAILED,
+                          "datagrams to n%u are lost: bind both UDP sockets to ::1, or use IPv4",
+                          datagram->to.node);
     }
     relay->newest_sent[datagram->to.slot] = datagram->id;
 }
