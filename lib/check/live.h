@@ -25,7 +25,7 @@
     X(LOG_MATCHING, "log_matching", "entries with the same index and term are equal")              \
     X(COMPLETENESS, "leader_completeness", "a leader has every committed entry")                   \
     X(STATE_MACHINE, "state_machine_safety", "all nodes apply the same entries and get one state") \
-    X(MONOTONE, "monotone", "terms and commit indexes never go back")                              \
+    X(MONOTONE, "monotone", "terms and commit indexes never go back while a node runs")            \
     X(PROMISES, "promises", "a node loses no vote and no acknowledged entry")                      \
     X(SELF, "self_checks", "no node has found an error in its own Raft state")
 

@@ -60,9 +60,11 @@ static bool follows_by_probe(const struct raft_view *view, const struct raft_vie
                       !voter->is_silent &&
                       ((voter->node.unknown & RAFT_SHM_SILENT) == 0 || has_sure_term(leader)) &&
                       !raft_view_knows(voter, RAFT_KNOWN_ROLE) && !has_rival(view, leader, voter);
+    bool is_this_leader = raft_view_knows(voter, RAFT_KNOWN_LEADER)
+                              ? voter->node.leader == leader->id
+                              : has_sure_term(leader) || !has_rival(view, leader, voter);
     return raft_view_is_polled(voter) &&
-           (raft_view_has_role(voter, RAFT_ROLE_FOLLOWER) || may_follow) &&
-           (voter->node.leader == leader->id || !raft_view_knows(voter, RAFT_KNOWN_LEADER)) &&
+           (raft_view_has_role(voter, RAFT_ROLE_FOLLOWER) || may_follow) && is_this_leader &&
            !is_ahead && !raft_faults_is_cut(&view->faults, view->now, leader->id, voter->id);
 }
 

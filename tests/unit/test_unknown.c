@@ -201,6 +201,28 @@ static void a_silent_host_decides_no_condition(void **state)
     }
 }
 
+static void of_two_leaders_without_terms_only_a_named_one_counts(void **state)
+{
+    (void)state;
+    for (raft_id named = 0; named <= 1; named++) {
+        for (raft_id id = 1; id <= 3; id++) {
+            struct raft_shm_node record = fixture_record(&fixture, id);
+            record.role = id == 2 ? RAFT_ROLE_FOLLOWER : RAFT_ROLE_LEADER;
+            record.leader = id == 2 ? 3 * named : id;
+            record.heard = 0;
+            record.peers_count = 0;
+            record.unknown = RAFT_SHM_POLLED | RAFT_KNOWN_TERM;
+            record.unknown |= record.leader == 0 ? RAFT_KNOWN_LEADER : 0;
+            raft_shm_node_write(fixture.shm, id - 1, &record);
+        }
+        const struct raft_view *view = fixture_look(&fixture);
+        assert_int_equal(view->leader, 3 * named);
+        assert_int_equal((view->unknown & RAFT_KNOWN_LEADER) == 0, named);
+        assert_int_equal(view->nodes[0].stale_leader, named);
+        assert_false(view->nodes[2].stale_leader);
+    }
+}
+
 static void commit_plus_counts_from_the_first_known_index(void **state)
 {
     (void)state;
@@ -342,6 +364,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_check_without_its_fields_is_not_made, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_leader_with_an_unknown_timer_has_its_own_timing, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(of_two_leaders_without_terms_only_a_named_one_counts,
+                                        set_up, tear_down),
         cmocka_unit_test(values_of_unknown_fields_accuse_no_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
