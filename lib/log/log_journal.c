@@ -425,7 +425,10 @@ static void close_log(struct raft_log *log)
     if (self->is_active && !self->is_broken && error == RAFT_OK) {
         error = raft_replay(self->store, self->journal, &self->journal->head, self->summary.base,
                             false);
-        (void)error; /* If it fails, the next start does it. */
+    }
+    if (!self->is_broken && error == RAFT_IO) { /* After any error the next start tries again. */
+        (void)fprintf(stderr, "warning: cannot copy the journal to data.mdb: the disk may have "
+                              "damaged it. Keep both files\n");
     }
     raft_last_write_close(&self->last_write);
     raft_journal_close(&self->journal);

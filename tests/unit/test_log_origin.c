@@ -137,10 +137,10 @@ static void a_change_of_the_origin_before_the_last_write_is_no_copy(void **state
     await_file_clock();
     run("chmod go-rwx n1/origin.*");
     found = (struct raft_last_write_found){
-        .record = {.files = origin.stored.files, .time = origin.stored.changed}};
-    assert_true(raft_origin_is_copy(&origin, &found, true, 0));
+        .record = {.transaction = 1, .files = origin.stored.files, .time = origin.stored.changed}};
+    assert_true(raft_origin_is_copy(&origin, &found, true, 1));
     found.record.time = raft_clock_read(CLOCK_REALTIME) + 2 * RAFT_LAST_WRITE_NS_MAX;
-    assert_false(raft_origin_is_copy(&origin, &found, true, 0));
+    assert_false(raft_origin_is_copy(&origin, &found, true, 1));
     assert_int_equal(close(origin.directory_fd), 0);
 }
 
@@ -160,6 +160,19 @@ static void a_lost_database_is_no_new_store(void **state)
     }
     run("rm n1/journal");
     assert_int_equal(raft_log_journal_open(&options, &opened, NULL, 0), RAFT_OK);
+}
+
+static void a_crashed_store_without_last_write_is_a_copy(void **state)
+{
+    (void)state;
+    run("rm n1/last_write");
+    assert_int_equal(start_and_stop(), FIRST_ID);
+    start_and_crash("true");
+    run("rm n1/last_write");
+    uint64_t folder = assert_copy_of(FIRST_ID);
+    start_and_crash("true");
+    run("head -c 96 /dev/zero > n1/last_write");
+    (void)assert_copy_of(folder);
 }
 
 static void each_copy_gets_a_new_id(void **state)
@@ -279,6 +292,7 @@ int main(void)
         TEST(restarts_and_renames_keep_the_id),
         TEST(a_change_of_the_origin_before_the_last_write_is_no_copy),
         TEST(a_lost_database_is_no_new_store),
+        TEST(a_crashed_store_without_last_write_is_a_copy),
         TEST(each_copy_gets_a_new_id),
         TEST(an_older_database_in_the_present_file_is_a_copy),
         TEST(a_copy_of_the_last_run_is_noticed_after_a_stop),
