@@ -35,7 +35,12 @@ follow_the_advice() {
   read -ra down <<< "${BASH_REMATCH[1]}"
   read -ra up <<< "${BASH_REMATCH[2]}"
   raftctl "${down[@]}"
-  raftctl "${up[@]}" -d
+  run raftctl "${up[@]}" -d
+  if [[ $output == *"choose another --base-port"* ]]; then # Another test has taken these ports meanwhile.
+    run -1 raftctl up -d
+    follow_the_advice
+  fi
+  assert_success
 }
 
 @test "a single node whose port is taken gets another one and keeps its data" {
@@ -210,7 +215,7 @@ lose_a_write() {
   lose_a_write n1
   before=$(cd "$CLUSTER_HOME/data/default/n1" && sha256sum data.mdb journal)
   run -1 raftctl start n1
-  assert_output --partial "journal: stored data is damaged"
+  assert_output --partial "journal to data.mdb: stored data is damaged"
   assert_output --partial "no other node has a copy"
   assert_equal "$(cd "$CLUSTER_HOME/data/default/n1" && sha256sum data.mdb journal)" "$before"
 }
