@@ -26,7 +26,9 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   LOAD=$!
   local made=0 former=0
   while ((made < 5)); do
-    run -0 raftnode --data "$DATA" --backup file
+    run raftnode --data "$DATA" --backup file
+    [[ $status -ne 75 ]] || continue # The log changed during each attempt.
+    assert_success
     ((${output##* } > former + 64)) || continue # A snapshot lies between two of them.
     former=${output##* } made=$((made + 1))
     recover "new$made" file
