@@ -36,20 +36,13 @@ static int finish(struct copy *copy, const char *name, enum raft_error error)
 
 static enum raft_error check_no_entries_lost(const struct node_options *options, struct copy *copy)
 {
-    if (copy->state.lost.index == 0 || options->accept_loss) {
+    const char *job = options->backup != NULL ? "backup" : "recover";
+    if (options->accept_loss || copy_check_complete(copy, job) == RAFT_OK) {
         return RAFT_OK;
     }
-    if (copy->state.lost.index == RAFT_LOG_LOST_UNKNOWN) {
-        return REFUSE(
-            copy, RAFT_CORRUPT,
-            "the journal is missing or damaged, so any entries after %" PRIu64
-            " are lost: use another node's data, or go on without them with --accept-loss",
-            copy->state.last);
-    }
-    return REFUSE(copy, RAFT_CORRUPT,
-                  "the disk has lost the entries after %" PRIu64 ", up to %" PRIu64
-                  ": use another node's data, or go on without them with --accept-loss",
-                  copy->state.last, copy->state.lost.index);
+    raft_text_append(copy->message, sizeof copy->message,
+                     ": use another node's data, or go on without them with --accept-loss");
+    return RAFT_CORRUPT;
 }
 
 /* Is the file inside a node's store? A backup there could replace a file of the log. */

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -89,8 +90,9 @@ enum raft_error copy_open_folder(struct copy *copy, const char *folder)
     char inner[PATH_MAX]; /* The node of a program keeps its log there. */
     (void)snprintf(inner, sizeof inner, "%s/log/owner.lock", folder);
     folder = access(inner, F_OK) == 0 ? dirname(inner) : folder;
-    enum raft_error error = raft_log_open_fixed(folder, &copy->from, &copy->identity, copy->message,
-                                                sizeof copy->message);
+    enum raft_error error =
+        raft_log_open_fixed(folder, &copy->from, &copy->identity, &copy->is_checked, copy->message,
+                            sizeof copy->message);
     if (error != RAFT_OK) {
         return error;
     }
@@ -101,6 +103,30 @@ enum raft_error copy_open_folder(struct copy *copy, const char *folder)
     return raft_text_fail(copy->message, sizeof copy->message, is_empty ? RAFT_NOT_FOUND : error,
                           "%s: %s", folder,
                           is_empty ? "the log has no entries" : raft_error_text(error));
+}
+
+enum raft_error copy_check_complete(struct copy *copy, const char *job)
+{
+    const struct raft_log_state *state = &copy->state;
+    if (state->lost.index == RAFT_LOG_LOST_UNKNOWN) {
+        return raft_text_fail(copy->message, sizeof copy->message, RAFT_CORRUPT,
+                              "the journal is missing or damaged, so any entries after %" PRIu64
+                              " are lost",
+                              state->last);
+    }
+    if (state->lost.index != 0) {
+        return raft_text_fail(copy->message, sizeof copy->message, RAFT_CORRUPT,
+                              "the disk has lost the entries after %" PRIu64 ", up to %" PRIu64,
+                              state->last, state->lost.index);
+    }
+    if (!copy->is_checked) {
+        (void)fprintf(stderr,
+                      "raftnode: %s: warning: the file last_write is missing or damaged, so it is "
+                      "not known whether the log had entries after %" PRIu64
+                      ". If you can, use another node's data\n",
+                      job, state->last);
+    }
+    return RAFT_OK;
 }
 
 enum raft_error copy_open_file(struct copy *copy, const char *file, const char *directory)

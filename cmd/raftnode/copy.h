@@ -23,6 +23,7 @@ struct copy {
     struct raft_log_identity identity; /* of `from`; may be changed before copy_log() */
     struct raft_log_label label;       /* of `from`; may be changed too */
     struct raft_log_state state;       /* of from */
+    bool is_checked;                   /* a loss of the newest writes of `from` would be noticed */
     struct raft_config config;         /* the newest one that copy_log() found; count 0 = none */
     struct raft_member_place places[RAFT_NODES_MAX]; /* the members' endpoints in `config` */
     uint32_t places_count;
@@ -37,6 +38,10 @@ enum raft_error copy_fail(struct copy *copy, const char *verb, const char *path)
 /* Opens the log in a data folder as it is now, also while a node uses it. RAFT_NOT_FOUND: the
  * folder has no entries. */
 enum raft_error copy_open_folder(struct copy *copy, const char *folder) RAFT_MUST_USE;
+
+/* Returns RAFT_CORRUPT, with a message, if the opened log has lost entries. Warns on stderr if that
+ * is not known. */
+enum raft_error copy_check_complete(struct copy *copy, const char *job) RAFT_MUST_USE;
 
 /* Opens a backup; "-" is the standard input. It needs disk space in `directory`. */
 enum raft_error copy_open_file(struct copy *copy, const char *file,

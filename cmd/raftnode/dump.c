@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "copy.h"
 #include "log/log.h"
 #include "parts.h"
 #include "server/server.h"
@@ -60,6 +61,17 @@ static void print_lost(const struct raft_log_state *state)
     raft_json_free(&json);
 }
 
+/* People choose the folder to restore from by its last entry. */
+static void warn_of_loss(const char *folder)
+{
+    static struct copy copy;
+    if (copy_open_folder(&copy, folder) == RAFT_OK &&
+        copy_check_complete(&copy, "dump") != RAFT_OK) {
+        (void)fprintf(stderr, "raftnode: dump: warning: %s\n", copy.message);
+    }
+    copy_close(&copy);
+}
+
 int dump_log(const struct node_options *options)
 {
     struct raft_log_lmdb_options store = {
@@ -82,6 +94,9 @@ int dump_log(const struct node_options *options)
     raft_log_close(&log);
     if (error != RAFT_OK) {
         return fail_job("dump", error, raft_error_text(error));
+    }
+    if (!options->lost && !options->json) {
+        warn_of_loss(options->dump);
     }
     return fflush(stdout) == 0 ? 0 : fail_job("dump", RAFT_IO, "cannot write to the output");
 }

@@ -43,10 +43,11 @@ struct raft_log_journal *raft_log_journal_make(struct raft_store *store,
                                                const struct raft_log_lmdb_options *options);
 
 /* Opens any node's log for reading. It stays as it is now, also while the node truncates and
- * compacts it; until it is closed, the node cannot reuse that room. Gives the owner. */
+ * compacts it; until it is closed, the node cannot reuse that room. Gives the owner. *is_checked
+ * is false if a loss of the newest writes would not be noticed (last_write.h). */
 enum raft_error raft_log_open_fixed(const char *directory, struct raft_log **log,
-                                    struct raft_log_identity *identity, char *message,
-                                    size_t message_bytes) RAFT_MUST_USE;
+                                    struct raft_log_identity *identity, bool *is_checked,
+                                    char *message, size_t message_bytes) RAFT_MUST_USE;
 
 /* Checks writes against the rules and updates the summary. */
 enum raft_error raft_log_journal_check(struct raft_log_journal *self,

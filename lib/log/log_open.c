@@ -174,14 +174,15 @@ enum raft_error raft_log_journal_open(const struct raft_log_lmdb_options *option
     return open_or_explain(options, true, log, message, message_bytes);
 }
 
-/* A journal that is written while it is read can seem damaged, so a loss must show twice. */
+/* A file that is written while it is read can seem damaged, so damage must show twice. */
 enum raft_error raft_log_open_fixed(const char *directory, struct raft_log **log,
-                                    struct raft_log_identity *identity, char *message,
-                                    size_t message_bytes)
+                                    struct raft_log_identity *identity, bool *is_checked,
+                                    char *message, size_t message_bytes)
 {
     const struct raft_log_lmdb_options options = {
         .directory = directory, .read_only = true, .repairable = true};
     raft_index lost = 0;
+    *is_checked = true;
     for (int i = 0; i < VIEWS_MAX; i++) {
         enum raft_error error = raft_log_lmdb_open(&options, log, message, message_bytes);
         if (error != RAFT_OK) {
@@ -193,7 +194,11 @@ enum raft_error raft_log_open_fixed(const char *directory, struct raft_log **log
         raft_index former = lost;
         lost = (journal != NULL ? &journal->summary : &store->summary)->lost.index;
         *identity = store->identity;
-        if (raft_table_fix(store->table) == RAFT_OK && (lost == 0 || lost == former)) {
+        bool was_checked = *is_checked;
+        *is_checked =
+            !raft_origin_lacks_last_write(&store->origin, &store->last_write, store->is_marked);
+        if (raft_table_fix(store->table) == RAFT_OK && (lost == 0 || lost == former) &&
+            (*is_checked || !was_checked)) {
             return RAFT_OK;
         }
         raft_log_close(log);

@@ -57,8 +57,8 @@ bool raft_origin_is_copy(const struct raft_origin *origin,
     if (found.files != stored->files || (is_noted && noted->transaction > transaction)) {
         return true;
     }
-    if (is_marked && noted->transaction == 0) {
-        return true; /* Without last_write, a loss of the newest frames would not be noticed. */
+    if (raft_origin_lacks_last_write(origin, last_write, is_marked)) {
+        return true;
     }
     bool is_ctime_usable = found.access == stored->access;
     if (is_noted && !noted->is_closed &&

@@ -26,6 +26,15 @@ struct raft_origin {
     struct raft_record_origin next;   /* for the next transaction; files 0 = nothing is new */
 };
 
+/* Whether the log was not closed and last_write is missing or damaged. Then a loss of the newest
+ * frames cannot be noticed. Stores without an origin never had that file. */
+static inline bool raft_origin_lacks_last_write(const struct raft_origin *origin,
+                                                const struct raft_last_write_found *last_write,
+                                                bool is_marked)
+{
+    return is_marked && origin->stored.files != 0 && last_write->record.transaction == 0;
+}
+
 /* Whether the files are other ones than the stored record names, or an older state of the last run
  * was written into them. is_marked and transaction are those of data.mdb. */
 bool raft_origin_is_copy(const struct raft_origin *origin,

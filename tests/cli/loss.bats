@@ -95,6 +95,26 @@ fill_journal() {
   "$raftnode" --id 1 --data new/log --recover n1 --accept-loss
   run -0 "$raftnode" --dump new/log --lost
   assert_equal "$(json '["lost"]' <<< "$output")" 0
+  run -0 "$raftnode" --dump n1 --first -1
+  assert_output --partial "warning: the disk has lost the entries after"
+  run -0 "$raftnode" --dump new/log --first -1
+  refute_output --partial warning
+}
+
+@test "a backup warns if a loss of the newest writes would not be noticed" {
+  cluster_up 1
+  fill_journal n1
+  for value in a b c; do raftctl put key $value; done
+  raftctl kill n1
+  cd "$CLUSTER_HOME/data/default"
+  raftnode=$(dirname "$(realpath "$RAFTCTL_BIN")")/raftnode
+  run -0 "$raftnode" --data n1 --backup file
+  refute_output --partial warning
+  rm n1/last_write
+  run -0 "$raftnode" --data n1 --backup file
+  assert_output --partial "backup: warning: the file last_write is missing or damaged"
+  run -0 "$raftnode" --id 1 --data new/log --recover n1
+  assert_output --partial "recover: warning: the file last_write is missing or damaged"
 }
 
 @test "a follower whose journal is all zeros gets its entries again" {

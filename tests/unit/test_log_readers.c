@@ -116,11 +116,14 @@ static void a_fixed_log_keeps_what_its_node_truncates(void **state)
     const struct raft_log_write cut = {.term = 2, .truncate = 1};
     struct raft_log_identity owner;
     struct raft_log *fixed = NULL;
+    bool is_checked = false;
     char message[256];
     open_and_load(fixture);
     assert_int_equal(append_one(fixture->log, 1, 1, 10), RAFT_OK);
-    assert_int_equal(
-        raft_log_open_fixed(fixture->directory, &fixed, &owner, message, sizeof message), RAFT_OK);
+    assert_int_equal(raft_log_open_fixed(fixture->directory, &fixed, &owner, &is_checked, message,
+                                         sizeof message),
+                     RAFT_OK);
+    assert_true(is_checked);
     assert_int_equal(owner.node, fixture->options.identity.node);
     assert_int_equal(raft_log_write(fixture->log, &cut, 1), RAFT_OK);
     assert_int_equal(append_one(fixture->log, 1, 2, 20), RAFT_OK);
