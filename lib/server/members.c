@@ -136,7 +136,8 @@ static const char *read_endpoints(const struct raft_server *server, const struct
 }
 
 /* Changes one member of target as requested; returns NULL, or what is wrong with the request. */
-static const char *read_change(const struct raft_json *change, struct raft_config *target)
+static const char *read_change(const struct raft_json *change, bool is_leader,
+                               struct raft_config *target)
 {
     raft_id id = read_id(change);
     const char *as = raft_json_string(change, "as", "");
@@ -146,8 +147,11 @@ static const char *read_change(const struct raft_json *change, struct raft_confi
     uint32_t flags = raft_config_flags(target, id);
     bool has_endpoint =
         raft_json_get(change, "endpoint") != NULL || raft_json_get(change, "http") != NULL;
-    if (raft_json_get(change, "as") == NULL && has_endpoint && flags != 0) {
-        return NULL; /* Only its address changes. */
+    if (raft_json_get(change, "as") == NULL && has_endpoint) {
+        /* Only its address changes. Other nodes than the leader may not know all members. */
+        return flags != 0 || !is_leader
+                   ? NULL
+                   : "id: this node is no member: check the id, or add the node first";
     }
     if (strcmp(as, "leaving") == 0 && (flags & RAFT_MEMBER_VOTER) == 0) {
         return NULL; /* GET shows this during a joint change; that change goes on. */
@@ -207,7 +211,7 @@ struct raft_json *raft_server_answer_change(struct raft_server *server,
     }
     for (size_t i = 0; problem == NULL && i < count; i++) {
         const struct raft_json *one = raft_json_at(changes, i);
-        problem = read_change(one, &wanted.target);
+        problem = read_change(one, status.core.role == RAFT_ROLE_LEADER, &wanted.target);
         problem = problem == NULL ? read_endpoints(server, one, &wanted) : problem;
     }
     if (problem != NULL) {

@@ -373,6 +373,7 @@ put_members() {
   for id in '"n"' '"n0"' '"n-1"' '"n1x"' '"n4294967297"' 0; do
     put_members "{\"members\": [{\"id\": $id, \"as\": \"voter\"}]}" 'id: expected .* 400$'
   done
+  put_members '{"members": [{"id": 7, "endpoint": "127.0.0.1:7"}]}' 'id: this node is no member.* 400$'
   run -0 curl -s -m 20 --noproxy '*' "$MEMBERS"
   assert_output --regexp '"id": ?"n2", ?"as": ?"voter"'
   put_members "$output" ' 200$|n3 has not said that it can read endpoints'

@@ -179,8 +179,9 @@ static void check_address(struct call *call, raft_id id)
     }
 }
 
-/* Writes the address at which the node is probed. */
-static void find_probed(struct call *call, raft_id id, char text[ADDRESS_BYTES])
+/* Writes the address at which the node is probed. Returns false if it is not probed: the supervisor
+ * drops a node that is no member, also after the view was read. */
+static bool find_probed(struct call *call, raft_id id, char text[ADDRESS_BYTES])
 {
     struct raft_spec spec;
     struct raft_endpoint http = {.port = 0};
@@ -191,6 +192,7 @@ static void find_probed(struct call *call, raft_id id, char text[ADDRESS_BYTES])
         http.port = node->server.ports[0];
     }
     raft_endpoint_text(&http, text, ADDRESS_BYTES);
+    return node != NULL;
 }
 
 /* The leader would guess the HTTP port. Where the node answers is better. So is the port of its
@@ -205,9 +207,9 @@ static void add_http(struct call *call, const struct member_verb *verb, raft_id 
     char probed[ADDRESS_BYTES];
     char name[16];
     snprintf(name, sizeof name, "n%u", id);
-    find_probed(call, id, probed);
+    bool is_answering = find_probed(call, id, probed) && answers(call, id);
     const char *known = raft_json_string(raft_json_get(note, "http"), name, probed);
-    if (!is_forced && answers(call, id) && (verb->takes_address || strcmp(known, probed) != 0)) {
+    if (!is_forced && is_answering && (verb->takes_address || strcmp(known, probed) != 0)) {
         raft_json_add_string(member, "http", probed);
     } else if (verb->takes_address && raft_json_bool(note, "has_one_port", false)) {
         raft_json_add_bytes(member, "http", call->argv[2], strnlen(call->argv[2], ADDRESS_BYTES));
@@ -252,12 +254,12 @@ static void await_answer(struct call *call, raft_id id, uint64_t end_ms)
     for (; !answers(call, id); pause_and_refresh(call)) {
         if (raft_clock_ms() >= end_ms) {
             char probed[ADDRESS_BYTES];
-            find_probed(call, id, probed);
+            bool is_probed = find_probed(call, id, probed);
             fatal(call, EXIT_REFUSED,
                   "n%u does not answer HTTP at %s, so it stays a learner. Start it, or type "
                   "raftctl member move n%u HOST:PORT HOST:HTTP_PORT; then raftctl member promote "
                   "n%u (--force skips this check)",
-                  id, probed, id, id);
+                  id, is_probed ? probed : "a known address", id, id);
         }
     }
 }
