@@ -108,7 +108,9 @@ enum raft_error lines_start(struct lines *lines, const struct lines_options *opt
         lines->timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
         lines->ready = epoll_create1(EPOLL_CLOEXEC);
         ASSERT(lines->timer >= 0 && lines->ready >= 0);
-        watch(lines, lines->output);
+        if (!lines->is_all_log) {
+            watch(lines, lines->output);
+        }
         watch(lines, lines->errors);
         watch(lines, lines->timer);
         watch(lines, raft_program_fd(lines->program));
@@ -241,6 +243,9 @@ bool lines_fill(struct lines *lines)
 {
     size_t left = lines->read_bytes - lines->read_from;
     read_errors(lines);
+    if (lines->is_all_log) {
+        return false;
+    }
     if (lines->read_from > 0) {
         memmove(lines->read, lines->read + lines->read_from, left);
         lines->read_from = 0;

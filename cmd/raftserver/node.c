@@ -33,12 +33,23 @@ void server_watch(int fd)
     ASSERT(failed == 0);
 }
 
+/* Adds `ready` to the relay's epoll set, or removes it. A turn then checks both with one call. */
+static void link_ready(int operation)
+{
+    struct epoll_event event = {.events = EPOLLIN};
+    if (server.relay != NULL) { /* It fails if nothing changes. */
+        (void)epoll_ctl(raft_relay_fd(server.relay), operation, server.ready, &event);
+    }
+}
+
 void server_wait(int ms)
 {
     struct pollfd fds[] = {
         {.fd = adapter.lines.ready, .events = POLLIN},
         {.fd = server.relay != NULL ? raft_relay_fd(server.relay) : -1, .events = POLLIN}};
-    (void)poll(fds, 2, ms); /* The caller checks what has happened. */
+    link_ready(EPOLL_CTL_DEL); /* No caller polls the probes. */
+    (void)poll(fds, 2, ms);    /* The caller checks what has happened. */
+    link_ready(EPOLL_CTL_ADD);
     (void)server_poll_relay();
 }
 
@@ -102,7 +113,7 @@ void server_rest(void)
 
 bool server_poll_relay(void)
 {
-    return server.relay != NULL && raft_relay_poll(server.relay);
+    return server.relay != NULL && (raft_relay_poll(server.relay) & RAFT_RELAY_CALLED) != 0;
 }
 
 static bool is_other_stopping(void)
@@ -162,6 +173,7 @@ static enum raft_error start(struct raft_node *node, raft_time now)
     if (server.relay != NULL) {
         raft_relay_set_gate(server.relay, raft_gate_of(adapter.common.comms));
     }
+    link_ready(EPOLL_CTL_ADD);
     wire_start();
     return raft_comms_start(adapter.common.comms, raft_node_receive, node);
 }
@@ -183,12 +195,12 @@ static void destroy(struct raft_node *node)
 static void poll_parts(struct raft_node *node)
 {
     char text[RAFT_SHM_TEXT];
-    struct epoll_event event;
     (void)node;
-    (void)server_poll_relay();
     /* Most turns only carry a message. But epoll learns late of output to a terminal, and a step
      * must show it. */
-    bool has_work = adapter_is_frozen() || epoll_wait(server.ready, &event, 1, 0) > 0;
+    bool has_work = server.relay == NULL ||
+                    (raft_relay_poll(server.relay) & RAFT_RELAY_CALLER_READY) != 0 ||
+                    adapter_is_frozen();
     if (has_work && adapter.lines.program != NULL && server_read_output(text, sizeof text)) {
         if (!is_terminated) {
             adapter_publish_end(text);
@@ -290,7 +302,7 @@ static struct raft_node_wait find_wait(struct raft_node *node)
 static int get_fd(const struct raft_node *node)
 {
     (void)node;
-    return server.ready;
+    return server.relay != NULL ? raft_relay_fd(server.relay) : server.ready;
 }
 
 const struct raft_node_kind server_kind = {

@@ -117,7 +117,6 @@ static enum raft_error open_relay(struct parts *parts, int calls)
         return raft_text_fail(parts->message, sizeof parts->message, RAFT_EXISTS,
                               "cannot open the socket of its relay: %s", strerror(errno));
     }
-    server_watch(raft_relay_fd(server.relay));
     return RAFT_OK;
 }
 

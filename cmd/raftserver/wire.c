@@ -285,6 +285,9 @@ uint32_t wire_tail(const struct raft_node *node, raft_index first, raft_index la
 void wire_poll(void)
 {
     struct raft_node_status probed = {.unknown = 0};
+    if (!probes.has_wire_facts) { /* It never becomes true again. */
+        return;
+    }
     uint64_t now = raft_clock_ms();
     probes_status(&probed);
     if (now >= wire.looked_ms + LOOK_MS || adapter_is_frozen()) {

@@ -365,6 +365,6 @@ void raft_relay_take_calls(struct raft_relay *relay, struct raft_relay_watch *wa
     for (int i = 0; i < CALLS_MAX && raft_sockets_next(watch->fd, &made); i++) {
         struct raft_relay_call call = {.relay = relay, .made = made};
         raft_sockets_answer(watch->fd, &made, make_call(&call));
-        relay->has_calls = true;
+        relay->found |= RAFT_RELAY_CALLED;
     }
 }

@@ -102,7 +102,7 @@ struct raft_relay {
     uint32_t reported; /* a bit for each enum raft_relay_report */
     uint32_t ports_count;
     bool is_polling;
-    bool has_calls; /* in this poll */
+    uint32_t found; /* the result of this poll */
     int epoll;
     int listeners[2]; /* for the program's connections, by IPv4 and IPv6; -1 = not open yet */
     struct raft_relay_watch calls, timer, acceptor;

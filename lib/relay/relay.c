@@ -97,16 +97,20 @@ static void set_timer(struct raft_relay *relay)
     }
 }
 
-bool raft_relay_poll(struct raft_relay *relay)
+uint32_t raft_relay_poll(struct raft_relay *relay)
 {
     struct epoll_event events[EVENTS_MAX];
     relay->is_polling = true;
-    relay->has_calls = false;
+    relay->found = 0;
     relay->wake_ns = (uint64_t)CHECK_MS * NS_PER_MS;
     int count = epoll_wait(relay->epoll, events, EVENTS_MAX, 0);
     for (int i = 0; i < count; i++) {
         struct raft_relay_watch *watch = events[i].data.ptr;
-        watch->ready(relay, watch, events[i].events);
+        if (watch != NULL) {
+            watch->ready(relay, watch, events[i].events);
+        } else {
+            relay->found |= RAFT_RELAY_CALLER_READY;
+        }
     }
     raft_relay_run_streams(relay, false);
     raft_relay_run_datagrams(relay);
@@ -116,7 +120,7 @@ bool raft_relay_poll(struct raft_relay *relay)
     }
     set_timer(relay);
     relay->is_polling = false;
-    return relay->has_calls;
+    return relay->found;
 }
 
 uint32_t raft_relay_count_ports(const struct raft_relay *relay)

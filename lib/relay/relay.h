@@ -58,10 +58,13 @@ enum raft_error raft_relay_open(const struct raft_relay_options *options, int ca
 void raft_relay_set_gate(struct raft_relay *relay, struct raft_gate *gate);
 void raft_relay_close(struct raft_relay **relay); /* NULL is fine */
 
-/* The descriptor is readable when raft_relay_poll() has work. That does not block, and returns
- * whether the program had made a call. */
+/* The descriptor is readable when raft_relay_poll() has work. It is an epoll set, and the caller
+ * may add its own descriptors with the data NULL: one system call then checks all of them. */
 int raft_relay_fd(const struct raft_relay *relay);
-bool raft_relay_poll(struct raft_relay *relay);
+/* Does not block. Returns bits: the program has made a call; a descriptor of the caller is ready.
+ */
+enum { RAFT_RELAY_CALLED = 1, RAFT_RELAY_CALLER_READY = 2 };
+uint32_t raft_relay_poll(struct raft_relay *relay);
 /* Returns how often the program has opened a port. */
 uint32_t raft_relay_count_ports(const struct raft_relay *relay);
 

@@ -45,6 +45,7 @@ struct raft_discovery {
     uint64_t since;             /* when the search began; 0 = there is none */
     struct raft_peers *peers;   /* of comms; NULL = the program supplies comms */
     struct raft_peers *keyless; /* peers, if comms has no key and binds all addresses; else NULL */
+    uint32_t nodes_end;         /* no later place of `nodes` was ever used */
     struct peer nodes[RAFT_NODES_MAX];
     char cause[128];
 };
@@ -67,6 +68,7 @@ static struct peer *find_or_add_node(struct raft_discovery *discovery, raft_id i
         node = find_node(discovery, 0);
         if (node != NULL) {
             node->id = id;
+            discovery->nodes_end += node == &discovery->nodes[discovery->nodes_end];
         }
     }
     return node;
@@ -264,7 +266,7 @@ uint64_t raft_discovery_turn(struct raft_discovery *discovery, uint64_t sleep)
     uint64_t now = raft_clock_ns();
     bool begins = discovery->since == 0 && !is_following;
     discovery->since = is_following ? 0 : begins ? now : discovery->since;
-    for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
+    for (uint32_t i = 0; i < discovery->nodes_end; i++) {
         if (needs_search(discovery, &discovery->nodes[i])) {
             uint64_t left = search(discovery, &discovery->nodes[i], now, begins) - now;
             sleep = sleep < left ? sleep : left;

@@ -83,12 +83,14 @@ static void finish_turn(struct raft_server *server, bool is_done)
 /* Takes all inputs that wait. Then it sends and writes what came of them: one datagram to each node
  * and one disk sync serve all of them. Returns whether there may be new inputs.
  *
- * It reads datagrams before it checks the timers: they arrived before the deadline.
+ * It reads datagrams before it checks the timers: they arrived before the deadline. is_quiet: the
+ * loop has just seen that none waits.
  */
-static bool run_round(struct raft_server *server)
+static bool run_round(struct raft_server *server, bool is_quiet)
 {
     raft_server_turn_begin(server);
-    bool more = raft_comms_read(server->options.udp, DATAGRAMS_PER_ROUND);
+    bool more = (!is_quiet || server->now >= raft_node_timer(server->node)) &&
+                raft_comms_read(server->options.udp, DATAGRAMS_PER_ROUND);
     raft_node_poll(server->node);
     raft_server_log_deliver(server->log_thread, server->gate);
     bool has_mail = raft_mailbox_deliver(server->mailbox);
@@ -109,16 +111,26 @@ static bool run_round(struct raft_server *server)
     return true;
 }
 
-static void turn(void *context)
+static void run_turn(struct raft_server *server, bool is_quiet)
 {
-    struct raft_server *server = context;
     uint32_t rounds = 1;
     raft_mailbox_begin_polling(server->mailbox);
-    while (run_round(server) && !server->stopping && rounds < ROUNDS_MAX) {
+    while (run_round(server, is_quiet && rounds == 1) && !server->stopping && rounds < ROUNDS_MAX) {
         rounds++;
     }
     finish_turn(server, rounds < ROUNDS_MAX);
     raft_mailbox_end_polling(server->mailbox);
+}
+
+static void turn(void *context)
+{
+    run_turn(context, false);
+}
+
+/* For a descriptor with a lower priority than that of the datagrams. */
+static void turn_later(void *context)
+{
+    run_turn(context, true);
 }
 
 static void read_signals(void *context)
@@ -302,7 +314,8 @@ static void catch_signals(struct raft_server *server)
 static void watch(struct raft_server *server, int fd, enum raft_server_priority priority)
 {
     if (fd >= 0) {
-        raft_server_loop_watch(server->loop, fd, priority, turn, server);
+        raft_server_loop_watch(server->loop, fd, priority,
+                               priority == RAFT_SERVER_FIRST ? turn : turn_later, server);
     }
 }
 
