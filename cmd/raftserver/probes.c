@@ -160,7 +160,6 @@ static void note_trouble(struct raft_json *note)
         }
     }
     raft_json_add_string(note, "trouble", text);
-    raft_json_add_string(note, "missed", probes.missed);
 }
 
 void probes_write_note(void)

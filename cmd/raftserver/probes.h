@@ -23,7 +23,6 @@ struct probes {
     bool has_wire_facts;       /* the state comes from messages (wire.h), not from the probes */
     bool is_set_up; /* `setup` has succeeded at some node. Until then the role is unknown. */
     char answers_as[RAFT_PROBE_VALUE_BYTES]; /* `self` in the last answer */
-    char missed[RAFT_SHM_DETAIL];            /* the last report of traffic that faults miss */
 };
 extern struct probes probes;
 

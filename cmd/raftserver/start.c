@@ -56,11 +56,15 @@ static void report(const char *text)
     adapter_tell(&adapter.common, 0, text);
 }
 
-/* The commands that make faults repeat this report. */
-static void report_missed(const char *text)
+/* The commands that make faults repeat the note. It outlasts a restart of the node. */
+static void report_missed(uint32_t kind, const char *text)
 {
-    (void)snprintf(probes.missed, sizeof probes.missed, "%s", text);
-    probes_write_note();
+    char key[16];
+    struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_MISSED, adapter.slot);
+    note = note != NULL ? note : raft_json_object();
+    (void)snprintf(key, sizeof key, "%u", kind);
+    raft_json_add_string(note, key, raft_json_string(note, key, text));
+    (void)adapter_write_note(RAFT_SHM_NOTE_MISSED, adapter.slot, note); /* The event remains. */
     report(text);
 }
 

@@ -154,7 +154,7 @@ void raft_relay_report(struct raft_relay *relay, enum raft_relay_report kind, co
         va_start(arguments, format);
         vsnprintf(text, sizeof text, format, arguments);
         va_end(arguments);
-        relay->options.report(text);
+        relay->options.report(kind, text);
     }
 }
 

@@ -45,7 +45,7 @@ struct raft_relay_options {
     struct raft_shm *shm;                     /* borrowed */
     const struct raft_relay_decoder *decoder; /* NULL = none */
     /* Gets a sentence about traffic that the faults miss, once for each kind. */
-    void (*report)(const char *text);
+    void (*report)(uint32_t kind, const char *text);
     /* The program has got an input through the closed gate. It may call raft_relay_poll(). */
     void (*stepped)(void);
 };

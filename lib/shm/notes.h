@@ -21,7 +21,9 @@ enum raft_shm_note_kind {
     /* A node's slot: what its probes have read. The applied notes take the room of four kinds. */
     RAFT_SHM_NOTE_PROBED = RAFT_SHM_NOTE_APPLIED + 4,
     /* The hash of an entry: "INDEX TERM MESSAGE", with an append that has carried it. */
-    RAFT_SHM_NOTE_ENTRY
+    RAFT_SHM_NOTE_ENTRY,
+    /* A node's slot: its relay's first report of each kind. The entries take four kinds too. */
+    RAFT_SHM_NOTE_MISSED = RAFT_SHM_NOTE_ENTRY + 4
 };
 
 /* The notes of applied commands and of entries are small and many. */

@@ -6,6 +6,7 @@ raw sockets, so run it with `unshare -rn`. A node makes each kind of report once
 """
 import ast
 import contextlib
+import os
 import socket
 import subprocess
 import sys
@@ -193,6 +194,17 @@ def raw_sockets():
     expect_report(2, f"faults miss its traffic with address family {int(AF_PACKET)}: it is not IP")
 
 
+def repeat_reports():
+    """partition and chaos repeat a report of each kind, also after a restart."""
+    raftctl("restart", "all")
+    for command, title in [("partition n1", ""), ("chaos --faults none --for 0.1", "not checked: network: ")]:
+        said = subprocess.run([os.environ.get("RAFTCTL_BIN", "raftctl"), *command.split()], text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout
+        for report in ["n1: faults miss its traffic with n2: it uses the Unix", "n1: faults miss the traffic of its raw socket",
+                       "n2: faults miss datagrams from n1 to n2", "n2: faults miss traffic to port 2002"]:
+            assert title + report in said, (report, said)
+
+
 def check(names):
     checks = (low_port, own_port, shared_port, late_answer, late_connect, refused_bind, unnamed_ports, unix_names, raw_sockets)
     assert not subprocess.check_output(["ip", "link", "show", "up"]), "run it in a new network namespace"
@@ -207,6 +219,8 @@ def check(names):
                 one()
                 raftctl("heal")
         assert not read_reports(), read_reports()
+        if not names:
+            repeat_reports()
     finally:
         raftctl("down")
 

@@ -28,8 +28,9 @@ static int sockets[NODES];
 static struct raft_shm_port ports[NODES];
 static int reports;
 
-static void count_report(const char *text)
+static void count_report(uint32_t kind, const char *text)
 {
+    (void)kind;
     (void)text;
     reports++;
 }

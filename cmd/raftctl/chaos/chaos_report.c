@@ -144,6 +144,25 @@ static void print_answers(const struct chaos *chaos, int code, struct raft_json 
     pthread_mutex_unlock(&clients->lock);
 }
 
+/* Prints a line for each report of a relay. In JSON these lines are one text. */
+static void print_network(const struct chaos *chaos, struct raft_json *open)
+{
+    char all[RAFT_SHM_NOTE_BYTES] = "";
+    if (chaos->lacks_links) {
+        tell(chaos, open, "not checked:", "network",
+             "partitions and bad links cannot be made on this machine (man raftctl-servers)");
+        return;
+    }
+    struct raft_json *missed = fault_find_missed(chaos->call);
+    for (size_t i = 0; raft_json_key(missed, i) != NULL; i++) {
+        const char *text = raft_json_string(missed, raft_json_key(missed, i), "");
+        tell(chaos, open, "not checked:", "network", text);
+        append(all, sizeof all, "%s%s", i > 0 ? "\n" : "", text);
+        raft_json_add_string(open, "network", all);
+    }
+    raft_json_free(&missed);
+}
+
 static void print_checks(const struct chaos *chaos)
 {
     check_print(chaos->call, &chaos->checks);
@@ -285,14 +304,7 @@ void chaos_report(struct chaos *chaos, int code)
              "no node has written a file in its data folder, so none was killed (--faults all "
              "kills them)");
     }
-    if (chaos->lacks_links) {
-        tell(chaos, open, "not checked:", "network",
-             "partitions and bad links cannot be made on this machine (man raftctl-servers)");
-    }
-    char missed[RAFT_SHM_DETAIL + 16];
-    if (!chaos->lacks_links && fault_find_missed(call, missed, sizeof missed)) {
-        tell(chaos, open, "not checked:", "network", missed);
-    }
+    print_network(chaos, open);
     if (is_safety_unknown(chaos)) {
         raft_json_add_string(open, "safety", "no rule of Raft and no read was judged");
     }

@@ -85,19 +85,21 @@ static void add_fault(struct raft_json *request, const struct raft_view *view,
     }
 }
 
-bool fault_find_missed(const struct call *call, char *text, size_t bytes)
+struct raft_json *fault_find_missed(const struct call *call)
 {
-    text[0] = 0;
-    for (uint32_t i = 0; i < call->view->nodes_count && text[0] == 0 && call->shm != NULL; i++) {
+    struct raft_json *all = raft_json_object();
+    for (uint32_t i = 0; i < call->view->nodes_count && call->shm != NULL; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
-        struct raft_json *note = raft_view_note(call->shm, RAFT_SHM_NOTE_PROBED, node->slot);
-        const char *missed = raft_json_string(note, "missed", "");
-        if (missed[0] != 0) {
-            append(text, bytes, "n%u: %s", node->id, missed);
+        struct raft_json *note = raft_view_note(call->shm, RAFT_SHM_NOTE_MISSED, node->slot);
+        const char *kind;
+        for (size_t k = 0; (kind = raft_json_key(note, k)) != NULL; k++) {
+            char text[RAFT_SHM_DETAIL + 16] = "";
+            append(text, sizeof text, "n%u: %s", node->id, raft_json_string(note, kind, ""));
+            raft_json_add_string(all, kind, raft_json_string(all, kind, text));
         }
         raft_json_free(&note);
     }
-    return text[0] != 0;
+    return all;
 }
 
 void fault_send(struct call *call, struct raft_json *request, const struct raft_fault *fault)
@@ -107,9 +109,11 @@ void fault_send(struct call *call, struct raft_json *request, const struct raft_
     if (!raft_view_can(call->view, RAFT_CAN_CUT) && !raft_sockets_test(why, sizeof why)) {
         fatal(call, EXIT_REFUSED, "%s", why);
     }
-    if (fault_find_missed(call, why, sizeof why)) {
-        say(call, "%s", why);
+    struct raft_json *missed = fault_find_missed(call);
+    for (size_t i = 0; raft_json_key(missed, i) != NULL; i++) {
+        say(call, "%s", raft_json_string(missed, raft_json_key(missed, i), ""));
     }
+    raft_json_free(&missed);
     add_fault(request, call->view, fault);
     raft_json_add_count(request, "for_ms", options_number(&call->options, "for", 0));
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);

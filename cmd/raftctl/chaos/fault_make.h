@@ -30,7 +30,8 @@ void fault_add_links(const struct call *call, const char *text, struct raft_faul
  */
 void fault_send(struct call *call, struct raft_json *request, const struct raft_fault *fault);
 
-/* Has a server reported traffic that faults miss? Writes the report of the first one. */
-bool fault_find_missed(const struct call *call, char *text, size_t bytes);
+/* Returns a new object with a text for each kind of traffic that faults miss: the report of the
+ * first server that has seen it. */
+struct raft_json *fault_find_missed(const struct call *call);
 
 #endif
