@@ -59,3 +59,20 @@ choose_browser() {
     --host-resolver-rules='MAP * ~NOTFOUND, EXCLUDE 127.0.0.1' --user-data-dir="$RAFTCTL_HOME/browser")
   [[ $EUID -ne 0 ]] || browser+=(--no-sandbox) # Chromium does not start as root otherwise.
 }
+
+# assert_by_answers CODE FEW ENOUGH: after `run` of chaos. Its exit code and verdict with fewer than 30 answers,
+# and its verdict with more. Their number depends on the speed of the machine.
+# shellcheck disable=SC2154 # bats sets output and status.
+assert_by_answers() {
+  local few='not checked: answers: fewer than 30 requests were answered; a longer --for sends more'
+  [[ $output =~ 'requests answered: '([0-9]+)' get, '([0-9]+)' put, '([0-9]+) ]] || fail "no counts in: $output"
+  if ((BASH_REMATCH[1] + BASH_REMATCH[2] + BASH_REMATCH[3] < 30)); then
+    assert_equal "$status" "$1"
+    assert_line "$few"
+    assert_line --regexp "^$2.*; too few requests were answered"
+  else
+    assert_success
+    refute_line "$few"
+    assert_line --regexp "^$3"
+  fi
+}

@@ -52,7 +52,8 @@ teardown() { cluster_down; }
   assert_line --regexp '^requests answered: [1-9][0-9]* get, [1-9][0-9]* put, 0 cas$'
   assert_line --partial 'not checked: cas: '
   assert_line --partial 'not checked: crash: no node has written a file'
-  assert_line --regexp '^PASSED: no wrong answer .* not checked: [1-8] of 8 rules of Raft$'
+  assert_by_answers 0 'PASSED: no check failed' 'PASSED: no wrong answer was found'
+  assert_line --regexp '^PASSED: .* not checked: [1-8] of 8 rules of Raft$'
   assert_line --partial 'stored nothing in their data folders: a restart would lose all data'
   assert_line --regexp '^  to test restarts: raftctl chaos --seed 1 .* --faults all$'
   refute_output --partial 'has its data'
@@ -94,6 +95,7 @@ teardown() { cluster_down; }
 @test "own answers: an answer that fits no request is named" {
   touch odd_cas
   run -0 raftctl chaos --for 2 --faults none
+  assert_by_answers 0 'PASSED: no check failed' 'PASSED: no wrong answer was found'
   assert_line --regexp '^not checked: cas: no cas has succeeded; n1 answered cas with "write_ok"'
   echo '{"type": "write_ok", "in_reply_to": 0}' > answer
   run -7 raftctl put 1 7

@@ -120,11 +120,11 @@ static void print_answers(const struct chaos *chaos, int code, struct raft_json 
         print_unread(chaos, json);
     }
     print_counts(chaos, raft_json_add_object(json, "answered"), "requests answered", verbs,
-                 clients->answers.succeeded);
+                 chaos->answered);
     if (code == EXIT_DONE && !clients->answers.has_stale_reads) {
         print_readers(chaos, json);
     }
-    if (clients->answers.succeeded[RAFT_HISTORY_CAS] == 0) {
+    if (chaos->answered[RAFT_HISTORY_CAS] == 0) {
         const char *said = clients->unclear[RAFT_HISTORY_CAS];
         char text[CHAOS_SAID_BYTES + 32] = "no cas has succeeded";
         append(text, sizeof text, "%s%s", said[0] != 0 ? "; " : "", said);
@@ -136,10 +136,15 @@ static void print_answers(const struct chaos *chaos, int code, struct raft_json 
              "the recipe does not say reads: linearizable, so an old value or a lost write is not "
              "found");
     }
-    if (clients->answers.undecided != NULL) {
-        char text[64] = "a key had ";
-        append(text, sizeof text, "%s", clients->answers.undecided);
-        tell(chaos, open, "not checked:", "answers", text);
+    char why[128] = "";
+    if (chaos->has_few_answers) {
+        append(why, sizeof why, "fewer than %d requests were answered; a longer --for sends more",
+               CHAOS_ANSWERS_ENOUGH);
+    } else if (clients->answers.undecided != NULL) {
+        append(why, sizeof why, "a key had %s", clients->answers.undecided);
+    }
+    if (why[0] != 0) {
+        tell(chaos, open, "not checked:", "answers", why);
     }
     pthread_mutex_unlock(&clients->lock);
 }
@@ -229,15 +234,17 @@ static void print_passed(const struct chaos *chaos)
         pthread_mutex_unlock(&chaos->clients->lock);
     }
     bool is_only_alive = is_safety_unknown(chaos);
+    bool has_few = chaos->has_few_answers;
     printf("%s, and the healed cluster %s",
            chaos->is_unjudged ? "INCONCLUSIVE: safety was not judged. No node died by itself"
            : is_only_alive    ? "PASSED: only availability was checked. No node died by itself"
-           : is_judged && unchecked > 0 ? "PASSED: no wrong answer was found"
-                                        : "PASSED: no check failed",
+           : is_judged && !has_few && unchecked > 0 ? "PASSED: no wrong answer was found"
+                                                    : "PASSED: no check failed",
            has_kept      ? "accepts writes and still has its data"
            : has_clients ? "accepts writes"
                          : "has a leader");
     printf("%s", has_clients && !is_judged ? "; reads were not judged" : "");
+    printf("%s", has_few ? "; too few requests were answered" : "");
     printf("%s", chaos->lacks_files ? "; no node was killed" : "");
     printf("%s", chaos->lacks_links ? "; no link was cut" : "");
     printf(unchecked == 0 ? "\n" : "; not checked: %u of %d rules of Raft\n", unchecked,

@@ -11,6 +11,8 @@
 #include "spec/recipe.h"
 #include "status/check_results.h"
 
+enum { CHAOS_ANSWERS_ENOUGH = 30 }; /* No pass rests on fewer answers to the clients. */
+
 struct chaos {
     struct call *call;
     struct chaos_before before;
@@ -37,7 +39,9 @@ struct chaos {
     bool asks_leader; /* see chaos_clients */
     uint32_t failed_before; /* checks that had failed before the run */
     bool lacks_links;       /* network faults do not work on this machine */
-    bool is_unjudged;       /* the servers work, but no rule and no answer was checked */
+    bool is_unjudged;       /* the servers work, but no rule and no or few answers were checked */
+    bool has_few_answers;   /* nothing has failed, but the clients got too few */
+    uint64_t answered[RAFT_HISTORY_CAS + 1]; /* at the end of the run */
     bool is_healed;
     bool lacks_files;        /* so crashes are left out */
     struct raft_json *wrong; /* answers; NULL = none */

@@ -158,6 +158,18 @@ static int demand_storage(struct chaos *chaos)
     return code == EXIT_DONE ? chaos_demand_work(chaos) : code;
 }
 
+/* Sets `answered`, and returns its sum. The clients go on meanwhile. */
+static uint64_t count_answers(struct chaos *chaos)
+{
+    uint64_t *answered = chaos->answered;
+    if (chaos->clients != NULL) {
+        pthread_mutex_lock(&chaos->clients->lock);
+        memcpy(answered, chaos->clients->answers.succeeded, sizeof chaos->answered);
+        pthread_mutex_unlock(&chaos->clients->lock);
+    }
+    return answered[RAFT_HISTORY_GET] + answered[RAFT_HISTORY_PUT] + answered[RAFT_HISTORY_CAS];
+}
+
 /* Undoes the faults, tests the healed cluster and reports. If something could not be undone, the
  * guard process (chaos_restore.h) tries again after this one ends. */
 static int finish(struct chaos *chaos, int code)
@@ -198,8 +210,9 @@ static int finish(struct chaos *chaos, int code)
     enum raft_live_state worst = check_worst(&chaos->checks);
     code = code == EXIT_DONE && worst == RAFT_LIVE_UNKNOWN ? EXIT_INCONCLUSIVE : code;
     code = code == EXIT_DONE && signal != 0 ? EXIT_SIGNAL + signal : code;
-    chaos->is_unjudged = code == EXIT_DONE && chaos->recipe != NULL && chaos->clients == NULL &&
-                         worst == RAFT_LIVE_UNCHECKED;
+    bool lacks_answers = count_answers(chaos) < CHAOS_ANSWERS_ENOUGH && code == EXIT_DONE;
+    chaos->has_few_answers = lacks_answers && chaos->clients != NULL;
+    chaos->is_unjudged = lacks_answers && chaos->recipe != NULL && worst == RAFT_LIVE_UNCHECKED;
     code = chaos->is_unjudged ? EXIT_INCONCLUSIVE : code;
     chaos_report(chaos, code);
     return code;
