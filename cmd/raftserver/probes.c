@@ -203,7 +203,7 @@ void probes_write_note(void)
         }
     }
     raft_json_add_string(note, "cause", cause);
-    raft_json_add_bool(note, "has_other_leader", raft_probe_names_other(&reading));
+    raft_json_add_string(note, "other_leader", raft_probe_other_leader(&reading));
     raft_json_add_count(note, "read_ms", read_ms);
     watch_leaders(note);
     note_trouble(note);

@@ -225,12 +225,12 @@ static const char *find_value(const struct raft_probe_reading *reading, enum raf
     return (source->has >> rule & 1) != 0 ? source->values[rule] : is_left_out ? "" : NULL;
 }
 
-bool raft_probe_names_other(const struct raft_probe_reading *reading)
+const char *raft_probe_other_leader(const struct raft_probe_reading *reading)
 {
     const char *leader = find_value(reading, RAFT_RECIPE_LEADER);
     raft_id id = 0;
-    return leader != NULL && strcmp(leader, "0") != 0 && !read_leader(reading, leader, &id) &&
-           raft_probe_find(reading, RAFT_RECIPE_SELF) != RAFT_RECIPE_STEPS_MAX;
+    return leader != NULL && strcmp(leader, "0") != 0 && !read_leader(reading, leader, &id) ? leader
+                                                                                            : NULL;
 }
 
 static bool find_number(const struct raft_probe_reading *reading, enum raft_recipe_rule rule,

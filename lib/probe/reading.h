@@ -60,8 +60,8 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
 /* Returns the index of the probe that gives this field; RAFT_RECIPE_STEPS_MAX = none does. */
 uint32_t raft_probe_find(const struct raft_probe_reading *reading, enum raft_recipe_rule rule);
 
-/* Is the leader a name that fits no node, although there is a rule for `self`? */
-bool raft_probe_names_other(const struct raft_probe_reading *reading);
+/* Returns the name of the leader if it fits no node, else NULL. */
+const char *raft_probe_other_leader(const struct raft_probe_reading *reading);
 
 /* Sets role, term, leader, commit, applied and unknown. */
 void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_node_status *status);

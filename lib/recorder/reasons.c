@@ -69,9 +69,11 @@ static bool explain_unknown(const struct present *present, struct raft_reason *r
         return false;
     }
     uint32_t answering = 0;
+    bool names_other = false;
     for (uint32_t i = 0; i < present->view->nodes_count; i++) {
         const struct raft_view_node *node = &present->view->nodes[i];
         answering += is_up(node) && node->cause.kind != RAFT_SHM_CAUSE_SILENT ? 1 : 0;
+        names_other |= node->names_other;
     }
     if (answering > 0 && answering < present->view->quorum) {
         *reason = (struct raft_reason){.kind = RAFT_REASON_STARTING};
@@ -84,9 +86,9 @@ static bool explain_unknown(const struct present *present, struct raft_reason *r
         *reason = (struct raft_reason){.kind = RAFT_REASON_STARTING,
                                        .text = "It is not known who leads: no probe shows it.",
                                        .more = "raftctl config shows what the probes read."};
-        if (answering == 0) {
-            (void)snprintf(reason->text, sizeof reason->text,
-                           "It is not known who leads: no node answers.");
+        if (answering == 0 || names_other) {
+            (void)snprintf(reason->text, sizeof reason->text, "It is not known who leads: %s.",
+                           names_other ? "the named leader matches no node" : "no node answers");
         }
         return true;
     }

@@ -3,7 +3,9 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "base/text.h"
 #include "raft/config.h"
 #include "view/checks.h"
 
@@ -134,6 +136,7 @@ void raft_view_read_told(const struct raft_shm *shm, struct raft_view_node *node
         struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_PROBED, node->slot);
         const char *told = raft_json_string(note, "cause", "");
         const char *trouble = raft_json_string(note, "trouble", "");
+        const char *other = raft_json_string(note, "other_leader", "");
         if (told[0] != 0) {
             node->cause.kind = is_silent ? RAFT_SHM_CAUSE_SILENT : RAFT_SHM_CAUSE_TOLD;
             snprintf(node->cause.text, sizeof node->cause.text, "%s", told);
@@ -142,11 +145,14 @@ void raft_view_read_told(const struct raft_shm *shm, struct raft_view_node *node
             snprintf(node->cause.text, sizeof node->cause.text, "%s", trouble);
         } else if (trouble[0] != 0 && is_silent) {
             snprintf(node->cause.text, sizeof node->cause.text, "%s; its values are old", trouble);
-        } else if (!is_silent && !raft_view_knows(node, RAFT_KNOWN_LEADER) &&
-                   raft_json_bool(note, "has_other_leader", false)) {
+        } else if (!is_silent && !raft_view_knows(node, RAFT_KNOWN_LEADER) && other[0] != 0) {
+            char name[80];
+            raft_text_escape((struct raft_span){other, strlen(other)}, name, sizeof name);
+            node->names_other = true;
             node->cause.kind = RAFT_SHM_CAUSE_APART;
             snprintf(node->cause.text, sizeof node->cause.text,
-                     "it names a leader that no node has reported as its self");
+                     "it names the leader \"%s\", which is not the self, name or address of a node",
+                     name);
         }
         raft_json_free(&note);
     }

@@ -30,10 +30,11 @@ struct raft_view_node {
     enum raft_shm_process process; /* checked with the kernel */
     bool has_record;               /* the node wrote one in its present or last life */
     bool stale_leader;             /* has the role leader, but is not the leader */
-    bool is_silent;  /* it runs elsewhere and does not answer; `process` is that of its watcher */
-    bool frozen;     /* alone, or with the whole cluster */
-    bool parked;     /* it is frozen and stands between two inputs */
-    uint32_t member; /* flags of raft_member in the view's config; 0 = no member */
+    bool is_silent;   /* it runs elsewhere and does not answer; `process` is that of its watcher */
+    bool names_other; /* its probe names a leader that matches no node; see `cause` */
+    bool frozen;      /* alone, or with the whole cluster */
+    bool parked;      /* it is frozen and stands between two inputs */
+    uint32_t member;  /* flags of raft_member in the view's config; 0 = no member */
     struct raft_shm_service service;
     struct raft_shm_node node;
     int64_t heartbeat_age_ms; /* since the leader was heard, real-rate cluster time; -1 = unknown or

@@ -106,6 +106,11 @@ END
   refute_line --regexp '^monotone .*the term of'
   run -0 raftctl events
   refute_output --regexp 'follows n. in term|follower -> follower'
+  echo alpha 4 | tee n1 n2 > n3
+  has_unknown_leader() { run raftctl wait leader -t 0.1 && [[ $output == *'the named leader matches no node.'* ]]; }
+  until_true has_unknown_leader
+  assert_line --partial 'it names the leader "alpha", which is not the self, name or address of a node'
+  refute_output --partial 'no probe shows it'
 }
 
 @test "probes: a leader with a term counts while its follower does not answer" {
