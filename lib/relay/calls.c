@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <netinet/tcp.h>
+#include <netinet/udp.h>
 #include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -197,15 +198,17 @@ static int64_t read_datagram(const struct raft_relay_call *call)
     return (int64_t)bytes;
 }
 
-/* Of sendmmsg() only the first datagram is sent; the program repeats the call for the others. */
-static int64_t send_udp(struct raft_relay_call *call, bool is_local)
+/* Of sendmmsg() only the first datagram is sent; the program repeats the call for the others.
+ * more: MSG_MORE or 0. The relay does not see the end of a datagram that is built in parts. */
+static int64_t send_udp(struct raft_relay_call *call, bool is_local, int more)
 {
     char control[CONTROL_BYTES];
     int64_t bytes = read_datagram(call);
     struct msghdr message = {.msg_iov = &(struct iovec){call->relay->buffer, (size_t)bytes},
                              .msg_iovlen = 1,
                              .msg_control = control,
-                             .msg_controllen = call->message.msg_controllen};
+                             .msg_controllen = call->message.msg_controllen,
+                             .msg_flags = more};
     if (bytes < 0 || message.msg_controllen > sizeof control ||
         !raft_sockets_read(&call->made, (uintptr_t)call->message.msg_control, control,
                            message.msg_controllen)) {
@@ -214,12 +217,19 @@ static int64_t send_udp(struct raft_relay_call *call, bool is_local)
     if (is_local) {
         const struct raft_relay_target target = raft_relay_find_owner(call->relay, &call->port);
         claim_source(call, raft_relay_loopback(raft_relay_is_ipv4(&target.port), 0).ip);
+        if (raft_relay_is_peer(call->relay, &target) &&
+            (more != 0 || raft_relay_get_option(call->fd, IPPROTO_UDP, UDP_CORK) == 1)) {
+            raft_relay_report(call->relay, RAFT_RELAY_SPLIT,
+                              "its datagrams to n%u may be split: it uses MSG_MORE or UDP_CORK",
+                              target.node);
+        }
         int failed = raft_relay_send_datagram(call->relay, call->fd, &call->port, &message);
         bytes = failed != 0 ? failed : bytes;
     } else {
         message.msg_name = call->name.bytes > 0 ? &call->name.any : NULL;
         message.msg_namelen = call->name.bytes;
-        bytes = sendmsg(call->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : bytes;
+        bytes =
+            sendmsg(call->fd, &message, more | MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : bytes;
     }
     if (call->made.number != SYS_sendmmsg || bytes < 0) {
         return bytes;
@@ -242,7 +252,8 @@ static int64_t make_send(struct raft_relay_call *call, bool is_local)
     if (!is_local && own.port == 0) { /* For another host it stays on all interfaces. */
         claim_source(call, own.ip);
     }
-    return is_local || is_several ? send_udp(call, is_local) : RAFT_SOCKETS_PASS;
+    return is_local || is_several ? send_udp(call, is_local, (int)flags & MSG_MORE)
+                                  : RAFT_SOCKETS_PASS;
 }
 
 /* -- all calls --------------------------------------------------------------------------------- */

@@ -49,7 +49,7 @@ static int send_to(int fd, const struct raft_shm_port *to, struct msghdr message
     struct raft_relay_name name = raft_relay_make_name(fd, to);
     message.msg_name = &name.any;
     message.msg_namelen = name.bytes;
-    return sendmsg(fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
+    return sendmsg(fd, &message, message.msg_flags | MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
 }
 
 static void transmit(struct raft_relay *relay, struct raft_relay_datagram *datagram)
@@ -61,7 +61,7 @@ static void transmit(struct raft_relay *relay, struct raft_relay_datagram *datag
     /* After any error it is lost. This one stays: a socket at ::1 cannot reach 127.0.0.1. */
     if (!raft_relay_has_moved(relay, &datagram->to) &&
         send_to(datagram->fd, &datagram->to.port, message) == -ENETUNREACH) {
-        raft_relay_report(relay, RAFT_RELAY_FAILED,
+        raft_relay_report(relay, RAFT_RELAY_FAMILY,
                           "datagrams to n%u are lost: bind both UDP sockets to ::1, or use IPv4",
                           datagram->to.node);
     }

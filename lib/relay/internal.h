@@ -28,6 +28,8 @@ enum raft_relay_report {
     RAFT_RELAY_CONNECTED,
     RAFT_RELAY_RELIABLE,
     RAFT_RELAY_FULL,
+    RAFT_RELAY_FAMILY,
+    RAFT_RELAY_SPLIT,
     RAFT_RELAY_FAILED
 };
 
@@ -205,7 +207,7 @@ void raft_relay_take_stream(struct raft_relay *relay, const struct raft_relay_no
 void raft_relay_run_streams(struct raft_relay *relay, bool must_close);
 
 /* datagrams.c. Sends from this socket to a local port, now or later. The message has one part and
- * no address. Returns 0 or -errno. */
+ * no address; its msg_flags apply unless it goes to another node. Returns 0 or -errno. */
 int raft_relay_send_datagram(struct raft_relay *relay, int fd, const struct raft_shm_port *port,
                              const struct msghdr *message);
 /* Connects a UDP socket of the program to a local port. Returns 0 or -errno. */

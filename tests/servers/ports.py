@@ -187,6 +187,31 @@ def unix_names():
         expect_report(node, f"faults miss its traffic with n{owner}: it uses the Unix socket {shown}")
 
 
+def other_family():
+    """A socket for [::] is opened on 127.0.0.1. A socket without an address reaches it, and one at ::1 does not."""
+    ipv6 = "socket.socket(socket.AF_INET6, SOCK_DGRAM)"
+    if run(2, f"fails(lambda: {ipv6}.bind(('::1', 0)))"):
+        return  # This machine has no IPv6.
+    run(2, f"s = {ipv6}; s.bind(('::', 2007)); s.settimeout(PATIENCE)")
+    run(1, f"c = {ipv6}; c.bind(('::1', 0)); c.sendto(b'lost', ('::1', 2007))")
+    expect_report(1, "datagrams to n2 are lost: bind both UDP sockets to ::1, or use IPv4")
+    run(1, f"{ipv6}.sendto(b'passed', ('::1', 2007))")
+    assert run(2, "s.recv(100)") == b"passed"
+
+
+def datagram_in_parts():
+    """It reaches a client as a whole. One for a node is reported."""
+    with bind(2008) as client:
+        client.settimeout(PATIENCE)
+        run(1, "c = bind(0); c.sendto(b'a', socket.MSG_MORE, (HOST, 2008)); c.sendto(b'b', (HOST, 2008))")
+        assert client.recv(100) == b"ab"
+    run(2, "s = bind(2009); 0")
+    run(1, "c.sendto(b'a', socket.MSG_MORE, (HOST, 2009))")
+    expect_report(1, "its datagrams to n2 may be split: it uses MSG_MORE or UDP_CORK")
+    run(3, "c = bind(0); c.setsockopt(socket.IPPROTO_UDP, 1, 1); c.sendto(b'a', (HOST, 2009))")  # UDP_CORK
+    expect_report(3, "its datagrams to n2 may be split: it uses MSG_MORE or UDP_CORK")
+
+
 def raw_sockets():
     run(1, "socket.socket(type=socket.SOCK_RAW, proto=socket.IPPROTO_UDP).sendto(bytes(8), (HOST, 0))")
     expect_report(1, "faults miss the traffic of its raw socket")
@@ -206,7 +231,8 @@ def repeat_reports():
 
 
 def check(names):
-    checks = (low_port, own_port, shared_port, late_answer, late_connect, refused_bind, unnamed_ports, unix_names, raw_sockets)
+    checks = (low_port, own_port, shared_port, late_answer, late_connect, refused_bind, unnamed_ports, unix_names,
+              other_family, datagram_in_parts, raw_sockets)
     assert not subprocess.check_output(["ip", "link", "show", "up"]), "run it in a new network namespace"
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     try:
