@@ -35,7 +35,8 @@ static void note_break(struct raft_condition *condition, const struct raft_shm_e
 }
 
 /* Notes the last leader and since when it leads. The event of its election may be overwritten. Then
- * the first event that shows it as the leader of its term gives a time since which it has led. */
+ * the first event that shows it as the leader of its term gives a time since which it has led. The
+ * same holds for a server that a probe has not seen in another role before. */
 static void note_role(struct raft_condition *condition, const struct raft_shm_event *event)
 {
     bool is_election = event->type == RAFT_SHM_EVENT_ROLE && event->b == RAFT_ROLE_LEADER;
@@ -45,7 +46,7 @@ static void note_role(struct raft_condition *condition, const struct raft_shm_ev
         condition->role_leader = follows ? (raft_id)event->a : event->node;
         condition->role_term = event->c;
         condition->role_since = event->time;
-        condition->is_role_older = !is_election;
+        condition->is_role_older = !is_election || event->a == event->b;
     }
     if (event->type == RAFT_SHM_EVENT_PROCESS && event->node == condition->role_leader) {
         condition->role_since = event->time; /* It did not lead during a pause. */
@@ -114,16 +115,17 @@ raft_time raft_condition_deadline(const struct raft_condition *condition)
 }
 
 /* All clauses must hold. A clause is runs joined by |, and a run is terms joined by &. is_early:
- * a leader is enough for `stable`. */
-static bool join_terms(const struct raft_condition *condition, bool is_early)
+ * a leader is enough for `stable`. may_be_unstable: `not stable` counts as true. */
+static bool join_terms(const struct raft_condition *condition, bool is_early, bool may_be_unstable)
 {
     bool all = true;  /* the clauses before this one */
     bool any = false; /* the runs of this clause before this one */
     bool run = true;  /* the terms of this run so far */
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         const struct raft_condition_term *term = &condition->terms[i];
-        bool value = term->holds || (is_early && term->kind == RAFT_CONDITION_STABLE &&
-                                     !term->negated && condition->leader != 0);
+        bool value =
+            term->holds || (term->kind == RAFT_CONDITION_STABLE && condition->leader != 0 &&
+                            (term->negated ? may_be_unstable : is_early));
         if (i == 0 || term->join == RAFT_CONDITION_AND) {
             run = run && value;
         } else if (term->join == RAFT_CONDITION_OR) {
@@ -138,21 +140,33 @@ static bool join_terms(const struct raft_condition *condition, bool is_early)
     return all && (any || run);
 }
 
+/* The leader is seen for less than the hold, but may have led longer. */
+static bool is_stable_unknown(const struct raft_condition *condition)
+{
+    return condition->is_older && condition->deadline != UINT64_MAX;
+}
+
 bool raft_condition_holds(struct raft_condition *condition, const struct raft_view *view)
 {
     note_leader(condition, view);
     condition->deadline = UINT64_MAX;
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         struct raft_condition_term *term = &condition->terms[i];
-        term->holds = is_known(term, view) && evaluate(condition, term, view) != term->negated;
+        term->holds = is_known(term, view) && evaluate(condition, term, view) != term->negated &&
+                      (term->kind != RAFT_CONDITION_STABLE || !is_stable_unknown(condition));
     }
     condition->looked = true;
-    return join_terms(condition, false);
+    return join_terms(condition, false, false);
 }
 
 bool raft_condition_is_holding(const struct raft_condition *condition)
 {
-    return join_terms(condition, true);
+    return join_terms(condition, true, false);
+}
+
+bool raft_condition_may_hold(const struct raft_condition *condition)
+{
+    return is_stable_unknown(condition) && join_terms(condition, true, true);
 }
 
 /* Notes since when there is this leader, for `stable`: the time of its event, else the time when it

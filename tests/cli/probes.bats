@@ -131,6 +131,8 @@ END
   wait_for leader=n1
   run -0 raftctl events
   refute_output --partial "candidate in term 0"
+  run -11 raftctl assert stable --hold 1h --json
+  assert_output --regexp '"holds": ?null.*not known: no event shows|not known: no event shows.*"holds": ?null'
 }
 
 @test "probes: the reason why a server has ended has no time stamp" {

@@ -65,6 +65,7 @@ teardown() { cluster_down; }
   run -0 raftctl wait stable
   run -0 raftctl wait leader --hold 50ms
   run -0 raftctl assert stable --hold 10ms
+  run -1 raftctl assert stable --hold 1h
   run -0 raftctl wait 'stable & quorum' --hold 50ms
   run -124 raftctl wait 'stable | quorum' --hold 1h --timeout 0.1
 }

@@ -54,7 +54,29 @@ static void stable_is_a_leader_unchanged_for_the_hold(void **state)
     record.term = 4;
     raft_shm_node_write(fixture.shm, 0, &record);
     assert_false(raft_condition_holds(condition, fixture_look(&fixture)));
+    assert_false(raft_condition_may_hold(condition));
     raft_condition_free(&condition);
+    fixture_close(&fixture);
+}
+
+static void stable_is_not_known_without_the_election(void **state)
+{
+    static const struct {
+        const char *text;
+        bool holds, may_hold;
+    } rows[] = {{"not stable", false, true},
+                {"stable & no-leader", false, false},
+                {"stable | leader", true, true}};
+    struct fixture fixture;
+    char message[200] = "";
+    (void)state;
+    fixture_open(&fixture, 1);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct raft_condition *condition = parse(rows[i].text, 0, message, sizeof message);
+        assert_int_equal(raft_condition_holds(condition, fixture_look(&fixture)), rows[i].holds);
+        assert_int_equal(raft_condition_may_hold(condition), rows[i].may_hold);
+        raft_condition_free(&condition);
+    }
     fixture_close(&fixture);
 }
 
@@ -170,6 +192,12 @@ static void stable_counts_from_a_later_event_if_the_election_is_overwritten(void
         {{.type = RAFT_SHM_EVENT_LEADER, .node = 2, .a = 1, .c = 3}, true},
         {{.type = RAFT_SHM_EVENT_SUBSTATE, .node = 1, .b = RAFT_ROLE_CANDIDATE, .c = 3}, false},
         {{.type = RAFT_SHM_EVENT_LEADER, .node = 2, .a = 1, .c = 2}, false},
+        {{.type = RAFT_SHM_EVENT_ROLE,
+          .node = 1,
+          .a = RAFT_ROLE_LEADER,
+          .b = RAFT_ROLE_LEADER,
+          .c = 3},
+         false},
     };
     struct fixture fixture;
     char text[200] = "";
@@ -184,6 +212,7 @@ static void stable_counts_from_a_later_event_if_the_election_is_overwritten(void
         raft_condition_event(condition, &rows[i].event);
         raft_condition_event(condition, &later);
         assert_int_equal(raft_condition_holds(condition, fixture_look(&fixture)), rows[i].holds);
+        assert_int_equal(raft_condition_may_hold(condition), !rows[i].holds);
         FILE *file = fmemopen(text, sizeof text, "w");
         raft_condition_explain(condition, &fixture.view, file);
         fclose(file);
@@ -198,6 +227,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_short_state_is_found_in_the_events),
         cmocka_unit_test(stable_is_a_leader_unchanged_for_the_hold),
+        cmocka_unit_test(stable_is_not_known_without_the_election),
         cmocka_unit_test(stable_counts_from_the_event_of_the_leader),
         cmocka_unit_test(stable_counts_from_a_later_event_if_the_election_is_overwritten),
         cmocka_unit_test(frozen_means_that_the_running_nodes_have_parked),

@@ -132,6 +132,9 @@ static bool holds(const char *prefix, const char *text, uint32_t unknown)
     char whole[64];
     snprintf(whole, sizeof whole, "%s%s", prefix, text);
     struct raft_condition *condition = parse(whole);
+    const struct raft_shm_event election = {
+        .type = RAFT_SHM_EVENT_ROLE, .node = 1, .b = RAFT_ROLE_LEADER, .c = 3};
+    raft_condition_event(condition, &election);
     bool value = raft_condition_holds(condition, set_unknown(unknown));
     raft_condition_free(&condition);
     return value;

@@ -60,7 +60,8 @@ const struct command command_assert = {
     .group = GROUP_TOOLS,
     .summary = "test a condition now",
     .usage = "COND..",
-    .details = "Takes the conditions of wait. Exit code 0: true, 1: false.",
+    .details = "Takes the conditions of wait. Exit code 0: true, 1: false,\n"
+               "11: it is not known whether the leader has led for --hold.",
     .options = assert_options,
     .completes = "conditions",
     .completes_rest = "conditions",
@@ -91,13 +92,17 @@ static void open_cluster(struct call *call)
     }
 }
 
-static void print_json(const struct call *call, bool holds)
+static void print_json(const struct call *call, int code)
 {
     if (!call->json) {
         return;
     }
     struct raft_json *json = new_object("raftctl.condition/1", NULL);
-    raft_json_add_bool(json, "holds", holds);
+    if (code == EXIT_INCONCLUSIVE) {
+        raft_json_add_null(json, "holds");
+    } else {
+        raft_json_add_bool(json, "holds", code == EXIT_DONE);
+    }
     raft_json_add_count(json, "seq", call->view->seq);
     print_object(json);
 }
@@ -121,7 +126,7 @@ static int run_wait(struct call *call)
     if (code == EXIT_DONE && call->verbose && !call->json) {
         raft_condition_explain(waiting.condition, call->view, stdout);
     }
-    print_json(call, code == EXIT_DONE);
+    print_json(call, code);
     raft_condition_free(&waiting.condition);
     raft_condition_free(&waiting.or_fail);
     return code;
@@ -134,11 +139,17 @@ static int run_assert(struct call *call)
     open_cluster(call);
     parse(call, call->argc, call->argv, options_number(&call->options, "after", 0), &condition);
     bool holds = waiting_test(call, condition, &cursor);
-    print_json(call, holds);
+    int code = holds                                ? EXIT_DONE
+               : raft_condition_may_hold(condition) ? EXIT_INCONCLUSIVE
+                                                    : EXIT_FALSE;
+    print_json(call, code);
     if (!holds) {
-        (void)complain(call, EXIT_FALSE, "not true");
+        (void)complain(call, code,
+                       code == EXIT_FALSE
+                           ? "not true"
+                           : "not known: no event shows when the leader was elected");
         raft_condition_explain(condition, call->view, stderr);
     }
     raft_condition_free(&condition);
-    return holds ? EXIT_DONE : EXIT_FALSE;
+    return code;
 }
