@@ -20,10 +20,10 @@ void raft_adapter_requests_end(struct raft_adapter *adapter);
 
 /* probe.c */
 struct raft_adapter_probe *raft_adapter_probe_create(void);
-/* Remembers the newest vote request. Call it for each message, before the state is updated. */
+/* Remembers the newest vote request of each node. Call it for each message, before the facts. */
 void raft_adapter_probe_note(struct raft_adapter *adapter,
                              const struct raft_program_message *message, struct raft_span line);
-/* Saves that request, when the program has granted it. */
+/* Saves the request that the program has granted. */
 void raft_adapter_probe_keep(struct raft_adapter *adapter, raft_term term, raft_id vote);
 /* Sends the probe to a new process. Its predecessor gave this vote in this term. */
 void raft_adapter_probe_begin(struct raft_adapter *adapter, raft_term term, raft_id vote);

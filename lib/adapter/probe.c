@@ -25,18 +25,19 @@ enum { UNCLEAR_ID = PROBE_ID + 2 }; /* marks an answer that may be for a real re
 enum { ANSWER_US = 1000000, REQUEST_BYTES = 4096, LONGEST_LOG = 1000000000 };
 
 struct raft_adapter_probe {
-    char request[REQUEST_BYTES];  /* the newest vote request; "" = none */
-    char answer[REQUEST_BYTES];   /* the newest vote that the program has granted since then */
-    char kept[2 * REQUEST_BYTES]; /* two lines: the newest granted request, and its answer */
-    int64_t kept_id;              /* msg_id of that request; -1 = none */
-    raft_term term;
-    raft_id candidate;
-    raft_term asked;   /* the term of the probe that was sent; 0 = none */
-    raft_id voted;     /* the candidate that has the vote in that term */
-    raft_id other;     /* the candidate of the first probe */
-    raft_time granted; /* when that one was granted; 0 = it was not */
-    raft_id named;     /* the candidate of the newest probe; 0 after an answer without an id */
-    int64_t named_id;  /* msg_id of that probe, or UNCLEAR_ID */
+    struct request {
+        raft_term term; /* 0 = none */
+        char line[REQUEST_BYTES];
+    } requests[RAFT_NODES_MAX + 1]; /* by candidate: another one may ask before the answer comes */
+    char answer[REQUEST_BYTES];     /* the newest vote that the program has granted */
+    char kept[2 * REQUEST_BYTES];   /* two lines: the newest granted request, and its answer */
+    int64_t kept_id;                /* msg_id of that request; -1 = none */
+    raft_term asked;                /* the term of the probe that was sent; 0 = none */
+    raft_id voted;                  /* the candidate that has the vote in that term */
+    raft_id other;                  /* the candidate of the first probe */
+    raft_time granted;              /* when that one was granted; 0 = it was not */
+    raft_id named;    /* the candidate of the newest probe; 0 after an answer without an id */
+    int64_t named_id; /* msg_id of that probe, or UNCLEAR_ID */
 };
 
 struct raft_adapter_probe *raft_adapter_probe_create(void)
@@ -54,15 +55,15 @@ void raft_adapter_probe_note(struct raft_adapter *adapter,
                              const struct raft_program_message *message, struct raft_span line)
 {
     struct raft_adapter_probe *probe = adapter->probe;
+    struct request *request = &probe->requests[message->from % (RAFT_NODES_MAX + 1)];
     if (message->from == probe->named && message->meaning.type != RAFT_MESSAGE_APPEND) {
         probe->named_id = UNCLEAR_ID;
     }
-    if (message->meaning.type == RAFT_MESSAGE_VOTE && !message->meaning.vote.pre) {
-        (void)snprintf(probe->request, sizeof probe->request, "%.*s", (int)line.bytes,
+    if (message->meaning.type == RAFT_MESSAGE_VOTE && !message->meaning.vote.pre &&
+        message->meaning.term >= request->term) {
+        (void)snprintf(request->line, sizeof request->line, "%.*s", (int)line.bytes,
                        (const char *)line.data);
-        probe->term = message->meaning.term;
-        probe->candidate = message->from;
-        probe->answer[0] = 0;
+        request->term = message->meaning.term;
     } else if (message->meaning.type == RAFT_MESSAGE_VOTE_REPLY &&
                message->meaning.vote_reply.granted && message->from == adapter->id) {
         (void)snprintf(probe->answer, sizeof probe->answer, "%.*s", (int)line.bytes,
@@ -74,12 +75,13 @@ void raft_adapter_probe_keep(struct raft_adapter *adapter, raft_term term, raft_
 {
     struct raft_adapter_probe *probe = adapter->probe;
     char path[PATH_MAX + 16];
-    if (probe->request[0] == 0 || probe->term != term || probe->candidate != vote) {
+    struct request *request = &probe->requests[vote % (RAFT_NODES_MAX + 1)];
+    if (vote == 0 || request->term != term) {
         return;
     }
-    (void)snprintf(probe->kept, sizeof probe->kept, "%.*s\n%s", (int)strcspn(probe->request, "\n"),
-                   probe->request, probe->answer);
-    probe->request[0] = 0;
+    (void)snprintf(probe->kept, sizeof probe->kept, "%.*s\n%s", (int)strcspn(request->line, "\n"),
+                   request->line, vote != adapter->id ? probe->answer : "");
+    request->term = 0;
     if (adapter->folder == NULL) {
         return;
     }

@@ -336,13 +336,8 @@ if body["type"] == "write":
   raftctl down --wipe --yes
   echo 'program_fields: ignore=TraceID' >> own.yaml
   raftctl up -f own.yaml -d
-  # A vote is tested only if no second request came before it, so one election may not be enough.
-  for _ in {1..10}; do
-    raftctl restart all
-    run raftctl check --for 6
-    [[ $status -eq 0 ]] || break
-  done
-  assert_equal "$status" 10
+  raftctl restart all
+  run -10 raftctl check --for 60
   assert_line --regexp '^promises +FAILED '
 }
 
