@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/lock.h"
+#include "base/text.h"
 #include "server/internal.h"
 
 struct raft_server_errors {
@@ -178,8 +179,8 @@ void raft_server_end_unhandled(struct raft_server *server, enum raft_server_trou
     if (!server->is_lost) {
         server->is_lost = true;
         raft_errors_unhandled(server->errors, trouble, text);
-        (void)snprintf(server->publisher.record.exit_text,
-                       sizeof server->publisher.record.exit_text, "%.115s", text);
+        raft_text_format(server->publisher.record.exit_text,
+                         sizeof server->publisher.record.exit_text, "%s", text);
         server->app.base.ops->unrecoverable(&server->app.base, error, text);
     }
 }

@@ -312,7 +312,6 @@ static void find_reason(struct raft_supervisor *supervisor, struct raft_child *c
         child->exit_code = is_known ? (int)record.exit_reason : -1;
     }
     if (is_known && child->failure[0] == 0) {
-        raft_text_mark_cut(record.exit_text, sizeof record.exit_text);
         snprintf(child->failure, sizeof child->failure, "%s", record.exit_text);
     }
 }

@@ -6,6 +6,7 @@
 #include <sys/mman.h>
 #include <sys/wait.h>
 
+#include "server/internal.h"
 #include "unit/embed_fixture.h"
 
 static int errors_fd; /* receives stderr */
@@ -316,6 +317,8 @@ static void test_a_state_on_disk_that_is_newer_than_the_log_is_refused(void **st
     assert_int_equal(raft_server_start(server, message, sizeof message), RAFT_NOT_FOUND);
     assert_non_null(strstr(message, "contains entry 1000, but the log ends before it"));
     assert_non_null(strstr(message, "move that state away"));
+    const char *cut = server->publisher.record.exit_text; /* The message is too long for it. */
+    assert_string_equal(strrchr(cut, ' '), " ...");
     raft_server_free(&server);
 }
 
