@@ -11,7 +11,7 @@
 /* Appends a word that base/words.h reads again. Returns false if there is no room. */
 bool raft_spec_program_append(char *line, size_t room, const char *word);
 
-/* Makes the line of these words. Each node runs in a folder of its own, so a word that names a file
+/* Makes the line of these words. Each node runs in its own folder, so a word that names a file
  * in `folder` gets its whole path. RAFT_TOO_LARGE, RAFT_NOT_FOUND: there is no such program. */
 enum raft_error raft_spec_program_make(char *const *words, size_t count, const char *folder,
                                        char line[RAFT_SPEC_PROGRAM_BYTES], char *message,

@@ -89,7 +89,7 @@ struct raft_spec {
     char program[RAFT_SPEC_PROGRAM_BYTES];
     char program_fields[RAFT_SPEC_FIELDS_BYTES]; /* its names of fields: "term=currentTerm" */
     bool program_real_time;                      /* its clock is left alone, so freeze is off */
-    char program_folder[PATH_MAX];       /* where it runs; "" = each node in a folder of its own */
+    char program_folder[PATH_MAX];       /* where it runs; "" = each node in its own folder */
     char recipe[RAFT_SPEC_RECIPE_BYTES]; /* the nodes are servers with ports; "" = they are not */
     bool has_own_ports; /* a person chose the ports: they are changed only on request */
     uint64_t file;      /* digest of the cluster file; 0 = made without one */

@@ -248,7 +248,7 @@ END
   refute_output --partial "hint:"
   echo 'open("config.json")' > my.py
   run -1 raftctl sim -- "$python" my.py
-  assert_line --partial "hint: each node runs in an empty folder of its own"
+  assert_line --partial "hint: each node runs in its own empty folder"
 }
 
 @test "sim PROGRAM: an interrupt while it shrinks saves the story" {

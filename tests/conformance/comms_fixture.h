@@ -255,7 +255,8 @@ static inline uint64_t count_drops(struct fixture *fixture, int place, enum raft
 }
 
 /* Lets the nodes read what has arrived. On the loopback a UDP datagram can be read as soon as it
- * was sent. So if there is none, some were refused, and time passes until they are sent again. */
+ * was sent, so there is no need to wait. Time advances, so that refused datagrams are sent again.
+ */
 static inline void exchange(struct fixture *fixture)
 {
     if (fixture->wire == WIRE_TCP) {

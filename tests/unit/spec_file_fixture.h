@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Loads a text as a cluster file, from a folder of its own.
+ * Writes a text to a cluster file in a temporary folder, and loads it.
  */
 #ifndef TESTS_UNIT_SPEC_FILE_FIXTURE_H
 #define TESTS_UNIT_SPEC_FILE_FIXTURE_H

@@ -42,7 +42,7 @@ static const struct option_row up_options[] = {
      .help = "udp (default) or tcp between the nodes",
      .choices = "udp|tcp"},
     TEXT_OPTION(0, "folder", "DIR", "folders",
-                "where a PROGRAM runs (default: each node has a folder of its own)"),
+                "where a PROGRAM runs (default: each node has its own folder)"),
     LIKE_OPTION,
     TEXT_OPTION(0, "lab", "DIR", "folders", "build and run the solution of MIT's Raft lab in DIR"),
     FLAG_OPTION(0, "fresh", "delete the stored data and start with an empty cluster"),

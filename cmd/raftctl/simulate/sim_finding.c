@@ -21,7 +21,7 @@ enum { FEW_RUNS = 200 }; /* A pass with fewer proves little. */
 enum { SHRINK_SECONDS = 60, HEAD_LINES = 2, FILES_MAX = 1000, ERROR_LINES = 30, PATH_BYTES = 100 };
 
 #define OWN_FOLDER                                                                                 \
-    "each node runs in an empty folder of its own: open your files by their whole path, or add "   \
+    "each node runs in its own empty folder: open your files by their whole path, or add "         \
     "--folder ."
 
 static const struct {

@@ -155,7 +155,7 @@ static uint64_t read_id(const struct call *call, const char *text)
     return id;
 }
 
-/* Returns the place of a breakpoint in the list. Ends the program if there is none. */
+/* Returns the index of a breakpoint in the list. An unknown id is a fatal error. */
 static uint32_t find_break(const struct call *call, uint64_t id)
 {
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
