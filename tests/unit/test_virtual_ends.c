@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Programs in virtual time that end, are refused or are killed.
+ */
+#include <errno.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+
+#include "unit/virtual_fixture.h"
+
+static void each_end_has_its_cause_and_the_next_run_works(void **state)
+{
+    static const struct {
+        const char *line;
+        enum raft_virtual_cause cause;
+        const char *text;
+    } ends[] = {
+        {"exit", RAFT_VIRTUAL_EXITED, "ended with exit code 7"},
+        {"abort", RAFT_VIRTUAL_SIGNALED, "ended by signal 6 "},
+        {"fault", RAFT_VIRTUAL_SIGNALED, "ended by signal 11 "},
+        {"loop", RAFT_VIRTUAL_OVERWORKED, "too many system calls"},
+        {"spin", RAFT_VIRTUAL_SPINS, "spins"},
+        {"fifo", RAFT_VIRTUAL_BLOCKS, "outside of the simulation"},
+        {"fork", RAFT_VIRTUAL_CHILDREN, "another process"},
+        {"socket", RAFT_VIRTUAL_SOCKETS, "socket"},
+        {"alarm", RAFT_VIRTUAL_SIGNALS, "signal 14 "},
+        {"save ../state", RAFT_VIRTUAL_FILES, "writes to ../state,"},
+        {"save /nowhere/state", RAFT_VIRTUAL_FILES, "writes to /nowhere/state,"},
+        {"pipes", RAFT_VIRTUAL_LIMIT, "more than 1024 open files"},
+    };
+    struct rlimit files;
+    (void)state;
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &files), 0);
+    files.rlim_cur = files.rlim_max;
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &files), 0);
+    options = (struct raft_virtual_options){.calls_max = 3000, .spin_ms = 200};
+    begin(WORDS(probe));
+    for (size_t i = 0; i < sizeof ends / sizeof *ends; i++) {
+        order(ends[i].line);
+        if (end.cause != ends[i].cause || strstr(end.text, ends[i].text) == NULL) {
+            fail_msg("%s: cause %d, \"%s\"", ends[i].line, end.cause, end.text);
+        }
+        assert_true(i > 0 || (strcmp(lines, "!last words\n") == 0 && end.number == 7));
+        assert_int_equal(raft_virtual_due(cluster, 0), RAFT_VIRTUAL_NEVER);
+        restart(1, 0);
+        assert_string_equal(order("say fine"), "fine\n");
+    }
+}
+
+static pid_t find_child(pid_t parent, int number)
+{
+    char path[64];
+    char children[256];
+    char *at = children;
+    long child = 0;
+    snprintf(path, sizeof path, "/proc/%d/task/%d/children", parent, parent);
+    raft_file_read(path, children, sizeof children);
+    for (int i = 0; i <= number; i++) {
+        child = strtol(at, &at, 10);
+    }
+    assert_true(child > 0);
+    return (pid_t)child;
+}
+
+/* The first child removes the folder. */
+static pid_t find_template(void)
+{
+    return find_child(getpid(), 1);
+}
+
+static void a_kill_from_outside_is_no_crash(void **state)
+{
+    (void)state;
+    begin(WORDS(probe));
+    for (int is_template = 0; is_template < 2; is_template++) {
+        assert_string_equal(order("say fine"), "fine\n");
+        kill(is_template ? find_template() : find_child(find_template(), 0), SIGKILL);
+        while (raft_virtual_end(cluster, 0)->cause == RAFT_VIRTUAL_ALIVE) {
+            order("");
+        }
+        assert_int_equal(end.cause, RAFT_VIRTUAL_SYSTEM);
+        restart(1, 0);
+    }
+    assert_string_equal(order("say fine"), "fine\n");
+}
+
+static void expect_refusal(char *const *argv, enum raft_virtual_cause cause, const char *text)
+{
+    assert_false(prepare(argv));
+    if (end.cause != cause || strstr(end.text, text) == NULL) {
+        fail_msg("%s: cause %d, \"%s\"", argv[0], end.cause, end.text);
+    }
+}
+
+static void a_bad_start_is_explained(void **state)
+{
+    (void)state;
+    options.spin_ms = 200;
+    expect_refusal(WORDS("no-such-program"), RAFT_VIRTUAL_NO_PROGRAM, "there is no program");
+    expect_refusal(WORDS(probe, "exit"), RAFT_VIRTUAL_NO_PROGRAM,
+                   "exit code 7 before it got any input\nlast words");
+    expect_refusal(WORDS(probe, "abort"), RAFT_VIRTUAL_SIGNALED, "before it got any input");
+    expect_refusal(WORDS(probe, "spin"), RAFT_VIRTUAL_SPINS, "spins");
+    expect_refusal(WORDS("sh", "-c", "cat | cat"), RAFT_VIRTUAL_CHILDREN, "another process");
+    options.calls_max = 3000;
+    expect_refusal(WORDS("yes"), RAFT_VIRTUAL_OVERWORKED, "too much output");
+    options.shim = "/nowhere/raftshim";
+    expect_refusal(WORDS(probe), RAFT_VIRTUAL_SYSTEM, "cannot start /nowhere/raftshim");
+}
+
+static void a_wrapper_is_run_once(void **state)
+{
+    (void)state;
+    begin(WORDS("sh", "-c", "cp \"$0\" built && ./built 'say wrapped'; rm built", probe));
+    assert_string_equal(order("say fine"), "wrapped\nfine\n");
+    /* This one works only in the current folder. */
+    assert_int_equal(chdir(bin), 0);
+    begin(WORDS("sh", "-c", "exec ./virtual_probe"));
+    assert_string_equal(order("say fine"), "fine\n");
+}
+
+/* Runs a function in a child, which ends with its result. */
+static int run_child(int (*work)(void))
+{
+    int status = 0;
+    assert_true(prepare(WORDS(probe)));
+    raft_virtual_release(&program);
+    options.argv = WORDS(probe);
+    pid_t child = fork();
+    if (child == 0) {
+        _exit(work());
+    }
+    assert_int_equal(waitpid(child, &status, 0), child);
+    return status;
+}
+
+static int prepare_on_an_old_kernel(void)
+{
+    struct sock_filter rules[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_prctl, 0, 3),
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, PR_SET_SYSCALL_USER_DISPATCH, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EINVAL),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)};
+    struct sock_fprog filter = {sizeof rules / sizeof *rules, rules};
+    return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
+           prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) != 0 ||
+           raft_virtual_prepare(&options, &end) != NULL || end.cause != RAFT_VIRTUAL_MACHINE ||
+           strstr(end.text, "Linux 5.11") == NULL;
+}
+
+static void an_old_kernel_is_refused(void **state)
+{
+    (void)state;
+    assert_int_equal(run_child(prepare_on_an_old_kernel), 0);
+}
+
+static int report[2];
+
+static int die_with_nodes(void)
+{
+    char path[64];
+    char folder[PATH_MAX] = "";
+    begin(WORDS(probe));
+    order("save state");
+    snprintf(path, sizeof path, "/proc/%d/cwd", find_template());
+    return realpath(path, folder) == NULL || write(report[1], folder, sizeof folder) < 0 ||
+           raise(SIGKILL);
+}
+
+static void nothing_is_left_after_kill_9(void **state)
+{
+    char folder[PATH_MAX] = "";
+    int orphans = 0;
+    (void)state;
+    assert_int_equal(pipe(report), 0);
+    assert_int_equal(prctl(PR_SET_CHILD_SUBREAPER, 1), 0);
+    assert_int_equal(run_child(die_with_nodes), SIGKILL);
+    assert_int_equal(read(report[0], folder, sizeof folder), sizeof folder);
+    while (wait(NULL) > 0) {
+        orphans++;
+    }
+    assert_int_equal(orphans, 3); /* the remover, the template and its life */
+    assert_non_null(strstr(folder, "/raftctl-sim-"));
+    *strrchr(folder, '/') = 0;
+    assert_int_equal(access(folder, F_OK), -1);
+    close(report[0]);
+    close(report[1]);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(each_end_has_its_cause_and_the_next_run_works),
+        TEST(a_kill_from_outside_is_no_crash),
+        TEST(a_bad_start_is_explained),
+        TEST(a_wrapper_is_run_once),
+        TEST(an_old_kernel_is_refused),
+        TEST(nothing_is_left_after_kill_9),
+    };
+    return cmocka_run_group_tests(tests, find_probe, NULL);
+}
