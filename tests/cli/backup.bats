@@ -100,7 +100,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   diff <(raftnode --dump "$DATA" --first 8) <(raftnode --dump new --first 8 --last -2)
   raftnode --spec "$SPEC" --id 1 --data new --key data/default/key 2> log 3>&- &
   LOAD=$!
-  until raftnode --spec "$SPEC" --id 1 --status | grep -q Leader; do kill -0 "$LOAD"; done
+  until raftnode --spec "$SPEC" --id 1 --status | grep -q Leader; do kill -0 "$LOAD"; poll_pause; done
   url=http://127.0.0.1:$(json '["nodes"][0]["http_port"]' < "$SPEC")/kv
   for key in a c d f; do assert_equal "$(curl -s "$url/$key" | tr -cd "$key" | wc -c)" 1000000; done
 }
@@ -121,7 +121,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   cp file copy/data.mdb
   raftnode --spec "$SPEC" --id 1 --data copy 2> log 3>&- &
   LOAD=$!
-  until raftnode --spec "$SPEC" --id 1 --status > status; do kill -0 "$LOAD"; done
+  until raftnode --spec "$SPEC" --id 1 --status > status; do kill -0 "$LOAD"; poll_pause; done
   grep -F "data folder has no vote" status
 }
 

@@ -17,6 +17,9 @@ export RAFTCTL_BIN=${RAFTCTL_BIN:-$BATS_TEST_DIRNAME/../../build/bin/raftctl}
 # shellcheck source=tests/cli/raftctl.bash
 source "$BATS_TEST_DIRNAME/raftctl.bash"
 
+# For the body of a loop that waits for a condition. Without it the loop uses a whole core.
+poll_pause() { sleep 0.05; }
+
 # Waits until a process is gone; tail looks for it, so that the test has no loop of its own.
 await_exit() { tail --pid="$1" -s 0.01 -f /dev/null; }
 

@@ -55,6 +55,7 @@ say() {
   local line answer socket
   until { exec {socket}<> "/dev/tcp/127.0.0.1/$((port + 10 + $1))"; } 2> /dev/null; do
     kill -0 "${nodes[$1 - 1]}" 2> /dev/null || return 1
+    poll_pause
   done
   for line in "${@:2}"; do
     printf '%s\n' "$line" >&"$socket"

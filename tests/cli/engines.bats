@@ -32,7 +32,7 @@ begin() {
   chown -R 12345 "$ENGINE/files"
   engine open
   engine start 1
-  until engine check 1; do engine running 1; done # It is ready without a majority.
+  until engine check 1; do engine running 1; poll_pause; done # It is ready without a majority.
   engine start 2
   engine start 3
   engine client "$BATS_TEST_DIRNAME/writes" make "$ENGINE" "${@:2}" 3>&- &
@@ -65,7 +65,7 @@ members() { engine client curl -s -f -m 2 -L --location-trusted -H "Authorizatio
   until members -X PUT -d '{"members": [{"id": 3, "as": "none"}, {"id": 4, "as": "joining", "endpoint": "shop-4.'"$PODS"':9100"}]}'; do
     engine running 4
   done
-  until members | grep -E '"n4", ?"as": ?"voter"'; do engine running 4; done
+  until members | grep -E '"n4", ?"as": ?"voter"'; do engine running 4; poll_pause; done
   update "shop-4.$PODS" 1 2 3 4
 }
 
@@ -84,12 +84,12 @@ type_line() {
   for id in 1 2 3; do engine stop "$id"; done
   rm -r "$ENGINE"/*.volume
   engine start 1
-  until engine check 1; do engine running 1; done
+  until engine check 1; do engine running 1; poll_pause; done
   type_line 2
   engine stop 1
   engine start 1
   engine start 2
   engine start 3
-  until members | grep -E '"n3", ?"as": ?"voter"'; do engine running 3; done
+  until members | grep -E '"n3", ?"as": ?"voter"'; do engine running 3; poll_pause; done
   engine client "$BATS_TEST_DIRNAME/writes" check "$ENGINE" "shop-3.$PODS"
 }

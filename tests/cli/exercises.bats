@@ -25,7 +25,7 @@ solve() {
     if [[ $line == *" &  "* ]]; then
       eval "${line%% &*}" 3>&- &
       waiting+=($!)
-      until raftctl held | grep -q "client"; do :; done
+      until raftctl held | grep -q "client"; do poll_pause; done
     elif [[ $line =~ "# "(this gets no|nor does) ]]; then
       run eval "$line"
       assert_regex "$status" '^[67]$'
@@ -158,7 +158,7 @@ after() {
   raftctl put x 2 --at n1 -t 60 3>&- &
   local client=$!
   run raftctl put y 1 --at n1 -t 2.5 # It is sent at least three times.
-  until raftctl held | grep -q "put x 2"; do :; done
+  until raftctl held | grep -q "put x 2"; do poll_pause; done
   run -0 raftctl held
   assert_equal "$(grep -c "put x 2" <<< "$output")" 1
   raftctl thaw

@@ -13,7 +13,7 @@ teardown() { cluster_down; }
   assert_line --index 0 --regexp '^ID +KIND +TARGET +AGE +ENDS$'
   assert_line --index 1 --regexp '^f[0-9]+ +cut +n1-n2 +[0-9.]+ s +in [0-9.]+ s$'
   # Age and rest add up to the duration. Each is rounded to 0.1 s.
-  until run -0 raftctl faults && [[ ${lines[1]} != *" 0."[0-2]" s "* ]]; do :; done
+  until run -0 raftctl faults && [[ ${lines[1]} != *" 0."[0-2]" s "* ]]; do poll_pause; done
   read -r _ _ _ age _ _ rest _ <<< "${lines[1]}"
   assert_regex "$((10#${age/./} + 10#${rest/./}))" '^(5999|6000|6001)$'
   run -0 raftctl faults --json

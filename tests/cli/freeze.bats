@@ -49,7 +49,7 @@ teardown() { cluster_down; }
   raftctl freeze
   raftctl put a 1 -t 3 2> "$RAFTCTL_HOME/said" 3>&- &
   local client=$!
-  until raftctl held | grep -q client || ! kill -0 "$client"; do :; done
+  until raftctl held | grep -q client || ! kill -0 "$client"; do poll_pause; done
   raftctl down
   wait "$client" || true
   run -0 tail -n 1 "$RAFTCTL_HOME/said"

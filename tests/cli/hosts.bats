@@ -75,7 +75,7 @@ teardown() {
 }
 
 # until_true COMMAND..: the time limit of the test ends it.
-until_true() { until "$@" > /dev/null 2>&1; do kill -0 "${NET[0]}"; done; }
+until_true() { until "$@" > /dev/null 2>&1; do kill -0 "${NET[0]}"; poll_pause; done; }
 
 # ask HOST PATH [OPTION..]: a request to the node of a host.
 ask() { on 0 curl -s -f -m 2 -H "$TOKEN" "http://${ADDRESS[$1]}:9100$2" "${@:3}"; }
@@ -117,7 +117,7 @@ write_on() {
 
 await_writes() {
   local goal=$(($(wc -l < "$DIR/acknowledged") + 5))
-  until [[ $(wc -l < "$DIR/acknowledged") -ge $goal ]]; do kill -0 "$WRITER"; done
+  until [[ $(wc -l < "$DIR/acknowledged") -ge $goal ]]; do kill -0 "$WRITER"; poll_pause; done
 }
 
 # check_writes HOST..: each of these nodes has all acknowledged writes.

@@ -16,7 +16,7 @@ print(*[link["from"] + ">" + link["to"] for link in links if sys.argv[1] in link
 
 # await_cut NODE: waits until a message from or to the node was lost at a cut link.
 await_cut() {
-  until [[ $(raftctl inspect "$1" | awk '$1 == "dropped.cut" { print $2 }') -gt 0 ]]; do :; done
+  until [[ $(raftctl inspect "$1" | awk '$1 == "dropped.cut" { print $2 }') -gt 0 ]]; do poll_pause; done
 }
 
 @test "later nodes: an isolated node gets no data from a new leader" {

@@ -58,7 +58,7 @@ field() { ask "$1" /status | grep -oP "\"$2\": ?\"?\K\w+"; }
 
 # change HOST MEMBER: the time limit of the test ends it.
 change() {
-  until [[ $(ask "$1" /members -X PUT -d "{\"members\": [$2]}" -w '%{http_code}') == *200 ]]; do :; done
+  until [[ $(ask "$1" /members -X PUT -d "{\"members\": [$2]}" -w '%{http_code}') == *200 ]]; do poll_pause; done
 }
 
 # put KEY BYTES: the time limit of the test ends it.
@@ -79,7 +79,7 @@ put() {
   until (($(field "$LEADER" first) > 1)); do put more 2000; done
   start 3
   goal=$(field "$LEADER" commit)
-  until [[ $(field 3 applied) -ge $goal ]]; do :; done
+  until [[ $(field 3 applied) -ge $goal ]]; do poll_pause; done
   assert [ "$(field 3 first)" -gt 1 ]
   dropped=0
   for host in 1 2; do dropped=$((dropped + $(on 0 ip -j -s link show "v$host" | json '[0]["stats64"]["rx"]["dropped"]'))); done
@@ -96,13 +96,13 @@ health() { ask "$1" /health -w '%{http_code}' | tr -d '\n'; }
   start 1
   start 2
   start 3
-  until [[ $(health 3) == *200 ]]; do :; done
+  until [[ $(health 3) == *200 ]]; do poll_pause; done
   kill -9 "${PIDS[2]}"
   await_exit "${PIDS[2]}"
   for key in 1 2 3 4 5 6 7 8; do put "$key" 1000000; done
   goal=$(field "$LEADER" commit)
   start 3
-  until [[ $(health 3) == *200 ]]; do :; done
+  until [[ $(health 3) == *200 ]]; do poll_pause; done
   assert [ "$(field 3 applied)" -ge "$goal" ]
   # What n3 sends goes to a hardware address that nobody has, so it sees no error.
   for host in 1 2; do on 3 ip neigh replace "10.9.0.$host" lladdr 02:00:00:00:00:99 dev br0; done
@@ -110,7 +110,7 @@ health() { ask "$1" /health -w '%{http_code}' | tr -d '\n'; }
     refute_regex "$answer" '200$'
   done
   for host in 1 2; do on 3 ip neigh del "10.9.0.$host" dev br0; done
-  until [[ $(health 3) == *200 ]]; do :; done
+  until [[ $(health 3) == *200 ]]; do poll_pause; done
 }
 
 @test "network: over TCP a node that has moved finds members that only its file names" {
@@ -123,14 +123,14 @@ health() { ask "$1" /health -w '%{http_code}' | tr -d '\n'; }
   "$RAFTCTL_BIN" export systemd -f shop.yaml -o shop -q --update
   start 2
   change 1 '{"id": 2, "as": "learner", "endpoint": "10.9.0.2:9200"}'
-  until [[ $(ask 2 /members) == *'"committed":true'*'"n2"'* ]]; do :; done
+  until [[ $(ask 2 /members) == *'"committed":true'*'"n2"'* ]]; do poll_pause; done
   kill -9 "${PIDS[1]}"
   await_exit "${PIDS[1]}"
   start 3
   change 1 '{"id": 3, "as": "joining", "endpoint": "10.9.0.3:9200"}'
-  until [[ $(ask 3 /members) == *'"committed":true'*'"n3","as":"voter"'* ]]; do :; done
+  until [[ $(ask 3 /members) == *'"committed":true'*'"n3","as":"voter"'* ]]; do poll_pause; done
   change 1 '{"id": 1, "as": "none"}'
-  until [[ $(field 3 role) == Leader ]]; do :; done
+  until [[ $(field 3 role) == Leader ]]; do poll_pause; done
   kill -9 "${PIDS[0]}" 2> /dev/null || true
   on 2 ip addr flush dev br0
   on 2 ip addr add 10.9.0.22/24 dev br0
@@ -138,19 +138,19 @@ health() { ask "$1" /health -w '%{http_code}' | tr -d '\n'; }
   "$RAFTCTL_BIN" export systemd -f shop.yaml -o shop -q --update
   start 2
   NET[22]=${NET[2]}
-  until [[ $(field 22 leader) == n3 ]]; do :; done
+  until [[ $(field 22 leader) == n3 ]]; do poll_pause; done
   # An added node that is replaced at another address has no log that names the others.
   kill -9 "${PIDS[3]}"
   await_exit "${PIDS[3]}"
   rm -r n2
   start 2
-  until [[ $(field 22 leader) == n3 ]]; do :; done
+  until [[ $(field 22 leader) == n3 ]]; do poll_pause; done
 }
 
 @test "network: a node without a leader names the host name that has no address" {
   describe "host: db1.test" "host: db2.test"
   start 1
-  until [[ $(ask 1 /health) == *"the name of n"* ]]; do :; done
+  until [[ $(ask 1 /health) == *"the name of n"* ]]; do poll_pause; done
   run -0 ask 1 /status
   assert_output --regexp '"cause": ?"the name of n2 has no address: db2.test"'
 }

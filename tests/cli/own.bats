@@ -74,7 +74,7 @@ step_until() {
     skip "$(cat "$RAFTCTL_HOME/why")"
   fi
   "$RAFTCTL_BIN" put a 1 --timeout 60 & # bats ends it, if a step fails
-  until raftctl held | grep -q 'put a 1'; do :; done
+  until raftctl held | grep -q 'put a 1'; do poll_pause; done
   # Heartbeats on their way may come first.
   step_until "processed command of a client: put a 1"
   assert_output --partial "sent append to n"

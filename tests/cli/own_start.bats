@@ -22,7 +22,7 @@ EOF
 }
 
 await_log() {
-  until raftctl logs n1 | grep -qF -- "$1"; do :; done
+  until raftctl logs n1 | grep -qF -- "$1"; do poll_pause; done
 }
 
 @test "own nodes: a slow start, a banner and a message before init_ok are no errors" {
@@ -80,8 +80,8 @@ echo '{\"src\": \"n1\", \"dest\": \"n2\", \"body\": {\"type\": \"request_vote\",
   write_node "" "echo one; echo two; echo '{}'; head -c 4000000 /dev/zero; echo; echo ready
 yes \$(printf %0999d 0) >&2 & yes \$(printf %0999d 0) &"
   raftctl up 1 -d -- sh node.sh
-  until raftctl events --type program | grep -q "more than"; do :; done
-  until [[ -e data/default/n1.log.1 ]]; do :; done
+  until raftctl events --type program | grep -q "more than"; do poll_pause; done
+  until [[ -e data/default/n1.log.1 ]]; do poll_pause; done
   raftctl inspect n1
   raftctl stop n1 -t 60
   run -0 raftctl events --type program
@@ -130,7 +130,7 @@ print(one.role, one.current_term)' "$own"
 @test "own nodes: down during the start returns after the program and its parent have ended" {
   write_node "echo \$\$ \$PPID > '$PWD/pids'; while :; do :; done" ''
   raftctl up 1 -d -- sh node.sh 3>&- &
-  until [[ -s pids ]]; do :; done
+  until [[ -s pids ]]; do poll_pause; done
   raftctl down
   for pid in $(< pids); do assert [ ! -e "/proc/$pid" ]; done
   wait $! || true # It fails, because the cluster was stopped.

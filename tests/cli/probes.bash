@@ -20,4 +20,4 @@ END
 }
 
 # until_true COMMAND..: the time limit of the test ends it.
-until_true() { until "$@" > /dev/null 2>&1; do raftctl wait quorum; done; }
+until_true() { until "$@" > /dev/null 2>&1; do raftctl wait quorum; poll_pause; done; }

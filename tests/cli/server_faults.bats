@@ -99,7 +99,7 @@ s = socket.create_server(('', \$1))
 print(s.getsockname()[0], select.select([0], [], [], 0)[0])
 s.accept()\""
   need_faults
-  until run -0 raftctl logs n1 && [[ $output == *]* ]]; do :; done
+  until run -0 raftctl logs n1 && [[ $output == *]* ]]; do poll_pause; done
   assert_output --partial '127.0.0.1 []'
 }
 
@@ -117,7 +117,7 @@ def serve():
 threading.Thread(target=serve).start()
 ctypes.CDLL(None).pthread_exit(0)\""
   need_faults
-  until run -0 raftctl logs n1 && [[ $output == *\'\]* ]]; do :; done
+  until run -0 raftctl logs n1 && [[ $output == *\'\]* ]]; do poll_pause; done
   assert_output --regexp "\['127.0.0.1'\]|its socket calls cannot be read"
 }
 
@@ -126,7 +126,7 @@ ctypes.CDLL(None).pthread_exit(0)\""
   up_script 'exec sed "s/red/\x1b[1;31m&\x1b[0m/" 0<> input'
   raftctl freeze || true
   echo 'a red line' > input
-  until grep -q line data/default/n1.log; do :; done
+  until grep -q line data/default/n1.log; do poll_pause; done
   grep -x 'a red line' data/default/n1.log
 }
 
@@ -162,7 +162,7 @@ END
 @test "servers: stop gives time to clean up, and the log has a bound" {
   up_script "trap 'echo clean > ended; exit' TERM; yes \$(printf %0999d 0) | head -n 10000; touch ready
 tail -f /dev/null & wait"
-  until [[ -e ready ]]; do :; done
+  until [[ -e ready ]]; do poll_pause; done
   raftctl stop n1 -t 60
   assert_equal "$(cat ended)" clean
   assert [ "$(cat data/default/n1.log* | wc -c)" -lt 9000000 ]
@@ -170,7 +170,7 @@ tail -f /dev/null & wait"
 
 @test "servers: kill -9 of the node ends all processes of its server" {
   up_script 'setsid tail -f /dev/null & echo $! $$ > new; mv new pids; wait'
-  until [[ -e pids ]]; do :; done
+  until [[ -e pids ]]; do poll_pause; done
   read -r -a started < pids
   slay "$(node_pid n1)"
   for pid in "${started[@]}"; do await_exit "$pid"; done

@@ -74,7 +74,7 @@ teardown() { cluster_down; }
   raftctl step --all
   leader=$(raftctl status --json | json "['leader']")
   raftctl put colour blue 3>&- &
-  until [[ $(raftctl held "$leader") == *"put colour blue"* ]]; do :; done
+  until [[ $(raftctl held "$leader") == *"put colour blue"* ]]; do poll_pause; done
   run -0 raftctl step --message
   assert_line --index 0 --regexp "^passed [0-9]+ inputs? of clients: put colour blue at $leader\$"
   assert_line --index 1 --regexp "^n[1-3] processed append from $leader: "

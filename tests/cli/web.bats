@@ -106,9 +106,9 @@ PYTHON
   cluster_up 3
   start_web
   for _ in 1 2 3 4; do
-    until curl -s -H "Authorization: Bearer $key" "${url}now?run=0&from=0" | grep -Eq '"runs": ?true'; do :; done
+    until curl -s -H "Authorization: Bearer $key" "${url}now?run=0&from=0" | grep -Eq '"runs": ?true'; do poll_pause; done
     raftctl down
-    until curl -s -H "Authorization: Bearer $key" "${url}now?run=0&from=0" | grep -q 'No voter runs'; do :; done
+    until curl -s -H "Authorization: Bearer $key" "${url}now?run=0&from=0" | grep -q 'No voter runs'; do poll_pause; done
     raftctl up -d
   done
 }
@@ -119,10 +119,10 @@ PYTHON
   start_web
   wait_for_line default
   raftctl lab 2
-  until curl -s -H "Authorization: Bearer $key" "${url}now?run=0&from=0" | grep -q lab-exercise-2; do :; done
+  until curl -s -H "Authorization: Bearer $key" "${url}now?run=0&from=0" | grep -q lab-exercise-2; do poll_pause; done
   raftctl -c default down
   raftctl lab 3
-  until curl -s -H "Authorization: Bearer $key" "${url}now?run=0&from=0" | grep -q lab-exercise-3; do :; done
+  until curl -s -H "Authorization: Bearer $key" "${url}now?run=0&from=0" | grep -q lab-exercise-3; do poll_pause; done
   raftctl down --wipe --yes
   run -0 curl -s -H "Authorization: Bearer $key" "${url}now?run=0&from=0"
   assert_output --regexp '"exists": ?false'
@@ -164,7 +164,7 @@ PYTHON
   run -0 act '{"word": "freeze"}'
   act '{"word": "write"}' > /dev/null 4>&- &
   raftctl wait "frozen" > /dev/null
-  until raftctl held | grep -q "put written"; do :; done
+  until raftctl held | grep -q "put written"; do poll_pause; done
   until raftctl held | grep -q "append from"; do raftctl step > /dev/null; done
   for ((delivered = 0; ; delivered++)); do # The steps may have delivered the first ones.
     run -0 wait_for_line '"held"' "$delivered"
@@ -245,8 +245,8 @@ EOF
   refute_output --partial private-value
   raftctl freeze
   "$RAFTCTL_BIN" put --at n1 key private-value > /dev/null 2>&1 3>&- 4>&- &
-  until raftctl held | grep -q private-value; do :; done
-  until curl -s "${shared}now" > "$RAFTCTL_HOME/now" && grep -q '"type":"request"' "$RAFTCTL_HOME/now"; do :; done
+  until raftctl held | grep -q private-value; do poll_pause; done
+  until curl -s "${shared}now" > "$RAFTCTL_HOME/now" && grep -q '"type":"request"' "$RAFTCTL_HOME/now"; do poll_pause; done
   run -1 grep -e private-value -e '"acts"' "$RAFTCTL_HOME/now"
   raftctl thaw
   wait $!

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# Rejects functions without bounds or with hidden state, sleeping (but in the programs of tests/clock), fork outside two
-# files, two forms of sizeof, and marks of unfinished work.
+# Rejects functions without bounds or with hidden state, sleeping (but in the programs of tests/clock and in poll_pause),
+# fork outside two files, two forms of sizeof, and marks of unfinished work.
 # shellcheck source=tests/house/common.bash
 source "$(dirname "$0")/../common.bash"
 
@@ -24,7 +24,7 @@ source "$(dirname "$0")/../common.bash"
     }'
   list_sources '\.(bats|bash|sh)' bin tests/cli tests/tui tests/bench .ci | xargs -r awk '
     /(^|[^A-Za-z])(TO[D]O|FIX[M]E|XX[X])([^A-Za-z]|$)/ { print FILENAME ":" FNR ": unfinished work is an issue, not a comment" }
-    /^ *#/ { next }
+    /^ *#|^poll_pause\(\) / { next }
     /(^ *|[;&|({] *|do |then )sleep [0-9.]/ { print FILENAME ":" FNR ": a test waits for a condition, it does not sleep" }'
   list_sources '\.(go|py|sh)' clusters tests/own | xargs -r awk '
     /(^|[^A-Za-z])(TO[D]O|FIX[M]E|XX[X])([^A-Za-z]|$)/ { print FILENAME ":" FNR ": unfinished work is an issue, not a comment" }'
