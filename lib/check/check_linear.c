@@ -200,7 +200,8 @@ static void report(struct linear_state *s, struct raft_audit *audit,
     char text[TEXT_BYTES];
     char line[TEXT_BYTES / 4];
     size_t used = 0;
-    raft_history_search(s->history, raft_history_at(s->history, number)->object, 0, &report);
+    raft_history_search(s->history, raft_history_at(s->history, number)->object, audit->states_max,
+                        &report);
     text[0] = '\0';
     uint32_t i = 0;
     for (; i < report.conflict_count && i < RAFT_HISTORY_CONFLICT_MAX; i++) {

@@ -2,9 +2,7 @@
 # Functions of course.bats and suites.bats, which start nodes with `raftnode config.json INDEX` and use HTTP only.
 # PATIENCE is the time limit of a condition in seconds, ANSWER that of an HTTP answer.
 
-bats_require_minimum_version 1.5.0
-bats_load_library bats-support
-bats_load_library bats-assert
+load cli.bash
 
 PATIENCE=${COURSE_PATIENCE:-60}
 ANSWER=${COURSE_ANSWER:-$PATIENCE}
@@ -14,8 +12,7 @@ NO='{"success": false}'
 
 # Each test has its own folder and its own address in 127/8, so its ports are free.
 begin_course() {
-  local raftctl=${RAFTCTL_BIN:-$BATS_TEST_DIRNAME/../../build/bin/raftctl}
-  RAFTNODE=${raftctl%/*}/raftnode
+  RAFTNODE=${RAFTCTL_BIN%/*}/raftnode
   DIR=$(mktemp -d "${BATS_TMPDIR:-/tmp}/course.XXXXXX")
   cd "$DIR" || return 1
   IP=127.$((BASHPID >> 16 & 127 | 128)).$((BASHPID >> 8 & 255)).$((BASHPID & 255))
@@ -111,6 +108,7 @@ eventually() {
       echo "time limit: $*" >&2
       return 1
     fi
+    poll_pause
   done
 }
 

@@ -54,7 +54,7 @@ build_project() {
   cd "$RAFTCTL_HOME/program" || return
   printf '%s\n' "cmake_minimum_required(VERSION 3.21)" "project(solo C)" "$@" "add_executable(solo solo.c)" \
     "target_link_libraries(solo PRIVATE raftctl::raftctl)" > CMakeLists.txt
-  run -0 cmake -S . -B build -G Ninja -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_COMPILER="$compiler"
+  run -0 cmake -S . -B build -G Ninja -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG=-O0 -DCMAKE_C_COMPILER="$compiler"
   run -0 cmake --build build
   run_program build/solo "$RAFTCTL_HOME/data"
   assert_output "$expected"

@@ -89,6 +89,7 @@ find_leader() {
   LEADER=
   until [[ -n $LEADER ]]; do
     for host in "$@"; do [[ $(field "$host" role) != Leader ]] || LEADER=$host; done
+    [[ -n $LEADER ]] || poll_pause
   done
 }
 

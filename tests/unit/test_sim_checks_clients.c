@@ -212,6 +212,7 @@ static void a_search_that_gives_up_claims_no_order(void **state)
     struct fixture f;
     (void)state;
     begin_served(&f);
+    f.audit->states_max = 10000;
     for (uint8_t i = 0; i < 24; i++) {
         puts[i] = make_command(i + 1, 1, RAFT_KV_PUT, (char[]){(char)('A' + i), 0});
         ask(&f, &puts[i], false);
