@@ -50,7 +50,7 @@ static void note_role(struct raft_condition *condition, const struct raft_shm_ev
     }
     if (event->type == RAFT_SHM_EVENT_PROCESS && event->node == condition->role_leader) {
         condition->role_since = event->time; /* It did not lead during a pause. */
-        condition->is_role_older = false;
+        condition->is_role_older &= event->a == RAFT_SHM_PROCESS_UP; /* may follow a first probe */
     }
 }
 

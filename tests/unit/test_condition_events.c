@@ -211,6 +211,13 @@ static void stable_counts_from_a_later_event_if_the_election_is_overwritten(void
         raft_condition_set_hold(condition, 60000000);
         raft_condition_event(condition, &rows[i].event);
         raft_condition_event(condition, &later);
+        later = (struct raft_shm_event){.type = RAFT_SHM_EVENT_PROCESS,
+                                        .node = 1,
+                                        .a = RAFT_SHM_PROCESS_UP,
+                                        .time = later.time};
+        if (!rows[i].holds) { /* The supervisor may report the start after the first probe. */
+            raft_condition_event(condition, &later);
+        }
         assert_int_equal(raft_condition_holds(condition, fixture_look(&fixture)), rows[i].holds);
         assert_int_equal(raft_condition_may_hold(condition), !rows[i].holds);
         FILE *file = fmemopen(text, sizeof text, "w");
