@@ -70,7 +70,10 @@ bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet 
             node->founding.foreign_heard_at = node->now;
             refuse(node, peer_info, RAFT_WAIT_FOREIGN);
         }
-        return false;
+        /* A former leader whose founding was never committed takes this one with the next request.
+         * Copies send none until it has answered. */
+        return is_state && !stamp->is_settled && packet->state.commit == 0 &&
+               node->folders.label.founding != 0;
     }
     if (node->founding.foreign_node == packet->from &&
         stamp->founding == node->folders.voter_folders.founding) {
@@ -186,13 +189,15 @@ static bool admit_request(struct raft_native *node, const struct raft_packet *pa
     return !is_vote;
 }
 
-/* The sender expects another folder: reports once that this node has lost its data. */
+/* The sender expects another folder: reports once that this node has lost its data. A candidate
+ * without entries does not know the folders. */
 static void note_loss(struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_message *message = &packet->message;
     raft_index commit = message->type == RAFT_MESSAGE_APPEND ? message->append.commit : 0;
     bool may_be_outdated = message->term < node->term ||
-                           (message->type == RAFT_MESSAGE_VOTE && node->folders.has_entries);
+                           (message->type == RAFT_MESSAGE_VOTE &&
+                            (node->folders.has_entries || message->vote.last_index == 0));
     if (may_be_outdated || packet->stamp.expects == 0 || !packet->stamp.is_settled ||
         node->data_loss.node != 0 || !node->folders.is_unregistered) {
         return;
