@@ -69,6 +69,30 @@ static void another_founding_is_reported_if_it_has_entries(void **state)
     assert_waits(RAFT_WAIT_FOREIGN, 3);
 }
 
+/* Copies campaign only after an answer of each member. */
+static void a_member_hears_the_state_of_a_founding_that_is_not_committed(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 3; i++) {
+        struct raft_stamp stamp = stamp_of(3, THEIRS);
+        stamp.is_settled = i == 1;
+        begin_member();
+        deliver(3, stamp, as_state((struct raft_state){.features = 1, .commit = i == 2}));
+        assert_int_equal(raft_node_features(f->node, 3), i == 0);
+        assert_int_equal(read_founding(), OURS);
+    }
+}
+
+static void a_candidate_without_entries_shows_no_loss(void **state)
+{
+    struct raft_node_difference losses[RAFT_NODES_MAX];
+    (void)state;
+    begin(3, (struct raft_node_options){.founded = 0});
+    deliver(2, stamp_of(2, OURS), make_vote(1, 0));
+    assert_int_equal(read_founding(), OURS);
+    assert_int_equal(raft_node_differences(f->node, losses), 0);
+}
+
 static void an_older_version_is_reported_in_a_founded_cluster_only(void **state)
 {
     (void)state;
@@ -175,6 +199,8 @@ int main(void)
         cmocka_unit_test(a_member_takes_requests_by_their_stamps),
         cmocka_unit_test(a_member_stamps_what_it_sends),
         cmocka_unit_test(another_founding_is_reported_if_it_has_entries),
+        cmocka_unit_test(a_member_hears_the_state_of_a_founding_that_is_not_committed),
+        cmocka_unit_test(a_candidate_without_entries_shows_no_loss),
         cmocka_unit_test(an_older_version_is_reported_in_a_founded_cluster_only),
         cmocka_unit_test(the_leader_counts_the_named_folder_only),
         cmocka_unit_test(an_empty_node_adopts_a_committed_founding_and_notices_its_loss),
