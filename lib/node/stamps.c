@@ -222,7 +222,6 @@ static bool admit_reply(struct raft_native *node, struct raft_peer_info *peer_in
         return node->folders.voter_folders.founding == 0;
     }
     if (voter != NULL && folder != voter->folder) {
-        replaced.replaced.is_copy = raft_folder_is_related(folder, voter->folder);
         raft_node_step(node, &replaced);
         return false;
     }

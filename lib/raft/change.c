@@ -46,9 +46,10 @@ void raft_change(struct raft *r, const struct raft_event *event)
 }
 
 /* A member answers with another disk. A voter becomes a joining learner, but only when the former
- * disk is silent: two processes may run with one id. A copy stays a voter unless a majority of the
- * others answers. The host repeats the event. */
-void raft_change_replaced(struct raft *r, raft_id id, bool is_copy)
+ * disk is silent: two processes may run with one id. It stays a voter unless a majority of the
+ * others answers: the former disk may come back, and then its vote is needed. The host repeats the
+ * event. */
+void raft_change_replaced(struct raft *r, raft_id id)
 {
     struct raft_peer *peer = raft_peer_find(r, id);
     struct raft_config target = *raft_members(r);
@@ -63,8 +64,7 @@ void raft_change_replaced(struct raft *r, raft_id id, bool is_copy)
     (void)raft_config_set(&target, id, RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING);
     if (r->now - peer->heard >= r->options.election_timeout && raft_members_is_committed(r) &&
         !raft_config_is_joint(raft_members(r)) && check_can_append(r) == RAFT_REFUSAL_NONE &&
-        raft_config_is_valid(&target) &&
-        (!is_copy || check_quorum(r, &target, within_ms) == RAFT_REFUSAL_NONE)) {
+        raft_config_is_valid(&target) && check_quorum(r, &target, within_ms) == RAFT_REFUSAL_NONE) {
         raft_effect_trace(r, RAFT_TRACE_REPLACED, id, 0, 0);
         raft_peer_renew(r, peer);
         append_config(r, &target);

@@ -153,7 +153,6 @@ struct raft_event {
         struct { /* another disk answers for this member: it has none of its acknowledged entries,
                     and a voter must join again */
             raft_id peer;
-            bool is_copy; /* it may still be needed for a unanimous election */
         } replaced;
         struct { /* who has another state than the majority, and must not lead; all others may */
             bool self;

@@ -271,7 +271,7 @@ void raft_timers_pause(struct raft *r, uint32_t paused);
 
 /* change.c, edit.c, install_snapshot.c, repair.c, start.c: events */
 void raft_change(struct raft *r, const struct raft_event *event);
-void raft_change_replaced(struct raft *r, raft_id id, bool is_copy);
+void raft_change_replaced(struct raft *r, raft_id id);
 void raft_change_repeat(struct raft *r);
 void raft_change_acked(struct raft *r, struct raft_peer *peer);
 void raft_change_proceed(struct raft *r); /* the leader's own changes, after each event */

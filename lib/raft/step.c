@@ -113,7 +113,7 @@ static void dispatch(struct raft *r, const struct raft_event *event)
         raft_timers_pause(r, event->timers.paused);
         break;
     case RAFT_EVENT_REPLACED:
-        raft_change_replaced(r, event->replaced.peer, event->replaced.is_copy);
+        raft_change_replaced(r, event->replaced.peer);
         break;
     }
 }

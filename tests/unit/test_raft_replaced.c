@@ -54,6 +54,20 @@ static void a_voter_stays_until_its_former_disk_is_silent(void **state)
     fx_finish(&fx);
 }
 
+/* If the former disk came back, it could not elect a leader with this node. */
+static void a_voter_stays_unless_a_majority_of_the_others_answers(void **state)
+{
+    struct fx fx;
+    (void)state;
+    lose_two(&fx, 0);
+    fx_pass(&fx, 3 * fx.raft->options.heartbeat_interval);
+    ack(&fx, 2, 1);
+    assert_false(replace(&fx, 5));
+    ack(&fx, 3, 1);
+    assert_true(replace(&fx, 5));
+    fx_finish(&fx);
+}
+
 static void voters_leave_one_by_one(void **state)
 {
     struct fx fx;
@@ -105,6 +119,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_voter_stays_until_its_former_disk_is_silent),
+        cmocka_unit_test(a_voter_stays_unless_a_majority_of_the_others_answers),
         cmocka_unit_test(voters_leave_one_by_one),
         cmocka_unit_test(a_new_leader_commits_first),
         cmocka_unit_test(a_learner_only_loses_its_progress),
