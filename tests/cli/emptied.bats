@@ -187,16 +187,38 @@ await_vote() {
   raftctl start n1
 }
 
-@test "report has the former voters while the change for an emptied node is not committed" {
+@test "a folder that comes back elects a leader with one other voter" {
   cluster_up 3 --timing fast --paper # The leader stays.
   must_put a 1
   wait_for converged
   old=$(leader)
   read -r emptied other <<< "$(followers | xargs)"
   raftctl kill "$emptied" "$other"
+  run -7 raftctl put b 2 --timeout 0.5 # Both are silent for an election timeout.
+  mv "$(folder "$emptied")" "$CLUSTER_HOME/away"
+  raftctl start "$emptied"
+  raftctl wait event "$emptied came back without its data" --after 0
+  run -7 raftctl put b 2 --timeout 0.5
+  refute_regex "$(raftctl member ls)" joining
+  raftctl kill "$old" "$emptied"
+  rm -r "$(folder "$emptied")"
+  mv "$CLUSTER_HOME/away" "$(folder "$emptied")"
+  raftctl start "$old" "$emptied"
+  must_put c 3
+  raftctl check
+}
+
+@test "report has the former voters while the change for an emptied node is not committed" {
+  cluster_up 3 --timing fast --paper # The leader stays.
+  must_put a 1
+  wait_for converged
+  old=$(leader)
+  read -r emptied other <<< "$(followers | xargs)"
+  raftctl kill "$emptied"
+  raftctl break add before-persist --node "$other" --then kill # at the change
   rm -r "$(folder "$emptied")"
   raftctl start "$emptied"
-  wait_for "last $emptied>=3"
+  wait_for "last $emptied>=3" "down $other"
   raftctl kill "$old"
   run -6 raftctl get a --at "$emptied" --timeout 1
   raftctl report "$CLUSTER_HOME/report.html"
