@@ -10,6 +10,7 @@
 static void note_folder(struct raft_native *node, struct raft_peer_info *peer_info,
                         uint64_t folder);
 static bool is_foreign(const struct raft_native *node, const struct raft_packet *packet);
+static bool may_share_founding(const struct raft_native *node, const struct raft_packet *packet);
 static bool adopt_founding(struct raft_native *node, const struct raft_packet *packet);
 static void refuse(struct raft_native *node, struct raft_peer_info *peer_info,
                    enum raft_wait_kind kind);
@@ -70,10 +71,10 @@ bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet 
             node->founding.foreign_heard_at = node->now;
             refuse(node, peer_info, RAFT_WAIT_FOREIGN);
         }
-        /* A former leader whose founding was never committed takes this one with the next request.
-         * Copies send none until it has answered. */
-        return is_state && !stamp->is_settled && packet->state.commit == 0 &&
-               node->folders.label.founding != 0;
+        if (is_state && !has_entries && node->founding.foreign_node == packet->from) {
+            node->founding.foreign_node = 0; /* It was emptied. */
+        }
+        return is_state && may_share_founding(node, packet);
     }
     if (node->founding.foreign_node == packet->from &&
         stamp->founding == node->folders.voter_folders.founding) {
@@ -140,6 +141,21 @@ static bool is_foreign(const struct raft_native *node, const struct raft_packet 
     raft_term term = raft_founding_term(stamp->founding);
     return term != 0 &&
            (node->commit > 0 || term == raft_founding_term(folders->voter_folders.founding));
+}
+
+/* Whether this node or the sender of a state takes the founding of the other with its next request:
+ * it is empty, or its own founding was never committed. Copies send no request until all members
+ * have answered, so such nodes exchange states. */
+static bool may_share_founding(const struct raft_native *node, const struct raft_packet *packet)
+{
+    const struct raft_state *state = &packet->state;
+    if (node->folders.label.founding == 0 || state->removed != 0) {
+        return false;
+    }
+    if (!node->folders.has_entries) {
+        return node->pull.from == 0;
+    }
+    return state->commit == 0 && (!packet->stamp.is_settled || state->extent == RAFT_EXTENT_NONE);
 }
 
 /* Stores the founding in the label before the first entry is stored. So a node that lost its data

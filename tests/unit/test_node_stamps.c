@@ -70,17 +70,43 @@ static void another_founding_is_reported_if_it_has_entries(void **state)
 }
 
 /* Copies campaign only after an answer of each member. */
-static void a_member_hears_the_state_of_a_founding_that_is_not_committed(void **state)
+static void states_pass_between_foundings_if_one_node_can_join_the_other(void **state)
 {
+    const struct {
+        bool is_empty, is_settled;
+        struct raft_state state;
+        bool passes;
+    } rows[] = {{false, false, {.extent = RAFT_EXTENT_ENTRIES}, true},
+                {false, false, {.extent = RAFT_EXTENT_COMMITTED, .commit = 1}, false},
+                {false, true, {.extent = RAFT_EXTENT_ENTRIES}, false},
+                {false, true, {.extent = RAFT_EXTENT_NONE}, true},
+                {true, true, {.extent = RAFT_EXTENT_COMMITTED, .commit = 1}, true},
+                {true, true, {.extent = RAFT_EXTENT_COMMITTED, .commit = 1, .removed = 1}, false}};
     (void)state;
-    for (unsigned i = 0; i < 3; i++) {
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct raft_stamp stamp = stamp_of(3, THEIRS);
-        stamp.is_settled = i == 1;
-        begin_member();
-        deliver(3, stamp, as_state((struct raft_state){.features = 1, .commit = i == 2}));
-        assert_int_equal(raft_node_features(f->node, 3), i == 0);
+        struct raft_packet packet = as_state(rows[i].state);
+        stamp.is_settled = rows[i].is_settled;
+        packet.state.features = 1;
+        if (rows[i].is_empty) {
+            begin(3, (struct raft_node_options){.founded = OURS});
+        } else {
+            begin_member();
+        }
+        deliver(3, stamp, packet);
+        assert_int_equal(raft_node_features(f->node, 3), rows[i].passes);
         assert_int_equal(read_founding(), OURS);
     }
+}
+
+static void another_founding_is_not_reported_after_its_node_was_emptied(void **state)
+{
+    (void)state;
+    begin_member();
+    deliver(3, stamp_of(3, THEIRS), as_state((struct raft_state){.extent = RAFT_EXTENT_COMMITTED}));
+    assert_waits(RAFT_WAIT_FOREIGN, 3);
+    deliver(3, stamp_of(3, THEIRS), as_state((struct raft_state){.extent = RAFT_EXTENT_NONE}));
+    assert_waits(RAFT_WAIT_NOTHING, 0);
 }
 
 static void a_candidate_without_entries_shows_no_loss(void **state)
@@ -199,7 +225,8 @@ int main(void)
         cmocka_unit_test(a_member_takes_requests_by_their_stamps),
         cmocka_unit_test(a_member_stamps_what_it_sends),
         cmocka_unit_test(another_founding_is_reported_if_it_has_entries),
-        cmocka_unit_test(a_member_hears_the_state_of_a_founding_that_is_not_committed),
+        cmocka_unit_test(states_pass_between_foundings_if_one_node_can_join_the_other),
+        cmocka_unit_test(another_founding_is_not_reported_after_its_node_was_emptied),
         cmocka_unit_test(a_candidate_without_entries_shows_no_loss),
         cmocka_unit_test(an_older_version_is_reported_in_a_founded_cluster_only),
         cmocka_unit_test(the_leader_counts_the_named_folder_only),
