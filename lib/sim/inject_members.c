@@ -50,19 +50,30 @@ void raft_sim_inject_growth(struct raft_sim *sim)
     inject_act(sim, ADD_JOINING);
 }
 
+/* The change is forced, so it must leave a majority of disks. That holds also if a new voter joins
+ * first, because the leader has not heard it (node/folders.h). */
 void raft_sim_inject_change(struct raft_sim *sim, raft_id leader, const struct raft_config *target)
 {
     struct raft_check_config config = {0};
+    struct raft_node_status status;
+    struct raft_node *node = raft_sim_node(sim, leader);
+    uint64_t unheard = 0;
     if (!raft_config_is_valid(target)) {
         return;
     }
+    raft_node_status(node, &status);
     for (uint32_t i = 0; i < target->count; i++) {
-        uint64_t bit = UINT64_C(1) << (target->members[i].id - 1) % RAFT_AUDIT_NODES_MAX;
+        raft_id id = target->members[i].id;
+        uint64_t bit = UINT64_C(1) << (id - 1) % RAFT_AUDIT_NODES_MAX;
+        bool is_new = (raft_config_flags(&status.core.config, id) & RAFT_MEMBER_VOTER) == 0;
         config.voters |= (target->members[i].flags & RAFT_MEMBER_VOTER) != 0 ? bit : 0;
         config.joining |= (target->members[i].flags & RAFT_MEMBER_JOINING) != 0 ? bit : 0;
+        unheard |= is_new && raft_node_features(node, id) == 0 ? bit : 0;
     }
-    if (raft_check_config_can_go_on(&config, ~(raft_sim_gone(sim) | raft_sim_repairing(sim) |
-                                               raft_sim_unregistered(sim)))) {
+    uint64_t lost = raft_sim_gone(sim) | raft_sim_repairing(sim) | raft_sim_unregistered(sim);
+    struct raft_check_config first = config;
+    first.voters &= (config.voters & lost) != 0 ? ~unheard : UINT64_MAX;
+    if (raft_check_config_can_go_on(&config, ~lost) && raft_check_config_can_go_on(&first, ~lost)) {
         raft_sim_change(sim, leader, target);
     }
 }
