@@ -129,6 +129,15 @@ enum raft_error copy_check_complete(struct copy *copy, const char *job)
     return RAFT_OK;
 }
 
+void copy_warn_of_loss(const char *folder, const char *job)
+{
+    static struct copy copy;
+    if (copy_open_folder(&copy, folder) == RAFT_OK && copy_check_complete(&copy, job) != RAFT_OK) {
+        (void)fprintf(stderr, "raftnode: %s: warning: %s\n", job, copy.message);
+    }
+    copy_close(&copy);
+}
+
 enum raft_error copy_open_file(struct copy *copy, const char *file, const char *directory)
 {
     char folder[PATH_MAX] = "";

@@ -43,6 +43,9 @@ enum raft_error copy_open_folder(struct copy *copy, const char *folder) RAFT_MUS
  * is not known. */
 enum raft_error copy_check_complete(struct copy *copy, const char *job) RAFT_MUST_USE;
 
+/* Warns on stderr if the log in this folder has lost entries, or may have. */
+void copy_warn_of_loss(const char *folder, const char *job);
+
 /* Opens a backup; "-" is the standard input. It needs disk space in `directory`. */
 enum raft_error copy_open_file(struct copy *copy, const char *file,
                                const char *directory) RAFT_MUST_USE;

@@ -61,17 +61,6 @@ static void print_lost(const struct raft_log_state *state)
     raft_json_free(&json);
 }
 
-/* People choose the folder to restore from by its last entry. */
-static void warn_of_loss(const char *folder)
-{
-    static struct copy copy;
-    if (copy_open_folder(&copy, folder) == RAFT_OK &&
-        copy_check_complete(&copy, "dump") != RAFT_OK) {
-        (void)fprintf(stderr, "raftnode: dump: warning: %s\n", copy.message);
-    }
-    copy_close(&copy);
-}
-
 int dump_log(const struct node_options *options)
 {
     struct raft_log_lmdb_options store = {
@@ -80,12 +69,21 @@ int dump_log(const struct node_options *options)
     struct raft_log *log = NULL;
     char message[512] = "";
     enum raft_error error = raft_log_lmdb_open(&store, &log, message, sizeof message);
+    if (error != RAFT_OK && !options->json) { /* The warning below names a lost journal. */
+        store.repairable = true;
+        error = raft_log_lmdb_open(&store, &log, message, sizeof message);
+    }
     if (error != RAFT_OK) {
         return fail_job("dump", error, message);
     }
     error = raft_log_load(log, &state);
     if (error == RAFT_OK && options->lost) {
         print_lost(&state);
+    } else if (error == RAFT_OK && state.last > 0 && state.first > state.last &&
+               options->first < 0 && !options->json) {
+        /* People choose the folder to restore from by its last entry. */
+        (void)printf("%10" PRIu64 " %6" PRIu64 " snapshot\n", state.snapshot.index,
+                     state.snapshot.term);
     } else if (error == RAFT_OK && state.last > 0) {
         raft_index first = raft_server_find_index(options->first, state.first, state.last);
         raft_index last = raft_server_find_index(options->last, 0, state.last);
@@ -96,7 +94,7 @@ int dump_log(const struct node_options *options)
         return fail_job("dump", error, raft_error_text(error));
     }
     if (!options->lost && !options->json) {
-        warn_of_loss(options->dump);
+        copy_warn_of_loss(options->dump, "dump");
     }
     return fflush(stdout) == 0 ? 0 : fail_job("dump", RAFT_IO, "cannot write to the output");
 }

@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/process.h"
 #include "base/text.h"
+#include "copy.h"
 #include "options.h"
 #include "parts.h"
 #include "raft/config.h"
@@ -187,6 +188,9 @@ static int accept_loss(struct node_options *options)
         record.promised_index = 0;
         record.edited = 1;
         raft_shm_node_write(parts.shm, parts.self->slot, &record);
+    }
+    if (error == RAFT_OK && options->table == NULL) { /* raftctl has named the loss before. */
+        copy_warn_of_loss(options->data, "accept-loss");
     }
     if (error == RAFT_OK) {
         const struct raft_log_lmdb_options store = {

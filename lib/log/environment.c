@@ -79,8 +79,8 @@ static enum raft_error make_environment(const struct raft_table_options *options
     int code = open_largest(self, options);
     enum raft_error error = raft_environment_error(code);
     if (error != RAFT_OK) {
-        snprintf(message, message_bytes, "log: cannot open %s: %s", options->directory,
-                 mdb_strerror(code));
+        snprintf(message, message_bytes, "log: cannot open %s%s: %s", options->directory,
+                 code == ENOENT && options->read_only ? "/data.mdb" : "", mdb_strerror(code));
     } else {
         error = check_file(self);
         if (error == RAFT_OK) {

@@ -94,7 +94,7 @@ static enum raft_error open_view(const struct raft_log_lmdb_options *options, st
         error = raft_store_has_mark(store) ? RAFT_OK : RAFT_BUSY;
     }
     (void)snprintf(message, message_bytes, "log: cannot read %s/journal: %s", options->directory,
-                   raft_error_text(error));
+                   error == RAFT_NOT_FOUND ? "it is missing" : raft_error_text(error));
     return error;
 }
 

@@ -55,6 +55,17 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
 }
 
 # Removed members would not be called, and could found a second cluster.
+@test "backup: the dump of a log that has only a snapshot shows where it ends" {
+  local last
+  last=$(last_entry "$DATA" '["index"]')
+  raftctl snapshot n1 --keep 0
+  raftctl down
+  run -0 raftnode --dump "$DATA" --first -1
+  assert_output --regexp "^ *$last +1 snapshot$"
+  run -0 raftnode --dump "$DATA" --first -1 --json
+  assert_output ''
+}
+
 @test "backup: without --spec, the members of the copy join the recovered node" {
   raftctl member add
   raftctl member add --learner
@@ -110,7 +121,8 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
     rm -rf kv new
     tar -xf "$archive"
     raftnode --spec kv/cluster.json --id 2 --data new --recover kv/n5
-    assert_equal "$(raftnode --dump new --first -2 --last -2)" "$(raftnode --dump kv/n5 --first -1)"
+    assert_equal "$(raftnode --dump new --first -2 --last -2 --json)" "$(raftnode --dump kv/n5 --first -1 --json)"
+    assert_equal "$(last_entry new '["index"] - 1')" "$(raftnode --dump kv/n5 --first -1 | awk '{print $1}')"
   done
 }
 

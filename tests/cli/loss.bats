@@ -143,6 +143,11 @@ fill_journal() {
   raftnode=$(dirname "$(realpath "$RAFTCTL_BIN")")/raftnode
   run -0 "$raftnode" --dump "$CLUSTER_HOME/data/default/n1" --lost
   assert_equal "$(json '["lost"]' <<< "$output")" None
+  run -0 "$raftnode" --dump "$CLUSTER_HOME/data/default/n1" --first -1
+  assert_output --partial "dump: warning: the journal is missing or damaged"
+  cp -a "$CLUSTER_HOME/data/default/n1" "$CLUSTER_HOME/n1"
+  run -0 "$raftnode" --accept-loss --spec "$CLUSTER_HOME/data/default/cluster.json" --id 1 --data "$CLUSTER_HOME/n1"
+  assert_output --partial "accept-loss: warning: the journal is missing or damaged"
   run -65 "$raftnode" --data "$CLUSTER_HOME/data/default/n1" --backup "$CLUSTER_HOME/file"
   assert_output --partial "the journal is missing or damaged"
   run -5 raftctl start n1 --accept-loss
