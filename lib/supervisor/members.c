@@ -216,6 +216,33 @@ static void remove_gone(struct raft_supervisor *supervisor)
 /* -- following the nodes -------------------------------------------------------------------------
  */
 
+/* Reads the record of a running node whose host answers. */
+static bool read_record(const struct raft_supervisor *supervisor, const struct raft_child *child,
+                        struct raft_shm_node *record)
+{
+    return child->process.pidfd >= 0 && raft_child_read(supervisor, child, record) &&
+           record->id == child->id && (record->unknown & RAFT_SHM_SILENT) == 0;
+}
+
+/* Returns whether a watched host leads. If so, it lowers *index to the newest configuration of the
+ * nodes that have a leader: a restore takes the log back. */
+static bool follow_restore(const struct raft_supervisor *supervisor, raft_index *index)
+{
+    bool has_leader = false;
+    raft_index newest = 0;
+    for (uint32_t i = 0; raft_spec_is_watched(&supervisor->spec) && i < supervisor->children_count;
+         i++) {
+        struct raft_shm_node record;
+        if (read_record(supervisor, &supervisor->children[i], &record) && record.leader != 0 &&
+            raft_config_is_valid(&record.config)) {
+            has_leader |= record.role == RAFT_ROLE_LEADER;
+            newest = record.config_index > newest ? record.config_index : newest;
+        }
+    }
+    *index = has_leader && newest < *index ? newest : *index;
+    return has_leader;
+}
+
 /* Finds the newest configuration that a running node reports as committed and that is not joint;
  * false if none is newer than the one in cluster.json. For watched hosts the same one counts too:
  * a watcher may be missing, or a host may become silent later than its new address is known. */
@@ -224,12 +251,12 @@ static bool find_committed(const struct raft_supervisor *supervisor, struct raft
 {
     bool is_found = false;
     *index = supervisor->spec.members_index;
+    bool has_leader = follow_restore(supervisor, index);
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         const struct raft_child *child = &supervisor->children[i];
         struct raft_shm_node record;
-        if (child->process.pidfd >= 0 && raft_child_read(supervisor, child, &record) &&
-            record.id == child->id && record.config_committed != 0 &&
-            (record.unknown & RAFT_SHM_SILENT) == 0 &&
+        if (read_record(supervisor, child, &record) && record.config_committed != 0 &&
+            (!has_leader || record.leader != 0) &&
             (record.config_index > *index ||
              (record.config_index == *index && raft_spec_is_watched(&supervisor->spec))) &&
             raft_config_is_valid(&record.config) && !raft_config_is_joint(&record.config)) {

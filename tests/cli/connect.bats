@@ -90,6 +90,13 @@ teardown() { cluster_down; }
   write_members "\"${at[2]}\""
   rm n2/status
   raftctl -c far wait state n2=candidate -t 60
+  # After a restore, the newest configuration has a lower index.
+  echo '{"id": "n4", "role": "follower", "term": 1}' > n4/status
+  echo '{"index": 3, "committed": true, "members": [{"id": "n1", "as": "voter"},
+    {"id": "n4", "as": "learner", "http": "'"${at[3]}"'"}]}' > new
+  mv new n1/members
+  raftctl -c far wait event 'n3 has left' --after 0 -t 60
+  raftctl -c far wait state n4=follower -t 60
   raftctl -c far down
 }
 
