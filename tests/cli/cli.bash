@@ -30,6 +30,18 @@ slay() {
   for pid in "$@"; do await_exit "$pid"; done
 }
 
+# end_started PID..: kills those that are processes of this test, and waits for their end. The id of
+# a process that has ended earlier can belong to another test.
+end_started() {
+  local pid
+  for pid in "$@"; do
+    grep -qsx "PPid:.$$" "/proc/$pid/status" ||
+      grep -qszxF "BATS_TEST_TMPDIR=$BATS_TEST_TMPDIR" "/proc/$pid/environ" || continue
+    kill -9 "$pid" 2> /dev/null || continue
+    wait "$pid" 2> /dev/null || (($? != 127)) || await_exit "$pid" # 127: it is not a child
+  done
+}
+
 # A value out of a JSON document on stdin: json .nodes[0].id
 json() {
   python3 -c '

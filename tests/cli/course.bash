@@ -24,12 +24,7 @@ begin_course() {
 }
 
 end_course() {
-  local i
-  for i in "${!PIDS[@]}"; do
-    kill -CONT "${PIDS[i]}" 2> /dev/null || true
-    kill -KILL "${PIDS[i]}" 2> /dev/null || true
-    wait "${PIDS[i]}" 2> /dev/null || true
-  done
+  end_started "${PIDS[@]}"
   [[ -n ${BATS_TEST_COMPLETED:-} ]] || tail -n 20 "$DIR"/log.* >&2
   cd / && rm -rf "$DIR"
 }

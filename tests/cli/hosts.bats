@@ -70,8 +70,7 @@ teardown() {
   on 0 raftctl down --all > /dev/null
   local pids=("${NET[@]}")
   for file in "$DIR"/*/lib/*.pid; do [[ ! -e $file ]] || pids+=("$(< "$file")"); done
-  kill -9 "${pids[@]}" 2> /dev/null || true
-  for pid in "${pids[@]}"; do await_exit "$pid"; done
+  end_started "${pids[@]}"
 }
 
 # until_true COMMAND..: the time limit of the test ends it.

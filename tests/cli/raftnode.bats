@@ -2,23 +2,16 @@
 # SPDX-License-Identifier: MIT
 # raftnode without a supervisor: its options, its readiness line, its exit codes, its end.
 
-bats_require_minimum_version 1.5.0
-bats_load_library bats-support
-bats_load_library bats-assert
+load cli.bash
 
 setup() {
-  local raftctl=${RAFTCTL_BIN:-$BATS_TEST_DIRNAME/../../build/bin/raftctl}
-  RAFTNODE=${raftctl%/*}/raftnode
+  RAFTNODE=${RAFTCTL_BIN%/*}/raftnode
   DIR=$(mktemp -d "${BATS_TMPDIR:-/tmp}/raftnode.XXXXXX")
   PIDS=()
 }
 
 teardown() {
-  local pid
-  for pid in "${PIDS[@]}"; do
-    kill -KILL "$pid" 2> /dev/null || true
-    wait "$pid" 2> /dev/null || true
-  done
+  end_started "${PIDS[@]}"
   rm -rf "$DIR"
 }
 
@@ -357,7 +350,7 @@ put_members() {
 @test "PUT /members takes the answer of GET, and refuses voters without a majority unless forced" {
   local id nodes
   until [[ ${READY-} == ok ]]; do # A port may be taken. n3 never starts.
-    kill "${PIDS[@]}" 2> /dev/null || true
+    end_started "${PIDS[@]}"
     PORT=$((16000 - RANDOM % 6000)) nodes=
     for id in 1 2 3; do
       nodes+=",{\"id\":$id,\"slot\":$id,\"host\":\"127.0.0.1\",\"port\":$((PORT + id)),\"http_host\":\"127.0.0.1\",\"http_port\":$((PORT + id))}"
