@@ -18,6 +18,7 @@
 #include "program/process.h"
 
 enum { EVENTS = 32, CHUNK_BYTES = 65536 };
+enum { KEEP_SECONDS = 60 }; /* of an address that was looked up, and of a connection */
 
 /* The mark of libcurl's sockets in epoll. All other descriptors only wake the caller. */
 #define OF_CURL (UINT64_C(1) << 32)
@@ -41,7 +42,8 @@ struct ask {
 struct raft_probe {
     int epoll;
     int timer;
-    uint64_t wake_ms; /* of the timer; UINT64_MAX = never */
+    uint64_t wake_ms;   /* of the timer; UINT64_MAX = never */
+    uint64_t failed_ms; /* when a request last failed; 0 = never */
     CURLM *multi;
     struct ask *asks;
 };
@@ -143,13 +145,23 @@ static void set_http(struct ask *ask, const struct raft_probe_request *request)
     curl_easy_setopt(ask->easy, CURLOPT_PATH_AS_IS, 1L);
     curl_easy_setopt(ask->easy, CURLOPT_WRITEFUNCTION, keep_input);
     curl_easy_setopt(ask->easy, CURLOPT_WRITEDATA, ask);
-    /* libcurl repeats a request if a connection that it has used before breaks. */
-    curl_easy_setopt(ask->easy, CURLOPT_FRESH_CONNECT, (long)request->is_write);
-    curl_easy_setopt(ask->easy, CURLOPT_FORBID_REUSE, (long)request->is_write);
     if (request->body.bytes > 0 || strcmp(request->method, "GET") != 0) {
         curl_easy_setopt(ask->easy, CURLOPT_POSTFIELDSIZE, (long)request->body.bytes);
         curl_easy_setopt(ask->easy, CURLOPT_POSTFIELDS, ask->output);
     }
+}
+
+/* The server may have moved, so nothing from before the last failure is used again. */
+static void limit_reuse(const struct raft_probe *probe, const struct ask *ask)
+{
+    uint64_t since = (raft_clock_ms() - probe->failed_ms) / 1000;
+    long seconds = since < KEEP_SECONDS ? (long)since : KEEP_SECONDS;
+    /* libcurl repeats a request if a connection that it has used before breaks. */
+    long is_single = ask->request.method != NULL && (ask->request.is_write || seconds == 0);
+    curl_easy_setopt(ask->easy, CURLOPT_FRESH_CONNECT, is_single);
+    curl_easy_setopt(ask->easy, CURLOPT_FORBID_REUSE, is_single);
+    curl_easy_setopt(ask->easy, CURLOPT_MAXLIFETIME_CONN, seconds);
+    curl_easy_setopt(ask->easy, CURLOPT_DNS_CACHE_TIMEOUT, seconds);
 }
 
 static void begin_transfer(struct raft_probe *probe, struct ask *ask,
@@ -168,6 +180,7 @@ static void begin_transfer(struct raft_probe *probe, struct ask *ask,
     curl_easy_setopt(ask->easy, CURLOPT_QUICK_EXIT, 1L); /* Do not wait for a name server. */
 #endif
     curl_easy_setopt(ask->easy, CURLOPT_PRIVATE, ask);
+    limit_reuse(probe, ask);
     ask->answer.is_sent = true;
     ask->output = raft_malloc(request->body.bytes + 1);
     memcpy(ask->output, request->body.bytes > 0 ? request->body.data : "", request->body.bytes);
@@ -294,6 +307,7 @@ static void finish(struct raft_probe *probe, struct ask *ask)
     raft_file_close(&ask->stream);
     raft_program_end(&ask->program);
     ask->request.done(ask->request.context, &ask->answer);
+    probe->failed_ms = ask->answer.failure != NULL ? raft_clock_ms() : probe->failed_ms;
     raft_json_free(&ask->answer.text.json);
     curl_slist_free_all(ask->headers);
     free(ask->output);

@@ -36,7 +36,9 @@ struct raft_probe_request {
     char *const *argv;                    /* the answer is stdout and stderr of this command */
     const char *folder;                   /* of the command */
     uint32_t timeout_ms;
-    void (*done)(void *context, struct raft_probe_answer *answer); /* It may ask again. */
+    /* It may ask again. It sets `failure` if the wrong server has answered: after a failure, the
+     * name is looked up again. */
+    void (*done)(void *context, struct raft_probe_answer *answer);
     void *context;
 };
 

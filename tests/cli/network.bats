@@ -5,9 +5,10 @@ load cli.bash
 
 on() { nsenter -t "${NET[$1]}" -n -m -w "${@:2}" 3>&-; }
 
-# add_host NUMBER: no name server is asked, and no name has an address.
+# add_host NUMBER: no name server is asked, and only names in the file hosts have an address.
 add_host() {
-  exec 8< <(exec unshare -n -m sh -c 'mount --bind nsswitch /etc/nsswitch.conf && echo $$ && exec sleep 600' 3>&-)
+  exec 8< <(exec unshare -n -m sh -c 'mount --bind nsswitch /etc/nsswitch.conf && mount --bind hosts /etc/hosts &&
+    echo $$ && exec sleep 600' 3>&-)
   read -r "NET[$1]" <&8
   exec 8<&-
   on "$1" ip link set lo up
@@ -27,6 +28,7 @@ setup() {
   export RAFTCTL_HOME=$BATS_TEST_TMPDIR/home
   cd "$BATS_TEST_TMPDIR" || return
   echo 'hosts: files' > nsswitch
+  touch hosts
   NET=() PIDS=()
   add_host 0
   add_host 1
@@ -35,8 +37,8 @@ setup() {
 teardown() {
   [[ -n ${RAFTNODE-} ]] || return 0
   [[ -n ${BATS_TEST_COMPLETED-} ]] || tail -n 20 ./*.log >&2 || true
-  kill -9 "${PIDS[@]}" "${NET[@]}" 2> /dev/null || true
-  for pid in "${PIDS[@]}" "${NET[@]}"; do await_exit "$pid"; done
+  "$RAFTCTL_BIN" down --all > /dev/null
+  end_started "${PIDS[@]}" "${NET[@]}"
 }
 
 # describe NODE..: the files of a cluster with these nodes.
@@ -46,8 +48,9 @@ describe() {
   "$RAFTCTL_BIN" export systemd -f shop.yaml -o shop -q
 }
 
+# start NODE [HOST]
 start() {
-  nsenter -t "${NET[$1]}" -n -m -w "$RAFTNODE" --spec shop/cluster.json --id "$1" --data "$PWD/n$1" --key shop/key >> "n$1.log" 2>&1 3>&- &
+  nsenter -t "${NET[${2-$1}]}" -n -m -w "$RAFTNODE" --spec shop/cluster.json --id "$1" --data "$PWD/n$1" --key shop/key >> "n$1.log" 2>&1 3>&- &
   PIDS+=($!)
 }
 
@@ -119,6 +122,7 @@ health() { ask "$1" /health -w '%{http_code}' | tr -d '\n'; }
   printf 'name: shop\nhttp_token: SECRET\ntransport: tcp\nnodes:\n  - {id: 1, host: 10.9.0.1, port: 9200, http: 9100}\n' > shop.yaml
   "$RAFTCTL_BIN" export systemd -f shop.yaml -o shop -q
   start 1
+  until [[ $(field 1 role) == Leader ]]; do poll_pause; done
   for id in 2 3; do echo "  - {id: $id, host: 10.9.0.$id, port: 9200, http: 9100}"; done >> shop.yaml
   "$RAFTCTL_BIN" export systemd -f shop.yaml -o shop -q --update
   start 2
@@ -131,7 +135,7 @@ health() { ask "$1" /health -w '%{http_code}' | tr -d '\n'; }
   until [[ $(ask 3 /members) == *'"committed":true'*'"n3","as":"voter"'* ]]; do poll_pause; done
   change 1 '{"id": 1, "as": "none"}'
   until [[ $(field 3 role) == Leader ]]; do poll_pause; done
-  kill -9 "${PIDS[0]}" 2> /dev/null || true
+  end_started "${PIDS[0]}"
   on 2 ip addr flush dev br0
   on 2 ip addr add 10.9.0.22/24 dev br0
   sed -i 's/10.9.0.2,/10.9.0.22,/' shop.yaml
@@ -145,6 +149,32 @@ health() { ask "$1" /health -w '%{http_code}' | tr -d '\n'; }
   rm -r n2
   start 2
   until [[ $(field 22 leader) == n3 ]]; do poll_pause; done
+}
+
+@test "network: connect follows a name to another address, also if a node answers at the former one" {
+  add_host 2
+  printf '10.9.0.1 db1.test\n10.9.0.2 db2.test\n' > hosts
+  describe "host: db1.test" "host: db2.test"
+  start 1
+  start 2
+  on 0 "$RAFTCTL_BIN" connect shop/cluster.json
+  on 0 "$RAFTCTL_BIN" wait leader --timeout 60s
+  for first in 2 1; do
+    end_started "${PIDS[@]}"
+    PIDS=()
+    printf '10.9.0.%s db1.test\n10.9.0.%s db2.test\n' "$first" $((3 - first)) > hosts
+    start 1 "$first"
+    start 2 $((3 - first))
+    end=$((SECONDS + 45)) # By default, libcurl keeps an address for 60 s.
+    until [[ $(health 1) == *200 ]]; do poll_pause; done
+    for node in n1 n2; do
+      until [[ $(on 0 "$RAFTCTL_BIN" status "$node" -o term) == "$(field 1 term)" ]]; do
+        ((SECONDS < end))
+        poll_pause
+      done
+    done
+    on 0 "$RAFTCTL_BIN" put key "$first" --timeout 60s
+  done
 }
 
 @test "network: a node without a leader names the host name that has no address" {
