@@ -193,7 +193,7 @@ static void look_around(void *context, enum raftctl_error error, const void *res
 
 static void a_callback_of_close_may_use_the_node(void **state)
 {
-    struct raftctl_node *node = open_node(2); /* Nobody adds it, so it has no leader. */
+    struct raftctl_node *node = open_node(2); /* n2 is no member, so it never has a leader. */
     struct raftctl_node *seen = node;
     (void)state;
     assert_int_equal(raftctl_submit(node, "x", 1, look_around, &seen), RAFTCTL_OK);
