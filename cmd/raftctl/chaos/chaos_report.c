@@ -138,7 +138,9 @@ static void print_answers(const struct chaos *chaos, int code, struct raft_json 
     }
     char why[128] = "";
     if (chaos->has_few_answers) {
-        append(why, sizeof why, "fewer than %d requests were answered; a longer --for sends more",
+        append(why, sizeof why,
+               "fewer than %d requests were answered, too few for a verdict; a longer --for sends "
+               "more",
                CHAOS_ANSWERS_ENOUGH);
     } else if (clients->answers.undecided != NULL) {
         append(why, sizeof why, "a key had %s", clients->answers.undecided);
