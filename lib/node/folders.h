@@ -64,6 +64,7 @@ struct raft_node_founding {
     bool was_allowed;  /* founding was allowed at the last query */
     bool is_requested; /* the next configuration is a founding, although the log has entries */
     struct raft_node_wait reported;
+    struct raft_config searched; /* see raft_node_await_search() */
 };
 
 /* Makes the id of a founding. Its low bits stand for the term of its entry if that is the first one
@@ -123,6 +124,8 @@ void raft_node_later_describe(const struct raft_native *node, struct raft_state 
 
 /* founding.c */
 void raft_node_founding_begin(struct raft_native *node);
+/* Whether a node with data may exist that has not had the time to answer. */
+bool raft_node_founding_listens(const struct raft_native *node);
 /* Notes what a message or a state shows of the sender's log. */
 void raft_node_founding_note_packet(struct raft_native *node, struct raft_peer_info *peer_info,
                                     const struct raft_packet *packet);

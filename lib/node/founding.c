@@ -49,6 +49,24 @@ void raft_node_founding_begin(struct raft_native *node)
     node->founding.due = node->now + (is_empty_founder(node) ? 0 : silence_time(node));
 }
 
+void raft_native_await_search(struct raft_node *base, const struct raft_config *nodes)
+{
+    raft_native_of(base)->founding.searched = *nodes;
+}
+
+bool raft_node_founding_listens(const struct raft_native *node)
+{
+    const struct raft_config *searched = &node->founding.searched;
+    for (uint32_t i = 0; i < searched->count; i++) {
+        const struct raft_peer_info *peer_info =
+            raft_node_find_peer_info(node, searched->members[i].id);
+        if (peer_info == NULL || (peer_info->folder == 0 && !peer_info->is_empty)) {
+            return true;
+        }
+    }
+    return node->now < node->founding.listens_until;
+}
+
 /* A node with entries notes whether another node has entries too (the "witness"), and who waits for
  * its backup. An empty node notes who is empty, and listens longer after it has seen entries; after
  * committed ones it listens for ever, so it never founds. options.founder is the node that a
@@ -102,7 +120,7 @@ void raft_node_founding_describe(const struct raft_native *node, struct raft_sta
 
 raft_id raft_node_founding_awaits(const struct raft_native *node)
 {
-    bool is_ready = !node->folders.has_entries && node->now >= node->founding.listens_until;
+    bool is_ready = !node->folders.has_entries && !raft_node_founding_listens(node);
     return is_ready && node->options.founding != RAFT_FOUNDING_NEVER ? node->options.founder : 0;
 }
 
@@ -111,7 +129,7 @@ bool raft_node_founding_is_allowed(struct raft_native *node)
     const struct raft_node_options *options = &node->options;
     if (node->folders.label.folder == 0 || node->folders.label.founding != 0 ||
         node->folders.has_entries || options->founding == RAFT_FOUNDING_NEVER ||
-        node->now < node->founding.listens_until) {
+        raft_node_founding_listens(node)) {
         return false;
     }
     const struct founder_answers answers = count_answers(node);
@@ -321,8 +339,7 @@ static void consider_restore(struct raft_native *node)
     raft_id self = node->options.core.id;
     struct raft_config_at newest;
     if (node->founding.is_requested || node->founding.witness != 0 || voter_folders->count < 2 ||
-        node->now < node->founding.listens_until ||
-        raft_metadata_find_voter(voter_folders, self) == NULL ||
+        raft_node_founding_listens(node) || raft_metadata_find_voter(voter_folders, self) == NULL ||
         (node->options.config.count == 1 && node->options.founding != RAFT_FOUNDING_MAJORITY) ||
         !raft_config_at(node->core, UINT64_MAX, &newest)) {
         return;
@@ -403,7 +420,7 @@ static struct raft_node_wait find_founder_wait(struct raft_native *node)
     if (options->founding == RAFT_FOUNDING_NEVER || node->founding.listens_until == UINT64_MAX ||
         (node->founding.witness != 0 && node->now < node->founding.listens_until)) {
         wait.kind = RAFT_WAIT_LEADER;
-    } else if (node->now < node->founding.listens_until) {
+    } else if (raft_node_founding_listens(node)) {
         wait.kind = RAFT_WAIT_LISTENS;
     } else {
         wait.kind = options->founding == RAFT_FOUNDING_ALL ? RAFT_WAIT_ALL : RAFT_WAIT_MAJORITY;

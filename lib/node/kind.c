@@ -288,6 +288,11 @@ void raft_node_resume(struct raft_node *node)
     CALL(resume, node);
 }
 
+void raft_node_await_search(struct raft_node *node, const struct raft_config *nodes)
+{
+    CALL(await_search, node, nodes);
+}
+
 void raft_node_abandon(struct raft_node *node)
 {
     CALL(abandon, node);

@@ -80,6 +80,7 @@ struct raft_node_kind {
     void (*resume)(struct raft_node *node);
     void (*abandon)(struct raft_node *node);
     void (*pause_timers)(struct raft_node *node, uint32_t paused);
+    void (*await_search)(struct raft_node *node, const struct raft_config *nodes);
     void (*recall_loss)(struct raft_node *node, raft_index lost);
     void (*recall_difference)(struct raft_node *node, raft_index differs);
     void (*ignore_differences)(struct raft_node *node);

@@ -76,8 +76,8 @@ bool raft_node_later_may_be_newest(const struct raft_native *node)
             return false;
         }
     }
-    return newest.config.count > 1 || (node->options.copies != RAFT_COPIES_ASSUME &&
-                                       node->now >= node->founding.listens_until);
+    return newest.config.count > 1 ||
+           (node->options.copies != RAFT_COPIES_ASSUME && !raft_node_founding_listens(node));
 }
 
 /* Even a disk that is not known to be a copy may be from before the cluster grew. */
@@ -91,7 +91,7 @@ bool raft_node_later_may_be_outgrown(const struct raft_native *node)
         const struct raft_peer_info *peer_info =
             raft_node_find_peer_info(node, others->members[i].id);
         if (may_be_later(node, others->members[i].id) &&
-            (node->now < node->founding.listens_until ||
+            (raft_node_founding_listens(node) ||
              (peer_info != NULL && peer_info->commit >= raft_tail_next(&node->tail)))) {
             return true;
         }

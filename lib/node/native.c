@@ -269,6 +269,7 @@ const struct raft_node_kind raft_native_kind = {
     .resume = resume,
     .abandon = abandon,
     .pause_timers = pause_timers,
+    .await_search = raft_native_await_search,
     .recall_loss = recall_loss,
     .recall_difference = recall_difference,
     .ignore_differences = ignore_differences,

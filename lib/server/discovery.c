@@ -15,12 +15,13 @@
 #include "server/http.h"
 #include "server/internal.h"
 #include "server/mailbox.h"
-#include "server/resolver.h"
+#include "server/tried.h"
 
 /* A node that was not heard for so many election timeouts, or up to twice as long, is tried at its
  * next address. The time is random, so that two nodes that both search do not keep missing each
  * other. */
 enum { SILENT_TIMEOUTS = 4, NS_PER_US = 1000 };
+#define FIRST_TRY_NS_MAX UINT64_C(3000000000) /* A founding may wait for the first tries. */
 
 struct peer {
     raft_id id;                      /* 0 = free */
@@ -29,11 +30,14 @@ struct peer {
     struct raft_endpoint used;       /* numeric, known to comms; port 0 = none */
     char unresolved[64];             /* its name that had no address at the last look-up */
     bool uses_given;                 /* tries this one, not the one in the log */
+    bool was_heard;                  /* by this process */
     bool is_checked;                 /* its name was looked up because it seemed to have moved */
     uint32_t attempt;                /* counts through the addresses of its name */
     uint32_t answered;               /* the attempt at which it last answered */
     uint64_t silent_since;           /* when it was last heard, or another endpoint was tried */
     uint64_t retry_ns;               /* of silence, before the next endpoint is tried */
+    bool is_untried; /* it was never heard, and its given name may have an untried address */
+    struct raft_tried tried; /* meanwhile */
 };
 
 struct raft_discovery {
@@ -98,6 +102,27 @@ static void choose_retry_time(struct raft_discovery *discovery, struct peer *nod
     node->retry_ns = least + raft_random_below(&discovery->random, least);
 }
 
+static uint64_t find_retry_time(const struct peer *node)
+{
+    return node->is_untried && node->retry_ns > FIRST_TRY_NS_MAX ? FIRST_TRY_NS_MAX
+                                                                 : node->retry_ns;
+}
+
+static void set_untried(struct raft_discovery *discovery, struct peer *node, bool is_untried)
+{
+    struct raft_config nodes = {.count = 0};
+    if (node->is_untried == is_untried) {
+        return;
+    }
+    node->is_untried = is_untried;
+    for (uint32_t i = 0; i < discovery->nodes_end; i++) {
+        if (discovery->nodes[i].is_untried) {
+            nodes.members[nodes.count++].id = discovery->nodes[i].id;
+        }
+    }
+    raft_node_await_search(discovery->server->node, &nodes);
+}
+
 static void introduce(struct raft_discovery *discovery, struct peer *node,
                       const struct raft_endpoint *endpoint)
 {
@@ -106,6 +131,7 @@ static void introduce(struct raft_discovery *discovery, struct peer *node,
         return;
     }
     node->used = *endpoint;
+    node->silent_since = node->is_untried ? raft_clock_ns() : node->silent_since;
     enum raft_error error = raft_comms_introduce(server->comms, endpoint);
     if (error != RAFT_OK) {
         raft_errors_say(server->errors, RAFT_LINE_ERROR, "cannot reach n%u at %s:%u: %s",
@@ -169,6 +195,10 @@ static void handle_resolved(struct raft_discovery *discovery, const struct raft_
             (is_self(discovery, node) && discovery->keyless == NULL)) {
             continue;
         }
+        if (node->is_untried && strcmp(node->given.host, answer->name) == 0 &&
+            !raft_tried_skip(&node->tried, answer, &node->attempt)) {
+            set_untried(discovery, node, !answer->is_whole);
+        }
         bool was_unresolved = strcmp(node->unresolved, answer->name) == 0;
         if (answer->count > 0 && is_self(discovery, node)) {
             set_source_address(discovery, answer, AF_INET);
@@ -190,14 +220,19 @@ static void handle_resolved(struct raft_discovery *discovery, const struct raft_
     }
 }
 
-/* Whether a member may be somewhere else. A node that joins knows no members yet. */
-static bool can_move(const struct raft_discovery *discovery, const struct peer *node)
+/* A node that joins knows no members yet. */
+static bool may_be_member(const struct raft_discovery *discovery, const struct peer *node)
 {
     const struct raft_config *config = &discovery->server->publisher.record.config;
+    return config->count == 0 || raft_config_flags(config, node->id) != 0;
+}
+
+/* Whether a node may be somewhere else. */
+static bool can_move(const struct peer *node)
+{
     union raft_socket_address address;
     const struct raft_endpoint *endpoint = choose_endpoint(node);
     return endpoint->port != 0 &&
-           (config->count == 0 || raft_config_flags(config, node->id) != 0) &&
            (has_two_endpoints(node) || raft_endpoint_parse(endpoint, &address) != RAFT_OK);
 }
 
@@ -208,7 +243,8 @@ static bool needs_search(const struct raft_discovery *discovery, const struct pe
     if (is_self(discovery, node)) {
         return discovery->keyless != NULL && (record->leader == 0 || node->unresolved[0] != '\0');
     }
-    return discovery->since != 0 && can_move(discovery, node);
+    return discovery->since != 0 && can_move(node) &&
+           (record->leader == 0 || may_be_member(discovery, node));
 }
 
 /* Whether a silent node has sent something from another host. Comms drops that, or cannot answer.
@@ -217,7 +253,7 @@ static bool has_moved(const struct raft_discovery *discovery, const struct peer 
 {
     struct raft_comms_counters counters;
     uint64_t timeout = discovery->server->options.node.core.election_timeout * NS_PER_US;
-    if (node->is_checked || (node->silent_since != 0 && now - node->silent_since < timeout)) {
+    if (node->is_checked || (node->was_heard && now - node->silent_since < timeout)) {
         return false;
     }
     raft_comms_counters(discovery->server->comms, &counters);
@@ -231,7 +267,8 @@ static uint64_t search(struct raft_discovery *discovery, struct peer *node, uint
 {
     uint64_t silent_since =
         node->silent_since > discovery->since ? node->silent_since : discovery->since;
-    if (now - silent_since >= node->retry_ns) {
+    if (now - silent_since >= find_retry_time(node)) {
+        raft_tried_add(&node->tried, &node->used);
         node->uses_given = !node->uses_given;
         node->attempt += !has_two_endpoints(node) || node->uses_given;
         node->silent_since = silent_since = now;
@@ -245,7 +282,7 @@ static uint64_t search(struct raft_discovery *discovery, struct peer *node, uint
         node->attempt = 0;
         resolve_and_introduce(discovery, node);
     }
-    return silent_since + node->retry_ns;
+    return silent_since + find_retry_time(node);
 }
 
 uint64_t raft_discovery_turn(struct raft_discovery *discovery, uint64_t sleep)
@@ -308,6 +345,8 @@ void raft_discovery_begin(struct raft_server *server, const struct raft_known_en
         node->given = known->list[i];
         if (raft_endpoint_parse(&node->given, &address) == RAFT_OK) {
             node->used = node->given;
+        } else if (node->given.port != 0) {
+            set_untried(discovery, node, !is_self(discovery, node));
         }
     }
 }
@@ -318,6 +357,7 @@ void raft_discovery_offer(struct raft_discovery *discovery, const struct raft_en
     if (node == NULL) {
         return;
     }
+    set_untried(discovery, node, false);
     node->given = *endpoint;
     node->uses_given = true;
     node->used = (struct raft_endpoint){.port = 0}; /* The program may repeat it on purpose. */
@@ -373,7 +413,7 @@ const char *raft_discovery_cause(struct raft_discovery *discovery)
 {
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         const struct peer *node = &discovery->nodes[i];
-        if (node->unresolved[0] != '\0' && can_move(discovery, node)) {
+        if (node->unresolved[0] != '\0' && can_move(node) && may_be_member(discovery, node)) {
             (void)snprintf(discovery->cause, sizeof discovery->cause,
                            "the name of n%u has no address: %s", node->id, node->unresolved);
             return discovery->cause;
@@ -423,7 +463,9 @@ static void note_message(void *context, bool outgoing, const struct raft_message
     struct peer *node = is_heard ? find_node(discovery, message->from) : NULL;
     if (node != NULL) {
         node->silent_since = raft_clock_ns();
+        node->was_heard = true;
         node->is_checked = false;
+        set_untried(discovery, node, false);
         node->answered = message->type != RAFT_MESSAGE_APPEND ? node->attempt : node->answered;
     }
 }

@@ -8,6 +8,9 @@
  * that was restored on other hosts, whose log has the old ones. A follower hears only its leader,
  * so it searches only without a leader. The addresses of one name are tried in turn too.
  *
+ * Silence of a node with a name shows nothing until all addresses of that name were tried. Until
+ * then this node does not found a cluster: see raft_node_await_search().
+ *
  * A node without a key also looks up its own name, because it must send from that address.
  *
  * Without names and without endpoints in the log there is nothing to do, and no thread.

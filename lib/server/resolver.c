@@ -80,7 +80,8 @@ static void resolve(int family, bool wants_all, struct raft_resolved *answer)
 {
     union raft_socket_address first = {.any.sa_family = AF_UNSPEC};
     int code = add_addresses(family == AF_UNSPEC ? AF_INET : family, answer, &first);
-    if (family == AF_UNSPEC && (wants_all || answer->count == 0)) {
+    answer->is_whole = family != AF_UNSPEC || wants_all || answer->count == 0;
+    if (family == AF_UNSPEC && answer->is_whole) {
         (void)add_addresses(AF_INET6, answer, &first); /* The first error is reported. */
     }
     if (answer->count == 0 && first.any.sa_family != AF_UNSPEC) {

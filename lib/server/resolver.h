@@ -17,6 +17,7 @@ struct raft_resolved {
     /* Those to which this host has a route, IPv4 first. If it has none, the first address. */
     union raft_socket_address addresses[RAFT_RESOLVED_MAX];
     uint32_t count; /* 0 = not found */
+    bool is_whole;  /* no family was left out */
     char why[96];   /* it was not found */
 };
 

@@ -25,6 +25,7 @@ static const struct {
     {"two.test", "127.0.0.1"},    {"both.test", "127.0.0.1"},
     {"both.test", "::1"},         {"unrouted.test", "255.255.255.255"},
     {"unrouted.test", "::1"},     {"lost.test", "255.255.255.255"},
+    {"dual.test", "127.0.0.9"},   {"dual.test", "::1"},
 };
 
 static atomic_bool is_zone_empty;
@@ -315,6 +316,57 @@ static void the_addresses_of_a_name_are_tried_in_turn(void **state)
         &(struct hosts){.own = {"127.0.0.1", "127.0.0.1"}, .seen = {"two.test", "two.test"}});
 }
 
+/* n3 is a silent socket at the last address of its name. n1 and n2 are a majority, but must ask
+ * there before they found a cluster. */
+static void check_founding(const char *name, int family)
+{
+    struct raft_server *servers[NODES];
+    pthread_t threads[NODES];
+    char paths[NODES][96];
+    char silent[64];
+    char byte;
+    struct raft_endpoint last = {.port = (uint16_t)strtol(strchr(endpoints[2], ':') + 1, NULL, 10)};
+    union raft_socket_address address;
+    (void)snprintf(last.host, sizeof last.host, "%s", family == AF_INET ? "127.0.0.1" : "::1");
+    (void)snprintf(silent, sizeof silent, "%s:%u", name, last.port);
+    assert_int_equal(raft_endpoint_parse(&last, &address), RAFT_OK);
+    int fd = socket(family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    assert_int_equal(bind(fd, &address.any, raft_endpoint_bytes(&address)), 0);
+    for (uint32_t i = 0; i < NODES; i++) {
+        char own[64];
+        const struct raft_server_place others[] = {{2 - i, NULL, endpoints[1 - i]},
+                                                   {3, NULL, silent}};
+        struct raft_server_config config = make_config(make_probe(), NULL);
+        (void)snprintf(paths[i], sizeof paths[i], "%s/n%u", directory, i + 1);
+        (void)snprintf(own, sizeof own, "both.test%s", strchr(endpoints[i], ':'));
+        config.working_dir = paths[i];
+        config.self = (struct raft_server_place){.id = i + 1, .endpoint = own};
+        config.others = others;
+        config.others_count = 2;
+        config.election_timeout = 50000;
+        config.heartbeat_interval = 5000;
+        servers[i] = open_server(&config);
+    }
+    for (uint32_t i = 0; i < NODES; i++) {
+        threads[i] = start_loop(servers[i]);
+    }
+    assert_int_equal(raft_server_wait_leader(servers[0], TIMEOUT_MS, NULL, NULL), RAFT_OK);
+    assert_int_equal(recv(fd, &byte, 1, 0), 1);
+    assert_int_equal(close(fd), 0);
+    for (uint32_t i = 0; i < NODES; i++) {
+        end_loop(&servers[i], threads[i]);
+        remove_files(paths[i]);
+    }
+}
+
+static void founders_first_ask_at_each_address_of_a_name(void **state)
+{
+    (void)state;
+    check_founding("two.test", AF_INET);
+    need_ipv6();
+    check_founding("dual.test", AF_INET6);
+}
+
 static void idle_nodes_sleep_and_rarely_ask_for_names(void **state)
 {
     static const uint8_t key[RAFT_KEY_BYTES] = {1};
@@ -339,6 +391,7 @@ int main(void)
         CASE(a_node_sends_from_the_address_of_its_name),
         CASE(a_node_sends_from_its_own_address),
         CASE(nodes_may_share_a_name),
+        CASE(founders_first_ask_at_each_address_of_a_name),
         CASE(idle_nodes_sleep_and_rarely_ask_for_names),
         CASE(the_addresses_of_a_name_are_tried_in_turn),
     };

@@ -49,6 +49,28 @@ static void an_empty_founder_listens_and_then_needs_enough_answers(void **state)
     }
 }
 
+static void a_founder_listens_while_the_host_searches_for_a_silent_node(void **state)
+{
+    const struct raft_config both = {.count = 2, .members = {{.id = 2}, {.id = 3}}};
+    const struct raft_config second = {.count = 1, .members = {{.id = 2}}};
+    (void)state;
+    for (int answers = 0; answers < 2; answers++) {
+        begin(3, (struct raft_node_options){.core.election_timeout = T});
+        raft_node_await_search(f->node, &both);
+        say_empty(2);
+        run_until(20 * T);
+        assert_waits(RAFT_WAIT_LISTENS, 0);
+        assert_int_equal(read_status().role, RAFT_ROLE_FOLLOWER);
+        if (answers) {
+            say_empty(3);
+        } else {
+            raft_node_await_search(f->node, &second);
+        }
+        run_until(now + T / 5);
+        assert_int_equal(read_status().role, RAFT_ROLE_CANDIDATE);
+    }
+}
+
 static void entries_of_others_delay_a_founder_and_committed_ones_stop_it(void **state)
 {
     const struct {
@@ -234,6 +256,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_empty_founder_listens_and_then_needs_enough_answers),
+        cmocka_unit_test(a_founder_listens_while_the_host_searches_for_a_silent_node),
         cmocka_unit_test(entries_of_others_delay_a_founder_and_committed_ones_stop_it),
         cmocka_unit_test(a_founder_that_shows_entries_is_not_empty_any_more),
         cmocka_unit_test(a_node_that_never_founds_grants_no_vote),
