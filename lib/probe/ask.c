@@ -28,6 +28,7 @@ struct ask {
     struct raft_probe_request request; /* its texts are not valid */
     struct raft_probe_answer answer;
     bool is_over;
+    bool has_head; /* the HTTP header is whole */
     uint64_t end_ms;
     CURL *easy; /* for TCP it only connects */
     struct curl_slist *headers;
@@ -130,6 +131,16 @@ static size_t keep_input(char *data, size_t item_bytes, size_t bytes, void *cont
     return bytes;
 }
 
+/* libcurl's header callback. It reports no error if the connection ends within the header. */
+static size_t note_header(char *line, size_t item_bytes, size_t bytes, void *context)
+{
+    struct ask *ask = context;
+    bool is_status = bytes >= strlen("HTTP/") && memcmp(line, "HTTP/", strlen("HTTP/")) == 0;
+    (void)item_bytes;
+    ask->has_head = !is_status && (ask->has_head || line[0] == '\r' || line[0] == '\n');
+    return bytes;
+}
+
 static void set_http(struct ask *ask, const struct raft_probe_request *request)
 {
     const char *headers[] = {"Expect:", request->header,
@@ -145,6 +156,8 @@ static void set_http(struct ask *ask, const struct raft_probe_request *request)
     curl_easy_setopt(ask->easy, CURLOPT_PATH_AS_IS, 1L);
     curl_easy_setopt(ask->easy, CURLOPT_WRITEFUNCTION, keep_input);
     curl_easy_setopt(ask->easy, CURLOPT_WRITEDATA, ask);
+    curl_easy_setopt(ask->easy, CURLOPT_HEADERFUNCTION, note_header);
+    curl_easy_setopt(ask->easy, CURLOPT_HEADERDATA, ask);
     if (request->body.bytes > 0 || strcmp(request->method, "GET") != 0) {
         curl_easy_setopt(ask->easy, CURLOPT_POSTFIELDSIZE, (long)request->body.bytes);
         curl_easy_setopt(ask->easy, CURLOPT_POSTFIELDS, ask->output);
@@ -252,7 +265,7 @@ static void take_transfer(struct raft_probe *probe, const CURLMsg *message)
         end(ask, curl_easy_strerror(result), false);
     } else if (ask->request.method != NULL) {
         curl_easy_getinfo(ask->easy, CURLINFO_RESPONSE_CODE, status);
-        end(ask, NULL, *status / 100 == 2);
+        end(ask, ask->has_head ? NULL : "the answer ends within its header", *status / 100 == 2);
     } else {
         curl_easy_getinfo(ask->easy, CURLINFO_ACTIVESOCKET, &fd);
         ask->stream = fcntl(fd, F_DUPFD_CLOEXEC, 0);

@@ -187,7 +187,8 @@ struct mock {
     int connection;
     char url[64];
     const char *replies[3];
-    bool resets; /* the connection after each reply */
+    bool resets;   /* the connection after each reply */
+    bool hangs_up; /* closes the connection after a reply */
     int requests;
     bool is_done;
     struct raft_probe_answer answer;
@@ -236,7 +237,8 @@ static void serve(struct mock *mock)
     char request[1024];
     bool has_request = read(mock->connection, request, sizeof request) > 0;
     const char *reply = has_request ? mock->replies[mock->requests++] : "";
-    if (reply != NULL && (write(mock->connection, reply, strlen(reply)) <= 0 || mock->resets)) {
+    if (reply != NULL &&
+        (write(mock->connection, reply, strlen(reply)) <= 0 || mock->resets || mock->hangs_up)) {
         const struct linger linger = {.l_onoff = mock->resets};
         setsockopt(mock->connection, SOL_SOCKET, SO_LINGER, &linger, sizeof linger);
         close(mock->connection);
@@ -279,6 +281,15 @@ static void test_a_write_is_not_repeated(void **state)
     run(mock, (struct raft_probe_request){.method = "PUT", .is_write = true});
     assert_true(mock->answer.failure != NULL && mock->answer.is_sent);
     assert_int_equal(mock->requests, 2);
+}
+
+static void test_a_part_of_a_header_is_no_answer(void **state)
+{
+    struct mock *mock = *state;
+    mock->replies[0] = "HTTP/1.1 200 OK\r\n";
+    mock->hangs_up = true;
+    run(mock, (struct raft_probe_request){.method = "GET"});
+    assert_true(mock->answer.failure != NULL && mock->answer.is_sent);
 }
 
 static void test_no_proxy_and_no_redirect(void **state)
@@ -353,6 +364,8 @@ int main(void)
         cmocka_unit_test_teardown(test_names_of_a_leader, remove_probes),
         cmocka_unit_test_teardown(test_a_host_is_not_the_end_of_another, remove_probes),
         cmocka_unit_test_setup_teardown(test_a_write_is_not_repeated, open_mock, close_mock),
+        cmocka_unit_test_setup_teardown(test_a_part_of_a_header_is_no_answer, open_mock,
+                                        close_mock),
         cmocka_unit_test_setup_teardown(test_no_proxy_and_no_redirect, open_mock, close_mock),
         cmocka_unit_test_setup_teardown(test_silence_is_unknown_and_a_closed_port_is_not, open_mock,
                                         close_mock),
