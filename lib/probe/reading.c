@@ -229,6 +229,12 @@ const char *raft_probe_other_leader(const struct raft_probe_reading *reading)
 {
     const char *leader = find_value(reading, RAFT_RECIPE_LEADER);
     raft_id id = 0;
+    bool has_self = raft_probe_find(reading, RAFT_RECIPE_SELF) != RAFT_RECIPE_STEPS_MAX;
+    for (uint32_t i = 0; has_self && i < reading->spec->nodes_count; i++) {
+        if (reading->selves[i][0] == '\0') { /* It may be the leader. */
+            return NULL;
+        }
+    }
     return leader != NULL && strcmp(leader, "0") != 0 && !read_leader(reading, leader, &id) ? leader
                                                                                             : NULL;
 }
