@@ -86,9 +86,8 @@ static void take_members(void *context, struct raft_probe_answer *answer)
         probes.members = raft_json_take(json, "members");
         probes.has_one_port = has_one_port;
         probes_write_note(); /* before the record, which makes the supervisor read it */
-        known.config = config;
-        known.config_index = (raft_index)raft_json_integer(json, "index", 0);
-        known.config_committed = raft_json_bool(json, "committed", false);
+        members_set(&config, (raft_index)raft_json_integer(json, "index", 0),
+                    raft_json_bool(json, "committed", false));
     }
     raft_json_free(&json);
     check_redirects();
@@ -98,8 +97,14 @@ void members_ask(void)
 {
     static const struct raft_recipe_step step = {RAFT_RECIPE_HTTP, .target = "GET {port}/members"};
     char why[256];
-    is_asking = is_asking || clients_ask(&step, (struct raft_recipe_words){0},
-                                         (struct raft_probe_request){.done = take_members}, why);
+    if (probes.recipe.has_rest) {
+        is_asking =
+            is_asking || clients_ask(&step, (struct raft_recipe_words){0},
+                                     (struct raft_probe_request){.done = take_members}, why);
+    } else if (probes.recipe.is_etcd && !probes.has_wire_facts &&
+               !raft_spec_is_watched(&server.parts->spec)) {
+        members_ask_etcd(); /* While the messages give the facts, no member has changed. */
+    }
 }
 
 const char *members_cause(void)
@@ -107,8 +112,22 @@ const char *members_cause(void)
     return warning;
 }
 
+void members_set(const struct raft_config *config, raft_index index, bool is_committed)
+{
+    known.config = *config;
+    known.config_index = index;
+    known.config_committed = is_committed;
+}
+
 void members_status(struct raft_status *core)
 {
+    const struct raft_spec *spec = &server.parts->spec;
+    for (uint32_t i = probes.recipe.is_etcd ? core->config.count : 0; i-- > 0;) {
+        raft_id id = core->config.members[i].id; /* a founder, which may have left */
+        if (raft_spec_find(spec, id) == NULL) {
+            (void)raft_config_set(&core->config, id, 0);
+        }
+    }
     if (known.config.count > 0) {
         core->config = known.config;
         core->config_index = known.config_index;

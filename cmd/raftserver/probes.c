@@ -413,9 +413,7 @@ void probes_poll(void)
         probes_write_note();
         read_notes();
         clients_set_up();
-        if (probes.recipe.has_rest) {
-            members_ask();
-        }
+        members_ask();
     }
     if (probes.recipe.probes_count > 0 || !probes.is_set_up) {
         raft_probe_wake(probes.asker, (uint32_t)(noted_ms + note_ms - now));

@@ -41,11 +41,17 @@ void probes_write_note(void);
 
 /* -- members.c: for a raftnode on another host ------------------------------------------------- */
 
+/* Asks for the members, if this kind of server tells them. */
 void members_ask(void);
 /* Returns a warning if the members know another HTTP address of this node, else "". */
 const char *members_cause(void);
+void members_set(const struct raft_config *config, raft_index index, bool is_committed);
 /* Sets the configuration, if it was read. */
 void members_status(struct raft_status *core);
+
+/* -- members_etcd.c ---------------------------------------------------------------------------- */
+
+void members_ask_etcd(void);
 
 /* -- watch.c: for any node that runs elsewhere ------------------------------------------------- */
 

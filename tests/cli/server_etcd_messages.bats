@@ -2,8 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Debian's etcd with `wire: etcd`: breakpoints, steps and the rules.
 
-bats_require_minimum_version 1.5.0
-load raftctl.bash
+load cli.bash
 
 setup() { cluster_up 3 --like etcd; }
 teardown() {
@@ -23,6 +22,19 @@ teardown() {
   raftctl continue
   [ "$(raftctl get colour)" = blue ]
   raftctl check | grep -E '^one_vote +ok'
+}
+
+@test "etcd: removed members do not count for the quorum" {
+  must_put colour blue
+  node=$(raftctl status followers -o id | head -n 1)
+  other=$(raftctl port "n$((${node#n} % 3 + 1))")
+  IFS=', ' read -r id _ < <(etcdctl --endpoints "$other" member list | grep " $node,")
+  # A request without an answer may have worked.
+  until [[ $(etcdctl --endpoints "$other" member remove "$id" 2>&1) =~ removed\ from|member\ not\ found ]]; do poll_pause; done
+  until [[ $(raftctl status --json) == *'"voters":2,'* ]]; do poll_pause; done
+  must_put colour green
+  run -0 raftctl status --json
+  refute_output --regexp '"voters":\[[^]]*"'"$node"
 }
 
 @test "etcd: a change of members ends the rules until the cluster is deleted" {

@@ -229,6 +229,9 @@ static void note_before(struct chaos *chaos)
         bool has_died = node->process == RAFT_SHM_PROCESS_BACKOFF ||
                         (node->process == RAFT_SHM_PROCESS_DOWN && node->service.exit_asked == 0 &&
                          node->service.exit_code == RAFT_SHM_EXIT_PROGRAM);
+        if (has_died && node->member == 0) { /* etcd ends when it is removed. */
+            continue;
+        }
         if (has_died) {
             say(call, "n%u has died before this run%s%s", node->id,
                 node->service.failure[0] != 0 ? ": " : "", node->service.failure);
@@ -290,6 +293,7 @@ static int run_chaos(struct call *call)
     must(call_open(call, false));
     chaos_choose(&chaos);
     note_before(&chaos);
+    (void)chaos_choose_faults(&chaos); /* Sets lacks_files, also for a run that ends early. */
     chaos_guard_start(call, &chaos.before, &chaos.guard);
     script_child_open(call, &chaos.child);
     say(call, "seed %" PRIu64 ", %u node%s%s", chaos.seed, chaos.plan.count,

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Reads the members from a local etcd, so that the quorum is right after `etcdctl member remove`.
+ * Members that raftctl has not started are left out.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "probes.h"
+#include "raft/config.h"
+
+static bool is_asking;
+static struct raft_config listed; /* it waits for its index */
+
+static void ask(const char *path, void (*done)(void *context, struct raft_probe_answer *answer))
+{
+    static struct raft_recipe_step step = {RAFT_RECIPE_HTTP, .body = "{}"};
+    char why[256];
+    (void)snprintf(step.target, sizeof step.target, "POST %s%s", probes.recipe.client, path);
+    is_asking = clients_ask(&step, (struct raft_recipe_words){0},
+                            (struct raft_probe_request){.done = done}, why);
+}
+
+/* Returns NULL for a failed request. */
+static struct raft_json *read_answer(const struct raft_probe_answer *answer)
+{
+    struct raft_json *json = NULL;
+    char why[128];
+    is_asking = false;
+    return answer->is_success && raft_json_parse(answer->text.bytes.data, answer->text.bytes.bytes,
+                                                 &json, why, sizeof why) == RAFT_OK
+               ? json
+               : NULL;
+}
+
+/* A recipe may give other names, and a user may change the URLs of a member. */
+static bool is_node(const struct raft_json *member, const struct raft_spec_node *node)
+{
+    const struct raft_json *urls = raft_json_get(member, "peerURLs");
+    char name[16];
+    (void)snprintf(name, sizeof name, "n%u", node->id);
+    bool is_found = strcmp(raft_json_string(member, "name", ""), name) == 0;
+    for (size_t i = 0; i < raft_json_count(urls); i++) {
+        const char *url = raft_json_string_at(urls, i);
+        const char *colon = url != NULL ? strrchr(url, ':') : NULL;
+        unsigned long port = colon != NULL ? strtoul(colon + 1, NULL, 10) : 0;
+        for (size_t k = 0; k < sizeof node->server.ports / sizeof node->server.ports[0]; k++) {
+            is_found |= port != 0 && port == node->server.ports[k];
+        }
+    }
+    return is_found;
+}
+
+/* etcd does not tell the index of a change. A later commit index orders the lists as well. */
+static void take_index(void *context, struct raft_probe_answer *answer)
+{
+    struct raft_json *json = read_answer(answer);
+    raft_index index = strtoull(raft_json_string(json, "raftIndex", "0"), NULL, 10);
+    (void)context;
+    if (index != 0) {
+        members_set(&listed, index, true);
+    }
+    raft_json_free(&json);
+}
+
+static void take_list(void *context, struct raft_probe_answer *answer)
+{
+    const struct raft_spec *spec = &server.parts->spec;
+    struct raft_json *json = read_answer(answer);
+    const struct raft_json *members = raft_json_get(json, "members");
+    struct raft_status shown = {.config = adapter.common.options.config};
+    (void)context;
+    listed = (struct raft_config){.count = 0};
+    for (size_t i = 0; i < raft_json_count(members); i++) {
+        const struct raft_json *member = raft_json_at(members, i);
+        bool is_learner = raft_json_bool(member, "isLearner", false);
+        for (uint32_t k = 0; k < spec->nodes_count; k++) {
+            if (is_node(member, &spec->nodes[k])) {
+                (void)raft_config_set(&listed, spec->nodes[k].id,
+                                      is_learner ? RAFT_MEMBER_LEARNER : RAFT_MEMBER_VOTER);
+            }
+        }
+    }
+    raft_json_free(&json);
+    members_status(&shown);
+    if (raft_config_flags(&listed, adapter.common.id) != 0 && raft_config_is_valid(&listed) &&
+        !raft_config_equals(&listed, &shown.config)) {
+        ask("/v3/maintenance/status", take_index);
+    }
+}
+
+void members_ask_etcd(void)
+{
+    if (!is_asking && probes.recipe.client[0] != 0) {
+        ask("/v3/cluster/member/list", take_list);
+    }
+}
