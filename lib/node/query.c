@@ -56,12 +56,23 @@ void raft_native_probe(struct raft_node *base, raft_node_done done, void *contex
     add_read(node, &read, (struct raft_span){NULL, 0});
 }
 
+/* The index of a read covers all that was committed before it began (Raft thesis 6.4). If not, the
+ * leader has lost entries. Appends do not show that if it was elected in a term that it forgot. */
+static bool is_contradicted(const struct raft_native *node, raft_index index)
+{
+    return index < node->reads.commit && node->folders.label.folder != 0 &&
+           !node->verdicts.are_ignored;
+}
+
 /* Handles the core's answer to the open read request. */
 void raft_node_read_known(struct raft_native *node, const struct raft_effect *effect)
 {
     raft_id leader = effect->read.leader;
     ASSERT(node->reads.asked > 0 && effect->read.id == node->reads.id);
-    if (effect->read.refusal == RAFT_REFUSAL_NONE) {
+    if (effect->read.refusal == RAFT_REFUSAL_NONE && is_contradicted(node, effect->read.index)) {
+        refuse_reads(node, &(struct raft_reply){.status = RAFT_REPLY_NO_LEADER}, true);
+        raft_node_folders_contradicted(node, leader, effect->read.index + 1);
+    } else if (effect->read.refusal == RAFT_REFUSAL_NONE) {
         raft_reads_know(&node->reads, effect->read.index);
         node->forwards.reads_end = 0;
     } else if (waits_for_leader(node, effect->read.refusal)) {
@@ -149,6 +160,7 @@ static void request_index(struct raft_native *node)
 {
     struct raft_event event = {.type = RAFT_EVENT_READ};
     if (raft_reads_ask(&node->reads, &event.read.id)) {
+        node->reads.commit = node->commit;
         raft_node_step(node, &event);
     }
 }

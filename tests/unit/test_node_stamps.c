@@ -205,6 +205,46 @@ static void an_only_voter_ends_if_a_later_node_leads_its_term(void **state)
     assert_int_equal(failures, 1);
 }
 
+static void note_status(void *context, enum raft_reply_status status, raft_index index,
+                        struct raft_span result)
+{
+    (void)index, (void)result;
+    *(enum raft_reply_status *)context = status;
+}
+
+static void a_read_index_below_the_own_commit_ends_the_node(void **state)
+{
+    static const struct raft_entry entries[] = {{.index = 1, .term = 1, .type = RAFT_ENTRY_NOOP},
+                                                {.index = 2, .term = 1, .type = RAFT_ENTRY_NOOP}};
+    static const struct {
+        raft_index commit, index;
+        enum raft_reply_status status;
+    } rows[] = {{1, 1, RAFT_REPLY_OK}, {2, 2, RAFT_REPLY_OK}, {2, 1, RAFT_REPLY_NO_LEADER}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        enum raft_reply_status status = RAFT_REPLY_UNKNOWN;
+        struct raft_packet append = make_append(1, rows[i].commit);
+        append.message.append.entries = entries;
+        append.message.append.count = 2;
+        begin(3, (struct raft_node_options){.founded = OURS});
+        f->observer.failed = note_failure;
+        failures = 0;
+        deliver(2, stamp_of(2, OURS), append);
+        raft_node_probe(f->node, note_status, &status);
+        const struct raft_message asked = f->sent[f->sent_count - 1].message;
+        assert_int_equal(asked.type, RAFT_MESSAGE_READ);
+        append.message.append.commit = 2; /* A commit after the request proves nothing. */
+        deliver(2, stamp_of(2, OURS), append);
+        deliver(2, stamp_of(2, OURS),
+                as_message((struct raft_message){.type = RAFT_MESSAGE_READ_REPLY,
+                                                 .term = 1,
+                                                 .id = asked.id,
+                                                 .read_reply.index = rows[i].index}));
+        assert_int_equal(status, rows[i].status);
+        assert_int_equal(failures, rows[i].status != RAFT_REPLY_OK);
+    }
+}
+
 static void an_empty_node_changes_its_founding_for_a_leader_only(void **state)
 {
     struct raft_stamp open = stamp_of(2, THEIRS);
@@ -232,6 +272,7 @@ int main(void)
         cmocka_unit_test(the_leader_counts_the_named_folder_only),
         cmocka_unit_test(an_empty_node_adopts_a_committed_founding_and_notices_its_loss),
         cmocka_unit_test(an_only_voter_ends_if_a_later_node_leads_its_term),
+        cmocka_unit_test(a_read_index_below_the_own_commit_ends_the_node),
         cmocka_unit_test(an_empty_node_changes_its_founding_for_a_leader_only),
     };
     return cmocka_run_group_tests(tests, NULL, end);
