@@ -1,5 +1,6 @@
 # NATS 2.9 with JetStream: raftctl up 3 --like nats
 # The roles are those of the Raft group that manages the streams. The stream kv, which has the data, is another group.
+# get has its key also as a queue name, where raftctl refuses the wildcards * and >.
 run: nats-server -js -sd data -n n{id} -a {host} -p {port2} -m {port3} --cluster_name raftctl --cluster nats://{host}:{port} --routes {all}
 package: apt-get install nats-server
 each: nats://{host}:{port}
@@ -8,7 +9,7 @@ election_timeout_ms: 4000
 probe: {http: 'GET {port3}/jsz', leader: .meta_cluster.leader}
 put: {tcp: '{port2}', send: "CONNECT {}\r\nSUB r 1\r\nPUB kv.{key} r {bytes}\r\n{body}\r\n", until: '^MSG r .*\n.*\n',
   body: '{value}', ok: '"seq": ?[1-9]'}
-get: {tcp: '{port2}', send: "CONNECT {}\r\nSUB r 1\r\nPUB $JS.API.STREAM.MSG.GET.kv r {bytes}\r\n{body}\r\n", until: '^MSG r .*\n.*\n',
+get: {tcp: '{port2}', send: "CONNECT {}\r\nSUB r {key} 1\r\nPUB $JS.API.STREAM.MSG.GET.kv r {bytes}\r\n{body}\r\n", until: '^MSG r .*\n.*\n',
   body: '{"last_by_subj":"kv.{key}"}', value: '"seq":\d+,(?:"data":")?([\w+/=]*)', base64: true, missing: '"err_code":10037'}
 reads: stale
 setup:
