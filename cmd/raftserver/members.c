@@ -11,6 +11,7 @@
 #include "comms/endpoint.h"
 #include "probes.h"
 #include "raft/config.h"
+#include "raft/known.h"
 #include "shm/cause.h"
 #include "shm/notes.h"
 
@@ -109,7 +110,9 @@ void members_ask(void)
 
 const char *members_cause(void)
 {
-    return warning;
+    return members_has_others()
+               ? "etcd has a voter that raftctl does not run, so its quorum is not known"
+               : warning;
 }
 
 void members_set(const struct raft_config *config, raft_index index, bool is_committed)
@@ -119,14 +122,22 @@ void members_set(const struct raft_config *config, raft_index index, bool is_com
     known.config_committed = is_committed;
 }
 
-void members_status(struct raft_status *core)
+void members_status(struct raft_node_status *status)
 {
+    struct raft_status *core = &status->core;
     const struct raft_spec *spec = &server.parts->spec;
     for (uint32_t i = probes.recipe.is_etcd ? core->config.count : 0; i-- > 0;) {
         raft_id id = core->config.members[i].id; /* a founder, which may have left */
         if (raft_spec_find(spec, id) == NULL) {
             (void)raft_config_set(&core->config, id, 0);
         }
+    }
+    if (members_has_others()) {
+        /* A node without a role may lead. That stands for the other member, which no probe reads.
+         */
+        bool may_follow_other =
+            core->role == RAFT_ROLE_FOLLOWER && (status->unknown & RAFT_KNOWN_LEADER) != 0;
+        status->unknown |= RAFT_SHM_OTHER_MEMBERS | (may_follow_other ? RAFT_KNOWN_ROLE : 0);
     }
     if (known.config.count > 0) {
         core->config = known.config;

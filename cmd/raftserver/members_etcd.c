@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Reads the members from a local etcd, so that the quorum is right after `etcdctl member remove`.
- * Members that raftctl has not started are left out.
+ * With voters that raftctl has not started, the quorum is unknown.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +11,7 @@
 #include "raft/config.h"
 
 static bool is_asking;
+static bool has_others;
 static struct raft_config listed; /* it waits for its index */
 
 static void ask(const char *path, void (*done)(void *context, struct raft_probe_answer *answer))
@@ -69,12 +70,14 @@ static void take_list(void *context, struct raft_probe_answer *answer)
     const struct raft_spec *spec = &server.parts->spec;
     struct raft_json *json = read_answer(answer);
     const struct raft_json *members = raft_json_get(json, "members");
-    struct raft_status shown = {.config = adapter.common.options.config};
+    struct raft_node_status shown = {.core.config = adapter.common.options.config};
     (void)context;
+    uint32_t voters = 0;
     listed = (struct raft_config){.count = 0};
     for (size_t i = 0; i < raft_json_count(members); i++) {
         const struct raft_json *member = raft_json_at(members, i);
         bool is_learner = raft_json_bool(member, "isLearner", false);
+        voters += is_learner ? 0 : 1;
         for (uint32_t k = 0; k < spec->nodes_count; k++) {
             if (is_node(member, &spec->nodes[k])) {
                 (void)raft_config_set(&listed, spec->nodes[k].id,
@@ -82,10 +85,11 @@ static void take_list(void *context, struct raft_probe_answer *answer)
             }
         }
     }
+    has_others = voters > 0 ? voters > raft_config_count(&listed, RAFT_MEMBER_VOTER) : has_others;
     raft_json_free(&json);
     members_status(&shown);
     if (raft_config_flags(&listed, adapter.common.id) != 0 && raft_config_is_valid(&listed) &&
-        !raft_config_equals(&listed, &shown.config)) {
+        !raft_config_equals(&listed, &shown.core.config)) {
         ask("/v3/maintenance/status", take_index);
     }
 }
@@ -95,4 +99,9 @@ void members_ask_etcd(void)
     if (!is_asking && probes.recipe.client[0] != 0) {
         ask("/v3/cluster/member/list", take_list);
     }
+}
+
+bool members_has_others(void)
+{
+    return has_others;
 }

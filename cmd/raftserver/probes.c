@@ -64,7 +64,7 @@ void probes_status(struct raft_node_status *status)
 {
     raft_probe_conclude(&reading, status);
     status->unknown |= RAFT_SHM_POLLED;
-    members_status(&status->core);
+    members_status(status);
     if (!probes.is_set_up) {
         status->core.role = RAFT_ROLE_FOLLOWER;
         status->core.leader = 0;
@@ -333,11 +333,13 @@ static void take_cause(struct probe_run *run, const struct raft_probe_answer *an
 {
     bool is_own = probes.recipe.has_rest && answer->failure == NULL;
     const struct raft_json *json = is_own ? answer->text.json : NULL;
-    const char *text = answer->text.status == 401 || answer->text.status == 403
-                           ? "it denies its probe (HTTP 401 or 403): is http_token right?"
-                       : wrong != NULL
-                           ? wrong
-                           : raft_json_string(json, "cause", json != NULL ? members_cause() : "");
+    const char *text =
+        answer->text.status == 401 || answer->text.status == 403
+            ? "it denies its probe (HTTP 401 or 403): is http_token right?"
+        : wrong != NULL
+            ? wrong
+            : raft_json_string(json, "cause",
+                               json != NULL || members_has_others() ? members_cause() : "");
     char cause[sizeof run->cause];
     probes.lacks_vote = raft_json_bool(json, "lacks_vote", false);
     raft_text_escape((struct raft_span){text, strlen(text)}, cause, sizeof cause);

@@ -43,15 +43,17 @@ void probes_write_note(void);
 
 /* Asks for the members, if this kind of server tells them. */
 void members_ask(void);
-/* Returns a warning if the members know another HTTP address of this node, else "". */
+/* Returns a warning if the members know another HTTP address of this node, or are not all known. */
 const char *members_cause(void);
 void members_set(const struct raft_config *config, raft_index index, bool is_committed);
 /* Sets the configuration, if it was read. */
-void members_status(struct raft_status *core);
+void members_status(struct raft_node_status *status);
 
 /* -- members_etcd.c ---------------------------------------------------------------------------- */
 
 void members_ask_etcd(void);
+/* Whether etcd has voters that are no nodes of this cluster. */
+bool members_has_others(void);
 
 /* -- watch.c: for any node that runs elsewhere ------------------------------------------------- */
 

@@ -47,6 +47,8 @@ static inline bool raft_shm_lacks_vote(const struct raft_shm_node *record)
 #define RAFT_SHM_POLLED (UINT32_C(1) << 30)
 /* In the same mask: this leader's term may be an earlier one. It is shown, but proves nothing. */
 #define RAFT_SHM_LOOSE_TERM (UINT32_C(1) << 29)
+/* In the same mask: the cluster has members that are no nodes of it, so majorities are unknown. */
+#define RAFT_SHM_OTHER_MEMBERS (UINT32_C(1) << 28)
 
 enum { RAFT_SHM_CAUSE_TEXT = 192 };
 

@@ -23,6 +23,59 @@ bool raft_view_follows(const struct raft_view_node *leader, const struct raft_vi
                                                      : !has_other_term);
 }
 
+static bool has_other_members(const struct raft_view *view)
+{
+    for (const struct raft_view_node *node = view->nodes; node < view->nodes + view->nodes_count;
+         node++) {
+        if (node->process == RAFT_SHM_PROCESS_UP && raft_view_is_current(node) &&
+            raft_view_is_polled(node) && (node->node.unknown & RAFT_SHM_OTHER_MEMBERS) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Is a majority of the voters in one half up? True for an empty half. Copies of data folders count
+ * only if all members are up. */
+static bool has_majority_up(const struct raft_view *view, const struct raft_config *config,
+                            uint32_t half, bool counts_silent)
+{
+    uint32_t voters = raft_config_count(config, half);
+    uint32_t up = 0;
+    uint32_t copies = 0;
+    uint32_t running = 0;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        uint32_t flags = raft_config_flags(config, node->id);
+        bool is_up = node->is_silent ? counts_silent : node->process == RAFT_SHM_PROCESS_UP;
+        running += is_up && flags != 0;
+        if (is_up && (flags & half) != 0) {
+            up += !raft_view_lacks_vote(node);
+            copies += raft_view_lacks_vote(node) && node->node.waiting == RAFT_SHM_WAITS_AS_COPY;
+        }
+    }
+    return voters == 0 || up + (running == config->count ? copies : 0) > voters / 2;
+}
+
+static bool has_majorities_up(const struct raft_view *view, const struct raft_config *config,
+                              bool counts_silent)
+{
+    return has_majority_up(view, config, RAFT_MEMBER_VOTER, counts_silent) &&
+           has_majority_up(view, config, RAFT_MEMBER_OLD_VOTER, counts_silent);
+}
+
+bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft_config *config)
+{
+    return has_majorities_up(view, config, true);
+}
+
+void raft_view_judge_quorum(struct raft_view *view)
+{
+    bool is_open = has_other_members(view);
+    view->has_quorum = is_open || has_majorities_up(view, &view->config, true);
+    view->has_seen_quorum = !is_open && has_majorities_up(view, &view->config, false);
+}
+
 bool raft_view_is_contested(const struct raft_view *view)
 {
     uint32_t count = 0;
@@ -31,7 +84,7 @@ bool raft_view_is_contested(const struct raft_view *view)
         count += raft_view_is_polled(node) && raft_view_has_role(node, RAFT_ROLE_LEADER) &&
                  !has_sure_term(node);
     }
-    return view->leader == 0 && view->has_quorum && count > 1;
+    return view->leader == 0 && view->has_quorum && (count > 1 || has_other_members(view));
 }
 
 /* Could the voter follow another node that says that it leads? */

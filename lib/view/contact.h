@@ -16,7 +16,11 @@ raft_time raft_view_majority_heard(const struct raft_view *view,
 /* Is there evidence that this node follows the leader? */
 bool raft_view_follows(const struct raft_view_node *leader, const struct raft_view_node *node);
 
-/* Do the probes of several servers show the role leader, without a term that decides it? */
+/* Sets has_quorum and has_seen_quorum. */
+void raft_view_judge_quorum(struct raft_view *view);
+
+/* Do the probes of several servers show the role leader, without a term that decides it? Or may the
+ * leader depend on a member that is no node of this cluster? */
 bool raft_view_is_contested(const struct raft_view *view);
 
 /* Returns the node in the role leader with the highest term; NULL if there is none. If a term is

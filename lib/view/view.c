@@ -147,34 +147,6 @@ bool raft_view_lacks_vote(const struct raft_view_node *node)
            raft_shm_lacks_vote(&node->node);
 }
 
-/* Is a majority of the voters in one half up? True for an empty half. Copies of data folders count
- * only if all members are up. */
-static bool has_majority_up(const struct raft_view *view, const struct raft_config *config,
-                            uint32_t half, bool counts_silent)
-{
-    uint32_t voters = raft_config_count(config, half);
-    uint32_t up = 0;
-    uint32_t copies = 0;
-    uint32_t running = 0;
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        const struct raft_view_node *node = &view->nodes[i];
-        uint32_t flags = raft_config_flags(config, node->id);
-        bool is_up = node->is_silent ? counts_silent : node->process == RAFT_SHM_PROCESS_UP;
-        running += is_up && flags != 0;
-        if (is_up && (flags & half) != 0) {
-            up += !raft_view_lacks_vote(node);
-            copies += raft_view_lacks_vote(node) && node->node.waiting == RAFT_SHM_WAITS_AS_COPY;
-        }
-    }
-    return voters == 0 || up + (running == config->count ? copies : 0) > voters / 2;
-}
-
-bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft_config *config)
-{
-    return has_majority_up(view, config, RAFT_MEMBER_VOTER, true) &&
-           has_majority_up(view, config, RAFT_MEMBER_OLD_VOTER, true);
-}
-
 static void read_nodes(const struct raft_shm *shm, struct raft_view *view)
 {
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
@@ -264,9 +236,7 @@ static void find_members(struct raft_view *view)
     view->joint = raft_config_is_joint(&view->config);
     view->voters = raft_config_count(&view->config, RAFT_MEMBER_VOTER);
     view->quorum = view->voters / 2 + 1;
-    view->has_quorum = raft_view_would_have_quorum(view, &view->config);
-    view->has_seen_quorum = has_majority_up(view, &view->config, RAFT_MEMBER_VOTER, false) &&
-                            has_majority_up(view, &view->config, RAFT_MEMBER_OLD_VOTER, false);
+    raft_view_judge_quorum(view);
 }
 
 /* A user's program does not publish its timer; its adapter estimates the election timeout from its

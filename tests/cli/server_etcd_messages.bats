@@ -37,6 +37,19 @@ teardown() {
   refute_output --regexp '"voters":\[[^]]*"'"$node"
 }
 
+@test "etcd: with a voter that raftctl does not run, the quorum is unknown" {
+  must_put colour blue
+  # etcd refuses for the first 5 s.
+  until [[ $(etcdctl --endpoints "$(raftctl port)" member add x4 --peer-urls http://127.0.0.1:0 2>&1) =~ added\ to|already\ exists ]]; do poll_pause; done
+  until [[ $(raftctl status 2>&1) == *'n1, n2, n3: etcd has a voter that raftctl does not run'* ]]; do poll_pause; done
+  raftctl kill n2 n3
+  run -1 raftctl assert quorum
+  run -1 raftctl assert no-leader
+  run raftctl status
+  assert_line --index 0 --partial 'default: unknown'
+  refute_output --partial 'stale leader'
+}
+
 @test "etcd: a change of members ends the rules until the cluster is deleted" {
   must_put colour blue
   IFS=', ' read -r id _ _ url _ < <(etcdctl --endpoints "$(raftctl port)" member list | grep ' n1,')
