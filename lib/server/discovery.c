@@ -21,6 +21,7 @@
  * next address. The time is random, so that two nodes that both search do not keep missing each
  * other. */
 enum { SILENT_TIMEOUTS = 4, NS_PER_US = 1000 };
+#define ALONE_NS_MAX     UINT64_C(10000000000)
 #define FIRST_TRY_NS_MAX UINT64_C(3000000000) /* A founding may wait for the first tries. */
 
 struct peer {
@@ -47,6 +48,7 @@ struct raft_discovery {
     struct raft_random random;
     int family;                 /* of all addresses; AF_UNSPEC (0) = any */
     uint64_t since;             /* when the search began; 0 = there is none */
+    uint64_t alone_until;       /* others may look for this node until then; 0 = not any more */
     struct raft_peers *peers;   /* of comms; NULL = the program supplies comms */
     struct raft_peers *keyless; /* peers, if comms has no key and binds all addresses; else NULL */
     uint32_t nodes_end;         /* no later place of `nodes` was ever used */
@@ -195,7 +197,8 @@ static void handle_resolved(struct raft_discovery *discovery, const struct raft_
             (is_self(discovery, node) && discovery->keyless == NULL)) {
             continue;
         }
-        if (node->is_untried && strcmp(node->given.host, answer->name) == 0 &&
+        if (node->is_untried && !is_self(discovery, node) &&
+            strcmp(node->given.host, answer->name) == 0 &&
             !raft_tried_skip(&node->tried, answer, &node->attempt)) {
             set_untried(discovery, node, !answer->is_whole);
         }
@@ -292,6 +295,10 @@ uint64_t raft_discovery_turn(struct raft_discovery *discovery, uint64_t sleep)
     while (discovery->resolver != NULL && raft_resolver_take(discovery->resolver, &answer)) {
         handle_resolved(discovery, &answer);
     }
+    if (discovery->alone_until != 0 && raft_clock_ns() >= discovery->alone_until) {
+        discovery->alone_until = 0; /* An empty founder wakes with its queries. */
+        set_untried(discovery, &discovery->nodes[0], false);
+    }
     if (discovery->peers != NULL) {
         discovery->peers->is_searching = record->leader == 0;
     }
@@ -310,21 +317,6 @@ uint64_t raft_discovery_turn(struct raft_discovery *discovery, uint64_t sleep)
         }
     }
     return sleep;
-}
-
-void raft_discovery_prepare(struct raft_known_endpoints *known, raft_id self)
-{
-    union raft_socket_address address;
-    known->numeric_count = 1;
-    for (uint32_t i = 0; i < known->count; i++) {
-        const struct raft_endpoint *endpoint = &known->list[i];
-        if (endpoint->id == self) {
-            known->numeric[0] = *endpoint;
-            raft_resolver_bind(&known->numeric[0]);
-        } else if (raft_endpoint_parse(endpoint, &address) == RAFT_OK) {
-            known->numeric[known->numeric_count++] = *endpoint;
-        }
-    }
 }
 
 void raft_discovery_begin(struct raft_server *server, const struct raft_known_endpoints *known)
@@ -346,8 +338,14 @@ void raft_discovery_begin(struct raft_server *server, const struct raft_known_en
         if (raft_endpoint_parse(&node->given, &address) == RAFT_OK) {
             node->used = node->given;
         } else if (node->given.port != 0) {
-            set_untried(discovery, node, !is_self(discovery, node));
+            bool is_alone = known->count == 1 && strcmp(node->given.host, "localhost") != 0;
+            set_untried(discovery, node, is_alone || !is_self(discovery, node));
         }
+    }
+    if (known->count == 1 && discovery->nodes[0].is_untried) { /* two retries of the others */
+        uint64_t ns =
+            2 * 2 * SILENT_TIMEOUTS * server->options.node.core.election_timeout * NS_PER_US;
+        discovery->alone_until = raft_clock_ns() + (ns < ALONE_NS_MAX ? ns : ALONE_NS_MAX);
     }
 }
 

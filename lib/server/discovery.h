@@ -9,7 +9,8 @@
  * so it searches only without a leader. The addresses of one name are tried in turn too.
  *
  * Silence of a node with a name shows nothing until all addresses of that name were tried. Until
- * then this node does not found a cluster: see raft_node_await_search().
+ * then this node does not found a cluster: see raft_node_await_search(). A node with a name that
+ * knows no other one gives them the time to look that name up again.
  *
  * A node without a key also looks up its own name, because it must send from that address.
  *
@@ -33,9 +34,6 @@ struct raft_known_endpoints {
     struct raft_endpoint numeric[RAFT_NODES_MAX];
     uint32_t numeric_count;
 };
-
-/* Fills numeric from list. */
-void raft_discovery_prepare(struct raft_known_endpoints *known, raft_id self);
 
 /* Before the start of the server. Comms has the numeric ones already. */
 void raft_discovery_begin(struct raft_server *server, const struct raft_known_endpoints *known);

@@ -7,6 +7,23 @@
 #include "comms/key.h"
 #include "server/internal.h"
 #include "server/mailbox.h"
+#include "server/resolver.h"
+
+/* Fills known->numeric from known->list. */
+static void find_numeric(struct raft_known_endpoints *known, raft_id self)
+{
+    union raft_socket_address address;
+    known->numeric_count = 1;
+    for (uint32_t i = 0; i < known->count; i++) {
+        const struct raft_endpoint *endpoint = &known->list[i];
+        if (endpoint->id == self) {
+            known->numeric[0] = *endpoint;
+            raft_resolver_bind(&known->numeric[0]);
+        } else if (raft_endpoint_parse(endpoint, &address) == RAFT_OK) {
+            known->numeric[known->numeric_count++] = *endpoint;
+        }
+    }
+}
 
 static enum raft_error open_comms(struct raft_server_parts *parts, char *message,
                                   size_t message_bytes)
@@ -38,7 +55,7 @@ static enum raft_error open_comms(struct raft_server_parts *parts, char *message
 enum raft_error raft_server_open_with(struct raft_server_parts *parts, struct raft_server **server,
                                       char *message, size_t message_bytes)
 {
-    raft_discovery_prepare(&parts->nodes, parts->options.node.core.id);
+    find_numeric(&parts->nodes, parts->options.node.core.id);
     enum raft_error error =
         parts->options.udp == NULL ? open_comms(parts, message, message_bytes) : RAFT_OK;
     if (error != RAFT_OK) {

@@ -367,6 +367,22 @@ static void founders_first_ask_at_each_address_of_a_name(void **state)
     check_founding("dual.test", AF_INET6);
 }
 
+/* The others of a grown cluster look a silent name up again after 4 to 8 election timeouts. */
+static void an_only_founder_with_a_name_gives_the_others_time(void **state)
+{
+    char own[64];
+    struct raft_server_config config = make_config(make_probe(), NULL);
+    (void)state;
+    (void)snprintf(own, sizeof own, "second.test%s", strchr(endpoints[0], ':'));
+    config.self.endpoint = own;
+    uint64_t began = raft_clock_ms();
+    struct raft_server *server = open_server(&config);
+    pthread_t thread = start_loop(server);
+    assert_int_equal(raft_server_wait_leader(server, TIMEOUT_MS, NULL, NULL), RAFT_OK);
+    assert_true(raft_clock_ms() - began >= 16 * config.election_timeout / 1000); /* a lower limit */
+    end_loop(&server, thread);
+}
+
 static void idle_nodes_sleep_and_rarely_ask_for_names(void **state)
 {
     static const uint8_t key[RAFT_KEY_BYTES] = {1};
@@ -392,6 +408,7 @@ int main(void)
         CASE(a_node_sends_from_its_own_address),
         CASE(nodes_may_share_a_name),
         CASE(founders_first_ask_at_each_address_of_a_name),
+        CASE(an_only_founder_with_a_name_gives_the_others_time),
         CASE(idle_nodes_sleep_and_rarely_ask_for_names),
         CASE(the_addresses_of_a_name_are_tried_in_turn),
     };
