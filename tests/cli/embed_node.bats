@@ -108,15 +108,21 @@ int main(int argc, char **argv)
 {
     static struct record many[1000];
     char why[256];
-    size_t count = 0, bytes = sizeof count;
+    size_t count = 0;
     struct raftctl_config config = {.size = sizeof config, .cluster = "large", .id = 1, .directory = argv[1],
         .members = argv[argc - 1], .apply = apply, .query = query, .snapshot_piece = snapshot_piece,
         .load_piece = load_piece, .restore = note_restore};
     struct raftctl_node *node = raftctl_open(&config, why, sizeof why);
     if (node == NULL)
         return puts(why), 1;
-    for (int i = 0; i < 20; i++) /* 16 MiB make a snapshot due */
-        raftctl_call(node, many, sizeof many, 60000, &count, &bytes);
+    for (int i = 0; i <= 20;) { /* The first command adds nothing. 16 MiB make a snapshot due. */
+        size_t bytes = sizeof count;
+        enum raftctl_error error = raftctl_call(node, many, i == 0 ? 1 : sizeof many, 60000, &count, &bytes);
+        if (error != RAFTCTL_OK && error != RAFTCTL_UNKNOWN && error != RAFTCTL_BUSY && error != RAFTCTL_NO_LEADER)
+            return puts(raftctl_error_text(error)), 1;
+        if (error == RAFTCTL_OK && i++ == 0)
+            printf("from %zu to ", count);
+    }
     raftctl_close(node);
     printf("%zu\n", count);
 }
@@ -126,10 +132,13 @@ C
   local count=0
   for _ in {1..20}; do # A port may be in use, and a snapshot may not be stored before the end.
     run ./large "$RAFTCTL_HOME/large" "1=127.0.0.1:$((16000 - RANDOM % 6000))"
-    [[ $output == *"in use"* ]] || count=$((count + 20000))
+    [[ $output != *"in use"* ]] || continue
+    assert_output --regexp "^(restored, )?from $count to [0-9]+\$"
+    ((${output##* } >= count + 20000)) # A command without an answer may have run too.
+    count=${output##* }
     [[ $output != restored* ]] || break
   done
-  assert_output "restored, $count"
+  assert_output --regexp '^restored, from [1-9]'
 }
 
 @test "embed: each node of a counter takes commands, and kill -9 of a leader loses and repeats none" {
