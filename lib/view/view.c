@@ -280,6 +280,16 @@ static void find_leader(struct raft_view *view)
     }
 }
 
+/* Whether the node's log may not be that of the leader. A probe reads a cause only as text, so any
+ * cause counts there, unless the node follows the leader. */
+static bool may_be_foreign(const struct raft_view *view, const struct raft_view_node *node)
+{
+    const struct raft_view_node *leader = raft_view_find(view, view->leader);
+    return node->cause.kind == RAFT_SHM_CAUSE_FOREIGN ||
+           (node->cause.kind == RAFT_SHM_CAUSE_TOLD && leader != NULL && node != leader &&
+            !raft_view_follows(leader, node));
+}
+
 /* Finds the highest term and commit index. If no node is known to lead and the role of a running
  * voter is unknown, the leader is unknown too, unless a probe shows whom that voter follows. */
 static void find_highest(struct raft_view *view)
@@ -288,8 +298,8 @@ static void find_highest(struct raft_view *view)
     view->unknown |= raft_view_is_contested(view) ? RAFT_KNOWN_LEADER : 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        if (view->leader != 0 && node->cause.kind == RAFT_SHM_CAUSE_FOREIGN) {
-            continue; /* Its log is not that of the leader. */
+        if (view->leader != 0 && may_be_foreign(view, node)) {
+            continue;
         }
         if (raft_view_knows(node, RAFT_KNOWN_TERM)) {
             view->term = node->node.term > view->term ? node->node.term : view->term;
@@ -341,10 +351,9 @@ static void judge_nodes(struct raft_view *view)
                         (!raft_view_is_polled(node) || !raft_view_can(view, RAFT_CAN_CONTROL));
         node->stale_leader =
             leads && node->id != view->leader && !may_lead && !raft_view_is_contested(view);
-        node->lag =
-            raft_view_knows(node, RAFT_KNOWN_COMMIT) && node->cause.kind != RAFT_SHM_CAUSE_FOREIGN
-                ? (int64_t)(view->commit - node->node.commit)
-                : -1;
+        node->lag = raft_view_knows(node, RAFT_KNOWN_COMMIT) && !may_be_foreign(view, node)
+                        ? (int64_t)(view->commit - node->node.commit)
+                        : -1;
         node->heartbeat_age_ms = -1;
         if (!leads && raft_view_is_current(node) && node->node.heard != 0) {
             raft_time age = view->now > node->node.heard ? view->now - node->node.heard : 0;

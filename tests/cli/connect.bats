@@ -173,11 +173,18 @@ far_does() { { raftctl -c far "${@:2}" 2>&1 && echo "exit 0" || echo "exit $?"; 
   raftctl -c far down
 }
 
-@test "connect: transfer says why a node cannot take over" {
+@test "connect: transfer says why a node cannot take over, and a foreign log does not count" {
   serve_members learner
   echo 'echo "{\"error\": \"no such voter\"}"; false' > on_put
   until_true far_does "n2 cannot lead: it is no voter .*member promote n2.*exit 5" transfer n2
   until_true far_does "there is no other voter.*member add.*exit 5" transfer
+  # A node with the data of another founding says so, and its log does not count.
+  echo '{"id": "n1", "role": "leader", "term": 1, "commit": 7}' > new && mv new n1/status
+  echo '{"id": "n2", "role": "follower", "term": 9, "commit": 900, "cause": "other data"}' > new && mv new n2/status
+  has_own_log() {
+    { raftctl -c far status --json || true; } | jq -e '.nodes[1].commit == 900 and .commit == 7 and .term == 1 and .nodes[1].lag == null'
+  }
+  until_true has_own_log
   raftctl -c far down
 }
 
