@@ -77,6 +77,7 @@ bool clients_ask(const struct raft_recipe_step *step, struct raft_recipe_words w
     char *argv[RAFT_WORDS_MAX + 1] = {NULL};
     char address[300];
     char header[RAFT_HTTP_TOKEN_MAX + 32];
+    char cluster[sizeof probes.recipe.identity + 32];
     words.recipe = &probes.recipe;
     words.spec = &server.parts->spec;
     words.node = server.parts->self;
@@ -91,7 +92,9 @@ bool clients_ask(const struct raft_recipe_step *step, struct raft_recipe_words w
         memcpy(argv, filled.command.words, filled.command.count * sizeof *argv);
         (void)snprintf(header, sizeof header, "Authorization: Bearer %s", words.spec->http_token);
         bool has_token = raft_spec_is_watched(words.spec) && words.spec->http_token[0] != 0;
-        request.header = has_token ? header : NULL;
+        request.headers[0] = has_token ? header : NULL;
+        (void)snprintf(cluster, sizeof cluster, "X-Raft-Cluster: %s", probes.recipe.identity);
+        request.headers[1] = probes.recipe.identity[0] != 0 ? cluster : NULL;
         request.method = is_http ? filled.method : NULL;
         request.url = is_http ? filled.target : is_command ? NULL : address;
         request.body = (struct raft_span){filled.data, filled.data_bytes};

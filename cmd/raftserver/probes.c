@@ -208,7 +208,6 @@ void probes_write_note(void)
     watch_leaders(note);
     note_trouble(note);
     (void)adapter_write_note(RAFT_SHM_NOTE_PROBED, adapter.slot, note); /* The next one follows. */
-
     (void)raft_shm_ring(adapter.shm); /* for `config`; it also reads after any later ring */
 }
 
@@ -317,6 +316,8 @@ static const char *check_self(uint32_t index, struct raft_probe_answer *answer)
             text, sizeof text,
             "it reports the same self as n%u: check their addresses and the rule for self", twin);
         why = text;
+    } else if (probes.recipe.has_rest && answer->text.status == 421) {
+        why = "a node of another cluster answers at its HTTP address";
     } else if (probes.recipe.has_rest && self != NULL && raft_text_node(self) != reading.id) {
         why = "another node answers at its HTTP address";
     } else if (probes.recipe.has_rest && self == NULL && answer->failure == NULL &&

@@ -143,7 +143,7 @@ static size_t note_header(char *line, size_t item_bytes, size_t bytes, void *con
 
 static void set_http(struct ask *ask, const struct raft_probe_request *request)
 {
-    const char *headers[] = {"Expect:", request->header,
+    const char *headers[] = {"Expect:", request->headers[0], request->headers[1],
                              request->is_json ? "Content-Type: application/json" : NULL};
     for (size_t i = 0; i < sizeof headers / sizeof headers[0]; i++) {
         if (headers[i] != NULL) {

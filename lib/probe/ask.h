@@ -28,7 +28,7 @@ struct raft_probe_answer {
 struct raft_probe_request {
     const char *method;                   /* of HTTP; NULL = TCP or a command */
     const char *url;                      /* http://HOST:PORT.., also for TCP; NULL = a command */
-    const char *header;                   /* NAME: VALUE; NULL = none */
+    const char *headers[2];               /* NAME: VALUE; NULL = none */
     struct raft_span body;                /* what is sent by HTTP or TCP */
     bool is_json;                         /* the type of the body */
     bool is_write;                        /* it must not be repeated */

@@ -240,7 +240,8 @@ struct raft_http {
     struct raft_server *server;
     struct raft_http_options options; /* with the defaults filled in */
     struct raft_endpoint peers[RAFT_NODES_MAX];
-    char *token; /* owned, of the options */
+    uint64_t cluster; /* its id; 0 = not known, because the program has opened comms */
+    char *token;      /* owned, of the options */
     char *app;
     struct event *listener; /* NULL = HTTP is off */
     int fd;                 /* of the listener */

@@ -11,8 +11,12 @@
  * - Origin and Sec-Fetch-Site, which only browsers send, and which name the page's site.
  * - Host, where browsers omit these headers: in a GET to an address that they take for another
  *   machine, such as a name that the page's owner has pointed to 127.0.0.1 (DNS rebinding).
+ *
+ * A client can name its cluster in X-Raft-Cluster, because another one may take over an address.
  */
+#include <inttypes.h>
 #include <stdio.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "http/http_origin.h"
@@ -31,12 +35,24 @@ void raft_http_guard_identify(struct raft_http_connection *connection)
     }
 }
 
+static bool check_cluster(struct raft_http_call *call)
+{
+    const char *wanted = raft_http_find_header(&call->connection->reader, "X-Raft-Cluster", NULL);
+    char own[17];
+    (void)snprintf(own, sizeof own, "%016" PRIx64, call->http->cluster);
+    if (wanted == NULL || call->http->cluster == 0 || strcasecmp(wanted, own) == 0) {
+        return true;
+    }
+    raft_http_refuse(call, 421, "this node belongs to another cluster than X-Raft-Cluster names");
+    return false;
+}
+
 bool raft_http_guard(struct raft_http_call *call)
 {
     const struct raft_http_reader *reader = &call->connection->reader;
     if (has_token(call->http)) {
         if (raft_http_has_token(reader, call->http->options.token)) {
-            return true;
+            return check_cluster(call);
         }
         raft_http_header(call, "WWW-Authenticate", "Bearer");
         raft_http_refuse(call, 401,
@@ -53,7 +69,7 @@ bool raft_http_guard(struct raft_http_call *call)
                          "the Host may be a web site's, and no token is set: use localhost or "
                          "127.0.0.1");
     } else {
-        return true;
+        return check_cluster(call);
     }
     return false;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "comms/key.h"
+#include "server/http.h"
 #include "server/internal.h"
 #include "server/mailbox.h"
 #include "server/resolver.h"
@@ -62,6 +63,7 @@ enum raft_error raft_server_open_with(struct raft_server_parts *parts, struct ra
         return error;
     }
     *server = raft_server_make(&parts->options, &parts->maker);
+    (*server)->http->cluster = parts->cluster;
     for (uint32_t i = 0; i < parts->nodes.count; i++) {
         raft_mailbox_introduce((*server)->mailbox, &parts->nodes.list[i]);
     }

@@ -230,6 +230,7 @@ static const struct raft_fields_row rows[] = {
     {"radix", RAFT_FIELD_WORD, RECIPE(is_hexadecimal), .words = radixes, .wanted = "10 or 16"},
     {"udp", RAFT_FIELD_BOOL, RECIPE(has_udp)},
     {"rest", RAFT_FIELD_BOOL, RECIPE(has_rest)},
+    {"identity", TEXT((raft_recipe, identity)), .wanted = "16 hexadecimal digits"},
     {"base_port", .take = take_base_ports},
     {"files", .take = take_pairs},
     {"roles", .take = take_pairs},

@@ -87,6 +87,7 @@ struct raft_recipe {
     char join[RAFT_RECIPE_RULE_BYTES];
     char client[RAFT_RECIPE_RULE_BYTES];  /* the address for a node's clients */
     char package[RAFT_RECIPE_RULE_BYTES]; /* how to install the server */
+    char identity[17]; /* with has_rest: the cluster's id, which each request names */
     struct raft_recipe_pairs files;
     struct raft_recipe_pairs roles;
     uint16_t base_ports[RAFT_SPEC_SERVER_PORTS]; /* of the first node; 0 = not given */

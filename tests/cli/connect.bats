@@ -58,6 +58,22 @@ teardown() { cluster_down; }
   assert_output --partial "connect FILE"
 }
 
+@test "connect: reads and writes nothing at a node of another cluster" {
+  cluster_up 1
+  raftctl put colour blue
+  printf '%s\n' "name: far" "nodes: [{host: 127.0.0.1, port: 9100, http: '$(raftctl status --json | jq -r '.nodes[0].http')'}]" > far.yaml
+  raftctl export systemd -f far.yaml -o far
+  jq 'del(.http_token)' far/cluster.json > cluster.json
+  run -124 raftctl -c far connect cluster.json -t 1
+  until_true far_says status "a node of another cluster answers at its HTTP address"
+  run ! raftctl -c far put colour red -t 1
+  run ! raftctl -c far get colour -t 1
+  refute_output --partial blue
+  raftctl -c far down
+  run -0 raftctl get colour
+  assert_output blue
+}
+
 @test "connect: config says whether the hosts of a recipe are local" {
   for row in 127.0.0.1=True 10.9.0.1=False db.example.org=False; do
     printf '%s\n' "probe: $STATUS" "nodes: [{host: 127.0.0.1, port: 9100}, {host: ${row%=*}, port: 9101}]" > far.yaml

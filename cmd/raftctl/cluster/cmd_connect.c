@@ -3,6 +3,7 @@
  * connect: watches a cluster that runs elsewhere. It makes a local cluster with a recipe and no
  * program: each of its nodes is a raftserver that only probes one host.
  */
+#include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -60,8 +61,8 @@ static void describe_own(const struct call *call, const struct raft_spec *own,
     file->given = RAFT_SPEC_GIVEN_NAME | RAFT_SPEC_GIVEN_NODES;
     /* `connect` compares this to recognize the same cluster. It must not be 0. */
     file->digest = raft_hash_bytes(own->cluster, own->http_token, strlen(own->http_token)) | 1;
-    snprintf(spec->recipe, sizeof spec->recipe, "{" OWN_STATE "%s}",
-             strcmp(own->app, "kv") == 0 ? OWN_DATA : "");
+    snprintf(spec->recipe, sizeof spec->recipe, "{\"identity\":\"%016" PRIx64 "\"," OWN_STATE "%s}",
+             own->cluster, strcmp(own->app, "kv") == 0 ? OWN_DATA : "");
     spec->transport = RAFT_TRANSPORT_UDP;
     spec->lease_reads = false;
     spec->faults_count = 0;

@@ -14,7 +14,7 @@
 #include "spec/recipe.h"
 #include "view/checks.h"
 
-enum { ANSWER_MS = 5000, PAUSE_NS = 100000000, ADDRESS_BYTES = 80 };
+enum { ANSWER_MS = 5000, PROBED_MS = 2000, PAUSE_NS = 100000000, ADDRESS_BYTES = 80 };
 enum { REFUSED_MS = 3000 }; /* how long to retry: a leader that is new or in a change refuses */
 
 enum { ADD, ADD_LEARNER, MOVE, REMOVE, PROMOTE, DEMOTE, VERBS };
@@ -264,6 +264,19 @@ static void await_answer(struct call *call, raft_id id, uint64_t end_ms)
     }
 }
 
+/* The probes read the members of each node later than those of the leader. Until then the node has
+ * a warning about its former address. */
+static void await_probes(struct call *call, raft_id id)
+{
+    for (uint64_t end_ms = raft_clock_ms() + PROBED_MS; raft_clock_ms() < end_ms;
+         pause_and_refresh(call)) {
+        const struct raft_view_node *node = raft_view_find(call->view, id);
+        if (node == NULL || node->cause.kind != RAFT_SHM_CAUSE_TOLD) {
+            return;
+        }
+    }
+}
+
 int watched_member(struct call *call, uint64_t timeout_ms)
 {
     const struct member_verb *verb =
@@ -296,6 +309,9 @@ int watched_member(struct call *call, uint64_t timeout_ms)
         await_answer(call, id, end_ms);
     }
     change_member(call, verb, id, end_ms);
+    if (verb == &verbs[MOVE]) {
+        await_probes(call, id);
+    }
     print_change(call, call->answer, &(struct raft_target){.count = 1, .ids = {id}}, "n%u %s%s", id,
                  verb->done,
                  verb == &verbs[MOVE] && !answers(call, id) ? ", and it has not answered yet" : "");
