@@ -81,8 +81,8 @@ void adapter_tell(struct raft_adapter *common, uint32_t kind, const char *text);
 /* Returns the end of the program's stderr. */
 const char *adapter_errors(void);
 /* Writes into the status table why the program has ended. adapter_end() must follow. */
-void adapter_publish_end(const char *text);
+void adapter_publish_end(enum raft_shm_exit reason, const char *text);
 /* Ends the process. */
-_Noreturn void adapter_end(void);
+_Noreturn void adapter_end(enum raft_shm_exit reason);
 
 #endif

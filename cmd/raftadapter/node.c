@@ -159,9 +159,10 @@ static void read_output(struct raft_node *node)
     }
     if (has_ended) {
         raft_adapter_explain_end(adapter_errors(), code, signal, text, sizeof text);
-        adapter_publish_end(text); /* first: a client that gets its answer looks for the cause */
+        /* This comes first: a client that gets its answer looks for the cause. */
+        adapter_publish_end(RAFT_SHM_EXIT_PROGRAM, text);
         raft_adapter_stop(&adapter.common);
-        adapter_end();
+        adapter_end(RAFT_SHM_EXIT_PROGRAM);
     }
 }
 

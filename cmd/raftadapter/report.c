@@ -24,19 +24,19 @@ const char *adapter_errors(void)
     return adapter.lines.tail + (all > LINES_TAIL_BYTES ? all - LINES_TAIL_BYTES : 0);
 }
 
-void adapter_publish_end(const char *text)
+void adapter_publish_end(enum raft_shm_exit reason, const char *text)
 {
     struct raft_shm_node record;
     (void)fprintf(stderr, "n%u: %s\n", adapter.common.id, text);
     if (raft_shm_node_read(adapter.shm, adapter.slot, &record)) {
-        record.exit_reason = RAFT_SHM_EXIT_PROGRAM;
+        record.exit_reason = reason;
         raft_text_format(record.exit_text, sizeof record.exit_text, "%s", text);
         raft_shm_node_write(adapter.shm, adapter.slot, &record);
     }
 }
 
-_Noreturn void adapter_end(void)
+_Noreturn void adapter_end(enum raft_shm_exit reason)
 {
     lines_end(&adapter.lines);
-    _exit(RAFT_SHM_EXIT_PROGRAM);
+    _exit((int)reason);
 }

@@ -96,7 +96,14 @@ bool server_read_output(char *why, size_t why_bytes)
     int signal = 0;
     bool has_ended = raft_program_has_ended(adapter.lines.program, &code, &signal);
     (void)lines_fill(&adapter.lines);
-    if (has_ended) {
+    /* Only etcd itself knows at once. The other members may be down or cut off. */
+    server.is_removed = has_ended && code == 0 && signal == 0 && probes.recipe.is_etcd &&
+                        strstr(adapter_errors(), "the member has been permanently removed") != NULL;
+    if (server.is_removed) {
+        (void)snprintf(why, why_bytes,
+                       "etcd has ended because it was removed from the cluster; "
+                       "it cannot be started again");
+    } else if (has_ended) {
         char *errors = drop_time_stamps(adapter_errors());
         raft_adapter_explain_end(errors, code, signal, why, why_bytes);
         free(errors);
@@ -203,8 +210,10 @@ static void poll_parts(struct raft_node *node)
                     adapter_is_frozen();
     if (has_work && adapter.lines.program != NULL && server_read_output(text, sizeof text)) {
         if (!is_terminated) {
-            adapter_publish_end(text);
-            adapter_end();
+            enum raft_shm_exit reason =
+                server.is_removed ? RAFT_SHM_EXIT_REMOVED : RAFT_SHM_EXIT_PROGRAM;
+            adapter_publish_end(reason, text);
+            adapter_end(reason);
         }
         kill(getpid(), SIGTERM); /* The second signal ends the node. */
     }

@@ -18,6 +18,7 @@ struct server {
     const struct parts *parts;
     struct raft_relay *relay; /* NULL: the server runs elsewhere, or its calls cannot be watched */
     int ready;                /* epoll: readable when the program or a probe needs work */
+    bool is_removed;          /* the program has ended because it is no member */
 };
 extern struct server server;
 extern const struct raft_node_kind server_kind;

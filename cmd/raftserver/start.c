@@ -137,7 +137,7 @@ static enum raft_error await_port(char *why, size_t why_bytes)
         lines_check_sigterm(&adapter.lines);
         adapter_follow_clock();
         if (server_read_output(why, why_bytes)) {
-            return RAFT_INVALID;
+            return server.is_removed ? RAFT_OK : RAFT_INVALID; /* The first poll reports it. */
         }
         if (server.relay != NULL && raft_relay_count_ports(server.relay) > 0) {
             end = now + SETTLE_MS < end ? now + SETTLE_MS : end;

@@ -84,7 +84,7 @@ static void tell(struct raft_etcd_message *message)
     struct raft_message shown = raft_program_shown(&proof);
     char line[2 * RAFT_GATE_TEXT];
     if (message->changes_members) {
-        stop_rules("its members have changed");
+        stop_rules("a change of its members was proposed");
     }
     if (shown.type != 0) {
         int at = snprintf(line, sizeof line, "n%u to n%u, %s %llu: ", shown.from, shown.to,

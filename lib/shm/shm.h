@@ -98,6 +98,7 @@ struct raft_shm_node {
     X(STOP, 0, "stopped")                                                                          \
     X(CONFIG, 64, "bad configuration")                                                             \
     X(CORRUPT, 65, "damaged or foreign data")                                                      \
+    X(REMOVED, 68, "removed from the cluster")                                                     \
     X(PROGRAM, 69, "program failed")                                                               \
     X(INVARIANT, 70, "invariant violated")                                                         \
     X(IO, 74, "storage error")                                                                     \

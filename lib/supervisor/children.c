@@ -16,6 +16,7 @@
 #include "base/random.h"
 #include "base/text.h"
 #include "shm/limits.h"
+#include "supervisor/members.h"
 #include "supervisor/ports.h"
 #include "supervisor/program.h"
 #include "supervisor/spawn.h"
@@ -325,6 +326,12 @@ void raft_child_ended(struct raft_supervisor *supervisor, struct raft_child *chi
         raft_child_ready(supervisor, child); /* Its error may still be in the pipe. */
     }
     find_reason(supervisor, child);
+    if (child->exit_code == RAFT_SHM_EXIT_REMOVED) { /* as if it had been stopped for that */
+        child->exit_code = 0;
+        child->end_asked = true;
+        child->desired_up = false;
+        raft_members_leave(supervisor, child->id);
+    }
     raft_file_close(&child->process.pidfd);
     raft_file_close(&child->process.ready);
     raft_ports_share(child, false); /* It may not have been ready. */

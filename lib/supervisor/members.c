@@ -327,6 +327,15 @@ void raft_members_copy(struct raft_supervisor *supervisor)
     }
 }
 
+void raft_members_leave(struct raft_supervisor *supervisor, raft_id id)
+{
+    raft_members_copy(supervisor); /* Else the next poll may copy an older list that has it. */
+    const struct raft_spec former = supervisor->spec;
+    if (raft_members_remove(supervisor, id, NULL, 0) == RAFT_OK) {
+        report_changes(supervisor, &former);
+    }
+}
+
 /* Does a client wait for a change? */
 static bool is_awaited(const struct raft_supervisor *supervisor)
 {

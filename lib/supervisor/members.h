@@ -20,6 +20,9 @@ enum raft_error raft_members_add(struct raft_supervisor *supervisor, raft_id *id
 enum raft_error raft_members_remove(struct raft_supervisor *supervisor, raft_id id, char *message,
                                     size_t message_bytes) RAFT_MUST_USE;
 
+/* The same for a member that has ended because the others have removed it. */
+void raft_members_leave(struct raft_supervisor *supervisor, raft_id id);
+
 /* Polls for changes for a while, because one is expected. */
 void raft_members_expect(struct raft_supervisor *supervisor);
 

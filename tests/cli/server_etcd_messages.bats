@@ -24,8 +24,11 @@ teardown() {
   raftctl check | grep -E '^one_vote +ok'
 }
 
-@test "etcd: removed members do not count for the quorum" {
+@test "etcd: a removed member is no failure, and does not count for the quorum" {
   must_put colour blue
+  raftctl chaos --faults none --for 10m > "$BATS_TEST_TMPDIR/chaos" 2>&1 3>&- &
+  chaos=$!
+  until grep -q seed "$BATS_TEST_TMPDIR/chaos"; do poll_pause; done
   node=$(raftctl status followers -o id | head -n 1)
   other=$(raftctl port "n$((${node#n} % 3 + 1))")
   IFS=', ' read -r id _ < <(etcdctl --endpoints "$other" member list | grep " $node,")
@@ -35,6 +38,11 @@ teardown() {
   must_put colour green
   run -0 raftctl status --json
   refute_output --regexp '"voters":\[[^]]*"'"$node"
+  raftctl wait event "$node has left" --after 0
+  raftctl events | grep -E "$node +process +exit 0"
+  until grep -q "$node was removed from the cluster" "$BATS_TEST_TMPDIR/chaos"; do poll_pause; done
+  kill -TERM "$chaos"
+  wait "$chaos" || [ $? = 143 ]
 }
 
 @test "etcd: with a voter that raftctl does not run, the quorum is unknown" {
@@ -54,7 +62,7 @@ teardown() {
   must_put colour blue
   IFS=', ' read -r id _ _ url _ < <(etcdctl --endpoints "$(raftctl port)" member list | grep ' n1,')
   etcdctl --endpoints "$(raftctl port)" member update "$id" --peer-urls "$url"
-  [ "$(raftctl events | grep -c 'not checked until down --wipe: its members have changed')" = 1 ]
+  [ "$(raftctl events | grep -c 'not checked until down --wipe: a change of its members was proposed')" = 1 ]
   must_put colour green
   raftctl check | grep -E '^one_vote +not checked'
   raftctl kill all

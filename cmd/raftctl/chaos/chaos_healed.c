@@ -172,8 +172,7 @@ static int hold_nodes(struct chaos *chaos, uint64_t nodes, char *undo)
     if (kind == CHAOS_KILL) {
         chaos_tell_clients(chaos, chaos_answers_seal);
     }
-    chaos->made[kind]++;
-    return chaos_act(chaos, text);
+    return chaos_make(chaos, kind, text);
 }
 
 /* Adds nodes that are not among `others`, until no more can be out without the loss of the quorum.

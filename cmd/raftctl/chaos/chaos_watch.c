@@ -4,10 +4,12 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "chaos/chaos_choose.h"
 #include "exit_watcher.h"
 
 enum { POLL_MS = 50, JUDGE_MS = 1000, REAL_RATE = 1000000 };
@@ -51,6 +53,13 @@ int chaos_act(struct chaos *chaos, const char *text)
     return code;
 }
 
+int chaos_make(struct chaos *chaos, enum chaos_kind kind, const char *text)
+{
+    int code = chaos_act(chaos, text);
+    chaos->made[kind] += code == EXIT_DONE;
+    return code;
+}
+
 void chaos_tell_clients(struct chaos *chaos, void (*change)(struct chaos_answers *answers))
 {
     if (chaos->clients != NULL) {
@@ -76,6 +85,25 @@ int chaos_look_for_deaths(const struct chaos *chaos)
         }
     }
     return EXIT_DONE;
+}
+
+/* Takes the nodes out of the run that have left the cluster. */
+static void forget_removed(struct chaos *chaos)
+{
+    struct raft_target *nodes = &chaos->before.nodes;
+    for (uint32_t i = nodes->count; i-- > 0 && nodes->count > 1;) {
+        const struct raft_view_node *node = raft_view_find(chaos->call->view, nodes->ids[i]);
+        if (node == NULL || node->node.exit_reason == RAFT_SHM_EXIT_REMOVED) {
+            say(chaos->call, "n%u was removed from the cluster; the run goes on without it",
+                nodes->ids[i]);
+            size_t later = (chaos->plan.count = --nodes->count) - i;
+            memmove(&nodes->ids[i], &nodes->ids[i + 1], later * sizeof nodes->ids[0]);
+            memmove(&chaos->nodes[i], &chaos->nodes[i + 1], later * sizeof chaos->nodes[0]);
+            memcpy(chaos->plan.ids, nodes->ids, sizeof chaos->plan.ids);
+            chaos->readers = 0; /* Its bits have moved. */
+            chaos_plan_next(&chaos->plan, chaos_choose_faults(chaos), &chaos->next);
+        }
+    }
 }
 
 /* Sleeps briefly. A signal or a closed output ends the run. */
@@ -106,6 +134,10 @@ static void judge_answers(struct chaos *chaos)
     struct chaos_clients *clients = chaos->clients;
     char text[4096];
     pthread_mutex_lock(&clients->lock);
+    if (clients->nodes.count != chaos->before.nodes.count) {
+        clients->nodes = chaos->before.nodes;
+        memset(clients->last, 0, sizeof clients->last);
+    }
     clients->leader = chaos->call->view->leader;
     clients->is_healed = chaos->is_healed;
     clients->asks_leader = chaos->asks_leader;
@@ -147,6 +179,7 @@ int chaos_watch(struct chaos *chaos)
         return call_stopped(chaos->call);
     }
     if (check_worst(&chaos->checks) != RAFT_LIVE_BROKEN) {
+        forget_removed(chaos);
         return chaos_look_for_deaths(chaos);
     }
     char path[64];

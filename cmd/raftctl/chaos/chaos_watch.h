@@ -17,6 +17,8 @@ uint64_t chaos_patience_ms(const struct chaos *chaos);
 
 /* Runs a command and prints it. */
 int chaos_act(struct chaos *chaos, const char *text);
+/* The same for a fault, which counts if it was made. */
+int chaos_make(struct chaos *chaos, enum chaos_kind kind, const char *text);
 void chaos_tell_clients(struct chaos *chaos, void (*change)(struct chaos_answers *answers));
 
 /* Complains of a node that is down, but not by a command. */

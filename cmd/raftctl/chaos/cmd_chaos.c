@@ -103,8 +103,7 @@ static int hit_nodes(struct chaos *chaos)
     if (fault->kind == CHAOS_KILL && text[empty] != 0) {
         chaos_tell_clients(chaos, chaos_answers_seal);
     }
-    chaos->made[fault->kind] += text[empty] != 0;
-    return text[empty] != 0 ? chaos_act(chaos, text) : EXIT_DONE;
+    return text[empty] != 0 ? chaos_make(chaos, fault->kind, text) : EXIT_DONE;
 }
 
 static int make_fault(struct chaos *chaos)
@@ -117,17 +116,17 @@ static int make_fault(struct chaos *chaos)
     if (fault->is_leader && chaos->call->view->leader != 0) {
         (void)snprintf(fault->words, sizeof fault->words, "isolate n%u", chaos->call->view->leader);
     }
-    chaos->made[fault->kind]++;
     (void)snprintf(text, sizeof text, "%s --for %" PRIu64 "ms %s",
                    fault->kind == CHAOS_PARTITION ? "partition --add" : "link", fault->for_ms,
                    fault->words);
-    return chaos_act(chaos, text);
+    return chaos_make(chaos, fault->kind, text);
 }
 
 static int play(struct chaos *chaos, uint64_t for_ms)
 {
     int code = EXIT_DONE;
     while (code == EXIT_DONE && chaos->child.signal == 0 && chaos_now_ms(chaos) < for_ms) {
+        uint32_t count = chaos->plan.count;
         code = end_due(chaos, false);
         if (code == EXIT_DONE && chaos->next.at_ms <= chaos_now_ms(chaos)) {
             code = make_fault(chaos);
@@ -144,7 +143,8 @@ static int play(struct chaos *chaos, uint64_t for_ms)
             chaos->led = leader->node.term;
             chaos->leader = leader->id;
         }
-        code = seen != EXIT_DONE ? seen : code;
+        /* A command fails if one of its nodes was just removed. */
+        code = seen != EXIT_DONE || chaos->plan.count < count ? seen : code;
     }
     return code;
 }
@@ -229,7 +229,7 @@ static void note_before(struct chaos *chaos)
         bool has_died = node->process == RAFT_SHM_PROCESS_BACKOFF ||
                         (node->process == RAFT_SHM_PROCESS_DOWN && node->service.exit_asked == 0 &&
                          node->service.exit_code == RAFT_SHM_EXIT_PROGRAM);
-        if (has_died && node->member == 0) { /* etcd ends when it is removed. */
+        if (has_died && node->member == 0) { /* It was removed while it was down. */
             continue;
         }
         if (has_died) {
