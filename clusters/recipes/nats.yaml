@@ -10,7 +10,7 @@ probe: {http: 'GET {port3}/jsz', leader: .meta_cluster.leader}
 put: {tcp: '{port2}', send: "CONNECT {}\r\nSUB r 1\r\nPUB kv.{key} r {bytes}\r\n{body}\r\n", until: '^MSG r .*\n.*\n',
   body: '{value}', ok: '"seq": ?[1-9]'}
 get: {tcp: '{port2}', send: "CONNECT {}\r\nSUB r {key} 1\r\nPUB $JS.API.STREAM.MSG.GET.kv r {bytes}\r\n{body}\r\n", until: '^MSG r .*\n.*\n',
-  body: '{"last_by_subj":"kv.{key}"}', value: '"seq":\d+,(?:"data":")?([\w+/=]*)', base64: true, missing: '"err_code":10037'}
+  body: '{"last_by_subj":"kv.{key}"}', value: '"seq":\d+,(?:"hdrs":"[^"]*",)?(?:"data":")?([\w+/=]*)', base64: true, missing: '"err_code":10037'}
 reads: stale
 setup:
   tcp: '{port2}'

@@ -235,8 +235,8 @@ static const char *find_lasting_failure(long status)
 static bool finish_get(struct kv_request *request, struct raft_probe_answer *answer)
 {
     const struct raft_probe_field *field = rules[RAFT_KV_GET].fields[RAFT_RECIPE_VALUE];
-    char *text = answer->is_success ? raft_probe_field_read(field, &answer->text) : NULL;
-    size_t bytes = text != NULL ? strlen(text) : 0;
+    size_t bytes = 0;
+    char *text = answer->is_success ? raft_probe_field_copy(field, &answer->text, &bytes) : NULL;
     char *decoded = probes.recipe.get.is_base64 ? raft_malloc(bytes + 1) : NULL;
     bool has_value =
         text != NULL &&

@@ -137,17 +137,31 @@ static struct raft_span find_last(const pcre2_code *code, struct raft_span text)
     return is_complete && found.bytes <= text.bytes ? found : (struct raft_span){NULL, 0};
 }
 
+char *raft_probe_field_copy(const struct raft_probe_field *field, struct raft_probe_text *text,
+                            size_t *bytes)
+{
+    if (field != NULL && field->code != NULL) {
+        struct raft_span found = find_last(field->code, text->bytes);
+        *bytes = found.bytes;
+        return found.data != NULL ? memcpy(raft_calloc(1, *bytes + 1), found.data, *bytes) : NULL;
+    }
+    char *value = field == NULL                         ? NULL
+                  : field->status == 0                  ? read_path(field->rule, text)
+                  : (long)field->status == text->status ? strdup(field->rule)
+                                                        : NULL;
+    *bytes = value != NULL ? strlen(value) : 0;
+    return value;
+}
+
 char *raft_probe_field_read(const struct raft_probe_field *field, struct raft_probe_text *text)
 {
-    if (field == NULL || field->status != 0) {
-        return field != NULL && (long)field->status == text->status ? strdup(field->rule) : NULL;
+    size_t bytes;
+    char *value = raft_probe_field_copy(field, text, &bytes);
+    if (value != NULL && strlen(value) < bytes) {
+        free(value);
+        return NULL;
     }
-    if (field->code == NULL) {
-        return read_path(field->rule, text);
-    }
-    struct raft_span found = find_last(field->code, text->bytes);
-    bool is_text = found.data != NULL && memchr(found.data, 0, found.bytes) == NULL;
-    return is_text ? strndup(found.data, found.bytes) : NULL;
+    return value;
 }
 
 bool raft_probe_field_holds(const struct raft_probe_field *field, struct raft_probe_text *text)

@@ -31,6 +31,9 @@ void raft_probe_field_free(struct raft_probe_field **field); /* NULL is allowed 
 /* Returns the value, which the caller frees. NULL: there is none, it has a NUL byte, or the field
  * is NULL. */
 char *raft_probe_field_read(const struct raft_probe_field *field, struct raft_probe_text *text);
+/* The same for a value of any bytes. Only a regular expression finds one with a NUL byte. */
+char *raft_probe_field_copy(const struct raft_probe_field *field, struct raft_probe_text *text,
+                            size_t *bytes);
 
 /* Is there a value, other than `false` of JSON? */
 bool raft_probe_field_holds(const struct raft_probe_field *field, struct raft_probe_text *text);

@@ -351,6 +351,19 @@ END
   assert_line --partial "may be for peers"
 }
 
+@test "probes: get prints a binary value whole, and an error in the words of the server" {
+  cat > recipe.yaml << END
+run: sh -c 'exec sleep 600' {port}
+get: {command: 'sh $PWD/{key}', value: '(?s)\A(.*)'}
+END
+  echo "printf 'a\\0b\\377\\n'" > binary
+  echo "printf 'access\\033 denied'; exit 1" > denied
+  raftctl up 1 -d -f recipe.yaml
+  raftctl get binary --raw | cmp - <(sh binary)
+  run -6 raftctl get denied -t 2
+  assert_line --index 0 --regexp "not done: n1 answered get with 'access.x1b denied'$"
+}
+
 @test "probes: port is that of put, and cas ends with 1 only for a key's state" {
   cat > recipe.yaml << 'END'
 run: sh -c 'exec sleep 600' {port} {port2}

@@ -212,7 +212,8 @@ int ask_explain(struct call *call, raft_id only, const struct raft_client_answer
                          answer->status == RAFT_REPLY_NOT_LEADER ||
                          answer->status == RAFT_REPLY_NO_LEADER;
     int code = is_unknown ? EXIT_UNKNOWN : is_leaderless ? EXIT_NO_LEADER : EXIT_FALSE;
-    bool is_unclear = answer->status == RAFT_REPLY_UNKNOWN && answer->said[0] != 0;
+    bool is_unclear = answer->said[0] != 0 && (answer->status == RAFT_REPLY_UNKNOWN ||
+                                               answer->outcome == RAFT_CLIENT_NO_LEADER);
     complain(call, code, "%s: %s",
              is_unknown ? "outcome unknown, it may or may not have been applied" : "not done",
              is_unclear ? answer->said : answer->why);
