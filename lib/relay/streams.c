@@ -56,6 +56,7 @@ struct raft_relay_connection {
     struct piece *first, *last;         /* that wait for the link */
     size_t bytes;                       /* of all pieces */
     uint32_t held;                      /* pieces at the gate */
+    int opener; /* an epoll set: ready until the program closes the socket; only after a cut */
     bool is_reset;
 };
 
@@ -124,6 +125,7 @@ static struct raft_relay_connection *add_connection(struct raft_relay *relay, ui
                                                  .next = relay->connections,
                                                  .id = id,
                                                  .peer = *peer,
+                                                 .opener = -1,
                                                  .local.watch = {note_events, local},
                                                  .remote.watch = {note_events, -1}};
     uint32_t input = relay->options.decoder != NULL ? EPOLLIN | EPOLLPRI : 0;
@@ -249,6 +251,8 @@ int raft_relay_open_stream(struct raft_relay *relay, int fd, const struct raft_r
     connection->source = source;
     if (!is_cut) {
         hand_over(connection, far);
+    } else if ((connection->opener = epoll_create1(EPOLL_CLOEXEC)) >= 0) {
+        epoll_ctl(connection->opener, EPOLL_CTL_ADD, fd, &(struct epoll_event){.events = EPOLLOUT});
     }
     return result;
 }
@@ -430,14 +434,14 @@ struct raft_relay_connection *raft_relay_find(struct raft_relay *relay, uint64_t
 static bool run_connection(struct raft_relay *relay, struct raft_relay_connection *connection)
 {
     if (connection->remote.watch.fd < 0 && !connection->is_reset) {
-        if (connection->local.is_hung_up) { /* The program has given up during the cut. */
-            return false;
-        }
-        if (raft_relay_is_cut(relay, relay->options.self, connection->peer.node)) {
+        /* TCP does not tell close from shutdown. After a shutdown the program still waits. */
+        bool is_closed = connection->local.is_hung_up &&
+                         epoll_wait(connection->opener, &(struct epoll_event){0}, 1, 0) <= 0;
+        if (!is_closed && raft_relay_is_cut(relay, relay->options.self, connection->peer.node)) {
             raft_relay_wake_in(relay, RAFT_RELAY_HEAL_NS);
             return true;
         }
-        if (raft_relay_has_moved(relay, &connection->peer)) {
+        if (is_closed || raft_relay_has_moved(relay, &connection->peer)) {
             return false;
         }
         hand_over(connection, dial(&connection->source, &connection->peer.port));
@@ -475,6 +479,7 @@ static void close_connection(struct raft_relay *relay, struct raft_relay_connect
     }
     raft_relay_unwatch(relay, &connection->local.watch);
     raft_relay_unwatch(relay, &connection->remote.watch);
+    raft_file_close(&connection->opener);
     free(connection->local.output);
     free(connection->remote.output);
     free(connection);

@@ -155,6 +155,20 @@ def late_connect():
     assert run(3, "s.setblocking(False); fails(s.accept)")
 
 
+def half_closed():
+    """A connection that is shut down during a cut waits for its answer. One that is closed does not arrive."""
+    run(2, "s = bind(2010, SOCK_STREAM); s.settimeout(PATIENCE)")
+    cut(1, 2)
+    run(1, "c = connect(2010, SOCK_STREAM); c.send(b'x'); c.shutdown(socket.SHUT_WR)")
+    run(1, "connect(2010, SOCK_STREAM).close(); bind(0); bind(0); 0")  # Its relay has seen both ends by then.
+    assert run(1, "receive(c)") == b""
+    raftctl("heal")
+    assert run(2, "c = s.accept()[0]; c.makefile().read()") == "x"
+    run(2, "c.send(b'y')")
+    assert run(1, "c.settimeout(PATIENCE); c.recv(1)") == b"y"
+    assert run(2, "s.setblocking(False); fails(s.accept)")
+
+
 def refused_bind():
     """A node that tries to open the port of another one does not own it for a moment."""
     run(2, "s = bind(2006); 0")
@@ -231,8 +245,8 @@ def repeat_reports():
 
 
 def check(names):
-    checks = (low_port, own_port, shared_port, late_answer, late_connect, refused_bind, unnamed_ports, unix_names,
-              other_family, datagram_in_parts, raw_sockets)
+    checks = (low_port, own_port, shared_port, late_answer, late_connect, half_closed, refused_bind, unnamed_ports,
+              unix_names, other_family, datagram_in_parts, raw_sockets)
     assert not subprocess.check_output(["ip", "link", "show", "up"]), "run it in a new network namespace"
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     try:
