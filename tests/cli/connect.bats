@@ -229,6 +229,7 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   refute_output --partial "both lead"
   raftctl -c far report far.html
   grep -Eq '"anew_ms": ?\[[0-9]' far.html
+  grep -Eq '"shortest_gap_ms": ?500' far.html
   rm n1/status n2/status
   until_true far_says status '0/2 up'
   far_says config '(HTTP 404)'

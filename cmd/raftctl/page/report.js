@@ -54,8 +54,9 @@ function findGaps(spans) {
   return gaps;
 }
 
-// A node whose role is not known may lead.
-const listLeaderless = (spans) => findGaps(spans.filter((span) => span.state === "leader" || span.state === "unknown"));
+// A node whose role is not known may lead. So may one between two probes.
+const listLeaderless = (spans) => findGaps(spans.filter((span) => span.state === "leader" || span.state === "unknown"))
+  .filter((gap) => gap.to - gap.from >= data.shortest_gap_ms);
 const overlap = (one, other) => max(0, min(one.to, other.to) - max(one.from, other.from));
 const sumTime = (spans) => spans.reduce((sum, span) => sum + span.to - span.from, 0);
 const ofTerm = (span) => span.term > 0 ? ` term ${span.term}` : "";
@@ -240,6 +241,7 @@ function describeGap(gap, spans, steps) {
 function showLeaderless(spans, steps) {
   const gaps = listLeaderless(spans).sort((a, b) => sumTime([b]) - sumTime([a])).slice(0, 20);
   if (gaps.length === 0) add($("leaderless"), "p", "No time without a leader was seen.");
+  if (data.shortest_gap_ms > 0) add($("leaderless"), "p", `The probes cannot measure times under ${duration(data.shortest_gap_ms)}, so these are not listed.`, "dim");
   showMost($("leaderless"), gaps, 5, (gap) => {
     const line = add($("leaderless"), "p");
     add(line, "b", `${duration(gap.to - gap.from)} from ${moment(gap.from)} on: `);

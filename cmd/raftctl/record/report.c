@@ -295,6 +295,13 @@ static struct raft_json *list_faults(const struct report *report)
     return faults;
 }
 
+/* Each watched node is asked at its own moment. So a handover can look like a gap of the time
+ * between two probes, 250 ms, and that of an answer. */
+static double find_shortest_gap_ms(const struct report *report, const struct raft_view *view)
+{
+    return report->is_simulated || raft_view_can(view, RAFT_CAN_CONTROL) ? 0 : 500;
+}
+
 static struct raft_json *list_leaderless(const struct report *report, const struct raft_view *view)
 {
     static struct raft_leaderless list[RAFT_LEADERLESS_MAX];
@@ -305,7 +312,9 @@ static struct raft_json *list_leaderless(const struct report *report, const stru
                                             .faults = report->faults};
     struct raft_json *json = raft_json_array();
     uint32_t count = raft_leaderless_find(&run, list);
-    for (uint32_t i = 0; i < count; i++) {
+    double least_ms = find_shortest_gap_ms(report, view);
+    for (uint32_t i = 0;
+         i < count && ms_of(report, list[i].end) - ms_of(report, list[i].begin) >= least_ms; i++) {
         struct raft_json *one = raft_json_add_object(json, NULL);
         raft_json_add_number(one, "begin_ms", ms_of(report, list[i].begin));
         raft_json_add_number(one, "end_ms", ms_of(report, list[i].end));
@@ -334,6 +343,7 @@ static struct raft_json *make_data(const struct report *report, const struct raf
     raft_json_add_number(json, "election_timeout_ms",
                          (double)view->cluster.election_timeout / 1000);
     raft_json_add(json, "nodes", list_nodes(report));
+    raft_json_add_number(json, "shortest_gap_ms", find_shortest_gap_ms(report, view));
     raft_json_add(json, "leaderless", list_leaderless(report, view));
     raft_json_add(json, "elections", elections_json(&report->elections, view, &report->timeline));
     raft_json_add(json, "samples", list_samples(report));
