@@ -26,7 +26,7 @@ teardown() {
 
 @test "etcd: a removed member is no failure, and does not count for the quorum" {
   must_put colour blue
-  raftctl chaos --faults none --for 10m > "$BATS_TEST_TMPDIR/chaos" 2>&1 3>&- &
+  "$RAFTCTL_BIN" chaos --faults none --for 10m > "$BATS_TEST_TMPDIR/chaos" 2>&1 3>&- &
   chaos=$!
   until grep -q seed "$BATS_TEST_TMPDIR/chaos"; do poll_pause; done
   node=$(raftctl status followers -o id | head -n 1)
