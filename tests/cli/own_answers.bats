@@ -44,7 +44,7 @@ teardown() { cluster_down; }
   assert_line --partial 'n1 answered write with error 13: oh\x1b[2J'
   echo '{"type": "error", "code": 11, "text": "not now"}' > answer
   run -6 raftctl put 1 8 --at n1
-  assert_line '  n1 answered write with error 11: not now'
+  assert_line --partial 'not done: n1 answered write with error 11: not now'
 }
 
 @test "own answers: chaos passes a store without a file and cas twice, unless it may kill it" {
