@@ -310,6 +310,14 @@ static void begin(struct kv_request *wanted, struct raft_span command)
         finish(wanted, RAFT_REPLY_BUSY, (struct raft_span){NULL, 0});
         return;
     }
+    if (!watch_is_confirmed()) {
+        (void)snprintf(why, sizeof why,
+                       "n%u is not asked: no majority of the nodes was seen to agree with it, so "
+                       "it may belong to another cluster",
+                       adapter.common.id);
+        finish(wanted, RAFT_REPLY_NO_LEADER, (struct raft_span){why, strlen(why)});
+        return;
+    }
     struct kv_request *request = NULL;
     while ((request = &requests[next++ % REQUESTS_MAX])->is_open) {
     }

@@ -60,8 +60,12 @@ bool members_has_others(void);
 /* Writes the event ANEW if the terms so far may be those of another cluster. Call it before the
  * observers learn of this state. read_ms: when the request began that gave the role. */
 void watch_terms(const struct raft_node_status *now, uint64_t read_ms);
-/* Adds to the note when this node led. Writes a verdict if another node led that term meanwhile. */
+/* Adds to the note when this node led. Writes a verdict if another node led that term meanwhile.
+ * The note must have the readings of the probes. */
 void watch_leaders(struct raft_json *note);
+/* Whether this server is known to belong to the cluster: a majority of the nodes has named the same
+ * leader or term, and it has not changed since. A raftnode checks this itself. */
+bool watch_is_confirmed(void);
 /* Takes `self` of the last answer; "" = none. Returns another node that answers with it, or 0. */
 raft_id watch_find_twin(const char *self);
 

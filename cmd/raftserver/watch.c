@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * What can happen unseen to a node that runs elsewhere: its cluster is restored or made anew, or
- * the address of another node leads to the same server.
+ * its address leads to another node or to a server of another cluster.
  */
 #include <string.h>
 #include <sys/param.h>
@@ -21,6 +21,10 @@ static struct {
     uint64_t gap_ms;   /* when the node last came back after a possible restore; 0 = never */
     bool is_present;
 } led;
+
+/* A majority has agreed with the server that has this `self`. */
+static bool is_confirmed;
+static char confirmed[RAFT_PROBE_VALUE_BYTES];
 
 static bool has_state(uint32_t unknown)
 {
@@ -82,12 +86,65 @@ void watch_terms(const struct raft_node_status *now, uint64_t read_ms)
     term = has_term ? now->core.term : term;
 }
 
+/* Returns the leader's name that the probes of a note have read, or the term if no rule reads the
+ * leader. "" = none was read; NULL = the recipe reads neither. */
+static const char *read_claim(const struct raft_json *note)
+{
+    static const enum raft_recipe_rule rules[] = {RAFT_RECIPE_LEADER, RAFT_RECIPE_TERM};
+    const struct raft_json *list = raft_json_get(note, "probes");
+    for (size_t k = 0; k < sizeof rules / sizeof rules[0]; k++) {
+        for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
+            const struct raft_recipe_step *step = &probes.recipe.probes[i];
+            const struct raft_json *probe = raft_json_at(list, i);
+            if (step->source != RAFT_RECIPE_FILE && step->rules[rules[k]][0] != 0) {
+                return raft_json_string(probe, "failure", NULL) != NULL
+                           ? ""
+                           : raft_json_string(raft_json_get(probe, "read"),
+                                              raft_recipe_rule_name(rules[k]), "");
+            }
+        }
+    }
+    return NULL;
+}
+
+static void confirm(const struct raft_json *note)
+{
+    const struct raft_spec *spec = &server.parts->spec;
+    const char *claim = read_claim(note);
+    struct raft_node_status now = {.unknown = 0};
+    uint32_t count = 1;
+    probes_status(&now);
+    bool is_silent = (now.unknown & RAFT_SHM_SILENT) != 0;
+    bool is_leaderless = (now.unknown & RAFT_KNOWN_LEADER) == 0 && now.core.leader == 0;
+    is_confirmed &= !is_silent || confirmed[0] != 0; /* Only `self` shows that the same is back. */
+    if (watch_is_confirmed() || (claim != NULL && (is_silent || is_leaderless))) {
+        return;
+    }
+    for (uint32_t i = 0; claim != NULL && claim[0] != 0 && i < spec->nodes_count; i++) {
+        struct raft_json *other = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
+        count += spec->nodes[i].slot != adapter.slot && strcmp(read_claim(other), claim) == 0;
+        raft_json_free(&other);
+    }
+    if (claim == NULL || count > spec->nodes_count / 2) {
+        is_confirmed = true;
+        /* The last answer may be newer than the reading. */
+        (void)snprintf(confirmed, sizeof confirmed, "%s", raft_json_string(note, "self", ""));
+    }
+}
+
+bool watch_is_confirmed(void)
+{
+    return !raft_spec_is_watched(&server.parts->spec) || probes.recipe.has_rest ||
+           (is_confirmed && strcmp(confirmed, probes.answers_as) == 0);
+}
+
 /* A restore between two probes may lower nothing. So two leaders of a term prove a mistake only if
  * both led at one moment, and neither came back while the other one led. */
 void watch_leaders(struct raft_json *note)
 {
     static bool is_told;
     const struct raft_spec *spec = &server.parts->spec;
+    confirm(note);
     raft_json_add_count(note, "led", led.term);
     raft_json_add_count(note, "from_ms", led.from_ms);
     raft_json_add_count(note, "until_ms", led.until_ms);

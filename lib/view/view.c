@@ -280,14 +280,14 @@ static void find_leader(struct raft_view *view)
     }
 }
 
-/* Whether the node's log may not be that of the leader. A probe reads a cause only as text, so any
- * cause counts there, unless the node follows the leader. */
+/* Whether the node's log may not be that of the leader. A node that runs elsewhere may have
+ * other data, or belong to another cluster, unless it follows the leader. */
 static bool may_be_foreign(const struct raft_view *view, const struct raft_view_node *node)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     return node->cause.kind == RAFT_SHM_CAUSE_FOREIGN ||
-           (node->cause.kind == RAFT_SHM_CAUSE_TOLD && leader != NULL && node != leader &&
-            !raft_view_follows(leader, node));
+           (raft_view_is_polled(node) && !raft_view_can(view, RAFT_CAN_CONTROL) && leader != NULL &&
+            node != leader && !raft_view_follows(leader, node));
 }
 
 /* Finds the highest term and commit index. If no node is known to lead and the role of a running

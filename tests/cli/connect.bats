@@ -217,6 +217,27 @@ serve_states() {
 }
 far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
 
+@test "connect: asks no server that has taken over an address, and does not believe its term" {
+  mkdir n1 n2 n3
+  write_state n1 a leader 3
+  write_state n2 b follower 3
+  write_state n3 c follower 3
+  echo blue > n3/colour
+  raftctl up 3 -d -- python3 -m http.server -b 127.0.0.1 -d "$PWD/n{id}" '{port}'
+  printf '%s\n' "probe: {http: 'GET {port}/status', role: .role, term: .term, self: .self}" \
+    "get: {http: 'GET {port}/{key}', value: '(.+)'}" \
+    "nodes: [$(raftctl port --format '{host: {host}, port: {port}}')]" > far.yaml
+  raftctl -c far connect far.yaml -t 60
+  until_true far_does "^blue exit 0" get colour --at n3
+  write_state n3 z leader 9
+  until_true far_says status 'stale leader'
+  until_true far_says status 'leader n1, term 3'
+  until_true far_does "n3 is not asked" get colour --at n3 -t 1
+  write_state n3 z follower 3 # It was a new member.
+  until_true far_does "^blue exit 0" get colour --at n3
+  raftctl -c far down
+}
+
 @test "connect: compares no terms across a restore, and shows no outage at its own start" {
   serve_states
   run -0 raftctl -c far timeline --json
