@@ -6,12 +6,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/file.h"
 #include "probes.h"
 #include "raft/config.h"
 
 static bool is_asking;
 static bool has_others;
+static char
+    marker[PATH_MAX + 32]; /* a file; after a start, etcd lists no members without a quorum */
 static struct raft_config listed; /* it waits for its index */
 
 static void ask(const char *path, void (*done)(void *context, struct raft_probe_answer *answer))
@@ -65,6 +69,15 @@ static void take_index(void *context, struct raft_probe_answer *answer)
     raft_json_free(&json);
 }
 
+static void set_others(bool exist)
+{
+    if (exist != members_has_others()) { /* After an error, the next list corrects it. */
+        has_others = exist;
+        (void)(exist ? raft_file_replace(marker, (struct raft_span){"", 0}, 0)
+                     : unlink(marker) == 0);
+    }
+}
+
 static void take_list(void *context, struct raft_probe_answer *answer)
 {
     const struct raft_spec *spec = &server.parts->spec;
@@ -85,7 +98,9 @@ static void take_list(void *context, struct raft_probe_answer *answer)
             }
         }
     }
-    has_others = voters > 0 ? voters > raft_config_count(&listed, RAFT_MEMBER_VOTER) : has_others;
+    if (voters > 0) {
+        set_others(voters > raft_config_count(&listed, RAFT_MEMBER_VOTER));
+    }
     raft_json_free(&json);
     members_status(&shown);
     if (raft_config_flags(&listed, adapter.common.id) != 0 && raft_config_is_valid(&listed) &&
@@ -103,5 +118,9 @@ void members_ask_etcd(void)
 
 bool members_has_others(void)
 {
+    if (marker[0] == 0 && probes.recipe.is_etcd) {
+        (void)snprintf(marker, sizeof marker, "%s/.raftctl-others", adapter.common.folder);
+        has_others = access(marker, F_OK) == 0;
+    }
     return has_others;
 }

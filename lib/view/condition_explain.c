@@ -141,6 +141,10 @@ void raft_condition_print_value(const struct raft_condition *condition,
                 view->leader == 0 ? 0 : (view->now - condition->since) / 1000);
         break;
     case RAFT_CONDITION_QUORUM:
+        if (raft_view_has_other_members(view)) {
+            fprintf(file, "not known: raftctl does not run all voters");
+            break;
+        }
         fprintf(file, "%u of %u up, needs %u%s", view->voters_up, view->voters, view->quorum,
                 view->joint ? ", and a majority of the outgoing members" : "");
         for (uint32_t i = 0; i < view->nodes_count; i++) {

@@ -23,7 +23,7 @@ bool raft_view_follows(const struct raft_view_node *leader, const struct raft_vi
                                                      : !has_other_term);
 }
 
-static bool has_other_members(const struct raft_view *view)
+bool raft_view_has_other_members(const struct raft_view *view)
 {
     for (const struct raft_view_node *node = view->nodes; node < view->nodes + view->nodes_count;
          node++) {
@@ -71,7 +71,7 @@ bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft
 
 void raft_view_judge_quorum(struct raft_view *view)
 {
-    bool is_open = has_other_members(view);
+    bool is_open = raft_view_has_other_members(view);
     view->has_quorum = is_open || has_majorities_up(view, &view->config, true);
     view->has_seen_quorum = !is_open && has_majorities_up(view, &view->config, false);
 }
@@ -84,7 +84,8 @@ bool raft_view_is_contested(const struct raft_view *view)
         count += raft_view_is_polled(node) && raft_view_has_role(node, RAFT_ROLE_LEADER) &&
                  !has_sure_term(node);
     }
-    return view->leader == 0 && view->has_quorum && (count > 1 || has_other_members(view));
+    return view->leader == 0 && view->has_quorum &&
+           (count > 1 || raft_view_has_other_members(view));
 }
 
 /* Could the voter follow another node that says that it leads? */
@@ -109,8 +110,10 @@ static bool has_rival(const struct raft_view *view, const struct raft_view_node 
 static bool follows_by_probe(const struct raft_view *view, const struct raft_view_node *leader,
                              const struct raft_view_node *voter)
 {
-    bool is_ahead =
-        has_sure_term(voter) && has_sure_term(leader) && voter->node.term > leader->node.term;
+    /* A lower term may be an old reading. But elsewhere it may be that of another cluster. */
+    bool is_apart = has_sure_term(voter) && has_sure_term(leader) &&
+                    (raft_view_can(view, RAFT_CAN_CONTROL) ? voter->node.term > leader->node.term
+                                                           : voter->node.term != leader->node.term);
     bool may_follow = voter->process == RAFT_SHM_PROCESS_UP && raft_view_is_current(voter) &&
                       !voter->is_silent &&
                       ((voter->node.unknown & RAFT_SHM_SILENT) == 0 || has_sure_term(leader)) &&
@@ -120,7 +123,7 @@ static bool follows_by_probe(const struct raft_view *view, const struct raft_vie
                               : has_sure_term(leader) || !has_rival(view, leader, voter);
     return raft_view_is_polled(voter) &&
            (raft_view_has_role(voter, RAFT_ROLE_FOLLOWER) || may_follow) && is_this_leader &&
-           !is_ahead && !raft_faults_is_cut(&view->faults, view->now, leader->id, voter->id);
+           !is_apart && !raft_faults_is_cut(&view->faults, view->now, leader->id, voter->id);
 }
 
 /* Returns the cluster time of the last known contact of a voter with the leader; 0 = never. */
@@ -164,6 +167,18 @@ raft_time raft_view_majority_heard(const struct raft_view *view,
     return times[raft_config_count(&view->config, half) / 2];
 }
 
+/* A server that runs elsewhere may belong to another cluster, so its followers count first. */
+static bool has_better_claim(const struct raft_view *view, const struct raft_view_node *a,
+                             const struct raft_view_node *b)
+{
+    raft_time heard_a = raft_view_majority_heard(view, a, RAFT_MEMBER_VOTER);
+    raft_time heard_b = raft_view_majority_heard(view, b, RAFT_MEMBER_VOTER);
+    bool is_remote = raft_view_is_polled(a) && !raft_view_can(view, RAFT_CAN_CONTROL);
+    return has_sure_term(a) && has_sure_term(b) && (!is_remote || (heard_a == 0) == (heard_b == 0))
+               ? a->node.term > b->node.term
+               : heard_a > heard_b;
+}
+
 const struct raft_view_node *raft_view_claimant(const struct raft_view *view)
 {
     const struct raft_view_node *best = NULL;
@@ -172,12 +187,7 @@ const struct raft_view_node *raft_view_claimant(const struct raft_view *view)
         if (!raft_view_has_role(node, RAFT_ROLE_LEADER)) {
             continue;
         }
-        bool is_better =
-            best == NULL || (has_sure_term(node) && has_sure_term(best)
-                                 ? node->node.term > best->node.term
-                                 : raft_view_majority_heard(view, node, RAFT_MEMBER_VOTER) >
-                                       raft_view_majority_heard(view, best, RAFT_MEMBER_VOTER));
-        best = is_better ? node : best;
+        best = best == NULL || has_better_claim(view, node, best) ? node : best;
     }
     return best;
 }

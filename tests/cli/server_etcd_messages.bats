@@ -50,7 +50,11 @@ teardown() {
   # etcd refuses for the first 5 s.
   until [[ $(etcdctl --endpoints "$(raftctl port)" member add x4 --peer-urls http://127.0.0.1:0 2>&1) =~ added\ to|already\ exists ]]; do poll_pause; done
   until [[ $(raftctl status 2>&1) == *'n1, n2, n3: etcd has a voter that raftctl does not run'* ]]; do poll_pause; done
-  raftctl kill n2 n3
+  raftctl kill all
+  raftctl start n1 n2 # They are no quorum, so they do not list their members.
+  run -1 raftctl assert quorum
+  assert_equal "$({ raftctl status --json || true; } | jq .quorum)" null
+  raftctl kill n2
   run -1 raftctl assert quorum
   run -1 raftctl assert no-leader
   run raftctl status

@@ -68,10 +68,13 @@ static void print_headline(const struct call *call, bool is_unsafe)
     }
     char term[RAFT_FIELD_NUMBER_BYTES];
     char commit[RAFT_FIELD_NUMBER_BYTES];
-    printf("term %s, commit %s, %u/%u up, quorum %u%s%s\n", raft_field_headline_term(view, term),
-           raft_field_highest(view, RAFT_KNOWN_COMMIT, commit), view->up, view->nodes_count,
-           view->quorum, view->joint ? " of both halves (joint)" : "",
-           view->supervised ? "" : ", no supervisor");
+    char quorum[RAFT_FIELD_NUMBER_BYTES] = "-";
+    if (!raft_view_has_other_members(view)) {
+        snprintf(quorum, sizeof quorum, "%u", view->quorum);
+    }
+    printf("term %s, commit %s, %u/%u up, quorum %s%s%s\n", raft_field_headline_term(view, term),
+           raft_field_highest(view, RAFT_KNOWN_COMMIT, commit), view->up, view->nodes_count, quorum,
+           view->joint ? " of both halves (joint)" : "", view->supervised ? "" : ", no supervisor");
 }
 
 static bool is_shown(const struct raft_field *field, const struct raft_view *view, bool is_wide)
