@@ -183,9 +183,8 @@ static bool verify_datagram(struct tcp_comms *self, const struct raft_tcp_inboun
         struct raft_address back = {.bytes = 0};
         if (inbound != NULL &&
             (node == NULL || !raft_endpoint_has_host(&node->address, &inbound->source))) {
-            back = make_reply_address(self, inbound);
-        }
-        if (header->from != 0) {
+            back = make_reply_address(self, inbound); /* Its link may lead to another node. */
+        } else if (header->from != 0) {
             raft_tcp_links_reset_backoff(&self->links, header->from);
         }
         send_prepared(self, &answer, &back, bytes);
@@ -220,20 +219,21 @@ static enum raft_error change_keys(struct raft_comms *comms, const struct raft_k
     return RAFT_OK;
 }
 
-/* inbound is NULL for a datagram on a connection that this node opened. No client uses those. */
-static void receive_datagram(struct tcp_comms *self, struct raft_tcp_inbound *inbound,
+/* inbound is NULL for a datagram on a connection that this node opened. No client uses those.
+ * Returns false if the datagram is for another node, which may have had this address. */
+static bool receive_datagram(struct tcp_comms *self, struct raft_tcp_inbound *inbound,
                              const union raft_socket_address *source, struct raft_span datagram)
 {
     struct raft_datagram_header header;
     struct raft_packet packet;
     struct raft_address from = {.bytes = 0};
     size_t bytes = datagram.bytes;
-    if (raft_peers_check(&self->net.peers, &datagram, source, &header) != RAFT_DROP_NONE ||
-        (inbound == NULL && header.from == 0) ||
+    enum raft_drop drop = raft_peers_check(&self->net.peers, &datagram, source, &header);
+    if (drop != RAFT_DROP_NONE || (inbound == NULL && header.from == 0) ||
         !verify_datagram(self, inbound, datagram, &header) ||
         raft_peers_read(&self->net.peers, raft_datagram_body(datagram), &header, &packet) !=
             RAFT_DROP_NONE) {
-        return;
+        return drop != RAFT_DROP_RECEIVER && drop != RAFT_DROP_CLUSTER;
     }
     bool is_first = inbound != NULL && raft_tcp_listener_prove(&self->listener, inbound);
     if (packet.from == 0) {
@@ -247,6 +247,7 @@ static void receive_datagram(struct tcp_comms *self, struct raft_tcp_inbound *in
     self->net.peers.counters.received++;
     self->net.peers.counters.bytes_received += bytes;
     self->net.receiver(self->net.receiver_context, &packet, &from);
+    return true;
 }
 
 /* Passes on datagrams in memory, as far as the budget and the share of a connection allow. Returns
@@ -260,8 +261,11 @@ static bool take_datagrams(struct tcp_comms *self, struct raft_tcp_inbound *inbo
     while (*budget > left && self->net.receiver != NULL && next == RAFT_STREAM_DATAGRAM) {
         next = raft_stream_next(&inbound->stream, &datagram);
         if (next == RAFT_STREAM_DATAGRAM) {
-            receive_datagram(self, inbound, &inbound->source, datagram);
             (*budget)--;
+            if (!receive_datagram(self, inbound, &inbound->source, datagram) &&
+                !inbound->is_proven) {
+                return false; /* Without it, the sender answers where that node has connected. */
+            }
         }
     }
     raft_tcp_listener_set_buffered(&self->listener, inbound, next == RAFT_STREAM_DATAGRAM);
@@ -306,7 +310,7 @@ static void read_link(struct tcp_comms *self, uint32_t mark, uint32_t *budget)
     size_t bytes;
     while ((bytes = raft_tcp_links_take(&self->links, mark, self->incoming, &source)) > 0) {
         if (self->net.receiver != NULL) {
-            receive_datagram(self, NULL, &source, (struct raft_span){self->incoming, bytes});
+            (void)receive_datagram(self, NULL, &source, (struct raft_span){self->incoming, bytes});
         }
         *budget -= *budget > 0;
     }

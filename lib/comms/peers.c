@@ -141,6 +141,7 @@ enum raft_error raft_peers_introduce(struct raft_peers *peers, const struct raft
         raft_endpoint_equals(&peers->homes[former - peers->nodes].address, &home.address)) {
         home = peers->homes[former - peers->nodes];
     }
+    home.is_sought = former != NULL && peers->homes[former - peers->nodes].is_sought;
     raft_peers_forget(peers, endpoint->id);
     if (peers->count == RAFT_NODES_MAX) {
         return RAFT_LIMIT;
@@ -240,6 +241,14 @@ static bool is_same_source(const struct raft_peers *peers, const union raft_sock
                            : raft_endpoint_equals(address, source);
 }
 
+void raft_peers_seek(struct raft_peers *peers, raft_id id)
+{
+    const struct raft_node_address *node = raft_peers_find(peers, id);
+    if (node != NULL) {
+        peers->homes[node - peers->nodes].is_sought = true;
+    }
+}
+
 /* A client must be on this machine, and accepts only packets of the nodes that it has asked. A node
  * that was introduced must send from that address; with a key, its seal identifies it. */
 bool raft_peers_admits(const struct raft_peers *peers, raft_id from,
@@ -252,9 +261,10 @@ bool raft_peers_admits(const struct raft_peers *peers, raft_id from,
     if (node == NULL) {
         return peers->self != 0;
     }
-    if (peers->seal != NULL || peers->is_searching ||
+    const struct raft_peers_home *home = &peers->homes[node - peers->nodes];
+    if (peers->seal != NULL || peers->is_searching || home->is_sought ||
         is_same_source(peers, &node->address, source) ||
-        is_same_source(peers, &peers->homes[node - peers->nodes].address, source)) {
+        is_same_source(peers, &home->address, source)) {
         return node->id != peers->self;
     }
     const struct raft_node_address *sender = raft_peers_find_sender(peers, from);
@@ -377,6 +387,9 @@ raft_id raft_peers_follow(struct raft_peers *peers, const struct raft_datagram_h
     }
     const struct raft_node_address *node = raft_peers_find(peers, from);
     struct raft_peers_home *home = node != NULL ? &peers->homes[node - peers->nodes] : NULL;
+    if (home != NULL) {
+        home->is_sought = false;
+    }
     if (home != NULL && header->incarnation != 0 && is_same_source(peers, &home->address, source)) {
         home->incarnation = header->incarnation;
         home->until_ms = raft_clock_ms() + RAFT_PEERS_HOME_MS;

@@ -16,9 +16,9 @@
  * have a small table of their own, so that they never replace a node that was introduced. The
  * simulator uses the same tables and rules.
  *
- * A node may move: with a key always, else while the receiver searches for a leader. But a host
- * that was replaced may start again, and then two processes have one id. So another process is
- * ignored while one at the introduced address is heard.
+ * A node may move: with a key always, else while the receiver searches for it or for a leader. But
+ * a host that was replaced may start again, and then two processes have one id. So another process
+ * is ignored while one at the introduced address is heard.
  */
 #ifndef RAFT_COMMS_PEERS_H
 #define RAFT_COMMS_PEERS_H
@@ -38,6 +38,7 @@ struct raft_peers_home {
     union raft_socket_address address; /* as it was introduced */
     uint64_t incarnation;              /* of the process that was heard there last */
     uint64_t until_ms;                 /* other processes with its id are ignored until then */
+    bool is_sought;                    /* it is silent, so it may send from any address */
 };
 
 struct raft_peers {
@@ -74,6 +75,9 @@ const struct raft_node_address *raft_peers_find_sender(const struct raft_peers *
 
 /* Returns where datagrams to a node go: the first of these two. NULL = it cannot be reached. */
 const struct raft_node_address *raft_peers_route(const struct raft_peers *peers, raft_id id);
+
+/* Accepts the next datagram of this node from any address. */
+void raft_peers_seek(struct raft_peers *peers, raft_id id);
 
 /* Whether a node, or a client (0), may send from this source. */
 bool raft_peers_admits(const struct raft_peers *peers, raft_id from,

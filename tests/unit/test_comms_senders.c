@@ -96,6 +96,31 @@ static void without_a_key_only_a_search_finds_a_node_that_has_moved(void **state
     deliver(network, MEMBER, 1, 0);
 }
 
+/* Node 1 has the address of node 3 for node 2. */
+static void a_node_is_answered_although_another_has_its_address(void **state)
+{
+    struct network *network = *state;
+    open_node(network, 1, "127.0.0.1");
+    open_node(network, ADDED, "127.0.0.2");
+    struct raft_endpoint former = network->nodes[ADDED].endpoint;
+    former.id = MEMBER;
+    assert_int_equal(raft_comms_introduce(network->nodes[1].comms, &former), RAFT_OK);
+    while (count_drops(network, ADDED, RAFT_DROP_RECEIVER) == 0) {
+        send_packet(network, 1, MEMBER, 0);
+        run_network(network);
+    }
+    struct raft_peers *peers = raft_network_peers(network->nodes[1].comms);
+    if (network->key == NULL) {
+        raft_peers_seek(move_and_be_dropped(network), MEMBER);
+    } else {
+        open_node(network, MEMBER, "127.0.0.3");
+        introduce(network, MEMBER, 1);
+    }
+    deliver(network, MEMBER, 1, 0);
+    deliver(network, 1, MEMBER, 0);
+    assert_false(peers->homes[raft_peers_find(peers, MEMBER) - peers->nodes].is_sought);
+}
+
 static void a_second_process_is_ignored_while_the_first_is_heard(void **state)
 {
     struct network *network = *state;
@@ -142,6 +167,8 @@ int main(void)
         WITH_KEY(many_unknown_nodes_replace_only_each_other),
         WITH_KEY(a_node_with_the_key_is_answered_where_it_has_moved),
         WITHOUT_KEY(without_a_key_only_a_search_finds_a_node_that_has_moved),
+        WITHOUT_KEY(a_node_is_answered_although_another_has_its_address),
+        WITH_KEY(a_node_is_answered_although_another_has_its_address),
         WITHOUT_KEY(a_second_process_is_ignored_while_the_first_is_heard),
         /* With a key, all connections on the loopback come from 127.0.0.1. */
         cmocka_unit_test_setup_teardown(a_second_process_is_ignored_while_the_first_is_heard,
