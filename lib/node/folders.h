@@ -58,6 +58,7 @@ struct raft_node_copies {
 struct raft_node_founding {
     raft_time listens_until; /* UINT64_MAX: another node has committed entries */
     raft_time due;           /* when to query the other nodes next */
+    raft_time awaits_until;  /* it also waits for silent nodes until then */
     raft_id witness;         /* the last node that has shown entries; 0 = none */
     raft_id foreign_node;    /* the last one of another founding; 0 = none */
     raft_time foreign_heard_at;

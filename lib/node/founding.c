@@ -30,6 +30,8 @@ struct founder_answers {
     bool has_older;  /* a founder runs an older version */
 };
 
+static void listen_again(struct raft_native *node);
+static bool awaits_missing(struct raft_native *node);
 static raft_time listen_time(const struct raft_native *node);
 static raft_time silence_time(const struct raft_native *node);
 static void query_members(struct raft_native *node);
@@ -99,9 +101,13 @@ void raft_node_founding_note_packet(struct raft_native *node, struct raft_peer_i
     bool is_founded = packet->stamp.is_settled && node->options.founder == 0;
     enum raft_extent extent = is_founded ? RAFT_EXTENT_COMMITTED : find_extent(packet);
     if (extent == RAFT_EXTENT_NONE) { /* Older versions show this only in a vote request. */
+        bool was_empty = peer_info->is_empty;
         peer_info->is_empty |=
             is_answer || (!is_state && packet->message.type == RAFT_MESSAGE_VOTE &&
                           node->options.founding != RAFT_FOUNDING_ALL);
+        if (peer_info->is_empty && !was_empty) {
+            listen_again(node);
+        }
     } else if (packet->from != node->options.founder) {
         bool is_final = extent == RAFT_EXTENT_COMMITTED || founding->listens_until == UINT64_MAX;
         peer_info->is_empty = false;
@@ -129,7 +135,7 @@ bool raft_node_founding_is_allowed(struct raft_native *node)
     const struct raft_node_options *options = &node->options;
     if (node->folders.label.folder == 0 || node->folders.label.founding != 0 ||
         node->folders.has_entries || options->founding == RAFT_FOUNDING_NEVER ||
-        raft_node_founding_listens(node)) {
+        raft_node_founding_listens(node) || awaits_missing(node)) {
         return false;
     }
     const struct founder_answers answers = count_answers(node);
@@ -215,6 +221,27 @@ struct raft_node_wait raft_native_wait(struct raft_node *base)
         }
     }
     return find_founder_wait(node);
+}
+
+/* The first answer of an empty node may mean that the network or the names have only just begun to
+ * work. So if it completes a majority, the earlier silence of the other nodes shows nothing. */
+static void listen_again(struct raft_native *node)
+{
+    const struct raft_node_options *options = &node->options;
+    if (options->fresh || options->founding != RAFT_FOUNDING_MAJORITY || !is_empty_founder(node)) {
+        return;
+    }
+    const struct founder_answers answers = count_answers(node);
+    if (answers.missing != 0 && answers.empty == options->config.count / 2 + 1) {
+        node->founding.awaits_until = node->now + listen_time(node);
+        node->founding.due = node->now;
+        node->founding.reported.kind = RAFT_WAIT_NOTHING; /* The host searches again. */
+    }
+}
+
+static bool awaits_missing(struct raft_native *node)
+{
+    return node->now < node->founding.awaits_until && count_answers(node).missing != 0;
 }
 
 /* How long an empty node listens for an existing cluster before it may found one. */
@@ -420,7 +447,7 @@ static struct raft_node_wait find_founder_wait(struct raft_native *node)
     if (options->founding == RAFT_FOUNDING_NEVER || node->founding.listens_until == UINT64_MAX ||
         (node->founding.witness != 0 && node->now < node->founding.listens_until)) {
         wait.kind = RAFT_WAIT_LEADER;
-    } else if (raft_node_founding_listens(node)) {
+    } else if (raft_node_founding_listens(node) || awaits_missing(node)) {
         wait.kind = RAFT_WAIT_LISTENS;
     } else {
         wait.kind = options->founding == RAFT_FOUNDING_ALL ? RAFT_WAIT_ALL : RAFT_WAIT_MAJORITY;

@@ -43,7 +43,8 @@ static inline bool raft_node_wait_is_for_vote(enum raft_wait_kind kind)
 }
 
 /* Replaces the set of nodes that the host has not tried at all their addresses yet. Their silence
- * shows nothing, so the node goes on listening until each has answered or has left the set. */
+ * shows nothing, so the node goes on listening until each has answered or has left the set. The
+ * host tries all addresses again each time that the node reports RAFT_WAIT_LISTENS. */
 void raft_node_await_search(struct raft_node *node, const struct raft_config *nodes);
 
 /* Whether the node's data folder has an id, but no vote. */

@@ -170,24 +170,6 @@ static void resolve_and_introduce(struct raft_discovery *discovery, struct peer 
                       node->attempt > 0 || is_self(discovery, node));
 }
 
-/* Sets the source address if this host has exactly one of this family. With several, the kernel
- * chooses the right one for each peer. */
-static void set_source_address(struct raft_discovery *discovery, const struct raft_resolved *answer,
-                               int family)
-{
-    const union raft_socket_address *source = NULL;
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < answer->count; i++) {
-        const union raft_socket_address *address = &answer->addresses[i];
-        if (address->any.sa_family == family && raft_resolver_is_local(address) &&
-            (source == NULL || !raft_endpoint_has_host(source, address))) {
-            source = address;
-            count++;
-        }
-    }
-    raft_peers_set_source(discovery->keyless, family, count == 1 ? source : NULL);
-}
-
 static void handle_resolved(struct raft_discovery *discovery, const struct raft_resolved *answer)
 {
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
@@ -204,8 +186,9 @@ static void handle_resolved(struct raft_discovery *discovery, const struct raft_
         }
         bool was_unresolved = strcmp(node->unresolved, answer->name) == 0;
         if (answer->count > 0 && is_self(discovery, node)) {
-            set_source_address(discovery, answer, AF_INET);
-            set_source_address(discovery, answer, AF_INET6);
+            raft_peers_set_source(discovery->keyless, AF_INET, raft_resolver_own(answer, AF_INET));
+            raft_peers_set_source(discovery->keyless, AF_INET6,
+                                  raft_resolver_own(answer, AF_INET6));
         } else if (answer->count > 0) {
             raft_endpoint_write(&answer->addresses[node->attempt % answer->count], &endpoint);
             endpoint.port = choose_endpoint(node)->port;
@@ -271,6 +254,9 @@ static uint64_t search(struct raft_discovery *discovery, struct peer *node, uint
     uint64_t silent_since =
         node->silent_since > discovery->since ? node->silent_since : discovery->since;
     if (now - silent_since >= find_retry_time(node)) {
+        if (discovery->peers != NULL) {
+            raft_peers_seek(discovery->peers, node->id);
+        }
         raft_tried_add(&node->tried, &node->used);
         node->uses_given = !node->uses_given;
         node->attempt += !has_two_endpoints(node) || node->uses_given;
@@ -468,12 +454,27 @@ static void note_message(void *context, bool outgoing, const struct raft_message
     }
 }
 
+/* An empty founder listens anew. A name may have changed since it was tried. */
+static void note_wait(void *context, const struct raft_node_wait *wait)
+{
+    struct raft_discovery *discovery = context;
+    for (uint32_t i = 0; wait->kind == RAFT_WAIT_LISTENS && i < discovery->nodes_end; i++) {
+        struct peer *node = &discovery->nodes[i];
+        if (!node->was_heard && !is_self(discovery, node) && can_move(node)) {
+            node->tried.count = 0;
+            node->silent_since = raft_clock_ns();
+            set_untried(discovery, node, true);
+            resolve_and_introduce(discovery, node);
+        }
+    }
+}
+
 struct raft_discovery *raft_discovery_create(struct raft_server *server)
 {
     struct raft_discovery *discovery = raft_calloc(1, sizeof *discovery);
     discovery->server = server;
-    discovery->observer =
-        (struct raft_node_observer){.context = discovery, .message = note_message};
+    discovery->observer = (struct raft_node_observer){
+        .context = discovery, .message = note_message, .waits = note_wait};
     raft_random_seed(&discovery->random, raft_random_system());
     raft_node_observe(server->node, &discovery->observer);
     return discovery;

@@ -203,6 +203,21 @@ bool raft_resolver_is_local(const union raft_socket_address *address)
     return try_address(*address, false);
 }
 
+const union raft_socket_address *raft_resolver_own(const struct raft_resolved *answer, int family)
+{
+    const union raft_socket_address *own = NULL;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < answer->count; i++) {
+        const union raft_socket_address *address = &answer->addresses[i];
+        if (address->any.sa_family == family && raft_resolver_is_local(address) &&
+            (own == NULL || !raft_endpoint_has_host(own, address))) {
+            own = address;
+            count++;
+        }
+    }
+    return count == 1 ? own : NULL;
+}
+
 void raft_resolver_bind(struct raft_endpoint *endpoint)
 {
     union raft_socket_address address;

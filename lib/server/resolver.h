@@ -40,6 +40,10 @@ void raft_resolver_free(struct raft_resolver **resolver);
 /* Whether an address belongs to this host. */
 bool raft_resolver_is_local(const union raft_socket_address *address);
 
+/* Returns the address of the answer that this host has, if it has exactly one of this family. Else
+ * NULL: then the kernel chooses the right source for each peer. */
+const union raft_socket_address *raft_resolver_own(const struct raft_resolved *answer, int family);
+
 /* Prepares an endpoint that this node will bind. A name becomes all addresses of this host, IPv4
  * and IPv6: in a container it may have no address yet, or that of a former one. */
 void raft_resolver_bind(struct raft_endpoint *endpoint);

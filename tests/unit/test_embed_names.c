@@ -317,8 +317,8 @@ static void the_addresses_of_a_name_are_tried_in_turn(void **state)
 }
 
 /* n3 is a silent socket at the last address of its name. n1 and n2 are a majority, but must ask
- * there before they found a cluster. */
-static void check_founding(const char *name, int family)
+ * there before they found a cluster. is_late: the name has no address until n2 runs. */
+static void check_founding(const char *name, int family, bool is_late)
 {
     struct raft_server *servers[NODES];
     pthread_t threads[NODES];
@@ -332,10 +332,11 @@ static void check_founding(const char *name, int family)
     assert_int_equal(raft_endpoint_parse(&last, &address), RAFT_OK);
     int fd = socket(family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     assert_int_equal(bind(fd, &address.any, raft_endpoint_bytes(&address)), 0);
+    atomic_store(&is_zone_empty, is_late);
     for (uint32_t i = 0; i < NODES; i++) {
         char own[64];
-        const struct raft_server_place others[] = {{2 - i, NULL, endpoints[1 - i]},
-                                                   {3, NULL, silent}};
+        const struct raft_server_place others[] = {
+            {2 - i, NULL, endpoints[1 - i]}, {3, NULL, is_late && i == 1 ? "127.0.0.9:9" : silent}};
         struct raft_server_config config = make_config(make_probe(), NULL);
         (void)snprintf(paths[i], sizeof paths[i], "%s/n%u", directory, i + 1);
         (void)snprintf(own, sizeof own, "both.test%s", strchr(endpoints[i], ':'));
@@ -345,11 +346,16 @@ static void check_founding(const char *name, int family)
         config.others_count = 2;
         config.election_timeout = 50000;
         config.heartbeat_interval = 5000;
+        config.lines.write = note_line;
+        assert_int_equal(sem_init(&misses[i], 0, 0), 0);
         servers[i] = open_server(&config);
     }
-    for (uint32_t i = 0; i < NODES; i++) {
-        threads[i] = start_loop(servers[i]);
+    threads[0] = start_loop(servers[0]);
+    for (int i = 0; is_late && i < 2; i++) { /* its own name, and that of n3 */
+        assert_int_equal(sem_wait(&misses[0]), 0);
     }
+    atomic_store(&is_zone_empty, false);
+    threads[1] = start_loop(servers[1]);
     assert_int_equal(raft_server_wait_leader(servers[0], TIMEOUT_MS, NULL, NULL), RAFT_OK);
     assert_int_equal(recv(fd, &byte, 1, 0), 1);
     assert_int_equal(close(fd), 0);
@@ -362,9 +368,10 @@ static void check_founding(const char *name, int family)
 static void founders_first_ask_at_each_address_of_a_name(void **state)
 {
     (void)state;
-    check_founding("two.test", AF_INET);
+    check_founding("two.test", AF_INET, false);
+    check_founding("two.test", AF_INET, true);
     need_ipv6();
-    check_founding("dual.test", AF_INET6);
+    check_founding("dual.test", AF_INET6, false);
 }
 
 /* The others of a grown cluster look a silent name up again after 4 to 8 election timeouts. */

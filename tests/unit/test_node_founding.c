@@ -43,6 +43,13 @@ static void an_empty_founder_listens_and_then_needs_enough_answers(void **state)
             assert_waits(kind, id);
             say_empty(id);
         }
+        if (rows[i].needed < rows[i].founders) { /* The network may have only just come up. */
+            run_until(now + rows[i].listens - 1);
+            assert_waits(RAFT_WAIT_LISTENS, 0);
+            assert_int_equal(reports[RAFT_WAIT_LISTENS], 2);
+            assert_int_equal(read_status().role, RAFT_ROLE_FOLLOWER);
+            run_until(now + 1);
+        }
         assert_waits(RAFT_WAIT_NOTHING, 0);
         run_until(now + T / 5); /* The lowest id does not wait for its election timeout. */
         assert_int_equal(read_status().role, RAFT_ROLE_CANDIDATE);
