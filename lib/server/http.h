@@ -153,6 +153,10 @@ void raft_http_query(struct raft_http_call *call, struct raft_span command,
  * not tried. */
 void raft_http_probe(struct raft_http_call *call,
                      void (*probed)(struct raft_http_call *call, bool can_read));
+/* Calls again(call, false) after a time that is shorter than answer_ms. The call has had no effect
+ * so far. */
+void raft_http_pause(struct raft_http_call *call, uint32_t ms,
+                     void (*again)(struct raft_http_call *call, bool can_read));
 
 /* -- http_routes.c ------------------------------------------------------------------------------*/
 

@@ -268,6 +268,25 @@ static void begin_waiting(struct raft_http_call *call)
     }
 }
 
+void raft_http_pause(struct raft_http_call *call, uint32_t ms,
+                     void (*again)(struct raft_http_call *call, bool can_read))
+{
+    struct raft_http *http = call->http;
+    struct raft_http_call *later = TAILQ_FIRST(&http->waiting);
+    call->probed = again;
+    call->is_read = true;
+    call->deadline = raft_clock_ms() + ms;
+    while (later != NULL && later->deadline <= call->deadline) {
+        later = TAILQ_NEXT(later, link);
+    }
+    if (later != NULL) {
+        TAILQ_INSERT_BEFORE(later, call, link);
+    } else {
+        TAILQ_INSERT_TAIL(&http->waiting, call, link);
+    }
+    arm_timer(http);
+}
+
 void raft_http_end_waiting(struct raft_http_call *call)
 {
     struct raft_http *http = call->http;

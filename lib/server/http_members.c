@@ -6,7 +6,11 @@
  */
 #include <string.h>
 
+#include "base/assert.h"
+#include "base/clock.h"
 #include "server/http.h"
+
+enum { RETRY_MS = 10 }; /* while the leader waits for the answers of the voters */
 
 static void list_members(struct raft_http_call *call);
 static void change_members(struct raft_http_call *call);
@@ -41,13 +45,12 @@ static bool is_refusal(const char *name, enum raft_refusal refusal)
     return strcmp(name, raft_refusal_name(refusal)) == 0;
 }
 
-static void change_members(struct raft_http_call *call)
+/* Only answers since the request count: a voter may have crashed or lost its disk just before. */
+static void try_change(struct raft_http_call *call, bool unused)
 {
     struct raft_server *server = call->http->server;
-    if (has_supervisor(server)) {
-        raft_http_refuse(call, 409, "raftctl runs this cluster: use raftctl member");
-        return;
-    }
+    uint32_t waited_ms = (uint32_t)(raft_clock_ms() - *(const uint64_t *)call->context);
+    (void)unused;
     struct raft_json *body = raft_http_body(call, true);
     if (body == NULL) {
         return;
@@ -60,12 +63,15 @@ static void change_members(struct raft_http_call *call)
     }
     raft_server_turn_begin(server);
     struct raft_json *answer = raft_server_answer_change(
-        server, body, raft_json_bool(body, "force", false) ? 0 : RAFT_HEARD_RECENTLY);
+        server, body, raft_json_bool(body, "force", false) ? 0 : waited_ms + 1);
     raft_server_turn_end(server);
     const char *refusal = raft_json_string(answer, "refusal", "");
     raft_json_free(&body);
     if (!raft_json_bool(answer, "ok", false)) {
         raft_http_refuse(call, 400, raft_json_string(answer, "error", "malformed"));
+    } else if (is_refusal(refusal, RAFT_REFUSAL_NOT_HEARD_YET) &&
+               waited_ms + RETRY_MS < call->http->options.answer_ms) {
+        raft_http_pause(call, RETRY_MS, try_change);
     } else if (is_refusal(refusal, RAFT_REFUSAL_NOT_LEADER)) {
         raft_http_refuse_status(call, RAFT_REPLY_NOT_LEADER);
     } else if (!is_refusal(refusal, RAFT_REFUSAL_NONE) &&
@@ -77,6 +83,18 @@ static void change_members(struct raft_http_call *call)
         raft_http_answer_json(call, 200, done);
     }
     raft_json_free(&answer);
+}
+
+static void change_members(struct raft_http_call *call)
+{
+    if (has_supervisor(call->http->server)) {
+        raft_http_refuse(call, 409, "raftctl runs this cluster: use raftctl member");
+        return;
+    }
+    uint64_t *began_ms = raft_malloc(sizeof *began_ms);
+    *began_ms = raft_clock_ms();
+    call->context = began_ms;
+    try_change(call, false);
 }
 
 static void change_leader(struct raft_http_call *call)

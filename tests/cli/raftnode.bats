@@ -347,20 +347,40 @@ put_members() {
   done
 }
 
-@test "PUT /members takes the answer of GET, and refuses voters without a majority unless forced" {
+# serve_of_three ID...: starts these nodes of a cluster of three.
+serve_of_three() {
   local id nodes
-  until [[ ${READY-} == ok ]]; do # A port may be taken. n3 never starts.
+  until [[ ${READY-} == ok ]]; do # A port may be taken.
     end_started "${PIDS[@]}"
-    PORT=$((16000 - RANDOM % 6000)) nodes=
+    PORT=$((16000 - RANDOM % 6000)) nodes='' READY=ok
     for id in 1 2 3; do
       nodes+=",{\"id\":$id,\"slot\":$id,\"host\":\"127.0.0.1\",\"port\":$((PORT + id)),\"http_host\":\"127.0.0.1\",\"http_port\":$((PORT + id))}"
     done
     write_spec "$DIR/spec" 00000000000000aa "$PORT"
     sed -i "s/\"next_id\".*/\"next_id\":4,\"nodes\":[${nodes#,}]}/" "$DIR/spec"
-    launch --spec "$DIR/spec" --id 1 --data "$DIR/$PORT-n1"
-    [[ $READY != ok ]] || launch --spec "$DIR/spec" --id 2 --data "$DIR/$PORT-n2"
+    for id in "$@"; do
+      [[ $READY != ok ]] || launch --spec "$DIR/spec" --id "$id" --data "$DIR/$PORT-n$id"
+    done
   done
   MEMBERS=http://127.0.0.1:$((PORT + 1))/members
+}
+
+@test "PUT /members does not count a voter that has crashed a moment before" {
+  serve_of_three 1 2 3
+  until curl -fs -m 20 --noproxy '*' "http://127.0.0.1:$((PORT + 3))/health"; do poll_pause; done
+  until curl -s -m 20 --noproxy '*' "${MEMBERS%members}status" | grep '"role": *"Leader"'; do
+    curl -sL -m 20 --noproxy '*' -X PUT -d '{"id": 1}' "${MEMBERS%members}leader" || true
+    poll_pause
+  done
+  end_started "$PID"
+  until curl -fs -m 20 --noproxy '*' "${MEMBERS%members}health"; do poll_pause; done # It has read what n3 had sent.
+  put_members '{"members": [{"id": 2, "as": "none"}]}' 'does not hear a majority.* 409$| 200$'
+  run -0 curl -s -m 20 --noproxy '*' "$MEMBERS"
+  assert_output --regexp '"id": ?"n2", ?"as": ?"voter"'
+}
+
+@test "PUT /members takes the answer of GET, and refuses voters without a majority unless forced" {
+  serve_of_three 1 2
   put_members '{"members": [{"id": 2, "as": "none"}]}' 'does not hear a majority.* 409$'
   put_members '{"members": [{"id": "n2", "as": "none"}], "force": "yes"}' 'force: expected true or false.* 400$'
   for id in '"n"' '"n0"' '"n-1"' '"n1x"' '"n4294967297"' 0; do
