@@ -193,12 +193,15 @@ static void choose_founding(const struct node_options *options, const struct raf
         return;
     }
     node->folder = raft_random_system() | 1;
-    node->founding = by_supervisor ? RAFT_FOUNDING_NEVER : spec->founding;
+    /* An earlier version may have made the cluster, but never stored an entry. */
+    node->founding = by_supervisor            ? RAFT_FOUNDING_NEVER
+                     : options->table != NULL ? RAFT_FOUNDING_ALL
+                                              : spec->founding;
     node->copies = spec->copies;
     node->founded = by_supervisor && options->fresh && is_founder ? spec->founded : 0;
     node->has_launcher = by_supervisor;
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        bool is_gone = by_supervisor && spec->nodes[i].member == RAFT_SPEC_GONE;
+        bool is_gone = options->table != NULL && spec->nodes[i].member == RAFT_SPEC_GONE;
         if (!is_gone && (!is_founder || !raft_spec_is_founder(spec, spec->nodes[i].id))) {
             uint32_t flags = raft_spec_is_founder(spec, spec->nodes[i].id) ? RAFT_MEMBER_VOTER
                                                                            : RAFT_MEMBER_LEARNER;

@@ -49,6 +49,25 @@ await_vote() {
   [[ $(raftctl get colour) == red ]]
 }
 
+@test "the emptied founder of a grown cluster of an earlier version founds no second one" {
+  cluster_up 1 --timing fast
+  raftctl member add
+  raftctl member add
+  must_put colour red
+  raftctl down
+  jq 'del(.founded)' "$(folder cluster.json)" > "$BATS_TEST_TMPDIR/older"
+  cp "$BATS_TEST_TMPDIR/older" "$(folder cluster.json)"
+  raftctl up -d
+  wait_for converged
+  raftctl kill all
+  rm -r "$(folder n1)"
+  raftctl start n1
+  until [[ $(curl -s -m 20 --noproxy '*' "$(raftctl status --json | jq -r '.nodes[0].http')/status") == *'when all nodes say'* ]]; do poll_pause; done
+  raftctl start n2 n3
+  wait_for converged
+  assert_equal "$(raftctl get colour --at n1)" red
+}
+
 @test "a node does not start empty unless a majority has its data" {
   cluster_up 3 --timing fast
   must_put a 1
