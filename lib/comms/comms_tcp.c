@@ -220,7 +220,7 @@ static enum raft_error change_keys(struct raft_comms *comms, const struct raft_k
 }
 
 /* inbound is NULL for a datagram on a connection that this node opened. No client uses those.
- * Returns false if the datagram is for another node, which may have had this address. */
+ * Returns false if an intact datagram is for another node, which may have had this address. */
 static bool receive_datagram(struct tcp_comms *self, struct raft_tcp_inbound *inbound,
                              const union raft_socket_address *source, struct raft_span datagram)
 {
@@ -233,7 +233,8 @@ static bool receive_datagram(struct tcp_comms *self, struct raft_tcp_inbound *in
         !verify_datagram(self, inbound, datagram, &header) ||
         raft_peers_read(&self->net.peers, raft_datagram_body(datagram), &header, &packet) !=
             RAFT_DROP_NONE) {
-        return drop != RAFT_DROP_RECEIVER && drop != RAFT_DROP_CLUSTER;
+        return (drop != RAFT_DROP_RECEIVER && drop != RAFT_DROP_CLUSTER) ||
+               raft_datagram_verify(datagram) != RAFT_DROP_NONE;
     }
     bool is_first = inbound != NULL && raft_tcp_listener_prove(&self->listener, inbound);
     if (packet.from == 0) {
