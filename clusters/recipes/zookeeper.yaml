@@ -11,6 +11,5 @@ probe: {tcp: '{port}', send: srvr, role: '(?:Mode: |is )(leader|follower|standal
 roles: {not: candidate, standalone: leader}
 radix: 16
 put: {command: 'sh -c ''printf "create /{key} \"\"\nset -s /{key} {value}\n" | java -XX:-UsePerfData -cp /usr/share/java/zookeeper.jar org.apache.zookeeper.ZooKeeperMain -waitforconnection -server {host}:{port}''', ok: '^dataVersion = '}
-get: {command: 'java -XX:-UsePerfData -Dfile.encoding=UTF-8 -Dstdout.encoding=UTF-8 -cp /usr/share/java/zookeeper.jar org.apache.zookeeper.ZooKeeperMain -waitforconnection -server {host}:{port} get -s /{key}',
-  value: '(?s)path:null\n((?:(?!WATCHER::|\xef\xbf\xbd).)+)\ncZxid = ', missing: '^Node does not exist|^dataLength = 0$'}
+get: {command: 'java -XX:-UsePerfData -Dfile.encoding=UTF-8 -Dstdout.encoding=UTF-8 -cp /usr/share/java/zookeeper.jar org.apache.zookeeper.ZooKeeperMain -waitforconnection -server {host}:{port} get -s /{key}', value: '(?s)path:null\n((?:(?!WATCHER::|\xef\xbf\xbd).)+)\ncZxid = ', missing: '^Node does not exist|^dataLength = 0$'}
 reads: stale
