@@ -17,8 +17,7 @@
  * stands for the folders that raft_folder_derive() gives. A launcher that makes all logs gives them
  * these ids, so it needs no entry. In other clusters no folder has such an id, so none votes there.
  *
- * A cluster of an earlier version has no founding. Its leader writes one when all members send
- * stamps and have caught up.
+ * A cluster of an earlier version has no founding. Its leader writes one (upgrade.c).
  *
  * folders.c tracks the folders, stamps.c checks packets against them, founding.c decides when to
  * found, and copies.c when a copy of a folder may vote. With options.folder 0, or a log or
@@ -66,6 +65,9 @@ struct raft_node_founding {
     bool is_requested; /* the next configuration is a founding, although the log has entries */
     struct raft_node_wait reported;
     struct raft_config searched; /* see raft_node_await_search() */
+    raft_term led_term;          /* the last one in which it led a cluster without a founding */
+    raft_time leads_since;
+    raft_id silent_voter; /* it keeps that leader from founding; 0 = none */
 };
 
 /* Makes the id of a founding. Its low bits stand for the term of its entry if that is the first one
@@ -139,5 +141,6 @@ raft_id raft_node_founding_awaits(const struct raft_native *node);
 enum raft_standing raft_node_founding_standing(struct raft_native *node);
 raft_time raft_node_founding_due(const struct raft_native *node);
 void raft_node_founding_run(struct raft_native *node);
+void raft_node_upgrade_run(struct raft_native *node);
 
 #endif

@@ -7,9 +7,8 @@
  * nodes that it knows, and waits for their packets. It takes part in the first election only if no
  * node has shown entries meanwhile, and enough founders have reported that they are empty.
  *
- * A node with entries founds a cluster in two cases. Upgrade: it leads a cluster of an earlier
- * version, and all members send stamps. Restore: it has a backup, and all other members are empty
- * and are configured with this node as the only founder.
+ * A node with entries founds a cluster after an upgrade (upgrade.c), and in a restore: it has a
+ * backup, and all other members are empty and are configured with this node as the only founder.
  */
 #include "base/hash.h"
 #include "log/origin.h"
@@ -40,7 +39,6 @@ static struct founder_answers count_answers(struct raft_native *node);
 static bool is_empty_founder(const struct raft_native *node);
 static void query_founders(struct raft_native *node);
 static void consider_restore(struct raft_native *node);
-static void consider_upgrade(struct raft_native *node);
 static struct raft_node_wait find_copy_wait(const struct raft_native *node, raft_id copy,
                                             const struct raft_config *members);
 static struct raft_node_wait find_founder_wait(struct raft_native *node);
@@ -164,10 +162,7 @@ raft_time raft_node_founding_due(const struct raft_native *node)
 
 void raft_node_founding_run(struct raft_native *node)
 {
-    if (node->leading && node->folders.label.folder != 0 &&
-        node->folders.voter_folders.founding == 0) {
-        consider_upgrade(node);
-    }
+    raft_node_upgrade_run(node);
     if (!node->started || node->now < raft_node_founding_due(node)) {
         return;
     }
@@ -204,7 +199,8 @@ struct raft_node_wait raft_native_wait(struct raft_node *base)
         return (struct raft_node_wait){RAFT_WAIT_FOREIGN, node->founding.foreign_node};
     }
     if (status.leader != 0) {
-        return (struct raft_node_wait){RAFT_WAIT_NOTHING, 0};
+        raft_id voter = node->leading ? node->founding.silent_voter : 0;
+        return (struct raft_node_wait){voter != 0 ? RAFT_WAIT_UPGRADE : RAFT_WAIT_NOTHING, voter};
     }
     raft_id copy = folders->is_copy ? status.id : has_no_vote ? 0 : node->copies.one;
     if (copy != 0 && !node->copies.are_most_lost) {
@@ -386,27 +382,6 @@ static void consider_restore(struct raft_native *node)
         raft_node_folders_update(node);
         NOTIFY(node, waits, &wait);
     }
-}
-
-/* Writes the first founding of an upgraded cluster. A member that lost data must catch up first. */
-static void consider_upgrade(struct raft_native *node)
-{
-    struct raft_status status;
-    const struct raft_member_places none = {NULL, 0};
-    raft_status(node->core, &status);
-    for (uint32_t i = 0; i < status.peers_count; i++) {
-        const struct raft_peer_status *peer = &status.peers[i];
-        const struct raft_peer_info *peer_info = raft_node_peer_info(node, peer->id);
-        if (peer->flags != 0 && (!raft_peer_sends_stamps(peer_info) || peer->heard == 0 ||
-                                 peer_info->counted_folder != peer_info->folder ||
-                                 peer->match < peer_info->must_reach)) {
-            return;
-        }
-    }
-    const struct raft_change_request request = {.target = &status.config, .places = &none};
-    node->founding.is_requested = true;
-    (void)raft_node_request_change(&node->base, &request, NULL); /* Else at the next heartbeat. */
-    node->founding.is_requested = false;
 }
 
 /* Names a silent node only after the time that it has for an answer. */

@@ -219,6 +219,8 @@ void raft_node_wait_text(const struct raft_node_wait *wait, char *text, size_t b
             "majority of them was old or empty, writes can be lost",
         [RAFT_WAIT_RESTORES] = "all other voters are empty and wait for this node: it founds the "
                                "cluster anew from its own data",
+        [RAFT_WAIT_UPGRADE] = "the upgrade is not complete, so a lost disk can lose writes: start "
+                              "$n with this version, or remove it",
     };
     const uint64_t none[2] = {0, 0};
     text[0] = '\0';

@@ -25,7 +25,8 @@ enum raft_wait_kind {
     RAFT_WAIT_FOREIGN,  /* peer has the data of another founding */
     RAFT_WAIT_OLDER,    /* peer sends no stamps, which this cluster needs */
     RAFT_WAIT_ELECTED,  /* it has won a unanimous election */
-    RAFT_WAIT_RESTORES  /* it founds the cluster anew from its own data */
+    RAFT_WAIT_RESTORES, /* it founds the cluster anew from its own data */
+    RAFT_WAIT_UPGRADE   /* it leads a cluster without folder ids, and the voter peer is silent */
 };
 
 struct raft_node_wait {

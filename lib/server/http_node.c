@@ -139,8 +139,9 @@ static void find_health(const struct raft_server *server, struct health *health)
                                                                           : text;
     text = text == NULL && status.core.leader == 0 ? warning : text;
     bool is_about_wait = warning == health->words; /* Only such a warning is written there. */
+    enum raft_wait_kind kind = raft_node_wait(server->node).kind;
     if (status.core.leader != 0 && is_about_wait &&
-        raft_node_wait(server->node).kind == RAFT_WAIT_FOREIGN) {
+        (kind == RAFT_WAIT_FOREIGN || kind == RAFT_WAIT_UPGRADE)) {
         text = text != NULL ? text : warning; /* only a note: this node's own cluster works */
     } else if (reason == NULL) {
         reason = warning;

@@ -168,6 +168,32 @@ static void an_older_cluster_is_not_founded_while_a_member_is_behind(void **stat
     assert_all_vote(3);
 }
 
+static void an_upgrade_reports_a_silent_voter_and_does_not_wait_for_a_silent_learner(void **state)
+{
+    (void)state;
+    create(RAFT_SIM_FOUNDING_UPGRADE, 3);
+    start(1, 3);
+    run_for(SECOND);
+    struct raft_config config = status_of(1).config;
+    assert_true(raft_config_set(&config, 5, RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING));
+    assert_int_equal(raft_sim_change(sim, raft_sim_leader(sim), &config), RAFT_REFUSAL_NONE);
+    run_for(SECOND);
+    for (raft_id id = 1; id <= 3; id++) {
+        raft_sim_crash(sim, id, UINT32_MAX);
+    }
+    start(1, 2);
+    run_for(SECOND);
+    assert_int_equal(wait_of(raft_sim_leader(sim)), RAFT_WAIT_NOTHING);
+    run_for(10 * SECOND);
+    assert_int_equal(wait_of(raft_sim_leader(sim)), RAFT_WAIT_UPGRADE);
+    assert_int_equal(raft_node_wait(raft_sim_node(sim, raft_sim_leader(sim))).peer, 3);
+    assert_false(raft_sim_is_founded(sim));
+    start(3, 3);
+    run_for(SECOND);
+    assert_true(raft_sim_is_founded(sim));
+    assert_int_equal(wait_of(raft_sim_leader(sim)), RAFT_WAIT_NOTHING);
+}
+
 static void a_learner_notices_that_its_leader_is_silent(void **state)
 {
     (void)state;
@@ -247,6 +273,7 @@ int main(void)
         cmocka_unit_test(a_removed_id_does_not_come_back),
         cmocka_unit_test(a_voter_that_was_never_heard_joins_first),
         cmocka_unit_test(an_older_cluster_is_founded_after_its_last_upgrade),
+        cmocka_unit_test(an_upgrade_reports_a_silent_voter_and_does_not_wait_for_a_silent_learner),
         cmocka_unit_test(the_strict_founding_waits_for_later_nodes_too),
         cmocka_unit_test(a_follower_calls_its_silent_leader),
         cmocka_unit_test(a_removed_founder_asks_the_other_nodes_of_its_file),
