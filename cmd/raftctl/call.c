@@ -241,6 +241,11 @@ static int open_table(struct call *call, bool stopped_is_fine)
 int call_own_nodes(const struct call *call)
 {
     bool is_server = call->view != NULL && !raft_view_can(call->view, RAFT_CAN_CUT);
+    if (is_server && !raft_view_can(call->view, RAFT_CAN_CONTROL)) {
+        return complain(call, EXIT_USAGE,
+                        "cluster %s is only watched (raftctl help connect lists what works)",
+                        call->paths.name);
+    }
     return call->view != NULL && !raft_view_can(call->view, RAFT_CAN_MANAGE)
                ? complain(call, EXIT_USAGE,
                           "cluster %s runs a %s, and this needs raftctl's own nodes "

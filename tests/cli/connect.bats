@@ -53,6 +53,8 @@ teardown() { cluster_down; }
   cluster_up 1 --app bank --lease-reads
   raftctl -c far connect "$RAFTCTL_HOME/data/default/cluster.json" -t 60
   run -5 raftctl -c far bank credit 1
+  run -2 raftctl -c far del colour
+  assert_output --partial "cluster far is only watched"
   raftctl -c far down
   run -3 raftctl -c far status
   assert_output --partial "connect FILE"
