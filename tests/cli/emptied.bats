@@ -55,14 +55,14 @@ await_vote() {
   raftctl member add
   must_put colour red
   raftctl down
-  jq 'del(.founded)' "$(folder cluster.json)" > "$BATS_TEST_TMPDIR/older"
-  cp "$BATS_TEST_TMPDIR/older" "$(folder cluster.json)"
+  sed -Ei 's/("founded":\s*")[0-9a-f]+/\10000000000000000/' "$(folder cluster.json)"
   raftctl up -d
   wait_for converged
+  at=$(raftctl status --json | json '["nodes"][0]["http"]')
   raftctl kill all
   rm -r "$(folder n1)"
   raftctl start n1
-  until [[ $(curl -s -m 20 --noproxy '*' "$(raftctl status --json | jq -r '.nodes[0].http')/status") == *'when all nodes say'* ]]; do poll_pause; done
+  until [[ $(curl -s -m 20 --noproxy '*' "$at/status") == *'when all nodes say'* ]]; do poll_pause; done
   raftctl start n2 n3
   wait_for converged
   assert_equal "$(raftctl get colour --at n1)" red

@@ -458,7 +458,7 @@ PYTHON
   assert_output --regexp '^200 .*"members":.*"id": ?"n1", ?"as": ?"voter"'
   run -0 rest PUT "$at/members" '{"members": [{"id": 2, "as": "joining"}]}'
   assert_output --regexp '^409 .*use raftctl member'
-  run -0 rest GET "$at/members" '' -H "X-Raft-Cluster: $(jq -r .cluster "$RAFTCTL_HOME/data/default/cluster.json")"
+  run -0 rest GET "$at/members" '' -H "X-Raft-Cluster: $(json '["cluster"]' < "$RAFTCTL_HOME/data/default/cluster.json")"
   assert_output --regexp '^200 '
   run -0 rest GET "$at/members" '' -H "X-Raft-Cluster: 00"
   assert_output --regexp '^421 .*another cluster'

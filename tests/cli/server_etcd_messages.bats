@@ -53,7 +53,7 @@ teardown() {
   raftctl kill all
   raftctl start n1 n2 # They are no quorum, so they do not list their members.
   run -1 raftctl assert quorum
-  assert_equal "$({ raftctl status --json || true; } | jq .quorum)" null
+  assert_equal "$({ raftctl status --json || true; } | json '["quorum"]')" None
   raftctl kill n2
   run -1 raftctl assert quorum
   run -1 raftctl assert no-leader
