@@ -312,8 +312,8 @@ static void begin(struct kv_request *wanted, struct raft_span command)
     }
     if (!watch_is_confirmed()) {
         (void)snprintf(why, sizeof why,
-                       "n%u is not asked: no majority of the nodes was seen to agree with it, so "
-                       "it may belong to another cluster",
+                       "n%u is not asked: it is silent, or may belong to another cluster. If you "
+                       "have replaced it, type raftctl down and connect again",
                        adapter.common.id);
         finish(wanted, RAFT_REPLY_NO_LEADER, (struct raft_span){why, strlen(why)});
         return;

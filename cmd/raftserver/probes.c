@@ -74,6 +74,7 @@ void probes_status(struct raft_node_status *status)
         bool is_starting = reading.sources[i].had == 0 && raft_clock_ms() < start_ms + START_MS &&
                            adapter.lines.program != NULL;
         status->unknown |= reading.sources[i].has_failed && !is_starting ? RAFT_SHM_SILENT : 0;
+        status->unknown |= reading.sources[i].has != 0 ? RAFT_SHM_ANSWERED : 0;
     }
 }
 
@@ -84,8 +85,7 @@ static bool has_loose_terms(void)
            raft_probe_find(&reading, RAFT_RECIPE_TERM) != RAFT_RECIPE_STEPS_MAX;
 }
 
-/* Reports what has changed. A role or leader that becomes unknown is no change of role or leader.
- */
+/* Reports what has changed. A role or leader that becomes unknown is no change. */
 static void tell_observers(void)
 {
     static bool had_role; /* The first role that is seen is no change from another one. */

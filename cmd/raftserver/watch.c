@@ -107,6 +107,16 @@ static const char *read_claim(const struct raft_json *note)
     return NULL;
 }
 
+static bool reads(enum raft_recipe_rule rule)
+{
+    bool is_read = false;
+    for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
+        const struct raft_recipe_step *step = &probes.recipe.probes[i];
+        is_read |= step->source != RAFT_RECIPE_FILE && step->rules[rule][0] != 0;
+    }
+    return is_read;
+}
+
 static void confirm(const struct raft_json *note)
 {
     const struct raft_spec *spec = &server.parts->spec;
@@ -117,7 +127,9 @@ static void confirm(const struct raft_json *note)
     bool is_silent = (now.unknown & RAFT_SHM_SILENT) != 0;
     bool is_leaderless = (now.unknown & RAFT_KNOWN_LEADER) == 0 && now.core.leader == 0;
     is_confirmed &= !is_silent || confirmed[0] != 0; /* Only `self` shows that the same is back. */
-    if (watch_is_confirmed() || (claim != NULL && (is_silent || is_leaderless))) {
+    /* Terms agree by chance too often to accept another server. */
+    bool is_exchanged = confirmed[0] != 0 && !reads(RAFT_RECIPE_LEADER);
+    if (watch_is_confirmed() || is_exchanged || (claim != NULL && (is_silent || is_leaderless))) {
         return;
     }
     for (uint32_t i = 0; claim != NULL && claim[0] != 0 && i < spec->nodes_count; i++) {

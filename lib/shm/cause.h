@@ -49,6 +49,8 @@ static inline bool raft_shm_lacks_vote(const struct raft_shm_node *record)
 #define RAFT_SHM_LOOSE_TERM (UINT32_C(1) << 29)
 /* In the same mask: the cluster has members that are no nodes of it, so majorities are unknown. */
 #define RAFT_SHM_OTHER_MEMBERS (UINT32_C(1) << 28)
+/* In the same mask: a probe has read a value, even if that makes no field known. */
+#define RAFT_SHM_ANSWERED (UINT32_C(1) << 27)
 
 enum { RAFT_SHM_CAUSE_TEXT = 192 };
 

@@ -46,7 +46,8 @@ static bool has_answered(const struct raft_view_node *node)
 {
     uint32_t unknown = node->node.unknown;
     return node->process == RAFT_SHM_PROCESS_UP && raft_view_is_current(node) &&
-           (unknown & RAFT_SHM_SILENT) == 0 && (unknown & RAFT_KNOWN_ALL) != RAFT_KNOWN_ALL;
+           (unknown & RAFT_SHM_SILENT) == 0 &&
+           ((unknown & RAFT_SHM_ANSWERED) != 0 || (unknown & RAFT_KNOWN_ALL) != RAFT_KNOWN_ALL);
 }
 
 void raft_view_judge(struct raft_view *view)

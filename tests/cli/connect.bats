@@ -63,10 +63,9 @@ teardown() { cluster_down; }
 @test "connect: reads and writes nothing at a node of another cluster" {
   cluster_up 1
   raftctl put colour blue
-  printf '%s\n' "name: far" "nodes: [{host: 127.0.0.1, port: 9100, http: '$(raftctl status --json | jq -r '.nodes[0].http')'}]" > far.yaml
+  printf '%s\n' "name: far" "nodes: [{host: 127.0.0.1, port: 9100, http: '$(raftctl status --json | json '["nodes"][0]["http"]')'}]" > far.yaml
   raftctl export systemd -f far.yaml -o far
-  jq 'del(.http_token)' far/cluster.json > cluster.json
-  run -124 raftctl -c far connect cluster.json -t 1
+  run -124 raftctl -c far connect far/cluster.json -t 1
   until_true far_says status "a node of another cluster answers at its HTTP address"
   run ! raftctl -c far put colour red -t 1
   run ! raftctl -c far get colour -t 1
@@ -200,7 +199,8 @@ far_does() { { raftctl -c far "${@:2}" 2>&1 && echo "exit 0" || echo "exit $?"; 
   echo '{"id": "n1", "role": "leader", "term": 1, "commit": 7}' > new && mv new n1/status
   echo '{"id": "n2", "role": "follower", "term": 9, "commit": 900, "cause": "other data"}' > new && mv new n2/status
   has_own_log() {
-    { raftctl -c far status --json || true; } | jq -e '.nodes[1].commit == 900 and .commit == 7 and .term == 1 and .nodes[1].lag == null'
+    { raftctl -c far status --json || true; } | json '["nodes"][1]["commit"], value["commit"], value["term"], value["nodes"][1]["lag"]' |
+      grep -Fx '(900, 7, 1, None)'
   }
   until_true has_own_log
   raftctl -c far down
@@ -235,8 +235,16 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   until_true far_says status 'stale leader'
   until_true far_says status 'leader n1, term 3'
   until_true far_does "n3 is not asked" get colour --at n3 -t 1
-  write_state n3 z follower 3 # It was a new member.
+  write_state n3 z follower 3
+  raftctl -c far wait state n3=follower -t 60
+  until_true far_does "n3 is not asked" get colour --at n3 -t 1
+  write_state n3 c follower 3
   until_true far_does "^blue exit 0" get colour --at n3
+  raftctl -c far down
+  # A server has answered even if the name of its leader fits no node.
+  sed -i 's/role: .role, term: .term, self: .self/leader: .self/' far.yaml
+  run -124 raftctl -c far connect far.yaml -t 1
+  until_true far_says status '3/3 up'
   raftctl -c far down
 }
 
