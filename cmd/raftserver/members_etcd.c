@@ -14,9 +14,10 @@
 
 static bool is_asking;
 static bool has_others;
-static char
-    marker[PATH_MAX + 32]; /* a file; after a start, etcd lists no members without a quorum */
 static struct raft_config listed; /* it waits for its index */
+
+/* This file stores has_others. After a start, etcd lists no members until it has a quorum. */
+static char marker[PATH_MAX + 32];
 
 static void ask(const char *path, void (*done)(void *context, struct raft_probe_answer *answer))
 {
@@ -71,7 +72,7 @@ static void take_index(void *context, struct raft_probe_answer *answer)
 
 static void set_others(bool exist)
 {
-    if (exist != members_has_others()) { /* After an error, the next list corrects it. */
+    if (exist != has_others) { /* After an error, the next list corrects it. */
         has_others = exist;
         (void)(exist ? raft_file_replace(marker, (struct raft_span){"", 0}, 0)
                      : unlink(marker) == 0);
@@ -109,6 +110,12 @@ static void take_list(void *context, struct raft_probe_answer *answer)
     }
 }
 
+void members_open_etcd(void)
+{
+    (void)snprintf(marker, sizeof marker, "%s/.raftctl-others", adapter.common.folder);
+    has_others = probes.recipe.is_etcd && access(marker, F_OK) == 0;
+}
+
 void members_ask_etcd(void)
 {
     if (!is_asking && probes.recipe.client[0] != 0) {
@@ -118,9 +125,16 @@ void members_ask_etcd(void)
 
 bool members_has_others(void)
 {
-    if (marker[0] == 0 && probes.recipe.is_etcd) {
-        (void)snprintf(marker, sizeof marker, "%s/.raftctl-others", adapter.common.folder);
-        has_others = access(marker, F_OK) == 0;
-    }
     return has_others;
+}
+
+/* Only etcd itself knows at once: the other members may be down or cut off. It runs for up to a
+ * second after its removal, and a request for its status then ends it with a panic. */
+bool members_is_removed(int code)
+{
+    const char *errors = adapter_errors();
+    bool has_stopped = strstr(errors, "the member has been permanently removed") != NULL;
+    bool has_panic = strstr(errors, "removed member") != NULL &&
+                     strstr(errors, "panic: failed to find local ID") != NULL;
+    return probes.recipe.is_etcd && (code == 0 ? has_stopped : has_panic);
 }

@@ -96,9 +96,7 @@ bool server_read_output(char *why, size_t why_bytes)
     int signal = 0;
     bool has_ended = raft_program_has_ended(adapter.lines.program, &code, &signal);
     (void)lines_fill(&adapter.lines);
-    /* Only etcd itself knows at once. The other members may be down or cut off. */
-    server.is_removed = has_ended && code == 0 && signal == 0 && probes.recipe.is_etcd &&
-                        strstr(adapter_errors(), "the member has been permanently removed") != NULL;
+    server.is_removed = has_ended && signal == 0 && members_is_removed(code);
     if (server.is_removed) {
         (void)snprintf(why, why_bytes,
                        "etcd has ended because it was removed from the cluster; "

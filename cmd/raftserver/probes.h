@@ -51,7 +51,10 @@ void members_status(struct raft_node_status *status);
 
 /* -- members_etcd.c ---------------------------------------------------------------------------- */
 
+void members_open_etcd(void);
 void members_ask_etcd(void);
+/* Whether etcd has ended with this exit code because it is no member. */
+bool members_is_removed(int code);
 /* Whether etcd has voters that are no nodes of this cluster. */
 bool members_has_others(void);
 

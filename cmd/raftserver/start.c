@@ -196,5 +196,6 @@ enum raft_error start_server(const struct node_options *options, struct parts *p
     server.ready = epoll_create1(EPOLL_CLOEXEC);
     ASSERT(server.ready >= 0);
     enum raft_error error = probes_open(parts);
+    members_open_etcd();
     return error == RAFT_OK && parts->spec.program[0] != 0 ? run_program(parts, &words) : error;
 }

@@ -45,6 +45,25 @@ teardown() {
   wait "$chaos" || [ $? = 143 ]
 }
 
+@test "etcd: a panic is a failure, unless it follows from the removal of the member" {
+  cd "$BATS_TEST_TMPDIR"
+  mkdir bin
+  printf '#!/bin/sh\n[ -e %s ] && cat %s >&2 && exit 2\nexec %s "$@"\n' "$PWD/log" "$PWD/log" "$(command -v etcd)" > bin/etcd
+  chmod +x bin/etcd
+  raftctl kill all
+  raftctl down --wipe --yes
+  PATH=$PWD/bin:$PATH cluster_up 3 --like etcd
+  raftctl kill n2 n3
+  echo 'panic: failed to find local ID 26 in cluster ed' > log
+  run raftctl start n2
+  raftctl wait event "exit code 2: panic: failed to find" --after 0
+  sed -i '1i etcdserver/membership: removed member 26 from cluster ed' log
+  run raftctl start n3
+  raftctl wait event "n3 has left" --after 0
+  run -0 raftctl events
+  refute_output --partial "n2 has left"
+}
+
 @test "etcd: with a voter that raftctl does not run, the quorum is unknown" {
   must_put colour blue
   # etcd refuses for the first 5 s.
