@@ -86,58 +86,64 @@ void watch_terms(const struct raft_node_status *now, uint64_t read_ms)
     term = has_term ? now->core.term : term;
 }
 
-/* Returns the leader's name that the probes of a note have read, or the term if no rule reads the
- * leader. "" = none was read; NULL = the recipe reads neither. */
-static const char *read_claim(const struct raft_json *note)
+/* Returns the number of the first probe that asks the server for this field, or -1. */
+static int find_probe(enum raft_recipe_rule rule)
 {
-    static const enum raft_recipe_rule rules[] = {RAFT_RECIPE_LEADER, RAFT_RECIPE_TERM};
-    const struct raft_json *list = raft_json_get(note, "probes");
-    for (size_t k = 0; k < sizeof rules / sizeof rules[0]; k++) {
-        for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
-            const struct raft_recipe_step *step = &probes.recipe.probes[i];
-            const struct raft_json *probe = raft_json_at(list, i);
-            if (step->source != RAFT_RECIPE_FILE && step->rules[rules[k]][0] != 0) {
-                return raft_json_string(probe, "failure", NULL) != NULL
-                           ? ""
-                           : raft_json_string(raft_json_get(probe, "read"),
-                                              raft_recipe_rule_name(rules[k]), "");
-            }
-        }
-    }
-    return NULL;
-}
-
-static bool reads(enum raft_recipe_rule rule)
-{
-    bool is_read = false;
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         const struct raft_recipe_step *step = &probes.recipe.probes[i];
-        is_read |= step->source != RAFT_RECIPE_FILE && step->rules[rule][0] != 0;
+        if (step->source != RAFT_RECIPE_FILE && step->rules[rule][0] != 0) {
+            return (int)i;
+        }
     }
-    return is_read;
+    return -1;
+}
+
+/* Returns what the probes of a note have read of this field; "" = nothing. */
+static const char *read_field(const struct raft_json *note, enum raft_recipe_rule rule)
+{
+    const struct raft_json *probe =
+        raft_json_at(raft_json_get(note, "probes"), (size_t)find_probe(rule));
+    if (raft_json_string(probe, "failure", NULL) != NULL) {
+        return "";
+    }
+    return raft_json_string(raft_json_get(probe, "read"), raft_recipe_rule_name(rule), "");
+}
+
+/* Does a majority have the same value of this field as the note? */
+static bool is_agreed(const struct raft_json *note, enum raft_recipe_rule rule)
+{
+    const struct raft_spec *spec = &server.parts->spec;
+    const char *value = read_field(note, rule);
+    uint32_t count = 1;
+    for (uint32_t i = 0; value[0] != 0 && i < spec->nodes_count; i++) {
+        struct raft_json *other = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
+        count += spec->nodes[i].slot != adapter.slot && strcmp(read_field(other, rule), value) == 0;
+        raft_json_free(&other);
+    }
+    return count > spec->nodes_count / 2;
+}
+
+/* Does this server belong to the cluster? The leader's name decides, or else the term. */
+static bool belongs(const struct raft_json *note, bool may_know_leader)
+{
+    if (find_probe(RAFT_RECIPE_LEADER) >= 0) {
+        return may_know_leader && is_agreed(note, RAFT_RECIPE_LEADER);
+    }
+    if (confirmed[0] != 0) {
+        return false; /* It replaces another server, and terms agree by chance too often. */
+    }
+    return find_probe(RAFT_RECIPE_TERM) < 0 ||
+           (may_know_leader && is_agreed(note, RAFT_RECIPE_TERM));
 }
 
 static void confirm(const struct raft_json *note)
 {
-    const struct raft_spec *spec = &server.parts->spec;
-    const char *claim = read_claim(note);
     struct raft_node_status now = {.unknown = 0};
-    uint32_t count = 1;
     probes_status(&now);
     bool is_silent = (now.unknown & RAFT_SHM_SILENT) != 0;
     bool is_leaderless = (now.unknown & RAFT_KNOWN_LEADER) == 0 && now.core.leader == 0;
     is_confirmed &= !is_silent || confirmed[0] != 0; /* Only `self` shows that the same is back. */
-    /* Terms agree by chance too often to accept another server. */
-    bool is_exchanged = confirmed[0] != 0 && !reads(RAFT_RECIPE_LEADER);
-    if (watch_is_confirmed() || is_exchanged || (claim != NULL && (is_silent || is_leaderless))) {
-        return;
-    }
-    for (uint32_t i = 0; claim != NULL && claim[0] != 0 && i < spec->nodes_count; i++) {
-        struct raft_json *other = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
-        count += spec->nodes[i].slot != adapter.slot && strcmp(read_claim(other), claim) == 0;
-        raft_json_free(&other);
-    }
-    if (claim == NULL || count > spec->nodes_count / 2) {
+    if (!watch_is_confirmed() && belongs(note, !is_silent && !is_leaderless)) {
         is_confirmed = true;
         /* The last answer may be newer than the reading. */
         (void)snprintf(confirmed, sizeof confirmed, "%s", raft_json_string(note, "self", ""));
