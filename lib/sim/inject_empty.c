@@ -17,14 +17,61 @@ static bool draw_partition(struct raft_sim *sim)
            raft_sim_chance(sim, wipe_stream(), 700);
 }
 
+static bool has_clogged_link(const struct raft_sim *sim)
+{
+    size_t ends = (size_t)sim->options.nodes + 1;
+    for (size_t i = 0; i < ends * ends; i++) {
+        if (sim->links[i].clog >= sim->now) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Refuses a wipe that leaves no quorum, or lets isolated empty founders start a second cluster. */
 static bool may_wipe(struct raft_sim *sim, raft_id id)
 {
     uint64_t bit = UINT64_C(1) << (id - 1);
     uint64_t lost = raft_sim_gone(sim) | raft_sim_repairing(sim) | raft_sim_unregistered(sim);
-    bool is_heard = sim->workload.is_connected && (raft_sim_members(sim) & bit) != 0;
+    bool is_heard =
+        sim->workload.is_connected && !has_clogged_link(sim) && (raft_sim_members(sim) & bit) != 0;
     return (raft_sim_gone(sim) & bit) == 0 && raft_audit_can_go_on(sim->audit, ~(lost | bit)) &&
            (is_heard || !raft_sim_could_found_again(sim, id));
+}
+
+/* Such a founder may have heard the other empty ones already. A clog would cut them off. */
+static bool has_listening_founder(struct raft_sim *sim)
+{
+    uint64_t empty = raft_sim_without_founding(sim);
+    for (raft_id id = 1; id <= sim->options.voters; id++) {
+        if ((empty >> (id - 1) & 1) != 0 && raft_sim_node(sim, id) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The network of the empty nodes begins to work late, and first among themselves. That is safe
+ * only if a founder has its data: they do not wait for later members that their files lack. */
+static void connect_late(struct raft_sim *sim)
+{
+    uint64_t empty = raft_sim_without_founding(sim);
+    uint64_t founders = (UINT64_C(1) << sim->options.voters) - 1;
+    if ((founders & ~empty) == 0) {
+        return;
+    }
+    raft_time timeout = sim->options.election_timeout;
+    raft_time early = sim->now + raft_sim_draw(sim, wipe_stream(), 0, 6 * timeout);
+    raft_time late = early + raft_sim_draw(sim, wipe_stream(), 0, timeout);
+    raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "the links of the empty nodes are clogged");
+    for (raft_id from = 1; from <= sim->options.nodes; from++) {
+        for (raft_id to = 1; to <= sim->options.nodes; to++) {
+            uint64_t ends = (empty >> (from - 1) & 1) + (empty >> (to - 1) & 1);
+            if (ends > 0 && from != to) {
+                raft_sim_link_clog(sim, from, to, ends == 2 ? early : late);
+            }
+        }
+    }
 }
 
 /* Wipes this node, and then up to three of the first ones. If one of them must keep its disk, and
@@ -33,13 +80,17 @@ void raft_sim_inject_empty(struct raft_sim *sim, raft_id id)
 {
     bool has_partition = draw_partition(sim);
     bool is_blocked = false;
+    bool could_found = false;
+    bool may_clog =
+        sim->options.founding == RAFT_SIM_FOUNDING_MAJORITY && !has_listening_founder(sim);
     for (uint64_t more = raft_sim_below(sim, wipe_stream(), 4); id != 0; id = (raft_id)more--) {
         if (id > sim->started_max || !may_wipe(sim, id)) {
             is_blocked = true;
             continue;
         }
         raft_sim_wipe(sim, id);
-        if (has_partition || raft_sim_could_found_again(sim, id)) {
+        could_found |= raft_sim_could_found_again(sim, id);
+        if (has_partition || could_found) {
             raft_sim_start(sim, id); /* at once: it is cut off, or must hear the others */
         } else {
             raft_sim_inject_crash(sim, id);
@@ -47,6 +98,8 @@ void raft_sim_inject_empty(struct raft_sim *sim, raft_id id)
     }
     if (has_partition) {
         raft_sim_partition(sim, raft_sim_without_founding(sim));
+    } else if (could_found && may_clog) {
+        connect_late(sim);
     }
     if (is_blocked && sim->workload.periods[RAFT_SIM_FAULT_MEMBER] > 0) {
         raft_sim_inject_growth(sim);
