@@ -261,7 +261,8 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     request->is_open = false;
     open_count--;
     describe(step, answer, false, text);
-    if (!answer->is_sent || matches(step, RAFT_RECIPE_REFUSED, answer)) {
+    bool has_no_leader = step == REST && answer->text.status == 503; /* It has had no effect. */
+    if (!answer->is_sent || has_no_leader || matches(step, RAFT_RECIPE_REFUSED, answer)) {
         finish(request, RAFT_REPLY_NO_LEADER, (struct raft_span){text, strlen(text)});
     } else if (step == REST && answer->failure == NULL) {
         answer->text.bytes.bytes =
@@ -288,6 +289,27 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
 
 /* -- requests ---------------------------------------------------------------------------------- */
 
+/* False if a request may go to the wrong cluster; `why` then says so. */
+static bool may_ask(char why[TEXT_BYTES])
+{
+    raft_id other = members_find_other_founding();
+    if (other != 0) {
+        (void)snprintf(why, TEXT_BYTES,
+                       "n%u and n%u have the data of different foundings, so no request is sent. "
+                       "See WHEN A NODE NEEDS YOU in raftctl-hosts(7)",
+                       adapter.common.id, other);
+        return false;
+    }
+    if (!watch_is_confirmed()) {
+        (void)snprintf(why, TEXT_BYTES,
+                       "n%u is silent or may belong to another cluster, so no request is sent. If "
+                       "you have replaced it, type raftctl down and connect again",
+                       adapter.common.id);
+        return false;
+    }
+    return true;
+}
+
 /* Copies `wanted` into the ring and sends the command to the server, or refuses it. */
 static void begin(struct kv_request *wanted, struct raft_span command)
 {
@@ -310,11 +332,7 @@ static void begin(struct kv_request *wanted, struct raft_span command)
         finish(wanted, RAFT_REPLY_BUSY, (struct raft_span){NULL, 0});
         return;
     }
-    if (!watch_is_confirmed()) {
-        (void)snprintf(why, sizeof why,
-                       "n%u is not asked: it is silent, or may belong to another cluster. If you "
-                       "have replaced it, type raftctl down and connect again",
-                       adapter.common.id);
+    if (!may_ask(why)) {
         finish(wanted, RAFT_REPLY_NO_LEADER, (struct raft_span){why, strlen(why)});
         return;
     }

@@ -16,8 +16,12 @@
 #include "shm/notes.h"
 
 static bool is_asking;
+static bool has_other_founding; /* when the last note was written */
 static char warning[160];
 static struct raft_status known; /* only its configuration; config.count 0 = none was read */
+
+/* By slot. A value stays while the node's note is being written. */
+static char foundings[RAFT_NODES_MAX][sizeof probes.founding];
 
 static uint32_t read_flags(const char *kind, bool is_joint)
 {
@@ -122,6 +126,62 @@ void members_set(const struct raft_config *config, raft_index index, bool is_com
     known.config_committed = is_committed;
 }
 
+void members_add_to_note(struct raft_json *note)
+{
+    has_other_founding = members_find_other_founding() != 0;
+    raft_json_add_string(note, "founding", probes.founding);
+    raft_json_add_bool(note, "has_one_port", probes.has_one_port);
+    struct raft_json *hosts = raft_json_add_object(note, "http");
+    for (size_t i = 0; i < raft_json_count(probes.members); i++) {
+        const struct raft_json *member = raft_json_at(probes.members, i);
+        raft_json_add_string(hosts, raft_json_string(member, "id", ""),
+                             raft_json_string(member, "http", NULL));
+    }
+}
+
+/* Whether the node in this slot leads, or a majority of its voters has its founding. */
+static bool can_acknowledge(uint32_t slot)
+{
+    const struct raft_spec *spec = &server.parts->spec;
+    struct raft_shm_node record;
+    uint32_t count = 0;
+    if (!raft_shm_node_read(adapter.shm, slot, &record)) {
+        return true;
+    }
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        count += (raft_config_flags(&record.config, spec->nodes[i].id) & RAFT_MEMBER_VOTER) != 0 &&
+                 strcmp(foundings[spec->nodes[i].slot], foundings[slot]) == 0;
+    }
+    return record.role == RAFT_ROLE_LEADER ||
+           count > raft_config_count(&record.config, RAFT_MEMBER_VOTER) / 2;
+}
+
+raft_id members_find_other_founding(void)
+{
+    const struct raft_spec *spec = &server.parts->spec;
+    if (probes.founding[0] == 0) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        uint32_t slot = spec->nodes[i].slot;
+        struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, slot);
+        if (note != NULL) {
+            (void)snprintf(foundings[slot], sizeof foundings[slot], "%s",
+                           raft_json_string(note, "founding", ""));
+        }
+        raft_json_free(&note);
+    }
+    memcpy(foundings[adapter.slot], probes.founding, sizeof probes.founding);
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        uint32_t slot = spec->nodes[i].slot;
+        if (foundings[slot][0] != 0 && strcmp(foundings[slot], probes.founding) != 0 &&
+            can_acknowledge(slot)) {
+            return spec->nodes[i].id;
+        }
+    }
+    return 0;
+}
+
 void members_status(struct raft_node_status *status)
 {
     struct raft_status *core = &status->core;
@@ -139,6 +199,7 @@ void members_status(struct raft_node_status *status)
             core->role == RAFT_ROLE_FOLLOWER && (status->unknown & RAFT_KNOWN_LEADER) != 0;
         status->unknown |= RAFT_SHM_OTHER_MEMBERS | (may_follow_other ? RAFT_KNOWN_ROLE : 0);
     }
+    status->unknown |= has_other_founding ? RAFT_SHM_OTHER_FOUNDING : 0;
     if (known.config.count > 0) {
         core->config = known.config;
         core->config_index = known.config_index;

@@ -170,13 +170,7 @@ void probes_write_note(void)
     uint64_t read_ms = raft_clock_ms(); /* No reading is older. */
     raft_json_add_bool(note, "set_up", probes.is_set_up);
     raft_json_add_string(note, "answers_as", probes.answers_as);
-    raft_json_add_bool(note, "has_one_port", probes.has_one_port);
-    struct raft_json *hosts = raft_json_add_object(note, "http");
-    for (size_t i = 0; i < raft_json_count(probes.members); i++) {
-        const struct raft_json *member = raft_json_at(probes.members, i);
-        raft_json_add_string(hosts, raft_json_string(member, "id", ""),
-                             raft_json_string(member, "http", NULL));
-    }
+    members_add_to_note(note);
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         const struct raft_probe_source *source = &reading.sources[i];
         const struct probe_run *run = &runs[i];
@@ -343,6 +337,8 @@ static void take_cause(struct probe_run *run, const struct raft_probe_answer *an
                                json != NULL || members_has_others() ? members_cause() : "");
     char cause[sizeof run->cause];
     probes.lacks_vote = raft_json_bool(json, "lacks_vote", false);
+    (void)snprintf(probes.founding, sizeof probes.founding, "%s",
+                   raft_json_string(json, "founding", ""));
     raft_text_escape((struct raft_span){text, strlen(text)}, cause, sizeof cause);
     if (strcmp(cause, run->cause) != 0) {
         if (wrong != NULL) {

@@ -20,6 +20,7 @@ struct probes {
     struct raft_json *members; /* the list of GET /members; NULL = none */
     bool has_one_port;         /* one of them has the same port number for Raft and HTTP */
     bool lacks_vote;           /* as GET /status of a raftnode says */
+    char founding[24];         /* the same; "" = none, or no answer */
     bool has_wire_facts;       /* the state comes from messages (wire.h), not from the probes */
     bool is_set_up; /* `setup` has succeeded at some node. Until then the role is unknown. */
     char answers_as[RAFT_PROBE_VALUE_BYTES]; /* `self` in the last answer */
@@ -46,6 +47,9 @@ void members_ask(void);
 /* Returns a warning if the members know another HTTP address of this node, or are not all known. */
 const char *members_cause(void);
 void members_set(const struct raft_config *config, raft_index index, bool is_committed);
+void members_add_to_note(struct raft_json *note);
+/* Returns a node of another founding whose cluster can acknowledge writes, or 0. */
+raft_id members_find_other_founding(void);
 /* Sets the configuration, if it was read. */
 void members_status(struct raft_node_status *status);
 

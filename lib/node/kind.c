@@ -256,6 +256,11 @@ bool raft_node_is_unregistered(const struct raft_node *node)
     return CALL_OR(is_unregistered, false, node);
 }
 
+uint64_t raft_node_founding(const struct raft_node *node)
+{
+    return CALL_OR(founding, 0, node);
+}
+
 struct raft_span raft_node_payload(const struct raft_node *node, const struct raft_entry *entry)
 {
     return CALL_OR(payload, ((struct raft_span){entry->data, entry->bytes}), entry);

@@ -68,6 +68,7 @@ struct raft_node_kind {
     bool (*is_behind)(const struct raft_node *node);
     bool (*is_removed)(const struct raft_node *node);
     bool (*is_unregistered)(const struct raft_node *node);
+    uint64_t (*founding)(const struct raft_node *node);
     int (*fd)(const struct raft_node *node);
 
     /* Finds the command in an entry. Missing: it is all data of the entry. */

@@ -209,6 +209,11 @@ static bool is_removed(const struct raft_node *base)
     return raft_native_of(base)->is_removed;
 }
 
+static uint64_t read_founding(const struct raft_node *base)
+{
+    return raft_native_of(base)->folders.label.founding;
+}
+
 static bool is_unregistered(const struct raft_node *base)
 {
     return raft_native_of(base)->folders.is_unregistered;
@@ -262,6 +267,7 @@ const struct raft_node_kind raft_native_kind = {
     .is_behind = is_behind,
     .is_removed = is_removed,
     .is_unregistered = is_unregistered,
+    .founding = read_founding,
     .payload = raft_node_command,
     .gather = gather,
     .release = raft_native_release,

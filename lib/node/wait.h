@@ -51,6 +51,9 @@ void raft_node_await_search(struct raft_node *node, const struct raft_config *no
 /* Whether the node's data folder has an id, but no vote. */
 bool raft_node_is_unregistered(const struct raft_node *node);
 
+/* Returns the id of the founding that the node has stored; 0 = none. */
+uint64_t raft_node_founding(const struct raft_node *node);
+
 enum { RAFT_NODE_WAIT_TEXT = 192 };
 void raft_node_wait_text(const struct raft_node_wait *wait, char *text, size_t bytes);
 

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "base/text.h"
+#include "view/contact.h"
 
 /* Deadlines after it never come. */
 #define NEVER (UINT64_MAX / 2)
@@ -62,11 +63,28 @@ static bool are_all_silent(const struct raft_view *view)
     return is_silent;
 }
 
+static bool explain_foundings(const struct raft_view *view, struct raft_reason *reason)
+{
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if (is_up(&view->nodes[i]) && raft_view_has_other_founding(&view->nodes[i])) {
+            *reason =
+                (struct raft_reason){.kind = RAFT_REASON_STARTING,
+                                     .text = "The nodes have the data of different foundings.",
+                                     .more = "See WHEN A NODE NEEDS YOU in raftctl-hosts(7)."};
+            return true;
+        }
+    }
+    return false;
+}
+
 /* For servers and for programs of users, whose leader may not be visible. */
 static bool explain_unknown(const struct present *present, struct raft_reason *reason)
 {
     if (present->view->health != RAFT_HEALTH_UNKNOWN) {
         return false;
+    }
+    if (explain_foundings(present->view, reason)) {
+        return true;
     }
     uint32_t answering = 0;
     bool names_other = false;

@@ -82,6 +82,13 @@ static void add_members(struct raft_json *json, const struct raft_config *config
     }
 }
 
+static void add_founding(struct raft_json *json, uint64_t founding)
+{
+    char text[24];
+    (void)snprintf(text, sizeof text, "%016llx", (unsigned long long)founding);
+    raft_json_add_string(json, "founding", founding != 0 ? text : NULL);
+}
+
 static void answer_status(struct raft_http_call *call)
 {
     const struct raft_server *server = call->http->server;
@@ -113,6 +120,7 @@ static void answer_status(struct raft_http_call *call)
     add_members(json, &status.core.config);
     add_differences(call, json);
     raft_json_add_bool(json, "lacks_vote", raft_shm_lacks_vote(&server->publisher.record));
+    add_founding(json, raft_node_founding(server->node));
     raft_json_add_string(json, "cause",
                          text != NULL ? text : find_warning(server, status.core.leader, words));
     raft_http_answer_json(call, 200, json);

@@ -76,16 +76,23 @@ void raft_view_judge_quorum(struct raft_view *view)
     view->has_seen_quorum = !is_open && has_majorities_up(view, &view->config, false);
 }
 
+bool raft_view_has_other_founding(const struct raft_view_node *node)
+{
+    return raft_view_is_polled(node) && (node->node.unknown & RAFT_SHM_OTHER_FOUNDING) != 0;
+}
+
 bool raft_view_is_contested(const struct raft_view *view)
 {
     uint32_t count = 0;
+    bool is_split = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        count += raft_view_is_polled(node) && raft_view_has_role(node, RAFT_ROLE_LEADER) &&
-                 !has_sure_term(node);
+        bool leads = raft_view_is_polled(node) && raft_view_has_role(node, RAFT_ROLE_LEADER);
+        count += leads && !has_sure_term(node);
+        is_split |= leads && raft_view_has_other_founding(node);
     }
     return view->leader == 0 && view->has_quorum &&
-           (count > 1 || raft_view_has_other_members(view));
+           (count > 1 || is_split || raft_view_has_other_members(view));
 }
 
 /* Could the voter follow another node that says that it leads? */

@@ -265,7 +265,7 @@ static void find_leader(struct raft_view *view)
 {
     const struct raft_view_node *best = raft_view_claimant(view);
     find_timing(view, best);
-    if (best == NULL) {
+    if (best == NULL || raft_view_has_other_founding(best)) {
         return;
     }
     raft_time heard = raft_view_majority_heard(view, best, RAFT_MEMBER_VOTER);

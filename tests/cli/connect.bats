@@ -118,7 +118,7 @@ teardown() { cluster_down; }
 }
 
 # serve_members KIND: the leader n1, and n2 as a voter or a learner.
-# A server answers a PUT with what the script on_put prints, and with 409 if that fails.
+# A server answers a PUT with what the script on_put prints, and with 409 if that fails (exit code 3: 503).
 serve_members() {
   cat > server.py << 'END'
 import functools, http.server, subprocess, sys
@@ -126,7 +126,7 @@ class Handler(http.server.SimpleHTTPRequestHandler):
     def do_PUT(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
         script = subprocess.run(["sh", "on_put"], input=body, stdout=subprocess.PIPE, cwd=f"{self.directory}/..")
-        self.send_response(409 if script.returncode else 200)
+        self.send_response({0: 200, 3: 503}.get(script.returncode, 409))
         self.send_header("Content-Length", len(script.stdout))
         self.end_headers()
         self.wfile.write(script.stdout)
@@ -161,6 +161,8 @@ far_does() { { raftctl -c far "${@:2}" 2>&1 && echo "exit 0" || echo "exit $?"; 
   until_true sends "^n2 has the new address in the log; its Raft port is not checked .*exit 0" \
     '[{"id":2,"endpoint":"127.0.0.1:3","http":"'"${at[1]}"'"}]' move n2 127.0.0.1:3
   far_does "n2 is a member already.*exit 5" member add n2 127.0.0.1:3
+  echo 'echo "{\"error\": \"not the leader\"}"; exit 3' > on_put
+  until_true far_does "not done: .*not the leader.*exit 6" member remove n2 -t 1
   for words in add "add n3" "add x 127.0.0.1:3" "move n2" remove "remove n2 --wipe" "demote n2 127.0.0.1:3" "replace n2"; do
     # shellcheck disable=SC2086
     far_does "for nodes on other hosts there are.*exit 2" member $words
@@ -187,6 +189,27 @@ far_does() { { raftctl -c far "${@:2}" 2>&1 && echo "exit 0" || echo "exit $?"; 
   rm n2/status
   until_true move_says "n2 does not answer, so its HTTP port is not known.* exit 5" n2 127.0.0.77:9101
   until_true move_says "not checked, and it has not answered yet .*exit 0" n2 127.0.0.1:9101 "${at[1]}"
+  raftctl -c far down
+}
+
+@test "connect: shows no leader and sends no request while two foundings can acknowledge writes" {
+  serve_members learner
+  echo 'echo "{\"index\": 5}"' > on_put
+  write_node() { echo "{\"id\": \"$1\", \"role\": \"$2\", \"term\": $3, \"founding\": \"$4\"}" > new && mv new "$1/status"; }
+  write_node n1 leader 1 aa
+  echo '{"index": 5, "committed": true, "members": [{"id": "n1", "as": "learner"}, {"id": "n2", "as": "voter"}]}' > new
+  mv new n2/members
+  for role in follower leader; do # n2 is the only voter of its cluster.
+    write_node n2 "$role" 2 bb
+    until_true far_does "different foundings" put colour red -t 1
+    until_true far_does "^far: unknown.*different foundings" status
+    far_does "exit 1" assert converged
+    run raftctl -c far status
+    refute_output --partial "stale leader"
+    echo '{"id": "n2", "role": "follower", "term": 1}' > new && mv new n2/status # It was emptied.
+    until_true far_does "exit 0" member demote n2 -t 1
+    until_true far_does "exit 0" assert leader=n1
+  done
   raftctl -c far down
 }
 
@@ -234,10 +257,10 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   write_state n3 z leader 9
   until_true far_says status 'stale leader'
   until_true far_says status 'leader n1, term 3'
-  until_true far_does "n3 is not asked" get colour --at n3 -t 1
+  until_true far_does "n3 is silent or may belong to another cluster" get colour --at n3 -t 1
   write_state n3 z follower 3
   raftctl -c far wait state n3=follower -t 60
-  until_true far_does "n3 is not asked" get colour --at n3 -t 1
+  until_true far_does "n3 is silent or may belong to another cluster" get colour --at n3 -t 1
   write_state n3 c follower 3
   until_true far_does "^blue exit 0" get colour --at n3
   raftctl -c far down

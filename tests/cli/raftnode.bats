@@ -448,3 +448,10 @@ with open(sys.argv[1], "r+b") as file, mmap.mmap(file.fileno(), 0) as data:
   PIDS+=("$PID")
   ends_with "its data folder was unmounted"
 }
+
+@test "GET /status shows the same founding on all nodes of a cluster" {
+  serve_of_three 1 2 3
+  read_founding() { curl -s -m 20 --noproxy '*' "http://127.0.0.1:$((PORT + $1))/status" | json '["founding"]'; }
+  until [[ $(read_founding 1) =~ ^[0-9a-f]{16}$ ]]; do poll_pause; done
+  until [[ $(read_founding 3) == "$(read_founding 1)" ]]; do poll_pause; done
+}
