@@ -158,7 +158,7 @@ void raft_child_report(struct raft_supervisor *supervisor, const struct raft_chi
                                          .c = (uint64_t)(int64_t)child->exit_code,
                                          .d = (uint64_t)child->exit_signal,
                                          .data.change = is_watcher ? RAFT_SHM_CHANGE_WATCHER : 0};
-    raft_supervisor_report(supervisor, &event, "%s", text);
+    raft_supervisor_report(supervisor, &event, "%s%s", is_watcher ? "watcher: " : "", text);
 }
 
 /* -- starting ---------------------------------------------------------------------------------*/
