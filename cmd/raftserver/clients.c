@@ -302,7 +302,7 @@ static bool may_ask(char why[TEXT_BYTES])
     }
     if (!watch_is_confirmed()) {
         (void)snprintf(why, TEXT_BYTES,
-                       "n%u is silent or may belong to another cluster, so no request is sent. If "
+                       "n%u is silent or no majority agrees with it, so no request is sent. If "
                        "you have replaced it, type raftctl down and connect again",
                        adapter.common.id);
         return false;

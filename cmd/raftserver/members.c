@@ -20,8 +20,11 @@ static bool has_other_founding; /* when the last note was written */
 static char warning[160];
 static struct raft_status known; /* only its configuration; config.count 0 = none was read */
 
-/* By slot. A value stays while the node's note is being written. */
-static char foundings[RAFT_NODES_MAX][sizeof probes.founding];
+/* The nodes that are watched, by slot. A founding stays while the node's note is being written. */
+static struct {
+    raft_id id;
+    char founding[sizeof probes.founding]; /* "" = none */
+} watched[RAFT_NODES_MAX];
 
 static uint32_t read_flags(const char *kind, bool is_joint)
 {
@@ -49,12 +52,15 @@ static void check_redirects(void)
     char name[16];
     (void)snprintf(name, sizeof name, "n%u", adapter.common.id);
     warning[0] = '\0';
-    for (uint32_t i = 0; own != NULL && i < spec->nodes_count; i++) {
-        struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
+    for (uint32_t slot = 0; own != NULL && slot < RAFT_NODES_MAX; slot++) {
+        if (watch_find_node(slot) == 0) {
+            continue;
+        }
+        struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, slot);
         const char *address = raft_json_string(raft_json_get(note, "http"), name, "");
         struct raft_endpoint http = {.port = 0};
         struct raft_shm_node other;
-        if (raft_shm_node_read(adapter.shm, spec->nodes[i].slot, &other) &&
+        if (raft_shm_node_read(adapter.shm, slot, &other) &&
             (other.unknown & RAFT_SHM_SILENT) == 0 &&
             raft_endpoint_read_name(address, &http) == RAFT_OK &&
             (http.port != own->server.ports[0] || strcasecmp(http.host, own->server.host) != 0)) {
@@ -139,47 +145,40 @@ void members_add_to_note(struct raft_json *note)
     }
 }
 
-/* Whether the node in this slot leads, or a majority of its voters has its founding. */
-static bool can_acknowledge(uint32_t slot)
+static void read_founding(uint32_t slot)
 {
-    const struct raft_spec *spec = &server.parts->spec;
-    struct raft_shm_node record;
-    uint32_t count = 0;
-    if (!raft_shm_node_read(adapter.shm, slot, &record)) {
-        return true;
+    raft_id id = watch_find_node(slot);
+    struct raft_json *note = id != 0 ? adapter_read_note(RAFT_SHM_NOTE_PROBED, slot) : NULL;
+    if (id == 0 || note != NULL) {
+        watched[slot].id = id;
+        (void)snprintf(watched[slot].founding, sizeof watched[slot].founding, "%s",
+                       raft_json_string(note, "founding", ""));
     }
-    for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        count += (raft_config_flags(&record.config, spec->nodes[i].id) & RAFT_MEMBER_VOTER) != 0 &&
-                 strcmp(foundings[spec->nodes[i].slot], foundings[slot]) == 0;
-    }
-    return record.role == RAFT_ROLE_LEADER ||
-           count > raft_config_count(&record.config, RAFT_MEMBER_VOTER) / 2;
+    raft_json_free(&note);
 }
 
 raft_id members_find_other_founding(void)
 {
-    const struct raft_spec *spec = &server.parts->spec;
-    if (probes.founding[0] == 0) {
-        return 0;
-    }
-    for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        uint32_t slot = spec->nodes[i].slot;
-        struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, slot);
-        if (note != NULL) {
-            (void)snprintf(foundings[slot], sizeof foundings[slot], "%s",
-                           raft_json_string(note, "founding", ""));
+    raft_id other = 0;
+    bool has_other_leader = false;
+    uint32_t nodes = 1;
+    uint32_t same = 1;
+    for (uint32_t slot = 0; probes.founding[0] != 0 && slot < RAFT_NODES_MAX; slot++) {
+        struct raft_shm_node record;
+        read_founding(slot);
+        if (slot == adapter.slot || watched[slot].id == 0) {
+            continue;
         }
-        raft_json_free(&note);
-    }
-    memcpy(foundings[adapter.slot], probes.founding, sizeof probes.founding);
-    for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        uint32_t slot = spec->nodes[i].slot;
-        if (foundings[slot][0] != 0 && strcmp(foundings[slot], probes.founding) != 0 &&
-            can_acknowledge(slot)) {
-            return spec->nodes[i].id;
+        nodes++;
+        if (strcmp(watched[slot].founding, probes.founding) == 0) {
+            same++;
+        } else if (watched[slot].founding[0] != 0) {
+            other = watched[slot].id;
+            has_other_leader |=
+                !raft_shm_node_read(adapter.shm, slot, &record) || record.role == RAFT_ROLE_LEADER;
         }
     }
-    return 0;
+    return same > nodes / 2 && !has_other_leader ? 0 : other;
 }
 
 void members_status(struct raft_node_status *status)

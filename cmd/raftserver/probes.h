@@ -48,7 +48,8 @@ void members_ask(void);
 const char *members_cause(void);
 void members_set(const struct raft_config *config, raft_index index, bool is_committed);
 void members_add_to_note(struct raft_json *note);
-/* Returns a node of another founding whose cluster can acknowledge writes, or 0. */
+/* Returns a node that answers with another founding, or 0. Such nodes are ignored if none of them
+ * leads, and a majority of all nodes has this node's founding. */
 raft_id members_find_other_founding(void);
 /* Sets the configuration, if it was read. */
 void members_status(struct raft_node_status *status);
@@ -64,14 +65,17 @@ bool members_has_others(void);
 
 /* -- watch.c: for any node that runs elsewhere ------------------------------------------------- */
 
+/* Returns the node that is watched in this slot, or 0. Use it in place of the cluster file, which
+ * is read only once. The table keeps the note and the record of a removed node. */
+raft_id watch_find_node(uint32_t slot);
 /* Writes the event ANEW if the terms so far may be those of another cluster. Call it before the
  * observers learn of this state. read_ms: when the request began that gave the role. */
 void watch_terms(const struct raft_node_status *now, uint64_t read_ms);
 /* Adds to the note when this node led. Writes a verdict if another node led that term meanwhile.
  * The note must have the readings of the probes. */
 void watch_leaders(struct raft_json *note);
-/* Whether this server is known to belong to the cluster: a majority of the nodes has named the same
- * leader or term, and it has not changed since. A raftnode checks this itself. */
+/* Whether this server is known to belong to the cluster: a majority of the nodes names the same
+ * leader and term. A raftnode checks this itself. */
 bool watch_is_confirmed(void);
 /* Takes `self` of the last answer; "" = none. Returns another node that answers with it, or 0. */
 raft_id watch_find_twin(const char *self);

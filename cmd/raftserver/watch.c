@@ -22,7 +22,7 @@ static struct {
     bool is_present;
 } led;
 
-/* A majority has agreed with the server that has this `self`. */
+/* A majority agrees with the server, which had this `self` then. */
 static bool is_confirmed;
 static char confirmed[RAFT_PROBE_VALUE_BYTES];
 
@@ -31,17 +31,26 @@ static bool has_state(uint32_t unknown)
     return (unknown & RAFT_SHM_SILENT) == 0 && (unknown & RAFT_KNOWN_ALL) != RAFT_KNOWN_ALL;
 }
 
+raft_id watch_find_node(uint32_t slot)
+{
+    struct raft_shm_service service;
+    bool is_read = raft_shm_service_read(adapter.shm, slot, &service);
+    return is_read && service.process == RAFT_SHM_PROCESS_UP ? service.id : 0;
+}
+
 /* Does a majority answer, without this node? */
-static bool has_other_majority(const struct raft_spec *spec)
+static bool has_other_majority(void)
 {
     struct raft_shm_node other;
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        count += spec->nodes[i].slot != adapter.slot &&
-                 raft_shm_node_read(adapter.shm, spec->nodes[i].slot, &other) &&
-                 has_state(other.unknown);
+    uint32_t nodes = 1;
+    uint32_t answers = 0;
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        if (slot != adapter.slot && watch_find_node(slot) != 0) {
+            nodes++;
+            answers += raft_shm_node_read(adapter.shm, slot, &other) && has_state(other.unknown);
+        }
     }
-    return count > spec->nodes_count / 2;
+    return answers > nodes / 2;
 }
 
 static void note_leader(const struct raft_node_status *now, uint64_t read_ms, bool is_gap)
@@ -73,7 +82,7 @@ void watch_terms(const struct raft_node_status *now, uint64_t read_ms)
     bool is_behind = is_lower || (has_commit && now->core.commit < commit);
     bool is_back = has_term && is_away && term != 0;
     note_leader(now, read_ms, is_behind || is_back);
-    if (is_behind || (is_back && !has_other_majority(&server.parts->spec))) {
+    if (is_behind || (is_back && !has_other_majority())) {
         (void)snprintf(event.text, sizeof event.text,
                        "%s: the cluster may be restored or new, so the checks begin anew",
                        is_lower   ? "its term went back"
@@ -109,44 +118,46 @@ static const char *read_field(const struct raft_json *note, enum raft_recipe_rul
     return raft_json_string(raft_json_get(probe, "read"), raft_recipe_rule_name(rule), "");
 }
 
-/* Does a majority have the same value of this field as the note? */
-static bool is_agreed(const struct raft_json *note, enum raft_recipe_rule rule)
+/* Do two notes have the same value of this field? True if the recipe does not read it. */
+static bool agrees(const struct raft_json *note, const struct raft_json *other,
+                   enum raft_recipe_rule rule)
+{
+    return find_probe(rule) < 0 || strcmp(read_field(note, rule), read_field(other, rule)) == 0;
+}
+
+/* Does a majority have the same leader and term as the note? One of them must be known. */
+static bool is_agreed(const struct raft_json *note)
 {
     const struct raft_spec *spec = &server.parts->spec;
-    const char *value = read_field(note, rule);
+    bool reads_leader = find_probe(RAFT_RECIPE_LEADER) >= 0;
+    struct raft_node_status now = {.unknown = 0};
     uint32_t count = 1;
-    for (uint32_t i = 0; value[0] != 0 && i < spec->nodes_count; i++) {
+    probes_status(&now);
+    bool is_leaderless = (now.unknown & RAFT_KNOWN_LEADER) == 0 && now.core.leader == 0;
+    if ((now.unknown & RAFT_SHM_SILENT) != 0 || is_leaderless ||
+        read_field(note, reads_leader ? RAFT_RECIPE_LEADER : RAFT_RECIPE_TERM)[0] == 0) {
+        return false;
+    }
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
         struct raft_json *other = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
-        count += spec->nodes[i].slot != adapter.slot && strcmp(read_field(other, rule), value) == 0;
+        count += spec->nodes[i].slot != adapter.slot && agrees(note, other, RAFT_RECIPE_LEADER) &&
+                 agrees(note, other, RAFT_RECIPE_TERM);
         raft_json_free(&other);
     }
     return count > spec->nodes_count / 2;
 }
 
-/* Does this server belong to the cluster? The leader's name decides, or else the term. */
-static bool belongs(const struct raft_json *note, bool may_know_leader)
-{
-    if (find_probe(RAFT_RECIPE_LEADER) >= 0) {
-        return may_know_leader && is_agreed(note, RAFT_RECIPE_LEADER);
-    }
-    if (confirmed[0] != 0) {
-        return false; /* It replaces another server, and terms agree by chance too often. */
-    }
-    return find_probe(RAFT_RECIPE_TERM) < 0 ||
-           (may_know_leader && is_agreed(note, RAFT_RECIPE_TERM));
-}
-
+/* The same `self` proves nothing: an emptied etcd that runs alone has its former id. */
 static void confirm(const struct raft_json *note)
 {
-    struct raft_node_status now = {.unknown = 0};
-    probes_status(&now);
-    bool is_silent = (now.unknown & RAFT_SHM_SILENT) != 0;
-    bool is_leaderless = (now.unknown & RAFT_KNOWN_LEADER) == 0 && now.core.leader == 0;
-    is_confirmed &= !is_silent || confirmed[0] != 0; /* Only `self` shows that the same is back. */
-    if (!watch_is_confirmed() && belongs(note, !is_silent && !is_leaderless)) {
-        is_confirmed = true;
-        /* The last answer may be newer than the reading. */
-        (void)snprintf(confirmed, sizeof confirmed, "%s", raft_json_string(note, "self", ""));
+    const char *self = raft_json_string(note, "self", ""); /* The last answer may be newer. */
+    bool reads_leader = find_probe(RAFT_RECIPE_LEADER) >= 0;
+    bool can_compare = reads_leader || find_probe(RAFT_RECIPE_TERM) >= 0;
+    /* Terms agree by chance too often to accept another server. */
+    bool is_exchanged = !reads_leader && confirmed[0] != 0 && strcmp(confirmed, self) != 0;
+    is_confirmed = !is_exchanged && (!can_compare || is_agreed(note));
+    if (is_confirmed) {
+        (void)snprintf(confirmed, sizeof confirmed, "%s", self);
     }
 }
 
@@ -162,7 +173,9 @@ void watch_leaders(struct raft_json *note)
 {
     static bool is_told;
     const struct raft_spec *spec = &server.parts->spec;
-    confirm(note);
+    if (raft_spec_is_watched(spec) && !probes.recipe.has_rest) {
+        confirm(note);
+    }
     raft_json_add_count(note, "led", led.term);
     raft_json_add_count(note, "from_ms", led.from_ms);
     raft_json_add_count(note, "until_ms", led.until_ms);

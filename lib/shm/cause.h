@@ -51,7 +51,7 @@ static inline bool raft_shm_lacks_vote(const struct raft_shm_node *record)
 #define RAFT_SHM_OTHER_MEMBERS (UINT32_C(1) << 28)
 /* In the same mask: a probe has read a value, even if that makes no field known. */
 #define RAFT_SHM_ANSWERED (UINT32_C(1) << 27)
-/* In the same mask: nodes with the data of another founding can acknowledge writes. */
+/* In the same mask: nodes of another founding answer, and may have the data that counts. */
 #define RAFT_SHM_OTHER_FOUNDING (UINT32_C(1) << 26)
 
 enum { RAFT_SHM_CAUSE_TEXT = 192 };

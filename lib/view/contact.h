@@ -19,11 +19,11 @@ bool raft_view_follows(const struct raft_view_node *leader, const struct raft_vi
 /* Sets has_quorum and has_seen_quorum. */
 void raft_view_judge_quorum(struct raft_view *view);
 
-/* Can nodes of another founding than this node's acknowledge writes? */
+/* Do nodes of another founding answer that may have the data that counts? */
 bool raft_view_has_other_founding(const struct raft_view_node *node);
 
 /* Is it open which node leads? That is so if the probes show several leaders and no term decides,
- * if two foundings can acknowledge writes, or if a member is no node of this cluster. */
+ * if the nodes have two foundings, or if a member is no node of this cluster. */
 bool raft_view_is_contested(const struct raft_view *view);
 
 /* Returns the node in the role leader with the highest term; NULL if there is none. If a term is

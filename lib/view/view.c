@@ -202,6 +202,9 @@ static bool is_newer(const struct raft_shm_node *a, const struct raft_shm_node *
 static const struct raft_view_node *find_source(const struct raft_view *view)
 {
     const struct raft_view_node *source = raft_view_claimant(view);
+    if (source != NULL && raft_view_has_other_founding(source)) {
+        return NULL; /* Each founding has its own. */
+    }
     if (source != NULL && raft_config_is_valid(&source->node.config)) {
         return source;
     }

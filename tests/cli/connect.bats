@@ -192,14 +192,12 @@ far_does() { { raftctl -c far "${@:2}" 2>&1 && echo "exit 0" || echo "exit $?"; 
   raftctl -c far down
 }
 
-@test "connect: shows no leader and sends no request while two foundings can acknowledge writes" {
+@test "connect: shows no leader and sends no request while nodes of two foundings answer" {
   serve_members learner
   echo 'echo "{\"index\": 5}"' > on_put
   write_node() { echo "{\"id\": \"$1\", \"role\": \"$2\", \"term\": $3, \"founding\": \"$4\"}" > new && mv new "$1/status"; }
   write_node n1 leader 1 aa
-  echo '{"index": 5, "committed": true, "members": [{"id": "n1", "as": "learner"}, {"id": "n2", "as": "voter"}]}' > new
-  mv new n2/members
-  for role in follower leader; do # n2 is the only voter of its cluster.
+  for role in follower leader; do
     write_node n2 "$role" 2 bb
     until_true far_does "different foundings" put colour red -t 1
     until_true far_does "^far: unknown.*different foundings" status
@@ -210,6 +208,14 @@ far_does() { { raftctl -c far "${@:2}" 2>&1 && echo "exit 0" || echo "exit $?"; 
     until_true far_does "exit 0" member demote n2 -t 1
     until_true far_does "exit 0" assert leader=n1
   done
+  # The last answer of a removed node does not count after a restore.
+  write_node n2 follower 1 aa
+  until_true far_does '"founding": "aa".*"founding": "aa"' config
+  echo '{"index": 6, "committed": true, "members": [{"id": "n1", "as": "voter"}]}' > new && mv new n1/members
+  until_true far_does "^n1 exit 0" status -o id
+  write_node n1 leader 2 cc
+  until_true far_does "term 2" status
+  until_true far_does "exit 0" member move n1 127.0.0.1:9100 -t 1
   raftctl -c far down
 }
 
@@ -254,15 +260,18 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
     "nodes: [$(raftctl port --format '{host: {host}, port: {port}}')]" > far.yaml
   raftctl -c far connect far.yaml -t 60
   until_true far_does "^blue exit 0" get colour --at n3
+  write_state n3 c leader 9 # An emptied server can have its former name.
+  until_true far_does "n3 is silent or no majority agrees" get colour --at n3 -t 1
   write_state n3 z leader 9
   until_true far_says status 'stale leader'
   until_true far_says status 'leader n1, term 3'
-  until_true far_does "n3 is silent or may belong to another cluster" get colour --at n3 -t 1
+  until_true far_does "n3 is silent or no majority agrees" get colour --at n3 -t 1
   write_state n3 z follower 3
   raftctl -c far wait state n3=follower -t 60
-  until_true far_does "n3 is silent or may belong to another cluster" get colour --at n3 -t 1
+  until_true far_does "n3 is silent or no majority agrees" get colour --at n3 -t 1
   write_state n3 c follower 3
   until_true far_does "^blue exit 0" get colour --at n3
+  raftctl -c far events | grep -E 'n3 +process +watcher: up'
   raftctl -c far down
   # A server has answered even if the name of its leader fits no node.
   sed -i 's/role: .role, term: .term, self: .self/leader: .self/' far.yaml
