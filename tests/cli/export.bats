@@ -256,6 +256,10 @@ founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
   echo '  - {host: 10.9.0.3, port: 9100}' >> shop.yaml
   raftctl export systemd -f shop.yaml -o units --update
   assert_equal "$(json '["founding"]' < units/cluster.json)" all
+  echo 'founding: majority' >> shop.yaml
+  run -0 raftctl export systemd -f shop.yaml -o units --update
+  assert_output --partial "the cluster has grown, so founding is all"
+  assert_equal "$(json '["founding"]' < units/cluster.json)" all
 }
 
 @test "export --update: the same cluster file changes no field of the description" {

@@ -142,10 +142,9 @@ static void print_done(const struct export_plan *plan, const struct export_forma
         raft_json_add_string(json, "folder", plan->folder);
         print_object(json);
     } else if (!call->quiet && plan->is_update) {
-        printf(
-            "%s: updated for cluster %s; the replaced files are in %s/former. The members change "
-            "by raftctl member (raftctl-hosts(7))\n",
-            plan->folder, plan->spec.name, plan->folder);
+        printf("%s: updated for cluster %s; replaced units, manifests and scripts are in "
+               "%s/former. The members change by raftctl member (raftctl-hosts(7))\n",
+               plan->folder, plan->spec.name, plan->folder);
     } else if (!call->quiet) {
         printf("%s: cluster.json, key, %s of cluster %s (raftctl-hosts(7) tells how to use "
                "them)\n",

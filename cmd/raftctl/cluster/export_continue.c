@@ -44,6 +44,26 @@ static void check_node(const struct export_plan *plan, const struct raft_spec *f
     }
 }
 
+/* In a cluster that has grown, a majority of the founders may be a minority of the voters. */
+static void check_founding(struct export_plan *plan)
+{
+    struct raft_spec *spec = &plan->spec;
+    bool has_grown = false;
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        has_grown |= !raft_spec_is_founder(spec, spec->nodes[i].id);
+    }
+    if (!has_grown || spec->founding != RAFT_FOUNDING_MAJORITY) {
+        return;
+    }
+    spec->founding = RAFT_FOUNDING_ALL;
+    if (plan->has_founding) {
+        say(plan->call,
+            "warning: %s: the cluster has grown, so founding is all and not majority. Otherwise "
+            "a minority of lost disks could found a second cluster",
+            plan->source);
+    }
+}
+
 void export_continue(struct export_plan *plan, const struct export_format *format)
 {
     static struct raft_spec former; /* large */
@@ -76,9 +96,5 @@ void export_continue(struct export_plan *plan, const struct export_format *forma
     spec->next_id = spec->next_id > former.next_id ? spec->next_id : former.next_id;
     spec->founders_count = former.founders_count;
     memcpy(spec->founders, former.founders, sizeof spec->founders);
-    for (uint32_t i = 0; !plan->has_founding && i < spec->nodes_count; i++) {
-        if (!raft_spec_is_founder(spec, spec->nodes[i].id)) {
-            spec->founding = RAFT_FOUNDING_ALL; /* Emptied founders must ask the later nodes. */
-        }
-    }
+    check_founding(plan);
 }
