@@ -63,11 +63,13 @@ static bool explain_lost_data(const struct raft_view *view, struct raft_reason *
     raft_id emptied = 0;
     uint32_t able = 0;
     bool can_return = false;
+    bool has_silent = false;
     for (uint32_t i = 0; i < view->nodes_count && !view->has_quorum; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (raft_view_is_voter(node)) {
             emptied = emptied == 0 && raft_view_lacks_vote(node) ? node->id : emptied;
             able += is_up(node) && !raft_view_lacks_vote(node) ? 1 : 0;
+            has_silent |= node->is_silent;
             can_return |= !is_up(node) && node->service.exit_code != RAFT_SHM_EXIT_CORRUPT;
         }
     }
@@ -82,8 +84,8 @@ static bool explain_lost_data(const struct raft_view *view, struct raft_reason *
                : "See LOST DISKS and COPIES in raftctl-hosts(7), and raftctl-troubleshooting(7).");
     return set_reason(
         reason, RAFT_REASON_DOWN,
-        "n%u has no vote (its data is lost, or may be a copy): %u can vote, %u needed.", emptied,
-        able, view->quorum);
+        "n%u has no vote (its data is lost, or may be a copy): %s%u can vote, %u needed.", emptied,
+        has_silent ? "at most " : "", able, view->quorum);
 }
 
 /* Names why a voter did not start or ended. */
