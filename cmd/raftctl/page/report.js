@@ -57,6 +57,9 @@ function findGaps(spans) {
 // A node whose role is not known may lead. So may one between two probes.
 const listLeaderless = (spans) => findGaps(spans.filter((span) => span.state === "leader" || span.state === "unknown"))
   .filter((gap) => gap.to - gap.from >= data.shortest_gap_ms);
+// The times after the first leader in which none was seen, but a watched node that did not answer may have led.
+const listUnseen = (spans) => findGaps([...spans.filter((span) => span.state === "leader"), ...listLeaderless(spans)].sort((a, b) => a.from - b.from))
+  .filter((gap) => gap.from > 0 && data.shortest_gap_ms > 0 && gap.to - gap.from >= data.shortest_gap_ms);
 const overlap = (one, other) => max(0, min(one.to, other.to) - max(one.from, other.from));
 const sumTime = (spans) => spans.reduce((sum, span) => sum + span.to - span.from, 0);
 const ofTerm = (span) => span.term > 0 ? ` term ${span.term}` : "";
@@ -240,13 +243,19 @@ function describeGap(gap, spans, steps) {
 
 function showLeaderless(spans, steps) {
   const gaps = listLeaderless(spans).sort((a, b) => sumTime([b]) - sumTime([a])).slice(0, 20);
-  if (gaps.length === 0) add($("leaderless"), "p", "No time without a leader was seen.");
+  const unseen = listUnseen(spans);
+  if (gaps.length + unseen.length === 0) add($("leaderless"), "p", "No time without a leader was seen.");
   if (data.shortest_gap_ms > 0) add($("leaderless"), "p", `The probes cannot measure times under ${duration(data.shortest_gap_ms)}, so these are not listed.`, "dim");
   showMost($("leaderless"), gaps, 5, (gap) => {
     const line = add($("leaderless"), "p");
     add(line, "b", `${duration(gap.to - gap.from)} from ${moment(gap.from)} on: `);
     line.append(`${describeGap(gap, spans, steps)} `);
     addShowButton(line, gap, steps[0]?.ms < gap.to && steps.find((step) => step.ms >= gap.from));
+  });
+  showMost($("leaderless"), unseen, 5, (gap) => {
+    const line = add($("leaderless"), "p");
+    add(line, "b", `${duration(gap.to - gap.from)} from ${moment(gap.from)} on: `);
+    line.append("No node was seen to lead. A node whose role is not known may have led.");
   });
 }
 
