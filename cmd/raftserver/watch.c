@@ -107,35 +107,43 @@ static int find_probe(enum raft_recipe_rule rule)
     return -1;
 }
 
-/* Returns what the probes of a note have read of this field; "" = nothing. */
+/* Returns what the probes of a note have read of this field; "" = nothing, NULL = no answer. */
 static const char *read_field(const struct raft_json *note, enum raft_recipe_rule rule)
 {
     const struct raft_json *probe =
         raft_json_at(raft_json_get(note, "probes"), (size_t)find_probe(rule));
-    if (raft_json_string(probe, "failure", NULL) != NULL) {
-        return "";
+    if (raft_json_integer(note, "read_ms", 0) == 0 ||
+        raft_json_string(probe, "failure", NULL) != NULL) {
+        return NULL;
     }
     return raft_json_string(raft_json_get(probe, "read"), raft_recipe_rule_name(rule), "");
 }
 
-/* Do two notes have the same value of this field? True if the recipe does not read it. */
+/* Do two notes agree on this field? True if the recipe does not read it. A term may be missing:
+ * ZooKeeper shows it only on its leader. */
 static bool agrees(const struct raft_json *note, const struct raft_json *other,
                    enum raft_recipe_rule rule)
 {
-    return find_probe(rule) < 0 || strcmp(read_field(note, rule), read_field(other, rule)) == 0;
+    if (find_probe(rule) < 0) {
+        return true;
+    }
+    const char *mine = read_field(note, rule);
+    const char *theirs = read_field(other, rule);
+    if (mine == NULL || theirs == NULL) {
+        return false;
+    }
+    return mine[0] == 0 || theirs[0] == 0 ? rule == RAFT_RECIPE_TERM : strcmp(mine, theirs) == 0;
 }
 
-/* Does a majority have the same leader and term as the note? One of them must be known. */
+/* Does a majority agree with the note on the leader and the term? */
 static bool is_agreed(const struct raft_json *note)
 {
     const struct raft_spec *spec = &server.parts->spec;
-    bool reads_leader = find_probe(RAFT_RECIPE_LEADER) >= 0;
     struct raft_node_status now = {.unknown = 0};
     uint32_t count = 1;
     probes_status(&now);
     bool is_leaderless = (now.unknown & RAFT_KNOWN_LEADER) == 0 && now.core.leader == 0;
-    if ((now.unknown & RAFT_SHM_SILENT) != 0 || is_leaderless ||
-        read_field(note, reads_leader ? RAFT_RECIPE_LEADER : RAFT_RECIPE_TERM)[0] == 0) {
+    if ((now.unknown & RAFT_SHM_SILENT) != 0 || is_leaderless) {
         return false;
     }
     for (uint32_t i = 0; i < spec->nodes_count; i++) {

@@ -248,6 +248,25 @@ serve_states() {
 }
 far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
 
+@test "connect: asks servers of which only the leader has a term, and does not guess a leader by a number" {
+  mkdir n1 n2 n3
+  echo '{"role": "follower", "leader": "db-1"}' | tee n1/status > n3/status
+  echo '{"role": "leader", "leader": "db-1", "term": 3}' > n2/status
+  echo blue | tee n1/colour > n2/colour
+  raftctl up 3 -d -- python3 -m http.server -b 127.0.0.1 -d "$PWD/n{id}" '{port}'
+  printf '%s\n' "probe: {http: 'GET {port}/status', role: .role, term: .term}" \
+    "get: {http: 'GET {port}/{key}', value: '(.+)'}" \
+    "nodes: [$(raftctl port --format '{host: {host}, port: {port}}')]" > far.yaml
+  raftctl -c far connect far.yaml -t 60
+  until_true far_does "^blue exit 0" get colour --at n1
+  until_true far_does "^blue exit 0" get colour --at n2
+  raftctl -c far down
+  sed -i 's/role: .role, term: .term/leader: .leader/' far.yaml
+  run -124 raftctl -c far connect far.yaml -t 1
+  until_true far_says status 'names the leader "db-1"'
+  raftctl -c far down
+}
+
 @test "connect: asks no server that has taken over an address, and does not believe its term" {
   mkdir n1 n2 n3
   write_state n1 a leader 3
