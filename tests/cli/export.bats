@@ -256,6 +256,9 @@ founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
   echo '  - {host: 10.9.0.3, port: 9100}' >> shop.yaml
   raftctl export systemd -f shop.yaml -o units --update
   assert_equal "$(json '["founding"]' < units/cluster.json)" all
+  sed -i /10.9.0.3/d shop.yaml
+  raftctl export systemd -f shop.yaml -o units --update
+  assert_equal "$(json '["founding"]' < units/cluster.json)" all
   echo 'founding: majority' >> shop.yaml
   run -0 raftctl export systemd -f shop.yaml -o units --update
   assert_output --partial "the cluster has grown, so founding is all"

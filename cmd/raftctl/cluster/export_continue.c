@@ -45,10 +45,12 @@ static void check_node(const struct export_plan *plan, const struct raft_spec *f
 }
 
 /* In a cluster that has grown, a majority of the founders may be a minority of the voters. */
-static void check_founding(struct export_plan *plan)
+static void check_founding(struct export_plan *plan, const struct raft_spec *former)
 {
     struct raft_spec *spec = &plan->spec;
-    bool has_grown = false;
+    /* The later nodes may have been removed again. */
+    bool has_grown =
+        former->founding == RAFT_FOUNDING_ALL && !raft_spec_is_founder(spec, spec->next_id - 1);
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         has_grown |= !raft_spec_is_founder(spec, spec->nodes[i].id);
     }
@@ -96,5 +98,5 @@ void export_continue(struct export_plan *plan, const struct export_format *forma
     spec->next_id = spec->next_id > former.next_id ? spec->next_id : former.next_id;
     spec->founders_count = former.founders_count;
     memcpy(spec->founders, former.founders, sizeof spec->founders);
-    check_founding(plan);
+    check_founding(plan, &former);
 }
