@@ -101,11 +101,11 @@ static bool read_leader(const struct raft_probe_reading *reading, const char *na
     while (isalpha((unsigned char)*digits) || (digits > name && *digits == '-') || *digits == '_') {
         digits++;
     }
-    /* The number is ambiguous if the program gets both its id and its index. Names that raftctl has
-     * not given may count from 0. */
-    bool is_usual = (name[0] == 'n' && digits == name + 1) || strcmp(name, "0") == 0;
-    bool is_ambiguous =
-        raft_spec_is_watched(spec) ? !is_usual : is_index && strstr(spec->program, "{id}") != NULL;
+    /* The number is ambiguous if the program gets both its id and its index, or if raftctl has not
+     * given it. A plain 0 is no leader in any case. */
+    bool is_ambiguous = raft_spec_is_watched(spec)
+                            ? strcmp(name, "0") != 0
+                            : is_index && strstr(spec->program, "{id}") != NULL;
     bool is_numbered = raft_probe_find(reading, RAFT_RECIPE_SELF) == RAFT_RECIPE_STEPS_MAX &&
                        !is_ambiguous && raft_text_number(digits, &number);
     if (reading->recipe->has_rest && name[0] != 0) { /* It may be newer than our list of nodes. */

@@ -221,7 +221,8 @@ void raft_view_read_told(const struct raft_shm *shm, struct raft_view_node *node
             node->names_other = true;
             node->cause.kind = RAFT_SHM_CAUSE_APART;
             snprintf(node->cause.text, sizeof node->cause.text,
-                     "it names the leader \"%s\", which is not the self, name or address of a node",
+                     "it names the leader \"%s\", which is not the self, given name or address of "
+                     "a node",
                      name);
         }
         raft_json_free(&note);

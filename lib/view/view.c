@@ -316,8 +316,13 @@ static void find_highest(struct raft_view *view)
         bool may_lead = node->process == RAFT_SHM_PROCESS_UP &&
                         !raft_view_knows(node, RAFT_KNOWN_ROLE) &&
                         !(raft_view_is_polled(node) && raft_view_knows(node, RAFT_KNOWN_LEADER));
+        /* A watched server may follow one that is not in the file. */
+        bool may_follow_other = raft_view_is_polled(node) &&
+                                !raft_view_can(view, RAFT_CAN_CONTROL) &&
+                                raft_view_has_role(node, RAFT_ROLE_FOLLOWER) &&
+                                !raft_view_knows(node, RAFT_KNOWN_LEADER);
         if (view->leader == 0 && view->has_quorum && raft_view_is_voter(node) &&
-            (may_lead || node->is_silent)) {
+            (may_lead || may_follow_other || node->is_silent)) {
             view->unknown |= RAFT_KNOWN_LEADER;
             expect_change_at(view, view->now + view->cluster.heartbeat_interval);
         }

@@ -250,8 +250,8 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
 
 @test "connect: asks servers of which only the leader has a term, and does not guess a leader by a number" {
   mkdir n1 n2 n3
-  echo '{"role": "follower", "leader": "db-1"}' | tee n1/status > n3/status
-  echo '{"role": "leader", "leader": "db-1", "term": 3}' > n2/status
+  echo '{"role": "follower", "leader": "n1"}' | tee n1/status > n3/status
+  echo '{"role": "leader", "leader": "n1", "term": 3}' > n2/status
   echo blue | tee n1/colour > n2/colour
   raftctl up 3 -d -- python3 -m http.server -b 127.0.0.1 -d "$PWD/n{id}" '{port}'
   printf '%s\n' "probe: {http: 'GET {port}/status', role: .role, term: .term}" \
@@ -261,9 +261,14 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   until_true far_does "^blue exit 0" get colour --at n1
   until_true far_does "^blue exit 0" get colour --at n2
   raftctl -c far down
+  cp n1/status new && mv new n2/status # They follow a server that is not in the file.
+  run -124 raftctl -c far connect far.yaml -t 1
+  until_true far_says status 'far: unknown, leader -, term -, commit -, 3/3 up'
+  far_does "exit 1" assert no-leader
+  raftctl -c far down
   sed -i 's/role: .role, term: .term/leader: .leader/' far.yaml
   run -124 raftctl -c far connect far.yaml -t 1
-  until_true far_says status 'names the leader "db-1"'
+  until_true far_says status 'names the leader "n1"'
   raftctl -c far down
 }
 
@@ -364,7 +369,7 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
 }
 
 @test "connect: without terms, the timeline shows the leader that a majority names" {
-  printf '%s\n' "probe: {command: 'cat $PWD/n{id}', leader: '(n.)'}" \
+  printf '%s\n' "probe: [{command: 'cat $PWD/n{id}', leader: '(n.)'}, {command: 'echo n{id}', self: '(n.)'}]" \
     "nodes: [$(printf '{host: 127.0.0.1, port: %s},' 9101 9102) {host: 127.0.0.1, port: 9103}]" > far.yaml
   echo n1 | tee n1 n2 > n3
   raftctl -c far connect far.yaml -t 60

@@ -109,7 +109,7 @@ END
   echo alpha 4 | tee n1 n2 > n3
   has_unknown_leader() { run raftctl wait leader -t 0.1 && [[ $output == *'the named leader matches no node.'* ]]; }
   until_true has_unknown_leader
-  assert_line --partial 'it names the leader "alpha", which is not the self, name or address of a node'
+  assert_line --partial 'it names the leader "alpha", which is not the self, given name or address of a node'
   refute_output --partial 'no probe shows it'
 }
 
