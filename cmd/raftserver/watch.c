@@ -80,7 +80,7 @@ void watch_terms(const struct raft_node_status *now, uint64_t read_ms)
     bool is_lower = has_term && now->core.term < term;
     bool has_commit = has_state(now->unknown) && (now->unknown & RAFT_KNOWN_COMMIT) == 0;
     bool is_behind = is_lower || (has_commit && now->core.commit < commit);
-    bool is_back = has_term && is_away && term != 0;
+    bool is_back = has_state(now->unknown) && is_away && term != 0;
     note_leader(now, read_ms, is_behind || is_back);
     if (is_behind || (is_back && !has_other_majority())) {
         (void)snprintf(event.text, sizeof event.text,
@@ -90,7 +90,7 @@ void watch_terms(const struct raft_node_status *now, uint64_t read_ms)
                                   : "no majority answered");
         (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
     }
-    is_away = !has_term && (is_away || !has_state(now->unknown));
+    is_away = !has_state(now->unknown);
     commit = has_commit ? now->core.commit : 0;
     term = has_term ? now->core.term : term;
 }

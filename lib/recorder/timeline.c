@@ -428,9 +428,9 @@ void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *v
             add_span(node, timeline->begin, raft_timeline_state(seen),
                      raft_view_knows(seen, RAFT_KNOWN_TERM) ? seen->node.term : 0);
         }
-        /* A start alone does not show that a node follows, if it has never shown a term. */
-        bool is_silent =
-            node != NULL && !raft_view_knows(seen, RAFT_KNOWN_ROLE) && !has_shown_term(node);
+        /* A start alone does not show that a program follows, if it has never shown a term. */
+        bool is_silent = node != NULL && !raft_view_is_polled(seen) &&
+                         !raft_view_knows(seen, RAFT_KNOWN_ROLE) && !has_shown_term(node);
         for (uint32_t s = 0; is_silent && s < node->count; s++) {
             if (node->spans[s].state == RAFT_TIMELINE_FOLLOWER && node->spans[s].term == 0) {
                 node->spans[s].state = RAFT_TIMELINE_UNKNOWN;
