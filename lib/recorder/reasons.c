@@ -87,11 +87,13 @@ static bool explain_unknown(const struct present *present, struct raft_reason *r
         return true;
     }
     uint32_t answering = 0;
+    uint32_t leaders = 0;
     bool names_other = false;
     for (uint32_t i = 0; i < present->view->nodes_count; i++) {
         const struct raft_view_node *node = &present->view->nodes[i];
         answering += is_up(node) && node->cause.kind != RAFT_SHM_CAUSE_SILENT ? 1 : 0;
         names_other |= node->names_other;
+        leaders += raft_view_has_role(node, RAFT_ROLE_LEADER) ? 1 : 0;
     }
     if (answering > 0 && answering < present->view->quorum) {
         *reason = (struct raft_reason){.kind = RAFT_REASON_STARTING};
@@ -102,12 +104,12 @@ static bool explain_unknown(const struct present *present, struct raft_reason *r
     }
     if (!raft_view_can(present->view, RAFT_CAN_CUT)) { /* The nodes are servers. */
         *reason = (struct raft_reason){.kind = RAFT_REASON_STARTING,
-                                       .text = "It is not known who leads: no probe shows it.",
                                        .more = "raftctl config shows what the probes read."};
-        if (answering == 0 || names_other) {
-            (void)snprintf(reason->text, sizeof reason->text, "It is not known who leads: %s.",
-                           names_other ? "the named leader matches no node" : "no node answers");
-        }
+        (void)snprintf(reason->text, sizeof reason->text, "It is not known who leads: %s.",
+                       names_other      ? "the named leader matches no node"
+                       : leaders > 1    ? "several nodes say that they lead"
+                       : answering == 0 ? "no node answers"
+                                        : "no probe shows it");
         return true;
     }
     if (are_all_silent(present->view)) {

@@ -145,6 +145,37 @@ static bool is_remote(const struct raft_shm *shm)
     return raft_shm_cluster_read(shm, &cluster) && (cluster.lacks & RAFT_CAN_CONTROL) != 0;
 }
 
+/* Returns the term that the node in this slot is known to lead, or 0. */
+static raft_term read_led_term(const struct raft_shm *shm, uint32_t slot, raft_id *id)
+{
+    struct raft_shm_service service;
+    struct raft_shm_node node;
+    uint32_t needed = RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM | RAFT_SHM_LOOSE_TERM;
+    if (!raft_shm_service_read(shm, slot, &service) || service.process != RAFT_SHM_PROCESS_UP ||
+        !raft_shm_node_read(shm, slot, &node) || node.role != RAFT_ROLE_LEADER ||
+        (node.unknown & needed) != 0) {
+        return 0;
+    }
+    *id = node.id;
+    return node.term;
+}
+
+/* When the checks begin anew, a watched node that goes on leading has no new event. */
+static void take_twins(struct raft_live *live, const struct raft_shm *shm)
+{
+    raft_id ids[RAFT_NODES_MAX] = {0};
+    raft_term terms[RAFT_NODES_MAX];
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        terms[slot] = read_led_term(shm, slot, &ids[slot]);
+        for (uint32_t other = 0; other < slot && terms[slot] != 0; other++) {
+            if (terms[other] == terms[slot]) {
+                raft_live_leader(live, ids[other], terms[slot]);
+                raft_live_leader(live, ids[slot], terms[slot]);
+            }
+        }
+    }
+}
+
 /* Reads the nodes before the events, because the table keeps only their newest marks (shm/marks.h).
  * Events that were overwritten before the first call are no gap: the checks begin with that call.
  * The first call reads all nodes twice, because the log of a leader is compared with what later
@@ -173,6 +204,9 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
             raft_live_anew(checks->live);
         }
         take_event(checks->live, &event);
+    }
+    if (is_remote(shm)) {
+        take_twins(checks->live, shm);
     }
     if (checks->is_reading && checks->cursor.lost > lost) {
         raft_live_gap(checks->live, checks->cursor.lost - lost);

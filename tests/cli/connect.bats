@@ -330,6 +330,17 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   assert_output --partial "the servers keep their data"
 }
 
+@test "connect: a server that is made anew and leads the leader's term makes the leader unknown" {
+  serve_states
+  write_state n2 b follower 1
+  raftctl -c far wait event 'term went back' --after 0 -t 60
+  write_state n2 z leader 3
+  until_true far_does "^far: unknown, leader -, term 3.*several nodes say that they lead" status
+  run -11 raftctl -c far check
+  assert_line --regexp '^election_safety +not checked .* may have been restored'
+  raftctl -c far down
+}
+
 @test "connect: two leaders of a term are a mistake only if they lead at one moment" {
   serve_states
   write_state n1 a follower 3 # A restore that lowers nothing.
