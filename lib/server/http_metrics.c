@@ -90,7 +90,8 @@ static void put_peers(struct raft_http_call *call, const struct raft_node_status
     put_one(call, "raft_state_differs", "gauge",
             "1 if the majority has another state after the same entries.",
             has_difference(list, status->core.id, false));
-    put_one(call, "raft_data_lost", "gauge", "1 if this node came back without its data.",
+    put_one(call, "raft_data_lost", "gauge",
+            "1 if this node has learned that it came back without its data.",
             has_difference(list, status->core.id, true));
 }
 
