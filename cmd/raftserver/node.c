@@ -221,6 +221,13 @@ static void poll_parts(struct raft_node *node)
     wire_poll();
 }
 
+/* A decoded message changes the facts, so it needs a whole turn. */
+static bool pass(struct raft_node *node)
+{
+    (void)node;
+    return server.relay != NULL && !wire_is_used() && raft_relay_poll(server.relay) == 0;
+}
+
 static void run(struct raft_node *node)
 {
     server_rest();
@@ -327,6 +334,7 @@ const struct raft_node_kind server_kind = {
     .wait = find_wait,
     .fd = get_fd,
     .poll = poll_parts,
+    .pass = pass,
     .terminate = terminate,
     .explain = wire_explain,
     .tail = wire_tail,

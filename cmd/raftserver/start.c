@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -103,6 +104,15 @@ static int check_folder(void)
     return open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 }
 
+/* With SCHED_BATCH a message does not interrupt its sender. The relay then often finds several
+ * messages in one wake-up. The program has started before, and keeps its own policy. */
+static void yield_to_programs(void)
+{
+    if (sched_getscheduler(0) == SCHED_OTHER) { /* After an error it only costs more time. */
+        (void)sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
+    }
+}
+
 static enum raft_error open_relay(struct parts *parts, int calls)
 {
     struct raft_relay_options options = {.self = adapter.common.id,
@@ -121,6 +131,7 @@ static enum raft_error open_relay(struct parts *parts, int calls)
         return raft_text_fail(parts->message, sizeof parts->message, RAFT_EXISTS,
                               "cannot open the socket of its relay: %s", strerror(errno));
     }
+    yield_to_programs();
     return RAFT_OK;
 }
 

@@ -323,6 +323,11 @@ void raft_node_ignore_differences(struct raft_node *node)
     CALL(ignore_differences, node);
 }
 
+bool raft_node_pass(struct raft_node *node)
+{
+    return node->kind->pass != NULL && node->kind->pass(node);
+}
+
 void raft_node_poll(struct raft_node *node)
 {
     CALL(poll, node);

@@ -88,6 +88,7 @@ struct raft_node_kind {
     /* A signal asks the process to end. True: the node goes on, and repeats the signal later. */
     bool (*terminate)(struct raft_node *node);
     void (*poll)(struct raft_node *node);
+    bool (*pass)(struct raft_node *node);
     void (*explain)(const struct raft_node *node, struct raft_packet *packet);
 
     /* Results of the writer. A kind that does not use the writer gets none. */
@@ -117,6 +118,9 @@ const char *raft_node_refusal(const struct raft_node *node, const char *verb);
  * readable (-1 = it has none), and raft_node_poll() processes the input without blocking. */
 int raft_node_fd(const struct raft_node *node);
 void raft_node_poll(struct raft_node *node);
+/* A cheaper raft_node_poll() for input that changes no state of the node, such as relayed bytes.
+ * Call it only while the gate holds nothing. Returns false if other input may wait. */
+bool raft_node_pass(struct raft_node *node);
 
 /* As raft_node_command(), for an entry of this node. */
 struct raft_span raft_node_payload(const struct raft_node *node, const struct raft_entry *entry);

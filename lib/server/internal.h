@@ -222,9 +222,9 @@ void raft_server_gate_create(struct raft_server *server, struct raft_node_ports 
 
 /* At the begin of each turn: closes or opens the gate, as the table says. */
 void raft_parking_begin(struct raft_server *server);
+bool raft_parking_may_hold(struct raft_server *server); /* for a freeze or a breakpoint */
 void raft_parking_run_timers(struct raft_server *server);
-/* At the end of each turn: publishes whether the node is parked. Returns the nanoseconds until the
- * next turn. */
+/* At the end of each turn: publishes whether the node is parked. Returns the ns until the next. */
 uint64_t raft_parking_end(struct raft_server *server);
 
 /* -- server.c -----------------------------------------------------------------------------------*/

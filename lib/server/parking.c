@@ -41,6 +41,13 @@ void raft_parking_begin(struct raft_server *server)
     }
 }
 
+bool raft_parking_may_hold(struct raft_server *server)
+{
+    struct raft_server_parking *parking = &server->parking;
+    (void)raft_shm_breaks_read(server->options.shm, &parking->breaks_epoch, &parking->breaks);
+    return parking->breaks.points != 0 || must_stop(server) || raft_gate_is_closed(server->gate);
+}
+
 void raft_parking_run_timers(struct raft_server *server)
 {
     raft_time due = raft_node_timer(server->node);

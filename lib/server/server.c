@@ -127,10 +127,13 @@ static void turn(void *context)
     run_turn(context, false);
 }
 
-/* For a descriptor with a lower priority than that of the datagrams. */
+/* For the node's own descriptor, which has a lower priority than that of the datagrams. */
 static void turn_later(void *context)
 {
-    run_turn(context, true);
+    struct raft_server *server = context;
+    if (raft_parking_may_hold(server) || !raft_node_pass(server->node)) {
+        run_turn(server, true);
+    }
 }
 
 static void read_signals(void *context)

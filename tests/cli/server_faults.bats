@@ -103,6 +103,16 @@ s.accept()\""
   assert_output --partial '127.0.0.1 []'
 }
 
+@test "servers: the relay runs as a batch process, and the server does not" {
+  up_script 'python3 -Sc "import os; print(\"policy\", os.sched_getscheduler(0))"; exec cat'
+  need_faults
+  read_policy() { python3 -Sc "import os; print(os.sched_getscheduler($1))"; }
+  [[ $(read_policy 0) == 0 ]] || skip 'the tests do not run with SCHED_OTHER'
+  until run -0 raftctl logs n1 && [[ $output == *policy* ]]; do poll_pause; done
+  assert_output --partial 'policy 0'
+  assert_equal "$(read_policy "$(raftctl status --json | json '["nodes"][0]["pid"]')")" 3
+}
+
 @test "servers: the calls of one whose main thread has ended are seen or reported" {
   up_script "exec python3 -Sc \"
 import ctypes, os, socket, threading
