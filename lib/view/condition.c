@@ -115,17 +115,17 @@ raft_time raft_condition_deadline(const struct raft_condition *condition)
 }
 
 /* All clauses must hold. A clause is runs joined by |, and a run is terms joined by &. is_early:
- * a leader is enough for `stable`. may_be_unstable: `not stable` counts as true. */
-static bool join_terms(const struct raft_condition *condition, bool is_early, bool may_be_unstable)
+ * a leader is enough for `stable`. counts_unknown: a term that is not known counts as true. */
+static bool join_terms(const struct raft_condition *condition, bool is_early, bool counts_unknown)
 {
     bool all = true;  /* the clauses before this one */
     bool any = false; /* the runs of this clause before this one */
     bool run = true;  /* the terms of this run so far */
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         const struct raft_condition_term *term = &condition->terms[i];
-        bool value =
-            term->holds || (term->kind == RAFT_CONDITION_STABLE && condition->leader != 0 &&
-                            (term->negated ? may_be_unstable : is_early));
+        bool is_begun =
+            term->kind == RAFT_CONDITION_STABLE && !term->negated && condition->leader != 0;
+        bool value = term->holds || (is_early && is_begun) || (counts_unknown && term->is_unknown);
         if (i == 0 || term->join == RAFT_CONDITION_AND) {
             run = run && value;
         } else if (term->join == RAFT_CONDITION_OR) {
@@ -152,8 +152,10 @@ bool raft_condition_holds(struct raft_condition *condition, const struct raft_vi
     condition->deadline = UINT64_MAX;
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         struct raft_condition_term *term = &condition->terms[i];
-        term->holds = is_known(term, view) && evaluate(condition, term, view) != term->negated &&
-                      (term->kind != RAFT_CONDITION_STABLE || !is_stable_unknown(condition));
+        term->is_unknown = !is_known(term, view);
+        bool value = !term->is_unknown && evaluate(condition, term, view);
+        term->is_unknown |= term->kind == RAFT_CONDITION_STABLE && is_stable_unknown(condition);
+        term->holds = !term->is_unknown && value != term->negated;
     }
     condition->looked = true;
     return join_terms(condition, false, false);
@@ -166,7 +168,7 @@ bool raft_condition_is_holding(const struct raft_condition *condition)
 
 bool raft_condition_may_hold(const struct raft_condition *condition)
 {
-    return is_stable_unknown(condition) && join_terms(condition, true, true);
+    return join_terms(condition, false, true);
 }
 
 /* Notes since when there is this leader, for `stable`: the time of its event, else the time when it

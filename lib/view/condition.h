@@ -55,7 +55,7 @@ bool raft_condition_holds(struct raft_condition *condition, const struct raft_vi
 /* Was it true at the last look, if `stable` needs only a leader? A hold counts from then on. */
 bool raft_condition_is_holding(const struct raft_condition *condition);
 
-/* After a look at which it did not hold: is that only because `stable` is not known? */
+/* After a look at which it did not hold: is that only because something is not known? */
 bool raft_condition_may_hold(const struct raft_condition *condition);
 
 /* Prints the value of each term on a line: "leader: none (term 7, n4 candidate)". */

@@ -139,6 +139,9 @@ void raft_condition_print_value(const struct raft_condition *condition,
         fprintf(file, " for %s%" PRIu64 " ms",
                 view->leader != 0 && condition->is_older ? "at least " : "",
                 view->leader == 0 ? 0 : (view->now - condition->since) / 1000);
+        if (view->leader != 0 && term->is_unknown) {
+            fputs("; no event shows when it was elected", file);
+        }
         break;
     case RAFT_CONDITION_QUORUM:
         if (raft_view_has_other_members(view)) {

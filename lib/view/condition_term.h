@@ -65,7 +65,8 @@ struct raft_condition_term {
     uint64_t base;                    /* commit+N: commit index when it was first known */
     int first;                        /* EXTENSION: its arguments are [first, end) */
     int end;
-    bool holds; /* at the last look, with its negation */
+    bool holds;      /* at the last look, with its negation */
+    bool is_unknown; /* at the last look */
     bool has_regex;
     regex_t regex;
     bool seen; /* event: one has matched; break: it has acted since the last thaw; commit+N: base is

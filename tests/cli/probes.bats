@@ -132,7 +132,7 @@ END
   run -0 raftctl events
   refute_output --partial "candidate in term 0"
   run -11 raftctl assert stable --hold 1h --json
-  assert_output --regexp '"holds": ?null.*not known: no event shows|not known: no event shows.*"holds": ?null'
+  assert_output --regexp '"holds": ?null.*not known.*no event shows|not known.*no event shows.*"holds": ?null'
 }
 
 @test "probes: the reason why a server has ended has no time stamp" {
@@ -158,7 +158,7 @@ END
   assert_line --partial "leader n2, term -,"
   assert_line "n1, n3: its role is not known"
   raftctl partition leader
-  run -1 raftctl assert leader
+  run -11 raftctl assert leader
 }
 
 @test "probes: a new supervisor keeps the servers, get names a lasting failure, and port needs no process" {

@@ -71,11 +71,11 @@ teardown() {
   until [[ $(raftctl status 2>&1) == *'n1, n2, n3: etcd has a voter that raftctl does not run'* ]]; do poll_pause; done
   raftctl kill all
   raftctl start n1 n2 # They are no quorum, so they do not list their members.
-  run -1 raftctl assert quorum
+  run -11 raftctl assert quorum
   assert_equal "$({ raftctl status --json || true; } | json '["quorum"]')" None
   raftctl kill n2
-  run -1 raftctl assert quorum
-  run -1 raftctl assert no-leader
+  run -11 raftctl assert quorum
+  run -11 raftctl assert no-leader
   run raftctl status
   assert_line --index 0 --partial 'default: unknown'
   refute_output --partial 'stale leader'

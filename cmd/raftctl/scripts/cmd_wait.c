@@ -144,10 +144,7 @@ static int run_assert(struct call *call)
                                                     : EXIT_FALSE;
     print_json(call, code);
     if (!holds) {
-        (void)complain(call, code,
-                       code == EXIT_FALSE
-                           ? "not true"
-                           : "not known: no event shows when the leader was elected");
+        (void)complain(call, code, code == EXIT_FALSE ? "not true" : "not known");
         raft_condition_explain(condition, call->view, stderr);
     }
     raft_condition_free(&condition);
