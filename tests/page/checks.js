@@ -176,12 +176,12 @@
     data.nodes.push({ id: "n99", spans: [[0, "follower"], [2, "paused"], [7, "follower"], [9, "down"]] });
     check("a pause has its end", [2, 8, 9].map((ms) => String(describeFailure([ms, "n99"]).end_ms)).join(), "7,undefined,null");
     data.nodes.pop();
-    data.shortest_gap_ms = 500;
+    Object.assign(data, { watched: true, shortest_gap_ms: 500 });
     const leaders = [[-1000, 100], [300, 400], [1000, Infinity]].map(([from, to]) => ({ state: "leader", from, to }));
     check("a gap between two probes is not listed", listLeaderless(leaders).map((gap) => gap.from).join(), "400");
     const silent = [["leader", 0, 100], ["unknown", 100, 900], ["leader", 900, Infinity]].map(([state, from, to]) => ({ state, from, to }));
     check("a gap in which a silent node may lead is listed", listUnseen(silent).map((gap) => gap.to).join(), "900");
-    data.shortest_gap_ms = 0;
+    Object.assign(data, { watched: false, shortest_gap_ms: 0 });
     check("why there was no leader", /Split vote in term 1: n1 gets 2 votes, n2 gets 2 votes.*Then n\d led term 2/.test(text("leaderless")), true);
     [...document.querySelectorAll("#elections button")].filter((button) => button.textContent === "Play it")[1].click();
     check("the recording of the report", now.film.title, data.title);

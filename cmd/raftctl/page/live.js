@@ -106,7 +106,7 @@ async function holdHeartbeats(node) {
 
 // The buttons for the present state, in their groups: [text, what a click does, whether it is possible].
 function describeButtons() {
-  const { frozen, nodes } = live.present;
+  const { frozen, nodes, can_control: canControl, can_manage: canManage } = live.present;
   const node = lists.node.value;
   const message = lists.message.value;
   const { process } = nodes.find((one) => one.id === node) || {};
@@ -118,12 +118,13 @@ function describeButtons() {
   const send = (word, more) => () => act(word, more);
   // A client that gets no answer tries all nodes, which would fill the picture.
   const write = frozen && leaderOf(world) ? send("write_to", { node: leaderOf(world).name }) : send("write");
+  if (!canControl) return [[["Write", write]], [], []];
   return [
     [["Write", write], isFrozen ? ["Thaw", send("thaw")] : ["Freeze", send("freeze")], ["Step", stepOn, isFrozen],
       ["Split", () => askForSide(node), nodes.length > 1], ["Heal", send("heal")]],
     [isUp || isPaused ? ["Kill", send("kill", { node })] : ["Start", send("start", { node })],
       isPaused ? ["Resume", send("resume", { node })] : ["Suspend", send("pause", { node }), isUp],
-      ["Time out", () => timeOut(node), isUp && !leads], ["Write to", () => writeTo(node), isUp], ["Cut off", send("split", { node }), nodes.length > 1]],
+      ["Time out", () => timeOut(node), isUp && !leads && canManage], ["Write to", () => writeTo(node), isUp], ["Cut off", send("split", { node }), nodes.length > 1]],
     ["Deliver", "Drop", "Copy"].map((text) => [text, send(text.toLowerCase(), { message }), message !== ""]),
   ];
 }
@@ -144,6 +145,7 @@ function showButtons() {
   fillList(lists.node, now.film.nodes.map((name) => new Option(name)));
   fillList(lists.message, held.length > 0 ? options : [new Option("no message is held", "")], held.find((item) => item.to === lists.node.value)?.name);
   lists.message.disabled = held.length === 0;
+  lists.node.hidden = lists.message.hidden = !live.present.can_control;
   describeButtons().forEach((group, g) => group.forEach(([text, onclick, isPossible = true], b) => {
     const button = buttons[g][b] ??= add($("acts").children[g], "button", "", /Freeze|Thaw|Kill|Start|Suspend|Resume/.test(text) && "switch");
     if (button.textContent !== text) button.textContent = text;

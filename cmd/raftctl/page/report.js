@@ -59,7 +59,7 @@ const listLeaderless = (spans) => findGaps(spans.filter((span) => span.state ===
   .filter((gap) => gap.to - gap.from >= data.shortest_gap_ms);
 // The times after the first leader in which none was seen, but a watched node that did not answer may have led.
 const listUnseen = (spans) => findGaps([...spans.filter((span) => span.state === "leader"), ...listLeaderless(spans)].sort((a, b) => a.from - b.from))
-  .filter((gap) => gap.from > 0 && data.shortest_gap_ms > 0 && gap.to - gap.from >= data.shortest_gap_ms);
+  .filter((gap) => gap.from > 0 && data.watched && gap.to - gap.from >= data.shortest_gap_ms);
 const overlap = (one, other) => max(0, min(one.to, other.to) - max(one.from, other.from));
 const sumTime = (spans) => spans.reduce((sum, span) => sum + span.to - span.from, 0);
 const ofTerm = (span) => span.term > 0 ? ` term ${span.term}` : "";
@@ -100,7 +100,7 @@ function describeLeaders(spans) {
   const none = sumTime(listLeaderless(spans));
   const unseen = sumTime(findGaps(leaders)) - none;
   const twice = sumTime(leaders) + none + unseen - data.length_ms;
-  return [list(leaders) && `Leaders: ${list(leaders)}.`, none > 0 && `${data.shortest_gap_ms > 0 ? "No watched node led" : "No leader"} for ${duration(none)}.`,
+  return [list(leaders) && `Leaders: ${list(leaders)}.`, none > 0 && `${data.watched ? "No watched node led" : "No leader"} for ${duration(none)}.`,
     unseen > 0.01 && `For ${duration(unseen)} it is not known who led.`, twice > 0.01 && `The times of the leaders overlap by ${duration(twice)}.`,
     list(stale) && `Not counted are stale leaders, after another node had won a later term: ${list(stale)}.`].filter(Boolean).join(" ");
 }
@@ -245,7 +245,7 @@ function showLeaderless(spans, steps) {
   const gaps = listLeaderless(spans).sort((a, b) => sumTime([b]) - sumTime([a])).slice(0, 20);
   const unseen = listUnseen(spans);
   if (gaps.length + unseen.length === 0) add($("leaderless"), "p", "No time without a leader was seen.");
-  if (data.shortest_gap_ms > 0) add($("leaderless"), "p", `The probes cannot measure times under ${duration(data.shortest_gap_ms)}, so these are not listed. A server that is not watched may have led.`, "dim");
+  if (data.watched) add($("leaderless"), "p", `The probes cannot measure times under ${duration(data.shortest_gap_ms)}, so these are not listed. A server that is not watched may have led.`, "dim");
   showMost($("leaderless"), gaps, 5, (gap) => {
     const line = add($("leaderless"), "p");
     add(line, "b", `${duration(gap.to - gap.from)} from ${moment(gap.from)} on: `);

@@ -63,6 +63,8 @@ char *web_present(struct web *web, bool has_key)
     raft_json_add_count(json, "cluster_time_ms", view->now / 1000);
     raft_json_add(json, "nodes", web->nodes);
     if (has_key) {
+        raft_json_add_bool(json, "can_control", raft_view_can(view, RAFT_CAN_CONTROL));
+        raft_json_add_bool(json, "can_manage", raft_view_can(view, RAFT_CAN_MANAGE));
         web_act_list(web, raft_json_add_array(json, "acts"));
     }
     char *text = raft_json_text(json);

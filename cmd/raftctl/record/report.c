@@ -295,11 +295,16 @@ static struct raft_json *list_faults(const struct report *report)
     return faults;
 }
 
+static bool is_watched(const struct report *report, const struct raft_view *view)
+{
+    return !report->is_simulated && !raft_view_can(view, RAFT_CAN_CONTROL);
+}
+
 /* Each watched node is asked at its own moment. So a handover can look like a gap of the time
  * between two probes, 250 ms, and that of an answer. */
 static double find_shortest_gap_ms(const struct report *report, const struct raft_view *view)
 {
-    return report->is_simulated || raft_view_can(view, RAFT_CAN_CONTROL) ? 0 : 500;
+    return is_watched(report, view) ? 500 : 0;
 }
 
 static struct raft_json *list_leaderless(const struct report *report, const struct raft_view *view)
@@ -343,6 +348,7 @@ static struct raft_json *make_data(const struct report *report, const struct raf
     raft_json_add_number(json, "election_timeout_ms",
                          (double)view->cluster.election_timeout / 1000);
     raft_json_add(json, "nodes", list_nodes(report));
+    raft_json_add_bool(json, "watched", is_watched(report, view));
     raft_json_add_number(json, "shortest_gap_ms", find_shortest_gap_ms(report, view));
     raft_json_add(json, "leaderless", list_leaderless(report, view));
     raft_json_add(json, "elections", elections_json(&report->elections, view, &report->timeline));
