@@ -31,6 +31,7 @@ enum { SETUP_PATIENCE_MS = 10000 }; /* then an event says why it has not succeed
 
 struct kv_request {
     bool is_open;
+    bool is_stale; /* a read that any node may answer */
     int step;
     raft_node_done done; /* of a client over HTTP; NULL = one that sends packets */
     void *context;
@@ -290,7 +291,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
 /* -- requests ---------------------------------------------------------------------------------- */
 
 /* False if a request may go to the wrong cluster; `why` then says so. */
-static bool may_ask(char why[TEXT_BYTES])
+static bool may_ask(const struct kv_request *request, char why[TEXT_BYTES])
 {
     raft_id other = members_find_other_founding();
     if (other != 0) {
@@ -300,14 +301,11 @@ static bool may_ask(char why[TEXT_BYTES])
                        adapter.common.id, other);
         return false;
     }
-    if (!watch_is_confirmed()) {
-        (void)snprintf(why, TEXT_BYTES,
-                       "n%u is silent or no majority agrees with it, so no request is sent. If "
-                       "you have replaced it, type raftctl down and connect again",
-                       adapter.common.id);
-        return false;
+    const char *doubt = watch_find_doubt(!request->is_stale);
+    if (doubt != NULL) {
+        (void)snprintf(why, TEXT_BYTES, "n%u %s, so no request is sent", adapter.common.id, doubt);
     }
-    return true;
+    return doubt == NULL;
 }
 
 /* Copies `wanted` into the ring and sends the command to the server, or refuses it. */
@@ -332,7 +330,7 @@ static void begin(struct kv_request *wanted, struct raft_span command)
         finish(wanted, RAFT_REPLY_BUSY, (struct raft_span){NULL, 0});
         return;
     }
-    if (!may_ask(why)) {
+    if (!may_ask(wanted, why)) {
         finish(wanted, RAFT_REPLY_NO_LEADER, (struct raft_span){why, strlen(why)});
         return;
     }
@@ -365,6 +363,7 @@ void clients_receive(const struct raft_packet *packet, const struct raft_address
     const struct raft_request *asked = &packet->request;
     struct raft_node_status now;
     struct kv_request wanted = {
+        .is_stale = asked->read == RAFT_READ_LOCAL,
         .reply = {.kind = RAFT_PACKET_REPLY, .id = packet->id, .reply.seq = asked->seq},
         .address = *from};
     memcpy(wanted.reply.reply.client, asked->client, sizeof asked->client);

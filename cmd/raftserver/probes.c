@@ -303,12 +303,12 @@ static const char *check_self(uint32_t index, struct raft_probe_answer *answer)
                      ? raft_probe_field_read(reading.sources[index].rules.fields[RAFT_RECIPE_SELF],
                                              &answer->text)
                      : NULL;
-    raft_id twin = probes.recipe.has_rest ? 0 : watch_find_twin(self != NULL ? self : "");
+    raft_id other = probes.recipe.has_rest ? 0 : watch_find_same_self(self != NULL ? self : "");
     const char *why = NULL;
-    if (twin != 0) {
+    if (other != 0) {
         (void)snprintf(
             text, sizeof text,
-            "it reports the same self as n%u: check their addresses and the rule for self", twin);
+            "it reports the same self as n%u: check their addresses and the rule for self", other);
         why = text;
     } else if (probes.recipe.has_rest && answer->text.status == 421) {
         why = "a node of another cluster answers at its HTTP address";

@@ -74,11 +74,11 @@ void watch_terms(const struct raft_node_status *now, uint64_t read_ms);
 /* Adds to the note when this node led. Writes a verdict if another node led that term meanwhile.
  * The note must have the readings of the probes. */
 void watch_leaders(struct raft_json *note);
-/* Whether this server is known to belong to the cluster: a majority of the nodes names the same
- * leader and term. A raftnode checks this itself. */
-bool watch_is_confirmed(void);
+/* Returns why a request to this server may reach another cluster, as the end of a sentence about
+ * the node; NULL = there is no such sign. A raftnode checks this itself. */
+const char *watch_find_doubt(bool needs_leader);
 /* Takes `self` of the last answer; "" = none. Returns another node that answers with it, or 0. */
-raft_id watch_find_twin(const char *self);
+raft_id watch_find_same_self(const char *self);
 
 /* -- clients.c --------------------------------------------------------------------------------- */
 

@@ -25,6 +25,8 @@ static struct {
 /* A majority agrees with the server, which had this `self` then. */
 static bool is_confirmed;
 static char confirmed[RAFT_PROBE_VALUE_BYTES];
+static bool is_exchanged; /* the server has another `self` since then */
+static bool is_disputed;  /* another node says that it leads, and may be the right one */
 
 static bool has_state(uint32_t unknown)
 {
@@ -155,6 +157,39 @@ static bool is_agreed(const struct raft_json *note)
     return count > spec->nodes_count / 2;
 }
 
+static bool says_it_leads(uint32_t slot)
+{
+    struct raft_shm_node record;
+    return raft_shm_node_read(adapter.shm, slot, &record) && record.role == RAFT_ROLE_LEADER &&
+           (record.unknown & (RAFT_KNOWN_ROLE | RAFT_SHM_SILENT)) == 0;
+}
+
+/* Of two leaders, one may belong to another cluster. Only a majority that names this one, or its
+ * term and not that of the other, decides it. */
+static bool has_rival(const struct raft_json *note)
+{
+    const struct raft_spec *spec = &server.parts->spec;
+    enum raft_recipe_rule rule =
+        find_probe(RAFT_RECIPE_LEADER) >= 0 ? RAFT_RECIPE_LEADER : RAFT_RECIPE_TERM;
+    uint32_t rivals = 0;
+    uint32_t count = 1;
+    bool is_tie = false;
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        if (spec->nodes[i].slot != adapter.slot) {
+            struct raft_json *other = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
+            const char *value = read_field(other, rule);
+            bool is_same =
+                agrees(note, other, RAFT_RECIPE_LEADER) && agrees(note, other, RAFT_RECIPE_TERM);
+            bool leads = says_it_leads(spec->nodes[i].slot);
+            rivals += leads;
+            is_tie |= leads && is_same;
+            count += is_same && value != NULL && value[0] != 0;
+            raft_json_free(&other);
+        }
+    }
+    return rivals > 0 && (is_tie || count <= spec->nodes_count / 2);
+}
+
 /* The same `self` proves nothing: an emptied etcd that runs alone has its former id. */
 static void confirm(const struct raft_json *note)
 {
@@ -162,17 +197,37 @@ static void confirm(const struct raft_json *note)
     bool reads_leader = find_probe(RAFT_RECIPE_LEADER) >= 0;
     bool can_compare = reads_leader || find_probe(RAFT_RECIPE_TERM) >= 0;
     /* Terms agree by chance too often to accept another server. */
-    bool is_exchanged = !reads_leader && confirmed[0] != 0 && strcmp(confirmed, self) != 0;
+    is_exchanged = !reads_leader && confirmed[0] != 0 && strcmp(confirmed, self) != 0;
     is_confirmed = !is_exchanged && (!can_compare || is_agreed(note));
+    is_disputed = has_rival(note);
     if (is_confirmed) {
         (void)snprintf(confirmed, sizeof confirmed, "%s", self);
     }
 }
 
-bool watch_is_confirmed(void)
+const char *watch_find_doubt(bool needs_leader)
 {
-    return !raft_spec_is_watched(&server.parts->spec) || probes.recipe.has_rest ||
-           (is_confirmed && strcmp(confirmed, probes.answers_as) == 0);
+    struct raft_node_status now = {.unknown = 0};
+    if (!raft_spec_is_watched(&server.parts->spec) || probes.recipe.has_rest) {
+        return NULL;
+    }
+    probes_status(&now);
+    bool has_role = (now.unknown & RAFT_KNOWN_ROLE) == 0;
+    bool leads = has_role && now.core.role == RAFT_ROLE_LEADER;
+    if ((now.unknown & RAFT_SHM_SILENT) != 0) {
+        return "does not answer";
+    }
+    if (is_exchanged) {
+        return "has another self than before (if you have replaced it, type raftctl down and "
+               "connect again)";
+    }
+    if (!is_confirmed || strcmp(confirmed, probes.answers_as) != 0) {
+        return "has no majority that agrees with it";
+    }
+    if (needs_leader && !leads && (has_role || find_probe(RAFT_RECIPE_ROLE) >= 0)) {
+        return "is not seen to lead";
+    }
+    return leads && is_disputed ? "is not the only node that says that it leads" : NULL;
 }
 
 /* A restore between two probes may lower nothing. So two leaders of a term prove a mistake only if
@@ -212,11 +267,11 @@ void watch_leaders(struct raft_json *note)
 }
 
 /* Each node writes its note before it reads the others, so at least one of two sees the other. */
-raft_id watch_find_twin(const char *self)
+raft_id watch_find_same_self(const char *self)
 {
-    static uint64_t twins; /* bits of slots; kept while a note is being written */
+    static uint64_t same; /* bits of slots; kept while a note is being written */
     const struct raft_spec *spec = &server.parts->spec;
-    raft_id twin = 0;
+    raft_id other = 0;
     if (strncmp(self, probes.answers_as, sizeof probes.answers_as - 1) != 0) {
         (void)snprintf(probes.answers_as, sizeof probes.answers_as, "%s", self);
         probes_write_note();
@@ -226,10 +281,10 @@ raft_id watch_find_twin(const char *self)
         struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
         if (note != NULL && spec->nodes[i].slot != adapter.slot) {
             bool is_same = strcmp(raft_json_string(note, "answers_as", ""), self) == 0;
-            twins = is_same ? twins | bit : twins & ~bit;
+            same = is_same ? same | bit : same & ~bit;
         }
-        twin = (twins & bit) != 0 ? spec->nodes[i].id : twin;
+        other = (same & bit) != 0 ? spec->nodes[i].id : other;
         raft_json_free(&note);
     }
-    return twin;
+    return other;
 }

@@ -161,7 +161,7 @@ static raft_term read_led_term(const struct raft_shm *shm, uint32_t slot, raft_i
 }
 
 /* When the checks begin anew, a watched node that goes on leading has no new event. */
-static void take_twins(struct raft_live *live, const struct raft_shm *shm)
+static void take_leaders_of_one_term(struct raft_live *live, const struct raft_shm *shm)
 {
     raft_id ids[RAFT_NODES_MAX] = {0};
     raft_term terms[RAFT_NODES_MAX];
@@ -206,7 +206,7 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
         take_event(checks->live, &event);
     }
     if (is_remote(shm)) {
-        take_twins(checks->live, shm);
+        take_leaders_of_one_term(checks->live, shm);
     }
     if (checks->is_reading && checks->cursor.lost > lost) {
         raft_live_gap(checks->live, checks->cursor.lost - lost);

@@ -82,7 +82,7 @@ bool raft_view_has_other_founding(const struct raft_view_node *node)
 }
 
 /* Does a watched node other than the leader say that it leads the same term? */
-static bool has_twin(const struct raft_view *view, const struct raft_view_node *leader)
+static bool shares_term(const struct raft_view *view, const struct raft_view_node *leader)
 {
     for (uint32_t i = 0; i < view->nodes_count && !raft_view_can(view, RAFT_CAN_CONTROL); i++) {
         const struct raft_view_node *other = &view->nodes[i];
@@ -102,7 +102,7 @@ bool raft_view_is_contested(const struct raft_view *view)
         const struct raft_view_node *node = &view->nodes[i];
         bool leads = raft_view_is_polled(node) && raft_view_has_role(node, RAFT_ROLE_LEADER);
         count += leads && !has_sure_term(node);
-        is_split |= leads && (raft_view_has_other_founding(node) || has_twin(view, node));
+        is_split |= leads && (raft_view_has_other_founding(node) || shares_term(view, node));
     }
     return view->leader == 0 && view->has_quorum &&
            (count > 1 || is_split || raft_view_has_other_members(view));
@@ -138,10 +138,10 @@ static bool follows_by_probe(const struct raft_view *view, const struct raft_vie
                       !voter->is_silent &&
                       ((voter->node.unknown & RAFT_SHM_SILENT) == 0 || has_sure_term(leader)) &&
                       !raft_view_knows(voter, RAFT_KNOWN_ROLE) && !has_rival(view, leader, voter);
-    bool is_this_leader =
-        raft_view_knows(voter, RAFT_KNOWN_LEADER)
-            ? voter->node.leader == leader->id
-            : (has_sure_term(leader) && !has_twin(view, leader)) || !has_rival(view, leader, voter);
+    bool is_this_leader = raft_view_knows(voter, RAFT_KNOWN_LEADER)
+                              ? voter->node.leader == leader->id
+                              : (has_sure_term(leader) && !shares_term(view, leader)) ||
+                                    !has_rival(view, leader, voter);
     return raft_view_is_polled(voter) &&
            (raft_view_has_role(voter, RAFT_ROLE_FOLLOWER) || may_follow) && is_this_leader &&
            !is_apart && !raft_faults_is_cut(&view->faults, view->now, leader->id, voter->id);

@@ -23,8 +23,8 @@ teardown() { cluster_down; }
   done
   raftctl kill n3
   raftctl -c far wait not up n3
-  run -1 raftctl -c far assert down n3
-  run -1 raftctl -c far assert not down n3
+  run -11 raftctl -c far assert down n3
+  run -11 raftctl -c far assert not down n3
   raftctl -c far down
   run -0 raftctl get colour
   assert_output blue
@@ -201,7 +201,7 @@ far_does() { { raftctl -c far "${@:2}" 2>&1 && echo "exit 0" || echo "exit $?"; 
     write_node n2 "$role" 2 bb
     until_true far_does "different foundings" put colour red -t 1
     until_true far_does "^far: unknown.*different foundings" status
-    far_does "exit 1" assert converged
+    far_does "exit 11" assert converged
     run raftctl -c far status
     refute_output --partial "stale leader"
     echo '{"id": "n2", "role": "follower", "term": 1}' > new && mv new n2/status # It was emptied.
@@ -235,16 +235,22 @@ far_does() { { raftctl -c far "${@:2}" 2>&1 && echo "exit 0" || echo "exit $?"; 
   raftctl -c far down
 }
 
+# connect_folders COUNT RULES: watches servers that answer with the files in n1, n2, ...
+connect_folders() {
+  raftctl up "$1" -d -- python3 -m http.server -b 127.0.0.1 -d "$PWD/n{id}" '{port}'
+  printf '%s\n' "probe: {http: 'GET {port}/status', $2}" "get: {http: 'GET {port}/{key}', value: '(.+)'}" \
+    "put: {command: 'ln -s {value} $PWD/n{id}/{key}', ok: '^'}" \
+    "nodes: [$(raftctl port --format '{host: {host}, port: {port}}')]" > far.yaml
+  raftctl -c far connect far.yaml -t 60
+}
+
 # serve_states: two servers that answer with what write_state NODE SELF ROLE TERM gives them.
 write_state() { echo "{\"self\": \"$2\", \"role\": \"$3\", \"term\": $4}" > new && mv new "$1/status"; }
 serve_states() {
   mkdir n1 n2
   write_state n1 a leader 3
   write_state n2 b follower 3
-  raftctl up 2 -d -- python3 -m http.server -b 127.0.0.1 -d "$PWD/n{id}" '{port}'
-  printf '%s\n' "probe: {http: 'GET {port}/status', role: .role, term: .term, self: .self}" \
-    "nodes: [$(raftctl port --format '{host: {host}, port: {port}}')]" > far.yaml
-  raftctl -c far connect far.yaml -t 60
+  connect_folders 2 "role: .role, term: .term, self: .self"
 }
 far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
 
@@ -253,18 +259,14 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   echo '{"role": "follower", "leader": "n1"}' | tee n1/status > n3/status
   echo '{"role": "leader", "leader": "n1", "term": 3}' > n2/status
   echo blue | tee n1/colour > n2/colour
-  raftctl up 3 -d -- python3 -m http.server -b 127.0.0.1 -d "$PWD/n{id}" '{port}'
-  printf '%s\n' "probe: {http: 'GET {port}/status', role: .role, term: .term}" \
-    "get: {http: 'GET {port}/{key}', value: '(.+)'}" \
-    "nodes: [$(raftctl port --format '{host: {host}, port: {port}}')]" > far.yaml
-  raftctl -c far connect far.yaml -t 60
-  until_true far_does "^blue exit 0" get colour --at n1
+  connect_folders 3 "role: .role, term: .term"
+  until_true far_does "^blue exit 0" get colour --stale --at n1
   until_true far_does "^blue exit 0" get colour --at n2
   raftctl -c far down
   cp n1/status new && mv new n2/status # They follow a server that is not in the file.
   run -124 raftctl -c far connect far.yaml -t 1
   until_true far_says status 'far: unknown, leader -, term -, commit -, 3/3 up'
-  far_does "exit 1" assert no-leader
+  far_does "exit 11" assert no-leader
   raftctl -c far down
   sed -i 's/role: .role, term: .term/leader: .leader/' far.yaml
   run -124 raftctl -c far connect far.yaml -t 1
@@ -278,29 +280,43 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   write_state n2 b follower 3
   write_state n3 c follower 3
   echo blue > n3/colour
-  raftctl up 3 -d -- python3 -m http.server -b 127.0.0.1 -d "$PWD/n{id}" '{port}'
-  printf '%s\n' "probe: {http: 'GET {port}/status', role: .role, term: .term, self: .self}" \
-    "get: {http: 'GET {port}/{key}', value: '(.+)'}" \
-    "nodes: [$(raftctl port --format '{host: {host}, port: {port}}')]" > far.yaml
-  raftctl -c far connect far.yaml -t 60
-  until_true far_does "^blue exit 0" get colour --at n3
+  connect_folders 3 "role: .role, term: .term, self: .self"
+  until_true far_does "^blue exit 0" get colour --stale --at n3
   write_state n3 c leader 9 # An emptied server can have its former name.
-  until_true far_does "n3 is silent or no majority agrees" get colour --at n3 -t 1
+  until_true far_does "n3 has no majority that agrees" get colour --at n3 -t 1
   write_state n3 z leader 9
   until_true far_says status 'stale leader'
   until_true far_says status 'leader n1, term 3'
-  until_true far_does "n3 is silent or no majority agrees" get colour --at n3 -t 1
+  until_true far_does "n3 has another self" get colour --stale --at n3 -t 1
   write_state n3 z follower 3
   raftctl -c far wait state n3=follower -t 60
-  until_true far_does "n3 is silent or no majority agrees" get colour --at n3 -t 1
+  until_true far_does "n3 has another self" get colour --stale --at n3 -t 1
   write_state n3 c follower 3
-  until_true far_does "^blue exit 0" get colour --at n3
+  until_true far_does "^blue exit 0" get colour --stale --at n3
   raftctl -c far events | grep -E 'n3 +process +watcher: up'
   raftctl -c far down
   # A server has answered even if the name of its leader fits no node.
   sed -i 's/role: .role, term: .term, self: .self/leader: .self/' far.yaml
   run -124 raftctl -c far connect far.yaml -t 1
   until_true far_says status '3/3 up'
+  raftctl -c far down
+}
+
+@test "connect: without self, writes only to a leader that no other one contradicts" {
+  mkdir n1 n2 n3
+  write_state n1 a leader 3
+  write_state n2 b follower 3
+  write_state n3 c follower 3
+  connect_folders 3 "role: .role, term: .term"
+  until_true far_does "exit 0" put first 1 --via n3
+  until_true far_does "n3 is not seen to lead" put second 1 --at n3 -t 1
+  write_state n3 z leader 3
+  until_true far_does "n3 is not the only node that says that it leads" get status --at n3 -t 1
+  until_true far_does "n1 is not the only node" get status --at n1 -t 1
+  run -6 raftctl -c far put third 1 -t 1
+  write_state n3 z leader 2 # The majority decides this.
+  until_true far_does "exit 0" put fourth 1 --via n3
+  assert_equal "$(echo n*/{first,second,third,fourth} | tr ' ' '\n' | grep -vF '*' | xargs)" "n1/first n1/fourth"
   raftctl -c far down
 }
 
@@ -316,7 +332,7 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   refute_output --partial "both lead"
   raftctl -c far report far.html
   grep -Eq '"anew_ms": ?\[[0-9]' far.html
-  grep -Eq '"shortest_gap_ms": ?500' far.html
+  grep -Eq '"watched": ?true, ?"shortest_gap_ms": ?500' far.html
   rm n1/status n2/status
   until_true far_says status '0/2 up'
   far_says config '(HTTP 404)'

@@ -452,6 +452,9 @@ with open(sys.argv[1], "r+b") as file, mmap.mmap(file.fileno(), 0) as data:
 @test "GET /status shows the same founding on all nodes of a cluster" {
   serve_of_three 1 2 3
   read_founding() { curl -s -m 20 --noproxy '*' "http://127.0.0.1:$((PORT + $1))/status" | json '["founding"]'; }
-  until [[ $(read_founding 1) =~ ^[0-9a-f]{16}$ ]]; do poll_pause; done
-  until [[ $(read_founding 3) == "$(read_founding 1)" ]]; do poll_pause; done
+  for id in 1 3; do
+    until curl -fs -m 20 --noproxy '*' "http://127.0.0.1:$((PORT + id))/health" > /dev/null; do poll_pause; done
+  done
+  [[ $(read_founding 1) =~ ^[0-9a-f]{16}$ ]]
+  assert_equal "$(read_founding 3)" "$(read_founding 1)"
 }
