@@ -452,9 +452,11 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
         raft_members_remove(supervisor, request->ids[0], why, sizeof why) != RAFT_OK) {
         refuse(request, raft_child_find(supervisor, request->ids[0]), why);
     }
+    bool is_partly_sent = request->signal != 0 && (request->slots & ~request->failed) != 0;
     struct raft_json *answer =
         is_ok ? raft_control_ok(request->seq)
-              : raft_control_error(EXIT_FALSE, "%s: %s", request->verb, request->refused);
+              : raft_control_error(EXIT_FALSE, "%s: %s%s", request->verb, request->refused,
+                                   is_partly_sent ? "; the other nodes got the signal" : "");
     if (!is_ok) {
         raft_json_add_count(answer, "seq", request->seq);
     }

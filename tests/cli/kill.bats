@@ -30,7 +30,10 @@ teardown() { cluster_down; }
 @test "kill of a dead node reports how it ended" {
   raftctl kill n2
   run -1 raftctl kill n2
-  assert_output --partial "down already"
+  assert_output --regexp 'down already \([^;]*\)$'
+  run -1 raftctl kill n1 n2
+  assert_output --regexp 'n2 is down already .*; the other nodes got the signal$'
+  raftctl assert down n1
 }
 
 @test "kill -s sends another signal" {
