@@ -35,12 +35,20 @@ static void add_cluster(const struct call *call, const char *name, bool is_curre
     bool runs = view_runs(one.view);
     const struct raft_view *view = runs ? one.view : &stopped;
     uint32_t nodes = readable ? spec.nodes_count : 0;
+    bool is_unknown = !runs && readable && raft_spec_is_watched(&spec); /* It may run elsewhere. */
+    enum raft_health health = runs         ? view->health
+                              : is_unknown ? RAFT_HEALTH_UNKNOWN
+                                           : RAFT_HEALTH_DOWN;
+    const char *state = runs ? raft_health_text(health) : is_unknown ? "not watched" : "stopped";
+    char up[16] = "-";
+    if (!is_unknown) {
+        snprintf(up, sizeof up, "%u", view->up);
+    }
 
     table_add(table, is_current ? BOLD : PLAIN, "%s", is_current ? "*" : " ");
     table_add(table, is_current ? BOLD : PLAIN, "%s", name);
-    table_add(table, runs ? GREEN : DIM, "%s%s", runs ? raft_health_text(view->health) : "stopped",
-              view->frozen ? ", FROZEN" : "");
-    table_add(table, PLAIN, "%u/%u", view->up, nodes);
+    table_add(table, runs ? GREEN : DIM, "%s%s", state, view->frozen ? ", FROZEN" : "");
+    table_add(table, PLAIN, "%s/%u", up, nodes);
     table_add(table, PLAIN, view->leader != 0 ? "n%u" : "-", view->leader);
     table_add(table, PLAIN, "%s", readable ? spec.app : "?");
     table_add(table, PLAIN, "%s", readable ? spec.timing : "?");
@@ -49,10 +57,14 @@ static void add_cluster(const struct call *call, const char *name, bool is_curre
     raft_json_add_string(json, "name", name);
     raft_json_add_bool(json, "current", is_current);
     raft_json_add_bool(json, "running", runs);
-    raft_json_add_string(json, "health", raft_health_name(runs ? view->health : RAFT_HEALTH_DOWN));
+    raft_json_add_string(json, "health", raft_health_name(health));
     raft_json_add_bool(json, "frozen", view->frozen);
     raft_json_add_integer(json, "nodes", nodes);
-    raft_json_add_integer(json, "up", view->up);
+    if (is_unknown) {
+        raft_json_add_null(json, "up");
+    } else {
+        raft_json_add_integer(json, "up", view->up);
+    }
     raft_json_add_id(json, "leader", 'n', view->leader);
     raft_json_add_string(json, "app", readable ? spec.app : NULL);
     raft_json_add_string(json, "timing", readable ? spec.timing : NULL);
