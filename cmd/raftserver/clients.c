@@ -303,7 +303,7 @@ static bool may_ask(const struct kv_request *request, char why[TEXT_BYTES])
     }
     const char *doubt = watch_find_doubt(!request->is_stale);
     if (doubt != NULL) {
-        (void)snprintf(why, TEXT_BYTES, "n%u %s, so no request is sent", adapter.common.id, doubt);
+        (void)snprintf(why, TEXT_BYTES, "n%u %s, so it is not asked", adapter.common.id, doubt);
     }
     return doubt == NULL;
 }

@@ -65,6 +65,7 @@ void probes_status(struct raft_node_status *status)
     raft_probe_conclude(&reading, status);
     status->unknown |= RAFT_SHM_POLLED;
     members_status(status);
+    watch_status(status);
     if (!probes.is_set_up) {
         status->core.role = RAFT_ROLE_FOLLOWER;
         status->core.leader = 0;
@@ -377,7 +378,9 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     run->limit_ms = (uint32_t)MAX(PROBE_MS, MIN(slow_pause, COMMAND_MS));
     run->status = answer->text.status;
     take_cause(run, answer, wrong);
-    noted_ms = pause >= WIRE_MS ? 0 : noted_ms; /* A rare answer is published at once. */
+    /* A rare answer is published at once, and so is one that other watchers must compare. */
+    bool is_compared = raft_spec_is_watched(reading.spec) && !probes.recipe.has_rest;
+    noted_ms = pause >= WIRE_MS || is_compared ? 0 : noted_ms;
     run->is_asking = false;
     run->due_ms = now + pause;
 }

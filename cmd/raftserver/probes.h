@@ -77,6 +77,9 @@ void watch_leaders(struct raft_json *note);
 /* Returns why a request to this server may reach another cluster, as the end of a sentence about
  * the node; NULL = there is no such sign. A raftnode checks this itself. */
 const char *watch_find_doubt(bool needs_leader);
+/* Makes all fields unknown if another server has taken over the address, and leads without a
+ * majority of the nodes. */
+void watch_status(struct raft_node_status *status);
 /* Takes `self` of the last answer; "" = none. Returns another node that answers with it, or 0. */
 raft_id watch_find_same_self(const char *self);
 

@@ -22,10 +22,10 @@ static struct {
     bool is_present;
 } led;
 
-/* A majority agrees with the server, which had this `self` then. */
-static bool is_confirmed;
-static char confirmed[RAFT_PROBE_VALUE_BYTES];
-static bool is_exchanged; /* the server has another `self` since then */
+static bool has_majority;                      /* that agrees with the server */
+static char confirmed[RAFT_PROBE_VALUE_BYTES]; /* its `self` when a majority last agreed */
+static bool is_exchanged; /* it has another `self`, which the recipe cannot confirm */
+static bool is_hidden;    /* it seems to lead another cluster, so its state is not shown */
 static bool is_disputed;  /* another node says that it leads, and may be the right one */
 
 static bool has_state(uint32_t unknown)
@@ -137,7 +137,14 @@ static bool agrees(const struct raft_json *note, const struct raft_json *other,
     return mine[0] == 0 || theirs[0] == 0 ? rule == RAFT_RECIPE_TERM : strcmp(mine, theirs) == 0;
 }
 
-/* Does a majority agree with the note on the leader and the term? */
+static bool has_role(uint32_t slot, enum raft_role role)
+{
+    struct raft_shm_node record;
+    return raft_shm_node_read(adapter.shm, slot, &record) && record.role == role &&
+           (record.unknown & (RAFT_KNOWN_ROLE | RAFT_SHM_SILENT)) == 0;
+}
+
+/* Does a majority agree with the note on the leader and the term? A candidate agrees with none. */
 static bool is_agreed(const struct raft_json *note)
 {
     const struct raft_spec *spec = &server.parts->spec;
@@ -145,23 +152,15 @@ static bool is_agreed(const struct raft_json *note)
     uint32_t count = 1;
     probes_status(&now);
     bool is_leaderless = (now.unknown & RAFT_KNOWN_LEADER) == 0 && now.core.leader == 0;
-    if ((now.unknown & RAFT_SHM_SILENT) != 0 || is_leaderless) {
-        return false;
-    }
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        struct raft_json *other = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
-        count += spec->nodes[i].slot != adapter.slot && agrees(note, other, RAFT_RECIPE_LEADER) &&
-                 agrees(note, other, RAFT_RECIPE_TERM);
+        uint32_t slot = spec->nodes[i].slot;
+        struct raft_json *other = adapter_read_note(RAFT_SHM_NOTE_PROBED, slot);
+        count += slot != adapter.slot && agrees(note, other, RAFT_RECIPE_LEADER) &&
+                 agrees(note, other, RAFT_RECIPE_TERM) && !has_role(slot, RAFT_ROLE_CANDIDATE) &&
+                 (find_probe(RAFT_RECIPE_ROLE) < 0 || read_field(other, RAFT_RECIPE_ROLE) != NULL);
         raft_json_free(&other);
     }
-    return count > spec->nodes_count / 2;
-}
-
-static bool says_it_leads(uint32_t slot)
-{
-    struct raft_shm_node record;
-    return raft_shm_node_read(adapter.shm, slot, &record) && record.role == RAFT_ROLE_LEADER &&
-           (record.unknown & (RAFT_KNOWN_ROLE | RAFT_SHM_SILENT)) == 0;
+    return !is_leaderless && count > spec->nodes_count / 2;
 }
 
 /* Of two leaders, one may belong to another cluster. Only a majority that names this one, or its
@@ -180,7 +179,7 @@ static bool has_rival(const struct raft_json *note)
             const char *value = read_field(other, rule);
             bool is_same =
                 agrees(note, other, RAFT_RECIPE_LEADER) && agrees(note, other, RAFT_RECIPE_TERM);
-            bool leads = says_it_leads(spec->nodes[i].slot);
+            bool leads = has_role(spec->nodes[i].slot, RAFT_ROLE_LEADER);
             rivals += leads;
             is_tie |= leads && is_same;
             count += is_same && value != NULL && value[0] != 0;
@@ -195,13 +194,28 @@ static void confirm(const struct raft_json *note)
 {
     const char *self = raft_json_string(note, "self", ""); /* The last answer may be newer. */
     bool reads_leader = find_probe(RAFT_RECIPE_LEADER) >= 0;
-    bool can_compare = reads_leader || find_probe(RAFT_RECIPE_TERM) >= 0;
     /* Terms agree by chance too often to accept another server. */
     is_exchanged = !reads_leader && confirmed[0] != 0 && strcmp(confirmed, self) != 0;
-    is_confirmed = !is_exchanged && (!can_compare || is_agreed(note));
+    has_majority = is_agreed(note);
     is_disputed = has_rival(note);
-    if (is_confirmed) {
+    if (has_majority && !is_exchanged && self[0] != 0) {
         (void)snprintf(confirmed, sizeof confirmed, "%s", self);
+    }
+}
+
+static bool is_foreign(void)
+{
+    return !has_majority && confirmed[0] != 0 && probes.answers_as[0] != 0 &&
+           strcmp(confirmed, probes.answers_as) != 0;
+}
+
+void watch_status(struct raft_node_status *status)
+{
+    is_hidden = is_foreign() && status->core.role == RAFT_ROLE_LEADER;
+    if (is_hidden) {
+        status->core.role = RAFT_ROLE_FOLLOWER;
+        status->core.leader = 0;
+        status->unknown |= RAFT_KNOWN_ALL | RAFT_SHM_SILENT;
     }
 }
 
@@ -211,20 +225,23 @@ const char *watch_find_doubt(bool needs_leader)
     if (!raft_spec_is_watched(&server.parts->spec) || probes.recipe.has_rest) {
         return NULL;
     }
+    if (!has_majority || is_disputed) {
+        probes_write_note(); /* The other nodes may have new answers. */
+    }
     probes_status(&now);
-    bool has_role = (now.unknown & RAFT_KNOWN_ROLE) == 0;
-    bool leads = has_role && now.core.role == RAFT_ROLE_LEADER;
-    if ((now.unknown & RAFT_SHM_SILENT) != 0) {
+    bool is_known = (now.unknown & RAFT_KNOWN_ROLE) == 0;
+    bool leads = is_known && now.core.role == RAFT_ROLE_LEADER;
+    if ((now.unknown & RAFT_SHM_SILENT) != 0 && !is_hidden) {
         return "does not answer";
     }
     if (is_exchanged) {
         return "has another self than before (if you have replaced it, type raftctl down and "
                "connect again)";
     }
-    if (!is_confirmed || strcmp(confirmed, probes.answers_as) != 0) {
+    if (!has_majority || strcmp(confirmed, probes.answers_as) != 0) {
         return "has no majority that agrees with it";
     }
-    if (needs_leader && !leads && (has_role || find_probe(RAFT_RECIPE_ROLE) >= 0)) {
+    if (needs_leader && !leads && (is_known || find_probe(RAFT_RECIPE_ROLE) >= 0)) {
         return "is not seen to lead";
     }
     return leads && is_disputed ? "is not the only node that says that it leads" : NULL;
@@ -238,6 +255,11 @@ void watch_leaders(struct raft_json *note)
     const struct raft_spec *spec = &server.parts->spec;
     if (raft_spec_is_watched(spec) && !probes.recipe.has_rest) {
         confirm(note);
+    }
+    if (is_hidden) {
+        raft_json_add_string(note, "cause",
+                             "a server with another self answers at its address and says that it "
+                             "leads, but no majority agrees");
     }
     raft_json_add_count(note, "led", led.term);
     raft_json_add_count(note, "from_ms", led.from_ms);

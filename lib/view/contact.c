@@ -81,19 +81,6 @@ bool raft_view_has_other_founding(const struct raft_view_node *node)
     return raft_view_is_polled(node) && (node->node.unknown & RAFT_SHM_OTHER_FOUNDING) != 0;
 }
 
-/* Does a watched node other than the leader say that it leads the same term? */
-static bool shares_term(const struct raft_view *view, const struct raft_view_node *leader)
-{
-    for (uint32_t i = 0; i < view->nodes_count && !raft_view_can(view, RAFT_CAN_CONTROL); i++) {
-        const struct raft_view_node *other = &view->nodes[i];
-        if (other != leader && raft_view_is_polled(other) &&
-            raft_view_has_role(other, RAFT_ROLE_LEADER) && other->node.term == leader->node.term) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool raft_view_is_contested(const struct raft_view *view)
 {
     uint32_t count = 0;
@@ -101,22 +88,25 @@ bool raft_view_is_contested(const struct raft_view *view)
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         bool leads = raft_view_is_polled(node) && raft_view_has_role(node, RAFT_ROLE_LEADER);
-        count += leads && !has_sure_term(node);
-        is_split |= leads && (raft_view_has_other_founding(node) || shares_term(view, node));
+        count += leads && (!has_sure_term(node) || !raft_view_can(view, RAFT_CAN_CONTROL));
+        is_split |= leads && raft_view_has_other_founding(node);
     }
     return view->leader == 0 && view->has_quorum &&
            (count > 1 || is_split || raft_view_has_other_members(view));
 }
 
-/* Could the voter follow another node that says that it leads? */
+/* Could the voter follow another node that says that it leads? Elsewhere the higher term may be
+ * that of another cluster, so only the voter's own term excludes a leader. */
 static bool has_rival(const struct raft_view *view, const struct raft_view_node *leader,
                       const struct raft_view_node *voter)
 {
     for (const struct raft_view_node *other = view->nodes; other < view->nodes + view->nodes_count;
          other++) {
-        bool is_older =
-            has_sure_term(other) && has_sure_term(leader) && other->node.term < leader->node.term;
-        if (other != leader && raft_view_has_role(other, RAFT_ROLE_LEADER) && !is_older &&
+        bool is_excluded = has_sure_term(other) &&
+                           (raft_view_can(view, RAFT_CAN_CONTROL)
+                                ? has_sure_term(leader) && other->node.term < leader->node.term
+                                : has_sure_term(voter) && other->node.term != voter->node.term);
+        if (other != leader && raft_view_has_role(other, RAFT_ROLE_LEADER) && !is_excluded &&
             !raft_faults_is_cut(&view->faults, view->now, other->id, voter->id)) {
             return true;
         }
@@ -140,7 +130,7 @@ static bool follows_by_probe(const struct raft_view *view, const struct raft_vie
                       !raft_view_knows(voter, RAFT_KNOWN_ROLE) && !has_rival(view, leader, voter);
     bool is_this_leader = raft_view_knows(voter, RAFT_KNOWN_LEADER)
                               ? voter->node.leader == leader->id
-                              : (has_sure_term(leader) && !shares_term(view, leader)) ||
+                              : (has_sure_term(leader) && raft_view_can(view, RAFT_CAN_CONTROL)) ||
                                     !has_rival(view, leader, voter);
     return raft_view_is_polled(voter) &&
            (raft_view_has_role(voter, RAFT_ROLE_FOLLOWER) || may_follow) && is_this_leader &&

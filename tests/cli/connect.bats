@@ -58,6 +58,9 @@ teardown() { cluster_down; }
   raftctl -c far down
   run -3 raftctl -c far status
   assert_output --partial "connect FILE"
+  run -0 raftctl ls
+  assert_line --regexp ' far +not watched +-/1 '
+  assert_equal "$(raftctl ls --json | json '["clusters"][1]["health"], value["clusters"][1]["up"]')" "('unknown', None)"
 }
 
 @test "connect: reads and writes nothing at a node of another cluster" {
@@ -262,6 +265,12 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   connect_folders 3 "role: .role, term: .term"
   until_true far_does "^blue exit 0" get colour --stale --at n1
   until_true far_does "^blue exit 0" get colour --at n2
+  echo '{"role": "leader", "term": 9}' > new && mv new n3/status # Followers without a term do not decide this.
+  until_true far_says status 'far: unknown, leader -'
+  until_true far_does "n2 is not the only node" get colour --at n2 -t 1
+  echo '{"role": "candidate"}' > new && mv new n3/status && cp n3/status new && mv new n1/status
+  until_true far_does "n2 has no majority that agrees" get colour --at n2 -t 1
+  echo '{"role": "follower", "leader": "n1"}' > new && mv new n1/status && cp n1/status new && mv new n3/status
   raftctl -c far down
   cp n1/status new && mv new n2/status # They follow a server that is not in the file.
   run -124 raftctl -c far connect far.yaml -t 1
@@ -285,8 +294,10 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   write_state n3 c leader 9 # An emptied server can have its former name.
   until_true far_does "n3 has no majority that agrees" get colour --at n3 -t 1
   write_state n3 z leader 9
-  until_true far_says status 'stale leader'
+  until_true far_says status 'n3: a server with another self answers'
   until_true far_says status 'leader n1, term 3'
+  ends_unknown() { raftctl -c far timeline | grep -E '^n3 .* $'; }
+  until_true ends_unknown
   until_true far_does "n3 has another self" get colour --stale --at n3 -t 1
   write_state n3 z follower 3
   raftctl -c far wait state n3=follower -t 60

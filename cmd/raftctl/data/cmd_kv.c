@@ -184,7 +184,9 @@ static void check_recipe(struct call *call, enum raft_kv_op op)
                                           : op == RAFT_KV_GET ? &recipe.get
                                                               : &recipe.cas;
     if (step->source == RAFT_RECIPE_NONE) {
-        fatal(call, EXIT_USAGE, "the recipe of cluster %s has no %s (man raftctl-servers)",
+        fatal(call, EXIT_USAGE,
+              recipe.has_rest ? "cluster %s is only watched, and its HTTP interface has no %s"
+                              : "the recipe of cluster %s has no %s (man raftctl-servers)",
               call->paths.name, call->command->name);
     }
 }

@@ -60,8 +60,7 @@ const struct command command_assert = {
     .group = GROUP_TOOLS,
     .summary = "test a condition now",
     .usage = "COND..",
-    .details = "Takes the conditions of wait. Exit code 0: true, 1: false,\n"
-               "11: it is not known whether the leader has led for --hold.",
+    .details = "Takes the conditions of wait. Exit code 0: true, 1: false, 11: not known.",
     .options = assert_options,
     .completes = "conditions",
     .completes_rest = "conditions",
