@@ -30,6 +30,7 @@ enum raft_relay_report {
     RAFT_RELAY_FULL,
     RAFT_RELAY_FAMILY,
     RAFT_RELAY_SPLIT,
+    RAFT_RELAY_TOO_MANY,
     RAFT_RELAY_FAILED
 };
 
@@ -197,13 +198,18 @@ bool raft_relay_listen(struct raft_relay *relay);
 /* Sends a note, with two descriptors or none (NULL). Returns false if it is lost. */
 bool raft_relay_send_note(struct raft_relay *relay, const struct raft_relay_target *to,
                           struct raft_relay_note note, const int *fds);
+/* Whether the relay of this node has read enough notes, so that one more is not lost. */
+bool raft_relay_can_send(const struct raft_relay *relay, const struct raft_relay_target *to);
+void raft_relay_report_too_many(struct raft_relay *relay, raft_id peer);
 /* Reads the notes that wait. */
 void raft_relay_read_notes(struct raft_relay *relay);
 
-/* streams.c. Connects a socket of the program to another node, as raft_relay_connect() does. */
+/* dial.c. Connects a socket of the program to another node, as raft_relay_connect() does. */
 int raft_relay_open_stream(struct raft_relay *relay, int fd, const struct raft_relay_target *to);
 void raft_relay_take_stream(struct raft_relay *relay, const struct raft_relay_note *note,
                             const int fds[2]);
+
+/* streams.c */
 void raft_relay_run_streams(struct raft_relay *relay, bool must_close);
 
 /* datagrams.c. Sends from this socket to a local port, now or later. The message has one part and

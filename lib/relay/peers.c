@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <stdalign.h>
 #include <stdio.h>
 #include <string.h>
@@ -36,6 +37,13 @@ static bool has_our_user(int fd)
            peer.uid == geteuid();
 }
 
+void raft_relay_report_too_many(struct raft_relay *relay, raft_id peer)
+{
+    raft_relay_report(relay, RAFT_RELAY_TOO_MANY,
+                      "connections with n%u are lost: raftctl has too many open files (ulimit -Hn)",
+                      peer);
+}
+
 /* Returns false if no note waits. */
 static bool read_note(struct raft_relay *relay, struct raft_relay_watch *from)
 {
@@ -61,6 +69,7 @@ static bool read_note(struct raft_relay *relay, struct raft_relay_watch *from)
         raft_relay_take_stream(relay, &note, fds);
     } else if (note.kind == RAFT_RELAY_CONNECTION) {
         raft_file_close(&fds[0]);
+        raft_relay_report_too_many(relay, note.from.node);
     } else if (note.kind == RAFT_RELAY_OFFER) {
         raft_relay_take_offer(relay, &note);
     } else {
@@ -120,6 +129,12 @@ static void note_closed(struct raft_relay *relay, struct raft_relay_watch *to, u
     (void)events;
     raft_relay_unwatch(relay, to);
     raft_relay_drop_datagrams(relay, (uint32_t)(to - relay->to));
+}
+
+bool raft_relay_can_send(const struct raft_relay *relay, const struct raft_relay_target *to)
+{
+    struct pollfd peer = {.fd = relay->to[to->slot].fd, .events = POLLOUT};
+    return peer.fd < 0 || poll(&peer, 1, 0) != 0;
 }
 
 bool raft_relay_send_note(struct raft_relay *relay, const struct raft_relay_target *to,

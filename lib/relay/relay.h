@@ -10,9 +10,9 @@
  * cut stalls a flow and loses no byte. A datagram leaves through the program's own socket, at once
  * or later, so the receiver sees the true source.
  *
- * calls.c makes the calls, ports.c knows the owners, streams.c carries flows, datagrams.c
- * datagrams, and peers.c has the sockets between the relays. missed.c and overlaps.c find what
- * cannot be cut.
+ * calls.c makes the calls, ports.c knows the owners, dial.c opens connections, streams.c carries
+ * flows, datagrams.c datagrams, and peers.c has the sockets between the relays. missed.c and
+ * overlaps.c find what cannot be cut.
  */
 #ifndef RAFT_RELAY_RELAY_H
 #define RAFT_RELAY_RELAY_H

@@ -8,20 +8,16 @@
  * between the two relays, and each relay also carries its program's bytes from `local` to `remote`.
  */
 #include <errno.h>
-#include <netinet/tcp.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/epoll.h>
-#include <unistd.h>
 
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/file.h"
-#include "relay/internal.h"
+#include "relay/streams.h"
 
 /* A connection reads no more while so many bytes wait, or so many pieces are held at the gate. */
-enum { WAITING_BYTES_MAX = 4 << 20, HELD_MAX = 64, READS_MAX = 8, ACCEPT_MS = 1000 };
+enum { WAITING_BYTES_MAX = 4 << 20, HELD_MAX = 64, READS_MAX = 8 };
 
 struct piece {
     struct raft_gate_input input;
@@ -33,43 +29,7 @@ struct piece {
     char data[];
 };
 
-struct stream_socket {
-    struct raft_relay_watch watch;
-    bool is_readable;
-    bool is_hung_up;
-    bool must_drain; /* a short read may leave something: the end, or bytes after urgent data */
-    bool has_ended;  /* its end was read */
-    bool must_end;   /* the end follows the output */
-    bool is_shut;    /* nothing more can be written */
-    char *output;    /* not written yet */
-    size_t output_bytes, output_room;
-};
-
-struct raft_relay_connection {
-    struct raft_relay *relay;
-    struct raft_relay_connection *next;
-    uint64_t id;
-    struct raft_relay_target peer;      /* port: the one that was dialled */
-    struct raft_shm_port source;        /* the address that the program dials from */
-    struct stream_socket local, remote; /* remote.watch.fd -1: the peer is not dialled yet */
-    void *decoding;                     /* the decoder's state; NULL = none */
-    struct piece *first, *last;         /* that wait for the link */
-    size_t bytes;                       /* of all pieces */
-    uint32_t held;                      /* pieces at the gate */
-    int opener; /* an epoll set: ready until the program closes the socket; only after a cut */
-    bool is_reset;
-};
-
 /* -- sockets ----------------------------------------------------------------------------------- */
-
-static void note_events(struct raft_relay *relay, struct raft_relay_watch *watch, uint32_t events)
-{
-    struct stream_socket *end = (struct stream_socket *)watch;
-    (void)relay;
-    end->is_readable = true;
-    end->is_hung_up |= (events & (EPOLLRDHUP | EPOLLHUP)) != 0;
-    end->must_drain |= (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR | EPOLLPRI)) != 0;
-}
 
 /* Reads into relay->buffer. Returns 0 at the end or after an error, -1 if nothing waits. */
 static ssize_t read_socket(struct raft_relay *relay, struct stream_socket *end)
@@ -113,154 +73,6 @@ static void write_socket(struct stream_socket *end, struct raft_span bytes)
         end->output_bytes += bytes.bytes;
     }
     flush(end);
-}
-
-/* -- opening ----------------------------------------------------------------------------------- */
-
-static struct raft_relay_connection *add_connection(struct raft_relay *relay, uint64_t id,
-                                                    const struct raft_relay_target *peer, int local)
-{
-    struct raft_relay_connection *connection = raft_malloc(sizeof *connection);
-    *connection = (struct raft_relay_connection){.relay = relay,
-                                                 .next = relay->connections,
-                                                 .id = id,
-                                                 .peer = *peer,
-                                                 .opener = -1,
-                                                 .local.watch = {note_events, local},
-                                                 .remote.watch = {note_events, -1}};
-    uint32_t input = relay->options.decoder != NULL ? EPOLLIN | EPOLLPRI : 0;
-    setsockopt(local, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-    raft_relay_watch(relay, &connection->local.watch, input | EPOLLOUT | EPOLLRDHUP | EPOLLET);
-    relay->connections = connection;
-    return connection;
-}
-
-static void set_remote(struct raft_relay_connection *connection, int remote, bool is_opener)
-{
-    const struct raft_relay_decoder *decoder = connection->relay->options.decoder;
-    connection->remote.watch.fd = remote;
-    raft_relay_watch(connection->relay, &connection->remote.watch,
-                     (decoder != NULL ? EPOLLOUT : 0) | EPOLLIN | EPOLLPRI | EPOLLRDHUP | EPOLLET);
-    if (decoder != NULL) {
-        connection->decoding =
-            decoder->open(connection, connection->peer.node, connection->peer.port.port, is_opener);
-    }
-}
-
-/* Connects to the other program. Returns the socket, or -errno. */
-static int dial(const struct raft_shm_port *source, const struct raft_shm_port *to)
-{
-    bool is_ipv4 = raft_relay_is_ipv4(to);
-    int fd = socket(is_ipv4 ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd < 0) {
-        return -errno;
-    }
-    if (!raft_relay_is_any(source) && raft_relay_is_ipv4(source) == is_ipv4) {
-        raft_relay_bind(fd, &(struct raft_shm_port){.ip = source->ip}); /* Else any address. */
-    }
-    const struct raft_relay_name name = raft_relay_make_name(fd, to);
-    int error = connect(fd, &name.any, name.bytes) == 0 ? 0 : errno;
-    /* On this machine a refusal has arrived when connect() returns. */
-    error = error == EINPROGRESS ? raft_relay_get_option(fd, SOL_SOCKET, SO_ERROR) : error;
-    if (error != 0) {
-        close(fd);
-    }
-    return error != 0 ? -error : fd;
-}
-
-/* Gives the other relay its two sockets. far: the result of dial(), which it takes over. */
-static void hand_over(struct raft_relay_connection *connection, int far)
-{
-    struct raft_relay *relay = connection->relay;
-    const struct raft_relay_note note = {.kind = RAFT_RELAY_CONNECTION, .id = connection->id};
-    int pair[2] = {-1, -1};
-    bool is_decoded = relay->options.decoder != NULL;
-    if (is_decoded) {
-        socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair); /* Else the note fails. */
-    }
-    const int theirs[] = {far, is_decoded ? pair[1] : connection->local.watch.fd};
-    int *remote = is_decoded ? &pair[0] : &far;
-    connection->is_reset = far < 0 || raft_relay_has_moved(relay, &connection->peer) ||
-                           !raft_relay_send_note(relay, &connection->peer, note, theirs);
-    if (!connection->is_reset) {
-        set_remote(connection, *remote, true);
-        *remote = -1;
-    }
-    raft_file_close(&pair[0]);
-    raft_file_close(&pair[1]);
-    raft_file_close(&far);
-}
-
-/* Accepts the connection of this socket. Any local process can reach the listener. */
-static int accept_from(int listener, int fd)
-{
-    const struct raft_shm_port wanted = raft_relay_own_port(fd, RAFT_SHM_TCP);
-    while (poll(&(struct pollfd){.fd = listener, .events = POLLIN}, 1, ACCEPT_MS) > 0) {
-        struct raft_relay_name name = {.bytes = sizeof name.ipv6};
-        struct raft_shm_port source;
-        int near = accept4(listener, &name.any, &name.bytes, SOCK_NONBLOCK | SOCK_CLOEXEC);
-        if (near < 0 || (raft_relay_read_name(&name, &source) && source.port == wanted.port &&
-                         IN6_ARE_ADDR_EQUAL(&source.ip, &wanted.ip))) {
-            return near;
-        }
-        close(near);
-    }
-    errno = ETIMEDOUT;
-    return -1;
-}
-
-/* Connects a socket of the program to the relay. *near is the other end, or -1 after an error. */
-static int connect_here(struct raft_relay *relay, int fd, bool is_ipv4, int *near)
-{
-    struct raft_shm_port port = raft_relay_loopback(is_ipv4, RAFT_SHM_TCP);
-    int *listener = &relay->listeners[is_ipv4];
-    if (*listener < 0 &&
-        ((*listener = raft_relay_open_socket(&port)) < 0 || listen(*listener, SOMAXCONN) != 0)) {
-        raft_file_close(listener);
-        return -errno;
-    }
-    port = raft_relay_own_port(*listener, RAFT_SHM_TCP);
-    const struct raft_relay_name name = raft_relay_make_name(fd, &port);
-    int result = raft_relay_connect(fd, &name);
-    if ((result == 0 || result == -EINPROGRESS) && (*near = accept_from(*listener, fd)) < 0) {
-        return -errno;
-    }
-    return result;
-}
-
-int raft_relay_open_stream(struct raft_relay *relay, int fd, const struct raft_relay_target *to)
-{
-    const struct raft_shm_port source = raft_relay_own_port(fd, RAFT_SHM_TCP);
-    bool is_cut = raft_relay_is_cut(relay, relay->options.self, to->node);
-    int near = -1;
-    int far = is_cut ? -1 : dial(&source, &to->port);
-    if (!is_cut && far < 0) {
-        return far;
-    }
-    /* The family of our listener: one that the program's socket can reach. */
-    bool is_ipv4 = raft_relay_is_any(&source)
-                       ? raft_relay_get_option(fd, IPPROTO_IPV6, IPV6_V6ONLY) != 1 &&
-                             (raft_relay_is_ipv4(&source) || raft_relay_is_ipv4(&to->port))
-                       : raft_relay_is_ipv4(&source);
-    int result = connect_here(relay, fd, is_ipv4, &near);
-    if (near < 0) {
-        raft_file_close(&far);
-        return result;
-    }
-    struct raft_relay_connection *connection = add_connection(relay, ++relay->id, to, near);
-    connection->source = source;
-    if (!is_cut) {
-        hand_over(connection, far);
-    } else if ((connection->opener = epoll_create1(EPOLL_CLOEXEC)) >= 0) {
-        epoll_ctl(connection->opener, EPOLL_CTL_ADD, fd, &(struct epoll_event){.events = EPOLLOUT});
-    }
-    return result;
-}
-
-void raft_relay_take_stream(struct raft_relay *relay, const struct raft_relay_note *note,
-                            const int fds[2])
-{
-    set_remote(add_connection(relay, note->id, &note->from, fds[0]), fds[1], false);
 }
 
 /* -- to the program ---------------------------------------------------------------------------- */
@@ -434,20 +246,10 @@ struct raft_relay_connection *raft_relay_find(struct raft_relay *relay, uint64_t
 static bool run_connection(struct raft_relay *relay, struct raft_relay_connection *connection)
 {
     if (connection->remote.watch.fd < 0 && !connection->is_reset) {
-        /* TCP does not tell close from shutdown. After a shutdown the program still waits. */
-        bool is_closed = connection->local.is_hung_up &&
-                         epoll_wait(connection->opener, &(struct epoll_event){0}, 1, 0) <= 0;
-        if (!is_closed && raft_relay_is_cut(relay, relay->options.self, connection->peer.node)) {
-            raft_relay_wake_in(relay, RAFT_RELAY_HEAL_NS);
-            return true;
-        }
-        if (is_closed || raft_relay_has_moved(relay, &connection->peer)) {
-            return false;
-        }
-        hand_over(connection, dial(&connection->source, &connection->peer.port));
+        raft_relay_dial_late(connection);
     }
-    if (connection->is_reset) {
-        return false;
+    if (connection->is_reset || connection->remote.watch.fd < 0) {
+        return !connection->is_reset;
     }
     if (relay->options.decoder != NULL) {
         decode(relay, connection);

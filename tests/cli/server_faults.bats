@@ -92,6 +92,12 @@ sys.stdin.read()"'
   check restart
 }
 
+@test "servers: hundreds of connections wait for a paused node" {
+  up_chatter
+  need_faults
+  check crowd
+}
+
 @test "servers: all interfaces become the loopback, and stdin stays open" {
   up_script "exec python3 -Sc \"
 import select, socket, sys

@@ -229,6 +229,16 @@ def large(cluster):
     cluster.expect("large".ljust(20, "."), [(1, 2)], ["tcp"])
 
 
+def crowd(cluster, count=400):
+    """Many connections wait for a paused node, more than the socket between two relays can hand over. All arrive."""
+    raftctl("pause", "n2")
+    for word in range(count):
+        cluster.ask({"say": word, "ways": ["tcp-once"], "to": 2}, [1])
+    raftctl("resume", "n2")
+    cluster.wait(lambda: len(cluster.order[1, 2, "tcp-once"]) > count)
+    assert set(cluster.order[1, 2, "tcp-once"]) == {"hello", *range(count)}
+
+
 def restart(cluster):
     """What is on its way keeps no port of a killed node open."""
     for stop, resume in [("pause", ["resume", "n2"]), ("freeze", ["continue"])]:
@@ -241,5 +251,5 @@ def restart(cluster):
 
 
 if __name__ == "__main__":
-    checks = {check.__name__: check for check in (leaks, onset, delay, shares, held, backlog, large, restart)}
+    checks = {check.__name__: check for check in (leaks, onset, delay, shares, held, backlog, large, crowd, restart)}
     checks[sys.argv[1]](Cluster(), *map(int, sys.argv[2:]))

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A TCP connection between two programs. dial.c opens it, and streams.c carries its bytes.
+ */
+#ifndef RAFT_RELAY_STREAMS_H
+#define RAFT_RELAY_STREAMS_H
+
+#include "relay/internal.h"
+
+struct stream_socket {
+    struct raft_relay_watch watch;
+    bool is_readable;
+    bool is_hung_up;
+    bool must_drain; /* a short read may leave something: the end, or bytes after urgent data */
+    bool has_ended;  /* its end was read */
+    bool must_end;   /* the end follows the output */
+    bool is_shut;    /* nothing more can be written */
+    char *output;    /* not written yet */
+    size_t output_bytes, output_room;
+};
+
+struct raft_relay_connection {
+    struct raft_relay *relay;
+    struct raft_relay_connection *next;
+    uint64_t id;
+    struct raft_relay_target peer;      /* port: the one that was dialled */
+    struct raft_shm_port source;        /* the address that the program dials from */
+    struct stream_socket local, remote; /* remote.watch.fd -1: the peer is not dialled yet */
+    void *decoding;                     /* the decoder's state; NULL = none */
+    struct piece *first, *last;         /* that wait for the link */
+    size_t bytes;                       /* of all pieces */
+    uint32_t held;                      /* pieces at the gate */
+    int opener; /* an epoll set: ready until the program closes the socket; -1 once dialled */
+    bool is_reset;
+};
+
+/* Dials the peer of a connection that had to wait, if that is possible. May set is_reset. */
+void raft_relay_dial_late(struct raft_relay_connection *connection);
+
+#endif
