@@ -327,7 +327,11 @@ static void begin(struct kv_request *wanted, struct raft_span command)
     }
     if (!probes.is_set_up ||
         open_count >= (step->source == RAFT_RECIPE_COMMAND ? OPEN_COMMANDS_MAX : OPEN_MAX)) {
-        finish(wanted, RAFT_REPLY_BUSY, (struct raft_span){NULL, 0});
+        (void)snprintf(why, sizeof why,
+                       probes.is_set_up ? "n%u is not asked: %u earlier requests have no answer yet"
+                                        : "n%u is not asked: setup has not succeeded yet",
+                       adapter.common.id, open_count);
+        finish(wanted, RAFT_REPLY_BUSY, (struct raft_span){why, strlen(why)});
         return;
     }
     if (!may_ask(wanted, why)) {

@@ -379,3 +379,11 @@ END
     raftctl put a 'done'
   done
 }
+
+@test "probes: a request that waits for setup says so" {
+  printf '%s\n' "run: python3 -m http.server -b 127.0.0.1 {port}" "setup: {command: 'false', ok: done}" \
+    "put: {command: 'echo {key} {value}', ok: blue}" > recipe.yaml
+  raftctl up 1 -d -f recipe.yaml
+  put_says() { { raftctl put colour blue -t 1 2>&1 || true; } | grep -F "$1"; }
+  until_true put_says 'n1 is not asked: setup has not succeeded yet'
+}

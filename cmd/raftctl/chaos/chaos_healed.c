@@ -119,10 +119,19 @@ int chaos_demand_work(struct chaos *chaos)
         (void)snprintf(wait, sizeof wait, "wait --timeout %" PRIu64 "ms '%s'",
                        chaos_patience_ms(chaos) + hold_ms,
                        chaos->recipe != NULL ? "stable" : "leader & converged | leader & commit+1");
+        if (chaos->recipe != NULL && chaos->call->view->leader == 0) {
+            say(chaos->call, "waiting up to %g s for a stable leader",
+                (double)(chaos_patience_ms(chaos) + hold_ms) / 1000);
+        }
         bool works = chaos_command(chaos->call, &chaos->child, wait) == EXIT_DONE;
         code = chaos_watch(chaos);
-        bool is_unknown = chaos->call->view->health == RAFT_HEALTH_UNKNOWN;
-        return code != EXIT_DONE || works ? code : is_unknown ? EXIT_INCONCLUSIVE : EXIT_NOT_LIVE;
+        if (code != EXIT_DONE || works) {
+            return code;
+        }
+        return chaos->call->view->health != RAFT_HEALTH_UNKNOWN
+                   ? EXIT_NOT_LIVE
+                   : complain(chaos->call, EXIT_INCONCLUSIVE,
+                              "INCONCLUSIVE: it is not known who leads the healed cluster");
     }
     chaos->counted_ms = chaos_now_ms(chaos);
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
