@@ -37,6 +37,7 @@ struct kv_request {
     void *context;
     struct raft_packet reply; /* its seq is 0 if a copy of the request may run again */
     struct raft_address address;
+    struct raft_span command; /* a copy, while the server is asked for its `self` */
 };
 
 static const char *const verbs[STEPS] = {"setup", "put", "get", "del", "cas", "PUT"};
@@ -47,6 +48,7 @@ static const struct raft_recipe_step rest = {RAFT_RECIPE_HTTP, .target = "PUT {p
 static const struct raft_recipe_step *const steps[STEPS] = {
     &probes.recipe.setup, &probes.recipe.put, &probes.recipe.get, &none, &probes.recipe.cas, &rest};
 static struct raft_probe_rules rules[STEPS];
+static struct raft_probe_rules self_rules; /* of watch_find_self_probe() */
 /* A ring. Finished writes stay in it, so that a copy of their packet does not run again. */
 static struct kv_request requests[REQUESTS_MAX];
 static uint32_t next;
@@ -61,11 +63,16 @@ enum raft_error clients_open(struct parts *parts)
             return RAFT_INVALID;
         }
     }
-    return RAFT_OK;
+    const struct raft_recipe_step *probe = watch_find_self_probe();
+    return raft_probe_rules_init(&self_rules, probe != NULL ? probe : &none, parts->message,
+                                 sizeof parts->message)
+               ? RAFT_OK
+               : RAFT_INVALID;
 }
 
 void clients_close(void)
 {
+    raft_probe_rules_finish(&self_rules);
     for (int i = 0; i < STEPS; i++) {
         raft_probe_rules_finish(&rules[i]);
     }
@@ -302,10 +309,67 @@ static bool may_ask(const struct kv_request *request, char why[TEXT_BYTES])
         return false;
     }
     const char *doubt = watch_find_doubt(!request->is_stale);
-    if (doubt != NULL) {
-        (void)snprintf(why, TEXT_BYTES, "n%u %s, so it is not asked", adapter.common.id, doubt);
+    if (doubt != NULL && doubt[0] != 0) {
+        (void)snprintf(why, TEXT_BYTES, "n%u %s, so it gets no request", adapter.common.id, doubt);
     }
     return doubt == NULL;
+}
+
+/* Sends a valid command to the server. */
+static void send_command(struct kv_request *request, struct raft_span command)
+{
+    struct raft_kv_command kv;
+    char why[TEXT_BYTES];
+    bool is_valid = raft_kv_decode(command, &kv);
+    ASSERT(is_valid);
+    const struct raft_recipe_words words = {.key = kv.key, .value = kv.value, .old = kv.expected};
+    const struct raft_probe_request asked = {.is_write = request->step != RAFT_KV_GET,
+                                             .until = rules[request->step].until,
+                                             .done = take_answer,
+                                             .context = request};
+    request->is_open = clients_ask(steps[request->step], words, asked, why);
+    open_count += request->is_open;
+    if (!request->is_open) {
+        finish_with(request, RAFT_KV_BAD, (struct raft_span){why, strlen(why)});
+    }
+}
+
+static void take_self(void *context, struct raft_probe_answer *answer)
+{
+    struct kv_request *request = context;
+    const struct raft_span command = request->command;
+    char why[TEXT_BYTES] = "";
+    char *self = answer->failure == NULL
+                     ? raft_probe_field_read(self_rules.fields[RAFT_RECIPE_SELF], &answer->text)
+                     : NULL;
+    request->is_open = false;
+    open_count--;
+    if (self != NULL && watch_is_self(self)) {
+        send_command(request, command);
+    } else {
+        (void)snprintf(why, sizeof why, "n%u %s, so it gets no request", adapter.common.id,
+                       self != NULL ? "has another self than before" : "does not tell its self");
+        finish(request, RAFT_REPLY_NO_LEADER, (struct raft_span){why, strlen(why)});
+    }
+    free(self);
+    free((void *)command.data);
+}
+
+/* Another server may have taken over the address since the last probe, so `self` is read first. */
+static void send_checked(struct kv_request *request, struct raft_span command)
+{
+    const struct raft_probe_request asked = {
+        .until = self_rules.until, .done = take_self, .context = request};
+    char why[TEXT_BYTES];
+    request->is_open =
+        clients_ask(watch_find_self_probe(), (struct raft_recipe_words){0}, asked, why);
+    open_count += request->is_open;
+    if (request->is_open) {
+        request->command = (struct raft_span){
+            memcpy(raft_malloc(command.bytes), command.data, command.bytes), command.bytes};
+    } else {
+        finish_with(request, RAFT_KV_BAD, (struct raft_span){why, strlen(why)});
+    }
 }
 
 /* Copies `wanted` into the ring and sends the command to the server, or refuses it. */
@@ -342,16 +406,7 @@ static void begin(struct kv_request *wanted, struct raft_span command)
     while ((request = &requests[next++ % REQUESTS_MAX])->is_open) {
     }
     *request = *wanted;
-    const struct raft_recipe_words words = {.key = kv.key, .value = kv.value, .old = kv.expected};
-    const struct raft_probe_request asked = {.is_write = request->step != RAFT_KV_GET,
-                                             .until = rules[request->step].until,
-                                             .done = take_answer,
-                                             .context = request};
-    request->is_open = clients_ask(step, words, asked, why);
-    open_count += request->is_open;
-    if (!request->is_open) {
-        finish_with(request, RAFT_KV_BAD, (struct raft_span){why, strlen(why)});
-    }
+    (watch_find_self_probe() != NULL ? send_checked : send_command)(request, command);
 }
 
 void clients_submit(struct raft_node *node, const struct raft_session_name *name,

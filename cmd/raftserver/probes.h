@@ -75,13 +75,25 @@ void watch_terms(const struct raft_node_status *now, uint64_t read_ms);
  * The note must have the readings of the probes. */
 void watch_leaders(struct raft_json *note);
 /* Returns why a request to this server may reach another cluster, as the end of a sentence about
- * the node; NULL = there is no such sign. A raftnode checks this itself. */
+ * the node; NULL = there is no such sign. A raftnode checks this itself. It is "" if the node is
+ * silent or does not lead: the client shows only the last reason, and that of the leader matters.
+ */
 const char *watch_find_doubt(bool needs_leader);
+/* Returns the probe that must confirm the server before each request, or NULL. */
+const struct raft_recipe_step *watch_find_self_probe(void);
+/* Whether the server had this `self` when a majority last agreed with it. */
+bool watch_is_self(const char *self);
 /* Makes all fields unknown if another server has taken over the address, and leads without a
  * majority of the nodes. */
 void watch_status(struct raft_node_status *status);
 /* Takes `self` of the last answer; "" = none. Returns another node that answers with it, or 0. */
 raft_id watch_find_same_self(const char *self);
+
+/* -- stale.c ----------------------------------------------------------------------------------- */
+
+/* Writes an event when this leader has lost the majority, and when it has one again. `told` is the
+ * state that the events show. */
+void stale_check(const struct raft_node_status *told);
 
 /* -- clients.c --------------------------------------------------------------------------------- */
 

@@ -219,6 +219,18 @@ void watch_status(struct raft_node_status *status)
     }
 }
 
+const struct raft_recipe_step *watch_find_self_probe(void)
+{
+    int index = find_probe(RAFT_RECIPE_SELF);
+    bool is_needed = raft_spec_is_watched(&server.parts->spec) && !probes.recipe.has_rest;
+    return is_needed && index >= 0 ? &probes.recipe.probes[index] : NULL;
+}
+
+bool watch_is_self(const char *self)
+{
+    return strncmp(confirmed, self, sizeof confirmed - 1) == 0;
+}
+
 const char *watch_find_doubt(bool needs_leader)
 {
     struct raft_node_status now = {.unknown = 0};
@@ -232,17 +244,17 @@ const char *watch_find_doubt(bool needs_leader)
     bool is_known = (now.unknown & RAFT_KNOWN_ROLE) == 0;
     bool leads = is_known && now.core.role == RAFT_ROLE_LEADER;
     if ((now.unknown & RAFT_SHM_SILENT) != 0 && !is_hidden) {
-        return "does not answer";
+        return "";
+    }
+    if (needs_leader && !leads && !is_hidden && (is_known || find_probe(RAFT_RECIPE_ROLE) >= 0)) {
+        return "";
     }
     if (is_exchanged) {
         return "has another self than before (if you have replaced it, type raftctl down and "
                "connect again)";
     }
-    if (!has_majority || strcmp(confirmed, probes.answers_as) != 0) {
+    if (!has_majority || !watch_is_self(probes.answers_as)) {
         return "has no majority that agrees with it";
-    }
-    if (needs_leader && !leads && (is_known || find_probe(RAFT_RECIPE_ROLE) >= 0)) {
-        return "is not seen to lead";
     }
     return leads && is_disputed ? "is not the only node that says that it leads" : NULL;
 }

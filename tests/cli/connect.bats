@@ -320,7 +320,7 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   write_state n3 c follower 3
   connect_folders 3 "role: .role, term: .term"
   until_true far_does "exit 0" put first 1 --via n3
-  until_true far_does "n3 is not seen to lead" put second 1 --at n3 -t 1
+  until_true far_does "n1 leads, and n3 was asked exit 6" put second 1 --at n3 -t 1
   write_state n3 z leader 3
   until_true far_does "n3 is not the only node that says that it leads" get status --at n3 -t 1
   until_true far_does "n1 is not the only node" get status --at n1 -t 1
@@ -328,6 +328,21 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   write_state n3 z leader 2 # The majority decides this.
   until_true far_does "exit 0" put fourth 1 --via n3
   assert_equal "$(echo n*/{first,second,third,fourth} | tr ' ' '\n' | grep -vF '*' | xargs)" "n1/first n1/fourth"
+  raftctl -c far down
+}
+
+@test "connect: reads self again before each request" {
+  # One answer has another self. If a repeated probe gets it, the test tries again.
+  cat > probe << 'END'
+if rm armed 2> /dev/null; then echo leader z; else echo leader a; fi
+END
+  printf '%s\n' "probe: {command: 'env -C $PWD sh probe', role: '^(\\w+)', self: ' (\\w+)'}" \
+    "put: {command: 'ln -sf {value} $PWD/{key}', ok: '^'}" "nodes: [{host: 127.0.0.1, port: 9101}]" > far.yaml
+  raftctl -c far connect far.yaml -t 60
+  until_true far_does "exit 0" put first 1
+  is_refused() { rm -f second && touch armed && far_does "n1 has another self than before, so" put second 1 --at n1 -t 1; }
+  until_true is_refused
+  [[ ! -L second ]]
   raftctl -c far down
 }
 
