@@ -162,7 +162,7 @@ endfunction()
 
 raft_program(raftnode raft_server raft_supervisor)
 raft_program(raftadapter raftnode_parts raft_adapter)
-raft_program(raftserver raftadapter_parts raft_probe raft_relay raft_etcd)
+raft_program(raftserver raftadapter_parts raft_probe raft_relay raft_etcd raft_view)
 raft_program(raftctl raft_supervisor raft_program raft_http raft_recorder raft_client raft_hunt raft_guest raft_player PkgConfig::NCURSES Threads::Threads)
 
 # raftshim shares its process with a user's program, so it has no C library, no sanitizer and an address that is free.

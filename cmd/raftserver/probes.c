@@ -416,6 +416,7 @@ void probes_poll(void)
         read_notes();
         clients_set_up();
         members_ask();
+        stale_check(&told);
     }
     if (probes.recipe.probes_count > 0 || !probes.is_set_up) {
         raft_probe_wake(probes.asker, (uint32_t)(noted_ms + note_ms - now));

@@ -127,6 +127,7 @@ static const char *find_ending(const struct raft_elections *elections, raft_id i
 {
     const char *text = next->state == RAFT_TIMELINE_DOWN     ? "it went down"
                        : next->state == RAFT_TIMELINE_PAUSED ? "it was paused"
+                       : next->state == RAFT_TIMELINE_STALE  ? "no majority was seen to follow it"
                                                              : "";
     for (size_t i = 0; i < elections->count; i++) {
         const struct raft_candidacy *one = &elections->list[i];
@@ -309,7 +310,9 @@ static void explain_end(const struct raft_leaderless_run *run, struct raft_leade
             if (span->begin != gap->end || span->state != RAFT_TIMELINE_LEADER) {
                 continue;
             }
-            bool goes_on = s > 0 && node->spans[s - 1].state == RAFT_TIMELINE_PAUSED;
+            bool goes_on = s > 0 && (node->spans[s - 1].state == RAFT_TIMELINE_PAUSED ||
+                                     (node->spans[s - 1].state == RAFT_TIMELINE_STALE &&
+                                      node->spans[s - 1].term == span->term));
             explain_timer(run->elections, node->id, span->term, gap);
             add_reason(gap, "Then n%u %s the leader%s%.0" PRIu64 ".", node->id,
                        goes_on ? "went on as" : "became", span->term != 0 ? " of term " : "",

@@ -8,26 +8,6 @@
 #include "base/array.h"
 #include "raft/effect.h"
 
-const char *raft_timeline_state_name(enum raft_timeline_state state)
-{
-    static const char *const names[] = {
-#define X(name, text, role) [RAFT_TIMELINE_##name] = text,
-        RAFT_TIMELINE_STATES(X)
-#undef X
-    };
-    return names[state];
-}
-
-const char *raft_timeline_role_name(enum raft_timeline_state state)
-{
-    static const char *const names[] = {
-#define X(name, text, role) [RAFT_TIMELINE_##name] = role,
-        RAFT_TIMELINE_STATES(X)
-#undef X
-    };
-    return names[state];
-}
-
 /* A candidate first asks for pre-votes. */
 static enum raft_timeline_state state_of_role(uint64_t role, uint64_t substate)
 {
@@ -177,8 +157,9 @@ static void add_role(struct raft_timeline *timeline, struct raft_timeline_node *
                      enum raft_timeline_state state, raft_term term)
 {
     bool leads = state == RAFT_TIMELINE_LEADER;
-    bool is_stale = leads && term != 0 && term < timeline->term; /* 0: a probe shows no term. */
-    add_span(node, time, is_stale ? RAFT_TIMELINE_STALE : state, term);
+    bool is_old = term != 0 && term < timeline->term; /* 0: a probe shows no term. */
+    add_span(node, time, leads && (is_old || node->lacks_majority) ? RAFT_TIMELINE_STALE : state,
+             term);
     if (!leads || term <= timeline->term) {
         return;
     }
@@ -209,7 +190,8 @@ static void follow_majority(struct raft_timeline *timeline, uint64_t time)
 {
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         struct raft_timeline_node *node = &timeline->nodes[i];
-        bool is_outdated = last_state(node) == RAFT_TIMELINE_STALE && last_term(node) == 0;
+        bool is_outdated = last_state(node) == RAFT_TIMELINE_STALE && last_term(node) == 0 &&
+                           !node->lacks_majority;
         uint32_t count = 1;
         for (uint32_t k = 0; k < timeline->nodes_count && is_outdated; k++) {
             const struct raft_timeline_node *other = &timeline->nodes[k];
@@ -265,6 +247,19 @@ static void take_leader(struct raft_timeline *timeline, struct raft_timeline_nod
     }
     if (node->count > 0) {
         add_role(timeline, node, time, state, event->d != 0 ? keep_term(node, state) : event->c);
+    }
+}
+
+/* Takes the event that a leader has lost its majority, or has one again. */
+static void take_majority(struct raft_timeline *timeline, struct raft_timeline_node *node,
+                          uint32_t change, uint64_t time)
+{
+    if (change != RAFT_SHM_CHANGE_STALE && change != RAFT_SHM_CHANGE_FOLLOWED) {
+        return;
+    }
+    node->lacks_majority = change == RAFT_SHM_CHANGE_STALE;
+    if (last_state(node) >= RAFT_TIMELINE_STALE) {
+        add_role(timeline, node, time, RAFT_TIMELINE_LEADER, last_term(node));
     }
 }
 
@@ -330,7 +325,11 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
     }
     timeline->term = event->data.change == RAFT_SHM_CHANGE_ANEW ? 0 : timeline->term;
     switch (event->type) {
+    case RAFT_SHM_EVENT_CLUSTER:
+        take_majority(timeline, node, event->data.change, time);
+        break;
     case RAFT_SHM_EVENT_ROLE:
+        node->lacks_majority = false;
         node->is_undecided =
             event->b == RAFT_ROLE_CANDIDATE && last_state(node) != RAFT_TIMELINE_CANDIDATE;
         add_role(timeline, node, time, state_of_role(event->b, RAFT_SUBSTATE_VOTING), event->c);
@@ -439,62 +438,10 @@ void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *v
     }
 }
 
-uint64_t raft_timeline_known(const struct raft_timeline *timeline)
-{
-    uint64_t known = timeline->forgotten > timeline->begin ? timeline->forgotten : timeline->begin;
-    for (uint32_t i = 0; i < timeline->nodes_count; i++) {
-        const struct raft_timeline_node *node = &timeline->nodes[i];
-        if (node->has_forgotten && node->spans[0].begin > known) {
-            known = node->spans[0].begin;
-        }
-        uint32_t s = 0;
-        while (s + 1 < node->count && node->spans[s].state == RAFT_TIMELINE_UNKNOWN) {
-            s++;
-        }
-        if (s > 0 && !timeline->is_complete && node->spans[s].begin > known) {
-            known = node->spans[s].begin;
-        }
-    }
-    return known;
-}
-
 void raft_timeline_free(struct raft_timeline *timeline)
 {
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         free(timeline->nodes[i].spans);
     }
     *timeline = (struct raft_timeline){.nodes_count = 0};
-}
-
-raft_id raft_timeline_leader(const struct raft_timeline *timeline, raft_term term)
-{
-    for (uint32_t i = 0; i < timeline->nodes_count; i++) {
-        const struct raft_timeline_node *node = &timeline->nodes[i];
-        for (uint32_t s = 0; s < node->count; s++) {
-            if (node->spans[s].state >= RAFT_TIMELINE_STALE && node->spans[s].term == term) {
-                return node->id;
-            }
-        }
-    }
-    return 0;
-}
-
-struct raft_timeline_span raft_timeline_summarize(const struct raft_timeline_node *node,
-                                                  uint64_t from, uint64_t to)
-{
-    struct raft_timeline_span best = {.begin = from, .state = RAFT_TIMELINE_UNKNOWN};
-    uint32_t low = 0;
-    uint32_t high = node->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (node->spans[middle].begin <= from) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    for (uint32_t i = low > 0 ? low - 1 : 0; i < node->count && node->spans[i].begin < to; i++) {
-        best = node->spans[i].state >= best.state ? node->spans[i] : best;
-    }
-    return best;
 }

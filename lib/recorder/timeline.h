@@ -49,10 +49,11 @@ enum { RAFT_TIMELINE_SPANS = 16384 }; /* of a node; then the older half is forgo
 struct raft_timeline_node {
     raft_id id;
     enum raft_timeline_state role; /* while it is paused: its state before */
-    bool is_undecided;  /* a new candidate; its next substate tells whether it asks for pre-votes */
-    bool lacks_role;    /* an event of this process has said that it is not known */
-    raft_id leader;     /* the one that it has named last; 0 = none */
-    bool has_forgotten; /* spans before the first one */
+    bool is_undecided; /* a new candidate; its next substate tells whether it asks for pre-votes */
+    bool lacks_role;   /* an event of this process has said that it is not known */
+    bool lacks_majority; /* an event has said this of its present time as leader */
+    raft_id leader;      /* the one that it has named last; 0 = none */
+    bool has_forgotten;  /* spans before the first one */
     uint32_t count;
     size_t room;
     struct raft_timeline_span *spans;

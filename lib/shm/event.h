@@ -73,7 +73,9 @@ enum raft_shm_change {
 enum {
     RAFT_SHM_CHANGE_WATCHER = 64, /* PROCESS: it is the process that probes the node */
     RAFT_SHM_CHANGE_ANEW,         /* CLUSTER: earlier terms may be those of another cluster */
-    RAFT_SHM_CHANGE_DROPPED       /* COMMAND: the held message d from b to c; 0 = a client */
+    RAFT_SHM_CHANGE_DROPPED,      /* COMMAND: the held message d from b to c; 0 = a client */
+    RAFT_SHM_CHANGE_STALE,        /* CLUSTER: no majority is seen to follow this leader */
+    RAFT_SHM_CHANGE_FOLLOWED      /* CLUSTER: a majority follows it again */
 };
 
 /* Fields that do not belong to the change are 0, and take no space in the table. */

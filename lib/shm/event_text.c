@@ -20,11 +20,13 @@ static const struct {
 
 const char *raft_shm_change_name(uint32_t change)
 {
-    return change < RAFT_SHM_CHANGE_COUNT      ? changes[change].name
-           : change == RAFT_SHM_CHANGE_WATCHER ? "watcher"
-           : change == RAFT_SHM_CHANGE_ANEW    ? "anew"
-           : change == RAFT_SHM_CHANGE_DROPPED ? "dropped"
-                                               : "unknown";
+    return change < RAFT_SHM_CHANGE_COUNT       ? changes[change].name
+           : change == RAFT_SHM_CHANGE_WATCHER  ? "watcher"
+           : change == RAFT_SHM_CHANGE_ANEW     ? "anew"
+           : change == RAFT_SHM_CHANGE_DROPPED  ? "dropped"
+           : change == RAFT_SHM_CHANGE_STALE    ? "stale"
+           : change == RAFT_SHM_CHANGE_FOLLOWED ? "followed"
+                                                : "unknown";
 }
 
 const char *raft_shm_member_name(uint32_t flags)

@@ -380,6 +380,21 @@ END
   done
 }
 
+@test "probes: a leader without a majority is stale in the timeline and the report too" {
+  printf '%s\n' "run: python3 -m http.server -b 127.0.0.1 {port}" "probe: {command: 'cat $PWD/n{id}', role: '(\\w+)'}" > recipe.yaml
+  echo leader > n1
+  echo follower | tee n2 > n3
+  cluster_up 3 -f recipe.yaml
+  seq=$(raftctl -q kill n2 n3)
+  raftctl wait event 'n1 cluster .*no majority' --after "$seq" -t 60
+  seq=$(raftctl -q start n2 n3)
+  raftctl wait event 'n1 cluster a majority follows' --after "$seq" -t 60
+  assert_equal "$(raftctl timeline --json | json '["nodes"][0]["spans"][-2]["detail"], value["nodes"][0]["spans"][-1]["detail"]')" \
+    "('stale_leader', 'leader')"
+  raftctl report run.html
+  grep -Eq 'no majority was seen to follow it.*1 of 3 nodes were up' run.html
+}
+
 @test "probes: a request that waits for setup says so" {
   printf '%s\n' "run: python3 -m http.server -b 127.0.0.1 {port}" "setup: {command: 'false', ok: done}" \
     "put: {command: 'echo {key} {value}', ok: blue}" > recipe.yaml

@@ -102,7 +102,7 @@ function describeLeaders(spans) {
   const twice = sumTime(leaders) + none + unseen - data.length_ms;
   return [list(leaders) && `Leaders: ${list(leaders)}.`, none > 0 && `${data.watched ? "No watched node led" : "No leader"} for ${duration(none)}.`,
     unseen > 0.01 && `For ${duration(unseen)} it is not known who led.`, twice > 0.01 && `The times of the leaders overlap by ${duration(twice)}.`,
-    list(stale) && `Not counted are stale leaders, after another node had won a later term: ${list(stale)}.`].filter(Boolean).join(" ");
+    list(stale) && `Not counted are stale leaders, which had lost their majority: ${list(stale)}.`].filter(Boolean).join(" ");
 }
 
 function showSummary(spans) {
@@ -296,7 +296,7 @@ function showElection(term, spans, steps, isOpen) {
   const details = add($("elections"), "details");
   const head = add(details, "summary");
   add(head, "b", leaders.length > 0 ? `${names(leaders)} led term ${term}` : election?.title ?? `No leader of term ${term} was seen`);
-  add(head, "span", ` · ${moment(leaders[0]?.from ?? from)}${leaders.length > 0 ? ` · for ${duration(sumTime(leaders))}` : ""}`, "dim");
+  add(head, "span", ` · ${moment(leaders[0]?.from ?? from)}${leaders.length > 0 ? ` · for ${duration(sumTime(leaders.filter((span) => span.state === "leader")))}` : ""}`, "dim");
   add(details, "p", election?.text ?? "Its votes are not recorded.");
   showVotes(details, candidates, "votes");
   for (const candidate of candidates) showCandidate(details, candidate);

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Answers questions about a timeline that timeline.c has made.
+ */
+#include "recorder/timeline.h"
+
+const char *raft_timeline_state_name(enum raft_timeline_state state)
+{
+    static const char *const names[] = {
+#define X(name, text, role) [RAFT_TIMELINE_##name] = text,
+        RAFT_TIMELINE_STATES(X)
+#undef X
+    };
+    return names[state];
+}
+
+const char *raft_timeline_role_name(enum raft_timeline_state state)
+{
+    static const char *const names[] = {
+#define X(name, text, role) [RAFT_TIMELINE_##name] = role,
+        RAFT_TIMELINE_STATES(X)
+#undef X
+    };
+    return names[state];
+}
+
+uint64_t raft_timeline_known(const struct raft_timeline *timeline)
+{
+    uint64_t known = timeline->forgotten > timeline->begin ? timeline->forgotten : timeline->begin;
+    for (uint32_t i = 0; i < timeline->nodes_count; i++) {
+        const struct raft_timeline_node *node = &timeline->nodes[i];
+        if (node->has_forgotten && node->spans[0].begin > known) {
+            known = node->spans[0].begin;
+        }
+        uint32_t s = 0;
+        while (s + 1 < node->count && node->spans[s].state == RAFT_TIMELINE_UNKNOWN) {
+            s++;
+        }
+        if (s > 0 && !timeline->is_complete && node->spans[s].begin > known) {
+            known = node->spans[s].begin;
+        }
+    }
+    return known;
+}
+
+raft_id raft_timeline_leader(const struct raft_timeline *timeline, raft_term term)
+{
+    for (uint32_t i = 0; i < timeline->nodes_count; i++) {
+        const struct raft_timeline_node *node = &timeline->nodes[i];
+        for (uint32_t s = 0; s < node->count; s++) {
+            if (node->spans[s].state >= RAFT_TIMELINE_STALE && node->spans[s].term == term) {
+                return node->id;
+            }
+        }
+    }
+    return 0;
+}
+
+struct raft_timeline_span raft_timeline_summarize(const struct raft_timeline_node *node,
+                                                  uint64_t from, uint64_t to)
+{
+    struct raft_timeline_span best = {.begin = from, .state = RAFT_TIMELINE_UNKNOWN};
+    uint32_t low = 0;
+    uint32_t high = node->count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (node->spans[middle].begin <= from) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    for (uint32_t i = low > 0 ? low - 1 : 0; i < node->count && node->spans[i].begin < to; i++) {
+        best = node->spans[i].state >= best.state ? node->spans[i] : best;
+    }
+    return best;
+}
