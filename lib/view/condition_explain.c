@@ -124,6 +124,19 @@ static void print_breaks(const struct raft_condition_term *term, const struct ra
     }
 }
 
+static void print_stable(const struct raft_condition *condition,
+                         const struct raft_condition_term *term, const struct raft_view *view,
+                         FILE *file)
+{
+    print_leader(view, file);
+    fprintf(file, " for %s%" PRIu64 " ms",
+            view->leader != 0 && condition->is_older ? "at least " : "",
+            view->leader == 0 ? 0 : (view->now - condition->since) / 1000);
+    if (view->leader != 0 && term->is_unknown) {
+        fputs("; no event shows when it was elected", file);
+    }
+}
+
 void raft_condition_print_value(const struct raft_condition *condition,
                                 const struct raft_condition_term *term,
                                 const struct raft_view *view, FILE *file)
@@ -135,13 +148,7 @@ void raft_condition_print_value(const struct raft_condition *condition,
         print_leader(view, file);
         break;
     case RAFT_CONDITION_STABLE:
-        print_leader(view, file);
-        fprintf(file, " for %s%" PRIu64 " ms",
-                view->leader != 0 && condition->is_older ? "at least " : "",
-                view->leader == 0 ? 0 : (view->now - condition->since) / 1000);
-        if (view->leader != 0 && term->is_unknown) {
-            fputs("; no event shows when it was elected", file);
-        }
+        print_stable(condition, term, view, file);
         break;
     case RAFT_CONDITION_QUORUM:
         if (raft_view_has_other_members(view)) {

@@ -43,7 +43,7 @@ list_sources '\.[ch]' lib cmd | xargs -r awk '
     may["lib/embed"] = "base raft comms app node shm server"
     may["cmd/raftnode"] = "base raft log serializer comms app faults node shm json tree control spec supervisor server"
     may["cmd/raftadapter"] = "base raft log serializer comms app faults node shm json spec supervisor check program adapter"
-    may["cmd/raftserver"] = "base raft serializer comms app node gate shm json spec check program adapter relay probe etcd"
+    may["cmd/raftserver"] = "base raft serializer comms app node gate shm json spec check program adapter relay probe etcd view"
     may["cmd/raftshim"] = "virtual"
     may["cmd/raftctl"] = "base program http raft serializer comms app faults shm json tree control spec view recorder supervisor client gate history check sim story hunt player guest"
     only["jansson.h"] = "^lib/json/json\\.c$"
