@@ -48,7 +48,7 @@ static const struct raft_recipe_step rest = {RAFT_RECIPE_HTTP, .target = "PUT {p
 static const struct raft_recipe_step *const steps[STEPS] = {
     &probes.recipe.setup, &probes.recipe.put, &probes.recipe.get, &none, &probes.recipe.cas, &rest};
 static struct raft_probe_rules rules[STEPS];
-static struct raft_probe_rules self_rules; /* of watch_find_self_probe() */
+static struct raft_probe_rules self_rules; /* of identity_find_self_probe() */
 /* A ring. Finished writes stay in it, so that a copy of their packet does not run again. */
 static struct kv_request requests[REQUESTS_MAX];
 static uint32_t next;
@@ -63,7 +63,7 @@ enum raft_error clients_open(struct parts *parts)
             return RAFT_INVALID;
         }
     }
-    const struct raft_recipe_step *probe = watch_find_self_probe();
+    const struct raft_recipe_step *probe = identity_find_self_probe();
     return raft_probe_rules_init(&self_rules, probe != NULL ? probe : &none, parts->message,
                                  sizeof parts->message)
                ? RAFT_OK
@@ -308,7 +308,7 @@ static bool may_ask(const struct kv_request *request, char why[TEXT_BYTES])
                        adapter.common.id, other);
         return false;
     }
-    const char *doubt = watch_find_doubt(!request->is_stale);
+    const char *doubt = identity_find_doubt(!request->is_stale);
     if (doubt != NULL && doubt[0] != 0) {
         (void)snprintf(why, TEXT_BYTES, "n%u %s, so it gets no request", adapter.common.id, doubt);
     }
@@ -344,7 +344,7 @@ static void take_self(void *context, struct raft_probe_answer *answer)
                      : NULL;
     request->is_open = false;
     open_count--;
-    if (self != NULL && watch_is_self(self)) {
+    if (self != NULL && identity_is_self(self)) {
         send_command(request, command);
     } else {
         (void)snprintf(why, sizeof why, "n%u %s, so it gets no request", adapter.common.id,
@@ -362,7 +362,7 @@ static void send_checked(struct kv_request *request, struct raft_span command)
         .until = self_rules.until, .done = take_self, .context = request};
     char why[TEXT_BYTES];
     request->is_open =
-        clients_ask(watch_find_self_probe(), (struct raft_recipe_words){0}, asked, why);
+        clients_ask(identity_find_self_probe(), (struct raft_recipe_words){0}, asked, why);
     open_count += request->is_open;
     if (request->is_open) {
         request->command = (struct raft_span){
@@ -406,7 +406,7 @@ static void begin(struct kv_request *wanted, struct raft_span command)
     while ((request = &requests[next++ % REQUESTS_MAX])->is_open) {
     }
     *request = *wanted;
-    (watch_find_self_probe() != NULL ? send_checked : send_command)(request, command);
+    (identity_find_self_probe() != NULL ? send_checked : send_command)(request, command);
 }
 
 void clients_submit(struct raft_node *node, const struct raft_session_name *name,

@@ -65,7 +65,7 @@ void probes_status(struct raft_node_status *status)
     raft_probe_conclude(&reading, status);
     status->unknown |= RAFT_SHM_POLLED;
     members_status(status);
-    watch_status(status);
+    identity_status(status);
     if (!probes.is_set_up) {
         status->core.role = RAFT_ROLE_FOLLOWER;
         status->core.leader = 0;
@@ -200,6 +200,7 @@ void probes_write_note(void)
     raft_json_add_string(note, "cause", cause);
     raft_json_add_string(note, "other_leader", raft_probe_other_leader(&reading));
     raft_json_add_count(note, "read_ms", read_ms);
+    identity_judge(note);
     watch_leaders(note);
     note_trouble(note);
     (void)adapter_write_note(RAFT_SHM_NOTE_PROBED, adapter.slot, note); /* The next one follows. */
@@ -304,7 +305,7 @@ static const char *check_self(uint32_t index, struct raft_probe_answer *answer)
                      ? raft_probe_field_read(reading.sources[index].rules.fields[RAFT_RECIPE_SELF],
                                              &answer->text)
                      : NULL;
-    raft_id other = probes.recipe.has_rest ? 0 : watch_find_same_self(self != NULL ? self : "");
+    raft_id other = probes.recipe.has_rest ? 0 : identity_find_same_self(self != NULL ? self : "");
     const char *why = NULL;
     if (other != 0) {
         (void)snprintf(
@@ -379,8 +380,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     run->status = answer->text.status;
     take_cause(run, answer, wrong);
     /* A rare answer is published at once, and so is one that other watchers must compare. */
-    bool is_compared = raft_spec_is_watched(reading.spec) && !probes.recipe.has_rest;
-    noted_ms = pause >= WIRE_MS || is_compared ? 0 : noted_ms;
+    noted_ms = pause >= WIRE_MS || identity_is_checked() ? 0 : noted_ms;
     run->is_asking = false;
     run->due_ms = now + pause;
 }

@@ -71,23 +71,28 @@ raft_id watch_find_node(uint32_t slot);
 /* Writes the event ANEW if the terms so far may be those of another cluster. Call it before the
  * observers learn of this state. read_ms: when the request began that gave the role. */
 void watch_terms(const struct raft_node_status *now, uint64_t read_ms);
-/* Adds to the note when this node led. Writes a verdict if another node led that term meanwhile.
- * The note must have the readings of the probes. */
+/* Adds to the note when this node led. Writes a verdict if another node led that term meanwhile. */
 void watch_leaders(struct raft_json *note);
+
+/* -- identity.c -------------------------------------------------------------------------------- */
+
+/* Whether the server runs elsewhere and is no raftnode. */
+bool identity_is_checked(void);
+/* Compares the readings in this node's note with those of the others. May set its cause. */
+void identity_judge(struct raft_json *note);
 /* Returns why a request to this server may reach another cluster, as the end of a sentence about
- * the node; NULL = there is no such sign. A raftnode checks this itself. It is "" if the node is
+ * the node; NULL = there is no such sign. It is "" if the node is
  * silent or does not lead: the client shows only the last reason, and that of the leader matters.
  */
-const char *watch_find_doubt(bool needs_leader);
+const char *identity_find_doubt(bool needs_leader);
 /* Returns the probe that must confirm the server before each request, or NULL. */
-const struct raft_recipe_step *watch_find_self_probe(void);
+const struct raft_recipe_step *identity_find_self_probe(void);
 /* Whether the server had this `self` when a majority last agreed with it. */
-bool watch_is_self(const char *self);
-/* Makes all fields unknown if another server has taken over the address, and leads without a
- * majority of the nodes. */
-void watch_status(struct raft_node_status *status);
+bool identity_is_self(const char *self);
+/* Makes all fields unknown if the server seems to lead another cluster. */
+void identity_status(struct raft_node_status *status);
 /* Takes `self` of the last answer; "" = none. Returns another node that answers with it, or 0. */
-raft_id watch_find_same_self(const char *self);
+raft_id identity_find_same_self(const char *self);
 
 /* -- stale.c ----------------------------------------------------------------------------------- */
 

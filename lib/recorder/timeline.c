@@ -152,7 +152,8 @@ static enum raft_timeline_state read_state(const struct raft_timeline_node *node
     return begins && last == RAFT_TIMELINE_CANDIDATE ? last : state_of_role(role, substate);
 }
 
-/* Adds a role. A leader of a higher term makes all others stale. */
+/* Adds a role. A leader of a higher term makes all others stale, unless the nodes are watched: it
+ * may then belong to another cluster, and only an event makes a leader stale. */
 static void add_role(struct raft_timeline *timeline, struct raft_timeline_node *node, uint64_t time,
                      enum raft_timeline_state state, raft_term term)
 {
@@ -160,7 +161,7 @@ static void add_role(struct raft_timeline *timeline, struct raft_timeline_node *
     bool is_old = term != 0 && term < timeline->term; /* 0: a probe shows no term. */
     add_span(node, time, leads && (is_old || node->lacks_majority) ? RAFT_TIMELINE_STALE : state,
              term);
-    if (!leads || term <= timeline->term) {
+    if (!leads || term <= timeline->term || timeline->is_watched) {
         return;
     }
     timeline->term = term;
@@ -323,7 +324,8 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
         (!timeline->is_complete || (is_watcher && timeline->won.won == 0))) {
         add_span(node, timeline->begin, RAFT_TIMELINE_UNKNOWN, 0);
     }
-    timeline->term = event->data.change == RAFT_SHM_CHANGE_ANEW ? 0 : timeline->term;
+    timeline->is_watched |= is_watcher || event->data.change == RAFT_SHM_CHANGE_ANEW;
+    timeline->term = timeline->is_watched ? 0 : timeline->term;
     switch (event->type) {
     case RAFT_SHM_EVENT_CLUSTER:
         take_majority(timeline, node, event->data.change, time);
@@ -333,7 +335,7 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
         node->is_undecided =
             event->b == RAFT_ROLE_CANDIDATE && last_state(node) != RAFT_TIMELINE_CANDIDATE;
         add_role(timeline, node, time, state_of_role(event->b, RAFT_SUBSTATE_VOTING), event->c);
-        if (event->d != 0 && event->b == RAFT_ROLE_LEADER) {
+        if (event->d != 0 && event->b == RAFT_ROLE_LEADER && !timeline->is_watched) {
             outdate_others(timeline, node, time);
         }
         follow_majority(timeline, time);

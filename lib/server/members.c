@@ -184,7 +184,7 @@ static void add_refusal(struct raft_json *answer, const struct raft_server *serv
         (void)snprintf(
             why, sizeof why,
             "%s, so the cluster would stop: check the ids, start the nodes that are down, "
-            "add new nodes as joining, or set force to true",
+            "add new nodes as joining, or use force",
             raft_refusal_text(refusal));
     } else if (refusal == RAFT_REFUSAL_NOT_HEARD_YET) {
         (void)snprintf(why, sizeof why, "%s: try again", raft_refusal_text(refusal));

@@ -331,6 +331,25 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   raftctl -c far down
 }
 
+@test "connect: a leader that begins beside another one neither makes it stale nor gets its requests" {
+  write_status() { echo "$2" > new && mv new "$1/status"; }
+  mkdir n1 n2 n3
+  write_status n1 '{"role": "leader", "term": 3}'
+  echo '{"role": "follower"}' | tee n2/status > n3/status
+  connect_folders 3 "role: .role, term: .term"
+  write_status n3 '{"role": "leader"}'
+  until_true far_says status 'n3: it began to lead beside another leader'
+  until_true far_does "^ok +n1 .*exit 0" put first 1 --via n3
+  write_status n3 '{"role": "leader", "term": 9}'
+  until_true far_says status 'several nodes say that they lead'
+  raftctl kill n1
+  until_true far_says status 'n3: it began to lead beside another leader'
+  run -6 raftctl -c far put second 1 -t 1
+  run -0 raftctl -c far timeline
+  assert_line --regexp '^n1 [^S]*L[^S]*$'
+  raftctl -c far down
+}
+
 @test "connect: reads self again before each request" {
   # One answer has another self. If a repeated probe gets it, the test tries again.
   cat > probe << 'END'

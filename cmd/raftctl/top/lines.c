@@ -186,10 +186,13 @@ static const struct hint *choose_hints(const struct top_model *model)
     static const struct hint held[] = {
         {TOP_KEY_ENTER, "deliver"}, {'x', "drop"}, {'r', "repeat"}, {'b', "break"}, {'.', "step"},
         {TOP_KEY_TAB, "nodes"},     {0, NULL}};
-    return model->mode == TOP_MODE_HELD ? held
-           : model->simulated           ? simulated
-           : model->view.frozen         ? frozen
-                                        : running;
+    static const struct hint watched[] = {
+        {'w', "write"}, {'m', "more"}, {':', "command"}, {0, NULL}};
+    return model->mode == TOP_MODE_HELD                     ? held
+           : model->simulated                               ? simulated
+           : !raft_view_can(&model->view, RAFT_CAN_CONTROL) ? watched
+           : model->view.frozen                             ? frozen
+                                                            : running;
 }
 
 static void draw_hint(struct top_pen *pen, uint32_t key, const char *name)
