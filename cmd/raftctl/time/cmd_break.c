@@ -89,7 +89,7 @@ static void check_point(const struct call *call, uint32_t point)
         UINT64_C(1) << RAFT_POINT_SNAPSHOT;
     if (!raft_view_can(call->view, RAFT_CAN_BREAK_INSIDE) && (inside >> point & 1) != 0) {
         fatal(call, EXIT_USAGE,
-              "%s is inside of a node, and this cluster runs a program of yours: use "
+              "%s is inside of a node, and this cluster runs another program: use "
               "before-send, before-process, role=leader or the like",
               call->argv[1]);
     }
