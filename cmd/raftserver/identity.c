@@ -11,11 +11,14 @@
 #include "shm/cause.h"
 #include "shm/notes.h"
 
+enum { ORDER_MS = 500 }; /* The probes do not show the order of events that are closer. */
+
 static bool has_majority;                      /* that agrees with the server */
 static char confirmed[RAFT_PROBE_VALUE_BYTES]; /* its `self` when a majority last agreed */
-static bool is_exchanged;  /* it has another `self`, which the recipe cannot confirm */
-static bool is_disputed;   /* another node says that it leads, and may be the right one */
-static uint64_t leads_ms;  /* since when it says that it leads; 0 = it does not */
+static bool is_exchanged; /* it has another `self`, which the recipe cannot confirm */
+static bool is_disputed;  /* another node says that it leads, and may be the right one */
+static uint64_t leads_ms; /* since when it says that it leads; 0 = it does not */
+static raft_term leads_term;
 static bool is_second;     /* see find_rivals() */
 static const char *hidden; /* why its state is not shown; NULL = it is shown */
 
@@ -90,11 +93,12 @@ static bool is_agreed(const struct raft_json *note)
     return !is_leaderless && count > spec->nodes_count / 2;
 }
 
-/* Did the node of this note lead before this server, and still after this one had begun? */
+/* Did the node of this note lead before this server, and still after this one had begun? Of two
+ * that lead in their first answers, each may be the first. */
 static bool has_led_first(const struct raft_json *other)
 {
     return raft_json_bool(other, "led_last", false) &&
-           (uint64_t)raft_json_integer(other, "from_ms", 0) < leads_ms &&
+           (uint64_t)raft_json_integer(other, "from_ms", 0) < leads_ms + ORDER_MS &&
            (uint64_t)raft_json_integer(other, "until_ms", 0) > leads_ms;
 }
 
@@ -111,6 +115,8 @@ static void find_rivals(const struct raft_json *note)
     uint32_t count = 1;
     bool is_tie = false;
     bool is_late = false;
+    bool is_unread = false; /* A note that is being written ends no doubt. */
+    bool had_tie = false;   /* The followers' term is that of the earlier leader too. */
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         if (spec->nodes[i].slot != adapter.slot) {
             struct raft_json *other = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
@@ -119,17 +125,21 @@ static void find_rivals(const struct raft_json *note)
                 agrees(note, other, RAFT_RECIPE_LEADER) && agrees(note, other, RAFT_RECIPE_TERM);
             bool leads = has_role(spec->nodes[i].slot, RAFT_ROLE_LEADER);
             bool lacks_term = term == NULL || term[0] == 0;
+            is_unread |= other == NULL;
             rivals += leads;
             is_tie |= leads && is_same;
-            is_late |= has_led_first(other) && (!leads || lacks_term);
+            bool is_first = has_led_first(other) && (!leads || lacks_term);
+            is_late |= is_first;
+            had_tie |= is_first && rule == RAFT_RECIPE_TERM &&
+                       (raft_term)raft_json_integer(other, "led", 0) == leads_term;
             count += is_same && value != NULL && value[0] != 0 &&
                      (rule == RAFT_RECIPE_LEADER || !lacks_term);
             raft_json_free(&other);
         }
     }
     bool is_decided = count > spec->nodes_count / 2;
-    is_disputed = rivals > 0 && (is_tie || !is_decided);
-    is_second = is_late && !is_decided;
+    is_disputed = (rivals > 0 && (is_tie || !is_decided)) || (is_unread && is_disputed);
+    is_second = (is_late && (had_tie || !is_decided)) || (is_unread && is_second);
 }
 
 /* The same `self` proves nothing: an emptied etcd that runs alone has its former id. */
@@ -147,6 +157,7 @@ void identity_judge(struct raft_json *note)
     if (has_majority && !is_exchanged && self[0] != 0) {
         (void)snprintf(confirmed, sizeof confirmed, "%s", self);
     }
+    probes_status(&(struct raft_node_status){.unknown = 0}); /* It sets `hidden`. */
     if (hidden != NULL) {
         raft_json_add_string(note, "cause", hidden);
     }
@@ -162,6 +173,7 @@ void identity_status(struct raft_node_status *status)
 {
     bool is_known = (status->unknown & RAFT_KNOWN_ROLE) == 0;
     bool leads = is_known && status->core.role == RAFT_ROLE_LEADER;
+    leads_term = status->core.term;
     if (is_known && leads != (leads_ms != 0)) {
         leads_ms = leads ? raft_clock_ms() : 0;
         is_second = false;

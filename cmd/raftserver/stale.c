@@ -9,7 +9,7 @@
 #include "probes.h"
 #include "view/view.h"
 
-enum { PATIENCE_MS = 1000 }; /* The probes of the followers show a new leader a little later. */
+enum { PATIENCE_MS = 1000 }; /* Each node is probed at its own moment. */
 
 static void write_event(bool is_stale)
 {
@@ -27,13 +27,12 @@ void stale_check(const struct raft_node_status *told)
 {
     static struct raft_view view;
     static uint64_t since_ms; /* of the first check that found it stale; 0 = it is not */
-    static bool was_followed; /* as the leader of this term */
     static bool is_told;
     static raft_term term;
     bool leads = told->core.role == RAFT_ROLE_LEADER && !probes.has_wire_facts;
     if (!leads || told->core.term != term) { /* The event of the new role says enough. */
         since_ms = 0;
-        is_told = was_followed = false;
+        is_told = false;
         term = told->core.term;
     }
     if (!leads) {
@@ -43,10 +42,8 @@ void stale_check(const struct raft_node_status *told)
     const struct raft_view_node *own = raft_view_find(&view, adapter.common.id);
     bool is_stale = own != NULL && own->stale_leader;
     since_ms = !is_stale ? 0 : since_ms != 0 ? since_ms : raft_clock_ms();
-    bool is_followed = view.leader == adapter.common.id;
-    bool is_sure = raft_clock_ms() >= since_ms + PATIENCE_MS || (was_followed && view.leader != 0);
-    was_followed |= is_followed;
-    if (is_told ? is_followed : is_stale && is_sure) {
+    if (is_told ? view.leader == adapter.common.id
+                : is_stale && raft_clock_ms() >= since_ms + PATIENCE_MS) {
         is_told = !is_told;
         write_event(is_told);
     }

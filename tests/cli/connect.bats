@@ -238,13 +238,13 @@ far_does() { { raftctl -c far "${@:2}" 2>&1 && echo "exit 0" || echo "exit $?"; 
   raftctl -c far down
 }
 
-# connect_folders COUNT RULES: watches servers that answer with the files in n1, n2, ...
+# connect_folders COUNT RULES [SECONDS]: watches servers that answer with the files in n1, n2, ...
 connect_folders() {
   raftctl up "$1" -d -- python3 -m http.server -b 127.0.0.1 -d "$PWD/n{id}" '{port}'
   printf '%s\n' "probe: {http: 'GET {port}/status', $2}" "get: {http: 'GET {port}/{key}', value: '(.+)'}" \
     "put: {command: 'ln -s {value} $PWD/n{id}/{key}', ok: '^'}" \
     "nodes: [$(raftctl port --format '{host: {host}, port: {port}}')]" > far.yaml
-  raftctl -c far connect far.yaml -t 60
+  raftctl -c far connect far.yaml -t "${3-60}"
 }
 
 # serve_states: two servers that answer with what write_state NODE SELF ROLE TERM gives them.
@@ -343,10 +343,27 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   write_status n3 '{"role": "leader", "term": 9}'
   until_true far_says status 'several nodes say that they lead'
   raftctl kill n1
+  raftctl -c far wait not up n1 -t 60
   until_true far_says status 'n3: it began to lead beside another leader'
   run -6 raftctl -c far put second 1 -t 1
   run -0 raftctl -c far timeline
   assert_line --regexp '^n1 [^S]*L[^S]*$'
+  raftctl -c far down
+}
+
+@test "connect: of two leaders of one term, none is asked when the other becomes silent" {
+  mkdir n1 n2 n3
+  write_state n1 a leader 3
+  write_state n2 b follower 3
+  write_state n3 z leader 3
+  connect_folders 3 "role: .role, term: .term, self: .self" 1 || true
+  until_true far_says check 'both lead term 3'
+  # The leader whose first answer came later is in doubt, and perhaps both.
+  first=$(raftctl -c far events --type role | awk '/leader/ { print; exit }' | grep -oE 'n[13]' | head -n 1)
+  raftctl kill "$first"
+  raftctl -c far wait not up "$first" -t 60
+  until_true far_says status 'it began to lead beside another leader'
+  run -6 raftctl -c far put first 1 -t 1
   raftctl -c far down
 }
 
