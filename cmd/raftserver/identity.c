@@ -3,6 +3,7 @@
  * Decides whether the server at a watched address belongs to the cluster. The address may lead to
  * another node, or to a server of another cluster. A raftnode checks this itself.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -19,6 +20,8 @@ static bool is_exchanged; /* it has another `self`, which the recipe cannot conf
 static bool is_disputed;  /* another node says that it leads, and may be the right one */
 static uint64_t leads_ms; /* since when it says that it leads; 0 = it does not */
 static raft_term leads_term;
+static struct raft_json
+    *as_leader;            /* its last confirmed note as leader, while a node follows that */
 static bool is_second;     /* see find_rivals() */
 static const char *hidden; /* why its state is not shown; NULL = it is shown */
 
@@ -142,6 +145,31 @@ static void find_rivals(const struct raft_json *note)
     is_second = (is_late && (had_tie || !is_decided)) || (is_unread && is_second);
 }
 
+static struct raft_json *copy_note(const struct raft_json *note)
+{
+    struct raft_json *copy = NULL;
+    char why[128];
+    char *text = raft_json_text(note);
+    enum raft_error error = raft_json_parse(text, strlen(text), &copy, why, sizeof why);
+    free(text);
+    return error == RAFT_OK ? copy : NULL;
+}
+
+/* Does another node still name the leader and the term of this note? */
+static bool is_still_followed(const struct raft_json *former)
+{
+    const struct raft_spec *spec = &server.parts->spec;
+    bool is_found = false;
+    for (uint32_t i = 0; i < spec->nodes_count && !is_found; i++) {
+        struct raft_json *other = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
+        is_found = spec->nodes[i].slot != adapter.slot &&
+                   (other == NULL || (agrees(former, other, RAFT_RECIPE_LEADER) &&
+                                      agrees(former, other, RAFT_RECIPE_TERM)));
+        raft_json_free(&other);
+    }
+    return is_found;
+}
+
 /* The same `self` proves nothing: an emptied etcd that runs alone has its former id. */
 void identity_judge(struct raft_json *note)
 {
@@ -152,10 +180,16 @@ void identity_judge(struct raft_json *note)
     bool reads_leader = find_probe(RAFT_RECIPE_LEADER) >= 0;
     /* Terms agree by chance too often to accept another server. */
     is_exchanged = !reads_leader && confirmed[0] != 0 && strcmp(confirmed, self) != 0;
-    has_majority = is_agreed(note);
+    if (as_leader != NULL && !is_still_followed(as_leader)) {
+        raft_json_free(&as_leader);
+    }
+    /* Followers may name their leader by its address, and do so for a while after its end. */
+    has_majority = is_agreed(note) && (as_leader == NULL || identity_is_self(self));
     find_rivals(note);
     if (has_majority && !is_exchanged && self[0] != 0) {
         (void)snprintf(confirmed, sizeof confirmed, "%s", self);
+        raft_json_free(&as_leader);
+        as_leader = reads_leader && leads_ms != 0 ? copy_note(note) : NULL;
     }
     probes_status(&(struct raft_node_status){.unknown = 0}); /* It sets `hidden`. */
     if (hidden != NULL) {

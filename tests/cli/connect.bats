@@ -367,6 +367,25 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   raftctl -c far down
 }
 
+@test "connect: followers that name the address of a dead leader confirm no other server there" {
+  write_node() { echo "{\"self\": \"$2\", \"role\": \"$3\", \"term\": $4, \"leader\": \"10.0.0.1\"}" > new && mv new "$1/status"; }
+  mkdir n1 n2 n3
+  write_node n1 a leader 2
+  write_node n2 b follower 2
+  write_node n3 c follower 2
+  connect_folders 3 "role: .role, term: .term, self: .self, leader: .leader" 1 || true
+  until_true far_does "exit 0" put first 1 -t 1
+  write_node n1 z leader 2
+  until_true far_says status 'n1: a server with another self answers'
+  run -6 raftctl -c far put second 1 -t 1
+  for node in n1=z=leader n2=b=follower n3=c=follower; do # It has won an election.
+    # shellcheck disable=SC2086
+    write_node ${node//=/ } 3
+  done
+  until_true far_does "exit 0" put third 1 -t 1
+  raftctl -c far down
+}
+
 @test "connect: reads self again before each request" {
   # One answer has another self. If a repeated probe gets it, the test tries again.
   cat > probe << 'END'
