@@ -16,14 +16,21 @@ enum { ORDER_MS = 500 }; /* The probes do not show the order of events that are 
 
 static bool has_majority;                      /* that agrees with the server */
 static char confirmed[RAFT_PROBE_VALUE_BYTES]; /* its `self` when a majority last agreed */
-static bool is_exchanged; /* it has another `self`, which the recipe cannot confirm */
-static bool is_disputed;  /* another node says that it leads, and may be the right one */
-static uint64_t leads_ms; /* since when it says that it leads; 0 = it does not */
-static raft_term leads_term;
-static struct raft_json
-    *as_leader;            /* its last confirmed note as leader, while a node follows that */
-static bool is_second;     /* see find_rivals() */
+static bool is_exchanged;  /* it has another `self`, which the recipe cannot confirm */
+static bool is_disputed;   /* another node says that it leads, and may be the right one */
 static const char *hidden; /* why its state is not shown; NULL = it is shown */
+/* Its last confirmed note as leader, while another node still follows that. */
+static struct raft_json *as_leader;
+
+/* The time since the server has said that it leads one term. */
+static struct lead {
+    uint64_t from_ms; /* 0 = it does not lead */
+    raft_term term;   /* 0 = none */
+    bool had_majority;
+    bool is_late;   /* it began beside an earlier leader */
+    bool is_tied;   /* that one had the same term, and the followers name no leader */
+    bool is_second; /* see find_rivals() */
+} lead;
 
 bool identity_is_checked(void)
 {
@@ -100,26 +107,25 @@ static bool is_agreed(const struct raft_json *note)
  * that lead in their first answers, each may be the first. */
 static bool has_led_first(const struct raft_json *other)
 {
-    return raft_json_bool(other, "led_last", false) &&
-           (uint64_t)raft_json_integer(other, "from_ms", 0) < leads_ms + ORDER_MS &&
-           (uint64_t)raft_json_integer(other, "until_ms", 0) > leads_ms;
+    return lead.from_ms != 0 && raft_json_bool(other, "led_last", false) &&
+           (uint64_t)raft_json_integer(other, "from_ms", 0) < lead.from_ms + ORDER_MS &&
+           (uint64_t)raft_json_integer(other, "until_ms", 0) > lead.from_ms;
 }
 
 /* Of two leaders, one may belong to another cluster. Only a majority that names this one, or its
- * term and not that of the other, decides it. Without that, a leader that began beside an earlier
- * one is the second: if it has no term, or if the earlier one has only become silent. */
+ * term and not that of the other, decides it. Until then a leader that began beside an earlier one
+ * becomes the second: if it has no term, or when the earlier one is silent or no majority agrees.
+ */
 static void find_rivals(const struct raft_json *note)
 {
     const struct raft_spec *spec = &server.parts->spec;
     enum raft_recipe_rule rule =
         find_probe(RAFT_RECIPE_LEADER) >= 0 ? RAFT_RECIPE_LEADER : RAFT_RECIPE_TERM;
-    const char *term = read_field(note, RAFT_RECIPE_TERM);
     uint32_t rivals = 0;
     uint32_t count = 1;
     bool is_tie = false;
-    bool is_late = false;
+    bool is_first_silent = false;
     bool is_unread = false; /* A note that is being written ends no doubt. */
-    bool had_tie = false;   /* The followers' term is that of the earlier leader too. */
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         if (spec->nodes[i].slot != adapter.slot) {
             struct raft_json *other = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
@@ -127,22 +133,28 @@ static void find_rivals(const struct raft_json *note)
             bool is_same =
                 agrees(note, other, RAFT_RECIPE_LEADER) && agrees(note, other, RAFT_RECIPE_TERM);
             bool leads = has_role(spec->nodes[i].slot, RAFT_ROLE_LEADER);
-            bool lacks_term = term == NULL || term[0] == 0;
+            if (has_led_first(other)) {
+                lead.is_late = true;
+                lead.is_tied |= rule == RAFT_RECIPE_TERM &&
+                                (raft_term)raft_json_integer(other, "led", 0) == lead.term;
+                is_first_silent |= read_field(other, RAFT_RECIPE_TERM) == NULL;
+            }
             is_unread |= other == NULL;
             rivals += leads;
             is_tie |= leads && is_same;
-            bool is_first = has_led_first(other) && (!leads || lacks_term);
-            is_late |= is_first;
-            had_tie |= is_first && rule == RAFT_RECIPE_TERM &&
-                       (raft_term)raft_json_integer(other, "led", 0) == leads_term;
             count += is_same && value != NULL && value[0] != 0 &&
-                     (rule == RAFT_RECIPE_LEADER || !lacks_term);
+                     (rule == RAFT_RECIPE_LEADER || lead.term != 0);
             raft_json_free(&other);
         }
     }
     bool is_decided = count > spec->nodes_count / 2;
     is_disputed = (rivals > 0 && (is_tie || !is_decided)) || (is_unread && is_disputed);
-    is_second = (is_late && (had_tie || !is_decided)) || (is_unread && is_second);
+    bool has_lost = lead.had_majority && !has_majority && !is_unread;
+    lead.had_majority |= has_majority;
+    lead.is_second |= lead.is_late && (lead.term == 0 || is_first_silent || has_lost);
+    if (is_decided && !lead.is_tied) {
+        lead.is_late = lead.is_second = false;
+    }
 }
 
 static struct raft_json *copy_note(const struct raft_json *note)
@@ -189,7 +201,7 @@ void identity_judge(struct raft_json *note)
     if (has_majority && !is_exchanged && self[0] != 0) {
         (void)snprintf(confirmed, sizeof confirmed, "%s", self);
         raft_json_free(&as_leader);
-        as_leader = reads_leader && leads_ms != 0 ? copy_note(note) : NULL;
+        as_leader = reads_leader && lead.from_ms != 0 ? copy_note(note) : NULL;
     }
     probes_status(&(struct raft_node_status){.unknown = 0}); /* It sets `hidden`. */
     if (hidden != NULL) {
@@ -207,18 +219,16 @@ void identity_status(struct raft_node_status *status)
 {
     bool is_known = (status->unknown & RAFT_KNOWN_ROLE) == 0;
     bool leads = is_known && status->core.role == RAFT_ROLE_LEADER;
-    leads_term = status->core.term;
-    if (is_known && leads != (leads_ms != 0)) {
-        leads_ms = leads ? raft_clock_ms() : 0;
-        is_second = false;
+    raft_term term = leads && (status->unknown & RAFT_KNOWN_TERM) == 0 ? status->core.term : 0;
+    if (is_known && (leads != (lead.from_ms != 0) || term != lead.term)) {
+        lead = (struct lead){.from_ms = leads ? raft_clock_ms() : 0, .term = term};
     }
-    hidden =
-        !leads         ? NULL
-        : is_foreign() ? "a server with another self answers at its address and says that it "
-                         "leads, but no majority agrees"
-        : is_second
-            ? "it began to lead beside another leader, so it may be a server of another cluster"
-            : NULL;
+    hidden = !leads         ? NULL
+             : is_foreign() ? "a server with another self answers at its address and says that it "
+                              "leads, but no majority agrees"
+             : lead.is_second ? "it began to lead beside another leader, so it may be a server of "
+                                "another cluster (if not, connect again)"
+                              : NULL;
     if (hidden != NULL) {
         status->core.role = RAFT_ROLE_FOLLOWER;
         status->core.leader = 0;

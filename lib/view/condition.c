@@ -168,7 +168,7 @@ bool raft_condition_is_holding(const struct raft_condition *condition)
 
 bool raft_condition_may_hold(const struct raft_condition *condition)
 {
-    return join_terms(condition, false, true);
+    return join_terms(condition, false, true) && !join_terms(condition, false, false);
 }
 
 /* Notes since when there is this leader, for `stable`: the time of its event, else the time when it

@@ -346,6 +346,10 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   raftctl -c far wait not up n1 -t 60
   until_true far_says status 'n3: it began to lead beside another leader'
   run -6 raftctl -c far put second 1 -t 1
+  write_status n1 '{"role": "follower"}'
+  raftctl start n1
+  raftctl -c far wait state n1=follower -t 60
+  run -6 raftctl -c far put second 1 -t 1
   run -0 raftctl -c far timeline
   assert_line --regexp '^n1 [^S]*L[^S]*$'
   raftctl -c far down
