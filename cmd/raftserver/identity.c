@@ -113,9 +113,8 @@ static bool has_led_first(const struct raft_json *other)
 }
 
 /* Of two leaders, one may belong to another cluster. Only a majority that names this one, or its
- * term and not that of the other, decides it. Until then a leader that began beside an earlier one
- * becomes the second: if it has no term, or when the earlier one is silent or no majority agrees.
- */
+ * term and not that of the other, decides it. Until then, a leader that began beside an earlier one
+ * is not trusted once that one is silent, or once an election has taken its majority. */
 static void find_rivals(const struct raft_json *note)
 {
     const struct raft_spec *spec = &server.parts->spec;
@@ -125,6 +124,7 @@ static void find_rivals(const struct raft_json *note)
     uint32_t count = 1;
     bool is_tie = false;
     bool is_first_silent = false;
+    bool has_candidate = false;
     bool is_unread = false; /* A note that is being written ends no doubt. */
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         if (spec->nodes[i].slot != adapter.slot) {
@@ -140,6 +140,7 @@ static void find_rivals(const struct raft_json *note)
                 is_first_silent |= read_field(other, RAFT_RECIPE_TERM) == NULL;
             }
             is_unread |= other == NULL;
+            has_candidate |= has_role(spec->nodes[i].slot, RAFT_ROLE_CANDIDATE);
             rivals += leads;
             is_tie |= leads && is_same;
             count += is_same && value != NULL && value[0] != 0 &&
@@ -149,9 +150,9 @@ static void find_rivals(const struct raft_json *note)
     }
     bool is_decided = count > spec->nodes_count / 2;
     is_disputed = (rivals > 0 && (is_tie || !is_decided)) || (is_unread && is_disputed);
-    bool has_lost = lead.had_majority && !has_majority && !is_unread;
+    bool has_lost = lead.had_majority && !has_majority && has_candidate && !is_unread;
     lead.had_majority |= has_majority;
-    lead.is_second |= lead.is_late && (lead.term == 0 || is_first_silent || has_lost);
+    lead.is_second |= lead.is_late && (is_first_silent || has_lost);
     if (is_decided && !lead.is_tied) {
         lead.is_late = lead.is_second = false;
     }
@@ -215,6 +216,14 @@ static bool is_foreign(void)
            strcmp(confirmed, probes.answers_as) != 0;
 }
 
+/* A ZooKeeper that runs alone says that it leads, and shows no term. */
+static bool lacks_term(void)
+{
+    int probe = find_probe(RAFT_RECIPE_TERM);
+    return identity_is_checked() && server.parts->spec.nodes_count > 1 && lead.term == 0 &&
+           probe >= 0 && probe == find_probe(RAFT_RECIPE_ROLE);
+}
+
 void identity_status(struct raft_node_status *status)
 {
     bool is_known = (status->unknown & RAFT_KNOWN_ROLE) == 0;
@@ -226,6 +235,8 @@ void identity_status(struct raft_node_status *status)
     hidden = !leads         ? NULL
              : is_foreign() ? "a server with another self answers at its address and says that it "
                               "leads, but no majority agrees"
+             : lacks_term() ? "it says that it leads, but the rule for term finds nothing: check "
+                              "the rule, and whether the server runs alone"
              : lead.is_second ? "it began to lead beside another leader, so it may be a server of "
                                 "another cluster (if not, connect again)"
                               : NULL;
@@ -273,8 +284,9 @@ const char *identity_find_doubt(bool needs_leader)
     if (!has_majority || !identity_is_self(probes.answers_as)) {
         return "has no majority that agrees with it";
     }
-    return (leads && is_disputed) || hidden != NULL ? "is not the only node that says that it leads"
-                                                    : NULL;
+    return hidden != NULL         ? "may lead another cluster"
+           : leads && is_disputed ? "is not the only node that says that it leads"
+                                  : NULL;
 }
 
 /* Each node writes its note before it reads the others, so at least one of two sees the other. */

@@ -77,6 +77,18 @@ static bool explain_foundings(const struct raft_view *view, struct raft_reason *
     return false;
 }
 
+/* Does a follower name a leader that does not answer? */
+static bool names_silent(const struct raft_view *view)
+{
+    bool is_found = false;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *named = raft_view_find(view, view->nodes[i].node.leader);
+        is_found |= raft_view_has_role(&view->nodes[i], RAFT_ROLE_FOLLOWER) && named != NULL &&
+                    named->cause.kind == RAFT_SHM_CAUSE_SILENT;
+    }
+    return is_found;
+}
+
 /* For servers and for programs of users, whose leader may not be visible. */
 static bool explain_unknown(const struct present *present, struct raft_reason *reason)
 {
@@ -89,14 +101,10 @@ static bool explain_unknown(const struct present *present, struct raft_reason *r
     uint32_t answering = 0;
     uint32_t leaders = 0;
     bool names_other = false;
-    bool names_silent = false;
     for (uint32_t i = 0; i < present->view->nodes_count; i++) {
         const struct raft_view_node *node = &present->view->nodes[i];
         answering += is_up(node) && node->cause.kind != RAFT_SHM_CAUSE_SILENT ? 1 : 0;
-        const struct raft_view_node *named = raft_view_find(present->view, node->node.leader);
         names_other |= node->names_other;
-        names_silent |= raft_view_has_role(node, RAFT_ROLE_FOLLOWER) && named != NULL &&
-                        named->cause.kind == RAFT_SHM_CAUSE_SILENT;
         leaders += raft_view_has_role(node, RAFT_ROLE_LEADER) ? 1 : 0;
     }
     if (answering > 0 && answering < present->view->quorum) {
@@ -110,11 +118,11 @@ static bool explain_unknown(const struct present *present, struct raft_reason *r
         *reason = (struct raft_reason){.kind = RAFT_REASON_STARTING,
                                        .more = "raftctl config shows what the probes read."};
         (void)snprintf(reason->text, sizeof reason->text, "It is not known who leads: %s.",
-                       names_other      ? "the named leader matches no node"
-                       : leaders > 1    ? "several nodes say that they lead"
-                       : names_silent   ? "the named leader does not answer"
-                       : answering == 0 ? "no node answers"
-                                        : "no probe shows it");
+                       names_other                   ? "the named leader matches no node"
+                       : leaders > 1                 ? "several nodes say that they lead"
+                       : names_silent(present->view) ? "the named leader does not answer"
+                       : answering == 0              ? "no node answers"
+                                                     : "no probe shows it");
         return true;
     }
     if (are_all_silent(present->view)) {

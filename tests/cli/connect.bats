@@ -336,12 +336,16 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   mkdir n1 n2 n3
   write_status n1 '{"role": "leader", "term": 3}'
   echo '{"role": "follower"}' | tee n2/status > n3/status
-  connect_folders 3 "role: .role, term: .term"
+  connect_folders 3 "role: .role, term: .term, commit: .commit"
   write_status n3 '{"role": "leader"}'
-  until_true far_says status 'n3: it began to lead beside another leader'
+  until_true far_says status 'n3: it says that it leads, but the rule for term finds nothing'
   until_true far_does "^ok +n1 .*exit 0" put first 1 --via n3
   write_status n3 '{"role": "leader", "term": 9}'
   until_true far_says status 'several nodes say that they lead'
+  for commit in 7 8; do # The second probe has begun while n3 led.
+    write_status n1 '{"role": "leader", "term": 3, "commit": '$commit'}'
+    raftctl -c far wait "commit>=$commit" -t 60
+  done
   raftctl kill n1
   raftctl -c far wait not up n1 -t 60
   until_true far_says status 'n3: it began to lead beside another leader'
