@@ -402,9 +402,9 @@ END
   printf '%s\n' "probe: {command: 'env -C $PWD sh probe', role: '^(\\w+)', self: ' (\\w+)'}" \
     "put: {command: 'ln -sf {value} $PWD/{key}', ok: '^'}" "nodes: [{host: 127.0.0.1, port: 9101}]" > far.yaml
   raftctl -c far connect far.yaml -t 60
-  until_true far_does "exit 0" put first 1
+  until far_does "exit 0" put first 1; do poll_pause; done
   is_refused() { rm -f second && touch armed && far_does "n1 has another self than before, so" put second 1 --at n1 -t 1; }
-  until_true is_refused
+  until is_refused; do poll_pause; done
   [[ ! -L second ]]
   raftctl -c far down
 }
