@@ -168,7 +168,11 @@ bool raft_condition_is_holding(const struct raft_condition *condition)
 
 bool raft_condition_may_hold(const struct raft_condition *condition)
 {
-    return join_terms(condition, false, true) && !join_terms(condition, false, false);
+    bool has_unknown = false;
+    for (uint32_t i = 0; i < condition->terms_count; i++) {
+        has_unknown |= condition->terms[i].is_unknown;
+    }
+    return has_unknown && join_terms(condition, false, true);
 }
 
 /* Notes since when there is this leader, for `stable`: the time of its event, else the time when it
