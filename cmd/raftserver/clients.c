@@ -31,13 +31,13 @@ enum { SETUP_PATIENCE_MS = 10000 }; /* then an event says why it has not succeed
 
 struct kv_request {
     bool is_open;
-    bool is_stale; /* a read that any node may answer */
+    bool is_sent; /* to the server */
     int step;
     raft_node_done done; /* of a client over HTTP; NULL = one that sends packets */
     void *context;
     struct raft_packet reply; /* its seq is 0 if a copy of the request may run again */
     struct raft_address address;
-    struct raft_span command; /* a copy, while the server is asked for its `self` */
+    struct raft_span kept; /* a copy of the command or the result, during confirm() */
 };
 
 static const char *const verbs[STEPS] = {"setup", "put", "get", "del", "cas", "PUT"};
@@ -48,7 +48,6 @@ static const struct raft_recipe_step rest = {RAFT_RECIPE_HTTP, .target = "PUT {p
 static const struct raft_recipe_step *const steps[STEPS] = {
     &probes.recipe.setup, &probes.recipe.put, &probes.recipe.get, &none, &probes.recipe.cas, &rest};
 static struct raft_probe_rules rules[STEPS];
-static struct raft_probe_rules self_rules; /* of identity_find_self_probe() */
 /* A ring. Finished writes stay in it, so that a copy of their packet does not run again. */
 static struct kv_request requests[REQUESTS_MAX];
 static uint32_t next;
@@ -63,16 +62,11 @@ enum raft_error clients_open(struct parts *parts)
             return RAFT_INVALID;
         }
     }
-    const struct raft_recipe_step *probe = identity_find_self_probe();
-    return raft_probe_rules_init(&self_rules, probe != NULL ? probe : &none, parts->message,
-                                 sizeof parts->message)
-               ? RAFT_OK
-               : RAFT_INVALID;
+    return RAFT_OK;
 }
 
 void clients_close(void)
 {
-    raft_probe_rules_finish(&self_rules);
     for (int i = 0; i < STEPS; i++) {
         raft_probe_rules_finish(&rules[i]);
     }
@@ -202,6 +196,50 @@ static void finish(struct kv_request *request, enum raft_reply_status status,
     reply->seq = may_have_run && request->step != RAFT_KV_GET ? reply->seq : 0;
 }
 
+/* Reads the cluster of a watched server before a request and after its answer: another server may
+ * take over the address at any time. Returns false if there is no such probe. */
+static bool confirm(struct kv_request *request, struct raft_span kept,
+                    void (*done)(void *context, struct raft_probe_answer *answer))
+{
+    uint32_t index = identity_find_probe();
+    char why[TEXT_BYTES];
+    if (index == RAFT_RECIPE_STEPS_MAX) {
+        return false;
+    }
+    const struct raft_probe_request asked = {
+        .until = probes.reading.sources[index].rules.until, .done = done, .context = request};
+    request->is_open =
+        clients_ask(&probes.recipe.probes[index], (struct raft_recipe_words){0}, asked, why);
+    open_count += request->is_open;
+    if (request->is_open) {
+        request->kept =
+            (struct raft_span){memcpy(raft_malloc(kept.bytes), kept.data, kept.bytes), kept.bytes};
+    } else {
+        finish(request, request->is_sent ? RAFT_REPLY_UNKNOWN : RAFT_REPLY_NO_LEADER,
+               (struct raft_span){why, strlen(why)});
+    }
+    return true;
+}
+
+static void take_cluster_after(void *context, struct raft_probe_answer *answer)
+{
+    struct kv_request *request = context;
+    const struct raft_span result = request->kept;
+    const char *doubt = identity_find_doubt(answer);
+    char why[TEXT_BYTES];
+    request->is_open = false;
+    open_count--;
+    if (doubt == NULL) {
+        finish(request, RAFT_REPLY_OK, result);
+    } else {
+        (void)snprintf(why, sizeof why, "n%u %s after the request, so its answer does not count",
+                       adapter.common.id, doubt);
+        finish(request, request->step == RAFT_KV_GET ? RAFT_REPLY_NO_LEADER : RAFT_REPLY_UNKNOWN,
+               (struct raft_span){why, strlen(why)});
+    }
+    free((void *)result.data);
+}
+
 /* The result of the key-value app is a status byte and a value. */
 static void finish_with(struct kv_request *request, enum raft_kv_status status,
                         struct raft_span value)
@@ -209,7 +247,10 @@ static void finish_with(struct kv_request *request, enum raft_kv_status status,
     uint8_t *result = raft_malloc(value.bytes + 1);
     result[0] = (uint8_t)status;
     memcpy(result + 1, value.data, value.bytes);
-    finish(request, RAFT_REPLY_OK, (struct raft_span){result, value.bytes + 1});
+    const struct raft_span whole = {result, value.bytes + 1};
+    if (!request->is_sent || !confirm(request, whole, take_cluster_after)) {
+        finish(request, RAFT_REPLY_OK, whole);
+    }
     free(result);
 }
 
@@ -267,6 +308,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     int step = request->step;
     char text[TEXT_BYTES];
     request->is_open = false;
+    request->is_sent = answer->is_sent;
     open_count--;
     describe(step, answer, false, text);
     bool has_no_leader = step == REST && answer->text.status == 503; /* It has had no effect. */
@@ -297,22 +339,21 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
 
 /* -- requests ---------------------------------------------------------------------------------- */
 
-/* False if a request may go to the wrong cluster; `why` then says so. */
-static bool may_ask(const struct kv_request *request, char why[TEXT_BYTES])
+/* False if a request may go to the wrong cluster; `why` then says so. `answer` is that of
+ * identity_find_doubt(). */
+static bool may_ask(struct raft_probe_answer *answer, char why[TEXT_BYTES])
 {
     raft_id other = members_find_other_founding();
+    const char *doubt = identity_find_doubt(answer);
     if (other != 0) {
         (void)snprintf(why, TEXT_BYTES,
                        "n%u and n%u have the data of different foundings, so no request is sent. "
                        "See WHEN A NODE NEEDS YOU in raftctl-hosts(7)",
                        adapter.common.id, other);
-        return false;
-    }
-    const char *doubt = identity_find_doubt(!request->is_stale);
-    if (doubt != NULL && doubt[0] != 0) {
+    } else if (doubt != NULL) {
         (void)snprintf(why, TEXT_BYTES, "n%u %s, so it gets no request", adapter.common.id, doubt);
     }
-    return doubt == NULL;
+    return other == 0 && doubt == NULL;
 }
 
 /* Sends a valid command to the server. */
@@ -334,42 +375,19 @@ static void send_command(struct kv_request *request, struct raft_span command)
     }
 }
 
-static void take_self(void *context, struct raft_probe_answer *answer)
+static void take_cluster_before(void *context, struct raft_probe_answer *answer)
 {
     struct kv_request *request = context;
-    const struct raft_span command = request->command;
-    char why[TEXT_BYTES] = "";
-    char *self = answer->failure == NULL
-                     ? raft_probe_field_read(self_rules.fields[RAFT_RECIPE_SELF], &answer->text)
-                     : NULL;
+    const struct raft_span command = request->kept;
+    char why[TEXT_BYTES];
     request->is_open = false;
     open_count--;
-    if (self != NULL && identity_is_self(self)) {
+    if (may_ask(answer, why)) {
         send_command(request, command);
     } else {
-        (void)snprintf(why, sizeof why, "n%u %s, so it gets no request", adapter.common.id,
-                       self != NULL ? "has another self than before" : "does not tell its self");
         finish(request, RAFT_REPLY_NO_LEADER, (struct raft_span){why, strlen(why)});
     }
-    free(self);
     free((void *)command.data);
-}
-
-/* Another server may have taken over the address since the last probe, so `self` is read first. */
-static void send_checked(struct kv_request *request, struct raft_span command)
-{
-    const struct raft_probe_request asked = {
-        .until = self_rules.until, .done = take_self, .context = request};
-    char why[TEXT_BYTES];
-    request->is_open =
-        clients_ask(identity_find_self_probe(), (struct raft_recipe_words){0}, asked, why);
-    open_count += request->is_open;
-    if (request->is_open) {
-        request->command = (struct raft_span){
-            memcpy(raft_malloc(command.bytes), command.data, command.bytes), command.bytes};
-    } else {
-        finish_with(request, RAFT_KV_BAD, (struct raft_span){why, strlen(why)});
-    }
 }
 
 /* Copies `wanted` into the ring and sends the command to the server, or refuses it. */
@@ -398,7 +416,7 @@ static void begin(struct kv_request *wanted, struct raft_span command)
         finish(wanted, RAFT_REPLY_BUSY, (struct raft_span){why, strlen(why)});
         return;
     }
-    if (!may_ask(wanted, why)) {
+    if (!may_ask(NULL, why)) {
         finish(wanted, RAFT_REPLY_NO_LEADER, (struct raft_span){why, strlen(why)});
         return;
     }
@@ -406,7 +424,9 @@ static void begin(struct kv_request *wanted, struct raft_span command)
     while ((request = &requests[next++ % REQUESTS_MAX])->is_open) {
     }
     *request = *wanted;
-    (identity_find_self_probe() != NULL ? send_checked : send_command)(request, command);
+    if (!confirm(request, command, take_cluster_before)) {
+        send_command(request, command);
+    }
 }
 
 void clients_submit(struct raft_node *node, const struct raft_session_name *name,
@@ -422,7 +442,6 @@ void clients_receive(const struct raft_packet *packet, const struct raft_address
     const struct raft_request *asked = &packet->request;
     struct raft_node_status now;
     struct kv_request wanted = {
-        .is_stale = asked->read == RAFT_READ_LOCAL,
         .reply = {.kind = RAFT_PACKET_REPLY, .id = packet->id, .reply.seq = asked->seq},
         .address = *from};
     memcpy(wanted.reply.reply.client, asked->client, sizeof asked->client);

@@ -22,6 +22,7 @@
 /* The time between two requests of a probe: without a leader, with one, while messages show the
  * state, and as a multiple of the time that its answer took. */
 enum { QUICK_MS = 50, CALM_MS = 250, WIRE_MS = 1000, PAUSE_FACTOR = 4 };
+enum { AGAIN_MS = 10 };    /* after an answer whose server is not confirmed yet */
 enum { START_MS = 10000 }; /* a server may take so long until its first answer */
 enum { NOTE_MS = 250, SHOWN_BYTES = 2000, LINE_BYTES = 4096, READ_BYTES = 1 << 16 };
 
@@ -29,6 +30,7 @@ enum { NOTE_MS = 250, SHOWN_BYTES = 2000, LINE_BYTES = 4096, READ_BYTES = 1 << 1
 
 struct probe_run {
     bool is_asking;
+    uint32_t waits; /* for so many answers of the probe that confirms the cluster */
     uint64_t began_ms;
     uint64_t due_ms;
     uint64_t slow_ms;                /* the pause that the last good answer would need */
@@ -45,7 +47,7 @@ struct probe_run {
 };
 
 struct probes probes;
-static struct raft_probe_reading reading;
+static struct raft_probe_reading *const reading = &probes.reading;
 static struct probe_run runs[RAFT_RECIPE_STEPS_MAX];
 static struct raft_node_status told; /* what the observers know */
 static uint64_t start_ms;
@@ -62,7 +64,7 @@ static bool is_output(uint32_t index)
 
 void probes_status(struct raft_node_status *status)
 {
-    raft_probe_conclude(&reading, status);
+    raft_probe_conclude(reading, status);
     status->unknown |= RAFT_SHM_POLLED;
     members_status(status);
     identity_status(status);
@@ -72,18 +74,18 @@ void probes_status(struct raft_node_status *status)
         status->unknown |= RAFT_KNOWN_ROLE | RAFT_KNOWN_LEADER;
     }
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
-        bool is_starting = reading.sources[i].had == 0 && raft_clock_ms() < start_ms + START_MS &&
+        bool is_starting = reading->sources[i].had == 0 && raft_clock_ms() < start_ms + START_MS &&
                            adapter.lines.program != NULL;
-        status->unknown |= reading.sources[i].has_failed && !is_starting ? RAFT_SHM_SILENT : 0;
-        status->unknown |= reading.sources[i].has != 0 ? RAFT_SHM_ANSWERED : 0;
+        status->unknown |= reading->sources[i].has_failed && !is_starting ? RAFT_SHM_SILENT : 0;
+        status->unknown |= reading->sources[i].has != 0 ? RAFT_SHM_ANSWERED : 0;
     }
 }
 
 /* Without a rule for the role, a term may be older than the leader that is named with it. */
 static bool has_loose_terms(void)
 {
-    return raft_probe_find(&reading, RAFT_RECIPE_ROLE) == RAFT_RECIPE_STEPS_MAX &&
-           raft_probe_find(&reading, RAFT_RECIPE_TERM) != RAFT_RECIPE_STEPS_MAX;
+    return raft_probe_find(reading, RAFT_RECIPE_ROLE) == RAFT_RECIPE_STEPS_MAX &&
+           raft_probe_find(reading, RAFT_RECIPE_TERM) != RAFT_RECIPE_STEPS_MAX;
 }
 
 /* Reports what has changed. A role or leader that becomes unknown is no change. */
@@ -95,19 +97,19 @@ static void tell_observers(void)
         return;
     }
     probes_status(&now);
-    if (raft_spec_is_watched(reading.spec)) {
-        uint32_t index = raft_probe_find(&reading, RAFT_RECIPE_ROLE) % RAFT_RECIPE_STEPS_MAX;
+    if (raft_spec_is_watched(reading->spec)) {
+        uint32_t index = raft_probe_find(reading, RAFT_RECIPE_ROLE) % RAFT_RECIPE_STEPS_MAX;
         watch_terms(&now, runs[index].read_ms);
     }
     const struct raft_status *core = &now.core;
-    bool is_old = reading.is_term_old && core->role == RAFT_ROLE_FOLLOWER;
+    bool is_old = reading->is_term_old && core->role == RAFT_ROLE_FOLLOWER;
     raft_term term = (now.unknown & RAFT_SHM_LOOSE_TERM) == 0 && !is_old ? core->term : 0;
     bool is_new_term = term != told.core.term && term != 0;
     bool is_new_role = /* The event of the role also carries a new term. */
         (now.unknown & RAFT_KNOWN_ROLE) == 0 && (core->role != told.core.role || is_new_term);
     bool is_new_leader = (now.unknown & RAFT_KNOWN_LEADER) == 0 && core->leader != told.core.leader;
-    bool is_same_probe = !has_loose_terms() && raft_probe_find(&reading, RAFT_RECIPE_LEADER) ==
-                                                   raft_probe_find(&reading, RAFT_RECIPE_TERM);
+    bool is_same_probe = !has_loose_terms() && raft_probe_find(reading, RAFT_RECIPE_LEADER) ==
+                                                   raft_probe_find(reading, RAFT_RECIPE_TERM);
     bool is_changed = is_new_term || is_new_role || is_new_leader || now.unknown != told.unknown ||
                       core->commit != told.core.commit || now.applied != told.applied ||
                       core->config_index != told.core.config_index ||
@@ -141,7 +143,7 @@ static void note_trouble(struct raft_json *note)
     char text[RAFT_SHM_CAUSE_TEXT] = "";
     char said[100];
     for (uint32_t i = 0; i < probes.recipe.probes_count && text[0] == 0; i++) {
-        const struct raft_probe_source *source = &reading.sources[i];
+        const struct raft_probe_source *source = &reading->sources[i];
         const struct probe_run *run = &runs[i];
         const char *seen = source->has_failed ? run->failure : run->answer;
         raft_text_escape((struct raft_span){seen, strcspn(seen, "\n")}, said, sizeof said);
@@ -153,7 +155,7 @@ static void note_trouble(struct raft_json *note)
             (void)snprintf(text, sizeof text, "its probe ended with an error: %s", said);
         }
         for (size_t k = 0; k < sizeof needed / sizeof needed[0] && run->read_ms != 0; k++) {
-            if (text[0] == 0 && raft_probe_find(&reading, needed[k]) == i &&
+            if (text[0] == 0 && raft_probe_find(reading, needed[k]) == i &&
                 (source->had >> needed[k] & 1) == 0) {
                 (void)snprintf(text, sizeof text, "the rule for %s finds nothing in its answer",
                                raft_recipe_rule_name(needed[k]));
@@ -170,10 +172,10 @@ void probes_write_note(void)
     const char *cause = "";
     uint64_t read_ms = raft_clock_ms(); /* No reading is older. */
     raft_json_add_bool(note, "set_up", probes.is_set_up);
-    raft_json_add_string(note, "answers_as", probes.answers_as);
+    identity_add_to_note(note);
     members_add_to_note(note);
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
-        const struct raft_probe_source *source = &reading.sources[i];
+        const struct raft_probe_source *source = &reading->sources[i];
         const struct probe_run *run = &runs[i];
         struct raft_json *probe = raft_json_add_object(list, NULL);
         struct raft_json *read = raft_json_add_object(probe, "read");
@@ -198,9 +200,8 @@ void probes_write_note(void)
         }
     }
     raft_json_add_string(note, "cause", cause);
-    raft_json_add_string(note, "other_leader", raft_probe_other_leader(&reading));
+    raft_json_add_string(note, "other_leader", raft_probe_other_leader(reading));
     raft_json_add_count(note, "read_ms", read_ms);
-    identity_judge(note);
     watch_leaders(note);
     note_trouble(note);
     (void)adapter_write_note(RAFT_SHM_NOTE_PROBED, adapter.slot, note); /* The next one follows. */
@@ -210,14 +211,14 @@ void probes_write_note(void)
 /* Learns from the notes of all nodes their `self`, and whether `setup` has succeeded. */
 static void read_notes(void)
 {
-    const struct raft_spec *spec = reading.spec;
+    const struct raft_spec *spec = reading->spec;
     char path[PATH_MAX];
-    bool has_self = raft_probe_find(&reading, RAFT_RECIPE_SELF) != RAFT_RECIPE_STEPS_MAX;
+    bool has_self = raft_probe_find(reading, RAFT_RECIPE_SELF) != RAFT_RECIPE_STEPS_MAX;
     for (uint32_t i = 0; i < spec->nodes_count && (has_self || !probes.is_set_up); i++) {
         struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
         const char *self = raft_json_string(note, "self", NULL);
         if (self != NULL) {
-            (void)snprintf(reading.selves[i], sizeof reading.selves[i], "%s", self);
+            (void)snprintf(reading->selves[i], sizeof reading->selves[i], "%s", self);
         }
         probes.is_set_up |= raft_json_bool(note, "set_up", false);
         raft_json_free(&note);
@@ -245,7 +246,7 @@ static void take_lines(uint32_t index, struct raft_span piece)
             run->line[run->line_bytes++] = *at;
         } else if (*at == '\n') {
             struct raft_probe_text text = {.bytes = {run->line, run->line_bytes}};
-            if (text.bytes.bytes < LINE_BYTES && raft_probe_take(&reading, index, &text)) {
+            if (text.bytes.bytes < LINE_BYTES && raft_probe_take(reading, index, &text)) {
                 keep_answer(run, text.bytes);
                 tell_observers();
             }
@@ -269,7 +270,7 @@ void probes_take_output(struct raft_span text)
 static void follow_file(uint32_t index, bool is_first)
 {
     struct probe_run *run = &runs[index];
-    const struct raft_recipe_words words = {&probes.recipe, reading.spec, server.parts->self,
+    const struct raft_recipe_words words = {&probes.recipe, reading->spec, server.parts->self,
                                             .folder = adapter.common.folder};
     char *name = raft_recipe_text(&words, probes.recipe.probes[index].target);
     char text[READ_BYTES];
@@ -285,7 +286,7 @@ static void follow_file(uint32_t index, bool is_first)
     }
     ssize_t got = fd >= 0 ? pread(fd, text, sizeof text, run->offset) : -1;
     (void)snprintf(run->failure, sizeof run->failure, "%s", strerror(errno));
-    reading.sources[index].has_failed = got < 0;
+    reading->sources[index].has_failed = got < 0;
     raft_file_close(&fd);
     run->offset += got > 0 ? got : 0;
     run->due_ms = raft_clock_ms() + (got == READ_BYTES ? 0 : QUICK_MS);
@@ -293,36 +294,6 @@ static void follow_file(uint32_t index, bool is_first)
 }
 
 /* -- requests ---------------------------------------------------------------------------------- */
-
-/* Checks that the answer comes from the right server. Returns the problem, or NULL. */
-static const char *check_self(uint32_t index, struct raft_probe_answer *answer)
-{
-    static char text[96];
-    if (index != raft_probe_find(&reading, RAFT_RECIPE_SELF)) {
-        return NULL;
-    }
-    char *self = answer->failure == NULL
-                     ? raft_probe_field_read(reading.sources[index].rules.fields[RAFT_RECIPE_SELF],
-                                             &answer->text)
-                     : NULL;
-    raft_id other = probes.recipe.has_rest ? 0 : identity_find_same_self(self != NULL ? self : "");
-    const char *why = NULL;
-    if (other != 0) {
-        (void)snprintf(
-            text, sizeof text,
-            "it reports the same self as n%u: check their addresses and the rule for self", other);
-        why = text;
-    } else if (probes.recipe.has_rest && answer->text.status == 421) {
-        why = "a node of another cluster answers at its HTTP address";
-    } else if (probes.recipe.has_rest && self != NULL && raft_text_node(self) != reading.id) {
-        why = "another node answers at its HTTP address";
-    } else if (probes.recipe.has_rest && self == NULL && answer->failure == NULL &&
-               answer->text.status != 401 && answer->text.status != 403) {
-        why = "the answer at its HTTP address names no node";
-    }
-    free(self);
-    return why;
-}
 
 /* Keeps why an answer is of no use, or what a raftnode says of its trouble. */
 static void take_cause(struct probe_run *run, const struct raft_probe_answer *answer,
@@ -351,6 +322,22 @@ static void take_cause(struct probe_run *run, const struct raft_probe_answer *an
     }
 }
 
+/* Repeats a probe whose answer came too early only after a new request for the cluster. */
+static void order_probes(uint32_t answered, bool is_early)
+{
+    uint32_t confirming = identity_find_probe();
+    for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
+        if (is_early && i == answered && i != confirming) {
+            runs[i].waits = runs[confirming].is_asking ? 2 : 1;
+        } else if (answered == confirming && runs[i].waits > 0) {
+            runs[i].waits--;
+        }
+        if (runs[i].waits > 0) {
+            runs[confirming].due_ms = 0;
+        }
+    }
+}
+
 static void take_answer(void *context, struct raft_probe_answer *answer)
 {
     struct probe_run *run = context;
@@ -359,30 +346,36 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     bool has_no_leader = (told.unknown & RAFT_KNOWN_LEADER) == 0 && told.core.leader == 0;
     uint64_t pause = has_no_leader ? QUICK_MS : probes.has_wire_facts ? WIRE_MS : CALM_MS;
     uint64_t slow_pause = PAUSE_FACTOR * (now - run->began_ms);
-    const char *wrong = check_self(index, answer);
-    answer->failure = wrong != NULL ? wrong : answer->failure;
-    reading.sources[index].is_error = !answer->is_success;
+    const char *wrong = identity_check(index, answer);
+    bool is_early = wrong != NULL && wrong[0] == 0;
+    if (wrong != NULL) {
+        keep_answer(run, answer->text.bytes);
+    }
+    answer->failure = wrong != NULL && !is_early ? wrong : answer->failure;
+    reading->sources[index].is_error = !answer->is_success;
     if (answer->failure != NULL) {
         run->read_ms = run->began_ms;
-        reading.sources[index].has_failed = true;
+        reading->sources[index].has_failed = true;
         (void)snprintf(run->failure, sizeof run->failure, "%s", answer->failure);
-    } else if (raft_probe_take(&reading, index, &answer->text)) {
+    } else if (!is_early && raft_probe_take(reading, index, &answer->text)) {
         run->read_ms = run->began_ms;
         keep_answer(run, answer->text.bytes);
         /* An error or a single slow answer may come from an outage. Its end must be seen soon. */
         pause = MAX(pause, MIN(slow_pause, answer->is_success ? run->slow_ms : CALM_MS));
         run->slow_ms = answer->is_success ? MIN(slow_pause, PROBE_MS) : run->slow_ms;
     } else {
-        pause = 1; /* The next answer must confirm this one. */
+        pause = is_early ? AGAIN_MS : 1; /* The next answer must confirm this one. */
     }
     /* While a command hangs, its old reading is shown. So it gets only the time that it needs. */
     run->limit_ms = (uint32_t)MAX(PROBE_MS, MIN(slow_pause, COMMAND_MS));
     run->status = answer->text.status;
-    take_cause(run, answer, wrong);
-    /* A rare answer is published at once, and so is one that other watchers must compare. */
-    noted_ms = pause >= WIRE_MS || identity_is_checked() ? 0 : noted_ms;
+    if (!is_early) {
+        take_cause(run, answer, wrong);
+    }
+    noted_ms = pause >= WIRE_MS ? 0 : noted_ms; /* A rare answer is published at once. */
     run->is_asking = false;
     run->due_ms = now + pause;
+    order_probes(index, is_early);
 }
 
 void probes_poll(void)
@@ -393,13 +386,13 @@ void probes_poll(void)
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         const struct raft_recipe_step *step = &probes.recipe.probes[i];
         struct probe_run *run = &runs[i];
-        if (is_output(i) || run->is_asking) {
+        if (is_output(i) || run->is_asking || run->waits > 0) {
             continue;
         }
         if (now >= run->due_ms && step->source == RAFT_RECIPE_FILE) {
             follow_file(i, false);
         } else if (now >= run->due_ms) {
-            const struct raft_probe_request request = {.until = reading.sources[i].rules.until,
+            const struct raft_probe_request request = {.until = reading->sources[i].rules.until,
                                                        .timeout_ms = run->limit_ms,
                                                        .done = take_answer,
                                                        .context = run};
@@ -432,8 +425,8 @@ static void note_unchecked(void)
     struct raft_json *note = raft_json_object();
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         if (probes.recipe.probes[i].source == RAFT_RECIPE_FILE &&
-            (i == raft_probe_find(&reading, RAFT_RECIPE_TERM) ||
-             i == raft_probe_find(&reading, RAFT_RECIPE_COMMIT))) {
+            (i == raft_probe_find(reading, RAFT_RECIPE_TERM) ||
+             i == raft_probe_find(reading, RAFT_RECIPE_COMMIT))) {
             raft_json_add_string(note, raft_live_name(RAFT_LIVE_MONOTONE),
                                  "the recipe reads the term or the commit index from a log");
         }
@@ -442,7 +435,7 @@ static void note_unchecked(void)
         raft_json_add_string(note, raft_live_name(RAFT_LIVE_ELECTION),
                              "the recipe reads no role, so a leader's term may be an old one");
     }
-    if (raft_spec_is_watched(reading.spec)) {
+    if (raft_spec_is_watched(reading->spec)) {
         raft_json_add_string(note, raft_live_name(RAFT_LIVE_MONOTONE),
                              "a node that runs elsewhere may restart unseen");
     }
@@ -454,9 +447,9 @@ static void note_unchecked(void)
 enum raft_error probes_open(struct parts *parts)
 {
     char path[PATH_MAX];
-    reading.recipe = &probes.recipe;
-    reading.spec = &parts->spec;
-    reading.id = adapter.common.id;
+    reading->recipe = &probes.recipe;
+    reading->spec = &parts->spec;
+    reading->id = adapter.common.id;
     start_ms = raft_clock_ms();
     enum raft_error error = raft_recipe_read(&parts->spec, "the recipe", &probes.recipe,
                                              parts->message, sizeof parts->message);
@@ -464,7 +457,7 @@ enum raft_error probes_open(struct parts *parts)
         if (is_output(i) && raft_spec_is_watched(&parts->spec)) {
             continue; /* There is no output, so the other probes give its fields. */
         }
-        if (!raft_probe_rules_init(&reading.sources[i].rules, &probes.recipe.probes[i],
+        if (!raft_probe_rules_init(&reading->sources[i].rules, &probes.recipe.probes[i],
                                    parts->message, sizeof parts->message)) {
             return RAFT_INVALID;
         }
@@ -495,6 +488,6 @@ void probes_close(void)
     clients_close();
     raft_json_free(&probes.members);
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
-        raft_probe_rules_finish(&reading.sources[i].rules);
+        raft_probe_rules_finish(&reading->sources[i].rules);
     }
 }

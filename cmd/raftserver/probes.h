@@ -16,6 +16,7 @@ enum { PROBE_MS = 2000, CLIENT_MS = 10000, COMMAND_MS = 30000 }; /* limits for a
 
 struct probes {
     struct raft_recipe recipe;
+    struct raft_probe_reading reading;
     struct raft_probe *asker;
     struct raft_json *members; /* the list of GET /members; NULL = none */
     bool has_one_port;         /* one of them has the same port number for Raft and HTTP */
@@ -23,7 +24,6 @@ struct probes {
     char founding[24];         /* the same; "" = none, or no answer */
     bool has_wire_facts;       /* the state comes from messages (wire.h), not from the probes */
     bool is_set_up; /* `setup` has succeeded at some node. Until then the role is unknown. */
-    char answers_as[RAFT_PROBE_VALUE_BYTES]; /* `self` in the last answer */
 };
 extern struct probes probes;
 
@@ -76,23 +76,17 @@ void watch_leaders(struct raft_json *note);
 
 /* -- identity.c -------------------------------------------------------------------------------- */
 
-/* Whether the server runs elsewhere and is no raftnode. */
-bool identity_is_checked(void);
-/* Compares the readings in this node's note with those of the others. May set its cause. */
-void identity_judge(struct raft_json *note);
-/* Returns why a request to this server may reach another cluster, as the end of a sentence about
- * the node; NULL = there is no such sign. It is "" if the node is
- * silent or does not lead: the client shows only the last reason, and that of the leader matters.
- */
-const char *identity_find_doubt(bool needs_leader);
-/* Returns the probe that must confirm the server before each request, or NULL. */
-const struct raft_recipe_step *identity_find_self_probe(void);
-/* Whether the server had this `self` when a majority last agreed with it. */
-bool identity_is_self(const char *self);
-/* Makes all fields unknown if the server seems to lead another cluster. */
+/* Returns the index of the probe that must confirm the cluster; RAFT_RECIPE_STEPS_MAX = none. */
+uint32_t identity_find_probe(void);
+/* Takes each answer of a probe. Returns why it may come from the wrong server; NULL = it counts,
+ * "" = ask again, after the probe for `cluster`. */
+const char *identity_check(uint32_t index, struct raft_probe_answer *answer);
+/* Returns why this answer of the probe for `cluster` does not confirm the server, as the end of a
+ * sentence about the node; NULL = it does. Without an answer, the last one is used. */
+const char *identity_find_doubt(struct raft_probe_answer *answer);
+/* Makes the numbers unknown if the server shows another cluster, or none, as a candidate may. */
 void identity_status(struct raft_node_status *status);
-/* Takes `self` of the last answer; "" = none. Returns another node that answers with it, or 0. */
-raft_id identity_find_same_self(const char *self);
+void identity_add_to_note(struct raft_json *note);
 
 /* -- stale.c ----------------------------------------------------------------------------------- */
 

@@ -18,7 +18,6 @@ static struct {
     uint64_t until_ms; /* when the last request began */
     uint64_t gap_ms;   /* when the node last came back after a possible restore; 0 = never */
     bool is_present;
-    bool is_last; /* the node has given no other answer since */
 } led;
 
 static bool has_state(uint32_t unknown)
@@ -59,7 +58,6 @@ static void note_leader(const struct raft_node_status *now, uint64_t read_ms, bo
     }
     led.until_ms = leads ? read_ms : led.until_ms;
     led.is_present = leads;
-    led.is_last = has_state(now->unknown) ? leads : led.is_last;
 }
 
 /* No id proves that a cluster is the same: a new etcd with the same members has the old one. A
@@ -97,7 +95,6 @@ void watch_leaders(struct raft_json *note)
 {
     static bool is_told;
     const struct raft_spec *spec = &server.parts->spec;
-    raft_json_add_bool(note, "led_last", led.is_last);
     raft_json_add_count(note, "led", led.term);
     raft_json_add_count(note, "from_ms", led.from_ms);
     raft_json_add_count(note, "until_ms", led.until_ms);

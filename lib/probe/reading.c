@@ -198,6 +198,27 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
     return found != 0 || !is_line;
 }
 
+bool raft_probe_has_state(const struct raft_probe_reading *reading, uint32_t index,
+                          struct raft_probe_text *text)
+{
+    struct raft_probe_source next = {.rules = reading->sources[index].rules};
+    enum raft_role role = RAFT_ROLE_FOLLOWER;
+    return (read_values(reading->recipe, &next, text, false) & ~BIT(CLUSTER)) != 0 &&
+           !(read_role(reading->recipe, next.values[RAFT_RECIPE_ROLE], &role) &&
+             role == RAFT_ROLE_CANDIDATE);
+}
+
+bool raft_probe_has_change(const struct raft_probe_reading *reading, uint32_t index,
+                           struct raft_probe_text *text)
+{
+    struct raft_probe_source next = reading->sources[index];
+    (void)read_values(reading->recipe, &next, text, false);
+    return next.has_failed || is_changed(reading, index, &next, RAFT_RECIPE_ROLE) ||
+           is_changed(reading, index, &next, RAFT_RECIPE_TERM) ||
+           is_changed(reading, index, &next, RAFT_RECIPE_LEADER) ||
+           is_changed(reading, index, &next, RAFT_RECIPE_SELF);
+}
+
 uint32_t raft_probe_find(const struct raft_probe_reading *reading, enum raft_recipe_rule rule)
 {
     uint32_t found = RAFT_RECIPE_STEPS_MAX;

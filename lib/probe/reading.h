@@ -57,6 +57,14 @@ struct raft_probe_reading {
 bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
                      struct raft_probe_text *text);
 
+/* Does this answer have a value, and another role than candidate? */
+bool raft_probe_has_state(const struct raft_probe_reading *reading, uint32_t index,
+                          struct raft_probe_text *text);
+
+/* Would this answer change the role, the term, the leader or `self`? */
+bool raft_probe_has_change(const struct raft_probe_reading *reading, uint32_t index,
+                           struct raft_probe_text *text);
+
 /* Returns the index of the probe that gives this field; RAFT_RECIPE_STEPS_MAX = none does. */
 uint32_t raft_probe_find(const struct raft_probe_reading *reading, enum raft_recipe_rule rule);
 

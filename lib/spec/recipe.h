@@ -37,7 +37,8 @@ enum { RAFT_RECIPE_REST_MARK = 0xff };
     X(LEADER, "leader")                                                                            \
     X(COMMIT, "commit")                                                                            \
     X(APPLIED, "applied")                                                                          \
-    X(SELF, "self") /* the server's own name for this node, as `leader` has it */
+    X(CLUSTER, "cluster") /* the same on all nodes, and on no other server */                      \
+    X(SELF, "self")       /* the server's own name for this node, as `leader` has it */
 #define RAFT_RECIPE_CLIENT_RULES(X)                                                                \
     X(OK, "ok")           /* put, cas, setup: it was done */                                       \
     X(VALUE, "value")     /* get */                                                                \

@@ -12,11 +12,15 @@ teardown() { cluster_down; }
   cluster_up 3 -f recipe.yaml
   run -2 raftctl connect recipe.yaml
   { sed '/^run\|^program/d' recipe.yaml; echo "nodes: [$(raftctl port --format '{host: {host}, port: {port}}')]"; } > far.yaml
+  run -2 raftctl -c far connect far.yaml
+  assert_output --partial "far.yaml has no rule for cluster"
+  sed -i "s/role:/cluster: '^', &/" far.yaml
   run -5 raftctl connect far.yaml
   assert_output --partial "is one of this machine"
   raftctl -c far connect far.yaml -t 60
   raftctl -c far connect far.yaml -t 60
   until_true raftctl -c far put colour blue
+  assert_equal "$(raftctl ls --json | json '["clusters"][0]["app"], value["clusters"][1]["timing"]')" "(None, None)"
   for command in "kill n1" "partition n1" freeze chaos "member remove n1" transfer; do
     # shellcheck disable=SC2086
     run -5 raftctl -c far $command
@@ -238,22 +242,22 @@ far_does() { { raftctl -c far "${@:2}" 2>&1 && echo "exit 0" || echo "exit $?"; 
   raftctl -c far down
 }
 
-# connect_folders COUNT RULES [SECONDS]: watches servers that answer with the files in n1, n2, ...
-connect_folders() {
+# describe_folders COUNT RULES: far.yaml has servers that answer with the files in n1, n2, ...
+describe_folders() {
   raftctl up "$1" -d -- python3 -m http.server -b 127.0.0.1 -d "$PWD/n{id}" '{port}'
   printf '%s\n' "probe: {http: 'GET {port}/status', $2}" "get: {http: 'GET {port}/{key}', value: '(.+)'}" \
     "put: {command: 'ln -s {value} $PWD/n{id}/{key}', ok: '^'}" \
     "nodes: [$(raftctl port --format '{host: {host}, port: {port}}')]" > far.yaml
-  raftctl -c far connect far.yaml -t "${3-60}"
 }
+connect_folders() { describe_folders "$@" && raftctl -c far connect far.yaml -t 60; }
 
-# serve_states: two servers that answer with what write_state NODE SELF ROLE TERM gives them.
-write_state() { echo "{\"self\": \"$2\", \"role\": \"$3\", \"term\": $4}" > new && mv new "$1/status"; }
+# serve_states: two servers that answer with what write_state NODE SELF ROLE TERM [CLUSTER] gives them.
+write_state() { echo "{\"self\": \"$2\", \"role\": \"$3\", \"term\": $4, \"cluster\": ${5-7}}" > new && mv new "$1/status"; }
 serve_states() {
   mkdir n1 n2
   write_state n1 a leader 3
   write_state n2 b follower 3
-  connect_folders 2 "role: .role, term: .term, self: .self"
+  connect_folders 2 "role: .role, term: .term, self: .self, cluster: .cluster"
 }
 far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
 
@@ -262,14 +266,11 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   echo '{"role": "follower", "leader": "n1"}' | tee n1/status > n3/status
   echo '{"role": "leader", "leader": "n1", "term": 3}' > n2/status
   echo blue | tee n1/colour > n2/colour
-  connect_folders 3 "role: .role, term: .term"
+  connect_folders 3 "role: .role, term: .term, cluster: '^'"
   until_true far_does "^blue exit 0" get colour --stale --at n1
   until_true far_does "^blue exit 0" get colour --at n2
   echo '{"role": "leader", "term": 9}' > new && mv new n3/status # Followers without a term do not decide this.
   until_true far_says status 'far: unknown, leader -'
-  until_true far_does "n2 is not the only node" get colour --at n2 -t 1
-  echo '{"role": "candidate"}' > new && mv new n3/status && cp n3/status new && mv new n1/status
-  until_true far_does "n2 has no majority that agrees" get colour --at n2 -t 1
   echo '{"role": "follower", "leader": "n1"}' > new && mv new n1/status && cp n1/status new && mv new n3/status
   raftctl -c far down
   cp n1/status new && mv new n2/status # They follow a server that is not in the file.
@@ -283,129 +284,91 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   raftctl -c far down
 }
 
-@test "connect: asks no server that has taken over an address, and does not believe its term" {
+@test "connect: neither shows nor asks a server of another cluster" {
   mkdir n1 n2 n3
   write_state n1 a leader 3
   write_state n2 b follower 3
-  write_state n3 c follower 3
-  echo blue > n3/colour
-  connect_folders 3 "role: .role, term: .term, self: .self"
-  until_true far_does "^blue exit 0" get colour --stale --at n3
-  write_state n3 c leader 9 # An emptied server can have its former name.
-  until_true far_does "n3 has no majority that agrees" get colour --at n3 -t 1
-  write_state n3 z leader 9
-  until_true far_says status 'n3: a server with another self answers'
-  until_true far_says status 'leader n1, term 3'
-  ends_unknown() { raftctl -c far timeline | grep -E '^n3 .* $'; }
-  until_true ends_unknown
-  until_true far_does "n3 has another self" get colour --stale --at n3 -t 1
-  write_state n3 z follower 3
-  raftctl -c far wait state n3=follower -t 60
-  until_true far_does "n3 has another self" get colour --stale --at n3 -t 1
-  write_state n3 c follower 3
-  until_true far_does "^blue exit 0" get colour --stale --at n3
-  raftctl -c far events | grep -E 'n3 +process +watcher: up'
+  write_state n3 a leader 9 8
+  connect_folders 3 "role: .role, term: .term, self: .self, cluster: .cluster"
+  for cluster in 8 null; do
+    until_true far_does "exit 0" put "before$cluster" 1 --via n3
+    write_state n3 a leader 9 "$cluster"
+    until_true far_does "n3 shows (another cluster|no value for cluster), so" put foreign 1 --at n3 -t 1
+    until_true far_does 'leader n1, term 3, .* 2/3 up.*n3: the rule for cluster finds' status
+    write_state n3 c follower 3
+    raftctl -c far wait state n3=follower -t 60
+    write_state n3 a leader 9 8
+  done
+  write_state n3 c candidate 9 null
+  until_true far_does 'term 3, .* 3/3 up.*n3 +up +candidate +- +- ' status
+  # The value stays when another one gets a majority, and when the watchers start again.
+  for node in n1 n2 n3; do write_state "$node" "$node" leader 9 8; done
+  until_true far_says status '0/3 up'
+  seq=$(raftctl -c far events --json | tail -n 1 | json '["seq"]')
+  raftctl -c far events --json | grep -F 'watcher: up' | grep -oP '"numbers":\[\d+,\K\d+' | xargs kill -KILL
+  raftctl -c far wait event 'another value than at first' --after "$seq" -t 60
+  run ! raftctl -c far put foreign 1 -t 1
+  assert_equal "$(echo n*/foreign)" 'n*/foreign'
+  run -0 raftctl -c far events
+  refute_output --partial "term 9"
   raftctl -c far down
-  # A server has answered even if the name of its leader fits no node.
-  sed -i 's/role: .role, term: .term, self: .self/leader: .self/' far.yaml
+  write_state n2 b follower 9 8 && write_state n3 c follower 9 8
+  raftctl -c far connect far.yaml -t 60
+  until_true far_does "exit 0" put last 1
+  raftctl -c far down
+}
+
+@test "connect: without a majority, shows only nodes that agree on the cluster, and asks none" {
+  mkdir n1 n2 n3
+  write_state n1 a follower 3
+  describe_folders 3 "role: .role, term: .term, cluster: .cluster"
   run -124 raftctl -c far connect far.yaml -t 1
-  until_true far_says status '3/3 up'
-  raftctl -c far down
-}
-
-@test "connect: without self, writes only to a leader that no other one contradicts" {
-  mkdir n1 n2 n3
-  write_state n1 a leader 3
-  write_state n2 b follower 3
-  write_state n3 c follower 3
-  connect_folders 3 "role: .role, term: .term"
-  until_true far_does "exit 0" put first 1 --via n3
-  until_true far_does "n1 leads, and n3 was asked exit 6" put second 1 --at n3 -t 1
-  write_state n3 z leader 3
-  until_true far_does "n3 is not the only node that says that it leads" get status --at n3 -t 1
-  until_true far_does "n1 is not the only node" get status --at n1 -t 1
-  run -6 raftctl -c far put third 1 -t 1
-  write_state n3 z leader 2 # The majority decides this.
-  until_true far_does "exit 0" put fourth 1 --via n3
-  assert_equal "$(echo n*/{first,second,third,fourth} | tr ' ' '\n' | grep -vF '*' | xargs)" "n1/first n1/fourth"
-  raftctl -c far down
-}
-
-@test "connect: a leader that begins beside another one neither makes it stale nor gets its requests" {
-  write_status() { echo "$2" > new && mv new "$1/status"; }
-  mkdir n1 n2 n3
-  write_status n1 '{"role": "leader", "term": 3}'
-  echo '{"role": "follower"}' | tee n2/status > n3/status
-  connect_folders 3 "role: .role, term: .term, commit: .commit"
-  write_status n3 '{"role": "leader"}'
-  until_true far_says status 'n3: it says that it leads, but the rule for term finds nothing'
-  until_true far_does "^ok +n1 .*exit 0" put first 1 --via n3
-  write_status n3 '{"role": "leader", "term": 9}'
-  until_true far_says status 'several nodes say that they lead'
-  for commit in 7 8; do # The second probe has begun while n3 led.
-    write_status n1 '{"role": "leader", "term": 3, "commit": '$commit'}'
-    raftctl -c far wait "commit>=$commit" -t 60
-  done
-  raftctl kill n1
-  raftctl -c far wait not up n1 -t 60
-  until_true far_says status 'n3: it began to lead beside another leader'
-  run -6 raftctl -c far put second 1 -t 1
-  write_status n1 '{"role": "follower"}'
-  raftctl start n1
   raftctl -c far wait state n1=follower -t 60
-  run -6 raftctl -c far put second 1 -t 1
-  run -0 raftctl -c far timeline
-  assert_line --regexp '^n1 [^S]*L[^S]*$'
+  until_true far_does "n1 shows a cluster that no majority has confirmed" get status --stale --at n1 -t 1
+  write_state n2 b follower 3 8
+  until_true far_does '0/3 up.*no value has a majority' status
+  write_state n3 c leader 3 8
+  raftctl -c far wait state n2=follower -t 60
+  until_true far_does 'leader n3, .* 2/3 up.*n1: the rule for cluster finds another value than' status
   raftctl -c far down
 }
 
-@test "connect: of two leaders of one term, none is asked when the other becomes silent" {
-  mkdir n1 n2 n3
-  write_state n1 a leader 3
-  write_state n2 b follower 3
-  write_state n3 z leader 3
-  connect_folders 3 "role: .role, term: .term, self: .self" 1 || true
-  until_true far_says check 'both lead term 3'
-  # The leader whose first answer came later is in doubt, and perhaps both.
-  first=$(raftctl -c far events --type role | awk '/leader/ { print; exit }' | grep -oE 'n[13]' | head -n 1)
-  raftctl kill "$first"
-  raftctl -c far wait not up "$first" -t 60
-  until_true far_says status 'it began to lead beside another leader'
-  run -6 raftctl -c far put first 1 -t 1
-  raftctl -c far down
-}
-
-@test "connect: followers that name the address of a dead leader confirm no other server there" {
-  write_node() { echo "{\"self\": \"$2\", \"role\": \"$3\", \"term\": $4, \"leader\": \"10.0.0.1\"}" > new && mv new "$1/status"; }
-  mkdir n1 n2 n3
-  write_node n1 a leader 2
-  write_node n2 b follower 2
-  write_node n3 c follower 2
-  connect_folders 3 "role: .role, term: .term, self: .self, leader: .leader" 1 || true
-  until_true far_does "exit 0" put first 1 -t 1
-  write_node n1 z leader 2
-  until_true far_says status 'n1: a server with another self answers'
-  run -6 raftctl -c far put second 1 -t 1
-  for node in n1=z=leader n2=b=follower n3=c=follower; do # It has won an election.
-    # shellcheck disable=SC2086
-    write_node ${node//=/ } 3
-  done
-  until_true far_does "exit 0" put third 1 -t 1
-  raftctl -c far down
-}
-
-@test "connect: reads self again before each request" {
-  # One answer has another self. If a repeated probe gets it, the test tries again.
-  cat > probe << 'END'
-if rm armed 2> /dev/null; then echo leader z; else echo leader a; fi
-END
-  printf '%s\n' "probe: {command: 'env -C $PWD sh probe', role: '^(\\w+)', self: ' (\\w+)'}" \
-    "put: {command: 'ln -sf {value} $PWD/{key}', ok: '^'}" "nodes: [{host: 127.0.0.1, port: 9101}]" > far.yaml
+# connect_script: one server whose answers are the files role and cluster. Its put runs on_put.
+connect_script() {
+  echo leader > role && echo a > cluster && touch on_put
+  echo 'if rm hold 2> /dev/null; then read -r _ < release; fi; cat cluster' > probe
+  printf '%s\n' "probe: [{command: 'cat $PWD/role', role: '(\\w+)'}, {command: 'env -C $PWD sh probe', cluster: '(\\w+)'}]" \
+    "put: {command: 'env -C $PWD sh -c \"ln -sf {value} {key}; sh on_put\"', ok: '^'}" \
+    "nodes: [{host: 127.0.0.1, port: 9101}]" > far.yaml
   raftctl -c far connect far.yaml -t 60
   until far_does "exit 0" put first 1; do poll_pause; done
-  is_refused() { rm -f second && touch armed && far_does "n1 has another self than before, so" put second 1 --at n1 -t 1; }
-  until is_refused; do poll_pause; done
+}
+
+@test "connect: reads the cluster before each request" {
+  connect_script
+  mkfifo release && touch hold # The repeated probe hangs, so it does not see the change.
+  while [[ -e hold ]]; do poll_pause; done
+  echo z > new && mv new cluster
+  run ! raftctl -c far put second 1 -t 1
   [[ ! -L second ]]
+  raftctl -c far down
+}
+
+@test "connect: does not acknowledge a write if the server has changed meanwhile" {
+  connect_script
+  echo 'echo z > new && mv new cluster' > on_put
+  far_does "shows another cluster after the request.*exit 7" put second 1 -t 60
+  raftctl -c far down
+}
+
+@test "connect: confirms the cluster before it shows a change that another probe has read" {
+  connect_script
+  # The next answer for the role is the first one of another server.
+  rm role && mkfifo role
+  { echo z > new && mv new cluster && echo follower > new && mv new role && echo follower; } > role
+  until far_says status 'finds another value than at first' && ! far_says status LEADER; do poll_pause; done
+  run -0 raftctl -c far events
+  refute_output --partial follower
   raftctl -c far down
 }
 
@@ -485,7 +448,7 @@ END
 }
 
 @test "connect: without terms, the timeline shows the leader that a majority names" {
-  printf '%s\n' "probe: [{command: 'cat $PWD/n{id}', leader: '(n.)'}, {command: 'echo n{id}', self: '(n.)'}]" \
+  printf '%s\n' "probe: [{command: 'cat $PWD/n{id}', leader: '(n.)'}, {command: 'echo n{id}', self: '(n.)', cluster: n}]" \
     "nodes: [$(printf '{host: 127.0.0.1, port: %s},' 9101 9102) {host: 127.0.0.1, port: 9103}]" > far.yaml
   echo n1 | tee n1 n2 > n3
   raftctl -c far connect far.yaml -t 60

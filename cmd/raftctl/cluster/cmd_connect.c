@@ -12,6 +12,7 @@
 #include "cluster/clusters.h"
 #include "cluster/remove.h"
 #include "cluster/up.h"
+#include "spec/recipe.h"
 #include "status/probes_print.h"
 #include "status/status_json.h"
 #include "status/status_table.h"
@@ -83,6 +84,25 @@ static void describe_own(const struct call *call, const struct raft_spec *own,
     }
 }
 
+static void need_cluster_rule(const struct call *call, const char *path,
+                              const struct raft_spec *spec)
+{
+    static struct raft_recipe recipe;
+    char message[PATH_MAX + 256];
+    uint32_t i = 0;
+    must_succeed(call, raft_recipe_read(spec, path, &recipe, message, sizeof message), message);
+    while (i < recipe.probes_count && recipe.probes[i].rules[RAFT_RECIPE_CLUSTER][0] == 0) {
+        i++;
+    }
+    if (i == recipe.probes_count || recipe.probes[i].source == RAFT_RECIPE_FILE) {
+        fatal(call, EXIT_USAGE,
+              "%s has no rule for cluster in a probe by http, tcp or command. raftctl needs it to "
+              "notice a server of another cluster at one of the addresses. raftctl-servers(7) has "
+              "it for etcd, Consul, NATS and ZooKeeper. With cluster: '^', any server is trusted",
+              path);
+    }
+}
+
 static const struct raft_spec_file *read_file(const struct call *call, const char *path)
 {
     static struct raft_spec own;
@@ -102,6 +122,7 @@ static const struct raft_spec_file *read_file(const struct call *call, const cha
               "of nodes and without run",
               path);
     }
+    need_cluster_rule(call, path, &file->spec);
     return file;
 }
 

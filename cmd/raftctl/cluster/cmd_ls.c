@@ -5,6 +5,7 @@
 #include "cluster/cluster_file.h"
 #include "cluster/clusters.h"
 #include "print.h"
+#include "spec/recipe.h"
 
 static int run_ls(struct call *call);
 
@@ -40,6 +41,8 @@ static void add_cluster(const struct call *call, const char *name, bool is_curre
                               : is_unknown ? RAFT_HEALTH_UNKNOWN
                                            : RAFT_HEALTH_DOWN;
     const char *state = runs ? raft_health_text(health) : is_unknown ? "not watched" : "stopped";
+    bool is_server =
+        readable && spec.recipe[0] != 0 && (raft_recipe_lacks(&spec) & RAFT_CAN_ASK_LEADER) != 0;
     char up[16] = "-";
     if (!is_unknown) {
         snprintf(up, sizeof up, "%u", view->up);
@@ -50,8 +53,8 @@ static void add_cluster(const struct call *call, const char *name, bool is_curre
     table_add(table, runs ? GREEN : DIM, "%s%s", state, view->frozen ? ", FROZEN" : "");
     table_add(table, PLAIN, "%s/%u", up, nodes);
     table_add(table, PLAIN, view->leader != 0 ? "n%u" : "-", view->leader);
-    table_add(table, PLAIN, "%s", readable ? spec.app : "?");
-    table_add(table, PLAIN, "%s", readable ? spec.timing : "?");
+    table_add(table, PLAIN, "%s", is_server ? "-" : readable ? spec.app : "?");
+    table_add(table, PLAIN, "%s", is_server ? "-" : readable ? spec.timing : "?");
 
     struct raft_json *json = raft_json_add_object(list, NULL);
     raft_json_add_string(json, "name", name);
@@ -66,8 +69,8 @@ static void add_cluster(const struct call *call, const char *name, bool is_curre
         raft_json_add_integer(json, "up", view->up);
     }
     raft_json_add_id(json, "leader", 'n', view->leader);
-    raft_json_add_string(json, "app", readable ? spec.app : NULL);
-    raft_json_add_string(json, "timing", readable ? spec.timing : NULL);
+    raft_json_add_string(json, "app", readable && !is_server ? spec.app : NULL);
+    raft_json_add_string(json, "timing", readable && !is_server ? spec.timing : NULL);
     call_close(&one);
 }
 
