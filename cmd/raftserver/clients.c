@@ -31,7 +31,8 @@ enum { SETUP_PATIENCE_MS = 10000 }; /* then an event says why it has not succeed
 
 struct kv_request {
     bool is_open;
-    bool is_sent; /* to the server */
+    bool is_stale; /* a read that a follower may answer */
+    bool is_sent;  /* to the server */
     int step;
     raft_node_done done; /* of a client over HTTP; NULL = one that sends packets */
     void *context;
@@ -341,16 +342,18 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
 
 /* False if a request may go to the wrong cluster; `why` then says so. `answer` is that of
  * identity_find_doubt(). */
-static bool may_ask(struct raft_probe_answer *answer, char why[TEXT_BYTES])
+static bool may_ask(const struct kv_request *request, struct raft_probe_answer *answer,
+                    char why[TEXT_BYTES])
 {
     raft_id other = members_find_other_founding();
     const char *doubt = identity_find_doubt(answer);
+    doubt = doubt != NULL ? doubt : identity_find_wrong_role(request->is_stale);
     if (other != 0) {
         (void)snprintf(why, TEXT_BYTES,
                        "n%u and n%u have the data of different foundings, so no request is sent. "
                        "See WHEN A NODE NEEDS YOU in raftctl-hosts(7)",
                        adapter.common.id, other);
-    } else if (doubt != NULL) {
+    } else if (doubt != NULL && doubt[0] != 0) {
         (void)snprintf(why, TEXT_BYTES, "n%u %s, so it gets no request", adapter.common.id, doubt);
     }
     return other == 0 && doubt == NULL;
@@ -379,10 +382,10 @@ static void take_cluster_before(void *context, struct raft_probe_answer *answer)
 {
     struct kv_request *request = context;
     const struct raft_span command = request->kept;
-    char why[TEXT_BYTES];
+    char why[TEXT_BYTES] = "";
     request->is_open = false;
     open_count--;
-    if (may_ask(answer, why)) {
+    if (may_ask(request, answer, why)) {
         send_command(request, command);
     } else {
         finish(request, RAFT_REPLY_NO_LEADER, (struct raft_span){why, strlen(why)});
@@ -416,7 +419,7 @@ static void begin(struct kv_request *wanted, struct raft_span command)
         finish(wanted, RAFT_REPLY_BUSY, (struct raft_span){why, strlen(why)});
         return;
     }
-    if (!may_ask(NULL, why)) {
+    if (!may_ask(wanted, NULL, why)) {
         finish(wanted, RAFT_REPLY_NO_LEADER, (struct raft_span){why, strlen(why)});
         return;
     }
@@ -442,6 +445,7 @@ void clients_receive(const struct raft_packet *packet, const struct raft_address
     const struct raft_request *asked = &packet->request;
     struct raft_node_status now;
     struct kv_request wanted = {
+        .is_stale = asked->read == RAFT_READ_LOCAL,
         .reply = {.kind = RAFT_PACKET_REPLY, .id = packet->id, .reply.seq = asked->seq},
         .address = *from};
     memcpy(wanted.reply.reply.client, asked->client, sizeof asked->client);

@@ -14,12 +14,14 @@
 #include "probes.h"
 #include "raft/known.h"
 #include "shm/notes.h"
+#include "view/contact.h"
 
 /* Values of `cluster` are hashes, because they may be long. 0 = none. */
-static uint64_t shown;                          /* in the last answer */
-static uint64_t pinned;                         /* the right one */
-static bool is_asked;                           /* the probe for `cluster` has answered or failed */
-static bool has_failed;                         /* its last request */
+static uint64_t shown;  /* in the last answer */
+static uint64_t pinned; /* the right one */
+static bool is_same;    /* the server has shown the right one, and answered ever since */
+static bool is_asked;   /* the probe for `cluster` has answered or failed */
+static bool has_failed; /* its last request */
 static char answers_as[RAFT_PROBE_VALUE_BYTES]; /* `self` in the last answer */
 
 uint32_t identity_find_probe(void)
@@ -62,35 +64,30 @@ void identity_add_to_note(struct raft_json *note)
     raft_json_add_count(note, "cluster_pinned", pinned);
 }
 
-/* Takes the right value from any note, or from a majority. Without one, the answer counts if no
- * other node contradicts it. The result is that of identity_check(). */
+/* Takes the right value from any note, or from a majority. Returns as identity_check() does. */
 static const char *compare_with_others(void)
 {
     const struct raft_spec *spec = &server.parts->spec;
     uint32_t same = 1;
     uint32_t asked = 1;
-    bool is_contradicted = false;
     for (uint32_t i = 0; i < spec->nodes_count && pinned == 0; i++) {
         struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
-        uint64_t other = (uint64_t)raft_json_integer(note, "cluster_shown", 0);
         pinned = (uint64_t)raft_json_integer(note, "cluster_pinned", 0);
         if (spec->nodes[i].slot != adapter.slot) {
             asked += raft_json_bool(note, "is_asked", false);
-            same += other == shown;
-            is_contradicted |= other != 0 && other != shown;
+            same += (uint64_t)raft_json_integer(note, "cluster_shown", 0) == shown;
         }
         raft_json_free(&note);
     }
     pinned = pinned == 0 && same > spec->nodes_count / 2 ? shown : pinned;
-    if (pinned != 0) {
-        return shown == pinned ? NULL
-                               : "the rule for cluster finds another value than at first (if that "
-                                 "is right, type raftctl down and connect again)";
+    if (pinned == 0) {
+        return asked < spec->nodes_count
+                   ? ""
+                   : "it answers, but no majority has shown the same value for cluster yet";
     }
-    return asked < spec->nodes_count ? ""
-           : is_contradicted ? "the rule for cluster finds another value at another node, and no "
-                               "value has a majority"
-                             : NULL;
+    return shown == pinned ? NULL
+                           : "the rule for cluster finds another value than the majority had (if "
+                             "that is right, type raftctl down and connect again)";
 }
 
 static const char *check_cluster(uint32_t index, struct raft_probe_answer *answer)
@@ -104,6 +101,7 @@ static const char *check_cluster(uint32_t index, struct raft_probe_answer *answe
         shown = value;
         has_failed = answer->failure != NULL;
         is_asked = true;
+        is_same &= !has_failed;
         if (is_new) {
             probes_write_note(); /* for the other nodes */
         }
@@ -113,15 +111,18 @@ static const char *check_cluster(uint32_t index, struct raft_probe_answer *answe
     }
     if (shown != 0) {
         why = compare_with_others();
+        is_same = why == NULL;
     } else if (has_failed) {
-        why = "its probe for cluster has failed";
-    } else if (raft_probe_has_state(&probes.reading, index, &answer->text)) {
-        why = "the rule for cluster finds nothing in its answer";
+        why = "it answers, but not the probe for cluster";
+    } else if (!is_same || raft_probe_has_state(&probes.reading, index, &answer->text)) {
+        why = "it answers, but the rule for cluster finds nothing (raftctl config -v FILE shows "
+              "the answer)";
     }
     /* The server may have changed since `cluster` was read. Then both probes are repeated. */
     is_repeated[index] =
         index != own && !is_repeated[index] &&
         (why != NULL || raft_probe_has_change(&probes.reading, index, &answer->text));
+    is_same &= why == NULL || is_repeated[index];
     return is_repeated[index] || !is_asked ? "" : why;
 }
 
@@ -140,8 +141,8 @@ static raft_id find_same_self(const char *self)
         uint64_t bit = UINT64_C(1) << spec->nodes[i].slot;
         struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
         if (note != NULL && spec->nodes[i].slot != adapter.slot) {
-            bool is_same = strcmp(raft_json_string(note, "answers_as", ""), self) == 0;
-            same = is_same ? same | bit : same & ~bit;
+            bool is_equal = strcmp(raft_json_string(note, "answers_as", ""), self) == 0;
+            same = is_equal ? same | bit : same & ~bit;
         }
         other = (same & bit) != 0 ? spec->nodes[i].id : other;
         raft_json_free(&note);
@@ -185,14 +186,6 @@ const char *identity_check(uint32_t index, struct raft_probe_answer *answer)
     return why;
 }
 
-void identity_status(struct raft_node_status *status)
-{
-    if (shown != 0 ? pinned != 0 && shown != pinned : is_asked && !has_failed) {
-        status->core.term = status->core.commit = status->applied = 0;
-        status->unknown |= RAFT_KNOWN_TERM | RAFT_KNOWN_COMMIT | RAFT_KNOWN_APPLIED;
-    }
-}
-
 const char *identity_find_doubt(struct raft_probe_answer *answer)
 {
     if (identity_find_probe() == RAFT_RECIPE_STEPS_MAX) {
@@ -205,4 +198,43 @@ const char *identity_find_doubt(struct raft_probe_answer *answer)
            : pinned == 0     ? "shows a cluster that no majority has confirmed yet"
            : value != pinned ? "shows another cluster"
                              : NULL;
+}
+
+/* Some servers show no role but that of the leader. */
+static bool agrees(const struct raft_view_node *leader, const struct raft_view_node *node)
+{
+    bool has_terms =
+        raft_view_knows(node, RAFT_KNOWN_TERM) && raft_view_knows(leader, RAFT_KNOWN_TERM);
+    return !node->is_silent && (!has_terms || node->node.term == leader->node.term) &&
+           (raft_view_follows(leader, node) || !raft_view_knows(node, RAFT_KNOWN_ROLE));
+}
+
+/* A copy of a server that leads a cluster of its own has the right value. So a majority must follow
+ * it, and in its term: they may not have noticed the end of the server that it has replaced. */
+const char *identity_find_wrong_role(bool may_follow)
+{
+    static struct raft_view view;
+    if (identity_find_probe() == RAFT_RECIPE_STEPS_MAX ||
+        (raft_probe_find(&probes.reading, RAFT_RECIPE_ROLE) == RAFT_RECIPE_STEPS_MAX &&
+         raft_probe_find(&probes.reading, RAFT_RECIPE_LEADER) == RAFT_RECIPE_STEPS_MAX)) {
+        return NULL;
+    }
+    raft_view_read(adapter.shm, &view);
+    const struct raft_view_node *own = raft_view_find(&view, adapter.common.id);
+    const struct raft_view_node *leader = raft_view_find(&view, view.leader);
+    uint32_t count = 0;
+    for (const struct raft_view_node *node = view.nodes;
+         leader != NULL && node < view.nodes + view.nodes_count; node++) {
+        count += node == leader || agrees(leader, node);
+    }
+    if (own == NULL) {
+        return "";
+    }
+    if (leader != NULL && count >= view.quorum &&
+        (own == leader || (may_follow && agrees(leader, own)))) {
+        return NULL;
+    }
+    return raft_view_has_role(own, RAFT_ROLE_LEADER) ? "says that it leads, but no majority agrees"
+           : may_follow                              ? "is not seen to follow a leader"
+                                                     : "";
 }

@@ -67,7 +67,6 @@ void probes_status(struct raft_node_status *status)
     raft_probe_conclude(reading, status);
     status->unknown |= RAFT_SHM_POLLED;
     members_status(status);
-    identity_status(status);
     if (!probes.is_set_up) {
         status->core.role = RAFT_ROLE_FOLLOWER;
         status->core.leader = 0;

@@ -84,8 +84,9 @@ const char *identity_check(uint32_t index, struct raft_probe_answer *answer);
 /* Returns why this answer of the probe for `cluster` does not confirm the server, as the end of a
  * sentence about the node; NULL = it does. Without an answer, the last one is used. */
 const char *identity_find_doubt(struct raft_probe_answer *answer);
-/* Makes the numbers unknown if the server shows another cluster, or none, as a candidate may. */
-void identity_status(struct raft_node_status *status);
+/* The same for the role of the server. "" = it does not lead: the client shows only the last
+ * reason, and that of the leader matters. */
+const char *identity_find_wrong_role(bool may_follow);
 void identity_add_to_note(struct raft_json *note);
 
 /* -- stale.c ----------------------------------------------------------------------------------- */

@@ -18,6 +18,8 @@ enum { ROUTINE_AGAIN = 8 };
 #define TOGETHER_NS UINT64_C(50000000)
 /* The same for changes of the network: one command may end a fault and make another. */
 #define AT_ONCE_NS UINT64_C(1000000)
+/* The same for roles: each node is probed at its own moment. */
+#define PROBED_NS UINT64_C(1000000000)
 
 static bool joins_last(const struct raft_recording *recording, const struct raft_fact *fact);
 static bool extends_own_fact(struct raft_recording *recording, const struct raft_fact *fact);
@@ -143,7 +145,7 @@ static bool joins_last(const struct raft_recording *recording, const struct raft
     case RAFT_FACT_MEMBERS:
         return last->number != 0 && fact->number != 0;
     case RAFT_FACT_ROLE:
-        return fact->way != RAFT_SCENE_LEADER;
+        return fact->way != RAFT_SCENE_LEADER && age <= PROBED_NS;
     case RAFT_FACT_LEARN:
     case RAFT_FACT_SNAPSHOT:
         return last->last == fact->last;

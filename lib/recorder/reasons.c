@@ -110,8 +110,8 @@ static bool explain_unknown(const struct present *present, struct raft_reason *r
     if (answering > 0 && answering < present->view->quorum) {
         *reason = (struct raft_reason){.kind = RAFT_REASON_STARTING};
         (void)snprintf(reason->text, sizeof reason->text,
-                       "It is not known who leads: only %u of %u nodes %s.", answering,
-                       present->view->nodes_count, answering == 1 ? "answers" : "answer");
+                       "It is not known who leads: only %u of %u nodes %s a usable answer.",
+                       answering, present->view->nodes_count, answering == 1 ? "gives" : "give");
         return true;
     }
     if (!raft_view_can(present->view, RAFT_CAN_CUT)) { /* The nodes are servers. */
@@ -121,7 +121,7 @@ static bool explain_unknown(const struct present *present, struct raft_reason *r
                        names_other                   ? "the named leader matches no node"
                        : leaders > 1                 ? "several nodes say that they lead"
                        : names_silent(present->view) ? "the named leader does not answer"
-                       : answering == 0              ? "no node answers"
+                       : answering == 0              ? "no node gives a usable answer"
                                                      : "no probe shows it");
         return true;
     }

@@ -144,7 +144,7 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
     *cause = (struct raft_shm_cause){.kind = RAFT_SHM_CAUSE_NONE};
     if ((record->unknown & RAFT_SHM_SILENT) != 0) {
         cause->kind = RAFT_SHM_CAUSE_SILENT;
-        write_text(cause->text, "its last probe has failed, so its values are old");
+        write_text(cause->text, "its probe has no usable answer, so its values are old");
         write_text(cause->more, "raftctl config shows the probes.");
     } else if (record->disk_full != 0) {
         cause->kind = RAFT_SHM_CAUSE_DISK_FULL;

@@ -360,9 +360,11 @@ static void judge_nodes(struct raft_view *view)
                         (!raft_view_is_polled(node) || !raft_view_can(view, RAFT_CAN_CONTROL));
         node->stale_leader =
             leads && node->id != view->leader && !may_lead && !raft_view_is_contested(view);
-        node->lag = raft_view_knows(node, RAFT_KNOWN_COMMIT) && !may_be_foreign(view, node)
-                        ? (int64_t)(view->commit - node->node.commit)
-                        : -1;
+        bool is_old = (node->node.unknown & RAFT_SHM_SILENT) != 0;
+        node->lag =
+            raft_view_knows(node, RAFT_KNOWN_COMMIT) && !is_old && !may_be_foreign(view, node)
+                ? (int64_t)(view->commit - node->node.commit)
+                : -1;
         node->heartbeat_age_ms = -1;
         if (!leads && raft_view_is_current(node) && node->node.heard != 0) {
             raft_time age = view->now > node->node.heard ? view->now - node->node.heard : 0;

@@ -294,19 +294,23 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
     until_true far_does "exit 0" put "before$cluster" 1 --via n3
     write_state n3 a leader 9 "$cluster"
     until_true far_does "n3 shows (another cluster|no value for cluster), so" put foreign 1 --at n3 -t 1
-    until_true far_does 'leader n1, term 3, .* 2/3 up.*n3: the rule for cluster finds' status
+    until_true far_does 'leader n1, term 3, .* 2/3 up.*n3: .*the rule for cluster finds' status
     write_state n3 c follower 3
     raftctl -c far wait state n3=follower -t 60
-    write_state n3 a leader 9 8
   done
+  write_state n3 a leader 9 8
+  raftctl -c far wait not up n3 -t 60
+  # A candidate without a value counts only if it has shown the right one before.
   write_state n3 c candidate 9 null
-  until_true far_does 'term 3, .* 3/3 up.*n3 +up +candidate +- +- ' status
+  until_true far_does '2/3 up.*n3: it answers, but the rule for cluster finds nothing' status
+  write_state n2 b candidate 3 null
+  until_true far_does '2/3 up.*n2 +up +candidate' status
   # The value stays when another one gets a majority, and when the watchers start again.
   for node in n1 n2 n3; do write_state "$node" "$node" leader 9 8; done
   until_true far_says status '0/3 up'
   seq=$(raftctl -c far events --json | tail -n 1 | json '["seq"]')
   raftctl -c far events --json | grep -F 'watcher: up' | grep -oP '"numbers":\[\d+,\K\d+' | xargs kill -KILL
-  raftctl -c far wait event 'another value than at first' --after "$seq" -t 60
+  raftctl -c far wait event 'another value than the majority' --after "$seq" -t 60
   run ! raftctl -c far put foreign 1 -t 1
   assert_equal "$(echo n*/foreign)" 'n*/foreign'
   run -0 raftctl -c far events
@@ -318,18 +322,34 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   raftctl -c far down
 }
 
-@test "connect: without a majority, shows only nodes that agree on the cluster, and asks none" {
+@test "connect: without a majority, shows and asks no node" {
   mkdir n1 n2 n3
   write_state n1 a follower 3
   describe_folders 3 "role: .role, term: .term, cluster: .cluster"
   run -124 raftctl -c far connect far.yaml -t 1
-  raftctl -c far wait state n1=follower -t 60
+  until_true far_does '0/3 up.*n1: it answers, but no majority' status
   until_true far_does "n1 shows a cluster that no majority has confirmed" get status --stale --at n1 -t 1
   write_state n2 b follower 3 8
-  until_true far_does '0/3 up.*no value has a majority' status
+  until_true far_does '0/3 up.*n2: it answers, but no majority' status
   write_state n3 c leader 3 8
   raftctl -c far wait state n2=follower -t 60
   until_true far_does 'leader n3, .* 2/3 up.*n1: the rule for cluster finds another value than' status
+  raftctl -c far down
+}
+
+@test "connect: asks no copy that leads a cluster of its own" {
+  write_node() { echo "{\"self\": \"$1\", \"leader\": \"$2\", \"term\": $3}" > new && mv new "$1/status"; }
+  mkdir n1 n2 n3
+  for node in n1 n2 n3; do write_node "$node" n1 2; done
+  connect_folders 3 "leader: .leader, term: .term, self: .self, cluster: '^'"
+  until_true far_does "n1 leads, and n3 was asked exit 6" put copy 1 --at n3 -t 1
+  write_node n2 n2 3
+  until_true far_does "n2 says that it leads, but no majority agrees" get status --stale --at n2 -t 1
+  until_true far_does "^ok +n1" put first 1 --via n2
+  write_node n1 n1 3 # n3 still names n1.
+  until_true far_does "n1 says that it leads, but no majority agrees" get status --at n1 -t 1
+  run ! raftctl -c far put copy 1 -t 1
+  assert_equal "$(echo n*/copy)" 'n*/copy'
   raftctl -c far down
 }
 
@@ -366,7 +386,7 @@ connect_script() {
   # The next answer for the role is the first one of another server.
   rm role && mkfifo role
   { echo z > new && mv new cluster && echo follower > new && mv new role && echo follower; } > role
-  until far_says status 'finds another value than at first' && ! far_says status LEADER; do poll_pause; done
+  until far_says status 'finds another value than the majority' && ! far_says status LEADER; do poll_pause; done
   run -0 raftctl -c far events
   refute_output --partial follower
   raftctl -c far down
@@ -396,6 +416,17 @@ connect_script() {
   until_true far_says check 'both lead term 5'
   run -0 raftctl -c far down --wipe --yes
   assert_output --partial "the servers keep their data"
+}
+
+@test "connect: a report has a step for each of two changes that are far apart" {
+  serve_states
+  write_state n2 b candidate 4
+  raftctl -c far wait state n2=candidate --hold 1.1s -t 60
+  write_state n1 a candidate 4
+  raftctl -c far wait state n1=candidate -t 60
+  raftctl -c far report far.html
+  grep -q 'n2 is a candidate.*n1 is a candidate' <(tr -d '\n' < far.html)
+  raftctl -c far down
 }
 
 @test "connect: a server that is made anew and leads the leader's term makes the leader unknown" {

@@ -49,8 +49,10 @@ END
   assert_equal "$output" -
   seq=$(raftctl status --json | json '["seq"]')
   rm "$(raftctl port n1 --format '{folder}')/commit"
-  wait_for event 'its last probe has failed' --after "$seq"
+  wait_for event 'its probe has no usable answer' --after "$seq"
   raftctl assert commit=5
+  run raftctl status n1 -o lag
+  assert_equal "$output" -
   until_true config_has 'line 4: it fails: a signal has ended the command'
 }
 
@@ -125,7 +127,7 @@ END
   until_true config_has '^n2, .*role=follower'
   wait_for state n3=follower
   rm n2
-  wait_for event 'its last probe has failed' --after 0
+  wait_for event 'its probe has no usable answer' --after 0
   echo candidate > new && mv new n3
   wait_for event 'follower -> candidate' --after 0
   wait_for leader=n1

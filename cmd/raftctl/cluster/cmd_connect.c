@@ -139,8 +139,8 @@ static bool clear_former(struct call *call, const struct raft_spec_file *file)
               "cluster %s is one of this machine: give another name with -c NAME", name);
     }
     if (view_runs(call->view) && former.file != file->digest) {
-        fatal(call, EXIT_REFUSED, "%s watches another cluster (raftctl -c %s down ends that)", name,
-              name);
+        fatal(call, EXIT_REFUSED, "%s watches with another file (raftctl -c %s down ends that)",
+              name, name);
     }
     if (view_runs(call->view)) {
         return true;
