@@ -277,6 +277,7 @@ static struct raft_json *begin_down(struct raft_supervisor *supervisor,
     int64_t timeout = raft_json_integer(json, "timeout_ms", 0);
     request->is_down = true;
     request->seq = raft_supervisor_report_command(supervisor, json);
+    raft_members_copy(supervisor); /* The next start needs the present voters. */
     supervisor->leaving = true;
     raft_children_stop(supervisor, UINT64_MAX, timeout > 0 ? (uint64_t)timeout : 0);
     supervisor->record.going_down = 1;

@@ -120,6 +120,7 @@ static void stop_all(struct raft_supervisor *supervisor, const char *why)
     if (supervisor->leaving) {
         return;
     }
+    raft_members_copy(supervisor); /* The next start needs the present voters. */
     supervisor->leaving = true;
     report_cluster(supervisor, why);
     fprintf(stderr, "supervisor: %s\n", why);

@@ -244,3 +244,15 @@ await_vote() {
   run cat "$CLUSTER_HOME/report.html"
   [[ $output == *"needs 2 of 3 votes"* && $output != *"2 of 2 votes"* ]]
 }
+
+@test "down stores the voters after an emptied node has got its vote again" {
+  cluster_up 3 --timing fast
+  raftctl kill n2
+  rm -r "$(folder n2)"
+  raftctl start n2
+  raftctl wait event "n2 has caught up after the loss" --after 0
+  must_put colour red # It follows the change in the log.
+  index=$(raftctl events | grep -oP 'change of members committed: entry \K\d+' | sort -n | tail -n 1)
+  raftctl down
+  assert_equal "$(json '["members_index"]' < "$(folder cluster.json)")" "$index"
+}
