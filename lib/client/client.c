@@ -54,6 +54,7 @@ struct client_call {
     raft_index known;  /* the same in every copy */
     uint32_t target;   /* index in members */
     uint32_t sent_to;  /* the target of the last copy */
+    uint64_t sent_id;  /* the datagram of that copy */
     uint32_t tried;    /* nodes tried since the last pause */
     uint32_t pause_ms; /* length of the next pause */
     uint32_t wait_ms;  /* for the next reply */
@@ -96,10 +97,11 @@ static bool send_request(struct raft_client *client, struct client_call *call)
     };
     memcpy(packet.request.client, client->identity, sizeof client->identity);
     call->sent_to = call->target;
+    call->sent_id = packet.id;
     return raft_client_wire_send(&client->wire, call->target, &packet);
 }
 
-/* True for a result from any node, and for a refusal of the last datagram. The reply to a hello
+/* True for a result from any node, and for a refusal of the last copy. The reply to a hello
  * also contains the list of nodes. */
 static bool accept_reply(struct raft_client *client, uint32_t slot,
                          const struct raft_packet *packet, struct client_call *call)
@@ -123,7 +125,7 @@ static bool accept_reply(struct raft_client *client, uint32_t slot,
     call->reply = *reply;
     call->from = slot;
     bool is_explained = reply->status == RAFT_REPLY_UNKNOWN && reply->result.bytes > 0;
-    return is_final || (client->is_once && is_explained) || packet->id == client->datagram_id;
+    return is_final || (client->is_once && is_explained) || packet->id == call->sent_id;
 }
 
 static void request_addresses(struct raft_client *client, const struct client_call *call);
