@@ -118,6 +118,7 @@ void raft_history_text(const struct raft_history_operation *operation, char *tex
     const char *word = !is_known                                   ? "unknown"
                        : operation->status == RAFT_HISTORY_ABSENT  ? "absent"
                        : operation->status == RAFT_HISTORY_REFUSED ? "refused"
+                       : raft_history_hides_value(operation)       ? "mismatch"
                        : operation->result == 0                    ? "ok"
                                                                    : NULL;
     if (word != NULL) {

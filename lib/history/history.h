@@ -48,7 +48,7 @@ enum raft_history_action {
 enum raft_history_status {
     RAFT_HISTORY_OK,       /* done; a get or pop has a result */
     RAFT_HISTORY_ABSENT,   /* get, del, cas: no such key; pop: empty */
-    RAFT_HISTORY_MISMATCH, /* cas: it held result */
+    RAFT_HISTORY_MISMATCH, /* cas: it held result; 0 = the answer does not say what */
     RAFT_HISTORY_REFUSED   /* credit, debit: the balance stayed as it was */
 };
 
@@ -65,6 +65,9 @@ struct raft_history_operation {
     enum raft_history_status status;
     uint64_t result;
 };
+
+/* Is it a failed cas whose answer lacks the present value? */
+bool raft_history_hides_value(const struct raft_history_operation *operation);
 
 struct raft_history_model {
     size_t bytes;      /* of a state .. */

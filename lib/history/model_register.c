@@ -10,9 +10,18 @@ static bool is_known(const struct raft_history_operation *operation)
     return operation->done != RAFT_HISTORY_NEVER;
 }
 
+bool raft_history_hides_value(const struct raft_history_operation *operation)
+{
+    return is_known(operation) && operation->status == RAFT_HISTORY_MISMATCH &&
+           operation->result == 0;
+}
+
 static bool step_cas(uint64_t *value, const struct raft_history_operation *operation)
 {
     enum raft_history_status status = RAFT_HISTORY_OK;
+    if (raft_history_hides_value(operation)) { /* Some servers answer so for a missing key too. */
+        return *value != operation->expected;
+    }
     if (*value == 0) {
         status = RAFT_HISTORY_ABSENT;
     } else if (*value != operation->expected) {
@@ -67,7 +76,7 @@ static bool uses_value(const struct raft_history_operation *operation, uint64_t 
     if (!is_known(operation)) {
         return false;
     }
-    return operation->result == value ||
+    return operation->result == value || raft_history_hides_value(operation) ||
            (operation->action == RAFT_HISTORY_DEL && operation->status == RAFT_HISTORY_OK);
 }
 
@@ -79,9 +88,11 @@ static bool matters(const struct raft_history_operation *unknown,
         return false;
     }
     for (uint32_t i = 0; i < count; i++) {
-        bool helps = unknown->action == RAFT_HISTORY_DEL
-                         ? is_known(&operations[i]) && operations[i].status == RAFT_HISTORY_ABSENT
-                         : uses_value(&operations[i], unknown->argument);
+        bool helps =
+            unknown->action == RAFT_HISTORY_DEL
+                ? raft_history_hides_value(&operations[i]) ||
+                      (is_known(&operations[i]) && operations[i].status == RAFT_HISTORY_ABSENT)
+                : uses_value(&operations[i], unknown->argument);
         if (helps) {
             return true;
         }

@@ -23,7 +23,7 @@ config_has() { raftctl config | grep -E "$1"; }
   raftctl partition "$old"
   wait_for "leader!=$old"
   RAFTCTL_HISTORY=history until_true cas_differs
-  run -1 grep mismatch history # The server does not show the present value.
+  grep '"status":"mismatch"}' history # The server does not show the present value.
   run ! raftctl put lost 1 --at "$old" -t 1
   run raftctl status "$old" -o state
   refute_output LEADER
@@ -403,4 +403,35 @@ END
   raftctl up 1 -d -f recipe.yaml
   put_says() { { raftctl put colour blue -t 1 2>&1 || true; } | grep -F "$1"; }
   until_true put_says 'n1 is not asked: setup has not succeeded yet'
+}
+
+@test "probes: a refusal counts also if it takes long, and a history has no reads that may be stale" {
+  cat > recipe.yaml << END
+run: sh -c 'exec sleep 600' {port}
+probe: {command: echo leader, role: '(.+)'}
+put: {command: "sh -c 'if mkdir $PWD/{key}; then sleep 1; echo busy; else echo done {value}; fi'", ok: done, refused: busy}
+get: {command: echo old, value: '(.+)'}
+END
+  cluster_up 1 -f recipe.yaml
+  export RAFTCTL_HISTORY=history
+  raftctl put colour blue -t 60
+  run -0 raftctl get colour
+  run -0 raftctl check --history history
+  assert_output --partial "1 operation on"
+}
+
+@test "probes: a history with a failed cas that shows no value passes only if it fits" {
+  # judge CODE CALL=STATUS..: the calls follow a put of 1, one after the other.
+  judge() {
+    for step in '"verb":"put","value":"1"=ok' "${@:2}"; do
+      printf '{"call":"c","key":"a",%s}\n{"answer":"c","status":"%s"}\n' "${step%=*}" "${step#*=}"
+    done > history
+    run "-$1" raftctl check --history history
+  }
+  cas='"verb":"cas","value":"9","expected"'
+  judge 0 "$cas"':"2"=mismatch'
+  judge 11 "$cas"':"1"=mismatch'
+  judge 0 '"verb":"put","value":"2"=unknown' "$cas"':"1"=mismatch'
+  judge 0 '"verb":"del"=unknown' "$cas"':"1"=mismatch'
+  judge 10 "$cas"':"2"=mismatch' '"verb":"get"=not_found'
 }

@@ -12,10 +12,10 @@
  *
  * verb is put, get, del, cas (with "expected"), push or pop (with "key", the topic), or for a bank
  * query, credit or debit (with "amount"). status is ok, not_found (pop: empty), mismatch (cas:
- * value is the present one), refused (by the bank), failed (certainly not executed) or unknown. An
- * answer of a bank has the "balance". An answer belongs to the last call with its name; a call
- * without an answer is unknown. Bytes that are no text are in "key_base64", "value_base64" or
- * "expected_base64".
+ * value is the present one, if known), refused (by the bank), failed (certainly not executed) or
+ * unknown. An answer of a bank has the "balance". An answer belongs to the last call with its name;
+ * a call without an answer is unknown. Bytes that are no text are in "key_base64", "value_base64"
+ * or "expected_base64".
  */
 #ifndef RAFTCTL_HISTORY_H
 #define RAFTCTL_HISTORY_H

@@ -345,23 +345,49 @@ static const struct raft_history_model *find_model(const struct history_part *pa
     return is_queue ? &raft_history_queue : &raft_history_register;
 }
 
-static enum raft_history_verdict judge_part(struct history_part *part, struct totals *totals)
+/* is_whole: also with each failed cas that hides the present value. */
+static void check_part(struct history_part *part, bool is_whole, struct raft_history_report *report)
 {
     const struct raft_history_model *model = find_model(part);
     struct raft_history *history = raft_history_create(model);
-    struct raft_history_report report;
     /* The model of a bank begins with any balance. */
     if (model != &raft_history_bank) {
         add_foreign(history, part);
     }
     for (uint32_t i = 0; i < part->count; i++) {
-        (void)raft_history_add(history, &part->operations[i]->facts);
+        struct raft_history_operation facts = part->operations[i]->facts;
+        if (!is_whole && raft_history_hides_value(&facts)) { /* The others keep their numbers. */
+            facts.action = RAFT_HISTORY_GET;
+            facts.done = RAFT_HISTORY_NEVER;
+        }
+        (void)raft_history_add(history, &facts);
     }
-    raft_history_check(history, 0, &report);
+    raft_history_check(history, 0, report);
+    raft_history_destroy(&history);
+}
+
+/* Could a value that a failed cas hides be from a client that is not recorded? If not, the report
+ * has a conflict without such a cas. */
+static bool may_hide_foreign(struct history_part *part, struct raft_history_report *report)
+{
+    bool has_one = false;
+    for (uint32_t i = 0; i < part->count; i++) {
+        has_one |= raft_history_hides_value(&part->operations[i]->facts);
+    }
+    if (has_one) {
+        check_part(part, false, report);
+    }
+    return report->verdict != RAFT_HISTORY_ILLEGAL;
+}
+
+static enum raft_history_verdict judge_part(struct history_part *part, struct totals *totals)
+{
+    struct raft_history_report report;
+    check_part(part, true, &report);
     if (report.verdict == RAFT_HISTORY_UNDECIDED) {
         totals->cause = raft_history_cause(&report);
     } else if (report.verdict == RAFT_HISTORY_ILLEGAL) {
-        if (part->foreign > 0 || removes_foreign(part)) {
+        if (part->foreign > 0 || removes_foreign(part) || may_hide_foreign(part, &report)) {
             totals->foreign++;
             report.verdict = RAFT_HISTORY_UNDECIDED;
         } else {
@@ -369,7 +395,6 @@ static enum raft_history_verdict judge_part(struct history_part *part, struct to
             totals->unlisted += raft_history_unlisted(&report);
         }
     }
-    raft_history_destroy(&history);
     return report.verdict;
 }
 
@@ -405,9 +430,9 @@ static int conclude(const struct call *call, struct totals totals)
         raft_json_add_integer(json, "conflict_unlisted", totals.unlisted);
         print_object(json);
     } else {
-        printf("%s: %u operations on %u %s%s, %u with an unknown outcome\n", verdict,
-               totals.operations, all, totals.accounts == all ? "account" : "key",
-               all == 1 ? "" : "s", totals.unknown);
+        printf("%s: %u operation%s on %u %s%s, %u with an unknown outcome\n", verdict,
+               totals.operations, totals.operations == 1 ? "" : "s", all,
+               totals.accounts == all ? "account" : "key", all == 1 ? "" : "s", totals.unknown);
         if (totals.foreign > 0) {
             printf("undecided: %u. Answers there show data that no recorded client wrote\n",
                    totals.foreign);

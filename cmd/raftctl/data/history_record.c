@@ -10,6 +10,7 @@
 #include "app/kv.h"
 #include "app/queue.h"
 #include "data/history.h"
+#include "spec/recipe.h"
 
 static const char *bank_verb(enum raft_bank_op op)
 {
@@ -67,6 +68,19 @@ static bool write_line(const struct history_record *record, struct raft_json **j
     return written == (ssize_t)bytes;
 }
 
+/* Is it a read that may return an old value? */
+static bool may_be_stale(const struct call *call, const struct asking *asking)
+{
+    static struct raft_spec spec;
+    static struct raft_recipe recipe;
+    char why[256];
+    return asking->kind == ASKING_STALE_READ ||
+           (asking->kind != ASKING_CHANGE && call_spec(call, &spec) == EXIT_DONE &&
+            spec.recipe[0] != 0 &&
+            raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why) == RAFT_OK &&
+            !recipe.is_linearizable && !recipe.has_rest);
+}
+
 void history_begin(const struct call *call, const struct asking *asking, struct raft_span command,
                    struct history_record *record)
 {
@@ -77,9 +91,7 @@ void history_begin(const struct call *call, const struct asking *asking, struct 
     struct raft_json *json = raft_json_object();
     raft_json_add_string(json, "call", record->name);
     raft_json_add_string(json, "cluster", call->view->name);
-    /* A read with --stale may be old, so it is not recorded. */
-    if (path == NULL || path[0] == 0 || asking->kind == ASKING_STALE_READ ||
-        !add_command(json, command)) {
+    if (path == NULL || path[0] == 0 || may_be_stale(call, asking) || !add_command(json, command)) {
         raft_json_free(&json);
         return;
     }
@@ -141,11 +153,12 @@ void history_end(const struct call *call, struct history_record *record,
     struct raft_kv_result result;
     struct raft_json *json = raft_json_object();
     raft_json_add_string(json, "answer", record->name);
-    /* A failed cas that does not show the present value only counts as not executed. */
     bool hides_value = answer->outcome == RAFT_CLIENT_OK &&
                        !raft_view_can(call->view, RAFT_CAN_SHOW_VALUE) &&
                        raft_kv_result(answer->result, &result) && result.status == RAFT_KV_MISMATCH;
-    if (answer->outcome == RAFT_CLIENT_OK && !hides_value) {
+    if (hides_value) {
+        raft_json_add_string(json, "status", "mismatch");
+    } else if (answer->outcome == RAFT_CLIENT_OK) {
         add_result(json, record->command, answer->result);
         raft_json_add_count(json, "index", answer->index);
     } else {
