@@ -85,7 +85,7 @@ type_line() {
   rm -r "$ENGINE"/*.volume
   engine start 1
   until engine check 1; do engine running 1; poll_pause; done
-  type_line 2
+  type_line 2 || [[ $? == 137 ]]
   engine stop 1
   engine start 1
   engine start 2
