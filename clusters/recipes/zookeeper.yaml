@@ -10,7 +10,6 @@ election_timeout_ms: 2000
 probe: {tcp: '{port}', send: srvr, role: '(?:Mode: |is )(leader|follower|standalone|not)', term: 'Zxid: 0x(\w+)\w{8}\nMode: leader'}
 roles: {not: candidate, standalone: leader}
 radix: 16
-put: {command: 'sh -c ''z="java -XX:-UsePerfData -cp /usr/share/java/zookeeper.jar org.apache.zookeeper.ZooKeeperMain -waitforconnection -server {host}:{port}"; said=$($z set -s /{key} "{value}" 2>&1); code=$?;
-  case $said in *"Node does not exist"*) exec $z create /{key} "{value}";; esac; echo "$said"; exit $code''', ok: '^dataVersion = |^Created /', refused: '^Node already exists'}
-get: {command: 'java -XX:-UsePerfData -Dfile.encoding=UTF-8 -Dstdout.encoding=UTF-8 -cp /usr/share/java/zookeeper.jar org.apache.zookeeper.ZooKeeperMain -waitforconnection -server {host}:{port} get -s /{key}', value: '(?s)path:null\n((?:(?!WATCHER::|\xef\xbf\xbd).)+)\ncZxid = |^dataLength = 0()$', missing: '^Node does not exist'}
+put: {command: 'sh -c ''z="java -XX:-UsePerfData -cp /usr/share/java/zookeeper.jar:/usr/share/java/slf4j-nop.jar org.apache.zookeeper.ZooKeeperMain -waitforconnection -server {host}:{port}"; said=$($z set -s /{key} {value} 2>&1); code=$?; case $said in *"Node does not exist"*) said=$($z create /{key} {value} 2>&1); code=$?;; esac; echo "$said" | grep -v -e ^Connecting -e ^WATCHER -e ^WatchedEvent -e ^$; exit $code''', ok: '^dataVersion = |^Created /', refused: '^Node already exists'}
+get: {command: 'java -XX:-UsePerfData -Dfile.encoding=UTF-8 -Dstdout.encoding=UTF-8 -cp /usr/share/java/zookeeper.jar:/usr/share/java/slf4j-nop.jar org.apache.zookeeper.ZooKeeperMain -waitforconnection -server {host}:{port} get -s /{key}', value: '(?s)path:null\n((?:(?!WATCHER::|\xef\xbf\xbd).)+)\ncZxid = |^dataLength = 0()$', missing: '(?s)\A(?!.*\ncZxid = ).*^Node does not exist'}
 reads: stale

@@ -4,11 +4,13 @@
  * node, or to a server of another cluster.
  *
  * A raftnode checks the cluster itself. For other servers, the recipe has the rule `cluster`. The
- * first value of it that a majority of the nodes shows stays the right one until `down`.
+ * first value of it that a majority of the nodes shows is the right one. Only a majority that has
+ * answered ever since can change it, as a change of the members does.
  */
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/hash.h"
 #include "base/text.h"
 #include "probes.h"
@@ -16,12 +18,15 @@
 #include "shm/notes.h"
 #include "view/contact.h"
 
+enum { CHANGE_MS = 1000 }; /* The nodes show a new value at different moments. */
+
 /* Values of `cluster` are hashes, because they may be long. 0 = none. */
-static uint64_t shown;  /* in the last answer */
-static uint64_t pinned; /* the right one */
-static bool is_same;    /* the server has shown the right one, and answered ever since */
-static bool is_asked;   /* the probe for `cluster` has answered or failed */
-static bool has_failed; /* its last request */
+static uint64_t shown;    /* in the last answer */
+static uint64_t shown_ms; /* since when */
+static uint64_t pinned;   /* the right one */
+static bool is_same;      /* the server has shown the right one, and answered ever since */
+static bool is_asked;     /* the probe for `cluster` has answered or failed */
+static bool has_failed;   /* its last request */
 static char answers_as[RAFT_PROBE_VALUE_BYTES]; /* `self` in the last answer */
 
 uint32_t identity_find_probe(void)
@@ -38,15 +43,20 @@ static char *read_rule(uint32_t index, enum raft_recipe_rule rule, struct raft_p
     return answer->failure == NULL ? raft_probe_field_read(field, &answer->text) : NULL;
 }
 
+/* The order of the words does not count: each node may list the members in its own order. */
 static uint64_t read_cluster(struct raft_probe_answer *answer)
 {
+    static const char *const gaps = " \t\r\n,\"[]{}";
     char *value = read_rule(identity_find_probe(), RAFT_RECIPE_CLUSTER, answer);
-    uint64_t hash = 0;
-    if (value != NULL && answer->is_success) { /* 53 bits fit into a number of JSON. */
-        hash = raft_hash_bytes(RAFT_HASH_SEED, value, strlen(value)) >> 11 | 1;
+    bool is_found = value != NULL && answer->is_success;
+    char *rest = NULL;
+    uint64_t sum = 0;
+    for (char *word = is_found ? strtok_r(value, gaps, &rest) : NULL; word != NULL;
+         word = strtok_r(NULL, gaps, &rest)) {
+        sum += raft_hash_word(RAFT_HASH_SEED, raft_hash_bytes(RAFT_HASH_SEED, word, strlen(word)));
     }
     free(value);
-    return hash;
+    return is_found ? sum >> 11 | 1 : 0; /* 53 bits fit into a number of JSON. */
 }
 
 void identity_add_to_note(struct raft_json *note)
@@ -60,70 +70,89 @@ void identity_add_to_note(struct raft_json *note)
     }
     raft_json_add_string(note, "answers_as", answers_as);
     raft_json_add_bool(note, "is_asked", is_asked);
+    raft_json_add_bool(note, "is_same", is_same);
     raft_json_add_count(note, "cluster_shown", shown);
     raft_json_add_count(note, "cluster_pinned", pinned);
 }
 
-/* Takes the right value from any note, or from a majority. Returns as identity_check() does. */
+/* Makes the value of the last answer the right one if a majority vouches for it. Returns as
+ * identity_check() does. */
 static const char *compare_with_others(void)
 {
     const struct raft_spec *spec = &server.parts->spec;
-    uint32_t same = 1;
     uint32_t asked = 1;
-    for (uint32_t i = 0; i < spec->nodes_count && pinned == 0; i++) {
-        struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
-        pinned = (uint64_t)raft_json_integer(note, "cluster_pinned", 0);
+    uint32_t equal = 1;
+    uint32_t vouching = is_same;
+    bool is_first = pinned == 0;
+    for (uint32_t i = 0; i < spec->nodes_count && shown != pinned; i++) {
         if (spec->nodes[i].slot != adapter.slot) {
+            struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
+            bool is_equal = (uint64_t)raft_json_integer(note, "cluster_shown", 0) == shown;
+            uint64_t theirs = (uint64_t)raft_json_integer(note, "cluster_pinned", 0);
             asked += raft_json_bool(note, "is_asked", false);
-            same += (uint64_t)raft_json_integer(note, "cluster_shown", 0) == shown;
+            equal += is_equal;
+            vouching += theirs == shown || (is_equal && raft_json_bool(note, "is_same", false));
+            is_first &= theirs == 0 || theirs == shown;
+            raft_json_free(&note);
         }
-        raft_json_free(&note);
     }
-    pinned = pinned == 0 && same > spec->nodes_count / 2 ? shown : pinned;
-    if (pinned == 0) {
-        return asked < spec->nodes_count
-                   ? ""
-                   : "it answers, but no majority has shown the same value for cluster yet";
+    pinned = (is_first ? equal : vouching) > spec->nodes_count / 2 ? shown : pinned;
+    if (shown == pinned) {
+        return NULL;
     }
-    return shown == pinned ? NULL
-                           : "the rule for cluster finds another value than the majority had (if "
-                             "that is right, type raftctl down and connect again)";
+    if (is_first ? asked < spec->nodes_count : is_same && raft_clock_ms() < shown_ms + CHANGE_MS) {
+        return "";
+    }
+    return is_first ? "it answers, but no majority has shown the same value for cluster yet"
+                    : "the rule for cluster finds another value than the majority had (if that is "
+                      "right, type raftctl down and connect again)";
+}
+
+static void take_cluster(struct raft_probe_answer *answer)
+{
+    uint64_t value = read_cluster(answer);
+    bool is_new = value != shown || !is_asked;
+    is_same &= value != 0 || shown == 0 || shown == pinned;
+    shown = value;
+    has_failed = answer->failure != NULL;
+    is_asked = true;
+    is_same &= !has_failed;
+    if (is_new) {
+        shown_ms = raft_clock_ms();
+        probes_write_note(); /* for the other nodes */
+    }
 }
 
 static const char *check_cluster(uint32_t index, struct raft_probe_answer *answer)
 {
-    static bool is_repeated[RAFT_RECIPE_STEPS_MAX];
+    static uint64_t changes[RAFT_RECIPE_STEPS_MAX]; /* in the last answer of each probe */
     uint32_t own = identity_find_probe();
     const char *why = NULL;
     if (index == own) {
-        uint64_t value = read_cluster(answer);
-        bool is_new = value != shown || !is_asked;
-        shown = value;
-        has_failed = answer->failure != NULL;
-        is_asked = true;
-        is_same &= !has_failed;
-        if (is_new) {
-            probes_write_note(); /* for the other nodes */
-        }
+        take_cluster(answer);
     }
     if (own == RAFT_RECIPE_STEPS_MAX || answer->failure != NULL) {
+        changes[index] = 0;
         return NULL;
     }
     if (shown != 0) {
         why = compare_with_others();
-        is_same = why == NULL;
+        is_same |= why == NULL;
     } else if (has_failed) {
         why = "it answers, but not the probe for cluster";
     } else if (!is_same || raft_probe_has_state(&probes.reading, index, &answer->text)) {
-        why = "it answers, but the rule for cluster finds nothing (raftctl config -v FILE shows "
-              "the answer)";
+        why = "it answers, but shows no value for cluster";
     }
-    /* The server may have changed since `cluster` was read. Then both probes are repeated. */
-    is_repeated[index] =
-        index != own && !is_repeated[index] &&
-        (why != NULL || raft_probe_has_change(&probes.reading, index, &answer->text));
-    is_same &= why == NULL || is_repeated[index];
-    return is_repeated[index] || !is_asked ? "" : why;
+    /* The server may have changed since `cluster` was read. So a change counts only if it is seen
+     * again after that probe was repeated. */
+    uint64_t change = raft_probe_hash_change(&probes.reading, index, &answer->text) | (why != NULL);
+    bool is_early = index != own && change != 0 && change != changes[index];
+    changes[index] = why != NULL && !is_early ? 0 : change;
+    if (is_early || !is_asked) {
+        return "";
+    }
+    is_same &= shown != 0 || why == NULL;
+    return why;
 }
 
 /* Takes `self` of an answer; "" = none. Returns another node that answers with it, or 0.
@@ -195,8 +224,7 @@ const char *identity_find_doubt(struct raft_probe_answer *answer)
     bool is_silent = answer != NULL ? answer->failure != NULL : has_failed || !is_asked;
     return is_silent         ? "has not answered the probe for cluster"
            : value == 0      ? "shows no value for cluster"
-           : pinned == 0     ? "shows a cluster that no majority has confirmed yet"
-           : value != pinned ? "shows another cluster"
+           : value != pinned ? "shows a value for cluster that no majority has confirmed"
                              : NULL;
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/hash.h"
 #include "base/text.h"
 #include "raft/known.h"
 #include "shm/cause.h"
@@ -208,15 +209,20 @@ bool raft_probe_has_state(const struct raft_probe_reading *reading, uint32_t ind
              role == RAFT_ROLE_CANDIDATE);
 }
 
-bool raft_probe_has_change(const struct raft_probe_reading *reading, uint32_t index,
-                           struct raft_probe_text *text)
+uint64_t raft_probe_hash_change(const struct raft_probe_reading *reading, uint32_t index,
+                                struct raft_probe_text *text)
 {
+    static const enum raft_recipe_rule rules[] = {RAFT_RECIPE_ROLE, RAFT_RECIPE_TERM,
+                                                  RAFT_RECIPE_LEADER, RAFT_RECIPE_SELF};
     struct raft_probe_source next = reading->sources[index];
+    bool has_change = next.has_failed;
+    uint64_t hash = RAFT_HASH_SEED;
     (void)read_values(reading->recipe, &next, text, false);
-    return next.has_failed || is_changed(reading, index, &next, RAFT_RECIPE_ROLE) ||
-           is_changed(reading, index, &next, RAFT_RECIPE_TERM) ||
-           is_changed(reading, index, &next, RAFT_RECIPE_LEADER) ||
-           is_changed(reading, index, &next, RAFT_RECIPE_SELF);
+    for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
+        has_change |= is_changed(reading, index, &next, rules[i]);
+        hash = raft_hash_bytes(hash, next.values[rules[i]], strlen(next.values[rules[i]]) + 1);
+    }
+    return has_change ? hash | 1 : 0;
 }
 
 uint32_t raft_probe_find(const struct raft_probe_reading *reading, enum raft_recipe_rule rule)

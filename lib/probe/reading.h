@@ -61,9 +61,10 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
 bool raft_probe_has_state(const struct raft_probe_reading *reading, uint32_t index,
                           struct raft_probe_text *text);
 
-/* Would this answer change the role, the term, the leader or `self`? */
-bool raft_probe_has_change(const struct raft_probe_reading *reading, uint32_t index,
-                           struct raft_probe_text *text);
+/* Returns a hash of the role, the term, the leader and `self` in this answer; 0 = it would change
+ * none of them. */
+uint64_t raft_probe_hash_change(const struct raft_probe_reading *reading, uint32_t index,
+                                struct raft_probe_text *text);
 
 /* Returns the index of the probe that gives this field; RAFT_RECIPE_STEPS_MAX = none does. */
 uint32_t raft_probe_find(const struct raft_probe_reading *reading, enum raft_recipe_rule rule);

@@ -293,8 +293,8 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   for cluster in 8 null; do
     until_true far_does "exit 0" put "before$cluster" 1 --via n3
     write_state n3 a leader 9 "$cluster"
-    until_true far_does "n3 shows (another cluster|no value for cluster), so" put foreign 1 --at n3 -t 1
-    until_true far_does 'leader n1, term 3, .* 2/3 up.*n3: .*the rule for cluster finds' status
+    until_true far_does "n3 shows (a|no) value for cluster.*, so" put foreign 1 --at n3 -t 1
+    until_true far_does 'leader n1, term 3, .* 2/3 up.*n3: .*(another value than|no value for cluster)' status
     write_state n3 c follower 3
     raftctl -c far wait state n3=follower -t 60
   done
@@ -302,12 +302,15 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   raftctl -c far wait not up n3 -t 60
   # A candidate without a value counts only if it has shown the right one before.
   write_state n3 c candidate 9 null
-  until_true far_does '2/3 up.*n3: it answers, but the rule for cluster finds nothing' status
+  until_true far_does '2/3 up.*n3: it answers, but shows no value for cluster' status
   write_state n2 b candidate 3 null
   until_true far_does '2/3 up.*n2 +up +candidate' status
-  # The value stays when another one gets a majority, and when the watchers start again.
+  # The value stays if the others come back with another one, and when the watchers start again.
+  raftctl kill n1
+  raftctl -c far wait not up n1 -t 60
   for node in n1 n2 n3; do write_state "$node" "$node" leader 9 8; done
-  until_true far_says status '0/3 up'
+  raftctl start n1
+  until_true far_does '0/3 up.*n1: the rule for cluster finds another' status
   seq=$(raftctl -c far events --json | tail -n 1 | json '["seq"]')
   raftctl -c far events --json | grep -F 'watcher: up' | grep -oP '"numbers":\[\d+,\K\d+' | xargs kill -KILL
   raftctl -c far wait event 'another value than the majority' --after "$seq" -t 60
@@ -322,13 +325,31 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   raftctl -c far down
 }
 
+@test "connect: follows a change of the members, also with a node that was away" {
+  mkdir n1 n2 n3
+  write_state n1 a leader 3
+  write_state n2 b follower 3
+  write_state n3 c follower 3
+  connect_folders 3 "role: .role, term: .term, cluster: .cluster"
+  raftctl -c far wait up all -t 60
+  raftctl kill n3
+  raftctl -c far wait not up n3 -t 60
+  write_state n1 a follower 4 '"[a b c d]"'
+  write_state n2 b leader 4 '"[b c d a]"'
+  write_state n3 c follower 4 '"[c d a b]"'
+  until_true far_does "^ok +n2" put first 1
+  raftctl start n3
+  raftctl -c far wait state n3=follower -t 60
+  raftctl -c far down
+}
+
 @test "connect: without a majority, shows and asks no node" {
   mkdir n1 n2 n3
   write_state n1 a follower 3
   describe_folders 3 "role: .role, term: .term, cluster: .cluster"
   run -124 raftctl -c far connect far.yaml -t 1
   until_true far_does '0/3 up.*n1: it answers, but no majority' status
-  until_true far_does "n1 shows a cluster that no majority has confirmed" get status --stale --at n1 -t 1
+  until_true far_does "n1 shows a value for cluster that no majority has confirmed" get status --stale --at n1 -t 1
   write_state n2 b follower 3 8
   until_true far_does '0/3 up.*n2: it answers, but no majority' status
   write_state n3 c leader 3 8
@@ -368,7 +389,7 @@ connect_script() {
   connect_script
   mkfifo release && touch hold # The repeated probe hangs, so it does not see the change.
   while [[ -e hold ]]; do poll_pause; done
-  echo z > new && mv new cluster
+  : > cluster
   run ! raftctl -c far put second 1 -t 1
   [[ ! -L second ]]
   raftctl -c far down
@@ -376,8 +397,8 @@ connect_script() {
 
 @test "connect: does not acknowledge a write if the server has changed meanwhile" {
   connect_script
-  echo 'echo z > new && mv new cluster' > on_put
-  far_does "shows another cluster after the request.*exit 7" put second 1 -t 60
+  echo ': > cluster' > on_put
+  far_does "shows no value for cluster after the request.*exit 7" put second 1 -t 60
   raftctl -c far down
 }
 
@@ -385,8 +406,8 @@ connect_script() {
   connect_script
   # The next answer for the role is the first one of another server.
   rm role && mkfifo role
-  { echo z > new && mv new cluster && echo follower > new && mv new role && echo follower; } > role
-  until far_says status 'finds another value than the majority' && ! far_says status LEADER; do poll_pause; done
+  { : > cluster && echo follower > new && mv new role && echo follower; } > role
+  until far_says status 'shows no value for cluster' && ! far_says status LEADER; do poll_pause; done
   run -0 raftctl -c far events
   refute_output --partial follower
   raftctl -c far down

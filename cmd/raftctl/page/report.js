@@ -245,7 +245,7 @@ function showLeaderless(spans, steps) {
   const gaps = listLeaderless(spans).sort((a, b) => sumTime([b]) - sumTime([a])).slice(0, 20);
   const unseen = listUnseen(spans);
   if (gaps.length + unseen.length === 0) add($("leaderless"), "p", "No time without a leader was seen.");
-  if (data.watched) add($("leaderless"), "p", `The probes cannot measure times under ${duration(data.shortest_gap_ms)}, so these are not listed. A server that is not watched may have led.`, "dim");
+  if (data.watched) add($("leaderless"), "p", `This counts only the watched servers. If the cluster has another member, that one may have led. The probes cannot measure times under ${duration(data.shortest_gap_ms)}, so these are not listed.`);
   showMost($("leaderless"), gaps, 5, (gap) => {
     const line = add($("leaderless"), "p");
     add(line, "b", `${duration(gap.to - gap.from)} from ${moment(gap.from)} on: `);

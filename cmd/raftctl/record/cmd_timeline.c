@@ -59,7 +59,8 @@ static void print_piece(const struct raft_timeline_span *span, uint32_t columns,
     char label[32];
     size_t bytes =
         (size_t)snprintf(label, sizeof label, "%c%" PRIu64, looks[span->state].letter, span->term);
-    bool has_term = span->state != RAFT_TIMELINE_PAUSED && span->state != RAFT_TIMELINE_DOWN;
+    bool has_term = span->state != RAFT_TIMELINE_PAUSED && span->state != RAFT_TIMELINE_DOWN &&
+                    span->state != RAFT_TIMELINE_UNKNOWN;
     memset(text, looks[span->state].fill, columns);
     text[columns] = 0;
     if (span->term == 0 || bytes > columns || !has_term) {
