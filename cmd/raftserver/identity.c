@@ -4,8 +4,9 @@
  * node, or to a server of another cluster.
  *
  * A raftnode checks the cluster itself. For other servers, the recipe has the rule `cluster`. The
- * first value of it that a majority of the nodes shows is the right one. Only a majority that has
- * answered ever since can change it, as a change of the members does.
+ * first value of it that a majority of the nodes shows is the right one. Only a majority of the
+ * same servers can change it, as a change of the members does. `self` in the same answer tells
+ * them.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -20,13 +21,18 @@
 
 enum { CHANGE_MS = 1000 }; /* The nodes show a new value at different moments. */
 
-/* Values of `cluster` are hashes, because they may be long. 0 = none. */
-static uint64_t shown;    /* in the last answer */
-static uint64_t shown_ms; /* since when */
-static uint64_t pinned;   /* the right one */
-static bool is_same;      /* the server has shown the right one, and answered ever since */
-static bool is_asked;     /* the probe for `cluster` has answered or failed */
-static bool has_failed;   /* its last request */
+/* Values of `cluster` and `self` are hashes, because they may be long. 0 = none. */
+struct values {
+    uint64_t cluster;
+    uint64_t self;
+};
+
+static struct values shown;  /* in the last answer of the probe for `cluster` */
+static struct values pinned; /* in the last one with the right cluster */
+static uint64_t shown_ms;    /* since when it shows that cluster */
+static bool is_unbroken;     /* the server has shown the right one, and answered ever since */
+static bool is_asked;        /* the probe for `cluster` has answered or failed */
+static bool has_failed;      /* its last request */
 static char answers_as[RAFT_PROBE_VALUE_BYTES]; /* `self` in the last answer */
 
 uint32_t identity_find_probe(void)
@@ -44,10 +50,10 @@ static char *read_rule(uint32_t index, enum raft_recipe_rule rule, struct raft_p
 }
 
 /* The order of the words does not count: each node may list the members in its own order. */
-static uint64_t read_cluster(struct raft_probe_answer *answer)
+static uint64_t hash_rule(enum raft_recipe_rule rule, struct raft_probe_answer *answer)
 {
     static const char *const gaps = " \t\r\n,\"[]{}";
-    char *value = read_rule(identity_find_probe(), RAFT_RECIPE_CLUSTER, answer);
+    char *value = read_rule(identity_find_probe(), rule, answer);
     bool is_found = value != NULL && answer->is_success;
     char *rest = NULL;
     uint64_t sum = 0;
@@ -59,20 +65,27 @@ static uint64_t read_cluster(struct raft_probe_answer *answer)
     return is_found ? sum >> 11 | 1 : 0; /* 53 bits fit into a number of JSON. */
 }
 
+static bool has_former_self(void)
+{
+    return shown.self != 0 && shown.self == pinned.self;
+}
+
 void identity_add_to_note(struct raft_json *note)
 {
     static bool is_written;
     if (!is_written) { /* A former process may have left a note. */
         is_written = true;
         struct raft_json *former = adapter_read_note(RAFT_SHM_NOTE_PROBED, adapter.slot);
-        pinned = (uint64_t)raft_json_integer(former, "cluster_pinned", 0);
+        pinned.cluster = (uint64_t)raft_json_integer(former, "cluster_pinned", 0);
+        pinned.self = (uint64_t)raft_json_integer(former, "self_pinned", 0);
         raft_json_free(&former);
     }
     raft_json_add_string(note, "answers_as", answers_as);
     raft_json_add_bool(note, "is_asked", is_asked);
-    raft_json_add_bool(note, "is_same", is_same);
-    raft_json_add_count(note, "cluster_shown", shown);
-    raft_json_add_count(note, "cluster_pinned", pinned);
+    raft_json_add_bool(note, "has_former_self", has_former_self());
+    raft_json_add_count(note, "self_pinned", pinned.self);
+    raft_json_add_count(note, "cluster_shown", shown.cluster);
+    raft_json_add_count(note, "cluster_pinned", pinned.cluster);
 }
 
 /* Makes the value of the last answer the right one if a majority vouches for it. Returns as
@@ -82,25 +95,31 @@ static const char *compare_with_others(void)
     const struct raft_spec *spec = &server.parts->spec;
     uint32_t asked = 1;
     uint32_t equal = 1;
-    uint32_t vouching = is_same;
-    bool is_first = pinned == 0;
-    for (uint32_t i = 0; i < spec->nodes_count && shown != pinned; i++) {
+    uint32_t vouching = has_former_self();
+    bool is_first = pinned.cluster == 0;
+    for (uint32_t i = 0; i < spec->nodes_count && shown.cluster != pinned.cluster; i++) {
         if (spec->nodes[i].slot != adapter.slot) {
             struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
-            bool is_equal = (uint64_t)raft_json_integer(note, "cluster_shown", 0) == shown;
+            bool is_equal = (uint64_t)raft_json_integer(note, "cluster_shown", 0) == shown.cluster;
             uint64_t theirs = (uint64_t)raft_json_integer(note, "cluster_pinned", 0);
             asked += raft_json_bool(note, "is_asked", false);
             equal += is_equal;
-            vouching += theirs == shown || (is_equal && raft_json_bool(note, "is_same", false));
-            is_first &= theirs == 0 || theirs == shown;
+            vouching += theirs == shown.cluster ||
+                        (is_equal && raft_json_bool(note, "has_former_self", false));
+            is_first &= theirs == 0 || theirs == shown.cluster;
             raft_json_free(&note);
         }
     }
-    pinned = (is_first ? equal : vouching) > spec->nodes_count / 2 ? shown : pinned;
-    if (shown == pinned) {
+    if (shown.cluster == pinned.cluster || (is_first ? equal : vouching) > spec->nodes_count / 2) {
+        if (pinned.cluster != 0 && shown.cluster != pinned.cluster) {
+            adapter_tell(&adapter.common, 0,
+                         "it shows a new value for cluster, as a majority does");
+        }
+        pinned = shown;
         return NULL;
     }
-    if (is_first ? asked < spec->nodes_count : is_same && raft_clock_ms() < shown_ms + CHANGE_MS) {
+    if (is_first ? asked < spec->nodes_count
+                 : has_former_self() && raft_clock_ms() < shown_ms + CHANGE_MS) {
         return "";
     }
     return is_first ? "it answers, but no majority has shown the same value for cluster yet"
@@ -110,13 +129,13 @@ static const char *compare_with_others(void)
 
 static void take_cluster(struct raft_probe_answer *answer)
 {
-    uint64_t value = read_cluster(answer);
-    bool is_new = value != shown || !is_asked;
-    is_same &= value != 0 || shown == 0 || shown == pinned;
-    shown = value;
+    uint64_t value = hash_rule(RAFT_RECIPE_CLUSTER, answer);
+    bool is_new = value != shown.cluster || !is_asked;
+    is_unbroken &= value != 0 || shown.cluster == 0 || shown.cluster == pinned.cluster;
+    shown = (struct values){value, hash_rule(RAFT_RECIPE_SELF, answer)};
     has_failed = answer->failure != NULL;
     is_asked = true;
-    is_same &= !has_failed;
+    is_unbroken &= !has_failed;
     if (is_new) {
         shown_ms = raft_clock_ms();
         probes_write_note(); /* for the other nodes */
@@ -135,12 +154,12 @@ static const char *check_cluster(uint32_t index, struct raft_probe_answer *answe
         changes[index] = 0;
         return NULL;
     }
-    if (shown != 0) {
+    if (shown.cluster != 0) {
         why = compare_with_others();
-        is_same |= why == NULL;
+        is_unbroken |= why == NULL;
     } else if (has_failed) {
         why = "it answers, but not the probe for cluster";
-    } else if (!is_same || raft_probe_has_state(&probes.reading, index, &answer->text)) {
+    } else if (!is_unbroken || raft_probe_has_state(&probes.reading, index, &answer->text)) {
         why = "it answers, but shows no value for cluster";
     }
     /* The server may have changed since `cluster` was read. So a change counts only if it is seen
@@ -151,7 +170,7 @@ static const char *check_cluster(uint32_t index, struct raft_probe_answer *answe
     if (is_early || !is_asked) {
         return "";
     }
-    is_same &= shown != 0 || why == NULL;
+    is_unbroken &= shown.cluster != 0 || why == NULL;
     return why;
 }
 
@@ -220,12 +239,12 @@ const char *identity_find_doubt(struct raft_probe_answer *answer)
     if (identity_find_probe() == RAFT_RECIPE_STEPS_MAX) {
         return NULL;
     }
-    uint64_t value = answer != NULL ? read_cluster(answer) : shown;
+    uint64_t value = answer != NULL ? hash_rule(RAFT_RECIPE_CLUSTER, answer) : shown.cluster;
     bool is_silent = answer != NULL ? answer->failure != NULL : has_failed || !is_asked;
-    return is_silent         ? "has not answered the probe for cluster"
-           : value == 0      ? "shows no value for cluster"
-           : value != pinned ? "shows a value for cluster that no majority has confirmed"
-                             : NULL;
+    return is_silent                 ? "has not answered the probe for cluster"
+           : value == 0              ? "shows no value for cluster"
+           : value != pinned.cluster ? "shows a value for cluster that no majority has confirmed"
+                                     : NULL;
 }
 
 /* Some servers show no role but that of the leader. */

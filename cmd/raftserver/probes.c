@@ -313,7 +313,11 @@ static void take_cause(struct probe_run *run, const struct raft_probe_answer *an
                    raft_json_string(json, "founding", ""));
     raft_text_escape((struct raft_span){text, strlen(text)}, cause, sizeof cause);
     if (strcmp(cause, run->cause) != 0) {
-        if (wrong != NULL) {
+        bool is_told = false; /* for another probe */
+        for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
+            is_told |= strcmp(cause, runs[i].cause) == 0;
+        }
+        if (wrong != NULL && !is_told) {
             adapter_tell(&adapter.common, 0, wrong);
         }
         memcpy(run->cause, cause, sizeof cause);

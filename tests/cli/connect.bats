@@ -305,11 +305,8 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   until_true far_does '2/3 up.*n3: it answers, but shows no value for cluster' status
   write_state n2 b candidate 3 null
   until_true far_does '2/3 up.*n2 +up +candidate' status
-  # The value stays if the others come back with another one, and when the watchers start again.
-  raftctl kill n1
-  raftctl -c far wait not up n1 -t 60
+  # The value stays if other servers take all addresses at once, and when the watchers start again.
   for node in n1 n2 n3; do write_state "$node" "$node" leader 9 8; done
-  raftctl start n1
   until_true far_does '0/3 up.*n1: the rule for cluster finds another' status
   seq=$(raftctl -c far events --json | tail -n 1 | json '["seq"]')
   raftctl -c far events --json | grep -F 'watcher: up' | grep -oP '"numbers":\[\d+,\K\d+' | xargs kill -KILL
@@ -330,7 +327,7 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   write_state n1 a leader 3
   write_state n2 b follower 3
   write_state n3 c follower 3
-  connect_folders 3 "role: .role, term: .term, cluster: .cluster"
+  connect_folders 3 "role: .role, term: .term, self: .self, cluster: .cluster"
   raftctl -c far wait up all -t 60
   raftctl kill n3
   raftctl -c far wait not up n3 -t 60
