@@ -59,6 +59,16 @@ teardown() { cluster_down; }
   assert_equal "$(json '["ok"], value["conflict"]' <<< "$output")" "(True, [])"
 }
 
+@test "check --history judges values with a NUL byte" {
+  cluster_up 1
+  export RAFTCTL_HISTORY=$RAFTCTL_HOME/history
+  printf 'a\0b' | raftctl put key -
+  raftctl get key > /dev/null
+  run -0 raftctl check --history "$RAFTCTL_HISTORY"
+  sed -i '$s/YQBi/YQBj/' "$RAFTCTL_HISTORY" # The read differs after that byte.
+  run -11 raftctl check --history "$RAFTCTL_HISTORY"
+}
+
 @test "check --history judges a queue, and begins with what it holds" {
   raftctl down
   raftctl -c queue up 3 --app queue -d

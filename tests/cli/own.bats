@@ -258,6 +258,7 @@ EOF
   run raftctl status
   assert_line --regexp '^default: UNSAFE, '
   assert_line --regexp '^UNSAFE: n[1-3] voted twice'
+  raftctl ls | grep -E 'default +UNSAFE'
 }
 
 @test "own nodes: put says that the program has crashed" {

@@ -417,7 +417,7 @@ END
   raftctl put colour blue -t 60
   run -0 raftctl get colour
   run -0 raftctl check --history history
-  assert_output --partial "1 operation on"
+  assert_output --regexp "1 operation on.*has only writes"
 }
 
 @test "probes: a history with a failed cas that shows no value passes only if it fits" {

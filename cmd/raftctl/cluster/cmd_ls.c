@@ -6,6 +6,7 @@
 #include "cluster/clusters.h"
 #include "print.h"
 #include "spec/recipe.h"
+#include "view/checks.h"
 
 static int run_ls(struct call *call);
 
@@ -18,6 +19,25 @@ const struct command command_ls = {
     .flags = COMMAND_NO_CLUSTER | COMMAND_ANY_VERSION,
     .run = run_ls,
 };
+
+/* As in the first line of status. */
+static bool is_unsafe(const struct call *call)
+{
+    struct raft_view_checks checks;
+    bool has_failed = false;
+    if (call->shm == NULL || call->view->cluster.has_program == 0) {
+        return false;
+    }
+    raft_view_checks_init(&checks);
+    raft_view_checks_read(&checks, call->shm);
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        struct raft_live_result result;
+        raft_live_result(checks.live, check, &result);
+        has_failed |= result.state == RAFT_LIVE_BROKEN;
+    }
+    raft_view_checks_finish(&checks);
+    return has_failed;
+}
 
 /* Adds a cluster to the table and to the JSON list. */
 static void add_cluster(const struct call *call, const char *name, bool is_current,
@@ -50,7 +70,12 @@ static void add_cluster(const struct call *call, const char *name, bool is_curre
 
     table_add(table, is_current ? BOLD : PLAIN, "%s", is_current ? "*" : " ");
     table_add(table, is_current ? BOLD : PLAIN, "%s", name);
-    table_add(table, runs ? GREEN : DIM, "%s%s", state, view->frozen ? ", FROZEN" : "");
+    bool has_failed = runs && is_unsafe(&one);
+    table_add(table,
+              has_failed ? RED
+              : runs     ? GREEN
+                         : DIM,
+              "%s%s", has_failed ? "UNSAFE" : state, view->frozen ? ", FROZEN" : "");
     table_add(table, PLAIN, "%s/%u", up, nodes);
     table_add(table, PLAIN, view->leader != 0 ? "n%u" : "-", view->leader);
     table_add(table, PLAIN, "%s", is_server ? "-" : readable ? spec.app : "?");

@@ -46,6 +46,7 @@ struct history_part {
 
 /* What was judged, by verdict. */
 struct totals {
+    uint32_t observed; /* operations whose answer depends on the data */
     uint32_t operations;
     uint32_t unknown;
     uint32_t objects[RAFT_HISTORY_UNDECIDED + 1];
@@ -96,7 +97,9 @@ static uint64_t hash_text(const char *text)
 static void describe(struct history_operation *operation, const struct raft_json *json,
                      const char *field)
 {
-    const char *text = raft_json_string(json, field, NULL);
+    char name[32];
+    (void)snprintf(name, sizeof name, "%s_base64", field);
+    const char *text = raft_json_string(json, field, raft_json_string(json, name, NULL));
     if (text != NULL) {
         char escaped[48];
         raft_text_escape((struct raft_span){text, strlen(text)}, escaped, sizeof escaped);
@@ -408,6 +411,19 @@ static int compare_objects(const void *a, const void *b)
     return x->facts.call < y->facts.call ? -1 : x->facts.call > y->facts.call;
 }
 
+static void print_limit(const struct call *call, const struct totals *totals)
+{
+    bool is_illegal = totals->objects[RAFT_HISTORY_ILLEGAL] > 0;
+    (void)fflush(stdout); /* The result comes first. The end of the program reports an error. */
+    if (is_illegal && totals->accounts > 0) {
+        printf("This holds if all clients that changed the balance are in the record.\n");
+    } else if (is_illegal) {
+        say(call, "This holds if all clients that changed the data are in the record.");
+    } else if (totals->observed == 0) {
+        say(call, "The record has only writes, so a lost one would not be noticed.");
+    }
+}
+
 /* Prints the result and frees the conflict. */
 static int conclude(const struct call *call, struct totals totals)
 {
@@ -452,9 +468,7 @@ static int conclude(const struct call *call, struct totals totals)
             raft_text_append_more(more, sizeof more, "  ", totals.unlisted);
             puts(more);
         }
-        if (illegal > 0 && totals.accounts > 0) {
-            printf("This holds if all clients that changed the balance are in the record.\n");
-        }
+        print_limit(call, &totals);
         raft_json_free(&totals.conflict);
     }
     return illegal > 0 ? EXIT_VIOLATED : undecided > 0 ? EXIT_INCONCLUSIVE : EXIT_DONE;
@@ -469,6 +483,8 @@ static struct totals judge_objects(const struct history *record)
         const struct history_operation *operation = &record->operations[i];
         if (!operation->is_dropped) {
             sorted[totals.operations++] = operation;
+            totals.observed += operation->facts.action != RAFT_HISTORY_PUT &&
+                               operation->facts.action != RAFT_HISTORY_PUSH;
             totals.unknown += operation->facts.done == RAFT_HISTORY_NEVER ? 1 : 0;
         }
     }

@@ -10,7 +10,22 @@
 #include "app/kv.h"
 #include "app/queue.h"
 #include "data/history.h"
+#include "serializer/base64.h"
 #include "spec/recipe.h"
+
+/* The reader of the file takes no NUL byte in a text. */
+static void add_bytes(struct raft_json *json, const char *key, struct raft_span bytes)
+{
+    if (bytes.bytes > 0 && memchr(bytes.data, 0, bytes.bytes) != NULL) {
+        char name[32];
+        char *text = raft_base64_text(bytes);
+        (void)snprintf(name, sizeof name, "%s_base64", key);
+        raft_json_add_string(json, name, text);
+        free(text);
+    } else {
+        ask_add_bytes(json, key, bytes);
+    }
+}
 
 static const char *bank_verb(enum raft_bank_op op)
 {
@@ -34,12 +49,12 @@ static bool add_command(struct raft_json *json, struct raft_span command)
     }
     if (raft_kv_decode(command, &kv)) {
         raft_json_add_string(json, "verb", verbs[kv.op]);
-        ask_add_bytes(json, "key", kv.key);
+        add_bytes(json, "key", kv.key);
         if (kv.op == RAFT_KV_CAS) {
-            ask_add_bytes(json, "expected", kv.expected);
+            add_bytes(json, "expected", kv.expected);
         }
         if (kv.op == RAFT_KV_PUT || kv.op == RAFT_KV_CAS) {
-            ask_add_bytes(json, "value", kv.value);
+            add_bytes(json, "value", kv.value);
         }
         return true;
     }
@@ -48,9 +63,9 @@ static bool add_command(struct raft_json *json, struct raft_span command)
         return false;
     }
     raft_json_add_string(json, "verb", queue.op == RAFT_QUEUE_PUT ? "push" : "pop");
-    ask_add_bytes(json, "key", queue.topic);
+    add_bytes(json, "key", queue.topic);
     if (queue.op == RAFT_QUEUE_PUT) {
-        ask_add_bytes(json, "value", queue.message);
+        add_bytes(json, "value", queue.message);
     }
     return true;
 }
@@ -140,7 +155,7 @@ static void add_result(struct raft_json *json, struct raft_span command, struct 
     }
     raft_json_add_string(json, "status", word);
     if (has_value) {
-        ask_add_bytes(json, "value", (struct raft_span){bytes + 1, result.bytes - 1});
+        add_bytes(json, "value", (struct raft_span){bytes + 1, result.bytes - 1});
     }
 }
 
