@@ -60,7 +60,6 @@ teardown() { cluster_down; }
 }
 
 @test "check --history judges values with a NUL byte" {
-  cluster_up 1
   export RAFTCTL_HISTORY=$RAFTCTL_HOME/history
   printf 'a\0b' | raftctl put key -
   raftctl get key > /dev/null
