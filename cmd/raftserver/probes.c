@@ -357,6 +357,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     answer->failure = wrong != NULL && !is_early ? wrong : answer->failure;
     reading->sources[index].is_error = !answer->is_success;
     if (answer->failure != NULL) {
+        noted_ms = reading->sources[index].has_failed ? noted_ms : 0; /* status quotes it. */
         run->read_ms = run->began_ms;
         reading->sources[index].has_failed = true;
         (void)snprintf(run->failure, sizeof run->failure, "%s", answer->failure);

@@ -155,6 +155,13 @@ void raft_condition_print_value(const struct raft_condition *condition,
             fprintf(file, "not known: raftctl does not run all voters");
             break;
         }
+        if (!raft_view_knows_voters(view)) {
+            fputs(view->has_seen_quorum
+                      ? "a leader is seen"
+                      : "not known: no leader is seen, and the probes do not show who votes",
+                  file);
+            break;
+        }
         fprintf(file, "%u of %u up, needs %u%s", view->voters_up, view->voters, view->quorum,
                 view->joint ? ", and a majority of the outgoing members" : "");
         for (uint32_t i = 0; i < view->nodes_count; i++) {

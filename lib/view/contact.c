@@ -35,6 +35,12 @@ bool raft_view_has_other_members(const struct raft_view *view)
     return false;
 }
 
+bool raft_view_knows_voters(const struct raft_view *view)
+{
+    return !raft_view_has_other_members(view) &&
+           (raft_view_can(view, RAFT_CAN_CONTROL) || raft_view_can(view, RAFT_CAN_ASK_LEADER));
+}
+
 /* Is a majority of the voters in one half up? True for an empty half. Copies of data folders count
  * only if all members are up. */
 static bool has_majority_up(const struct raft_view *view, const struct raft_config *config,

@@ -60,6 +60,7 @@ void raft_view_judge(struct raft_view *view)
     }
     find_members(view);
     find_leader(view);
+    view->has_seen_quorum &= raft_view_knows_voters(view) || view->leader != 0;
     judge_nodes(view);
     view->health = judge_health(view);
 }

@@ -126,6 +126,9 @@ bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft
 /* Does a node report voters that are no nodes of this cluster? Then the quorum is unknown. */
 bool raft_view_has_other_members(const struct raft_view *view);
 
+/* False also for watched servers: any of them may have no vote. */
+bool raft_view_knows_voters(const struct raft_view *view);
+
 /* Has the node a record in which all these fields are known? */
 bool raft_view_knows(const struct raft_view_node *node, uint32_t fields);
 

@@ -436,12 +436,15 @@ connect_script() {
   assert_output --partial "the servers keep their data"
 }
 
-@test "connect: a report has a step for each of two changes that are far apart" {
+@test "connect: without a leader the quorum is unknown, and a report keeps changes apart" {
   serve_states
+  raftctl -c far wait quorum -t 60
   write_state n2 b candidate 4
   raftctl -c far wait state n2=candidate --hold 1.1s -t 60
   write_state n1 a candidate 4
   raftctl -c far wait state n1=candidate -t 60
+  run -11 raftctl -c far assert quorum # Both answer, but either may have no vote.
+  far_says status '2/2 up, quorum -'
   raftctl -c far report far.html
   grep -q 'n2 is a candidate.*n1 is a candidate' <(tr -d '\n' < far.html)
   raftctl -c far down

@@ -360,7 +360,8 @@ restore() {
   on 0 raftctl wait not up n3 leader!=n3
   run -0 on 0 raftctl status
   assert_line --regexp '^n3 +silent +- '
-  assert_line --regexp "^n3: its last probe has failed.* its values are old$"
+  is_explained() { on 0 raftctl status 2>&1 | grep '^n3: its last probe has failed.* its values are old$'; }
+  until_true is_explained
   run -1 on 0 raftctl transfer n3
   run -5 on 0 raftctl kill n1
   assert_output --partial "runs elsewhere, and raftctl only watches it"

@@ -409,7 +409,8 @@ END
   cat > recipe.yaml << END
 run: sh -c 'exec sleep 600' {port}
 probe: {command: echo leader, role: '(.+)'}
-put: {command: "sh -c 'if mkdir $PWD/{key}; then sleep 1; echo busy; else echo done {value}; fi'", ok: done, refused: busy}
+# The server needs a second for each answer, and refuses the first one.
+put: {command: "sh -c 'sleep 1; mkdir $PWD/{key} && echo busy || echo done {value}'", ok: done, refused: busy}
 get: {command: echo old, value: '(.+)'}
 END
   cluster_up 1 -f recipe.yaml

@@ -153,7 +153,7 @@ struct raft_json *status_json(const struct raft_view *view, const struct raft_ta
                         (int64_t)view->commit);
     raft_json_add_integer(json, "voters", view->voters);
     raft_json_add_integer(json, "up", view->up);
-    raft_json_add_known(json, "quorum", !raft_view_has_other_members(view), view->quorum);
+    raft_json_add_known(json, "quorum", raft_view_knows_voters(view), view->quorum);
     raft_json_add_string(json, "transport", raft_transport_name(view->cluster.transport));
     raft_json_add_count(json, "election_timeout_ms", view->cluster.election_timeout / 1000);
     raft_json_add(json, "config", status_json_config(view));

@@ -69,7 +69,7 @@ static void print_headline(const struct call *call, bool is_unsafe)
     char term[RAFT_FIELD_NUMBER_BYTES];
     char commit[RAFT_FIELD_NUMBER_BYTES];
     char quorum[RAFT_FIELD_NUMBER_BYTES] = "-";
-    if (!raft_view_has_other_members(view)) {
+    if (raft_view_knows_voters(view)) {
         snprintf(quorum, sizeof quorum, "%u", view->quorum);
     }
     printf("term %s, commit %s, %u/%u up, quorum %s%s%s\n", raft_field_headline_term(view, term),
