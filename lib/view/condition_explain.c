@@ -137,6 +137,28 @@ static void print_stable(const struct raft_condition *condition,
     }
 }
 
+static void print_quorum(const struct raft_view *view, FILE *file)
+{
+    if (raft_view_has_other_members(view)) {
+        fprintf(file, "not known: raftctl does not run all voters");
+        return;
+    }
+    if (!raft_view_knows_voters(view)) {
+        fputs(view->has_seen_quorum
+                  ? "a leader is seen"
+                  : "not known: no leader is seen, and the probes do not show who votes",
+              file);
+        return;
+    }
+    fprintf(file, "%u of %u up, needs %u%s", view->voters_up, view->voters, view->quorum,
+            view->joint ? ", and a majority of the outgoing members" : "");
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if (raft_view_lacks_vote(&view->nodes[i])) {
+            fprintf(file, "; n%u has no vote", view->nodes[i].id);
+        }
+    }
+}
+
 void raft_condition_print_value(const struct raft_condition *condition,
                                 const struct raft_condition_term *term,
                                 const struct raft_view *view, FILE *file)
@@ -151,24 +173,7 @@ void raft_condition_print_value(const struct raft_condition *condition,
         print_stable(condition, term, view, file);
         break;
     case RAFT_CONDITION_QUORUM:
-        if (raft_view_has_other_members(view)) {
-            fprintf(file, "not known: raftctl does not run all voters");
-            break;
-        }
-        if (!raft_view_knows_voters(view)) {
-            fputs(view->has_seen_quorum
-                      ? "a leader is seen"
-                      : "not known: no leader is seen, and the probes do not show who votes",
-                  file);
-            break;
-        }
-        fprintf(file, "%u of %u up, needs %u%s", view->voters_up, view->voters, view->quorum,
-                view->joint ? ", and a majority of the outgoing members" : "");
-        for (uint32_t i = 0; i < view->nodes_count; i++) {
-            if (raft_view_lacks_vote(&view->nodes[i])) {
-                fprintf(file, "; n%u has no vote", view->nodes[i].id);
-            }
-        }
+        print_quorum(view, file);
         break;
     case RAFT_CONDITION_TERM:
         fputs(raft_field_highest(view, RAFT_KNOWN_TERM, number), file);

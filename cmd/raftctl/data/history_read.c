@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: MIT */
+#include "data/history_read.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "base/hash.h"
+#include "base/text.h"
+
+/* Returns a number that stands for the bytes of a field; 0 if there is no such field. */
+static uint64_t read_bytes(const struct raft_json *json, const char *field)
+{
+    char name[32];
+    snprintf(name, sizeof name, "%s_base64", field);
+    const struct raft_json *value = raft_json_get(json, name);
+    value = value != NULL ? value : raft_json_get(json, field);
+    if (raft_json_kind(value) != RAFT_JSON_STRING) {
+        return 0;
+    }
+    char *text = raft_json_text(value);
+    uint64_t number = raft_hash_bytes(RAFT_HASH_SEED, text, strlen(text));
+    free(text);
+    return number != 0 ? number : 1;
+}
+
+static uint64_t hash_text(const char *text)
+{
+    return raft_hash_bytes(RAFT_HASH_SEED, text, strlen(text));
+}
+
+/* Adds " green" to the text of an operation. */
+static void describe(struct history_operation *operation, const struct raft_json *json,
+                     const char *field)
+{
+    char name[32];
+    (void)snprintf(name, sizeof name, "%s_base64", field);
+    const char *text = raft_json_string(json, field, raft_json_string(json, name, NULL));
+    if (text != NULL) {
+        char escaped[48];
+        raft_text_escape((struct raft_span){text, strlen(text)}, escaped, sizeof escaped);
+        append(operation->text, sizeof operation->text, " %s", escaped);
+    }
+}
+
+static bool find_action(const char *verb, enum raft_history_action *action)
+{
+    for (uint32_t i = 0; i <= RAFT_HISTORY_DEBIT; i++) {
+        if (strcmp(raft_history_action_name((enum raft_history_action)i), verb) == 0) {
+            *action = (enum raft_history_action)i;
+            return true;
+        }
+    }
+    return false;
+}
+
+bool history_is_of_bank(enum raft_history_action action)
+{
+    return action == RAFT_HISTORY_QUERY || action == RAFT_HISTORY_CREDIT ||
+           action == RAFT_HISTORY_DEBIT;
+}
+
+/* Reads a number of the bank and adds it to the text. Returns false if the number is missing. */
+static bool read_number(struct history_operation *operation, const struct raft_json *json,
+                        const char *field, uint64_t *number)
+{
+    if (raft_json_kind(raft_json_get(json, field)) != RAFT_JSON_INTEGER) {
+        return false;
+    }
+    int64_t value = raft_json_integer(json, field, 0);
+    append(operation->text, sizeof operation->text, " %" PRId64, value);
+    *number = (uint64_t)value;
+    return true;
+}
+
+/* Returns NULL or what is wrong. */
+static const char *take_call(struct history *record, const struct raft_json *json, const char *name)
+{
+    const char *verb = raft_json_string(json, "verb", "");
+    struct history_operation operation = {.name = hash_text(name)};
+    struct raft_history_operation *facts = &operation.facts;
+    uint64_t key = read_bytes(json, "key");
+    if (!find_action(verb, &facts->action)) {
+        return "verb must be put, get, del, cas, push, pop, query, credit or debit";
+    }
+    if (key == 0 && !history_is_of_bank(facts->action)) {
+        return "this verb needs a key";
+    }
+    facts->call = record->line;
+    facts->done = RAFT_HISTORY_NEVER;
+    facts->object = raft_hash_u64(hash_text(raft_json_string(json, "cluster", "")), key);
+    facts->argument = read_bytes(json, "value");
+    facts->expected = read_bytes(json, "expected");
+    bool needs_value = facts->action == RAFT_HISTORY_PUT || facts->action == RAFT_HISTORY_CAS ||
+                       facts->action == RAFT_HISTORY_PUSH;
+    if (needs_value && facts->argument == 0) {
+        return "this verb needs a value";
+    }
+    append(operation.text, sizeof operation.text, "%s", verb);
+    describe(&operation, json, "key");
+    describe(&operation, json, "expected");
+    describe(&operation, json, "value");
+    if (history_is_of_bank(facts->action) && facts->action != RAFT_HISTORY_QUERY &&
+        !read_number(&operation, json, "amount", &facts->argument)) {
+        return "this verb needs an amount, a whole number";
+    }
+    record->operations = raft_array_reserve(record->operations, &record->capacity,
+                                            (size_t)record->count + 1, sizeof *record->operations);
+    record->operations[record->count++] = operation;
+    return NULL;
+}
+
+static bool has_result(enum raft_history_action action)
+{
+    return action == RAFT_HISTORY_GET || action == RAFT_HISTORY_POP || action == RAFT_HISTORY_CAS;
+}
+
+static const char *take_answer(struct history *record, const struct raft_json *json,
+                               const char *name)
+{
+    const char *status = raft_json_string(json, "status", "");
+    uint64_t hash = hash_text(name);
+    struct history_operation *operation = NULL;
+    for (uint32_t i = record->count; i-- > 0 && operation == NULL;) {
+        operation = record->operations[i].name == hash ? &record->operations[i] : NULL;
+    }
+    if (operation == NULL || operation->answered != 0) {
+        return "there is no call for this answer";
+    }
+    struct raft_history_operation *facts = &operation->facts;
+    operation->answered = record->line;
+    append(operation->text, sizeof operation->text, " -> %s", status);
+    describe(operation, json, "value");
+    if (strcmp(status, "unknown") == 0) {
+        return NULL;
+    }
+    operation->is_dropped = strcmp(status, "failed") == 0;
+    bool is_banking = history_is_of_bank(facts->action) && !operation->is_dropped;
+    facts->done = record->line;
+    facts->result = has_result(facts->action) ? read_bytes(json, "value") : 0;
+    facts->order = (uint64_t)raft_json_integer(json, "index", 0);
+    facts->reads = facts->action == RAFT_HISTORY_GET || facts->action == RAFT_HISTORY_QUERY;
+    facts->status = strcmp(status, "not_found") == 0  ? RAFT_HISTORY_ABSENT
+                    : strcmp(status, "mismatch") == 0 ? RAFT_HISTORY_MISMATCH
+                    : strcmp(status, "refused") == 0  ? RAFT_HISTORY_REFUSED
+                                                      : RAFT_HISTORY_OK;
+    if (is_banking && !read_number(operation, json, "balance", &facts->result)) {
+        return "an answer of the bank needs the balance, a whole number";
+    }
+    bool is_known =
+        operation->is_dropped || facts->status != RAFT_HISTORY_OK || strcmp(status, "ok") == 0;
+    return is_known ? NULL : "status must be ok, not_found, mismatch, refused, failed or unknown";
+}
+
+/* Returns NULL or what is wrong. */
+static const char *take_line(struct history *record, const char *text, size_t bytes, char *message,
+                             size_t message_bytes)
+{
+    struct raft_json *json = NULL;
+    struct raft_json_mistake mistake;
+    record->line++;
+    if (text[strspn(text, " \r\n")] == 0) {
+        return NULL;
+    }
+    if (raft_json_read((struct raft_span){text, bytes}, true, &json, &mistake) != RAFT_OK) {
+        (void)snprintf(message, message_bytes, "column %u: %.140s", mistake.column, mistake.text);
+        return message;
+    }
+    const char *call = raft_json_string(json, "call", NULL);
+    const char *answer = raft_json_string(json, "answer", NULL);
+    const char *wrong = call != NULL     ? take_call(record, json, call)
+                        : answer != NULL ? take_answer(record, json, answer)
+                                         : "neither \"call\" nor \"answer\" is a text here";
+    raft_json_free(&json);
+    return wrong;
+}
+
+void history_read(const struct call *call, const char *path, struct history *record)
+{
+    char *text = NULL;
+    size_t capacity = 0;
+    char message[160] = "";
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        fatal(call, exit_of_errno(errno), "cannot read %s: %s", path, strerror(errno));
+    }
+    for (ssize_t bytes; (bytes = getline(&text, &capacity, file)) >= 0;) {
+        const char *wrong = take_line(record, text, (size_t)bytes, message, sizeof message);
+        if (wrong != NULL) {
+            fatal(call, EXIT_USAGE, "%s, line %" PRIu64 ": %s", path, record->line, wrong);
+        }
+    }
+    if (ferror(file)) {
+        fatal(call, EXIT_FALSE, "cannot read %s: %s", path, strerror(errno));
+    }
+    if (record->count == 0) {
+        fatal(call, EXIT_INCONCLUSIVE, "%s has no operations", path);
+    }
+    free(text);
+    (void)fclose(file); /* It was only read. */
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Reads the file of a history (history.h). Line numbers are the times.
+ */
+#ifndef RAFTCTL_HISTORY_READ_H
+#define RAFTCTL_HISTORY_READ_H
+
+#include "command.h"
+#include "history/history.h"
+
+enum { LINE_TEXT = 160 };
+
+/* A line of the file, as far as messages need it. */
+struct history_operation {
+    uint64_t name; /* hash of the call's name */
+    uint64_t answered;
+    char text[LINE_TEXT]; /* "put colour green -> ok" */
+    bool is_dropped;      /* certainly not executed */
+    struct raft_history_operation facts;
+};
+
+struct history {
+    uint64_t line; /* the number of the last one */
+    uint32_t count;
+    size_t capacity;
+    struct history_operation *operations;
+};
+
+/* An error is fatal. The caller frees record->operations. */
+void history_read(const struct call *call, const char *path, struct history *record);
+
+bool history_is_of_bank(enum raft_history_action action);
+
+#endif
