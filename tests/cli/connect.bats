@@ -298,13 +298,17 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
     write_state n3 c follower 3
     raftctl -c far wait state n3=follower -t 60
   done
-  write_state n3 a leader 9 8
+  write_state n3 c leader 9 8 # An emptied server can have its former self.
   raftctl -c far wait not up n3 -t 60
   # A candidate without a value counts only if it has shown the right one before.
   write_state n3 c candidate 9 null
   until_true far_does '2/3 up.*n3: it answers, but shows no value for cluster' status
   write_state n2 b candidate 3 null
   until_true far_does '2/3 up.*n2 +up +candidate' status
+  raftctl kill n2
+  raftctl -c far wait not up n2 -t 60
+  raftctl start n2
+  until_true far_does 'n2: it answers, but shows no value for cluster' status
   # The value stays if other servers take all addresses at once, and when the watchers start again.
   for node in n1 n2 n3; do write_state "$node" "$node" leader 9 8; done
   until_true far_does '0/3 up.*n1: the rule for cluster finds another' status
@@ -380,6 +384,15 @@ connect_script() {
     "nodes: [{host: 127.0.0.1, port: 9101}]" > far.yaml
   raftctl -c far connect far.yaml -t 60
   until far_does "exit 0" put first 1; do poll_pause; done
+}
+
+@test "connect: without self the cluster cannot change, and an error has no value for it" {
+  connect_script
+  echo z > new && mv new cluster
+  until far_says status 'finds another value than the majority'; do poll_pause; done
+  echo 'echo a; false' > new && mv new probe
+  until far_says status 'shows no value for cluster'; do poll_pause; done
+  raftctl -c far down
 }
 
 @test "connect: reads the cluster before each request" {
