@@ -256,8 +256,9 @@ static bool agrees(const struct raft_view_node *leader, const struct raft_view_n
            (raft_view_follows(leader, node) || !raft_view_knows(node, RAFT_KNOWN_ROLE));
 }
 
-/* A copy of a server that leads a cluster of its own has the right value. So a majority must follow
- * it, and in its term: they may not have noticed the end of the server that it has replaced. */
+/* If `cluster` reads an id, a server with a copy of the data shows the right value too. So a
+ * majority must follow the leader. Their term must be its term, because they may still name a dead
+ * leader that had this address. */
 const char *identity_find_wrong_role(bool may_follow)
 {
     static struct raft_view view;

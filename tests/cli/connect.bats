@@ -359,7 +359,7 @@ far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
   raftctl -c far down
 }
 
-@test "connect: asks no copy that leads a cluster of its own" {
+@test "connect: sends no request to a copy that forms a separate cluster" {
   write_node() { echo "{\"self\": \"$1\", \"leader\": \"$2\", \"term\": $3}" > new && mv new "$1/status"; }
   mkdir n1 n2 n3
   for node in n1 n2 n3; do write_node "$node" n1 2; done
