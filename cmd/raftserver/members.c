@@ -11,7 +11,6 @@
 #include "comms/endpoint.h"
 #include "probes.h"
 #include "raft/config.h"
-#include "raft/known.h"
 #include "shm/cause.h"
 #include "shm/notes.h"
 
@@ -108,6 +107,7 @@ void members_ask(void)
 {
     static const struct raft_recipe_step step = {RAFT_RECIPE_HTTP, .target = "GET {port}/members"};
     char why[256];
+    voters_report();
     if (probes.recipe.has_rest) {
         is_asking =
             is_asking || clients_ask(&step, (struct raft_recipe_words){0},
@@ -118,11 +118,10 @@ void members_ask(void)
     }
 }
 
-const char *members_cause(void)
+const char *members_cause(bool has_answered)
 {
-    return members_has_others()
-               ? "etcd has a voter that raftctl does not run, so its quorum is not known"
-               : warning;
+    const char *doubt = voters_find_doubt();
+    return doubt != NULL ? doubt : has_answered ? warning : "";
 }
 
 void members_set(const struct raft_config *config, raft_index index, bool is_committed)
@@ -191,13 +190,7 @@ void members_status(struct raft_node_status *status)
             (void)raft_config_set(&core->config, id, 0);
         }
     }
-    if (members_has_others()) {
-        /* A node without a role may lead. That stands for the other member, which no probe reads.
-         */
-        bool may_follow_other =
-            core->role == RAFT_ROLE_FOLLOWER && (status->unknown & RAFT_KNOWN_LEADER) != 0;
-        status->unknown |= RAFT_SHM_OTHER_MEMBERS | (may_follow_other ? RAFT_KNOWN_ROLE : 0);
-    }
+    voters_status(status);
     status->unknown |= has_other_founding ? RAFT_SHM_OTHER_FOUNDING : 0;
     if (known.config.count > 0) {
         core->config = known.config;

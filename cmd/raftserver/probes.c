@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "raft/config.h"
 #include "raft/known.h"
 #include "shm/cause.h"
 #include "shm/notes.h"
@@ -112,6 +113,7 @@ static void tell_observers(void)
     bool is_changed = is_new_term || is_new_role || is_new_leader || now.unknown != told.unknown ||
                       core->commit != told.core.commit || now.applied != told.applied ||
                       core->config_index != told.core.config_index ||
+                      !raft_config_equals(&core->config, &told.core.config) ||
                       core->config_committed != told.core.config_committed;
     for (struct raft_node_observer *o = adapter.common.base.observers;
          o != NULL && is_changed && !probes.has_wire_facts; o = o->next) {
@@ -300,13 +302,11 @@ static void take_cause(struct probe_run *run, const struct raft_probe_answer *an
 {
     bool is_own = probes.recipe.has_rest && answer->failure == NULL;
     const struct raft_json *json = is_own ? answer->text.json : NULL;
-    const char *text =
-        answer->text.status == 401 || answer->text.status == 403
-            ? "it denies its probe (HTTP 401 or 403): is http_token right?"
-        : wrong != NULL
-            ? wrong
-            : raft_json_string(json, "cause",
-                               json != NULL || members_has_others() ? members_cause() : "");
+    const char *text = answer->text.status == 401 || answer->text.status == 403
+                           ? "it denies its probe (HTTP 401 or 403): is http_token right?"
+                       : wrong != NULL
+                           ? wrong
+                           : raft_json_string(json, "cause", members_cause(json != NULL));
     char cause[sizeof run->cause];
     probes.lacks_vote = raft_json_bool(json, "lacks_vote", false);
     (void)snprintf(probes.founding, sizeof probes.founding, "%s",

@@ -44,8 +44,9 @@ void probes_write_note(void);
 
 /* Asks for the members, if this kind of server tells them. */
 void members_ask(void);
-/* Returns a warning if the members know another HTTP address of this node, or are not all known. */
-const char *members_cause(void);
+/* Returns a warning if the voters are not all known, or if the members know another HTTP address of
+ * this raftnode, which has answered. "" = none. */
+const char *members_cause(bool has_answered);
 void members_set(const struct raft_config *config, raft_index index, bool is_committed);
 void members_add_to_note(struct raft_json *note);
 /* Returns a node that answers with another founding, or 0. Such nodes are ignored if none of them
@@ -53,6 +54,15 @@ void members_add_to_note(struct raft_json *note);
 raft_id members_find_other_founding(void);
 /* Sets the configuration, if it was read. */
 void members_status(struct raft_node_status *status);
+
+/* -- voters.c: for a server that runs here ----------------------------------------------------- */
+
+/* Sets the configuration that the rule `voters` has read, or marks it as unknown. */
+void voters_status(struct raft_node_status *status);
+/* Returns why the voters that the server shows give no quorum; NULL = they do, or it shows none. */
+const char *voters_find_doubt(void);
+/* Writes an event if the voters have changed. At first all nodes count as voters. */
+void voters_report(void);
 
 /* -- members_etcd.c ---------------------------------------------------------------------------- */
 

@@ -61,7 +61,7 @@ void raft_probe_field_free(struct raft_probe_field **field)
     *field = NULL;
 }
 
-static char *read_path(const char *path, struct raft_probe_text *text)
+static char *read_path(const char *path, struct raft_probe_text *text, bool *is_number)
 {
     struct raft_json_mistake mistake;
     /* An id may be too large for int64_t. The second try reads all numbers as doubles, so equal ids
@@ -87,7 +87,8 @@ static char *read_path(const char *path, struct raft_probe_text *text)
     }
     char *found = string != NULL ? strdup(string) : raft_json_text(value);
     size_t digits = found != NULL ? strspn(found, "0123456789") : 0;
-    if (string == NULL && digits > 0 && strcmp(found + digits, ".0") == 0) {
+    *is_number = string == NULL && digits > 0;
+    if (*is_number && strcmp(found + digits, ".0") == 0) {
         found[digits] = 0; /* an integer that was read as a fraction */
     }
     return found;
@@ -106,8 +107,9 @@ static int count_step(pcre2_callout_block *block, void *context)
     return now < search->end_ns ? 0 : PCRE2_ERROR_CALLOUT;
 }
 
-/* Returns the last match; its data is NULL if there is none. */
-static struct raft_span find_last(const pcre2_code *code, struct raft_span text)
+/* Returns the last match; its data is NULL if there is none. Adds each match to `all`, if given. */
+static struct raft_span find_last(const pcre2_code *code, struct raft_span text,
+                                  struct raft_probe_list *all)
 {
     pcre2_match_data *match = pcre2_match_data_create_from_pattern(code, NULL);
     pcre2_match_context *limits = pcre2_match_context_create(NULL);
@@ -130,6 +132,10 @@ static struct raft_span find_last(const pcre2_code *code, struct raft_span text)
             found = (struct raft_span){data + ends[group], ends[group + 1] - ends[group]};
             from = ends[1] > from ? ends[1] : from + 1;
         }
+        if (count > 0 && all != NULL && found.bytes <= text.bytes) {
+            raft_text_append(all->words, sizeof all->words, "%.*s ", (int)found.bytes,
+                             (const char *)found.data);
+        }
     }
     pcre2_match_context_free(limits);
     pcre2_match_data_free(match);
@@ -141,12 +147,13 @@ char *raft_probe_field_copy(const struct raft_probe_field *field, struct raft_pr
                             size_t *bytes)
 {
     if (field != NULL && field->code != NULL) {
-        struct raft_span found = find_last(field->code, text->bytes);
+        struct raft_span found = find_last(field->code, text->bytes, NULL);
         *bytes = found.bytes;
         return found.data != NULL ? memcpy(raft_calloc(1, *bytes + 1), found.data, *bytes) : NULL;
     }
+    bool is_number = false;
     char *value = field == NULL                         ? NULL
-                  : field->status == 0                  ? read_path(field->rule, text)
+                  : field->status == 0                  ? read_path(field->rule, text, &is_number)
                   : (long)field->status == text->status ? strdup(field->rule)
                                                         : NULL;
     *bytes = value != NULL ? strlen(value) : 0;
@@ -162,6 +169,23 @@ char *raft_probe_field_read(const struct raft_probe_field *field, struct raft_pr
         return NULL;
     }
     return value;
+}
+
+bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_probe_text *text,
+                           struct raft_probe_list *list)
+{
+    bool is_found = false;
+    list->words[0] = 0;
+    list->is_number = false;
+    if (field != NULL && field->code != NULL) {
+        is_found = find_last(field->code, text->bytes, list).data != NULL;
+    } else if (field != NULL && field->status == 0) {
+        char *value = read_path(field->rule, text, &list->is_number);
+        is_found = value != NULL;
+        raft_text_append(list->words, sizeof list->words, "%s", is_found ? value : "");
+        free(value);
+    }
+    return is_found && strlen(list->words) + 1 < sizeof list->words;
 }
 
 bool raft_probe_field_holds(const struct raft_probe_field *field, struct raft_probe_text *text)

@@ -8,6 +8,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "raft/config.h"
 #include "raft/known.h"
 #include "shm/cause.h"
 
@@ -143,7 +144,8 @@ static uint32_t read_values(const struct raft_recipe *recipe, struct raft_probe_
     uint32_t found = 0;
     bool must_rise = is_line || next->is_error;
     for (int i = 0; i <= RAFT_RECIPE_SELF; i++) {
-        char *value = raft_probe_field_read(next->rules.fields[i], text);
+        char *value =
+            i != RAFT_RECIPE_VOTERS ? raft_probe_field_read(next->rules.fields[i], text) : NULL;
         if (value != NULL && !(must_rise && is_lower(recipe, i, value, next->values[i]))) {
             (void)snprintf(next->values[i], sizeof next->values[i], "%s", value);
             found |= 1U << i;
@@ -151,6 +153,58 @@ static uint32_t read_values(const struct raft_recipe *recipe, struct raft_probe_
         free(value);
     }
     return found;
+}
+
+/* Is the `self` of a node not known yet? Any name may then be its name. */
+static bool lacks_self(const struct raft_probe_reading *reading)
+{
+    bool lacks = false;
+    for (uint32_t i = 0; i < reading->spec->nodes_count; i++) {
+        lacks |= reading->selves[i][0] == '\0';
+    }
+    return lacks && raft_probe_find(reading, RAFT_RECIPE_SELF) != RAFT_RECIPE_STEPS_MAX;
+}
+
+/* Sets the voters of `next`, and their value for people. False: the text has none. */
+static bool read_voters(const struct raft_probe_reading *reading, struct raft_probe_source *next,
+                        struct raft_probe_text *text)
+{
+    static const char *const gaps = " \t\r\n,\"'[]";
+    const struct raft_spec *spec = reading->spec;
+    struct raft_probe_list list;
+    struct raft_probe_voters voters = {.has_others = false};
+    char shown[RAFT_PROBE_VALUE_BYTES] = "";
+    char *rest = NULL;
+    if (next->is_error ||
+        !raft_probe_field_list(next->rules.fields[RAFT_RECIPE_VOTERS], text, &list)) {
+        return false;
+    }
+    for (char *word = strtok_r(list.words, gaps, &rest); word != NULL;
+         word = strtok_r(NULL, gaps, &rest)) {
+        raft_id id = 0;
+        if (list.is_number || !read_leader(reading, word, &id) || id == 0) {
+            voters.has_others = !list.is_number || strtoull(word, NULL, 10) != spec->nodes_count;
+            raft_text_append(shown, sizeof shown, "%s%s", shown[0] != 0 ? " " : "", word);
+        } else {
+            (void)raft_config_set(&voters.nodes, id, RAFT_MEMBER_VOTER); /* All nodes have room. */
+        }
+    }
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        raft_id id = spec->nodes[i].id;
+        if (list.is_number) {
+            (void)raft_config_set(&voters.nodes, id, RAFT_MEMBER_VOTER);
+        } else if (raft_config_flags(&voters.nodes, id) != 0) {
+            raft_text_append(shown, sizeof shown, "%sn%u", shown[0] != 0 ? " " : "", id);
+        }
+    }
+    if (shown[0] == 0 || (list.is_number && strcmp(shown, "0") == 0)) {
+        return false; /* as before a server has joined */
+    }
+    raft_text_mark_cut(shown, sizeof shown);
+    memcpy(next->values[RAFT_RECIPE_VOTERS], shown, sizeof shown);
+    bool is_open = voters.has_others && !list.is_number && lacks_self(reading);
+    next->voters = is_open ? (struct raft_probe_voters){.has_others = false} : voters;
+    return true;
 }
 
 /* Does `next` change this field, and is it the probe that gives the field? */
@@ -169,6 +223,7 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
     struct raft_probe_source next = *source;
     bool is_line = recipe->probes[index].source == RAFT_RECIPE_FILE;
     uint32_t found = read_values(recipe, &next, text, is_line);
+    found |= read_voters(reading, &next, text) ? BIT(VOTERS) : 0;
     bool has_role = (found & BIT(ROLE)) != 0;
     enum raft_role role = RAFT_ROLE_FOLLOWER;
     uint64_t term = 0;
@@ -259,14 +314,9 @@ const char *raft_probe_other_leader(const struct raft_probe_reading *reading)
 {
     const char *leader = find_value(reading, RAFT_RECIPE_LEADER);
     raft_id id = 0;
-    bool has_self = raft_probe_find(reading, RAFT_RECIPE_SELF) != RAFT_RECIPE_STEPS_MAX;
-    for (uint32_t i = 0; has_self && i < reading->spec->nodes_count; i++) {
-        if (reading->selves[i][0] == '\0') { /* It may be the leader. */
-            return NULL;
-        }
-    }
-    return leader != NULL && strcmp(leader, "0") != 0 && !read_leader(reading, leader, &id) ? leader
-                                                                                            : NULL;
+    bool is_other =
+        leader != NULL && strcmp(leader, "0") != 0 && !read_leader(reading, leader, &id);
+    return is_other && !lacks_self(reading) ? leader : NULL;
 }
 
 static bool find_number(const struct raft_probe_reading *reading, enum raft_recipe_rule rule,

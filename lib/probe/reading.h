@@ -30,6 +30,12 @@ bool raft_probe_rules_init(struct raft_probe_rules *rules, const struct raft_rec
                            char *why, size_t why_bytes);
 void raft_probe_rules_finish(struct raft_probe_rules *rules);
 
+/* What the rule `voters` has found last. */
+struct raft_probe_voters {
+    struct raft_config nodes; /* those that are nodes; count 0 = none is known */
+    bool has_others;          /* a name fits no node, or their number is not that of the nodes */
+};
+
 struct raft_probe_source {
     struct raft_probe_rules rules;
     uint32_t has;      /* a bit for each rule that has a value */
@@ -38,6 +44,7 @@ struct raft_probe_source {
     bool is_error;     /* its last answer had an HTTP status or an exit code of an error */
     bool is_paired;    /* the term came with the role */
     uint64_t led_term; /* of the last answer with the role leader */
+    struct raft_probe_voters voters;
     char values[RAFT_RECIPE_SELF + 1][RAFT_PROBE_VALUE_BYTES];
 };
 

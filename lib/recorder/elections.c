@@ -323,7 +323,8 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_sh
     struct raft_elections_node *node = node_of(elections, event->node);
     bool is_role = event->type == RAFT_SHM_EVENT_ROLE;
     elections->has_timeout |= event->seq > elections->seq + 1;
-    elections->has_changed |= event->data.change == RAFT_SHM_CHANGE_MEMBER;
+    elections->has_changed |= event->data.change == RAFT_SHM_CHANGE_MEMBER ||
+                              event->data.change == RAFT_SHM_CHANGE_VOTERS;
     elections->seq = event->seq;
     if (event->data.change == RAFT_SHM_CHANGE_CAMPAIGN) {
         node->commanded = time;

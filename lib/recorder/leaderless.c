@@ -208,8 +208,9 @@ static void explain_few(const struct raft_leaderless_run *run, uint32_t voters,
     }
     bool is_start = gap->begin == run->timeline->begin && fewest == 0;
     if (sum * SHARE >= gap->end - gap->begin && !is_start) {
-        add_reason(gap, "%u of %u %s were up, a quorum is %u.", fewest, voters,
-                   run->view->nodes_count != voters ? "voters" : "nodes", voters / 2 + 1);
+        add_reason(gap, "%u of %u %s were up, a quorum is %u%s.", fewest, voters,
+                   run->view->nodes_count != voters ? "voters" : "nodes", voters / 2 + 1,
+                   raft_view_premise(run->view));
     }
 }
 
@@ -238,8 +239,9 @@ static void explain_faults(const struct raft_leaderless_run *run, uint32_t voter
         if (voters != 0 && !has_majority(&fault->sides, voters)) {
             char sides[RAFT_SIDES_TEXT];
             raft_sides_text(&fault->sides, false, sides, sizeof sides);
-            add_reason(gap, "No node reached %u of %u nodes, as a leader must. The sides were %s.",
-                       voters / 2 + 1, voters, sides);
+            add_reason(gap,
+                       "No node reached %u of %u nodes, as a leader must%s. The sides were %s.",
+                       voters / 2 + 1, voters, raft_view_premise(run->view), sides);
             return;
         }
         if (count++ < FAULTS_NAMED) {
@@ -328,7 +330,8 @@ static void explain_end(const struct raft_leaderless_run *run, struct raft_leade
 static void explain(const struct raft_leaderless_run *run, struct raft_leaderless *gap)
 {
     /* The view has the members of the end only. */
-    uint32_t voters = run->elections->has_changed ? 0 : run->view->voters;
+    bool is_known = !run->elections->has_changed && raft_view_knows_voters(run->view);
+    uint32_t voters = is_known ? run->view->voters : 0;
     explain_former(run, gap);
     if (voters != 0) {
         explain_few(run, voters, gap);

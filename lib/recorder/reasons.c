@@ -89,40 +89,48 @@ static bool names_silent(const struct raft_view *view)
     return is_found;
 }
 
+/* Says why the probes of servers show no leader. */
+static bool explain_probes(const struct raft_view *view, struct raft_reason *reason)
+{
+    uint32_t answering = 0;
+    uint32_t leaders = 0;
+    bool names_other = false;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        answering += is_up(node) && node->cause.kind != RAFT_SHM_CAUSE_SILENT ? 1 : 0;
+        names_other |= node->names_other;
+        leaders += raft_view_has_role(node, RAFT_ROLE_LEADER) ? 1 : 0;
+    }
+    bool lacks_voters = leaders > 0 && raft_view_has_unknown_voters(view);
+    if (answering > 0 && answering < view->quorum && !lacks_voters) {
+        *reason = (struct raft_reason){.kind = RAFT_REASON_STARTING};
+        (void)snprintf(reason->text, sizeof reason->text,
+                       "It is not known who leads: only %u of %u nodes %s a usable answer.",
+                       answering, view->nodes_count, answering == 1 ? "gives" : "give");
+        return true;
+    }
+    if (raft_view_can(view, RAFT_CAN_CUT)) { /* The nodes are no servers. */
+        return false;
+    }
+    *reason = (struct raft_reason){.kind = RAFT_REASON_STARTING,
+                                   .more = "raftctl config shows what the probes read."};
+    (void)snprintf(reason->text, sizeof reason->text, "It is not known who leads: %s.",
+                   names_other          ? "the named leader matches no node"
+                   : leaders > 1        ? "several nodes say that they lead"
+                   : names_silent(view) ? "the named leader does not answer"
+                   : answering == 0     ? "no node gives a usable answer"
+                   : lacks_voters       ? "the voters are not known"
+                                        : "no probe shows it");
+    return true;
+}
+
 /* For servers and for programs of users, whose leader may not be visible. */
 static bool explain_unknown(const struct present *present, struct raft_reason *reason)
 {
     if (present->view->health != RAFT_HEALTH_UNKNOWN) {
         return false;
     }
-    if (explain_foundings(present->view, reason)) {
-        return true;
-    }
-    uint32_t answering = 0;
-    uint32_t leaders = 0;
-    bool names_other = false;
-    for (uint32_t i = 0; i < present->view->nodes_count; i++) {
-        const struct raft_view_node *node = &present->view->nodes[i];
-        answering += is_up(node) && node->cause.kind != RAFT_SHM_CAUSE_SILENT ? 1 : 0;
-        names_other |= node->names_other;
-        leaders += raft_view_has_role(node, RAFT_ROLE_LEADER) ? 1 : 0;
-    }
-    if (answering > 0 && answering < present->view->quorum) {
-        *reason = (struct raft_reason){.kind = RAFT_REASON_STARTING};
-        (void)snprintf(reason->text, sizeof reason->text,
-                       "It is not known who leads: only %u of %u nodes %s a usable answer.",
-                       answering, present->view->nodes_count, answering == 1 ? "gives" : "give");
-        return true;
-    }
-    if (!raft_view_can(present->view, RAFT_CAN_CUT)) { /* The nodes are servers. */
-        *reason = (struct raft_reason){.kind = RAFT_REASON_STARTING,
-                                       .more = "raftctl config shows what the probes read."};
-        (void)snprintf(reason->text, sizeof reason->text, "It is not known who leads: %s.",
-                       names_other                   ? "the named leader matches no node"
-                       : leaders > 1                 ? "several nodes say that they lead"
-                       : names_silent(present->view) ? "the named leader does not answer"
-                       : answering == 0              ? "no node gives a usable answer"
-                                                     : "no probe shows it");
+    if (explain_foundings(present->view, reason) || explain_probes(present->view, reason)) {
         return true;
     }
     if (are_all_silent(present->view)) {

@@ -9,13 +9,13 @@
 /* Each one writes the reason, or returns false if it does not apply. */
 typedef bool explain_function(const struct raft_view *view, struct raft_reason *reason);
 static explain_function explain_lost_data, explain_down, explain_unable_majority, explain_cut,
-    explain_other_trouble;
+    explain_stale, explain_other_trouble;
 
 bool raft_reasons_view(const struct raft_view *view, struct raft_reason *reason)
 {
-    static explain_function *const explain[] = {explain_lost_data, explain_down,
+    static explain_function *const explain[] = {explain_lost_data,       explain_down,
                                                 explain_unable_majority, explain_cut,
-                                                explain_other_trouble};
+                                                explain_stale,           explain_other_trouble};
     *reason = (struct raft_reason){.kind = RAFT_REASON_NONE};
     for (size_t i = 0; i < sizeof explain / sizeof explain[0] && view->nodes_count > 0; i++) {
         if (explain[i](view, reason)) {
@@ -94,6 +94,9 @@ static bool explain_down(const struct raft_view *view, struct raft_reason *reaso
     if (view->has_quorum) {
         return false;
     }
+    if (raft_view_has_unknown_voters(view)) {
+        return set_reason(reason, RAFT_REASON_DOWN, "No node is up.");
+    }
     for (uint32_t i = 0; i < view->nodes_count && reason->more[0] == '\0'; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (!is_up(node) && raft_view_is_voter(node) && node->service.failure[0] != '\0') {
@@ -102,9 +105,10 @@ static bool explain_down(const struct raft_view *view, struct raft_reason *reaso
             reason->node = node->id;
         }
     }
-    return set_reason(reason, RAFT_REASON_DOWN, "%u of %u %s are up, a quorum is %u.",
+    return set_reason(reason, RAFT_REASON_DOWN, "%u of %u %s are up, a quorum is %u%s.",
                       view->voters_up, view->voters,
-                      view->nodes_count != view->voters ? "voters" : "nodes", view->quorum);
+                      view->nodes_count != view->voters ? "voters" : "nodes", view->quorum,
+                      raft_view_premise(view));
 }
 
 /* -- disks and networks -------------------------------------------------------------------------*/
@@ -178,6 +182,20 @@ static bool explain_unable_majority(const struct raft_view *view, struct raft_re
     return able < view->quorum && name_nodes(view, RAFT_REASON_NODES, reason);
 }
 
+/* For a server whose members may have changed unseen. */
+static bool explain_stale(const struct raft_view *view, struct raft_reason *reason)
+{
+    for (uint32_t i = 0; i < view->nodes_count && view->leader == 0; i++) {
+        if (view->nodes[i].stale_leader && !raft_view_can(view, RAFT_CAN_SHOW_VOTERS) &&
+            raft_view_knows_voters(view)) {
+            return set_reason(reason, RAFT_REASON_STARTING,
+                              "n%u says that it leads, but no majority is seen to follow it%s.",
+                              view->nodes[i].id, raft_view_premise(view));
+        }
+    }
+    return false;
+}
+
 static bool explain_other_trouble(const struct raft_view *view, struct raft_reason *reason)
 {
     return view->leader != 0 && name_nodes(view, RAFT_REASON_NODE, reason);
@@ -233,8 +251,8 @@ static bool name_cut(const struct raft_view *view, const char *ways, struct raft
     }
     if (leader == NULL) {
         return set_reason(reason, RAFT_REASON_CUT,
-                          "No node reaches %u of %u %s%s, as a leader must.", view->quorum,
-                          view->voters, noun, ways);
+                          "No node reaches %u of %u %s%s, as a leader must%s.", view->quorum,
+                          view->voters, noun, ways, raft_view_premise(view));
     }
     if (!is_up(leader) || is_frozen_alone(view, leader)) {
         return set_reason(reason, RAFT_REASON_CUT, "n%u leads, but it is %s.", leader->id,
@@ -247,14 +265,18 @@ static bool name_cut(const struct raft_view *view, const char *ways, struct raft
                           raft_reasons_reached(view, leader, RAFT_MEMBER_OLD_VOTER), old, ways,
                           old / 2 + 1);
     }
-    return set_reason(reason, RAFT_REASON_CUT, "n%u reaches %u of %u %s%s, a commit needs %u.",
-                      leader->id, reached, view->voters, noun, ways, view->quorum);
+    return set_reason(reason, RAFT_REASON_CUT, "n%u reaches %u of %u %s%s, a commit needs %u%s.",
+                      leader->id, reached, view->voters, noun, ways, view->quorum,
+                      raft_view_premise(view));
 }
 
 static bool explain_cut(const struct raft_view *view, struct raft_reason *reason)
 {
     uint32_t running = 0;
     bool is_one_way = false;
+    if (raft_view_has_unknown_voters(view)) {
+        return false;
+    }
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         for (const struct raft_view_node *other = view->nodes; other < node; other++) {

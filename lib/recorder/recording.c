@@ -307,6 +307,7 @@ void raft_recording_load(struct raft_recording *recording, const struct raft_sce
 
 void raft_recording_hide_majorities(struct raft_recording *recording, bool hide)
 {
+    hide |= recording->has_other_voters;
     if (recording->present.count == 0) {
         recording->base.is_joint = hide;
         recording->past.is_joint = hide;

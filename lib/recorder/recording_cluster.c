@@ -216,6 +216,9 @@ void raft_recording_cluster_event(struct raft_recording *recording,
         take_hit(recording, event);
     } else if (change == RAFT_SHM_CHANGE_MEMBER) {
         take_member(recording, event);
+    } else if (change == RAFT_SHM_CHANGE_VOTERS) {
+        recording->has_other_voters = true;
+        raft_recording_hide_majorities(recording, true);
     } else if (change == RAFT_SHM_CHANGE_DROPPED) {
         take_drop(recording, event);
     }

@@ -198,6 +198,7 @@ struct raft_recording {
     char *about;                /* owned; NULL = nothing */
     bool is_whole;              /* it has the first event of the cluster */
     struct raft_config members; /* at the beginning; count 0 = all nodes vote */
+    bool has_other_voters;      /* a server has shown some, at a time that is not exact */
     bool is_cut;                /* the beginning was left out */
     bool lacks_nodes;           /* the scene had no room for a node */
     uint64_t begin;

@@ -66,6 +66,7 @@ static bool has_changes(const struct raft_recording_table *table)
 static void find_first_members(struct raft_recording_table *table, const struct raft_view *view)
 {
     struct raft_config config;
+    bool is_all = false; /* A server has an event as soon as not all nodes vote. */
     find_committed_members(view, &config);
     for (size_t i = table->events_count; i > 0; i--) {
         const struct raft_shm_event *event = &table->events[i - 1];
@@ -73,8 +74,9 @@ static void find_first_members(struct raft_recording_table *table, const struct 
         if (event->data.change == RAFT_SHM_CHANGE_MEMBER) {
             (void)raft_config_set(&config, event->node, (was & RAFT_MEMBER_JOINING) != 0 ? 0 : was);
         }
+        is_all |= event->data.change == RAFT_SHM_CHANGE_VOTERS && view->config_index == 0;
     }
-    table->recording->members = config;
+    table->recording->members = is_all ? (struct raft_config){.count = 0} : config;
     table->recording->config = has_changes(table) ? 0 : view->config_index;
 }
 

@@ -21,7 +21,8 @@ enum raft_ability {
     RAFT_CAN_SHOW_ROLE = 1 << 9,   /* it can become known which node leads */
     RAFT_CAN_CONTROL = 1 << 10,    /* they run here: raftctl has their processes, links and clock */
     RAFT_CAN_ASK_LEADER = 1 << 11, /* without that: member and transfer work by REST */
-    RAFT_CAN_ALL = 2 * RAFT_CAN_ASK_LEADER - 1
+    RAFT_CAN_SHOW_VOTERS = 1 << 12, /* without that, all nodes count as voters */
+    RAFT_CAN_ALL = 2 * RAFT_CAN_SHOW_VOTERS - 1
 };
 
 #endif

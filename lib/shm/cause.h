@@ -47,8 +47,8 @@ static inline bool raft_shm_lacks_vote(const struct raft_shm_node *record)
 #define RAFT_SHM_POLLED (UINT32_C(1) << 30)
 /* In the same mask: this leader's term may be an earlier one. It is shown, but proves nothing. */
 #define RAFT_SHM_LOOSE_TERM (UINT32_C(1) << 29)
-/* In the same mask: the cluster has members that are no nodes of it, so majorities are unknown. */
-#define RAFT_SHM_OTHER_MEMBERS (UINT32_C(1) << 28)
+/* In the same mask: the server has not shown its voters, or some are no nodes of the cluster. */
+#define RAFT_SHM_UNKNOWN_VOTERS (UINT32_C(1) << 28)
 /* In the same mask: a probe has read a value, even if that makes no field known. */
 #define RAFT_SHM_ANSWERED (UINT32_C(1) << 27)
 /* In the same mask: nodes of another founding answer, and may have the data that counts. */

@@ -75,7 +75,8 @@ enum {
     RAFT_SHM_CHANGE_ANEW,         /* CLUSTER: earlier terms may be those of another cluster */
     RAFT_SHM_CHANGE_DROPPED,      /* COMMAND: the held message d from b to c; 0 = a client */
     RAFT_SHM_CHANGE_STALE,        /* CLUSTER: no majority is seen to follow this leader */
-    RAFT_SHM_CHANGE_FOLLOWED      /* CLUSTER: a majority follows it again */
+    RAFT_SHM_CHANGE_FOLLOWED,     /* CLUSTER: a majority follows it again */
+    RAFT_SHM_CHANGE_VOTERS        /* CLUSTER: this server shows other voters than before */
 };
 
 /* Fields that do not belong to the change are 0, and take no space in the table. */

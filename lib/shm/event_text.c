@@ -26,6 +26,7 @@ const char *raft_shm_change_name(uint32_t change)
            : change == RAFT_SHM_CHANGE_DROPPED  ? "dropped"
            : change == RAFT_SHM_CHANGE_STALE    ? "stale"
            : change == RAFT_SHM_CHANGE_FOLLOWED ? "followed"
+           : change == RAFT_SHM_CHANGE_VOTERS   ? "voters"
                                                 : "unknown";
 }
 

@@ -278,6 +278,10 @@ uint32_t raft_recipe_lacks(const struct raft_spec *spec)
         can |= recipe->has_udp || recipe->is_etcd ? RAFT_CAN_LOSE : 0;
         can |= recipe->probes_count > 0 || recipe->is_etcd ? RAFT_CAN_SHOW_ROLE : 0;
         can |= recipe->has_rest ? RAFT_CAN_ASK_LEADER : 0;
+        can |= recipe->has_rest || recipe->is_etcd ? RAFT_CAN_SHOW_VOTERS : 0;
+        for (uint32_t i = 0; i < recipe->probes_count; i++) {
+            can |= recipe->probes[i].rules[RAFT_RECIPE_VOTERS][0] != 0 ? RAFT_CAN_SHOW_VOTERS : 0;
+        }
     }
     free(recipe);
     return RAFT_CAN_ALL & ~can;

@@ -139,8 +139,8 @@ static void print_stable(const struct raft_condition *condition,
 
 static void print_quorum(const struct raft_view *view, FILE *file)
 {
-    if (raft_view_has_other_members(view)) {
-        fprintf(file, "not known: raftctl does not run all voters");
+    if (raft_view_has_unknown_voters(view)) {
+        fprintf(file, "not known: the servers do not show the same voters, or not all are nodes");
         return;
     }
     if (!raft_view_knows_voters(view)) {
@@ -151,7 +151,7 @@ static void print_quorum(const struct raft_view *view, FILE *file)
         return;
     }
     fprintf(file, "%u of %u up, needs %u%s", view->voters_up, view->voters, view->quorum,
-            view->joint ? ", and a majority of the outgoing members" : "");
+            view->joint ? ", and a majority of the outgoing members" : raft_view_premise(view));
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (raft_view_lacks_vote(&view->nodes[i])) {
             fprintf(file, "; n%u has no vote", view->nodes[i].id);

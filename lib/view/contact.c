@@ -23,22 +23,37 @@ bool raft_view_follows(const struct raft_view_node *leader, const struct raft_vi
                                                      : !has_other_term);
 }
 
-bool raft_view_has_other_members(const struct raft_view *view)
+/* Lists of voters without an index have no order. But a node acts by its own list. So if all nodes
+ * that run show the same one, it is the one that counts. */
+bool raft_view_has_unknown_voters(const struct raft_view *view)
 {
+    bool is_unknown = false;
+    bool runs = false;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        runs |= !raft_view_is_down(&view->nodes[i]);
+    }
     for (const struct raft_view_node *node = view->nodes; node < view->nodes + view->nodes_count;
          node++) {
-        if (node->process == RAFT_SHM_PROCESS_UP && raft_view_is_current(node) &&
-            raft_view_is_polled(node) && (node->node.unknown & RAFT_SHM_OTHER_MEMBERS) != 0) {
-            return true;
+        bool counts =
+            view->leader != 0 ? node->id == view->leader : !runs || !raft_view_is_down(node);
+        if (counts && raft_view_is_polled(node) && raft_view_can(view, RAFT_CAN_CONTROL)) {
+            is_unknown |= (node->node.unknown & RAFT_SHM_UNKNOWN_VOTERS) != 0 ||
+                          (node->node.config_index == view->config_index &&
+                           !raft_config_equals(&node->node.config, &view->config));
         }
     }
-    return false;
+    return is_unknown;
 }
 
 bool raft_view_knows_voters(const struct raft_view *view)
 {
-    return !raft_view_has_other_members(view) &&
+    return !raft_view_has_unknown_voters(view) &&
            (raft_view_can(view, RAFT_CAN_CONTROL) || raft_view_can(view, RAFT_CAN_ASK_LEADER));
+}
+
+const char *raft_view_premise(const struct raft_view *view)
+{
+    return raft_view_can(view, RAFT_CAN_SHOW_VOTERS) ? "" : " if all nodes vote";
 }
 
 /* Is a majority of the voters in one half up? True for an empty half. Copies of data folders count
@@ -77,9 +92,10 @@ bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft
 
 void raft_view_judge_quorum(struct raft_view *view)
 {
-    bool is_open = raft_view_has_other_members(view);
-    view->has_quorum = is_open || has_majorities_up(view, &view->config, true);
-    view->has_seen_quorum = !is_open && has_majorities_up(view, &view->config, false);
+    bool is_open = raft_view_has_unknown_voters(view);
+    view->has_quorum = is_open ? view->up > 0 : has_majorities_up(view, &view->config, true);
+    view->has_seen_quorum = !is_open && has_majorities_up(view, &view->config, false) &&
+                            (raft_view_knows_voters(view) || view->leader != 0);
 }
 
 bool raft_view_has_other_founding(const struct raft_view_node *node)
@@ -98,7 +114,7 @@ bool raft_view_is_contested(const struct raft_view *view)
         is_split |= leads && raft_view_has_other_founding(node);
     }
     return view->leader == 0 && view->has_quorum &&
-           (count > 1 || is_split || raft_view_has_other_members(view));
+           (count > 1 || is_split || raft_view_has_unknown_voters(view));
 }
 
 /* Could the voter follow another node that says that it leads? Elsewhere the higher term may be

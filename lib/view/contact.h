@@ -16,7 +16,7 @@ raft_time raft_view_majority_heard(const struct raft_view *view,
 /* Is there evidence that this node follows the leader? */
 bool raft_view_follows(const struct raft_view_node *leader, const struct raft_view_node *node);
 
-/* Sets has_quorum and has_seen_quorum. */
+/* Sets has_quorum and has_seen_quorum. The leader must be found first. */
 void raft_view_judge_quorum(struct raft_view *view);
 
 /* Do nodes of another founding answer that may have the data that counts? */

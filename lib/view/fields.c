@@ -248,7 +248,10 @@ static void print_state(const struct raft_field_cell *cell)
     } else if (node->stale_leader) {
         name = "stale leader";
     } else if (node->node.role == RAFT_ROLE_FOLLOWER && !raft_view_is_voter(node)) {
-        name = node->member != 0 ? raft_view_member_name(node->member) : "no member";
+        name = node->member != 0 ? raft_view_member_name(node->member)
+               : raft_view_is_polled(node) && raft_view_can(cell->view, RAFT_CAN_CONTROL)
+                   ? "no vote"
+                   : "no member";
     }
     write_text(cell, "%s", name);
 }
@@ -312,7 +315,8 @@ static void print_transport(const struct raft_field_cell *cell)
 
 static void print_member(const struct raft_field_cell *cell)
 {
-    write_text(cell, "%s", raft_view_member_name(cell->node->member));
+    bool is_known = raft_view_knows_voters(cell->view);
+    write_text(cell, "%s", is_known ? raft_view_member_name(cell->node->member) : "-");
 }
 
 bool raft_field_has_fault(const struct raft_fault *fault, uint32_t slot)

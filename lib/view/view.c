@@ -60,7 +60,7 @@ void raft_view_judge(struct raft_view *view)
     }
     find_members(view);
     find_leader(view);
-    view->has_seen_quorum &= raft_view_knows_voters(view) || view->leader != 0;
+    raft_view_judge_quorum(view);
     judge_nodes(view);
     view->health = judge_health(view);
 }
@@ -191,11 +191,16 @@ static void judge_process(const struct raft_view *view, struct raft_view_node *n
     }
 }
 
-/* True if a has a newer configuration than b. The later one in the log is more likely to stay. */
-static bool is_newer(const struct raft_shm_node *a, const struct raft_shm_node *b)
+/* True if a has a newer configuration than b. The later one in the log is more likely to stay. The
+ * rule `voters` of a recipe gives no index. */
+static bool is_newer(const struct raft_view_node *a, const struct raft_view_node *b)
 {
-    return a->config_index > b->config_index ||
-           (a->config_index == b->config_index && a->config_committed > b->config_committed);
+    if (a->node.config_index != b->node.config_index) {
+        return a->node.config_index > b->node.config_index;
+    }
+    return a->node.config_committed != b->node.config_committed
+               ? a->node.config_committed > b->node.config_committed
+               : raft_view_is_polled(a) && !raft_view_is_down(a) && raft_view_is_down(b);
 }
 
 /* Returns the node whose configuration counts: the leader, else the node with the newest valid one;
@@ -213,7 +218,7 @@ static const struct raft_view_node *find_source(const struct raft_view *view)
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (node->has_record && raft_config_is_valid(&node->node.config) &&
-            (source == NULL || is_newer(&node->node, &source->node))) {
+            (source == NULL || is_newer(node, source))) {
             source = node;
         }
     }
@@ -241,7 +246,6 @@ static void find_members(struct raft_view *view)
     view->joint = raft_config_is_joint(&view->config);
     view->voters = raft_config_count(&view->config, RAFT_MEMBER_VOTER);
     view->quorum = view->voters / 2 + 1;
-    raft_view_judge_quorum(view);
 }
 
 /* A user's program does not publish its timer; its adapter estimates the election timeout from its

@@ -123,11 +123,16 @@ bool raft_view_lacks_vote(const struct raft_view_node *node);
 /* Would enough voters of this configuration be up, in both halves? */
 bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft_config *config);
 
-/* Does a node report voters that are no nodes of this cluster? Then the quorum is unknown. */
-bool raft_view_has_other_members(const struct raft_view *view);
+/* Is the quorum of servers that run here unknown? It is if the leader has not shown its voters, or
+ * some are no nodes. Without a leader, all nodes that run must show the same voters. */
+bool raft_view_has_unknown_voters(const struct raft_view *view);
 
 /* False also for watched servers: any of them may have no vote. */
 bool raft_view_knows_voters(const struct raft_view *view);
+
+/* Returns " if all nodes vote" if the recipe cannot show the voters, else "". It ends each sentence
+ * that counts a majority. */
+const char *raft_view_premise(const struct raft_view *view);
 
 /* Has the node a record in which all these fields are known? */
 bool raft_view_knows(const struct raft_view_node *node, uint32_t fields);

@@ -15,8 +15,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);
 
 static const struct raft_recipe recipe = {
     .probes_count = 2,
-    .probes = {{RAFT_RECIPE_FILE, .rules = {"became (\\w+)|is (\\w+)", "term (\\S+)"}},
-               {RAFT_RECIPE_HTTP, .rules = {".a.0", ".term", ".leader", ".commit", "(.*)="}}}};
+    .probes = {
+        {RAFT_RECIPE_FILE,
+         .rules = {"became (\\w+)|is (\\w+)", "term (\\S+)", [RAFT_RECIPE_VOTERS] = "vote (\\S*)"}},
+        {RAFT_RECIPE_HTTP, .rules = {".a.0", ".term", ".leader", ".commit", "(.*)=", ".a"}}}};
 static const struct raft_spec spec = {.nodes_count = 2,
                                       .nodes = {{.id = 1}, {.id = 2, .server = {"a", {80}}}}};
 
@@ -40,6 +42,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
         raft_probe_conclude(&reading, &status);
         ASSERT(status.core.leader <= 2 && status.core.term <= INT64_MAX);
         ASSERT(status.core.role != RAFT_ROLE_LEADER || status.core.leader == 1);
+        ASSERT(reading.sources[0].voters.nodes.count <= 2 &&
+               reading.sources[1].voters.nodes.count <= 2);
         ASSERT(status.core.term == 0 || (status.unknown & RAFT_KNOWN_TERM) == 0);
     }
     for (uint32_t i = 0; i < recipe.probes_count; i++) {

@@ -173,9 +173,9 @@ static void explain_no_leader(const struct call *call, raft_id only)
             fprintf(stderr, "  %s\n", reason.text);
         }
     } else if (node != NULL && node->process == RAFT_SHM_PROCESS_UP && view->has_quorum &&
-               reached < view->quorum) {
-        fprintf(stderr, "  n%u reaches no majority (%u of %u, a quorum is %u)\n", only, reached,
-                view->voters, view->quorum);
+               reached < view->quorum && raft_view_knows_voters(view)) {
+        fprintf(stderr, "  n%u reaches no majority (%u of %u, a quorum is %u%s)\n", only, reached,
+                view->voters, view->quorum, raft_view_premise(view));
     } else if (node != NULL && node->process == RAFT_SHM_PROCESS_UP && view->leader != 0 &&
                only != view->leader) {
         fprintf(stderr, /* A user's program may pass commands on. */

@@ -151,12 +151,16 @@ struct raft_json *status_json(const struct raft_view *view, const struct raft_ta
     raft_json_add_known(json, "term", (view->unknown & RAFT_KNOWN_TERM) == 0, (int64_t)view->term);
     raft_json_add_known(json, "commit", (view->unknown & RAFT_KNOWN_COMMIT) == 0,
                         (int64_t)view->commit);
-    raft_json_add_integer(json, "voters", view->voters);
+    raft_json_add_known(json, "voters", raft_view_knows_voters(view), view->voters);
     raft_json_add_integer(json, "up", view->up);
     raft_json_add_known(json, "quorum", raft_view_knows_voters(view), view->quorum);
     raft_json_add_string(json, "transport", raft_transport_name(view->cluster.transport));
     raft_json_add_count(json, "election_timeout_ms", view->cluster.election_timeout / 1000);
-    raft_json_add(json, "config", status_json_config(view));
+    if (raft_view_knows_voters(view)) {
+        raft_json_add(json, "config", status_json_config(view));
+    } else {
+        raft_json_add_null(json, "config");
+    }
     struct raft_json *nodes = raft_json_add_array(json, "nodes");
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (status_is_wanted(only, view->nodes[i].id)) {

@@ -85,7 +85,8 @@ static void add_cuts(const struct top_model *model, const struct raft_view_node 
         add_peers(view, node->id, true, true, text, bytes);
         add_peers(view, node->id, true, false, text, bytes);
         add_peers(view, node->id, false, true, text, bytes);
-    } else if (node->process == RAFT_SHM_PROCESS_UP && reached < view->quorum) {
+    } else if (node->process == RAFT_SHM_PROCESS_UP && reached < view->quorum &&
+               raft_view_knows_voters(view)) {
         raft_text_append(text, bytes, NEXT "reaches %u of %u", reached, view->voters);
     }
 }

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Publishes the voters of a server that runs here, as the rule `voters` reads them. They have no
+ * index, so the supervisor does not store them, and a node that has left can join again.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "probes.h"
+#include "raft/config.h"
+#include "raft/known.h"
+#include "shm/cause.h"
+
+/* Returns NULL if no rule gives the voters. etcd is asked for its members without one. */
+static const struct raft_probe_source *find_source(void)
+{
+    uint32_t index = raft_probe_find(&probes.reading, RAFT_RECIPE_VOTERS);
+    bool is_used = index != RAFT_RECIPE_STEPS_MAX && !probes.recipe.is_etcd &&
+                   !raft_spec_is_watched(&server.parts->spec);
+    return is_used ? &probes.reading.sources[index] : NULL;
+}
+
+static bool has_others(const struct raft_probe_source *source)
+{
+    return source != NULL ? source->voters.has_others : members_has_others();
+}
+
+/* A leader that removes itself does so for a moment. A list of peers does so all the time. */
+static bool leads_without_vote(const struct raft_probe_source *source, enum raft_role role)
+{
+    return source != NULL && role == RAFT_ROLE_LEADER && source->voters.nodes.count > 0 &&
+           raft_config_flags(&source->voters.nodes, adapter.common.id) == 0;
+}
+
+void voters_status(struct raft_node_status *status)
+{
+    const struct raft_probe_source *source = find_source();
+    struct raft_status *core = &status->core;
+    if (has_others(source)) {
+        /* A node without a role may lead. That stands for the other voter, which no probe reads. */
+        bool may_follow_other =
+            core->role == RAFT_ROLE_FOLLOWER && (status->unknown & RAFT_KNOWN_LEADER) != 0;
+        status->unknown |= RAFT_SHM_UNKNOWN_VOTERS | (may_follow_other ? RAFT_KNOWN_ROLE : 0);
+    } else if (source != NULL &&
+               (source->voters.nodes.count == 0 || leads_without_vote(source, core->role))) {
+        status->unknown |= RAFT_SHM_UNKNOWN_VOTERS;
+    } else if (source != NULL) {
+        core->config = source->voters.nodes;
+    }
+}
+
+const char *voters_find_doubt(void)
+{
+    static char text[RAFT_SHM_CAUSE_TEXT];
+    const struct raft_probe_source *source = find_source();
+    struct raft_node_status status = {.unknown = 0};
+    if (source == NULL) {
+        return members_has_others()
+                   ? "etcd has a voter that raftctl does not run, so its quorum is not known"
+                   : NULL;
+    }
+    raft_probe_conclude(&probes.reading, &status);
+    (void)snprintf(text, sizeof text, "its voters (%.100s) %s, so its quorum is not known",
+                   source->values[RAFT_RECIPE_VOTERS],
+                   has_others(source) ? "do not match the nodes"
+                                      : "lack itself, although it leads");
+    return has_others(source) || leads_without_vote(source, status.core.role) ? text : NULL;
+}
+
+void voters_report(void)
+{
+    static struct raft_probe_voters told;
+    const struct raft_probe_source *source = find_source();
+    struct raft_probe_voters now = {.has_others = has_others(source)};
+    const struct raft_config *all = &adapter.common.options.config;
+    if (source != NULL && !raft_config_equals(&source->voters.nodes, all)) {
+        now.nodes = source->voters.nodes;
+    }
+    if (now.has_others == told.has_others && raft_config_equals(&now.nodes, &told.nodes)) {
+        return;
+    }
+    told = now;
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
+                                   .node = adapter.common.id,
+                                   .data.change = RAFT_SHM_CHANGE_VOTERS};
+    const char *names = source != NULL   ? source->values[RAFT_RECIPE_VOTERS]
+                        : now.has_others ? "some that raftctl does not run"
+                                         : "only nodes of this cluster";
+    char shown[RAFT_PROBE_VALUE_BYTES];
+    raft_text_escape((struct raft_span){names, strlen(names)}, shown, sizeof shown);
+    raft_text_append(event.text, sizeof event.text, "its voters: %s", shown);
+    raft_text_mark_cut(event.text, sizeof event.text);
+    (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
+}

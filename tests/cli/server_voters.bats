@@ -1,0 +1,105 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# The rule voters of a recipe. Each server shows the file that has its name.
+
+load cli.bash
+
+setup() { cluster_home && cd "$BATS_TEST_TMPDIR" || return; }
+teardown() { cluster_down; }
+
+# show NODE ROLE VOTERS
+show() { echo "{\"role\": \"$2\", \"me\": \"id-$1\", \"voters\": $3}" > next && mv next "$1"; }
+
+# up_with RULES VOTERS: n1 leads.
+up_with() {
+  printf '%s\n' "run: python3 -m http.server -b 127.0.0.1 {port}" "probe: {command: 'cat $PWD/n{id}', role: .role$1}" > recipe.yaml
+  show n1 leader "$2"
+  show n2 follower "$2"
+  show n3 follower "$2"
+  cluster_up 3 -f recipe.yaml
+}
+
+headline_has() { until [[ $(raftctl status | head -1) == *"$1"* ]]; do poll_pause; done; }
+
+@test "voters: the last voter leads alone, and a node without a vote makes no quorum" {
+  up_with ', voters: .voters' '[1, 2, 3]'
+  headline_has 'quorum 2'
+  run -1 grep voters <<< "$(raftctl events)"
+  seq=$(raftctl -q kill n3)
+  show n1 leader '[1]'
+  show n2 follower '[1]'
+  raftctl wait event 'n1 cluster its voters: n1$' --after "$seq" -t 60
+  raftctl wait event 'n2 cluster its voters: n1$' --after "$seq" -t 60
+  headline_has 'quorum 1'
+  assert_equal "$(raftctl status n2 -o state)" 'no vote'
+  raftctl kill n2
+  raftctl assert leader=n1 quorum
+  show n3 follower '[1]'
+  raftctl start n2 n3
+  raftctl kill n1
+  headline_has 'no quorum'
+  run -1 raftctl assert quorum
+  assert_output --partial '0 of 1 up, needs 1'
+}
+
+@test "voters: without a leader, different lists make the quorum unknown" {
+  up_with ", voters: '\"(n\\d)\"'" '["n1", "n2", "n3"]'
+  show n2 follower '["n1"]'
+  raftctl wait event 'n2 cluster its voters: n1$' --after 0 -t 60
+  raftctl assert quorum # The list of the leader counts.
+  raftctl kill n1
+  headline_has 'quorum -'
+  run -11 raftctl assert quorum
+  assert_equal "$(raftctl status --json | json '["voters"], value["config"], value["nodes"][1]["member"]')" '(None, None, None)'
+  raftctl kill n3 # The old list of a node that is down does not count.
+  headline_has 'quorum 1'
+  run -1 raftctl assert quorum
+}
+
+@test "voters: names that are no nodes, another number, no value and a list of peers are unknown" {
+  up_with ', self: .me, voters: .voters' '["id-n1", "id-n2", "id-n3"]'
+  headline_has 'quorum 2'
+  run -1 grep voters <<< "$(raftctl events)" # The names were not known at first.
+  for voters in '["id-n1", "id-n2", "id-n3", "other"]' 4 '["id-n2", "id-n3"]'; do
+    show n1 leader "$voters"
+    headline_has 'quorum -'
+    run -11 raftctl assert quorum
+    until [[ $(raftctl status 2>&1) == *'n1: its voters ('*'so its quorum is not known'* ]]; do poll_pause; done
+    show n1 leader 3
+    headline_has 'quorum 2'
+  done
+  show n1 leader '[]'
+  raftctl restart n1
+  raftctl kill n2 n3
+  until [[ $(raftctl status n1 -o state 2>&1) == *leader* ]]; do poll_pause; done
+  run -1 raftctl status
+  assert_line --index 0 --regexp 'unknown, leader -, .*quorum -$'
+  refute_output --partial 'stale leader'
+}
+
+@test "voters: a report counts no majority after a change" {
+  up_with ', voters: .voters' '[1, 2, 3]'
+  seq=$(raftctl -q kill n2 n3)
+  raftctl wait event 'n1 cluster .*no majority' --after "$seq" -t 60
+  raftctl report before.html
+  grep -Fq '1 of 3 nodes were up, a quorum is 2.' before.html
+  show n1 leader '[1]'
+  raftctl wait event 'n1 cluster its voters: n1$' --after "$seq" -t 60
+  raftctl wait event 'n1 cluster a majority follows' --after "$seq" -t 60
+  raftctl kill n1
+  raftctl report after.html
+  run -1 grep -Eo 'were up, a quorum is|of 1 voters|No voter runs' after.html
+  grep -Fq '"n1 is killed."' after.html
+}
+
+@test "voters: without the rule, a missing majority is stated with its condition" {
+  up_with '' '[1]'
+  show n2 candidate '[1]'
+  show n3 candidate '[1]'
+  until [[ $(raftctl status 2>&1) == *'no majority is seen to follow it if all nodes vote.'* ]]; do poll_pause; done
+  raftctl kill n2 n3
+  run -1 raftctl status
+  assert_line '1 of 3 nodes are up, a quorum is 2 if all nodes vote.'
+  run -1 raftctl assert quorum
+  assert_output --partial 'needs 2 if all nodes vote'
+}
