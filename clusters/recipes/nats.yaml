@@ -6,7 +6,7 @@ package: apt-get install nats-server
 each: nats://{host}:{port}
 client: nats://{host}:{port2}
 election_timeout_ms: 4000
-probe: {http: 'GET {port3}/jsz', leader: .meta_cluster.leader, voters: .meta_cluster.cluster_size}
+probe: [{http: 'GET {port3}/varz', self: .server_name}, {http: 'GET {port3}/jsz', leader: .meta_cluster.leader, voters: '"leader": "([^"]+)"(?=[^]]*"replicas")|"name": "([^" ]+)[^"]*",\s*"current"'}]
 put: {tcp: '{port2}', send: "CONNECT {}\r\nSUB r 1\r\nPUB kv.{key} r {bytes}\r\n{body}\r\n", until: '^MSG r .*\n.*\n',
   body: '{value}', ok: '"seq": ?[1-9]'}
 get: {tcp: '{port2}', send: "CONNECT {}\r\nSUB r {key} 1\r\nPUB $JS.API.STREAM.MSG.GET.kv r {bytes}\r\n{body}\r\n", until: '^MSG r .*\n.*\n',

@@ -135,6 +135,7 @@ void members_add_to_note(struct raft_json *note)
 {
     has_other_founding = members_find_other_founding() != 0;
     raft_json_add_string(note, "founding", probes.founding);
+    raft_json_add_count(note, "needed", voters_count_needed());
     raft_json_add_bool(note, "has_one_port", probes.has_one_port);
     struct raft_json *hosts = raft_json_add_object(note, "http");
     for (size_t i = 0; i < raft_json_count(probes.members); i++) {

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/text.h"
 #include "probes.h"
 #include "raft/config.h"
 
@@ -40,9 +41,15 @@ static struct raft_json *read_answer(const struct raft_probe_answer *answer)
                : NULL;
 }
 
-/* A recipe may give other names, and a user may change the URLs of a member. */
-static bool is_node(const struct raft_json *member, const struct raft_spec_node *node)
+/* A recipe may give other names, and a user may change the URLs of a member. A new member may have
+ * the name and the URLs of a node that was removed, but not its id, which is `self`. */
+static bool is_node(const struct raft_json *member, const struct raft_spec_node *node,
+                    const char *self)
 {
+    uint64_t id = 0;
+    if (raft_text_number(self, &id)) {
+        return strcmp(raft_json_string(member, "ID", ""), self) == 0;
+    }
     const struct raft_json *urls = raft_json_get(member, "peerURLs");
     char name[16];
     (void)snprintf(name, sizeof name, "n%u", node->id);
@@ -86,6 +93,7 @@ static void take_list(void *context, struct raft_probe_answer *answer)
     const struct raft_json *members = raft_json_get(json, "members");
     struct raft_node_status shown = {.core.config = adapter.common.options.config};
     (void)context;
+    members_status(&shown);
     uint32_t voters = 0;
     listed = (struct raft_config){.count = 0};
     for (size_t i = 0; i < raft_json_count(members); i++) {
@@ -93,7 +101,8 @@ static void take_list(void *context, struct raft_probe_answer *answer)
         bool is_learner = raft_json_bool(member, "isLearner", false);
         voters += is_learner ? 0 : 1;
         for (uint32_t k = 0; k < spec->nodes_count; k++) {
-            if (is_node(member, &spec->nodes[k])) {
+            if (raft_config_flags(&shown.core.config, spec->nodes[k].id) != 0 &&
+                is_node(member, &spec->nodes[k], probes.reading.selves[k])) {
                 (void)raft_config_set(&listed, spec->nodes[k].id,
                                       is_learner ? RAFT_MEMBER_LEARNER : RAFT_MEMBER_VOTER);
             }
@@ -103,7 +112,6 @@ static void take_list(void *context, struct raft_probe_answer *answer)
         set_others(voters > raft_config_count(&listed, RAFT_MEMBER_VOTER));
     }
     raft_json_free(&json);
-    members_status(&shown);
     if (raft_config_flags(&listed, adapter.common.id) != 0 && raft_config_is_valid(&listed) &&
         !raft_config_equals(&listed, &shown.core.config)) {
         ask("/v3/maintenance/status", take_index);

@@ -59,6 +59,9 @@ void members_status(struct raft_node_status *status);
 
 /* Sets the configuration that the rule `voters` has read, or marks it as unknown. */
 void voters_status(struct raft_node_status *status);
+/* Returns how many nodes of that configuration make a majority for sure, if this node leads; 0 =
+ * the rule is not used. */
+uint32_t voters_count_needed(void);
 /* Returns why the voters that the server shows give no quorum; NULL = they do, or it shows none. */
 const char *voters_find_doubt(void);
 /* Writes an event if the voters have changed. At first all nodes count as voters. */

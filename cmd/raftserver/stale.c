@@ -11,40 +11,52 @@
 
 enum { PATIENCE_MS = 1000 }; /* Each node is probed at its own moment. */
 
-static void write_event(bool is_stale)
+static void write_event(uint32_t change)
 {
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
-                                   .node = adapter.common.id,
-                                   .data.change =
-                                       is_stale ? RAFT_SHM_CHANGE_STALE : RAFT_SHM_CHANGE_FOLLOWED};
-    (void)snprintf(event.text, sizeof event.text, "%s",
-                   is_stale ? "it says that it leads, but no majority is seen to follow it"
-                            : "a majority follows it again");
+    struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_CLUSTER, .node = adapter.common.id, .data.change = change};
+    (void)snprintf(
+        event.text, sizeof event.text, "%s",
+        change == RAFT_SHM_CHANGE_STALE
+            ? "it says that it leads, but no majority is seen to follow it"
+        : change == RAFT_SHM_CHANGE_UNSURE
+            ? "it says that it leads, but it is not known whether its followers are a majority"
+            : "a majority follows it again");
     (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
+}
+
+/* Returns the change that describes this leader; 0 = none does. */
+static uint32_t judge(void)
+{
+    static struct raft_view view;
+    raft_view_read(adapter.shm, &view);
+    const struct raft_view_node *own = raft_view_find(&view, adapter.common.id);
+    if (own == NULL || !raft_view_has_role(own, RAFT_ROLE_LEADER)) {
+        return 0;
+    }
+    return own->id == view.leader                ? RAFT_SHM_CHANGE_FOLLOWED
+           : own->stale_leader                   ? RAFT_SHM_CHANGE_STALE
+           : raft_view_has_unknown_voters(&view) ? RAFT_SHM_CHANGE_UNSURE
+                                                 : 0;
 }
 
 void stale_check(const struct raft_node_status *told)
 {
-    static struct raft_view view;
-    static uint64_t since_ms; /* of the first check that found it stale; 0 = it is not */
-    static bool is_told;
+    static uint32_t written = RAFT_SHM_CHANGE_FOLLOWED;
+    static uint64_t since_ms; /* of the first check that found another change; 0 = none did */
     static raft_term term;
     bool leads = told->core.role == RAFT_ROLE_LEADER && !probes.has_wire_facts;
     if (!leads || told->core.term != term) { /* The event of the new role says enough. */
         since_ms = 0;
-        is_told = false;
+        written = RAFT_SHM_CHANGE_FOLLOWED;
         term = told->core.term;
     }
-    if (!leads) {
-        return;
-    }
-    raft_view_read(adapter.shm, &view);
-    const struct raft_view_node *own = raft_view_find(&view, adapter.common.id);
-    bool is_stale = own != NULL && own->stale_leader;
-    since_ms = !is_stale ? 0 : since_ms != 0 ? since_ms : raft_clock_ms();
-    if (is_told ? view.leader == adapter.common.id
-                : is_stale && raft_clock_ms() >= since_ms + PATIENCE_MS) {
-        is_told = !is_told;
-        write_event(is_told);
+    uint32_t change = leads ? judge() : 0;
+    since_ms = change == 0 || change == written ? 0 : since_ms != 0 ? since_ms : raft_clock_ms();
+    if (since_ms != 0 &&
+        (change == RAFT_SHM_CHANGE_FOLLOWED || raft_clock_ms() >= since_ms + PATIENCE_MS)) {
+        written = change;
+        since_ms = 0;
+        write_event(change);
     }
 }

@@ -21,15 +21,17 @@ static const struct raft_probe_source *find_source(void)
     return is_used ? &probes.reading.sources[index] : NULL;
 }
 
+/* Are there voters that are no nodes? */
 static bool has_others(const struct raft_probe_source *source)
 {
-    return source != NULL ? source->voters.has_others : members_has_others();
+    return source != NULL ? source->voters.count != source->voters.nodes.count
+                          : members_has_others();
 }
 
 /* A leader that removes itself does so for a moment. A list of peers does so all the time. */
 static bool leads_without_vote(const struct raft_probe_source *source, enum raft_role role)
 {
-    return source != NULL && role == RAFT_ROLE_LEADER && source->voters.nodes.count > 0 &&
+    return source != NULL && role == RAFT_ROLE_LEADER && source->voters.count > 0 &&
            raft_config_flags(&source->voters.nodes, adapter.common.id) == 0;
 }
 
@@ -41,13 +43,25 @@ void voters_status(struct raft_node_status *status)
         /* A node without a role may lead. That stands for the other voter, which no probe reads. */
         bool may_follow_other =
             core->role == RAFT_ROLE_FOLLOWER && (status->unknown & RAFT_KNOWN_LEADER) != 0;
-        status->unknown |= RAFT_SHM_UNKNOWN_VOTERS | (may_follow_other ? RAFT_KNOWN_ROLE : 0);
-    } else if (source != NULL &&
-               (source->voters.nodes.count == 0 || leads_without_vote(source, core->role))) {
-        status->unknown |= RAFT_SHM_UNKNOWN_VOTERS;
-    } else if (source != NULL) {
-        core->config = source->voters.nodes;
+        status->unknown |= RAFT_SHM_OTHER_VOTERS | (may_follow_other ? RAFT_KNOWN_ROLE : 0);
     }
+    if (source != NULL && source->voters.nodes.count > 0 &&
+        !leads_without_vote(source, core->role)) {
+        core->config = source->voters.nodes;
+    } else if (source != NULL) {
+        status->unknown |= RAFT_SHM_NO_VOTERS;
+    }
+}
+
+uint32_t voters_count_needed(void)
+{
+    const struct raft_probe_source *source = find_source();
+    if (source == NULL) {
+        return 0;
+    }
+    const struct raft_probe_voters *voters = &source->voters;
+    bool votes = raft_config_flags(&voters->nodes, adapter.common.id) != 0;
+    return votes ? voters->count / 2 + 1 : server.parts->spec.nodes_count;
 }
 
 const char *voters_find_doubt(void)
@@ -61,32 +75,38 @@ const char *voters_find_doubt(void)
                    : NULL;
     }
     raft_probe_conclude(&probes.reading, &status);
-    (void)snprintf(text, sizeof text, "its voters (%.100s) %s, so its quorum is not known",
+    (void)snprintf(text, sizeof text, "its voters (%.90s) %s, so its quorum is not known",
                    source->values[RAFT_RECIPE_VOTERS],
-                   has_others(source) ? "do not match the nodes"
+                   has_others(source) ? "have a name that matches no node"
                                       : "lack itself, although it leads");
-    return has_others(source) || leads_without_vote(source, status.core.role) ? text : NULL;
+    bool is_wrong = has_others(source) || leads_without_vote(source, status.core.role);
+    return is_wrong && !source->voters.may_be_nodes ? text : NULL;
 }
 
 void voters_report(void)
 {
-    static struct raft_probe_voters told;
+    static bool had_others;
+    static struct raft_config told; /* count 0 = all nodes */
     const struct raft_probe_source *source = find_source();
-    struct raft_probe_voters now = {.has_others = has_others(source)};
-    const struct raft_config *all = &adapter.common.options.config;
-    if (source != NULL && !raft_config_equals(&source->voters.nodes, all)) {
-        now.nodes = source->voters.nodes;
-    }
-    if (now.has_others == told.has_others && raft_config_equals(&now.nodes, &told.nodes)) {
+    struct raft_config nodes = {.count = 0};
+    if (source != NULL && (source->voters.count == 0 || source->voters.may_be_nodes)) {
         return;
     }
-    told = now;
+    if (source != NULL &&
+        !raft_config_equals(&source->voters.nodes, &adapter.common.options.config)) {
+        nodes = source->voters.nodes;
+    }
+    if (has_others(source) == had_others && raft_config_equals(&nodes, &told)) {
+        return;
+    }
+    had_others = has_others(source);
+    told = nodes;
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
                                    .node = adapter.common.id,
                                    .data.change = RAFT_SHM_CHANGE_VOTERS};
-    const char *names = source != NULL   ? source->values[RAFT_RECIPE_VOTERS]
-                        : now.has_others ? "some that raftctl does not run"
-                                         : "only nodes of this cluster";
+    const char *names = source != NULL ? source->values[RAFT_RECIPE_VOTERS]
+                        : had_others   ? "some that raftctl does not run"
+                                       : "only nodes of this cluster";
     char shown[RAFT_PROBE_VALUE_BYTES];
     raft_text_escape((struct raft_span){names, strlen(names)}, shown, sizeof shown);
     raft_text_append(event.text, sizeof event.text, "its voters: %s", shown);

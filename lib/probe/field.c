@@ -61,7 +61,7 @@ void raft_probe_field_free(struct raft_probe_field **field)
     *field = NULL;
 }
 
-static char *read_path(const char *path, struct raft_probe_text *text, bool *is_number)
+static char *read_path(const char *path, struct raft_probe_text *text)
 {
     struct raft_json_mistake mistake;
     /* An id may be too large for int64_t. The second try reads all numbers as doubles, so equal ids
@@ -87,8 +87,7 @@ static char *read_path(const char *path, struct raft_probe_text *text, bool *is_
     }
     char *found = string != NULL ? strdup(string) : raft_json_text(value);
     size_t digits = found != NULL ? strspn(found, "0123456789") : 0;
-    *is_number = string == NULL && digits > 0;
-    if (*is_number && strcmp(found + digits, ".0") == 0) {
+    if (string == NULL && digits > 0 && strcmp(found + digits, ".0") == 0) {
         found[digits] = 0; /* an integer that was read as a fraction */
     }
     return found;
@@ -151,9 +150,8 @@ char *raft_probe_field_copy(const struct raft_probe_field *field, struct raft_pr
         *bytes = found.bytes;
         return found.data != NULL ? memcpy(raft_calloc(1, *bytes + 1), found.data, *bytes) : NULL;
     }
-    bool is_number = false;
     char *value = field == NULL                         ? NULL
-                  : field->status == 0                  ? read_path(field->rule, text, &is_number)
+                  : field->status == 0                  ? read_path(field->rule, text)
                   : (long)field->status == text->status ? strdup(field->rule)
                                                         : NULL;
     *bytes = value != NULL ? strlen(value) : 0;
@@ -176,12 +174,11 @@ bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_pro
 {
     bool is_found = false;
     list->words[0] = 0;
-    list->is_number = false;
     if (field != NULL && field->code != NULL) {
         is_found = find_last(field->code, text->bytes, list).data != NULL;
     } else if (field != NULL && field->status == 0) {
-        char *value = read_path(field->rule, text, &list->is_number);
-        is_found = value != NULL;
+        char *value = read_path(field->rule, text);
+        is_found = value != NULL && value[0] == '['; /* A number may be a count, and no name. */
         raft_text_append(list->words, sizeof list->words, "%s", is_found ? value : "");
         free(value);
     }

@@ -36,11 +36,11 @@ char *raft_probe_field_copy(const struct raft_probe_field *field, struct raft_pr
                             size_t *bytes);
 
 struct raft_probe_list {
-    char words[8192]; /* the value of a path, or those of all matches with blanks between them */
-    bool is_number;   /* the path leads to a number of JSON */
+    char
+        words[8192]; /* the JSON list at a path, or those of all matches with blanks between them */
 };
 
-/* False: there is no value, the values do not fit, or the field is NULL or a status. */
+/* False: there is no list or match, the values do not fit, or the field is NULL or a status. */
 bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_probe_text *text,
                            struct raft_probe_list *list);
 

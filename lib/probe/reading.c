@@ -165,46 +165,56 @@ static bool lacks_self(const struct raft_probe_reading *reading)
     return lacks && raft_probe_find(reading, RAFT_RECIPE_SELF) != RAFT_RECIPE_STEPS_MAX;
 }
 
-/* Sets the voters of `next`, and their value for people. False: the text has none. */
-static bool read_voters(const struct raft_probe_reading *reading, struct raft_probe_source *next,
-                        struct raft_probe_text *text)
+/* Counts the names, and adds those that are no nodes to `shown`. Two different names of one node
+ * count as two voters: the number in a name may fit by chance. */
+static void read_names(const struct raft_probe_reading *reading, char *words,
+                       struct raft_probe_voters *voters, char shown[RAFT_PROBE_VALUE_BYTES])
 {
     static const char *const gaps = " \t\r\n,\"'[]";
-    const struct raft_spec *spec = reading->spec;
-    struct raft_probe_list list;
-    struct raft_probe_voters voters = {.has_others = false};
-    char shown[RAFT_PROBE_VALUE_BYTES] = "";
+    const char *names[RAFT_NODES_MAX] = {NULL}; /* of the nodes, in their order */
     char *rest = NULL;
-    if (next->is_error ||
-        !raft_probe_field_list(next->rules.fields[RAFT_RECIPE_VOTERS], text, &list)) {
-        return false;
-    }
-    for (char *word = strtok_r(list.words, gaps, &rest); word != NULL;
+    for (char *word = strtok_r(words, gaps, &rest); word != NULL;
          word = strtok_r(NULL, gaps, &rest)) {
         raft_id id = 0;
-        if (list.is_number || !read_leader(reading, word, &id) || id == 0) {
-            voters.has_others = !list.is_number || strtoull(word, NULL, 10) != spec->nodes_count;
-            raft_text_append(shown, sizeof shown, "%s%s", shown[0] != 0 ? " " : "", word);
-        } else {
-            (void)raft_config_set(&voters.nodes, id, RAFT_MEMBER_VOTER); /* All nodes have room. */
+        const struct raft_spec_node *node =
+            read_leader(reading, word, &id) ? raft_spec_find(reading->spec, id) : NULL;
+        const char **name = node != NULL ? &names[node - reading->spec->nodes] : NULL;
+        if (name != NULL && *name == NULL) {
+            *name = word;
+            voters->count++;
+            (void)raft_config_set(&voters->nodes, id, RAFT_MEMBER_VOTER); /* All nodes have room. */
+        } else if (name == NULL || strcmp(*name, word) != 0) {
+            voters->count++;
+            voters->may_be_nodes = lacks_self(reading);
+            raft_text_append(shown, RAFT_PROBE_VALUE_BYTES, "%s%s", shown[0] != 0 ? " " : "", word);
         }
     }
-    for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        raft_id id = spec->nodes[i].id;
-        if (list.is_number) {
-            (void)raft_config_set(&voters.nodes, id, RAFT_MEMBER_VOTER);
-        } else if (raft_config_flags(&voters.nodes, id) != 0) {
+}
+
+/* Sets the voters of `next`, and their value for people. False: the text has none. */
+static bool read_voters(const struct raft_probe_reading *reading, struct raft_probe_source *next,
+                        struct raft_probe_text *text, bool is_line)
+{
+    struct raft_probe_list list;
+    struct raft_probe_voters voters = {.count = 0};
+    char shown[RAFT_PROBE_VALUE_BYTES] = "";
+    bool is_found = raft_probe_field_list(next->rules.fields[RAFT_RECIPE_VOTERS], text, &list);
+    if (next->is_error || (is_line && !is_found)) {
+        return false;
+    }
+    if (is_found) {
+        read_names(reading, list.words, &voters, shown);
+    }
+    for (uint32_t i = 0; i < reading->spec->nodes_count; i++) {
+        raft_id id = reading->spec->nodes[i].id;
+        if (raft_config_flags(&voters.nodes, id) != 0) {
             raft_text_append(shown, sizeof shown, "%sn%u", shown[0] != 0 ? " " : "", id);
         }
     }
-    if (shown[0] == 0 || (list.is_number && strcmp(shown, "0") == 0)) {
-        return false; /* as before a server has joined */
-    }
     raft_text_mark_cut(shown, sizeof shown);
     memcpy(next->values[RAFT_RECIPE_VOTERS], shown, sizeof shown);
-    bool is_open = voters.has_others && !list.is_number && lacks_self(reading);
-    next->voters = is_open ? (struct raft_probe_voters){.has_others = false} : voters;
-    return true;
+    next->voters = voters;
+    return voters.count > 0;
 }
 
 /* Does `next` change this field, and is it the probe that gives the field? */
@@ -223,7 +233,7 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
     struct raft_probe_source next = *source;
     bool is_line = recipe->probes[index].source == RAFT_RECIPE_FILE;
     uint32_t found = read_values(recipe, &next, text, is_line);
-    found |= read_voters(reading, &next, text) ? BIT(VOTERS) : 0;
+    found |= read_voters(reading, &next, text, is_line) ? BIT(VOTERS) : 0;
     bool has_role = (found & BIT(ROLE)) != 0;
     enum raft_role role = RAFT_ROLE_FOLLOWER;
     uint64_t term = 0;

@@ -32,8 +32,9 @@ void raft_probe_rules_finish(struct raft_probe_rules *rules);
 
 /* What the rule `voters` has found last. */
 struct raft_probe_voters {
-    struct raft_config nodes; /* those that are nodes; count 0 = none is known */
-    bool has_others;          /* a name fits no node, or their number is not that of the nodes */
+    uint32_t count;           /* 0 = it has found none */
+    struct raft_config nodes; /* those that are nodes */
+    bool may_be_nodes;        /* the others may be nodes that have not shown their `self` yet */
 };
 
 struct raft_probe_source {

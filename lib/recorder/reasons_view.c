@@ -9,13 +9,13 @@
 /* Each one writes the reason, or returns false if it does not apply. */
 typedef bool explain_function(const struct raft_view *view, struct raft_reason *reason);
 static explain_function explain_lost_data, explain_down, explain_unable_majority, explain_cut,
-    explain_stale, explain_other_trouble;
+    explain_voters, explain_other_trouble;
 
 bool raft_reasons_view(const struct raft_view *view, struct raft_reason *reason)
 {
     static explain_function *const explain[] = {explain_lost_data,       explain_down,
                                                 explain_unable_majority, explain_cut,
-                                                explain_stale,           explain_other_trouble};
+                                                explain_voters,          explain_other_trouble};
     *reason = (struct raft_reason){.kind = RAFT_REASON_NONE};
     for (size_t i = 0; i < sizeof explain / sizeof explain[0] && view->nodes_count > 0; i++) {
         if (explain[i](view, reason)) {
@@ -182,9 +182,14 @@ static bool explain_unable_majority(const struct raft_view *view, struct raft_re
     return able < view->quorum && name_nodes(view, RAFT_REASON_NODES, reason);
 }
 
-/* For a server whose members may have changed unseen. */
-static bool explain_stale(const struct raft_view *view, struct raft_reason *reason)
+/* For servers whose members have changed, or may have changed unseen. */
+static bool explain_voters(const struct raft_view *view, struct raft_reason *reason)
 {
+    if (raft_view_has_different_voters(view)) {
+        advise(reason, "raftctl config shows what the probes read.");
+        return set_reason(reason, RAFT_REASON_STARTING,
+                          "The nodes show different voters, so the quorum is not known.");
+    }
     for (uint32_t i = 0; i < view->nodes_count && view->leader == 0; i++) {
         if (view->nodes[i].stale_leader && !raft_view_can(view, RAFT_CAN_SHOW_VOTERS) &&
             raft_view_knows_voters(view)) {

@@ -159,8 +159,8 @@ static void add_role(struct raft_timeline *timeline, struct raft_timeline_node *
 {
     bool leads = state == RAFT_TIMELINE_LEADER;
     bool is_old = term != 0 && term < timeline->term; /* 0: a probe shows no term. */
-    add_span(node, time, leads && (is_old || node->lacks_majority) ? RAFT_TIMELINE_STALE : state,
-             term);
+    state = leads && (is_old || node->lacks_majority) ? RAFT_TIMELINE_STALE : state;
+    add_span(node, time, leads && node->is_unsure ? RAFT_TIMELINE_UNKNOWN : state, term);
     if (!leads || term <= timeline->term || timeline->is_watched) {
         return;
     }
@@ -251,15 +251,23 @@ static void take_leader(struct raft_timeline *timeline, struct raft_timeline_nod
     }
 }
 
-/* Takes the event that a leader has lost its majority, or has one again. */
+/* Takes the event that a leader has lost its majority, may have lost it, or has one again. */
 static void take_majority(struct raft_timeline *timeline, struct raft_timeline_node *node,
                           uint32_t change, uint64_t time)
 {
-    if (change != RAFT_SHM_CHANGE_STALE && change != RAFT_SHM_CHANGE_FOLLOWED) {
+    if (change != RAFT_SHM_CHANGE_STALE && change != RAFT_SHM_CHANGE_FOLLOWED &&
+        change != RAFT_SHM_CHANGE_UNSURE) {
         return;
     }
+    bool leads = last_state(node) >= RAFT_TIMELINE_STALE ||
+                 (node->is_unsure && last_state(node) == RAFT_TIMELINE_UNKNOWN);
     node->lacks_majority = change == RAFT_SHM_CHANGE_STALE;
-    if (last_state(node) >= RAFT_TIMELINE_STALE) {
+    node->is_unsure = change == RAFT_SHM_CHANGE_UNSURE;
+    if (change == RAFT_SHM_CHANGE_FOLLOWED &&
+        !timeline->is_watched) { /* A higher term may be that of other voters. */
+        timeline->term = last_term(node) != 0 ? last_term(node) : timeline->term;
+    }
+    if (leads) {
         add_role(timeline, node, time, RAFT_TIMELINE_LEADER, last_term(node));
     }
 }
@@ -332,6 +340,7 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
         break;
     case RAFT_SHM_EVENT_ROLE:
         node->lacks_majority = false;
+        node->is_unsure = false;
         node->is_undecided =
             event->b == RAFT_ROLE_CANDIDATE && last_state(node) != RAFT_TIMELINE_CANDIDATE;
         add_role(timeline, node, time, state_of_role(event->b, RAFT_SUBSTATE_VOTING), event->c);

@@ -52,6 +52,7 @@ struct raft_timeline_node {
     bool is_undecided; /* a new candidate; its next substate tells whether it asks for pre-votes */
     bool lacks_role;   /* an event of this process has said that it is not known */
     bool lacks_majority; /* an event has said this of its present time as leader */
+    bool is_unsure;      /* the same for a majority that is not known */
     raft_id leader;      /* the one that it has named last; 0 = none */
     bool has_forgotten;  /* spans before the first one */
     uint32_t count;

@@ -47,12 +47,14 @@ static inline bool raft_shm_lacks_vote(const struct raft_shm_node *record)
 #define RAFT_SHM_POLLED (UINT32_C(1) << 30)
 /* In the same mask: this leader's term may be an earlier one. It is shown, but proves nothing. */
 #define RAFT_SHM_LOOSE_TERM (UINT32_C(1) << 29)
-/* In the same mask: the server has not shown its voters, or some are no nodes of the cluster. */
-#define RAFT_SHM_UNKNOWN_VOTERS (UINT32_C(1) << 28)
+/* In the same mask: the server has voters that are no nodes, so majorities are unknown. */
+#define RAFT_SHM_OTHER_VOTERS (UINT32_C(1) << 28)
 /* In the same mask: a probe has read a value, even if that makes no field known. */
 #define RAFT_SHM_ANSWERED (UINT32_C(1) << 27)
 /* In the same mask: nodes of another founding answer, and may have the data that counts. */
 #define RAFT_SHM_OTHER_FOUNDING (UINT32_C(1) << 26)
+/* In the same mask: the rule `voters` gives no usable list. The configuration has all nodes. */
+#define RAFT_SHM_NO_VOTERS (UINT32_C(1) << 25)
 
 enum { RAFT_SHM_CAUSE_TEXT = 192 };
 

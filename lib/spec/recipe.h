@@ -37,7 +37,7 @@ enum { RAFT_RECIPE_REST_MARK = 0xff };
     X(LEADER, "leader")                                                                            \
     X(COMMIT, "commit")                                                                            \
     X(APPLIED, "applied")                                                                          \
-    X(VOTERS, "voters")   /* their names, as `leader` has them, or their number */                 \
+    X(VOTERS, "voters")   /* their names, as `leader` has them */                                  \
     X(CLUSTER, "cluster") /* the same on all nodes, and on no other server */                      \
     X(SELF, "self")       /* the server's own name for this node, as `leader` has it */
 #define RAFT_RECIPE_CLIENT_RULES(X)                                                                \

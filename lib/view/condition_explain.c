@@ -17,9 +17,10 @@ static void print_leader(const struct raft_view *view, FILE *file)
               file);
         return;
     }
+    bool is_known = raft_view_knows_voters(view);
     fprintf(file, "%s (term %s, %u of %u up",
-            view->health == RAFT_HEALTH_UNKNOWN ? "not known" : "none", term, view->voters_up,
-            view->voters);
+            view->health == RAFT_HEALTH_UNKNOWN ? "not known" : "none", term,
+            is_known ? view->voters_up : view->up, is_known ? view->voters : view->nodes_count);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (node->process == RAFT_SHM_PROCESS_PAUSED) {
@@ -140,7 +141,10 @@ static void print_stable(const struct raft_condition *condition,
 static void print_quorum(const struct raft_view *view, FILE *file)
 {
     if (raft_view_has_unknown_voters(view)) {
-        fprintf(file, "not known: the servers do not show the same voters, or not all are nodes");
+        fputs(raft_view_has_different_voters(view)
+                  ? "not known: the nodes show different voters"
+                  : "not known: a node shows no voters, or a name that matches no node",
+              file);
         return;
     }
     if (!raft_view_knows_voters(view)) {

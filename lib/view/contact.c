@@ -23,26 +23,51 @@ bool raft_view_follows(const struct raft_view_node *leader, const struct raft_vi
                                                      : !has_other_term);
 }
 
-/* Lists of voters without an index have no order. But a node acts by its own list. So if all nodes
- * that run show the same one, it is the one that counts. */
-bool raft_view_has_unknown_voters(const struct raft_view *view)
+enum { DOUBTS = RAFT_SHM_OTHER_VOTERS | RAFT_SHM_NO_VOTERS };
+
+/* The rule `voters` of a recipe gives no index, so it is not known which list is newer. */
+static bool has_other_voters(const struct raft_view *view, const struct raft_view_node *node)
 {
-    bool is_unknown = false;
-    bool runs = false;
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        runs |= !raft_view_is_down(&view->nodes[i]);
+    return raft_view_is_polled(node) && raft_view_can(view, RAFT_CAN_CONTROL) &&
+           raft_view_knows(node, RAFT_SHM_NO_VOTERS) &&
+           node->node.config_index == view->config_index &&
+           !raft_config_equals(&node->node.config, &view->config);
+}
+
+bool raft_view_has_different_voters(const struct raft_view *view)
+{
+    bool is_found = false;
+    for (uint32_t i = 0; i < view->nodes_count && view->leader == 0; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        bool has_left = raft_view_is_down(node) && !raft_view_is_voter(node);
+        is_found |= has_other_voters(view, node) && !has_left;
     }
-    for (const struct raft_view_node *node = view->nodes; node < view->nodes + view->nodes_count;
-         node++) {
-        bool counts =
-            view->leader != 0 ? node->id == view->leader : !runs || !raft_view_is_down(node);
-        if (counts && raft_view_is_polled(node) && raft_view_can(view, RAFT_CAN_CONTROL)) {
-            is_unknown |= (node->node.unknown & RAFT_SHM_UNKNOWN_VOTERS) != 0 ||
-                          (node->node.config_index == view->config_index &&
-                           !raft_config_equals(&node->node.config, &view->config));
+    return is_found;
+}
+
+/* Returns the DOUBTS of the leader, or without one those of all voters and all nodes that run. Some
+ * servers show the voters only while they lead. */
+static uint32_t find_doubts(const struct raft_view *view)
+{
+    uint32_t doubts = 0;
+    bool has_list = false;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        bool counts = view->leader != 0 ? node->id == view->leader
+                                        : view->up == 0 || !raft_view_is_down(node);
+        if (raft_view_is_polled(node)) {
+            uint32_t kept =
+                view->leader == 0 && raft_view_is_voter(node) ? RAFT_SHM_OTHER_VOTERS : 0;
+            doubts |= node->node.unknown & (counts ? DOUBTS : kept);
+            has_list |= raft_view_has_role(node, RAFT_ROLE_LEADER) && raft_view_knows(node, DOUBTS);
         }
     }
-    return is_unknown;
+    return has_list && view->leader == 0 ? doubts & RAFT_SHM_OTHER_VOTERS : doubts;
+}
+
+bool raft_view_has_unknown_voters(const struct raft_view *view)
+{
+    return find_doubts(view) != 0 || raft_view_has_different_voters(view);
 }
 
 bool raft_view_knows_voters(const struct raft_view *view)
@@ -111,10 +136,11 @@ bool raft_view_is_contested(const struct raft_view *view)
         const struct raft_view_node *node = &view->nodes[i];
         bool leads = raft_view_is_polled(node) && raft_view_has_role(node, RAFT_ROLE_LEADER);
         count += leads && (!has_sure_term(node) || !raft_view_can(view, RAFT_CAN_CONTROL));
-        is_split |= leads && raft_view_has_other_founding(node);
+        is_split |=
+            leads && (raft_view_has_other_founding(node) || raft_view_has_unknown_voters(view));
     }
     return view->leader == 0 && view->has_quorum &&
-           (count > 1 || is_split || raft_view_has_unknown_voters(view));
+           (count > 1 || is_split || (find_doubts(view) & RAFT_SHM_OTHER_VOTERS) != 0);
 }
 
 /* Could the voter follow another node that says that it leads? Elsewhere the higher term may be
@@ -197,7 +223,27 @@ raft_time raft_view_majority_heard(const struct raft_view *view,
         }
     }
     qsort(times, count, sizeof times[0], compare_times_descending);
-    return times[raft_config_count(&view->config, half) / 2];
+    uint32_t needed =
+        leader->needed != 0 ? leader->needed : raft_config_count(&view->config, half) / 2 + 1;
+    return needed <= count ? times[needed - 1] : 0;
+}
+
+bool raft_view_has_second_group(const struct raft_view *view)
+{
+    bool is_found = false;
+    for (const struct raft_view_node *leader = view->nodes;
+         leader < view->nodes + view->nodes_count; leader++) {
+        const struct raft_config *config = &leader->node.config;
+        bool leads = has_other_voters(view, leader) && raft_view_has_role(leader, RAFT_ROLE_LEADER);
+        uint32_t count = 0;
+        for (uint32_t i = 0; i < view->nodes_count && leads; i++) {
+            const struct raft_view_node *node = &view->nodes[i];
+            count += raft_config_flags(config, node->id) != 0 &&
+                     (node == leader || follows_by_probe(view, leader, node));
+        }
+        is_found |= count > config->count / 2;
+    }
+    return is_found;
 }
 
 /* A server that runs elsewhere may belong to another cluster, so its followers count first. */
@@ -230,6 +276,9 @@ void raft_view_read_told(const struct raft_shm *shm, struct raft_view_node *node
     bool is_silent = node->cause.kind == RAFT_SHM_CAUSE_SILENT;
     if (raft_view_is_polled(node) && (node->cause.kind == RAFT_SHM_CAUSE_NONE || is_silent)) {
         struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_PROBED, node->slot);
+        if (!raft_view_knows(node, DOUBTS)) {
+            node->needed = (uint32_t)raft_json_integer(note, "needed", RAFT_NODES_MAX);
+        }
         const char *told = raft_json_string(note, "cause", "");
         const char *trouble = raft_json_string(note, "trouble", "");
         const char *other = raft_json_string(note, "other_leader", "");

@@ -16,6 +16,9 @@ raft_time raft_view_majority_heard(const struct raft_view *view,
 /* Is there evidence that this node follows the leader? */
 bool raft_view_follows(const struct raft_view_node *leader, const struct raft_view_node *node);
 
+/* Does a server lead a majority of other voters than the view has? */
+bool raft_view_has_second_group(const struct raft_view *view);
+
 /* Sets has_quorum and has_seen_quorum. The leader must be found first. */
 void raft_view_judge_quorum(struct raft_view *view);
 

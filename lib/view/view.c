@@ -200,7 +200,9 @@ static bool is_newer(const struct raft_view_node *a, const struct raft_view_node
     }
     return a->node.config_committed != b->node.config_committed
                ? a->node.config_committed > b->node.config_committed
-               : raft_view_is_polled(a) && !raft_view_is_down(a) && raft_view_is_down(b);
+               : raft_view_is_polled(a) && raft_view_knows(a, RAFT_SHM_NO_VOTERS) &&
+                     (!raft_view_knows(b, RAFT_SHM_NO_VOTERS) ||
+                      (!raft_view_is_down(a) && raft_view_is_down(b)));
 }
 
 /* Returns the node whose configuration counts: the leader, else the node with the newest valid one;
@@ -273,7 +275,7 @@ static void find_leader(struct raft_view *view)
 {
     const struct raft_view_node *best = raft_view_claimant(view);
     find_timing(view, best);
-    if (best == NULL || raft_view_has_other_founding(best)) {
+    if (best == NULL || raft_view_has_other_founding(best) || raft_view_has_second_group(view)) {
         return;
     }
     raft_time heard = raft_view_majority_heard(view, best, RAFT_MEMBER_VOTER);
@@ -326,7 +328,9 @@ static void find_highest(struct raft_view *view)
                                 !raft_view_can(view, RAFT_CAN_CONTROL) &&
                                 raft_view_has_role(node, RAFT_ROLE_FOLLOWER) &&
                                 !raft_view_knows(node, RAFT_KNOWN_LEADER);
-        if (view->leader == 0 && view->has_quorum && raft_view_is_voter(node) &&
+        bool may_vote =
+            raft_view_is_voter(node) || (may_lead && raft_view_has_unknown_voters(view));
+        if (view->leader == 0 && view->has_quorum && may_vote &&
             (may_lead || may_follow_other || node->is_silent)) {
             view->unknown |= RAFT_KNOWN_LEADER;
             expect_change_at(view, view->now + view->cluster.heartbeat_interval);

@@ -35,6 +35,7 @@ struct raft_view_node {
     bool frozen;      /* alone, or with the whole cluster */
     bool parked;      /* it is frozen and stands between two inputs */
     uint32_t member;  /* flags of raft_member in the view's config; 0 = no member */
+    uint32_t needed;  /* nodes that must follow it, if its voters are unknown; 0 = a majority */
     struct raft_shm_service service;
     struct raft_shm_node node;
     int64_t heartbeat_age_ms; /* since the leader was heard, real-rate cluster time; -1 = unknown or
@@ -124,8 +125,12 @@ bool raft_view_lacks_vote(const struct raft_view_node *node);
 bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft_config *config);
 
 /* Is the quorum of servers that run here unknown? It is if the leader has not shown its voters, or
- * some are no nodes. Without a leader, all nodes that run must show the same voters. */
+ * some are no nodes. Without a leader, all nodes must show the same voters. */
 bool raft_view_has_unknown_voters(const struct raft_view *view);
+
+/* Is there no leader, and do servers show different voters? One that has left and is down does not
+ * count. */
+bool raft_view_has_different_voters(const struct raft_view *view);
 
 /* False also for watched servers: any of them may have no vote. */
 bool raft_view_knows_voters(const struct raft_view *view);

@@ -8,7 +8,7 @@ setup() { cluster_home && cd "$BATS_TEST_TMPDIR" || return; }
 teardown() { cluster_down; }
 
 # show NODE ROLE VOTERS
-show() { echo "{\"role\": \"$2\", \"me\": \"id-$1\", \"voters\": $3}" > next && mv next "$1"; }
+show() { echo "{\"role\": \"$2\", \"me\": \"id-$1\", \"leader\": 1, \"voters\": $3}" > next && mv next "$1"; }
 
 # up_with RULES VOTERS: n1 leads.
 up_with() {
@@ -51,21 +51,51 @@ headline_has() { until [[ $(raftctl status | head -1) == *"$1"* ]]; do poll_paus
   headline_has 'quorum -'
   run -11 raftctl assert quorum
   assert_equal "$(raftctl status --json | json '["voters"], value["config"], value["nodes"][1]["member"]')" '(None, None, None)'
-  raftctl kill n3 # The old list of a node that is down does not count.
-  headline_has 'quorum 1'
-  run -1 raftctl assert quorum
+  run -1 raftctl assert leader
+  run -1 raftctl status
+  assert_line 'The nodes show different voters, so the quorum is not known.'
+  raftctl kill n3 # n1 is a voter, and its last list may be the newer one.
+  run -11 raftctl assert quorum
+  show n1 follower '["n1"]'
+  raftctl start n1
+  headline_has 'quorum 1' # n3 has left.
 }
 
-@test "voters: names that are no nodes, another number, no value and a list of peers are unknown" {
+@test "voters: nodes that may have no vote make no leader, also not in the timeline" {
+  up_with ', voters: .voters' '[1, 2, 3]'
+  for voters in 1 '[1, 2, 3, "x"]' '[1, 2, "other-2"]' '[]'; do
+    show n1 leader "$voters"
+    headline_has 'leader n1, term -, commit -, 3/3 up, quorum -'
+    seq=$(raftctl -q kill n2)
+    raftctl wait event 'n1 cluster .*not known whether' --after "$seq" -t 60
+    run -11 raftctl assert leader
+    assert_equal "$(raftctl timeline --json | json '["nodes"][0]["spans"][-1]["detail"]')" unknown
+    show n1 leader '[1, 2, 3]'
+    raftctl wait event 'n1 cluster a majority follows' --after "$seq" -t 60
+    assert_equal "$(raftctl timeline --json | json '["nodes"][0]["spans"][-1]["detail"]')" leader
+    raftctl start n2
+  done
+}
+
+@test "voters: a node that leads itself alone does not make the leader of the others stale" {
+  up_with ', voters: .voters, leader: .leader' '[1, 2]'
+  show n3 leader '[3]'
+  raftctl wait event 'n1 cluster .*not known whether' --after 0 -t 60
+  run -1 raftctl status
+  assert_line --index 0 --regexp 'unknown, leader -, .*quorum -$'
+  refute_output --partial 'stale leader'
+}
+
+@test "voters: names that are no nodes, no value and a list of peers are unknown" {
   up_with ', self: .me, voters: .voters' '["id-n1", "id-n2", "id-n3"]'
   headline_has 'quorum 2'
   run -1 grep voters <<< "$(raftctl events)" # The names were not known at first.
-  for voters in '["id-n1", "id-n2", "id-n3", "other"]' 4 '["id-n2", "id-n3"]'; do
+  for voters in '["id-n1", "id-n2", "id-n3", "other"]' '["id-n2", "id-n3"]'; do
     show n1 leader "$voters"
     headline_has 'quorum -'
     run -11 raftctl assert quorum
     until [[ $(raftctl status 2>&1) == *'n1: its voters ('*'so its quorum is not known'* ]]; do poll_pause; done
-    show n1 leader 3
+    show n1 leader '["id-n3", "id-n2", "id-n1", "id-n2"]'
     headline_has 'quorum 2'
   done
   show n1 leader '[]'
@@ -75,6 +105,28 @@ headline_has() { until [[ $(raftctl status | head -1) == *"$1"* ]]; do poll_paus
   run -1 raftctl status
   assert_line --index 0 --regexp 'unknown, leader -, .*quorum -$'
   refute_output --partial 'stale leader'
+}
+
+@test "voters: a write goes to the node that says that it leads" {
+  up_with ", voters: .voters}
+put: {command: 'echo done {key} {value}', ok: done" '[1, 2, 3]'
+  show n1 follower '[1, 2, 3, "x", "y"]'
+  show n3 leader '[1, 2, 3, "x", "y"]'
+  raftctl kill n1 n2
+  raftctl wait event 'n3 cluster .*not known whether' --after 0 -t 60
+  run -0 raftctl put a b
+  assert_output --partial n3
+}
+
+@test "voters: it is enough if the leader shows them" {
+  up_with ', voters: .voters' null
+  show n1 leader '[1, 2, 3]'
+  headline_has 'quorum 2'
+  raftctl partition n1
+  raftctl wait event 'n1 cluster .*no majority is seen' --after 0 -t 60
+  raftctl kill n1
+  raftctl assert no-leader
+  run -11 raftctl assert quorum
 }
 
 @test "voters: a report counts no majority after a change" {

@@ -6,7 +6,7 @@
 #include "cluster/clusters.h"
 #include "print.h"
 #include "spec/recipe.h"
-#include "view/checks.h"
+#include "status/check_results.h"
 
 static int run_ls(struct call *call);
 
@@ -24,17 +24,12 @@ const struct command command_ls = {
 static bool is_unsafe(const struct call *call)
 {
     struct raft_view_checks checks;
-    bool has_failed = false;
     if (call->shm == NULL || call->view->cluster.has_program == 0) {
         return false;
     }
     raft_view_checks_init(&checks);
     raft_view_checks_read(&checks, call->shm);
-    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        struct raft_live_result result;
-        raft_live_result(checks.live, check, &result);
-        has_failed |= result.state == RAFT_LIVE_BROKEN;
-    }
+    bool has_failed = check_count_failed(&checks) > 0;
     raft_view_checks_finish(&checks);
     return has_failed;
 }

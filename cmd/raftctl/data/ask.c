@@ -159,6 +159,20 @@ void ask_close(struct asking *asking)
     client_id_release(&asking->id);
 }
 
+/* A server may lead although its majority is not known. A node that is down gives no answer, which
+ * would make the outcome of a write unknown. */
+static raft_id guess_leader(const struct raft_view *view)
+{
+    raft_id id = view->leader;
+    for (uint32_t i = 0;
+         i < view->nodes_count && view->leader == 0 && raft_view_has_unknown_voters(view); i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        bool is_first = id == 0 && node->process == RAFT_SHM_PROCESS_UP;
+        id = is_first || raft_view_has_role(node, RAFT_ROLE_LEADER) ? node->id : id;
+    }
+    return id;
+}
+
 /* Explains why the request found no leader. */
 static void explain_no_leader(const struct call *call, raft_id only)
 {
@@ -232,7 +246,7 @@ void ask(struct call *call, struct asking *asking, struct raft_span command,
          struct raft_client_answer *answer)
 {
     struct raft_client_target target = {
-        .hint = asking->first != 0 ? asking->first : call->view->leader,
+        .hint = asking->first != 0 ? asking->first : guess_leader(call->view),
         .only = asking->only,
         .timeout_ms = call_timeout(call, TIMEOUT_MS),
     };

@@ -48,6 +48,8 @@ static void add_exit(const struct raft_view_node *node, char *text, size_t bytes
                          service->exit_signal == SIGKILL ? "killed" : "stopped");
     } else if (service->exit_signal != 0) {
         raft_text_append(text, bytes, NEXT "died of signal %d", service->exit_signal);
+    } else if (service->exit_code == RAFT_SHM_EXIT_PROGRAM) { /* That is not the program's code. */
+        raft_text_append(text, bytes, NEXT "program ended");
     } else if (service->exit_code > 0) {
         const char *reason = raft_shm_exit_text(service->exit_code);
         raft_text_append(text, bytes, NEXT "exit code %d%s%s", service->exit_code,
