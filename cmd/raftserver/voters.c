@@ -103,6 +103,7 @@ void voters_report(void)
     told = nodes;
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
                                    .node = adapter.common.id,
+                                   .a = had_others,
                                    .data.change = RAFT_SHM_CHANGE_VOTERS};
     const char *names = source != NULL ? source->values[RAFT_RECIPE_VOTERS]
                         : had_others   ? "some that raftctl does not run"

@@ -6,6 +6,7 @@
 #include "faults/split.h"
 #include "raft/config.h"
 #include "recorder/recording_internal.h"
+#include "shm/cause.h"
 #include "shm/event_text.h"
 
 /* -- faults -------------------------------------------------------------------------------------*/
@@ -129,6 +130,21 @@ enum raft_recording_member raft_recording_member(const struct raft_config *confi
     return config->count == 0 ? RAFT_RECORDING_VOTER : member_of(raft_config_flags(config, id));
 }
 
+static void set_member(struct raft_recording *recording, const struct raft_scene_node *node,
+                       enum raft_recording_member member)
+{
+    if (node->votes != (member == RAFT_RECORDING_VOTER) ||
+        node->learns != (member == RAFT_RECORDING_LEARNER)) {
+        raft_recording_set(recording, RAFT_RECORDING_MEMBER, node->id, member);
+    }
+}
+
+static void take_other_voters(struct raft_recording *recording)
+{
+    recording->has_other_voters = true;
+    raft_recording_hide_majorities(recording, true);
+}
+
 /* The supervisor reports a change after it is committed. The picture has it since its entry, so
  * the step is left out if the picture shows other members by now. */
 static void take_member(struct raft_recording *recording, const struct raft_shm_event *event)
@@ -139,18 +155,13 @@ static void take_member(struct raft_recording *recording, const struct raft_shm_
         .kind = RAFT_FACT_MEMBERS, .node = event->node, .number = 1 + (uint32_t)member};
     bool is_joining =
         ((event->data.member_was | event->data.member_now) & RAFT_MEMBER_JOINING) != 0;
+    if (node != NULL && (node->unknown & RAFT_SHM_POLLED) != 0) { /* Probes show no entry. */
+        take_other_voters(recording);
+        set_member(recording, node, member);
+    }
     if (node != NULL && node->votes == (member == RAFT_RECORDING_VOTER) &&
         (!is_joining || node->votes)) { /* A joining learner is told when it is promoted. */
         raft_facts_record(recording, &fact, NULL);
-    }
-}
-
-static void set_member(struct raft_recording *recording, const struct raft_scene_node *node,
-                       enum raft_recording_member member)
-{
-    if (node->votes != (member == RAFT_RECORDING_VOTER) ||
-        node->learns != (member == RAFT_RECORDING_LEARNER)) {
-        raft_recording_set(recording, RAFT_RECORDING_MEMBER, node->id, member);
     }
 }
 
@@ -217,8 +228,7 @@ void raft_recording_cluster_event(struct raft_recording *recording,
     } else if (change == RAFT_SHM_CHANGE_MEMBER) {
         take_member(recording, event);
     } else if (change == RAFT_SHM_CHANGE_VOTERS) {
-        recording->has_other_voters = true;
-        raft_recording_hide_majorities(recording, true);
+        take_other_voters(recording);
     } else if (change == RAFT_SHM_CHANGE_DROPPED) {
         take_drop(recording, event);
     }

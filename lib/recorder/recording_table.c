@@ -312,9 +312,18 @@ static void take_unknown(struct raft_recording_table *table, const struct raft_v
 {
     uint32_t lost = (table->messages.cursor.lost > 0 ? RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT : 0) |
                     (table->events_cursor.lost > 0 ? RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM : 0);
+    uint32_t of_any = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         raft_recording_unknown(table->recording, node->id, node->node.unknown | lost);
+        of_any |= node->node.unknown;
+    }
+    /* A node that has left has no record. It was of the same kind as the others. */
+    for (size_t i = 0; i < table->events_count && of_any != 0; i++) {
+        raft_id id = table->events[i].node;
+        if (table->events[i].type == RAFT_SHM_EVENT_PROCESS && raft_view_find(view, id) == NULL) {
+            raft_recording_unknown(table->recording, id, of_any | lost);
+        }
     }
 }
 

@@ -336,6 +336,7 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
     timeline->term = timeline->is_watched ? 0 : timeline->term;
     switch (event->type) {
     case RAFT_SHM_EVENT_CLUSTER:
+        timeline->has_others |= event->data.change == RAFT_SHM_CHANGE_VOTERS && event->a != 0;
         take_majority(timeline, node, event->data.change, time);
         break;
     case RAFT_SHM_EVENT_ROLE:

@@ -76,7 +76,7 @@ enum {
     RAFT_SHM_CHANGE_DROPPED,      /* COMMAND: the held message d from b to c; 0 = a client */
     RAFT_SHM_CHANGE_STALE,        /* CLUSTER: no majority is seen to follow this leader */
     RAFT_SHM_CHANGE_FOLLOWED,     /* CLUSTER: a majority follows it again */
-    RAFT_SHM_CHANGE_VOTERS,       /* CLUSTER: this server shows other voters than before */
+    RAFT_SHM_CHANGE_VOTERS,       /* CLUSTER: a server shows other voters; a: not all are nodes */
     RAFT_SHM_CHANGE_UNSURE        /* CLUSTER: it is not known whether a majority follows it */
 };
 

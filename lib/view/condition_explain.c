@@ -19,7 +19,7 @@ static void print_leader(const struct raft_view *view, FILE *file)
     }
     bool is_known = raft_view_knows_voters(view);
     fprintf(file, "%s (term %s, %u of %u up",
-            view->health == RAFT_HEALTH_UNKNOWN ? "not known" : "none", term,
+            (view->unknown & RAFT_KNOWN_LEADER) != 0 ? "not known" : "none", term,
             is_known ? view->voters_up : view->up, is_known ? view->voters : view->nodes_count);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];

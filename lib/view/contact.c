@@ -118,7 +118,8 @@ bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft
 void raft_view_judge_quorum(struct raft_view *view)
 {
     bool is_open = raft_view_has_unknown_voters(view);
-    view->has_quorum = is_open ? view->up > 0 : has_majorities_up(view, &view->config, true);
+    view->has_quorum = is_open ? view->up > 0 || (find_doubts(view) & RAFT_SHM_OTHER_VOTERS) != 0
+                               : has_majorities_up(view, &view->config, true);
     view->has_seen_quorum = !is_open && has_majorities_up(view, &view->config, false) &&
                             (raft_view_knows_voters(view) || view->leader != 0);
 }

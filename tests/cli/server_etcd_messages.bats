@@ -84,12 +84,17 @@ teardown() {
 @test "etcd: a new member with the URL of a removed node is not that node" {
   must_put colour blue
   node=$(raftctl status followers -o id | head -n 1)
+  raftctl restart "$node"
   other=$(raftctl port "n$((${node#n} % 3 + 1))")
   IFS=', ' read -r id _ _ url _ < <(etcdctl --endpoints "$other" member list | grep " $node,")
   until [[ $(etcdctl --endpoints "$other" member remove "$id" 2>&1) =~ removed\ from|member\ not\ found ]]; do poll_pause; done
   until [[ $(etcdctl --endpoints "$other" member add x4 --peer-urls "$url" 2>&1) =~ added\ to|already\ exists ]]; do poll_pause; done
   raftctl wait event 'its voters: some that raftctl does not run' --after 0 -t 60
   run -11 raftctl assert quorum
+  raftctl wait event "$node has left" --after 0 -t 60
+  raftctl kill all
+  raftctl report "$BATS_TEST_TMPDIR/run.html"
+  run -1 grep -Eo "$node has lost its|No voter runs" "$BATS_TEST_TMPDIR/run.html"
 }
 
 @test "etcd: a change of members ends the rules until the cluster is deleted" {

@@ -107,7 +107,7 @@ headline_has() { until [[ $(raftctl status | head -1) == *"$1"* ]]; do poll_paus
   refute_output --partial 'stale leader'
 }
 
-@test "voters: a write goes to the node that says that it leads" {
+@test "voters: with other voters, a write goes to the node that leads, and a leader may remain" {
   up_with ", voters: .voters}
 put: {command: 'echo done {key} {value}', ok: done" '[1, 2, 3]'
   show n1 follower '[1, 2, 3, "x", "y"]'
@@ -116,6 +116,15 @@ put: {command: 'echo done {key} {value}', ok: done" '[1, 2, 3]'
   raftctl wait event 'n3 cluster .*not known whether' --after 0 -t 60
   run -0 raftctl put a b
   assert_output --partial n3
+  for fault in pause kill; do # The other voters may go on.
+    raftctl "$fault" n3
+    run -11 raftctl assert quorum
+    run -11 raftctl assert no-leader
+    run raftctl status
+    assert_line --index 0 --partial 'leader -,'
+  done
+  raftctl report run.html
+  grep -Fq '"other_voters":true' run.html
 }
 
 @test "voters: it is enough if the leader shows them" {

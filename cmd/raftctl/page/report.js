@@ -100,7 +100,7 @@ function describeLeaders(spans) {
   const none = sumTime(listLeaderless(spans));
   const unseen = sumTime(findGaps(leaders)) - none;
   const twice = sumTime(leaders) + none + unseen - data.length_ms;
-  return [list(leaders) && `Leaders: ${list(leaders)}.`, none > 0 && `${data.watched ? "No watched node led" : "No leader"} for ${duration(none)}.`,
+  return [list(leaders) && `Leaders: ${list(leaders)}.`, none > 0 && `${data.watched ? "No watched node led" : data.other_voters ? "No node led" : "No leader"} for ${duration(none)}.`,
     unseen > 0.01 && `For ${duration(unseen)} it is not known who led.`, twice > 0.01 && `The times of the leaders overlap by ${duration(twice)}.`,
     list(stale) && `Not counted are stale leaders, which had lost their majority: ${list(stale)}.`].filter(Boolean).join(" ");
 }
@@ -245,6 +245,7 @@ function showLeaderless(spans, steps) {
   const gaps = listLeaderless(spans).sort((a, b) => sumTime([b]) - sumTime([a])).slice(0, 20);
   const unseen = listUnseen(spans);
   if (gaps.length + unseen.length === 0) add($("leaderless"), "p", "No time without a leader was seen.");
+  if (data.other_voters) add($("leaderless"), "p", "This counts only the nodes. A voter that raftctl does not run may have led.");
   if (data.watched) add($("leaderless"), "p", `This counts only the watched servers. If the cluster has another member, that one may have led. The probes cannot measure times under ${duration(data.shortest_gap_ms)}, so these are not listed.`);
   showMost($("leaderless"), gaps, 5, (gap) => {
     const line = add($("leaderless"), "p");

@@ -61,7 +61,7 @@ static void print_headline(const struct call *call, bool is_unsafe)
     printf(", ");
     if (view->leader != 0) {
         printf("leader n%u, ", view->leader);
-    } else if (view->health == RAFT_HEALTH_UNKNOWN) {
+    } else if ((view->unknown & RAFT_KNOWN_LEADER) != 0) {
         printf("leader -, ");
     } else if (view->health != RAFT_HEALTH_NO_LEADER) {
         printf("no leader, ");
