@@ -251,10 +251,13 @@ static void take_leader(struct raft_timeline *timeline, struct raft_timeline_nod
     }
 }
 
-/* Takes the event that a leader has lost its majority, may have lost it, or has one again. */
+/* Takes the events about voters, and that a leader has lost its majority, may have lost it, or has
+ * one again. */
 static void take_majority(struct raft_timeline *timeline, struct raft_timeline_node *node,
-                          uint32_t change, uint64_t time)
+                          const struct raft_shm_event *event, uint64_t time)
 {
+    uint32_t change = event->data.change;
+    timeline->has_others |= change == RAFT_SHM_CHANGE_VOTERS && event->a != 0;
     if (change != RAFT_SHM_CHANGE_STALE && change != RAFT_SHM_CHANGE_FOLLOWED &&
         change != RAFT_SHM_CHANGE_UNSURE) {
         return;
@@ -336,8 +339,7 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
     timeline->term = timeline->is_watched ? 0 : timeline->term;
     switch (event->type) {
     case RAFT_SHM_EVENT_CLUSTER:
-        timeline->has_others |= event->data.change == RAFT_SHM_CHANGE_VOTERS && event->a != 0;
-        take_majority(timeline, node, event->data.change, time);
+        take_majority(timeline, node, event, time);
         break;
     case RAFT_SHM_EVENT_ROLE:
         node->lacks_majority = false;
