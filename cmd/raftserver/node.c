@@ -96,11 +96,14 @@ bool server_read_output(char *why, size_t why_bytes)
     int signal = 0;
     bool has_ended = raft_program_has_ended(adapter.lines.program, &code, &signal);
     (void)lines_fill(&adapter.lines);
-    server.is_removed = has_ended && signal == 0 && members_is_removed(code);
+    server.is_removed =
+        has_ended && signal == 0 && (members_is_removed(code) || (code == 0 && voters_has_left()));
     if (server.is_removed) {
-        (void)snprintf(why, why_bytes,
-                       "etcd has ended because it was removed from the cluster; "
-                       "it cannot be started again");
+        (void)snprintf(why, why_bytes, "%s",
+                       probes.recipe.is_etcd
+                           ? "etcd has ended because it was removed from the cluster; "
+                             "it cannot be started again"
+                           : "it is no voter, and has ended without an error");
     } else if (has_ended) {
         char *errors = drop_time_stamps(adapter_errors());
         raft_adapter_explain_end(errors, code, signal, why, why_bytes);

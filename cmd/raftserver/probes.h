@@ -64,6 +64,8 @@ void voters_status(struct raft_node_status *status);
 uint32_t voters_count_needed(void);
 /* Returns why the voters that the server shows give no quorum; NULL = they do, or it shows none. */
 const char *voters_find_doubt(void);
+/* Whether the rule shows that this node is no voter, here or at the leader. */
+bool voters_has_left(void);
 /* Writes an event if the voters have changed. At first all nodes count as voters. */
 void voters_report(void);
 

@@ -11,6 +11,11 @@
 #include "raft/config.h"
 #include "raft/known.h"
 #include "shm/cause.h"
+#include "view/view.h"
+
+/* It has named a leader that is no node, and shown no voters since. Some servers show them only
+ * while they lead. */
+static bool had_other_leader;
 
 /* Returns NULL if no rule gives the voters. etcd is asked for its members without one. */
 static const struct raft_probe_source *find_source(void)
@@ -24,8 +29,11 @@ static const struct raft_probe_source *find_source(void)
 /* Are there voters that are no nodes? */
 static bool has_others(const struct raft_probe_source *source)
 {
-    return source != NULL ? source->voters.count != source->voters.nodes.count
-                          : members_has_others();
+    if (source == NULL) {
+        return members_has_others();
+    }
+    return source->voters.count > 0 ? source->voters.count != source->voters.nodes.count
+                                    : had_other_leader;
 }
 
 /* A leader that removes itself does so for a moment. A list of peers does so all the time. */
@@ -80,7 +88,21 @@ const char *voters_find_doubt(void)
                    has_others(source) ? "have a name that matches no node"
                                       : "lack itself, although it leads");
     bool is_wrong = has_others(source) || leads_without_vote(source, status.core.role);
-    return is_wrong && !source->voters.may_be_nodes ? text : NULL;
+    return is_wrong && source->voters.count > 0 && !source->voters.may_be_nodes ? text : NULL;
+}
+
+bool voters_has_left(void)
+{
+    static struct raft_view view;
+    const struct raft_probe_source *source = find_source();
+    if (source == NULL) {
+        return false;
+    }
+    raft_view_read(adapter.shm, &view);
+    bool is_missing_here = source->voters.count > 0 &&
+                           raft_config_flags(&source->voters.nodes, adapter.common.id) == 0;
+    return is_missing_here ||
+           (view.leader != 0 && raft_config_flags(&view.config, adapter.common.id) == 0);
 }
 
 void voters_report(void)
@@ -89,7 +111,10 @@ void voters_report(void)
     static struct raft_config told; /* count 0 = all nodes */
     const struct raft_probe_source *source = find_source();
     struct raft_config nodes = {.count = 0};
-    if (source != NULL && (source->voters.count == 0 || source->voters.may_be_nodes)) {
+    bool has_list = source != NULL && source->voters.count > 0;
+    had_other_leader = source != NULL && !has_list &&
+                       (had_other_leader || raft_probe_other_leader(&probes.reading) != NULL);
+    if (source != NULL && (has_list ? source->voters.may_be_nodes : !had_other_leader)) {
         return;
     }
     if (source != NULL &&
@@ -105,9 +130,9 @@ void voters_report(void)
                                    .node = adapter.common.id,
                                    .a = had_others,
                                    .data.change = RAFT_SHM_CHANGE_VOTERS};
-    const char *names = source != NULL ? source->values[RAFT_RECIPE_VOTERS]
-                        : had_others   ? "some that raftctl does not run"
-                                       : "only nodes of this cluster";
+    const char *names = has_list     ? source->values[RAFT_RECIPE_VOTERS]
+                        : had_others ? "some that raftctl does not run"
+                                     : "only nodes of this cluster";
     char shown[RAFT_PROBE_VALUE_BYTES];
     raft_text_escape((struct raft_span){names, strlen(names)}, shown, sizeof shown);
     raft_text_append(event.text, sizeof event.text, "its voters: %s", shown);

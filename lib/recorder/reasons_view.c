@@ -91,11 +91,11 @@ static bool explain_lost_data(const struct raft_view *view, struct raft_reason *
 /* Names why a voter did not start or ended. */
 static bool explain_down(const struct raft_view *view, struct raft_reason *reason)
 {
-    if (view->has_quorum) {
+    bool is_open = raft_view_has_unknown_voters(view);
+    if (is_open ? view->up > view->nodes_count / 2 ||
+                      (view->up > 0 && view->health != RAFT_HEALTH_NO_LEADER)
+                : view->has_quorum) {
         return false;
-    }
-    if (raft_view_has_unknown_voters(view)) {
-        return set_reason(reason, RAFT_REASON_DOWN, "No node is up.");
     }
     for (uint32_t i = 0; i < view->nodes_count && reason->more[0] == '\0'; i++) {
         const struct raft_view_node *node = &view->nodes[i];
@@ -104,6 +104,11 @@ static bool explain_down(const struct raft_view *view, struct raft_reason *reaso
                            node->service.failure);
             reason->node = node->id;
         }
+    }
+    if (is_open) {
+        return set_reason(reason, RAFT_REASON_DOWN,
+                          "%u of %u nodes are up, and the quorum is not known.", view->up,
+                          view->nodes_count);
     }
     return set_reason(reason, RAFT_REASON_DOWN, "%u of %u %s are up, a quorum is %u%s.",
                       view->voters_up, view->voters,

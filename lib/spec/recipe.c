@@ -266,6 +266,16 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
     return fields.failed ? RAFT_INVALID : error;
 }
 
+bool raft_recipe_is_etcd(const struct raft_spec *spec)
+{
+    char why[256];
+    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
+    bool is_etcd =
+        raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK && recipe->is_etcd;
+    free(recipe);
+    return is_etcd;
+}
+
 uint32_t raft_recipe_lacks(const struct raft_spec *spec)
 {
     char why[256];

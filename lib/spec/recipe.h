@@ -112,6 +112,9 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
 /* Returns what the nodes of a cluster cannot do, as a mask of shm/abilities.h. */
 uint32_t raft_recipe_lacks(const struct raft_spec *spec);
 
+/* Whether the recipe has "wire: etcd". */
+bool raft_recipe_is_etcd(const struct raft_spec *spec);
+
 /* Returns the key of a rule, such as "term". */
 const char *raft_recipe_rule_name(enum raft_recipe_rule rule);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "supervisor/members.h"
+#include "spec/recipe.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -331,7 +332,13 @@ void raft_members_leave(struct raft_supervisor *supervisor, raft_id id)
 {
     raft_members_copy(supervisor); /* Else the next poll may copy an older list that has it. */
     const struct raft_spec former = supervisor->spec;
-    if (raft_members_remove(supervisor, id, NULL, 0) == RAFT_OK) {
+    uint32_t others = 0;
+    for (uint32_t i = 0; i < former.nodes_count; i++) {
+        others += former.nodes[i].id != id && former.nodes[i].member != RAFT_SPEC_GONE;
+    }
+    /* Other servers than etcd can join again. A cluster file needs a node. */
+    if (others > 0 && raft_recipe_is_etcd(&former) &&
+        raft_members_remove(supervisor, id, NULL, 0) == RAFT_OK) {
         report_changes(supervisor, &former);
     }
 }

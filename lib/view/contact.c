@@ -59,7 +59,8 @@ static uint32_t find_doubts(const struct raft_view *view)
             uint32_t kept =
                 view->leader == 0 && raft_view_is_voter(node) ? RAFT_SHM_OTHER_VOTERS : 0;
             doubts |= node->node.unknown & (counts ? DOUBTS : kept);
-            has_list |= raft_view_has_role(node, RAFT_ROLE_LEADER) && raft_view_knows(node, DOUBTS);
+            has_list |= (view->up == 0 || raft_view_has_role(node, RAFT_ROLE_LEADER)) &&
+                        raft_view_knows(node, DOUBTS);
         }
     }
     return has_list && view->leader == 0 ? doubts & RAFT_SHM_OTHER_VOTERS : doubts;
@@ -118,8 +119,7 @@ bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft
 void raft_view_judge_quorum(struct raft_view *view)
 {
     bool is_open = raft_view_has_unknown_voters(view);
-    view->has_quorum = is_open ? view->up > 0 || (find_doubts(view) & RAFT_SHM_OTHER_VOTERS) != 0
-                               : has_majorities_up(view, &view->config, true);
+    view->has_quorum = is_open || has_majorities_up(view, &view->config, true);
     view->has_seen_quorum = !is_open && has_majorities_up(view, &view->config, false) &&
                             (raft_view_knows_voters(view) || view->leader != 0);
 }

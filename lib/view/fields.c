@@ -247,7 +247,8 @@ static void print_state(const struct raft_field_cell *cell)
         name = "LEADER";
     } else if (node->stale_leader) {
         name = "stale leader";
-    } else if (node->node.role == RAFT_ROLE_FOLLOWER && !raft_view_is_voter(node)) {
+    } else if (node->node.role == RAFT_ROLE_FOLLOWER && !raft_view_is_voter(node) &&
+               raft_view_knows_voters(cell->view)) {
         name = node->member != 0 ? raft_view_member_name(node->member)
                : raft_view_is_polled(node) && raft_view_can(cell->view, RAFT_CAN_CONTROL)
                    ? "no vote"

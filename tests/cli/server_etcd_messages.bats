@@ -64,6 +64,23 @@ teardown() {
   refute_output --partial "n2 has left"
 }
 
+@test "etcd: the last node stays in the cluster file when it is removed" {
+  cd "$BATS_TEST_TMPDIR"
+  mkdir bin
+  printf '#!/bin/sh\n[ -e %s ] && cat %s >&2 && exit 0\nexec %s "$@"\n' "$PWD/log" "$PWD/log" "$(command -v etcd)" > bin/etcd
+  chmod +x bin/etcd
+  raftctl kill all
+  raftctl down --wipe --yes
+  PATH=$PWD/bin:$PATH cluster_up 1 --like etcd
+  raftctl kill n1
+  echo 'the member has been permanently removed' > log
+  run raftctl start n1
+  raftctl wait event "n1 process exit 0: .*etcd has ended because" --after 0
+  run raftctl status
+  assert_line --index 0 --partial '0/1 up'
+  run -0 raftctl port
+}
+
 @test "etcd: with a voter that raftctl does not run, the quorum is unknown" {
   must_put colour blue
   # etcd refuses for the first 5 s.

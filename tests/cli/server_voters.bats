@@ -138,6 +138,34 @@ put: {command: 'echo done {key} {value}', ok: done" '[1, 2, 3]'
   run -11 raftctl assert quorum
 }
 
+@test "voters: a leader that is no node stays possible while all nodes are down" {
+  up_with ', voters: .voters, leader: .leader' null
+  for node in n1 n2 n3; do echo '{"role": "follower", "leader": "other"}' > next && mv next "$node"; done
+  for node in n1 n2 n3; do raftctl wait event "$node cluster its voters: some that" --after 0 -t 60; done
+  until [[ $(raftctl status -o state 2>&1) != *follower* ]]; do poll_pause; done
+  raftctl kill all
+  run -11 raftctl assert no-leader
+  run -11 raftctl assert quorum
+  run raftctl status
+  assert_line '0 of 3 nodes are up, and the quorum is not known.'
+}
+
+@test "voters: exit code 0 is a failure only for a voter, and the node can start again" {
+  printf '%s\n' "run: sh -c 'cat $PWD/end{id}' {port}" "probe: {command: 'cat $PWD/n{id}', role: .role, voters: .voters}" > recipe.yaml
+  mkfifo end1 end2 end3
+  show n1 leader '[1, 2, 3]'
+  show n2 follower '[1, 2, 3]'
+  show n3 follower '[1, 2, 3]'
+  cluster_up 3 -f recipe.yaml
+  show n1 leader '[1]'
+  headline_has 'quorum 1'
+  : > end2
+  raftctl wait event 'n2 process exit 0: stopped: it is no voter, and has ended without an error$' --after 0 -t 60
+  raftctl start n2
+  : > end1
+  raftctl wait event 'n1 process program failed.*unexpected' --after 0 -t 60
+}
+
 @test "voters: a report counts no majority after a change" {
   up_with ', voters: .voters' '[1, 2, 3]'
   seq=$(raftctl -q kill n2 n3)
