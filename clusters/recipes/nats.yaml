@@ -1,5 +1,6 @@
 # NATS 2.9 with JetStream: raftctl up 3 --like nats
 # The roles are those of the Raft group that manages the streams. The stream kv, which has the data, is another group.
+# voters finds the word Server for a voter whose name NATS does not know yet.
 # get has its key also as a queue name, where raftctl refuses the wildcards * and >.
 run: nats-server -js -sd data -n n{id} -a {host} -p {port2} -m {port3} --cluster_name raftctl --cluster nats://{host}:{port} --routes {all}
 package: apt-get install nats-server

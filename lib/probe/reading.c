@@ -337,6 +337,16 @@ static bool find_number(const struct raft_probe_reading *reading, enum raft_reci
     return text != NULL && read_number(reading->recipe, text, number);
 }
 
+/* A voter that is no node may have the address of a node that has left. */
+static bool may_be_other(const struct raft_probe_reading *reading, raft_id leader)
+{
+    uint32_t index = raft_probe_find(reading, RAFT_RECIPE_VOTERS);
+    const struct raft_probe_voters *voters =
+        &reading->sources[index % RAFT_RECIPE_STEPS_MAX].voters;
+    return leader != 0 && leader != reading->id && voters->count > voters->nodes.count &&
+           raft_config_flags(&voters->nodes, leader) == 0;
+}
+
 void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_node_status *status)
 {
     struct raft_status *core = &status->core;
@@ -347,6 +357,10 @@ void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_n
     core->leader = 0;
     bool has_role = role != NULL && read_role(reading->recipe, role, &core->role);
     bool has_leader = leader != NULL && read_leader(reading, leader, &core->leader);
+    if (may_be_other(reading, core->leader)) {
+        has_leader = false;
+        core->leader = 0;
+    }
     bool is_paired = has_role && reading->sources[role_probe].is_paired;
     if (role_probe == RAFT_RECIPE_STEPS_MAX) {
         has_role = core->leader != 0;

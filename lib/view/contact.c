@@ -40,7 +40,7 @@ bool raft_view_has_different_voters(const struct raft_view *view)
     for (uint32_t i = 0; i < view->nodes_count && view->leader == 0; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         bool has_left = raft_view_is_down(node) && !raft_view_is_voter(node);
-        is_found |= has_other_voters(view, node) && !has_left;
+        is_found |= has_other_voters(view, node) && raft_view_knows(node, DOUBTS) && !has_left;
     }
     return is_found;
 }

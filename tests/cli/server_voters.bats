@@ -150,6 +150,16 @@ put: {command: 'echo done {key} {value}', ok: done" '[1, 2, 3]'
   assert_line '0 of 3 nodes are up, and the quorum is not known.'
 }
 
+@test "voters: the leader is not a node that has left, although it has its name" {
+  up_with ', voters: .voters, leader: .leader' '[1, 2, 3]'
+  seq=$(raftctl -q kill n1)
+  show n2 follower '[2, 3, "new"]'
+  raftctl wait event 'n2 cluster its voters: new n2 n3' --after "$seq" -t 60
+  until [[ $(raftctl status n2 --json) == *'"voted_for":null,"leader":null'* ]]; do poll_pause; done
+  run -1 raftctl status
+  refute_output --partial 'different voters'
+}
+
 @test "voters: exit code 0 is a failure only for a voter, and the node can start again" {
   printf '%s\n' "run: sh -c 'cat $PWD/end{id}' {port}" "probe: {command: 'cat $PWD/n{id}', role: .role, voters: .voters}" > recipe.yaml
   mkfifo end1 end2 end3

@@ -238,7 +238,7 @@ function describeGap(gap, spans, steps) {
   return [former && `${former.id} had led${ofTerm(former)} ${endings[former.next] ?? "before"}.`, away.length > 0 && `Within this time, ${away.join(", ")}.`,
     faults.length > 0 && `Faults in this time: ${faults.slice(0, 3).join("; ")}${faults.length > 3 ? `; ${faults.length - 3} more` : ""}.`,
     ...told.sort((a, b) => a.i - b.i).map((step) => `After ${duration(max(0, step.ms - gap.from))}: ${step.kind === "ask" ? step.say : quote(step)}`),
-    next ? `Then ${next.id} led${ofTerm(next)}.` : gap.to === data.length_ms && "This lasted until the end."].filter(Boolean).join(" ");
+    next ? `Then ${next.id} led${ofTerm(next)}.` : gap.to === data.length_ms && "This lasted until the end."].filter(Boolean).join(" ") || "No cause was seen.";
 }
 
 function showLeaderless(spans, steps) {
