@@ -187,7 +187,8 @@ void members_status(struct raft_node_status *status)
     const struct raft_spec *spec = &server.parts->spec;
     for (uint32_t i = probes.recipe.is_etcd ? core->config.count : 0; i-- > 0;) {
         raft_id id = core->config.members[i].id; /* a founder, which may have left */
-        if (raft_spec_find(spec, id) == NULL) {
+        const struct raft_spec_node *node = raft_spec_find(spec, id);
+        if (node == NULL || node->member == RAFT_SPEC_GONE) {
             (void)raft_config_set(&core->config, id, 0);
         }
     }

@@ -257,6 +257,7 @@ static void take_majority(struct raft_timeline *timeline, struct raft_timeline_n
                           const struct raft_shm_event *event, uint64_t time)
 {
     uint32_t change = event->data.change;
+    timeline->has_voters |= change == RAFT_SHM_CHANGE_VOTERS;
     timeline->has_others |= change == RAFT_SHM_CHANGE_VOTERS && event->a != 0;
     if (change != RAFT_SHM_CHANGE_STALE && change != RAFT_SHM_CHANGE_FOLLOWED &&
         change != RAFT_SHM_CHANGE_UNSURE) {

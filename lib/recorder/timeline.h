@@ -70,7 +70,8 @@ struct raft_timeline_election {
 struct raft_timeline {
     bool is_complete;   /* no event is missing, so a node that starts is a follower */
     bool is_watched;    /* the nodes run elsewhere */
-    bool has_others;    /* a server has shown a voter that is no node */
+    bool has_voters;    /* a server has shown other voters than all nodes */
+    bool has_others;    /* one of them was no node */
     uint64_t begin;     /* of the first event */
     uint64_t end;       /* of the last one, or raft_timeline_end() */
     uint64_t seq;       /* of the last event */

@@ -189,6 +189,7 @@ put: {command: 'echo done {key} {value}', ok: done" '[1, 2, 3]'
   raftctl report after.html
   run -1 grep -Eo 'were up, a quorum is|of 1 voters|No voter runs' after.html
   grep -Fq '"n1 is killed."' after.html
+  grep -Fq '"new_voters":true,"other_voters":false' after.html
 }
 
 @test "voters: without the rule, a missing majority is stated with its condition" {

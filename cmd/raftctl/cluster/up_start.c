@@ -173,6 +173,7 @@ static int wait_for_leader(struct call *call, uint64_t before)
         }
     }
     if (code == EXIT_TIMEOUT && call->view->nodes_count == 1 &&
+        call->view->nodes[0].cause.kind != RAFT_SHM_CAUSE_TOLD &&
         !raft_view_can(call->view, RAFT_CAN_CUT)) {
         say(call, "some servers, such as NATS, need at least two nodes to elect a leader");
     }

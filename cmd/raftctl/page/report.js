@@ -113,7 +113,7 @@ function showSummary(spans) {
   if (films.length === 0) document.title = data.title;
   $("run-title").textContent = data.title;
   $("run-about").textContent = [data.simulated ? "simulated cluster" : `cluster on real processes, from ${data.begin}`,
-    count(data.nodes.length, "node") + (members < data.nodes.length ? `, ${count(members, "member")} at the end` : ""),
+    count(data.nodes.length, "node") + (members < data.nodes.length ? `, ${data.new_voters ? `${members} with a vote` : count(members, "member")} at the end` : ""),
     duration(data.length_ms), `raftctl ${data.version}`].join(" · ");
   const unchecked = data.checks.filter((check) => check.state === "not_checked");
   const idle = data.checks.filter((check) => check.compared === 0).length;

@@ -348,6 +348,7 @@ static struct raft_json *make_data(const struct report *report, const struct raf
     raft_json_add_number(json, "election_timeout_ms",
                          (double)view->cluster.election_timeout / 1000);
     raft_json_add(json, "nodes", list_nodes(report));
+    raft_json_add_bool(json, "new_voters", report->timeline.has_voters);
     raft_json_add_bool(json, "other_voters", report->timeline.has_others);
     raft_json_add_bool(json, "watched", is_watched(report, view));
     raft_json_add_number(json, "shortest_gap_ms", find_shortest_gap_ms(report, view));
