@@ -15,7 +15,7 @@ void raft_recording_take_sides(struct raft_recording *recording)
 {
     const struct raft_scene *scene = &recording->present;
     const struct raft_fact fact = {.kind = RAFT_FACT_NETWORK, .number = recording->has_hidden_cuts};
-    uint32_t sides[RAFT_NODES_MAX];
+    uint32_t sides[RAFT_NODES_MAX] = {0};
     bool is_split = false;
     bool has_changed = false;
     recording->sides_nodes = scene->count;
