@@ -20,6 +20,8 @@
 #include "etcd/etcd.h"
 #include "probes.h"
 #include "raft/known.h"
+#include "shm/cause.h"
+#include "shm/event_text.h"
 
 enum { LATE_MS = 250 }; /* The probes overrule the messages when they have differed so long. */
 enum { LOOK_MS = 200 }; /* between two looks for the marker; each verdict looks too */
@@ -43,27 +45,58 @@ static struct {
     uint64_t agreed_ms; /* when probes and messages last agreed */
     uint64_t looked_ms; /* when a poll last looked for the marker */
     raft_index commit;  /* the highest one that was shown while messages gave the facts */
+    uint32_t unknown;   /* of the node's last record from messages; 0 = there is none */
 } wire;
+
+/* Keeps the mask of the node's record if messages gave its facts. */
+static void read_unknown(void)
+{
+    struct raft_shm_node record;
+    if (raft_shm_node_read(adapter.shm, adapter.slot, &record) && record.id == adapter.common.id &&
+        record.unknown != RAFT_KNOWN_ALL && (record.unknown & RAFT_SHM_POLLED) == 0) {
+        wire.unknown = record.unknown;
+    }
+}
+
+/* From here on the probes give the facts. The event tells readers where the earlier ones end. */
+static void change_to_probes(void)
+{
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
+                                   .node = adapter.common.id,
+                                   .data.change = RAFT_SHM_CHANGE_PROBED};
+    read_unknown();
+    probes.has_wire_facts = false;
+    if (wire.unknown != 0) {
+        event.a = wire.unknown;
+        raft_shm_event_set_text(&event, "its state is read by probes, not from messages");
+        (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
+    }
+}
 
 /* Stops the rules of all nodes: they would accuse falsely if messages were missing, or if the
  * majority were another. */
 static void stop_rules(const char *why)
 {
     char text[RAFT_SHM_DETAIL];
-    int fd = probes.has_wire_facts ? open(wire.marker, O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
-    probes.has_wire_facts = false;
+    if (!probes.has_wire_facts) {
+        return;
+    }
+    int fd = open(wire.marker, O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd >= 0) {
         close(fd);
         (void)snprintf(text, sizeof text, "etcd's messages are not checked until down --wipe: %s",
                        why);
         adapter_tell(&adapter.common, 0, text);
     }
+    change_to_probes();
 }
 
 /* Learns whether another node has stopped the rules. Returns whether they still apply. */
 static bool check_rules_apply(void)
 {
-    probes.has_wire_facts = probes.has_wire_facts && access(wire.marker, F_OK) != 0;
+    if (probes.has_wire_facts && access(wire.marker, F_OK) == 0) {
+        change_to_probes();
+    }
     return probes.has_wire_facts;
 }
 
@@ -251,6 +284,7 @@ void wire_create(const struct raft_node_options *options, const struct raft_node
     static const struct raft_adapter_host host = {.broken = tell_broken};
     probes.has_wire_facts &= wire_is_used();
     if (wire_is_used()) {
+        read_unknown(); /* of the former process */
         adapter.common.host = &host;
         (void)raft_adapter_open(&adapter.common, options, ports);
     }

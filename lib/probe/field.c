@@ -106,7 +106,10 @@ static int count_step(pcre2_callout_block *block, void *context)
     return now < search->end_ns ? 0 : PCRE2_ERROR_CALLOUT;
 }
 
-/* Returns the last match; its data is NULL if there is none. Adds each match to `all`, if given. */
+/* Searches the whole text for a pattern. The value of a match is its first group that has matched,
+ * or the whole match if the pattern has no group. Returns the value of the last match; its data is
+ * NULL if nothing matches or the search hits a limit. Adds each value to `all` unless it is NULL.
+ */
 static struct raft_span find_last(const pcre2_code *code, struct raft_span text,
                                   struct raft_probe_list *all)
 {

@@ -41,6 +41,12 @@ static void describe_drop(const struct raft_recording *recording, struct raft_de
     WHY("A network may lose any message, and does not tell its sender.");
 }
 
+static void describe_probed(const struct raft_recording *recording, struct raft_describe *tell)
+{
+    SAY("From here on, only probes show the state of %s.", raft_describe_nodes(recording).names);
+    WHY("Probes show no votes and no entries, so the picture leaves them out.");
+}
+
 /* Only a node that reports its timer reports its log too. Of others, all is inferred. */
 static void name_source(const struct raft_recording *recording, struct raft_describe *tell)
 {
@@ -77,6 +83,7 @@ bool raft_describe_step(const struct raft_recording *recording, struct raft_desc
         [RAFT_FACT_TIME] = raft_describe_time,         [RAFT_FACT_DELETE] = raft_describe_delete,
         [RAFT_FACT_BROKEN] = describe_broken,          [RAFT_FACT_ROLE] = raft_describe_role,
         [RAFT_FACT_LOSS] = raft_describe_loss,         [RAFT_FACT_DROP] = describe_drop,
+        [RAFT_FACT_PROBED] = describe_probed,
     };
     *tell = (struct raft_describe){.text = ""};
     name_source(recording, tell);

@@ -144,6 +144,7 @@ static bool joins_last(const struct raft_recording *recording, const struct raft
                last->has_other_members == fact->has_other_members;
     case RAFT_FACT_MEMBERS:
         return last->number != 0 && fact->number != 0;
+    case RAFT_FACT_PROBED:
     case RAFT_FACT_ROLE:
         return fact->way != RAFT_SCENE_LEADER && age <= PROBED_NS;
     case RAFT_FACT_LEARN:

@@ -325,6 +325,7 @@ void raft_recording_unknown(struct raft_recording *recording, raft_id id, uint32
             &recording->seats[raft_scene_slot(&recording->present, node)];
         unknown &= seat->has_role ? ~(uint32_t)RAFT_KNOWN_ROLE : UINT32_MAX;
         unknown |= seat->lacks_role ? RAFT_KNOWN_ROLE : 0;
+        unknown |= seat->is_probed ? RAFT_SHM_POLLED | RAFT_KNOWN_VOTE | RAFT_KNOWN_LOG : 0;
     }
     if (unknown != (node != NULL ? node->unknown : 0) &&
         raft_recording_seat(recording, id) != NULL) {

@@ -145,6 +145,32 @@ static void take_other_voters(struct raft_recording *recording)
     raft_recording_hide_majorities(recording, true);
 }
 
+/* Probes take the place of a node's messages. They show neither its votes nor its log. */
+static void take_probed(struct raft_recording *recording, raft_id id)
+{
+    const struct raft_fact fact = {.kind = RAFT_FACT_PROBED, .node = id};
+    struct raft_recording_seat *seat = raft_recording_seat(recording, id);
+    if (seat == NULL) {
+        return;
+    }
+    raft_facts_add(recording, &fact);
+    seat->is_probed = true;
+    seat->has_traces = false;
+    raft_recording_unknown(recording, id, raft_scene_find(&recording->present, id)->unknown);
+    raft_recording_set(recording, RAFT_RECORDING_CUT, id, 1);
+    raft_recording_set(recording, RAFT_RECORDING_LATE, id, 0);
+    raft_facts_more(recording);
+}
+
+static bool has_probed_node(const struct raft_scene *scene)
+{
+    bool is_found = false;
+    for (uint32_t i = 0; i < scene->count; i++) {
+        is_found |= (scene->nodes[i].unknown & RAFT_SHM_POLLED) != 0;
+    }
+    return is_found;
+}
+
 /* The supervisor reports a change after it is committed. The picture has it since its entry, so
  * the step is left out if the picture shows other members by now. */
 static void take_member(struct raft_recording *recording, const struct raft_shm_event *event)
@@ -155,7 +181,7 @@ static void take_member(struct raft_recording *recording, const struct raft_shm_
         .kind = RAFT_FACT_MEMBERS, .node = event->node, .number = 1 + (uint32_t)member};
     bool is_joining =
         ((event->data.member_was | event->data.member_now) & RAFT_MEMBER_JOINING) != 0;
-    if (node != NULL && (node->unknown & RAFT_SHM_POLLED) != 0) { /* Probes show no entry. */
+    if (node != NULL && has_probed_node(&recording->present)) { /* Probes show no entry. */
         take_other_voters(recording);
         set_member(recording, node, member);
     }
@@ -229,6 +255,8 @@ void raft_recording_cluster_event(struct raft_recording *recording,
         take_member(recording, event);
     } else if (change == RAFT_SHM_CHANGE_VOTERS) {
         take_other_voters(recording);
+    } else if (change == RAFT_SHM_CHANGE_PROBED) {
+        take_probed(recording, event->node);
     } else if (change == RAFT_SHM_CHANGE_DROPPED) {
         take_drop(recording, event);
     }

@@ -79,8 +79,9 @@ struct raft_recording_change {
     X(SNAPSHOT, "snapshot")                                                                        \
     X(BROKEN, "broken") /* a check has failed; the recording has its words. first: its time */     \
     X(BUSY, "busy")                                                                                \
-    X(ROLE, "role") /* only the state was seen. way: enum raft_scene_role, 0 = unknown */          \
-    X(DROP, "drop") /* a held message from `peer` to `node`; 0 = a client */
+    X(ROLE, "role")     /* only the state was seen. way: enum raft_scene_role, 0 = unknown */      \
+    X(DROP, "drop")     /* a held message from `peer` to `node`; 0 = a client */                   \
+    X(PROBED, "probed") /* probes take the place of a node's messages */
 
 enum raft_fact_kind {
 #define X(name, text) RAFT_FACT_##name,
@@ -160,6 +161,7 @@ struct raft_recording_seat {
     bool lacks_role;             /* an event has said that it is not known */
     bool has_role;               /* an event has shown it */
     bool has_traces;             /* it tells why it acts */
+    bool is_probed;              /* probes have taken the place of its messages */
     bool is_asking;              /* for pre-votes, which always come before the votes */
     enum raft_scene_role paused; /* its role before a pause */
     raft_term voted;             /* the last term in which a step has told its vote */

@@ -85,7 +85,8 @@ static void follow_log(struct raft_recording *recording, const struct raft_messa
         shown = (struct raft_last){message->snapshot.index, message->snapshot.term};
     }
     if (node == NULL || raft_scene_knows(node, RAFT_KNOWN_TIMER) || shown.term == RAFT_UNREAD ||
-        message->term < node->term || (is_end && node->role != RAFT_SCENE_CANDIDATE)) {
+        (node->unknown & RAFT_SHM_POLLED) != 0 || message->term < node->term ||
+        (is_end && node->role != RAFT_SCENE_CANDIDATE)) {
         return;
     }
     if (is_end && shown.index == node->log.last + 1) {

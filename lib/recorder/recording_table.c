@@ -18,6 +18,7 @@ void raft_recording_table_begin(struct raft_recording_table *table, const struct
         .recording = raft_recording_create(false), .shm = shm, .events_cursor = {.next = 1}};
     table->recording->members = view->config;
     table->recording->config = view->config_index;
+    table->recording->past.assumes_voters = !raft_view_can(view, RAFT_CAN_SHOW_VOTERS);
 }
 
 void raft_recording_table_free(struct raft_recording_table *table)
@@ -189,7 +190,8 @@ static void take_late(struct raft_recording *recording, const struct raft_scene_
     bool is_shown = node->log.last >= change->last &&
                     node->log.last >= raft_recording_seat(recording, node->id)->acked &&
                     (change->last > 0 || raft_scene_knows(node, RAFT_KNOWN_TIMER));
-    if (node->is_late != change->is_late && (change->is_late || is_shown)) {
+    bool has_log = (node->unknown & RAFT_SHM_POLLED) == 0;
+    if (has_log && node->is_late != change->is_late && (change->is_late || is_shown)) {
         raft_recording_set(recording, RAFT_RECORDING_LATE, node->id, change->is_late);
     }
 }
@@ -307,22 +309,39 @@ static void hold_all(struct raft_recording_table *table)
     }
 }
 
+/* Returns the mask that a node has before the events that are not in the recording yet. */
+static uint32_t find_unknown(const struct raft_recording_table *table, raft_id id, uint32_t last)
+{
+    for (size_t i = 0; i < table->events_count; i++) {
+        if (table->events[i].node == id && table->events[i].data.change == RAFT_SHM_CHANGE_PROBED) {
+            return (uint32_t)table->events[i].a;
+        }
+    }
+    return last;
+}
+
 /* If records were overwritten, role and log are unknown until a later one shows them. */
+static uint32_t find_overwritten(const struct raft_recording_table *table)
+{
+    return (table->messages.cursor.lost > 0 ? RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT : 0) |
+           (table->events_cursor.lost > 0 ? RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM : 0);
+}
+
 static void take_unknown(struct raft_recording_table *table, const struct raft_view *view)
 {
-    uint32_t lost = (table->messages.cursor.lost > 0 ? RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT : 0) |
-                    (table->events_cursor.lost > 0 ? RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM : 0);
+    uint32_t lost = find_overwritten(table);
     uint32_t of_any = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        raft_recording_unknown(table->recording, node->id, node->node.unknown | lost);
-        of_any |= node->node.unknown;
+        uint32_t unknown = find_unknown(table, node->id, node->node.unknown);
+        raft_recording_unknown(table->recording, node->id, unknown | lost);
+        of_any |= unknown;
     }
     /* A node that has left has no record. It was of the same kind as the others. */
     for (size_t i = 0; i < table->events_count && of_any != 0; i++) {
         raft_id id = table->events[i].node;
         if (table->events[i].type == RAFT_SHM_EVENT_PROCESS && raft_view_find(view, id) == NULL) {
-            raft_recording_unknown(table->recording, id, of_any | lost);
+            raft_recording_unknown(table->recording, id, find_unknown(table, id, of_any) | lost);
         }
     }
 }

@@ -44,7 +44,8 @@ struct raft_scene_node {
 };
 
 struct raft_scene {
-    bool is_joint; /* majorities of two halves are needed: nothing is counted */
+    bool is_joint;       /* majorities of two halves are needed: nothing is counted */
+    bool assumes_voters; /* a server does not show its voters, so all nodes count */
     uint32_t count;
     struct raft_scene_node nodes[RAFT_NODES_MAX]; /* ascending by id */
 };

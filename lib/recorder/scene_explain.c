@@ -119,6 +119,9 @@ void raft_scene_explain_majority(const struct raft_scene *scene,
     } else {
         WRITE("No side has %u running voters, so none has a majority.", quorum);
     }
+    if (scene->assumes_voters) {
+        WRITE(" This is true if all nodes vote.");
+    }
 }
 
 static bool reaches(const struct raft_scene_node *one, const struct raft_scene_node *other)

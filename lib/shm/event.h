@@ -77,7 +77,8 @@ enum {
     RAFT_SHM_CHANGE_STALE,        /* CLUSTER: no majority is seen to follow this leader */
     RAFT_SHM_CHANGE_FOLLOWED,     /* CLUSTER: a majority follows it again */
     RAFT_SHM_CHANGE_VOTERS,       /* CLUSTER: a server shows other voters; a: not all are nodes */
-    RAFT_SHM_CHANGE_UNSURE        /* CLUSTER: it is not known whether a majority follows it */
+    RAFT_SHM_CHANGE_UNSURE,       /* CLUSTER: it is not known whether a majority follows it */
+    RAFT_SHM_CHANGE_PROBED        /* CLUSTER: probes replace messages; a: `unknown` until then */
 };
 
 /* Fields that do not belong to the change are 0, and take no space in the table. */

@@ -28,6 +28,7 @@ const char *raft_shm_change_name(uint32_t change)
            : change == RAFT_SHM_CHANGE_FOLLOWED ? "followed"
            : change == RAFT_SHM_CHANGE_VOTERS   ? "voters"
            : change == RAFT_SHM_CHANGE_UNSURE   ? "unsure"
+           : change == RAFT_SHM_CHANGE_PROBED   ? "probed"
                                                 : "unknown";
 }
 

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "raft/config.h"
 #include "view/checks.h"
+#include "view/members.h"
 
 static bool has_sure_term(const struct raft_view_node *node)
 {
@@ -21,65 +22,6 @@ bool raft_view_follows(const struct raft_view_node *leader, const struct raft_vi
     return raft_view_has_role(node, RAFT_ROLE_FOLLOWER) &&
            (raft_view_knows(node, RAFT_KNOWN_LEADER) ? node->node.leader == leader->id
                                                      : !has_other_term);
-}
-
-enum { DOUBTS = RAFT_SHM_OTHER_VOTERS | RAFT_SHM_NO_VOTERS };
-
-/* The rule `voters` of a recipe gives no index, so it is not known which list is newer. */
-static bool has_other_voters(const struct raft_view *view, const struct raft_view_node *node)
-{
-    return raft_view_is_polled(node) && raft_view_can(view, RAFT_CAN_CONTROL) &&
-           raft_view_knows(node, RAFT_SHM_NO_VOTERS) &&
-           node->node.config_index == view->config_index &&
-           !raft_config_equals(&node->node.config, &view->config);
-}
-
-bool raft_view_has_different_voters(const struct raft_view *view)
-{
-    bool is_found = false;
-    for (uint32_t i = 0; i < view->nodes_count && view->leader == 0; i++) {
-        const struct raft_view_node *node = &view->nodes[i];
-        bool has_left = raft_view_is_down(node) && !raft_view_is_voter(node);
-        is_found |= has_other_voters(view, node) && raft_view_knows(node, DOUBTS) && !has_left;
-    }
-    return is_found;
-}
-
-/* Returns the DOUBTS of the leader, or without one those of all voters and all nodes that run. Some
- * servers show the voters only while they lead. */
-static uint32_t find_doubts(const struct raft_view *view)
-{
-    uint32_t doubts = 0;
-    bool has_list = false;
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        const struct raft_view_node *node = &view->nodes[i];
-        bool counts = view->leader != 0 ? node->id == view->leader
-                                        : view->up == 0 || !raft_view_is_down(node);
-        if (raft_view_is_polled(node)) {
-            uint32_t kept =
-                view->leader == 0 && raft_view_is_voter(node) ? RAFT_SHM_OTHER_VOTERS : 0;
-            doubts |= node->node.unknown & (counts ? DOUBTS : kept);
-            has_list |= (view->up == 0 || raft_view_has_role(node, RAFT_ROLE_LEADER)) &&
-                        raft_view_knows(node, DOUBTS);
-        }
-    }
-    return has_list && view->leader == 0 ? doubts & RAFT_SHM_OTHER_VOTERS : doubts;
-}
-
-bool raft_view_has_unknown_voters(const struct raft_view *view)
-{
-    return find_doubts(view) != 0 || raft_view_has_different_voters(view);
-}
-
-bool raft_view_knows_voters(const struct raft_view *view)
-{
-    return !raft_view_has_unknown_voters(view) &&
-           (raft_view_can(view, RAFT_CAN_CONTROL) || raft_view_can(view, RAFT_CAN_ASK_LEADER));
-}
-
-const char *raft_view_premise(const struct raft_view *view)
-{
-    return raft_view_can(view, RAFT_CAN_SHOW_VOTERS) ? "" : " if all nodes vote";
 }
 
 /* Is a majority of the voters in one half up? True for an empty half. Copies of data folders count
@@ -141,7 +83,7 @@ bool raft_view_is_contested(const struct raft_view *view)
             leads && (raft_view_has_other_founding(node) || raft_view_has_unknown_voters(view));
     }
     return view->leader == 0 && view->has_quorum &&
-           (count > 1 || is_split || (find_doubts(view) & RAFT_SHM_OTHER_VOTERS) != 0);
+           (count > 1 || is_split || raft_view_has_outside_voters(view));
 }
 
 /* Could the voter follow another node that says that it leads? Elsewhere the higher term may be
@@ -235,7 +177,8 @@ bool raft_view_has_second_group(const struct raft_view *view)
     for (const struct raft_view_node *leader = view->nodes;
          leader < view->nodes + view->nodes_count; leader++) {
         const struct raft_config *config = &leader->node.config;
-        bool leads = has_other_voters(view, leader) && raft_view_has_role(leader, RAFT_ROLE_LEADER);
+        bool leads = raft_view_lists_other_voters(view, leader) &&
+                     raft_view_has_role(leader, RAFT_ROLE_LEADER);
         uint32_t count = 0;
         for (uint32_t i = 0; i < view->nodes_count && leads; i++) {
             const struct raft_view_node *node = &view->nodes[i];
@@ -277,7 +220,7 @@ void raft_view_read_told(const struct raft_shm *shm, struct raft_view_node *node
     bool is_silent = node->cause.kind == RAFT_SHM_CAUSE_SILENT;
     if (raft_view_is_polled(node) && (node->cause.kind == RAFT_SHM_CAUSE_NONE || is_silent)) {
         struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_PROBED, node->slot);
-        if (!raft_view_knows(node, DOUBTS)) {
+        if (!raft_view_knows(node, RAFT_VIEW_VOTER_DOUBTS)) {
             node->needed = (uint32_t)raft_json_integer(note, "needed", RAFT_NODES_MAX);
         }
         const char *told = raft_json_string(note, "cause", "");

@@ -8,12 +8,12 @@
 #include "base/process.h"
 #include "raft/config.h"
 #include "view/contact.h"
+#include "view/members.h"
 
 /* Until its heartbeats are measured, a leader may be silent for so many configured timeouts. */
 enum { UNMEASURED = 4 };
 
 static void read_nodes(const struct raft_shm *shm, struct raft_view *view);
-static void find_members(struct raft_view *view);
 static int compare_nodes(const void *left, const void *right);
 static void judge_process(const struct raft_view *view, struct raft_view_node *node);
 static void find_leader(struct raft_view *view);
@@ -58,7 +58,7 @@ void raft_view_judge(struct raft_view *view)
         node->is_silent = !raft_view_can(view, RAFT_CAN_CONTROL) && !has_answered(node);
         view->up += node->process == RAFT_SHM_PROCESS_UP && !node->is_silent ? 1 : 0;
     }
-    find_members(view);
+    raft_view_find_members(view);
     find_leader(view);
     raft_view_judge_quorum(view);
     judge_nodes(view);
@@ -191,65 +191,6 @@ static void judge_process(const struct raft_view *view, struct raft_view_node *n
     }
 }
 
-/* True if a has a newer configuration than b. The later one in the log is more likely to stay. The
- * rule `voters` of a recipe gives no index. */
-static bool is_newer(const struct raft_view_node *a, const struct raft_view_node *b)
-{
-    if (a->node.config_index != b->node.config_index) {
-        return a->node.config_index > b->node.config_index;
-    }
-    return a->node.config_committed != b->node.config_committed
-               ? a->node.config_committed > b->node.config_committed
-               : raft_view_is_polled(a) && raft_view_knows(a, RAFT_SHM_NO_VOTERS) &&
-                     (!raft_view_knows(b, RAFT_SHM_NO_VOTERS) ||
-                      (!raft_view_is_down(a) && raft_view_is_down(b)));
-}
-
-/* Returns the node whose configuration counts: the leader, else the node with the newest valid one;
- * NULL if there is none. */
-static const struct raft_view_node *find_source(const struct raft_view *view)
-{
-    const struct raft_view_node *source = raft_view_claimant(view);
-    if (source != NULL && raft_view_has_other_founding(source)) {
-        return NULL; /* Each founding has its own. */
-    }
-    if (source != NULL && raft_config_is_valid(&source->node.config)) {
-        return source;
-    }
-    source = NULL;
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        const struct raft_view_node *node = &view->nodes[i];
-        if (node->has_record && raft_config_is_valid(&node->node.config) &&
-            (source == NULL || is_newer(node, source))) {
-            source = node;
-        }
-    }
-    return source;
-}
-
-/* Without any configuration all nodes count as voters. */
-static void find_members(struct raft_view *view)
-{
-    const struct raft_view_node *source = find_source(view);
-    if (source != NULL) {
-        view->config = source->node.config;
-        view->config_index = source->node.config_index;
-        view->config_committed = source->node.config_committed != 0;
-    }
-    for (uint32_t i = 0; source == NULL && i < view->nodes_count; i++) {
-        (void)raft_config_set(&view->config, view->nodes[i].id, RAFT_MEMBER_VOTER);
-    }
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        struct raft_view_node *node = &view->nodes[i];
-        node->member = raft_config_flags(&view->config, node->id);
-        bool is_up = node->process == RAFT_SHM_PROCESS_UP && !node->is_silent;
-        view->voters_up += is_up && (node->member & RAFT_MEMBER_VOTER) != 0 ? 1 : 0;
-    }
-    view->joint = raft_config_is_joint(&view->config);
-    view->voters = raft_config_count(&view->config, RAFT_MEMBER_VOTER);
-    view->quorum = view->voters / 2 + 1;
-}
-
 /* A user's program does not publish its timer; its adapter estimates the election timeout from its
  * heartbeats. Uses the leader's estimate, else the shortest one: a pause makes some too long. */
 static void find_timing(struct raft_view *view, const struct raft_view_node *leader)
@@ -291,14 +232,15 @@ static void find_leader(struct raft_view *view)
     }
 }
 
-/* Whether the node's log may not be that of the leader. A node that runs elsewhere may have
- * other data, or belong to another cluster, unless it follows the leader. */
+/* Whether the node's log may not be that of the leader. A server that runs elsewhere or has no vote
+ * may have other data, or belong to another cluster, unless it follows the leader. */
 static bool may_be_foreign(const struct raft_view *view, const struct raft_view_node *node)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
+    bool is_own_voter = raft_view_can(view, RAFT_CAN_CONTROL) && raft_view_is_voter(node);
     return node->cause.kind == RAFT_SHM_CAUSE_FOREIGN ||
-           (raft_view_is_polled(node) && !raft_view_can(view, RAFT_CAN_CONTROL) && leader != NULL &&
-            node != leader && !raft_view_follows(leader, node));
+           (raft_view_is_polled(node) && !is_own_voter && leader != NULL && node != leader &&
+            !raft_view_follows(leader, node));
 }
 
 /* Finds the highest term and commit index. If no node is known to lead and the role of a running

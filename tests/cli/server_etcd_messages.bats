@@ -10,6 +10,17 @@ teardown() {
   cluster_down
 }
 
+# Starts a new cluster of $1 nodes. Once the file "log" exists, etcd prints it and exits with code $2.
+up_with_failing_etcd() {
+  cd "$BATS_TEST_TMPDIR" || return
+  mkdir bin
+  printf '#!/bin/sh\n[ -e %s ] && cat %s >&2 && exit %s\nexec %s "$@"\n' "$PWD/log" "$PWD/log" "$2" "$(command -v etcd)" > bin/etcd
+  chmod +x bin/etcd
+  raftctl kill all
+  raftctl down --wipe --yes
+  PATH=$PWD/bin:$PATH cluster_up "$1" --like etcd
+}
+
 @test "etcd: a breakpoint holds a vote, and steps elect a leader" {
   must_put colour blue
   raftctl break add before-process --type vote --once
@@ -46,13 +57,7 @@ teardown() {
 }
 
 @test "etcd: a panic is a failure, unless it follows from the removal of the member" {
-  cd "$BATS_TEST_TMPDIR"
-  mkdir bin
-  printf '#!/bin/sh\n[ -e %s ] && cat %s >&2 && exit 2\nexec %s "$@"\n' "$PWD/log" "$PWD/log" "$(command -v etcd)" > bin/etcd
-  chmod +x bin/etcd
-  raftctl kill all
-  raftctl down --wipe --yes
-  PATH=$PWD/bin:$PATH cluster_up 3 --like etcd
+  up_with_failing_etcd 3 2
   raftctl kill n2 n3
   echo 'panic: failed to find local ID 26 in cluster ed' > log
   run raftctl start n2
@@ -65,13 +70,7 @@ teardown() {
 }
 
 @test "etcd: the last node stays in the cluster file when it is removed" {
-  cd "$BATS_TEST_TMPDIR"
-  mkdir bin
-  printf '#!/bin/sh\n[ -e %s ] && cat %s >&2 && exit 0\nexec %s "$@"\n' "$PWD/log" "$PWD/log" "$(command -v etcd)" > bin/etcd
-  chmod +x bin/etcd
-  raftctl kill all
-  raftctl down --wipe --yes
-  PATH=$PWD/bin:$PATH cluster_up 1 --like etcd
+  up_with_failing_etcd 1 0
   raftctl kill n1
   echo 'the member has been permanently removed' > log
   run raftctl start n1
@@ -126,4 +125,24 @@ teardown() {
   raftctl kill all
   raftctl down --wipe --yes
   [ ! -e "$RAFTCTL_HOME/data/default" ]
+}
+
+@test "etcd: a report tells from which step on probes replace messages" {
+  cd "$BATS_TEST_TMPDIR"
+  must_put colour blue
+  IFS=', ' read -r id _ _ url _ < <(etcdctl --endpoints "$(raftctl port)" member list | grep ' n1,')
+  etcdctl --endpoints "$(raftctl port)" member update "$id" --peer-urls "$url"
+  for node in n1 n2 n3; do
+    raftctl wait event "$node cluster its state is read by probes" --after 0 -t 60
+  done
+  raftctl wait leader -t 60
+  seq=$(raftctl -q kill leader)
+  raftctl wait event 'role .*leader' --after "$seq" -t 60
+  raftctl report run.html
+  grep -Eo '"say","[^"]*' run.html > steps
+  sed '/From here on, only probes/,$d' steps > before
+  sed -n '/From here on, only probes/,$p' steps > after
+  grep -q 'According to the messages' before
+  run -1 grep 'According to the probes' before
+  grep -Eq 'n. is a leader' after
 }

@@ -202,4 +202,6 @@ put: {command: 'echo done {key} {value}', ok: done" '[1, 2, 3]'
   assert_line '1 of 3 nodes are up, a quorum is 2 if all nodes vote.'
   run -1 raftctl assert quorum
   assert_output --partial 'needs 2 if all nodes vote'
+  raftctl report run.html
+  grep -Fq 'An election or a commit needs 2. This is true if all nodes vote.' run.html
 }

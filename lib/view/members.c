@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: MIT */
+#include "view/members.h"
+
+#include "raft/config.h"
+#include "view/contact.h"
+
+/* -- the list that counts ---------------------------------------------------------------------- */
+
+/* The rule `voters` of a recipe gives no index. A server that has a list is then preferred, and
+ * next one that runs. */
+static bool has_better_list(const struct raft_view_node *a, const struct raft_view_node *b)
+{
+    if (!raft_view_is_polled(a) || !raft_view_knows(a, RAFT_SHM_NO_VOTERS)) {
+        return false;
+    }
+    return !raft_view_knows(b, RAFT_SHM_NO_VOTERS) ||
+           (!raft_view_is_down(a) && raft_view_is_down(b));
+}
+
+/* True if a has a newer configuration than b. The later one in the log is more likely to stay. */
+static bool is_newer(const struct raft_view_node *a, const struct raft_view_node *b)
+{
+    if (a->node.config_index != b->node.config_index) {
+        return a->node.config_index > b->node.config_index;
+    }
+    if (a->node.config_committed != b->node.config_committed) {
+        return a->node.config_committed > b->node.config_committed;
+    }
+    return has_better_list(a, b);
+}
+
+/* Returns the node whose configuration counts: the leader, else the node with the newest valid one;
+ * NULL if there is none. */
+static const struct raft_view_node *find_source(const struct raft_view *view)
+{
+    const struct raft_view_node *source = raft_view_claimant(view);
+    if (source != NULL && raft_view_has_other_founding(source)) {
+        return NULL; /* Each founding has its own. */
+    }
+    if (source != NULL && raft_config_is_valid(&source->node.config)) {
+        return source;
+    }
+    source = NULL;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (node->has_record && raft_config_is_valid(&node->node.config) &&
+            (source == NULL || is_newer(node, source))) {
+            source = node;
+        }
+    }
+    return source;
+}
+
+void raft_view_find_members(struct raft_view *view)
+{
+    const struct raft_view_node *source = find_source(view);
+    if (source != NULL) {
+        view->config = source->node.config;
+        view->config_index = source->node.config_index;
+        view->config_committed = source->node.config_committed != 0;
+    }
+    for (uint32_t i = 0; source == NULL && i < view->nodes_count; i++) {
+        (void)raft_config_set(&view->config, view->nodes[i].id, RAFT_MEMBER_VOTER);
+    }
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        struct raft_view_node *node = &view->nodes[i];
+        node->member = raft_config_flags(&view->config, node->id);
+        bool is_up = node->process == RAFT_SHM_PROCESS_UP && !node->is_silent;
+        view->voters_up += is_up && (node->member & RAFT_MEMBER_VOTER) != 0 ? 1 : 0;
+    }
+    view->joint = raft_config_is_joint(&view->config);
+    view->voters = raft_config_count(&view->config, RAFT_MEMBER_VOTER);
+    view->quorum = view->voters / 2 + 1;
+}
+
+/* -- doubts about a server's voters ------------------------------------------------------------ */
+
+bool raft_view_lists_other_voters(const struct raft_view *view, const struct raft_view_node *node)
+{
+    return raft_view_is_polled(node) && raft_view_can(view, RAFT_CAN_CONTROL) &&
+           raft_view_knows(node, RAFT_SHM_NO_VOTERS) &&
+           node->node.config_index == view->config_index &&
+           !raft_config_equals(&node->node.config, &view->config);
+}
+
+bool raft_view_has_different_voters(const struct raft_view *view)
+{
+    bool is_found = false;
+    for (uint32_t i = 0; i < view->nodes_count && view->leader == 0; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        bool has_left = raft_view_is_down(node) && !raft_view_is_voter(node);
+        is_found |= raft_view_lists_other_voters(view, node) &&
+                    raft_view_knows(node, RAFT_VIEW_VOTER_DOUBTS) && !has_left;
+    }
+    return is_found;
+}
+
+static uint32_t read_doubts(const struct raft_view_node *node)
+{
+    return raft_view_is_polled(node) ? node->node.unknown & RAFT_VIEW_VOTER_DOUBTS : 0;
+}
+
+/* Returns the doubts of the leader. Without one, returns those of the nodes that run, or of all
+ * nodes if none is up. */
+static uint32_t find_doubts(const struct raft_view *view)
+{
+    if (view->leader != 0) {
+        return read_doubts(raft_view_find(view, view->leader));
+    }
+    uint32_t doubts = 0;
+    bool has_list = false;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (view->up == 0 || !raft_view_is_down(node)) {
+            doubts |= read_doubts(node);
+        } else if (raft_view_is_voter(node)) { /* An outside voter that it has seen may remain. */
+            doubts |= read_doubts(node) & RAFT_SHM_OTHER_VOTERS;
+        }
+        /* Some servers list the voters only while they lead. One such list is enough. */
+        bool may_list = view->up == 0 || raft_view_has_role(node, RAFT_ROLE_LEADER);
+        has_list |= may_list && raft_view_is_polled(node) && read_doubts(node) == 0;
+    }
+    return has_list ? doubts & ~RAFT_SHM_NO_VOTERS : doubts;
+}
+
+bool raft_view_has_outside_voters(const struct raft_view *view)
+{
+    return (find_doubts(view) & RAFT_SHM_OTHER_VOTERS) != 0;
+}
+
+bool raft_view_has_unknown_voters(const struct raft_view *view)
+{
+    return find_doubts(view) != 0 || raft_view_has_different_voters(view);
+}
+
+bool raft_view_knows_voters(const struct raft_view *view)
+{
+    return !raft_view_has_unknown_voters(view) &&
+           (raft_view_can(view, RAFT_CAN_CONTROL) || raft_view_can(view, RAFT_CAN_ASK_LEADER));
+}
+
+const char *raft_view_premise(const struct raft_view *view)
+{
+    return raft_view_can(view, RAFT_CAN_SHOW_VOTERS) ? "" : " if all nodes vote";
+}
