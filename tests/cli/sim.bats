@@ -328,6 +328,30 @@ teardown() { cluster_down; }
   assert_line "pause ${paused%% *}"
 }
 
+@test "sim --from does not take an uncommitted entry for one that a snapshot has replaced" {
+  printf '%s\n' 'name: default' 'nodes: 3' 'snapshot_every: 5' 'election_timeout_ms: 600000' > c.yaml
+  raftctl up -f c.yaml -d --frozen
+  raftctl thaw
+  raftctl campaign n1
+  raftctl wait leader -t 60
+  [ "$(leader)" = n1 ] || raftctl transfer n1 # The first timer of another node may have been very short.
+  raftctl wait converged
+  commit=$(raftctl status n1 -o commit)
+  raftctl pause n2 n3
+  while [[ $(raftctl status n1 -o log) == *-"$commit" ]]; do
+    run ! raftctl put lost 1 -t 0.2
+  done
+  raftctl kill all
+  raftctl start n2 n3
+  raftctl campaign n2
+  for i in $(seq 20); do must_put a "$i"; done
+  raftctl freeze
+  run -0 raftctl sim --from default --time 1
+  stale=$(grep -Po '^state n1 .* log=[0-9x]+,\K[0-9]+' <<< "$output")
+  new=$(grep -Po '^state n2 .* log=[0-9x]+,\K[0-9]+' <<< "$output")
+  [ "$new" -gt "$stale" ]
+}
+
 @test "sim --from takes over faults and timers of a live cluster" {
   cluster_up 3 --timing fast
   raftctl put a 1

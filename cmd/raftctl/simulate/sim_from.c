@@ -7,17 +7,18 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "simulate/sim_stories.h"
 #include "status/log_fetch.h"
 
-enum { ENTRIES_MAX = 100000, ENTRIES_APART_MAX = 10000 };
+enum { ENTRIES_MAX = 100000, ENTRIES_AFTER_COMMON_MAX = 10000 };
 
 /* The logs of all nodes from a common committed entry on. */
 struct node_logs {
-    raft_index common; /* all nodes have committed up to here; 0 = nothing */
-    raft_term before;  /* given to all entries up to common: only their order matters */
+    raft_index common;     /* all nodes have committed up to here; 0 = nothing */
+    raft_term common_term; /* of that entry, 0 = unknown; the story gives it to earlier ones too */
     struct {
         raft_index last;
         raft_term *terms; /* of the entries after common; 0 = unknown; owned */
@@ -28,7 +29,7 @@ static void check_cluster(const struct call *call);
 static void read_logs(struct call *call, struct node_logs *logs);
 static void read_log(struct call *call, uint32_t place, struct node_logs *logs);
 static bool copy_log(const struct raft_view *view, uint32_t place, struct node_logs *logs);
-static void fill_gaps(struct node_logs *logs, uint32_t count);
+static void fill_gaps(const struct raft_view *view, struct node_logs *logs);
 static void write_story(const struct call *call, const struct node_logs *logs, FILE *out);
 static void write_node(const struct raft_view_node *node, const struct node_logs *logs,
                        uint32_t place, FILE *out);
@@ -101,7 +102,7 @@ static void read_logs(struct call *call, struct node_logs *logs)
                   view->nodes[i].id);
         }
     }
-    fill_gaps(logs, view->nodes_count);
+    fill_gaps(view, logs);
 }
 
 static void read_log(struct call *call, uint32_t place, struct node_logs *logs)
@@ -109,13 +110,14 @@ static void read_log(struct call *call, uint32_t place, struct node_logs *logs)
     const struct raft_view_node *node = &call->view->nodes[place];
     struct log_range range = {.first = (int64_t)(logs->common > 0 ? logs->common : 1), .last = -1};
     raft_index last = node->node.last;
-    if (last > ENTRIES_MAX || last > logs->common + ENTRIES_APART_MAX) {
+    if (last > ENTRIES_MAX || last > logs->common + ENTRIES_AFTER_COMMON_MAX) {
         fatal(call, EXIT_REFUSED,
-              "the log of n%u ends at %" PRIu64 ", and a node has committed only %" PRIu64
-              ": at most %d entries, and %d that are not committed everywhere",
-              node->id, last, logs->common, ENTRIES_MAX, ENTRIES_APART_MAX);
+              "the log of n%u is too long for the simulator: it has %" PRIu64
+              " entries (at most %d), and %" PRIu64 " are not committed on all nodes (at most %d)",
+              node->id, last, ENTRIES_MAX, last - logs->common, ENTRIES_AFTER_COMMON_MAX);
     }
-    logs->nodes[place].terms = raft_calloc(ENTRIES_APART_MAX + 1, sizeof *logs->nodes[place].terms);
+    logs->nodes[place].terms =
+        raft_calloc(ENTRIES_AFTER_COMMON_MAX + 1, sizeof *logs->nodes[place].terms);
     logs->nodes[place].last = last;
     bool can_answer = node->process != RAFT_SHM_PROCESS_PAUSED;
     struct raft_json *entries = last > 0 && can_answer ? log_fetch(call, node->id, &range) : NULL;
@@ -124,15 +126,20 @@ static void read_log(struct call *call, uint32_t place, struct node_logs *logs)
         raft_index index = (raft_index)raft_json_integer(entry, "index", 0);
         raft_term term = (raft_term)raft_json_integer(entry, "term", 0);
         if (index == logs->common) {
-            logs->before = term;
+            logs->common_term = term;
         } else if (index > logs->common && index <= last) {
             logs->nodes[place].terms[index - logs->common - 1] = term;
         }
     }
     raft_json_free(&entries);
+    raft_index snapshot = node->node.snapshot_index;
+    if (snapshot > logs->common && snapshot <= last) {
+        logs->nodes[place].terms[snapshot - logs->common - 1] = node->node.snapshot_term;
+    }
 }
 
-/* Two logs with the same entry at an index are the same up to there (Raft paper, figure 3). */
+/* Copies the terms of a paused node from a node that has its last entry. Two logs with the same
+ * entry at an index are the same up to there (Raft paper, figure 3). */
 static bool copy_log(const struct raft_view *view, uint32_t place, struct node_logs *logs)
 {
     raft_index count = logs->nodes[place].last - logs->common;
@@ -149,18 +156,34 @@ static bool copy_log(const struct raft_view *view, uint32_t place, struct node_l
     return count == 0;
 }
 
-/* Fills in the terms of entries that a snapshot has replaced. Another node may still have them. */
-static void fill_gaps(struct node_logs *logs, uint32_t count)
+/* Fills in the terms of entries that a snapshot has replaced. These are committed, so only a log
+ * with the committed entry can give one. If no log has it, it gets the term of the next entry. */
+static void fill_gaps(const struct raft_view *view, struct node_logs *logs)
 {
-    for (uint32_t i = 0; i < count; i++) {
-        raft_term *terms = logs->nodes[i].terms;
-        raft_term former = logs->before > 0 ? logs->before : 1;
-        for (raft_index at = 0; terms != NULL && logs->common + at < logs->nodes[i].last; at++) {
-            for (uint32_t other = 0; terms[at] == 0 && other < count; other++) {
-                terms[at] = logs->nodes[other].terms != NULL ? logs->nodes[other].terms[at] : 0;
+    bool matches[RAFT_NODES_MAX] = {false}; /* This log has the committed entries up to `index`. */
+    raft_term committed = 0;
+    raft_index highest = MIN(view->commit, logs->common + ENTRIES_AFTER_COMMON_MAX);
+    for (raft_index index = highest; index > logs->common; index--) {
+        raft_index at = index - logs->common - 1;
+        for (uint32_t i = 0; i < view->nodes_count; i++) {
+            matches[i] |= index <= view->nodes[i].node.commit;
+            if (matches[i] && logs->nodes[i].terms[at] != 0) {
+                committed = logs->nodes[i].terms[at];
             }
-            terms[at] = terms[at] < former ? former : terms[at];
-            former = terms[at];
+        }
+        for (uint32_t i = 0; i < view->nodes_count; i++) {
+            raft_term *term = &logs->nodes[i].terms[at];
+            *term = *term == 0 && index <= logs->nodes[i].last ? committed : *term;
+            matches[i] |= *term == committed && committed != 0;
+        }
+    }
+    /* The log of a node that is down may be shorter than its record says. */
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        raft_term previous = logs->common_term > 0 ? logs->common_term : 1;
+        for (raft_index at = 0; logs->common + at < logs->nodes[i].last; at++) {
+            raft_term *term = &logs->nodes[i].terms[at];
+            *term = *term < previous ? previous : *term;
+            previous = *term;
         }
     }
 }
@@ -202,7 +225,7 @@ static void write_node(const struct raft_view_node *node, const struct node_logs
                   record->commit);
     (void)fprintf(out, record->last > 0 ? " log=" : "");
     if (logs->common > 0) {
-        (void)fprintf(out, "%" PRIu64 "x%" PRIu64, logs->before > 0 ? logs->before : 1,
+        (void)fprintf(out, "%" PRIu64 "x%" PRIu64, logs->common_term > 0 ? logs->common_term : 1,
                       logs->common);
         comma = ",";
     }
@@ -243,29 +266,30 @@ static void write_peers(const struct raft_shm_node *leader, FILE *out)
 static void write_timeouts(const struct raft_view *view, FILE *out)
 {
     raft_time shortest = view->cluster.election_timeout;
-    const char *command = "timeout";
+    bool is_begun = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_shm_node *node = &view->nodes[i].node;
         raft_time timeout = node->election_deadline - node->heard;
         if (node->heard != 0 && timeout >= shortest && timeout < 2 * shortest) {
-            (void)fprintf(out, "%s n%u=%" PRIu64 "us", command, node->id, timeout);
-            command = "";
+            (void)fprintf(out, "%s n%u=%" PRIu64 "us", is_begun ? "" : "timeout", node->id,
+                          timeout);
+            is_begun = true;
         }
     }
-    (void)fputs(command[0] == '\0' ? "\n" : "", out);
+    (void)fputs(is_begun ? "\n" : "", out);
 }
 
 static void write_starts(const struct raft_view *view, FILE *out)
 {
-    const char *command = "start";
+    bool is_begun = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         enum raft_shm_process process = view->nodes[i].process;
         if (process == RAFT_SHM_PROCESS_UP || process == RAFT_SHM_PROCESS_PAUSED) {
-            (void)fprintf(out, "%s n%u", command, view->nodes[i].id);
-            command = "";
+            (void)fprintf(out, "%s n%u", is_begun ? "" : "start", view->nodes[i].id);
+            is_begun = true;
         }
     }
-    (void)fputs(command[0] == '\0' ? "\n" : "", out);
+    (void)fputs(is_begun ? "\n" : "", out);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (view->nodes[i].process == RAFT_SHM_PROCESS_PAUSED) {
             (void)fprintf(out, "pause n%u\n", view->nodes[i].id);
@@ -297,18 +321,18 @@ static void write_links(const struct raft_view *view, const char *command, const
                         const char *quality, FILE *out)
 {
     for (uint32_t from = 0; from < view->nodes_count; from++) {
-        char comma = '>';
+        bool is_begun = false;
         for (uint32_t to = 0; to < view->nodes_count; to++) {
             if (to == from || (rows[view->nodes[from].slot] >> view->nodes[to].slot & 1) == 0) {
                 continue;
             }
-            if (comma == '>') {
+            if (!is_begun) {
                 (void)fprintf(out, "%s n%u", command, view->nodes[from].id);
             }
-            (void)fprintf(out, "%cn%u", comma, view->nodes[to].id);
-            comma = ',';
+            (void)fprintf(out, "%cn%u", is_begun ? ',' : '>', view->nodes[to].id);
+            is_begun = true;
         }
-        if (comma == ',') {
+        if (is_begun) {
             (void)fprintf(out, "%s\n", quality);
         }
     }
