@@ -14,10 +14,11 @@
 #include "raft/config.h"
 
 static bool is_asking;
-static bool has_others;
-static struct raft_config listed; /* it waits for its index */
+static bool has_outside_voters;
+static struct raft_config listed; /* etcd's last list; take_index() publishes it */
 
-/* This file stores has_others. After a start, etcd lists no members until it has a quorum. */
+/* The path of a file that exists while has_outside_voters is true. A restarted etcd lists no
+ * members until it has a quorum. */
 static char marker[PATH_MAX + 32];
 
 static void ask(const char *path, void (*done)(void *context, struct raft_probe_answer *answer))
@@ -41,14 +42,14 @@ static struct raft_json *read_answer(const struct raft_probe_answer *answer)
                : NULL;
 }
 
-/* A recipe may give other names, and a user may change the URLs of a member. A new member may have
- * the name and the URLs of a node that was removed, but not its id, which is `self`. */
+/* Compares by etcd's id of the node if that is known, else by name or peer port. Only the id is
+ * certain: names and URLs can change, and a new member can have those of a removed one. */
 static bool is_node(const struct raft_json *member, const struct raft_spec_node *node,
-                    const char *self)
+                    const char *etcd_id)
 {
     uint64_t id = 0;
-    if (raft_text_number(self, &id)) {
-        return strcmp(raft_json_string(member, "ID", ""), self) == 0;
+    if (raft_text_number(etcd_id, &id)) {
+        return strcmp(raft_json_string(member, "ID", ""), etcd_id) == 0;
     }
     const struct raft_json *urls = raft_json_get(member, "peerURLs");
     char name[16];
@@ -65,7 +66,7 @@ static bool is_node(const struct raft_json *member, const struct raft_spec_node 
     return is_found;
 }
 
-/* etcd does not tell the index of a change. A later commit index orders the lists as well. */
+/* etcd does not tell the index of a change. Its commit index is enough to find the newer list. */
 static void take_index(void *context, struct raft_probe_answer *answer)
 {
     struct raft_json *json = read_answer(answer);
@@ -77,12 +78,16 @@ static void take_index(void *context, struct raft_probe_answer *answer)
     raft_json_free(&json);
 }
 
-static void set_others(bool exist)
+static void set_outside_voters(bool exist)
 {
-    if (exist != has_others) { /* After an error, the next list corrects it. */
-        has_others = exist;
-        (void)(exist ? raft_file_replace(marker, (struct raft_span){"", 0}, 0)
-                     : unlink(marker) == 0);
+    if (exist == has_outside_voters) {
+        return;
+    }
+    has_outside_voters = exist;
+    if (exist) { /* After an error, the next list corrects it. */
+        (void)raft_file_replace(marker, (struct raft_span){"", 0}, 0);
+    } else {
+        (void)unlink(marker);
     }
 }
 
@@ -91,9 +96,9 @@ static void take_list(void *context, struct raft_probe_answer *answer)
     const struct raft_spec *spec = &server.parts->spec;
     struct raft_json *json = read_answer(answer);
     const struct raft_json *members = raft_json_get(json, "members");
-    struct raft_node_status shown = {.core.config = adapter.common.options.config};
+    struct raft_node_status published = {.core.config = adapter.common.options.config};
     (void)context;
-    members_status(&shown);
+    members_status(&published);
     uint32_t voters = 0;
     listed = (struct raft_config){.count = 0};
     for (size_t i = 0; i < raft_json_count(members); i++) {
@@ -101,7 +106,7 @@ static void take_list(void *context, struct raft_probe_answer *answer)
         bool is_learner = raft_json_bool(member, "isLearner", false);
         voters += is_learner ? 0 : 1;
         for (uint32_t k = 0; k < spec->nodes_count; k++) {
-            if (raft_config_flags(&shown.core.config, spec->nodes[k].id) != 0 &&
+            if (raft_config_flags(&published.core.config, spec->nodes[k].id) != 0 &&
                 is_node(member, &spec->nodes[k], probes.reading.selves[k])) {
                 (void)raft_config_set(&listed, spec->nodes[k].id,
                                       is_learner ? RAFT_MEMBER_LEARNER : RAFT_MEMBER_VOTER);
@@ -109,11 +114,11 @@ static void take_list(void *context, struct raft_probe_answer *answer)
         }
     }
     if (voters > 0) {
-        set_others(voters > raft_config_count(&listed, RAFT_MEMBER_VOTER));
+        set_outside_voters(voters > raft_config_count(&listed, RAFT_MEMBER_VOTER));
     }
     raft_json_free(&json);
     if (raft_config_flags(&listed, adapter.common.id) != 0 && raft_config_is_valid(&listed) &&
-        !raft_config_equals(&listed, &shown.core.config)) {
+        !raft_config_equals(&listed, &published.core.config)) {
         ask("/v3/maintenance/status", take_index);
     }
 }
@@ -121,7 +126,7 @@ static void take_list(void *context, struct raft_probe_answer *answer)
 void members_open_etcd(void)
 {
     (void)snprintf(marker, sizeof marker, "%s/.raftctl-others", adapter.common.folder);
-    has_others = probes.recipe.is_etcd && access(marker, F_OK) == 0;
+    has_outside_voters = probes.recipe.is_etcd && access(marker, F_OK) == 0;
 }
 
 void members_ask_etcd(void)
@@ -133,16 +138,17 @@ void members_ask_etcd(void)
 
 bool members_has_others(void)
 {
-    return has_others;
+    return has_outside_voters;
 }
 
-/* Only etcd itself knows at once: the other members may be down or cut off. It runs for up to a
- * second after its removal, and a request for its status then ends it with a panic. */
-bool members_is_removed(int code)
+/* Has etcd ended because its member was removed? Reads its stderr, since the other members may be
+ * unreachable. A removed etcd runs for up to a second, and panics if its status is requested then.
+ */
+bool members_is_removed(int exit_code)
 {
     const char *errors = adapter_errors();
     bool has_stopped = strstr(errors, "the member has been permanently removed") != NULL;
     bool has_panic = strstr(errors, "removed member") != NULL &&
                      strstr(errors, "panic: failed to find local ID") != NULL;
-    return probes.recipe.is_etcd && (code == 0 ? has_stopped : has_panic);
+    return probes.recipe.is_etcd && (exit_code == 0 ? has_stopped : has_panic);
 }

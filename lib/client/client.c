@@ -14,16 +14,18 @@
 
 enum {
     PAUSE_FIRST_MS = 10, /* after every node was tried once; doubles */
-    PAUSE_MAX_MS = 25,   /* a command may reach a new leader so much later */
+    PAUSE_MAX_MS = 25,   /* It limits the delay of a command after an election. */
     WAIT_FIRST_MS = 250, /* for a reply, before another node is tried; doubles */
     WAIT_MAX_MS = 2000,
     BYTES_PER_MS = 1024, /* a large command takes its time to be written */
     REFRESH_MS = 250,    /* between requests for the list of nodes */
     ABORT_MS = 100,      /* an abort is noticed within this time */
-    IDLE_MS = 500,       /* without a reply; then a hello first renews the known index */
+    IDLE_MS = 500,       /* After this time without a reply, a hello precedes the next command. */
     SMALL_BYTES = 4096,  /* of a command that may be sent many times a second */
     RETRY_LEFT_MS = 50   /* a refused command is sent again only with more time than this left */
 };
+
+enum { NO_SLOT = RAFT_NODES_MAX }; /* A slot is the position of a node in wire.members. */
 
 struct raft_client {
     uint8_t identity[16];
@@ -31,7 +33,7 @@ struct raft_client {
     raft_index known;             /* newest committed index in a reply */
     uint64_t known_ms;            /* when a leader last sent one */
     uint64_t datagram_id;         /* of the last datagram sent */
-    uint32_t leader;              /* index of the last leader; 0 at first */
+    uint32_t leader;              /* slot of the last leader; 0 at first */
     bool must_refresh;            /* a node is gone or unknown: request the list of nodes */
     bool awaits_addresses;        /* no node has answered the last request for it */
     uint64_t refreshed_ms;        /* when the list was last requested */
@@ -51,10 +53,10 @@ struct client_call {
     struct raft_span command;
     enum raft_read_kind read;
     uint64_t seq;      /* 0 = a hello: it requests an index and the list of nodes */
-    raft_index known;  /* the same in every copy */
-    uint32_t target;   /* index in members */
-    uint32_t sent_to;  /* the target of the last copy */
-    uint64_t sent_id;  /* the datagram of that copy */
+    raft_index known;  /* the same in every attempt */
+    uint32_t target;   /* slot of the node to ask */
+    uint32_t sent_to;  /* the target of the last attempt */
+    uint64_t sent_id;  /* the datagram of that attempt */
     uint32_t tried;    /* nodes tried since the last pause */
     uint32_t pause_ms; /* length of the next pause */
     uint32_t wait_ms;  /* for the next reply */
@@ -63,7 +65,7 @@ struct client_call {
     bool is_single;    /* try one node only */
     bool is_refused;   /* a node refused it; status is set */
     bool may_have_run;
-    uint32_t from; /* index of the node that replied */
+    uint32_t from; /* slot of the node that replied */
     struct raft_reply reply;
 };
 
@@ -75,7 +77,8 @@ static uint32_t find_member(const struct raft_client *client, raft_id id)
 /* With is_once, a command that a node may already have is not sent again. */
 static bool must_not_repeat(const struct raft_client *client, const struct client_call *call)
 {
-    return client->is_once && call->may_have_run && call->seq != 0 && call->read == RAFT_READ_NOT;
+    bool is_write = call->seq != 0 && call->read == RAFT_READ_NOT;
+    return client->is_once && call->may_have_run && is_write;
 }
 
 /* False: the node certainly did not receive the datagram. */
@@ -101,7 +104,7 @@ static bool send_request(struct raft_client *client, struct client_call *call)
     return raft_client_wire_send(&client->wire, call->target, &packet);
 }
 
-/* True for a result from any node, and for a refusal of the last copy. The reply to a hello
+/* True for a result from any node, and for a refusal of the last attempt. The reply to a hello
  * also contains the list of nodes. */
 static bool accept_reply(struct raft_client *client, uint32_t slot,
                          const struct raft_packet *packet, struct client_call *call)
@@ -124,8 +127,9 @@ static bool accept_reply(struct raft_client *client, uint32_t slot,
     }
     call->reply = *reply;
     call->from = slot;
-    bool is_explained = reply->status == RAFT_REPLY_UNKNOWN && reply->result.bytes > 0;
-    return is_final || (client->is_once && is_explained) || packet->id == call->sent_id;
+    /* With is_once no further attempt follows, so the text of an error is the best answer. */
+    bool has_error_text = reply->status == RAFT_REPLY_UNKNOWN && reply->result.bytes > 0;
+    return is_final || (client->is_once && has_error_text) || packet->id == call->sent_id;
 }
 
 static void request_addresses(struct raft_client *client, const struct client_call *call);
@@ -140,11 +144,12 @@ static enum attempt read_member(struct raft_client *client, struct client_call *
             return ATTEMPT_ANSWERED;
         }
     } while (received == RAFT_CLIENT_DATAGRAM);
+    /* With a key, a node drops all datagrams until the pairing (seal.h). They are sent again. */
     if (client->wire.is_paired && slot == call->target) {
         if (client->awaits_addresses && call->seq != 0) {
-            request_addresses(client, call); /* The node refused the first request too. */
+            request_addresses(client, call);
         }
-        call->sent_to = RAFT_NODES_MAX;   /* The whole command goes out again. */
+        call->sent_to = NO_SLOT;          /* The whole command goes out again. */
         (void)send_request(client, call); /* If it is lost, it is repeated later. */
     }
     client->wire.is_paired = false;
@@ -192,7 +197,7 @@ static bool pause_call(struct raft_client *client, struct client_call *call)
     uint32_t wait_ms = call->wait_ms;
     uint32_t target = call->target;
     call->wait_ms = call->pause_ms;
-    call->target = RAFT_NODES_MAX; /* A closed port does not end the pause. */
+    call->target = NO_SLOT; /* A closed port does not end the pause. */
     bool is_answered = await_reply(client, call) == ATTEMPT_ANSWERED;
     call->wait_ms = wait_ms;
     call->target = target;
@@ -210,7 +215,7 @@ static void choose_target(const struct raft_client *client, struct client_call *
     uint32_t leader = was_answered ? find_member(client, call->reply.leader) : count;
     if (was_answered && (status == RAFT_REPLY_BUSY || status == RAFT_REPLY_DISK_FULL)) {
         leader = call->from; /* It is the leader, but cannot accept more now. */
-        call->tried = count;
+        call->tried = count; /* A pause precedes the next attempt. */
     }
     call->target = leader < count ? leader : (call->target + 1) % count;
 }
@@ -293,8 +298,7 @@ static bool handle_reply(struct raft_client *client, struct client_call *call,
     case RAFT_REPLY_DISK_FULL:
     case RAFT_REPLY_TRANSFERRING:
         call->is_refused = true;
-        call->may_have_run =
-            call->may_have_run && !client->is_once; /* The only copy was refused. */
+        call->may_have_run &= !client->is_once; /* The only attempt was refused. */
         return false;
     }
     return false;
@@ -315,9 +319,9 @@ static void request_addresses(struct raft_client *client, const struct client_ca
     (void)send_request(client, &hello); /* The next call repeats it. */
 }
 
-/* Whether to use a short timeout for the target: it did not answer before, but others do. That is
- * typical of a dead leader, to which the others refer until they elect a new one. Large commands
- * keep the long timeout, because the leader may only be slow. */
+/* Whether to skip the wait for the target: it did not answer before, but others do. That is typical
+ * of a dead leader, to which the others refer until they elect a new one. Its reply still counts
+ * during the next pause. Large commands keep the wait, because the leader may only be slow. */
 static bool seems_dead(const struct client_call *call)
 {
     return call->is_refused && (call->silent >> call->target & 1) != 0 &&
@@ -325,7 +329,7 @@ static bool seems_dead(const struct client_call *call)
 }
 
 /* Whether the target still receives a large command. Another node would need all of it again. */
-static bool is_arriving(const struct raft_client *client, const struct client_call *call)
+static bool is_still_sending(const struct raft_client *client, const struct client_call *call)
 {
     return call->command.bytes > 0 && raft_clock_left_ms(client->deadline_ms) > 0 &&
            raft_client_wire_is_sending(&client->wire, call->target);
@@ -347,12 +351,12 @@ static bool try_once(struct raft_client *client, struct client_call *call,
     if (send_request(client, call)) {
         do {
             attempt = is_dead ? ATTEMPT_SILENT : await_reply(client, call);
-        } while (attempt == ATTEMPT_SILENT && !is_dead && is_arriving(client, call));
+        } while (attempt == ATTEMPT_SILENT && !is_dead && is_still_sending(client, call));
     }
     if (attempt == ATTEMPT_ANSWERED && handle_reply(client, call, answer)) {
         return true;
     }
-    if (attempt == ATTEMPT_CLOSED) { /* A node that is restarted must not get the rest. */
+    if (attempt == ATTEMPT_CLOSED) { /* A restarted node must not get the end of a large command. */
         raft_bulk_drop_queues(client->wire.bulk);
     }
     bool is_unknown = attempt == ATTEMPT_SILENT || attempt == ATTEMPT_BROKEN;
@@ -366,8 +370,9 @@ static bool try_once(struct raft_client *client, struct client_call *call,
                            (call->reply.leader != 0 &&
                             find_member(client, call->reply.leader) == client->wire.members.count);
     choose_target(client, call, attempt == ATTEMPT_ANSWERED);
-    return call->tried >= client->wire.members.count && pause_call(client, call) &&
-           handle_reply(client, call, answer);
+    bool must_pause = call->tried >= client->wire.members.count;
+    bool is_answered = must_pause && pause_call(client, call);
+    return is_answered && handle_reply(client, call, answer);
 }
 
 static void run_call(struct raft_client *client, struct client_call *call,
@@ -392,7 +397,7 @@ static bool begin_call(struct raft_client *client, struct client_call *call,
     uint32_t slot = find_member(client, target->only != 0 ? target->only : target->hint);
     *answer = (struct raft_client_answer){.status = RAFT_REPLY_NO_LEADER};
     client->deadline_ms = raft_clock_ms() + timeout_ms;
-    call->sent_to = RAFT_NODES_MAX;
+    call->sent_to = NO_SLOT;
     call->pause_ms = PAUSE_FIRST_MS;
     call->wait_ms = WAIT_FIRST_MS + (uint32_t)(call->command.bytes / BYTES_PER_MS);
     call->retry_left_ms = timeout_ms / 4 < RETRY_LEFT_MS ? (int)(timeout_ms / 4) : RETRY_LEFT_MS;
@@ -487,10 +492,9 @@ void raft_client_abort(struct raft_client *client)
 
 void raft_client_close(struct raft_client **client)
 {
-    if (*client == NULL) {
-        return;
+    if (*client != NULL) {
+        raft_client_wire_close(&(*client)->wire);
     }
-    raft_client_wire_close(&(*client)->wire);
     free(*client);
     *client = NULL;
 }

@@ -45,7 +45,7 @@ enum raft_error raft_damage_find(const struct raft_store *store, struct raft_jou
     *damage = reader->next.seq != missing ? RAFT_DAMAGE_KNOWN : RAFT_DAMAGE_NONE;
     if (error == RAFT_OK && noted->salt == reader->journal->salt &&
         noted->seq >= reader->next.seq) {
-        *damage = store->last_write.is_exact ? RAFT_DAMAGE_KNOWN : RAFT_DAMAGE_UNKNOWN;
+        *damage = store->last_write.is_same_boot ? RAFT_DAMAGE_KNOWN : RAFT_DAMAGE_UNKNOWN;
         end = noted->end;
     }
     if (error == RAFT_OK && *damage == RAFT_DAMAGE_NONE && missing > 1) {

@@ -16,7 +16,7 @@
 
 static const char name[] = "last_write";
 
-/* Returns 0 if the kernel does not show its boot id. */
+/* Returns a hash of the kernel's boot id. It is odd, because 0 means that the id is not known. */
 static uint64_t read_boot(void)
 {
     char id[64];
@@ -32,26 +32,26 @@ static uint64_t to_nanoseconds(struct timespec time)
 void raft_last_write_read(const char *directory, struct raft_last_write_found *found)
 {
     char path[PATH_MAX + sizeof name];
-    struct raft_last_write_record bytes;
+    struct raft_last_write_record raw;
     struct raft_last_write_record record;
-    struct stat about;
-    *found = (struct raft_last_write_found){.is_exact = false};
+    struct stat status;
+    *found = (struct raft_last_write_found){.is_same_boot = false};
     (void)snprintf(path, sizeof path, "%s/%s", directory, name);
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-    if (fd >= 0 && read(fd, &bytes, sizeof bytes) == sizeof bytes && fstat(fd, &about) == 0 &&
-        raft_record_open((struct raft_span){&bytes, sizeof bytes}, &record, sizeof record) ==
-            RAFT_OK) {
-        uint64_t modified = to_nanoseconds(about.st_mtim);
+    if (fd >= 0 && read(fd, &raw, sizeof raw) == sizeof raw && fstat(fd, &status) == 0 &&
+        raft_record_open((struct raft_span){&raw, sizeof raw}, &record, sizeof record) == RAFT_OK) {
+        uint64_t modified = to_nanoseconds(status.st_mtim);
         found->record = record;
-        found->is_exact = record.boot != 0 && record.boot == read_boot();
+        found->is_same_boot = record.boot != 0 && record.boot == read_boot();
         /* After a power failure the times can be those of a later write than the content. */
-        found->is_overwritten = found->is_exact && modified > record.time + RAFT_LAST_WRITE_NS_MAX;
-        found->is_touched = modified != to_nanoseconds(about.st_ctim);
+        found->is_overwritten =
+            found->is_same_boot && modified > record.time + RAFT_LAST_WRITE_NS_MAX;
+        found->is_touched = modified != to_nanoseconds(status.st_ctim);
     }
     raft_file_close(&fd);
 }
 
-/* A file that cannot be written is removed, because it would seem exact. */
+/* Removes a file that cannot be written. Else the next start would trust its old content. */
 static void remove_file(struct raft_last_write *file)
 {
     raft_file_close(&file->fd);
@@ -77,8 +77,8 @@ static void write_with_time(struct raft_last_write *file, uint64_t time)
     }
 }
 
-/* After a stall the mtime may be so late that the file looks overwritten. Then it is written again,
- * with a time that allows for the same stall. */
+/* After a slow write, mtime is much later than record.time, and a reader would take the file for a
+ * restored copy. So it is written again, with the time at which an equally slow write will end. */
 static void write_record(struct raft_last_write *file)
 {
     uint64_t begin = raft_clock_read(CLOCK_REALTIME);
@@ -89,21 +89,23 @@ static void write_record(struct raft_last_write *file)
     }
 }
 
-void raft_last_write_transaction(struct raft_last_write *file, uint64_t files, uint64_t transaction)
+void raft_last_write_note_transaction(struct raft_last_write *file, uint64_t files,
+                                      uint64_t transaction)
 {
     file->record.files = files;
     file->record.transaction = transaction;
     write_record(file);
 }
 
-enum raft_error raft_last_write_frame(struct raft_last_write *file, uint64_t salt, uint64_t seq,
-                                      const struct raft_log_summary *summary)
+enum raft_error raft_last_write_note_frame(struct raft_last_write *file, uint64_t salt,
+                                           uint64_t seq, const struct raft_log_summary *summary)
 {
     file->record.salt = salt;
     file->record.seq = seq;
     raft_frame_put_end(&file->record.end, sizeof file->record.end, summary);
     write_record(file);
-    return seq > 1 || file->fd < 0 || fdatasync(file->fd) == 0 ? RAFT_OK : RAFT_IO;
+    bool must_sync = seq <= 1 && file->fd >= 0;
+    return must_sync && fdatasync(file->fd) != 0 ? RAFT_IO : RAFT_OK;
 }
 
 void raft_last_write_close(struct raft_last_write *file)

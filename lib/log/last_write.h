@@ -14,7 +14,7 @@
 
 #include "log/frame.h"
 
-/* The time in the record and the mtime of the file differ by less. */
+/* The largest allowed difference between the time in the record and the file's mtime. */
 #define RAFT_LAST_WRITE_NS_MAX UINT64_C(1000000000)
 
 /* Other versions ignore this file. */
@@ -22,7 +22,7 @@ struct raft_last_write_record {
     uint64_t hash;             /* over the rest */
     uint64_t boot;             /* a hash of the kernel's boot id */
     uint64_t time;             /* of this record, in nanoseconds since 1970 */
-    uint64_t files;            /* of the store's origin (origin.h) */
+    uint64_t files;            /* a hash of the identities of the store's files (origin.h) */
     uint64_t transaction;      /* data.mdb has at least this one */
     uint64_t is_closed;        /* the log was closed after the write */
     uint64_t salt;             /* of the journal; 0 = no frame was written */
@@ -35,7 +35,7 @@ _Static_assert(sizeof(struct raft_last_write_record) == 96, "no padding");
 /* What the file had when the store was opened. All is 0 if it was missing or damaged. */
 struct raft_last_write_found {
     struct raft_last_write_record record;
-    bool is_exact;       /* the machine has not restarted since */
+    bool is_same_boot;   /* the machine has not restarted since */
     bool is_overwritten; /* its mtime is later than the record */
     bool is_touched;     /* its ctime is not its mtime; chown and chmod do that too */
 };
@@ -51,13 +51,14 @@ struct raft_last_write {
 void raft_last_write_open(struct raft_last_write *file, int directory_fd);
 
 /* Notes a durable transaction of the store. */
-void raft_last_write_transaction(struct raft_last_write *file, uint64_t files,
-                                 uint64_t transaction);
+void raft_last_write_note_transaction(struct raft_last_write *file, uint64_t files,
+                                      uint64_t transaction);
 
 /* Notes a durable frame. The first one of a journal is synced: nothing else would show after a
  * power failure that a journal without any frame once had one. */
-enum raft_error raft_last_write_frame(struct raft_last_write *file, uint64_t salt, uint64_t seq,
-                                      const struct raft_log_summary *summary) RAFT_MUST_USE;
+enum raft_error raft_last_write_note_frame(struct raft_last_write *file, uint64_t salt,
+                                           uint64_t seq,
+                                           const struct raft_log_summary *summary) RAFT_MUST_USE;
 
 /* Notes that the log is closed, and closes the file. */
 void raft_last_write_close(struct raft_last_write *file);

@@ -181,8 +181,8 @@ static void note_transaction(struct raft_log_journal *self)
 {
     struct raft_store *store = self->store;
     raft_lock(&store->mutex); /* The transaction of another thread may not be durable yet. */
-    raft_last_write_transaction(&self->last_write, store->origin.stored.files,
-                                raft_table_transaction(store->table));
+    raft_last_write_note_transaction(&self->last_write, store->origin.stored.files,
+                                     raft_table_transaction(store->table));
     raft_unlock(&store->mutex);
 }
 
@@ -193,8 +193,9 @@ static enum raft_error append_frame(struct raft_log_journal *self, size_t bytes,
     struct raft_journal *journal = self->journal;
     uint64_t seq = journal->head.seq;
     enum raft_error error = raft_journal_append(journal, bytes, position);
-    return error == RAFT_OK ? raft_last_write_frame(&self->last_write, journal->salt, seq, summary)
-                            : error;
+    return error == RAFT_OK
+               ? raft_last_write_note_frame(&self->last_write, journal->salt, seq, summary)
+               : error;
 }
 
 /* Takes over the state of the store after one of its functions has changed it. */

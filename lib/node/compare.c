@@ -9,7 +9,10 @@
  * A node that differs from the majority has "diverged". It still stores entries and votes. It does
  * not lead, answer from its state, or send snapshots. This lasts, also after a restart, until a
  * leader finds the states equal or a snapshot of another node replaces the state. Then the
- * observers' differs() is called with is_over. peer_info.h explains the fields.
+ * observers' differs() is called with is_over.
+ *
+ * A peer that says that it came back without its data is reported as a difference too.
+ * peer_info.h explains the fields and the public functions.
  */
 #include "node/internal.h"
 
@@ -49,7 +52,8 @@ uint32_t raft_native_differences(const struct raft_node *base,
     }
     for (uint32_t i = 0; i < RAFT_NODES_MAX && count < RAFT_NODES_MAX; i++) {
         const struct raft_peer_info *peer_info = &node->peer_infos[i];
-        if ((peer_info->lost == 0 && !peer_info->is_judged) || !is_member(node, peer_info->peer)) {
+        if ((peer_info->lost == 0 && !peer_info->is_reportable) ||
+            !is_member(node, peer_info->peer)) {
             continue;
         }
         list[count++] = peer_info->lost != 0 ? describe_loss(node, peer_info)
@@ -77,16 +81,16 @@ void raft_node_compare_forget(struct raft_peer_info *peer_info)
     peer_info->compared_at = 0;
     peer_info->equal_at = 0;
     peer_info->differs_at = 0;
-    peer_info->is_judged = false;
+    peer_info->is_reportable = false;
     peer_info->is_sure = false;
     peer_info->lost = 0;
 }
 
-void raft_node_compare_take(struct raft_native *node, struct raft_peer_info *peer_info,
-                            const struct raft_state *state)
+void raft_node_compare_take_digests(struct raft_native *node, struct raft_peer_info *peer_info,
+                                    const struct raft_state *state)
 {
     if (!node->leading) {
-        raft_node_compare_apply(node); /* The packet may contain the leader's verdict. */
+        raft_node_compare_update_core(node); /* The packet may contain the leader's verdict. */
         return;
     }
     for (uint32_t i = RAFT_STATE_DIGESTS; i > 0; i--) { /* from the oldest entry on */
@@ -107,9 +111,9 @@ static void compare_with_own(struct raft_native *node, struct raft_peer_info *pe
     peer_info->compared_at = digest->index;
     if (own.digest == digest->digest) {
         peer_info->equal_at = digest->index;
-        peer_info->repeats_left = peer_info->is_sure ? RAFT_NODE_STATE_REPEATS : 0;
+        peer_info->resends_left = peer_info->is_sure ? RAFT_NODE_STATE_REPEATS : 0;
         peer_info->differs_at = 0;
-        peer_info->is_judged = false;
+        peer_info->is_reportable = false;
         peer_info->is_sure = false;
     } else if (peer_info->differs_at == 0) {
         peer_info->differs_at = digest->index;
@@ -129,9 +133,11 @@ void raft_node_compare_decide(struct raft_native *node)
     }
     if (node->divergence.node != 0) {
         count_states(node, NULL, node->divergence.differs + 1, &counts);
-        node->divergence.node = 2 * counts.leader > counts.members ? 0 : node->divergence.node;
+        if (2 * counts.leader > counts.members) { /* A majority has this node's state again. */
+            node->divergence.node = 0;
+        }
     }
-    raft_node_compare_apply(node);
+    raft_node_compare_update_core(node);
 }
 
 bool raft_node_has_diverged(const struct raft_native *node)
@@ -139,8 +145,8 @@ bool raft_node_has_diverged(const struct raft_native *node)
     return node->divergence.node != 0 && !node->verdicts.are_ignored;
 }
 
-/* Tells the core which nodes have diverged, and the observers if this one no longer has. */
-void raft_node_compare_apply(struct raft_native *node)
+/* Tells the core which nodes have diverged. Notifies the observers when this node has recovered. */
+void raft_node_compare_update_core(struct raft_native *node)
 {
     struct raft_peer_status peers[RAFT_NODES_MAX];
     struct raft_event event = {.type = RAFT_EVENT_DIFFERS,
@@ -173,26 +179,27 @@ static void decide_for_peer(struct raft_native *node, struct raft_peer_info *pee
         divergence.other = divergence.node;
         divergence.node = node->options.core.id;
         divergence.is_sure = true;
-        peer_info->is_judged = false;
-        raft_node_compare_own(node, &divergence);
+        peer_info->is_reportable = false;
+        raft_node_compare_note_diverged(node, &divergence);
         return;
     }
     peer_info->is_sure = 2 * counts->leader > counts->members;
-    peer_info->is_judged = peer_info->is_judged || peer_info->is_sure ||
-                           counts->heard == counts->members || node->now >= peer_info->judge_at;
-    peer_info->repeats_left = peer_info->is_sure ? RAFT_NODE_STATE_REPEATS : 0;
+    peer_info->is_reportable = peer_info->is_reportable || peer_info->is_sure ||
+                               counts->heard == counts->members || node->now >= peer_info->judge_at;
+    peer_info->resends_left = peer_info->is_sure ? RAFT_NODE_STATE_REPEATS : 0;
     const struct raft_node_difference found = describe_difference(node, peer_info);
+    /* Reports once for each process of the peer, and again if a majority confirms it. */
     bool is_new = peer_info->difference_reported != peer_info->state_sender ||
                   found.is_sure != peer_info->was_sure;
-    if (peer_info->is_judged && is_new) {
+    if (peer_info->is_reportable && is_new) {
         peer_info->difference_reported = peer_info->state_sender;
         peer_info->was_sure = found.is_sure;
         NOTIFY(node, differs, &found);
     }
 }
 
-void raft_node_compare_lost(struct raft_native *node, struct raft_peer_info *peer_info,
-                            raft_index last)
+void raft_node_compare_note_loss(struct raft_native *node, struct raft_peer_info *peer_info,
+                                 raft_index last)
 {
     peer_info->lost = node->leading ? last : 0;
     if (peer_info->lost != 0 && peer_info->loss_reported != peer_info->state_sender) {
@@ -202,11 +209,12 @@ void raft_node_compare_lost(struct raft_native *node, struct raft_peer_info *pee
     }
 }
 
-void raft_node_compare_own(struct raft_native *node, const struct raft_node_difference *divergence)
+void raft_node_compare_note_diverged(struct raft_native *node,
+                                     const struct raft_node_difference *divergence)
 {
     if (node->divergence.node == 0) {
         node->divergence = *divergence;
-        node->verdicts.is_recalled = false;
+        node->verdicts.is_from_disk = false;
         if (!node->verdicts.had_diverged) {
             NOTIFY(node, differs, divergence);
         }
@@ -224,7 +232,7 @@ static void count_states(const struct raft_native *node, const struct raft_peer_
     *counts = (struct state_counts){.members = 1, .leader = 1, .heard = 1};
     for (uint32_t i = 0; i < count; i++) {
         const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, peers[i].id);
-        if (peers[i].flags == 0) {
+        if (peers[i].flags == 0) { /* It is no member. */
             continue;
         }
         counts->members++;
@@ -271,6 +279,7 @@ static struct raft_node_difference describe_difference(const struct raft_native 
 static struct raft_node_difference describe_loss(const struct raft_native *node,
                                                  const struct raft_peer_info *peer_info)
 {
+    /* An emptied node gets its vote back by itself only in a cluster with ids (folders.h). */
     return (struct raft_node_difference){.node = peer_info->peer,
                                          .other = node->options.core.id,
                                          .is_sure = true,

@@ -2,17 +2,19 @@
  *
  * Handles data folders that may be older copies, such as one that was put back from a backup.
  *
- * A copy has another id than its original (log/origin.h). So it is unregistered, and gets its vote
- * again like a lost disk (folders.h). That needs a majority of registered folders. If there is
- * none, for example after all folders were moved, the election must be unanimous: the winner needs
- * the vote of every member, and its first entry registers the copies. Lost disks vote too, to show
- * that they have nothing newer; the others must be a majority without them.
+ * A copy has another id than its original (log/origin.h). Like an empty folder, it may not vote
+ * until a leader registers its id. That needs a majority of registered folders. If there is none,
+ * for example after all folders were moved, the election must be unanimous: the winner needs the
+ * vote of every member, and its first entry registers the copies. Nodes with an empty folder must
+ * vote too, to show that they have nothing newer. The nodes that have data must be a majority.
  *
  * Why that is safe: a committed entry, and the votes that have elected a leader, are on a majority.
  * If a majority keeps its data, one voter still has them. It refuses a candidate that lacks the
- * entry, and a second candidate in that term. The candidate's configuration may be old, so that
- * voter may be a learner in it, or no member. So learners vote too, and all other nodes that a
- * member knows must have answered.
+ * entry, and a second candidate in that term. An old configuration of the candidate may list that
+ * voter as a learner, or not at all. So learners vote too, and all other nodes that a member knows
+ * must have answered.
+ *
+ * folders.h explains the public functions.
  */
 #include "log/origin.h"
 #include "node/internal.h"
@@ -20,7 +22,7 @@
 
 /* After so many election timeouts without a leader an unregistered node campaigns too. The others
  * may use another configuration, in which they need its vote, and its log may be the newest. */
-enum { PATIENCE_TIMEOUTS = 8 };
+enum { LEADERLESS_TIMEOUTS = 8 };
 
 static uint64_t find_folder(const struct raft_native *node, raft_id id);
 
@@ -29,7 +31,8 @@ void raft_node_copies_load(struct raft_native *node)
     struct raft_node_folders *folders = &node->folders;
     const struct raft_voter_folder *self =
         raft_metadata_find_voter(&folders->voter_folders, node->options.core.id);
-    node->copies.led_at = node->now;
+    node->copies.leader_heard_at = node->now;
+    /* With RAFT_COPIES_ASSUME, the folder counts as a copy at each restart. */
     if (node->options.copies == RAFT_COPIES_ASSUME && node->boots > 1 &&
         folders->label.folder != 0) {
         folders->label.folder = raft_folder_of_copy(folders->label.folder, node->options.folder);
@@ -68,7 +71,7 @@ void raft_node_copies_update(struct raft_native *node, const struct raft_config 
     struct raft_node_copies *copies = &node->copies;
     struct raft_config registered = *newest;
     struct raft_config not_lost = *newest;
-    copies->one = 0;
+    copies->copied_voter = 0;
     copies->are_all_heard = true;
     for (uint32_t i = 0; i < newest->count; i++) {
         raft_id id = newest->members[i].id;
@@ -85,7 +88,7 @@ void raft_node_copies_update(struct raft_native *node, const struct raft_config 
         }
         (void)raft_config_set(&registered, voter->id, 0); /* A removal cannot fail. */
         if (raft_folder_is_related(folder, voter->folder)) {
-            copies->one = voter->id;
+            copies->copied_voter = voter->id;
         } else if (folder != 0) {
             (void)raft_config_set(&not_lost, voter->id, 0);
         }
@@ -98,15 +101,20 @@ bool raft_node_copies_need_all(const struct raft_native *node)
 {
     const struct raft_node_folders *folders = &node->folders;
     const struct raft_node_copies *copies = &node->copies;
-    if ((copies->one == 0 && !folders->is_copy) || !copies->are_all_heard ||
-        copies->are_most_lost || folders->has_failed ||
-        (!node->leading && !raft_node_later_may_be_newest(node))) {
+    bool has_copy = copies->copied_voter != 0 || folders->is_copy;
+    if (!has_copy || folders->has_failed) {
         return false;
     }
-    bool is_late = !node->leading && node->now - copies->led_at >=
-                                         PATIENCE_TIMEOUTS * node->options.core.election_timeout;
+    if (!copies->are_all_heard || copies->are_most_lost) { /* The election would not be safe. */
+        return false;
+    }
+    if (!node->leading && !raft_node_later_may_be_newest(node)) { /* The cluster may have grown. */
+        return false;
+    }
+    raft_time patience = LEADERLESS_TIMEOUTS * node->options.core.election_timeout;
+    bool has_waited = !node->leading && node->now - copies->leader_heard_at >= patience;
     bool is_emptied = folders->abstains && !folders->is_copy;
-    return (!copies->has_majority && !is_emptied) || (is_late && folders->abstains);
+    return (!copies->has_majority && !is_emptied) || (has_waited && folders->abstains);
 }
 
 void raft_node_copies_register(struct raft_native *node)

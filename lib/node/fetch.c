@@ -172,7 +172,7 @@ void raft_node_fetch_persisted(struct raft_native *node, uint64_t seq)
         restore_durable_app(node);
     }
     raft_node_image_discard(node, &node->install.buffer);
-    raft_node_compare_apply(node);
+    raft_node_compare_update_core(node);
 }
 
 /* Moves the applied index to the snapshot, whose state the app has now. */
@@ -183,7 +183,7 @@ static void note_restored(struct raft_native *node)
     node->take.bytes = 0;
     node->is_ahead = node->applied < node->app_index;
     node->divergence.node = 0;
-    raft_node_compare_apply(node);
+    raft_node_compare_update_core(node);
 }
 
 /* Restores an app that keeps its state on disk. It may get the snapshot only now that the log has

@@ -277,6 +277,6 @@ static void end_loss(struct raft_native *node, const struct raft_config_at *newe
         loss->is_over = true;
         NOTIFY(node, differs, loss);
         *loss = (struct raft_node_difference){.node = 0};
-        node->repeats_left = RAFT_NODE_STATE_REPEATS;
+        node->resends_left = RAFT_NODE_STATE_REPEATS;
     }
 }

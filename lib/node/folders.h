@@ -47,11 +47,11 @@ struct raft_node_folders {
 
 /* What the folders of the members in the newest configuration were last heard to be. */
 struct raft_node_copies {
-    raft_id one; /* a voter that runs on a copy; 0 = none */
+    raft_id copied_voter; /* a voter that runs on a copy; 0 = none */
     bool are_all_heard;
-    bool are_most_lost; /* registered folders and copies together cannot be a majority */
-    bool has_majority;  /* the registered folders are a majority */
-    raft_time led_at;   /* when a leader was last heard; at first the start */
+    bool are_most_lost;        /* registered folders and copies together cannot be a majority */
+    bool has_majority;         /* the registered folders are a majority */
+    raft_time leader_heard_at; /* when a leader was last heard; at first the start */
 };
 
 struct raft_node_founding {

@@ -80,7 +80,7 @@ void raft_node_founding_note_packet(struct raft_native *node, struct raft_peer_i
         is_state && packet->stamp.folder != 0 && packet->state.known == node->options.incarnation;
     bool is_leader = !is_state && (packet->message.type == RAFT_MESSAGE_APPEND ||
                                    packet->message.type == RAFT_MESSAGE_SNAPSHOT);
-    node->copies.led_at = is_leader ? node->now : node->copies.led_at;
+    node->copies.leader_heard_at = is_leader ? node->now : node->copies.leader_heard_at;
     if (is_leader && !is_empty_founder(node)) {
         founding->due = node->now + silence_time(node);
     }
@@ -153,10 +153,10 @@ enum raft_standing raft_node_founding_standing(struct raft_native *node)
  * found: it has its election timeout. */
 raft_time raft_node_founding_due(const struct raft_native *node)
 {
-    bool is_idle =
-        node->folders.label.folder == 0 || node->leading ||
-        (node->options.founding == RAFT_FOUNDING_NEVER && !node->folders.is_unregistered &&
-         node->copies.one == 0 && (node->options.others.count == 0 || node->options.has_launcher));
+    bool is_idle = node->folders.label.folder == 0 || node->leading ||
+                   (node->options.founding == RAFT_FOUNDING_NEVER &&
+                    !node->folders.is_unregistered && node->copies.copied_voter == 0 &&
+                    (node->options.others.count == 0 || node->options.has_launcher));
     return is_idle ? UINT64_MAX : node->founding.due;
 }
 
@@ -202,7 +202,7 @@ struct raft_node_wait raft_native_wait(struct raft_node *base)
         raft_id voter = node->leading ? node->founding.silent_voter : 0;
         return (struct raft_node_wait){voter != 0 ? RAFT_WAIT_UPGRADE : RAFT_WAIT_NOTHING, voter};
     }
-    raft_id copy = folders->is_copy ? status.id : has_no_vote ? 0 : node->copies.one;
+    raft_id copy = folders->is_copy ? status.id : has_no_vote ? 0 : node->copies.copied_voter;
     if (copy != 0 && !node->copies.are_most_lost) {
         return find_copy_wait(node, copy, &status.config);
     }
@@ -390,7 +390,7 @@ static struct raft_node_wait find_copy_wait(const struct raft_native *node, raft
 {
     raft_id ahead = raft_node_later_find_ahead(node);
     raft_id silent = raft_node_later_find_silent(node);
-    bool has_waited = node->now - node->copies.led_at >= listen_time(node);
+    bool has_waited = node->now - node->copies.leader_heard_at >= listen_time(node);
     if (ahead != 0) {
         return (struct raft_node_wait){RAFT_WAIT_AHEAD, ahead};
     }

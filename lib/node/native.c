@@ -141,7 +141,7 @@ static void recall_difference(struct raft_node *base, raft_index differs)
     struct raft_native *node = raft_native_of(base);
     node->divergence = (struct raft_node_difference){
         .node = node->options.core.id, .differs = differs, .is_sure = true};
-    node->verdicts.is_recalled = true;
+    node->verdicts.is_from_disk = true;
 }
 
 static void ignore_differences(struct raft_node *base)

@@ -46,11 +46,11 @@ struct raft_peer_info {
     raft_index equal_at;          /* newest entry after which both states were equal; 0 = none */
     raft_index differs_at;        /* first entry after which they differed since then; 0 = none */
     raft_time judge_at;           /* deadline for the digests of the other members */
-    bool is_judged;               /* the difference is final and is reported */
+    bool is_reportable;           /* the difference is final and is reported */
     bool is_sure;                 /* the majority has the leader's state */
     raft_index lost;              /* last entry of the data that it has lost; 0 = none */
     uint64_t loss_reported;       /* incarnation whose loss was reported */
-    uint32_t repeats_left;        /* how often the state packet is still repeated */
+    uint32_t resends_left;        /* how often the state packet is still repeated */
     uint64_t difference_reported; /* incarnation whose difference was reported */
     bool was_sure;                /* is_sure in that report */
 };
@@ -58,7 +58,7 @@ struct raft_peer_info {
 /* What this node has done about states that differ. */
 struct raft_node_verdicts {
     bool had_diverged; /* it has reported its own divergence, but not the end of it */
-    bool is_recalled;  /* an earlier process of this node found the divergence */
+    bool is_from_disk; /* an earlier process of this node found the divergence */
     bool are_in_core;  /* the core knows of a diverged node */
     bool are_ignored;  /* the cluster was edited by hand, so differences have no effect */
 };
@@ -94,18 +94,19 @@ void raft_node_compare_begin(struct raft_native *node);
 /* Forgets the state of a former process. */
 void raft_node_compare_forget(struct raft_peer_info *peer_info);
 /* Compares a node's digests with this node's. */
-void raft_node_compare_take(struct raft_native *node, struct raft_peer_info *peer_info,
-                            const struct raft_state *state);
+void raft_node_compare_take_digests(struct raft_native *node, struct raft_peer_info *peer_info,
+                                    const struct raft_state *state);
 /* Judges the states that differ, as far as enough is known. */
 void raft_node_compare_decide(struct raft_native *node);
 /* Tells the core which nodes must not lead. */
-void raft_node_compare_apply(struct raft_native *node);
+void raft_node_compare_update_core(struct raft_native *node);
 /* Whether this node's state differs, so that it must show nothing of it. */
 bool raft_node_has_diverged(const struct raft_native *node);
 /* A peer says that it came back without its data, which went up to this entry; 0 = it did not. */
-void raft_node_compare_lost(struct raft_native *node, struct raft_peer_info *peer_info,
-                            raft_index last);
+void raft_node_compare_note_loss(struct raft_native *node, struct raft_peer_info *peer_info,
+                                 raft_index last);
 /* Records that this node's own state is the one that differs. */
-void raft_node_compare_own(struct raft_native *node, const struct raft_node_difference *divergence);
+void raft_node_compare_note_diverged(struct raft_native *node,
+                                     const struct raft_node_difference *divergence);
 
 #endif

@@ -223,7 +223,7 @@ static void note_loss(struct raft_native *node, const struct raft_packet *packet
                                                     .is_sure = true,
                                                     .lost = commit > 0 ? commit : 1,
                                                     .heals = true};
-    node->repeats_left = RAFT_NODE_STATE_REPEATS;
+    node->resends_left = RAFT_NODE_STATE_REPEATS;
     NOTIFY(node, differs, &node->data_loss);
 }
 

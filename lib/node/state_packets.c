@@ -58,12 +58,12 @@ void raft_node_state_begin(struct raft_native *node)
     } else if (node->data_loss.node != 0) {
         NOTIFY(node, differs, &node->data_loss);
     }
-    if (node->verdicts.is_recalled && node->began_empty) {
+    if (node->verdicts.is_from_disk && node->began_empty) {
         node->divergence.node = 0;
-    } else if (node->verdicts.is_recalled) {
+    } else if (node->verdicts.is_from_disk) {
         node->verdicts.had_diverged = true;
         NOTIFY(node, differs, &node->divergence);
-        raft_node_compare_apply(node);
+        raft_node_compare_update_core(node);
     }
 }
 
@@ -76,13 +76,14 @@ bool raft_node_state_note_message(struct raft_native *node, const struct raft_pa
     peer_info->incarnation = packet->incarnation;
     peer_info->heard = node->now;
     note_proof(peer_info, packet);
-    if (peer_info->differs_at != 0 && !peer_info->is_judged && node->now >= peer_info->judge_at) {
+    if (peer_info->differs_at != 0 && !peer_info->is_reportable &&
+        node->now >= peer_info->judge_at) {
         raft_node_compare_decide(node);
         peer_info->judge_at = node->now + node->options.core.election_timeout;
     }
-    if (peer_info->repeats_left > 0 && node->now >= peer_info->send_at) {
+    if (peer_info->resends_left > 0 && node->now >= peer_info->send_at) {
         peer_info->send_at = node->now + HEARTBEATS * node->options.core.heartbeat_interval;
-        peer_info->repeats_left--;
+        peer_info->resends_left--;
         send_state(node, peer_info, false);
     }
     if (packet->message.type == RAFT_MESSAGE_VOTE && node->now >= peer_info->send_at) {
@@ -209,15 +210,15 @@ void raft_node_state_offer(struct raft_native *node, raft_id leader)
     struct raft_peer_info *peer_info = raft_node_peer_info(node, leader);
     if (node->reported_applied != node->applied) {
         node->reported_applied = node->applied;
-        node->repeats_left = RAFT_NODE_STATE_REPEATS;
+        node->resends_left = RAFT_NODE_STATE_REPEATS;
     }
     bool asks = raft_node_has_diverged(node); /* A new leader may not know that it must compare. */
     if (node->now < peer_info->send_at ||
-        (has_sent_state(peer_info) && node->repeats_left == 0 && !asks)) {
+        (has_sent_state(peer_info) && node->resends_left == 0 && !asks)) {
         return;
     }
     delay_next(node, peer_info);
-    node->repeats_left -= node->repeats_left > 0 ? 1 : 0;
+    node->resends_left -= node->resends_left > 0 ? 1 : 0;
     send_state(node, peer_info, asks);
 }
 
@@ -229,7 +230,7 @@ static void take_report(struct raft_native *node, raft_id from, const struct raf
         node->folders.voter_folders.founding == 0) {
         node->data_loss = (struct raft_node_difference){
             .node = self, .other = from, .is_sure = true, .lost = state->former};
-        node->repeats_left = RAFT_NODE_STATE_REPEATS;
+        node->resends_left = RAFT_NODE_STATE_REPEATS;
         NOTIFY(node, differs, &node->data_loss);
     } else if (state->differs != 0) {
         const struct raft_node_difference divergence = {.node = self,
@@ -237,9 +238,9 @@ static void take_report(struct raft_native *node, raft_id from, const struct raf
                                                         .differs = state->differs,
                                                         .equal = state->equal,
                                                         .is_sure = true};
-        raft_node_compare_own(node, &divergence);
+        raft_node_compare_note_diverged(node, &divergence);
     } else if (state->equal > node->divergence.differs ||
-               (state->equal == node->divergence.differs && node->verdicts.is_recalled)) {
+               (state->equal == node->divergence.differs && node->verdicts.is_from_disk)) {
         node->divergence.node = 0; /* After a restart the same entries may give the right state. */
     }
 }
@@ -274,8 +275,8 @@ void raft_node_state_take(struct raft_native *node, const struct raft_packet *pa
     if (state->removed != 0) {
         raft_node_removal_check(node, state->removed);
     }
-    raft_node_compare_lost(node, peer_info, state->lost);
-    raft_node_compare_take(node, peer_info, state);
+    raft_node_compare_note_loss(node, peer_info, state->lost);
+    raft_node_compare_take_digests(node, peer_info, state);
 }
 
 struct raft_peer_info *raft_node_peer_info(struct raft_native *node, raft_id peer)

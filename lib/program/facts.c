@@ -113,7 +113,7 @@ void raft_facts_restart(struct raft_facts *facts, const struct raft_program_prom
                         raft_time now)
 {
     facts->now = now;
-    facts->timing.last = now;
+    facts->timing.reset_at = now;
     forget_requests(facts);
     if (promised->term > facts->promised.term) {
         facts->promised = *promised;
@@ -349,7 +349,7 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
         raft_facts_complete_reply(facts, message, request);
     }
     facts->present = message;
-    raft_facts_time(facts, meaning);
+    raft_facts_measure_timing(facts, meaning);
     raft_rules_sent(facts, message, request);
     if (meaning->type == RAFT_MESSAGE_VOTE) {
         send_vote(facts, message);

@@ -117,7 +117,7 @@ void raft_facts_received(struct raft_facts *facts, struct raft_program_message *
         return;
     }
     if (meaning->type == RAFT_MESSAGE_VOTE || meaning->type == RAFT_MESSAGE_APPEND) {
-        raft_facts_time(facts, meaning);
+        raft_facts_measure_timing(facts, meaning);
         receive_request(facts, message, peer, message != whole);
         raft_rules_received(facts, message, NULL);
         const struct raft_message shown = raft_program_shown(whole);

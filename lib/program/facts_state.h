@@ -44,7 +44,7 @@ struct raft_program_study {
 struct raft_program_timing {
     raft_time heartbeats[3]; /* the newest times between two heartbeats; 0 = none */
     raft_time elections[3];  /* the newest times of silence before an own election */
-    raft_time last;          /* when the election timer was probably started */
+    raft_time reset_at;      /* when the election timer was probably started */
     raft_term term;          /* of the newest append */
     raft_index commit;       /* the same */
 };
@@ -102,7 +102,7 @@ void raft_facts_set_role(struct raft_facts *facts, enum raft_role role);
 /* Tells the observers once for each change of leader or term, like an own node. */
 void raft_facts_report_leader(struct raft_facts *facts);
 /* Measures with a message of Raft in any direction, before the facts change. */
-void raft_facts_time(struct raft_facts *facts, const struct raft_message *meaning);
+void raft_facts_measure_timing(struct raft_facts *facts, const struct raft_message *meaning);
 
 /* Fills in what a reply does not say itself. request: the one that it answers, or NULL. */
 void raft_facts_complete_reply(const struct raft_facts *facts, struct raft_program_message *message,

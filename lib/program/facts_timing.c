@@ -5,7 +5,7 @@
 #include "program/facts_state.h"
 
 enum { BURST_US = 5000 }; /* Messages that are closer together come from one timer. */
-enum { FACTOR_MAX = 64 }; /* times the configured election timeout */
+enum { FACTOR_MAX = 64 }; /* The result is at most this multiple of the configured timeout. */
 
 static void add_sample(raft_time samples[3], raft_time value)
 {
@@ -24,37 +24,46 @@ static raft_time find_median(const raft_time samples[3])
     return samples[2] < low ? low : samples[2] > high ? high : samples[2];
 }
 
-void raft_facts_time(struct raft_facts *facts, const struct raft_message *meaning)
+void raft_facts_measure_timing(struct raft_facts *facts, const struct raft_message *message)
 {
     struct raft_program_timing *timing = &facts->timing;
-    bool is_sent = meaning->from == facts->options.self;
-    raft_time gap = facts->now - timing->last;
-    if (meaning->type == RAFT_MESSAGE_APPEND && meaning->term >= facts->term) {
-        bool is_idle = meaning->term == timing->term && meaning->append.count == 0 &&
-                       meaning->append.commit == timing->commit;
-        add_sample(timing->heartbeats, is_idle ? gap : 0);
-        timing->term = meaning->term;
-        timing->commit = meaning->append.commit;
-        timing->last = facts->now;
-    } else if (is_sent && meaning->type == RAFT_MESSAGE_VOTE) {
-        add_sample(timing->elections, meaning->vote.pre || meaning->term > facts->term ? gap : 0);
-        timing->last = facts->now;
-    } else if (is_sent && meaning->type == RAFT_MESSAGE_VOTE_REPLY && meaning->vote_reply.granted) {
-        timing->last = facts->now;
+    bool is_sent = message->from == facts->options.self;
+    raft_time gap = facts->now - timing->reset_at;
+    if (message->type == RAFT_MESSAGE_APPEND && message->term >= facts->term) {
+        bool is_idle = message->term == timing->term && message->append.count == 0 &&
+                       message->append.commit == timing->commit;
+        if (is_idle) {
+            add_sample(timing->heartbeats, gap);
+        }
+        timing->term = message->term;
+        timing->commit = message->append.commit;
+        timing->reset_at = facts->now;
+    } else if (is_sent && message->type == RAFT_MESSAGE_VOTE) {
+        if (message->vote.pre || message->term > facts->term) { /* It is no repetition. */
+            add_sample(timing->elections, gap);
+        }
+        timing->reset_at = facts->now;
+    } else if (is_sent && message->type == RAFT_MESSAGE_VOTE_REPLY && message->vote_reply.granted) {
+        timing->reset_at = facts->now;
     }
 }
 
 raft_time raft_facts_timeout(const struct raft_facts *facts)
 {
     const struct raft_program_timing *timing = &facts->timing;
+    if (timing->heartbeats[2] == 0) { /* Unknown: fewer than three heartbeats were measured. */
+        return 0;
+    }
     raft_time timeout = facts->options.election_timeout;
     raft_time heartbeat = find_median(timing->heartbeats);
-    /* A timer is random, mostly between T and 2 T, so 3/8 of a measured one is less than T. A
-     * timeout must also last for nearly two heartbeats. */
+    /* A timer is random, mostly between T and 2 T, so half of a measured one is at most T. A
+     * timeout should also last for two heartbeats. Both bounds are lowered a little, since timers
+     * fire late. */
     raft_time election = find_median(timing->elections) * 3 / 8;
     raft_time least = heartbeat * 7 / 4 > election ? heartbeat * 7 / 4 : election;
+    /* Doubling keeps the result steady while the samples vary. */
     while (timeout < least && timeout < FACTOR_MAX * facts->options.election_timeout) {
         timeout *= 2;
     }
-    return timing->heartbeats[2] == 0 ? 0 : timeout;
+    return timeout;
 }

@@ -119,9 +119,9 @@ static void reads_scripts(void **state)
     assert_true(script.lines[1].shall_fail);
     assert_int_equal(script.lines[1].first, 5);
     assert_int_equal(script.lines[2].rounds, 2);
-    assert_int_equal(script.lines[2].other, 4);
+    assert_int_equal(script.lines[2].matching_line, 4);
     assert_int_equal(script.lines[4].kind, SCRIPT_END);
-    assert_int_equal(script.lines[4].other, 2);
+    assert_int_equal(script.lines[4].matching_line, 2);
     script_finish(&script);
     assert_string_equal(judge("repeat 2\nrepeat 3\nup 3\nend\nend\n"), "");
     assert_string_equal(judge("'kill' n1"), "");
@@ -142,9 +142,9 @@ static void explains_the_error_in_a_script(void **state)
         {"!", "file:1: a command is missing"},
         {"! ", "file:1: a command is missing"},
         {"-c x", "file:1: a command is missing"},
-        {"top", "file:1: top is for people"},
-        {"run x", "file:1: run is for people"},
-        {"supervise", "file:1: supervise is for people"},
+        {"top", "file:1: top cannot be used in a script"},
+        {"run x", "file:1: run cannot be used in a script"},
+        {"supervise", "file:1: supervise cannot be used in a script"},
         {"let x up 3", "file:1: let is written: let NAME = COMMAND .."},
         {"let 2x = up 3", "file:1: let is written"},
         {"let x = ", "file:1: let is written"},
@@ -159,14 +159,14 @@ static void explains_the_error_in_a_script(void **state)
         {"up\nexpect exit 256", "file:2: \"256\" is no exit code"},
         {"up\nexpect 3 times", "file:2: expect needs TEXT"},
         {"up\nend", "file:2: end without a repeat"},
-        {"repeat 2\nend all", "file:2: end stands alone"},
+        {"repeat 2\nend all", "file:2: end takes no arguments"},
         {"up\nrepeat 2\nup", "file:2: the end of this repeat is missing"},
         {"repeat 0\nend", "file:1: repeat takes a number from 1 to 1000000"},
         {"repeat x\nend", "file:1: repeat takes a number"},
         {"repeat\nend", "file:1: repeat takes a number"},
         {"repeat 1\nrepeat 1\nrepeat 1\nrepeat 1\nrepeat 1\nrepeat 1\nrepeat 1\nrepeat 1\n"
          "repeat 1\n",
-         "file:9: more than 8 repeats in one another"},
+         "file:9: more than 8 nested repeats"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const char *message = judge(cases[i].text);

@@ -3,6 +3,7 @@
 #include "cluster/up.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/file.h"
 #include "base/process.h"
@@ -27,7 +28,7 @@ static struct raft_target find_down(const struct raft_view *view)
     return down;
 }
 
-/* Asks the supervisor why these nodes are down. "": it gives no reason; an older version cannot. */
+/* Asks the supervisor why these nodes are down. Returns "" if it has no reason or is too old. */
 static const char *ask_why(struct call *call, const struct raft_target *down)
 {
     struct raft_json *request = request_new(call, "why");
@@ -88,21 +89,23 @@ void up_start_supervisor(struct up *up, bool is_frozen)
 }
 
 /* Says what was not understood in the messages of a program, and how to name it. */
-static void report_unread(struct call *call, uint64_t before)
+static void report_missing_fields(struct call *call, uint64_t start_seq)
 {
-    struct raft_shm_cursor cursor = {.next = before + 1};
+    struct raft_shm_cursor cursor = {.next = start_seq + 1};
     struct raft_shm_event event;
     struct raft_spec spec;
     char text[RAFT_SHM_SENTENCE];
-    uint64_t unread = 0;
+    uint64_t missing = 0;
     while (raft_shm_event_next(call->shm, &cursor, &event)) {
-        if (event.type == RAFT_SHM_EVENT_PROGRAM && event.a == 0 && (event.b & ~unread) != 0) {
-            unread |= event.b;
+        bool is_warning = event.type == RAFT_SHM_EVENT_PROGRAM && event.a == 0; /* no verdict */
+        uint64_t fields = is_warning ? event.b : 0;
+        if ((fields & ~missing) != 0) {
+            missing |= fields;
             raft_shm_event_text(&event, text, sizeof text);
             say(call, "%s", text);
         }
     }
-    if (unread == 0 || call_spec(call, &spec) != EXIT_DONE) {
+    if (missing == 0 || call_spec(call, &spec) != EXIT_DONE) {
         return;
     }
     struct raft_program_names names = {0};
@@ -111,7 +114,7 @@ static void report_unread(struct call *call, uint64_t before)
     for (int i = 0; i < RAFT_PROGRAM_FIELD_COUNT; i++) {
         bool is_result = i == RAFT_PROGRAM_SUCCESS || i == RAFT_PROGRAM_VOTE_GRANTED;
         char *list = names.list[i];
-        if ((unread >> i & 1) != 0) {
+        if ((missing >> i & 1) != 0) {
             raft_text_append(list, sizeof names.list[i], "%sNAME%s", list[0] != '\0' ? "," : "",
                              is_result ? ":VALUE_FOR_YES" : "");
         }
@@ -125,7 +128,7 @@ static void report_unread(struct call *call, uint64_t before)
     say(call, "program_fields:%s", text);
 }
 
-/* Can only an election give a leader? At the first start the cluster file may name one. */
+/* True if there will be no leader without an election. At the first start, a file may name one. */
 static bool needs_election(const struct raft_view *view)
 {
     bool has_run = false;
@@ -135,10 +138,23 @@ static bool needs_election(const struct raft_view *view)
     return has_run && view->leader == 0 && view->voters > 1;
 }
 
-/* before: the seq before the nodes were started. */
-static int wait_for_leader(struct call *call, uint64_t before)
+static bool has_servers(const struct raft_view *view)
 {
-    struct waiting waiting = {.after = before,
+    return !raft_view_can(view, RAFT_CAN_CUT);
+}
+
+/* Says what a node of this kind does before it counts as up. */
+static const char *describe_start(const struct raft_view *view)
+{
+    return has_servers(view)                      ? "a server must open a port"
+           : raft_view_can(view, RAFT_CAN_MANAGE) ? "a node must read its log"
+                                                  : "a program of yours must read init from stdin";
+}
+
+/* start_seq: the number of the last event before the nodes were started. */
+static int wait_for_leader(struct call *call, uint64_t start_seq)
+{
+    struct waiting waiting = {.after = start_seq,
                               .timeout_ms = options_number(&call->options, "timeout", START_MS),
                               .quorum_matters = true};
     call_refresh(call);
@@ -156,7 +172,7 @@ static int wait_for_leader(struct call *call, uint64_t before)
         code = waiting_for(call, &waiting, "leader");
     }
     code = waiting_settle(call, &waiting, code);
-    report_unread(call, before);
+    report_missing_fields(call, start_seq);
     if (code == EXIT_FALSE) {
         (void)up_explain_nodes(call); /* only adds the reasons */
     }
@@ -166,15 +182,12 @@ static int wait_for_leader(struct call *call, uint64_t before)
             return complain(call, code,
                             "n%u is still starting: raftctl logs n%u shows its output, raftctl up "
                             "-t 300 waits longer (%s)",
-                            node->id, node->id,
-                            raft_view_can(call->view, RAFT_CAN_CUT)
-                                ? "a program of yours must read init from stdin"
-                                : "a server must open a port");
+                            node->id, node->id, describe_start(call->view));
         }
     }
-    if (code == EXIT_TIMEOUT && call->view->nodes_count == 1 &&
-        call->view->nodes[0].cause.kind != RAFT_SHM_CAUSE_TOLD &&
-        !raft_view_can(call->view, RAFT_CAN_CUT)) {
+    bool names_cause = call->view->nodes[0].cause.kind == RAFT_SHM_CAUSE_TOLD;
+    if (code == EXIT_TIMEOUT && call->view->nodes_count == 1 && has_servers(call->view) &&
+        !names_cause) {
         say(call, "some servers, such as NATS, need at least two nodes to elect a leader");
     }
     return code;
@@ -196,7 +209,7 @@ static uint64_t start_missing(struct call *call)
     struct raft_json *request = request_new(call, "start");
     request_add_nodes(request, &down);
     uint32_t ms = call_timeout(call, START_MS);
-    ms = ms < START_MS ? START_MS : ms < INT32_MAX ? ms : INT32_MAX;
+    ms = MIN(MAX(ms, (uint32_t)START_MS), (uint32_t)INT32_MAX);
     raft_json_add_count(request, "timeout_ms", ms);
     const struct raft_json *answer = must_send_to_supervisor(call, request, ms + 1000);
     return (uint64_t)raft_json_integer(answer, "seq", (int64_t)seq);
@@ -205,7 +218,7 @@ static uint64_t start_missing(struct call *call)
 int up_start(struct up *up, uint64_t *seq)
 {
     struct call *call = up->call;
-    uint64_t before = call->view != NULL ? call->view->seq : 0;
+    uint64_t start_seq = call->view != NULL ? call->view->seq : 0;
     if (up->runs && supervisor_serves(call)) {
         if (options_given(&call->options, "frozen") && !call->view->frozen) {
             (void)must_send_to_supervisor(call, request_new(call, "freeze"), ANSWER_MS);
@@ -215,9 +228,9 @@ int up_start(struct up *up, uint64_t *seq)
     } else {
         up_start_supervisor(up, options_given(&call->options, "frozen"));
         *seq = call->view->seq;
-        before = before <= *seq ? before : 0; /* a new table counts from the start */
+        start_seq = start_seq <= *seq ? start_seq : 0; /* a new table counts from the start */
     }
-    int code = wait_for_leader(call, before);
+    int code = wait_for_leader(call, start_seq);
     if (code == EXIT_TIMEOUT) {
         say(call, "cluster %s still runs (raftctl -c %s down stops it)", call->paths.name,
             call->paths.name);

@@ -206,7 +206,7 @@ static void play_expect(struct script_run *run, const struct script_line *line)
 static size_t play_end(struct script_run *run, size_t at)
 {
     struct script_line *lines = run->script.lines;
-    size_t first = lines[at].other;
+    size_t first = lines[at].matching_line;
     if (lines[first].round < lines[first].rounds) {
         script_set_number(&run->variables, "round", ++lines[first].round);
         return first + 1;

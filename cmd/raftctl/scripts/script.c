@@ -15,7 +15,7 @@
 /* The state of the parser. */
 struct parsing {
     struct script *script;
-    struct script_variables variables; /* which ones are set by now, each to 0 */
+    struct script_variables variables; /* those defined so far; each has the dummy value "0" */
     struct raft_words words;           /* of the present line */
     struct script_line line;           /* likewise */
     size_t open[SCRIPT_DEPTH_MAX];     /* repeats without their end */
@@ -56,7 +56,7 @@ static bool is_name(const char *text)
            bytes < SCRIPT_NAME_BYTES;
 }
 
-/* Where the name of the command stands: behind "raftctl" and the global options. */
+/* Returns the index of the command's name: the first word after the global options. */
 static size_t find_command_word(const struct parsing *parsing, size_t from)
 {
     char message[8];
@@ -95,7 +95,7 @@ static bool check_command(struct parsing *parsing)
         return fail(parsing, "no command %s%s", name, advice);
     }
     if ((command->flags & (COMMAND_HIDDEN | COMMAND_NO_SCRIPT)) != 0) {
-        return fail(parsing, "%s is for people: it has no place in a script", name);
+        return fail(parsing, "%s cannot be used in a script", name);
     }
     parsing->has_command = true;
     return true;
@@ -126,7 +126,7 @@ static bool parse_command(struct parsing *parsing)
     return true;
 }
 
-/* Does the present line use a variable? Then it cannot be split without any. */
+/* Does the present line use a variable? Such a line fails to split if no variable is defined. */
 static bool has_variable(const struct parsing *parsing)
 {
     char why[200];
@@ -142,7 +142,7 @@ static bool parse_expect(struct parsing *parsing)
     char why[200];
     char *last = parsing->words.words[parsing->words.count - 1];
     if (last[0] == '~' && has_variable(parsing)) {
-        last[1] = 0; /* A regular expression may be wrong with 0 and right with the real value. */
+        last[1] = '\0'; /* Skips the check of the regular expression: it has dummy values. */
     }
     parsing->line.kind = SCRIPT_EXPECT;
     if (!parsing->has_command) {
@@ -169,7 +169,7 @@ static bool parse_repeat(struct parsing *parsing)
         return fail(parsing, "%s", why);
     }
     if (parsing->depth == SCRIPT_DEPTH_MAX) {
-        return fail(parsing, "more than %d repeats in one another", SCRIPT_DEPTH_MAX);
+        return fail(parsing, "more than %d nested repeats", SCRIPT_DEPTH_MAX);
     }
     parsing->open[parsing->depth++] = parsing->script->count;
     return true;
@@ -179,10 +179,11 @@ static bool parse_end(struct parsing *parsing)
 {
     parsing->line.kind = SCRIPT_END;
     if (parsing->words.count != 1 || parsing->depth == 0) {
-        return fail(parsing, parsing->depth == 0 ? "end without a repeat" : "end stands alone");
+        return fail(parsing,
+                    parsing->depth == 0 ? "end without a repeat" : "end takes no arguments");
     }
-    parsing->line.other = parsing->open[--parsing->depth];
-    parsing->script->lines[parsing->line.other].other = parsing->script->count;
+    parsing->line.matching_line = parsing->open[--parsing->depth];
+    parsing->script->lines[parsing->line.matching_line].matching_line = parsing->script->count;
     return true;
 }
 
@@ -206,7 +207,7 @@ static void keep_line(struct parsing *parsing)
     script->lines[script->count++] = parsing->line;
 }
 
-/* Takes text, which is on the heap. */
+/* Takes ownership of text. */
 static bool parse_line(struct parsing *parsing, char *text)
 {
     char why[200];
@@ -261,7 +262,7 @@ static bool parse_all(struct parsing *parsing, const char *text, size_t bytes)
         parsing->line.number = parsing->script->lines[parsing->open[parsing->depth - 1]].number;
         return fail(parsing, "the end of this repeat is missing");
     }
-    if (!parsing->has_command) { /* Nothing was shown: a wrong file, or a pipe that broke. */
+    if (!parsing->has_command) { /* It must not pass: it may be a wrong file or a broken pipe. */
         snprintf(parsing->message, parsing->message_bytes, "%s: there is no command in it",
                  parsing->script->file);
     }

@@ -68,7 +68,7 @@ struct script_line {
     size_t first;                 /* which word begins the command */
     char *text;                   /* without blanks around it */
     char name[SCRIPT_NAME_BYTES]; /* let: the variable; else empty */
-    size_t other;                 /* end: its repeat; repeat: its end */
+    size_t matching_line;         /* end: its repeat; repeat: its end */
     uint64_t rounds;              /* repeat; with a variable it is read when the line runs */
     uint64_t round;               /* repeat: the one that runs, from 1; 0 = none */
 };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * freeze, thaw: stop the time of the cluster, or of some nodes, and let it go on. The supervisor
- * answers when the nodes have parked or go on.
+ * answers when the nodes have stopped or run again.
  */
 #include "command.h"
 
