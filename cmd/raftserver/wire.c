@@ -39,13 +39,13 @@ struct wire_link {
 static struct {
     char marker[PATH_MAX + 32]; /* a file; it stops the rules of all nodes, also after a restart */
     bool is_awaited;
-    bool is_running;    /* else messages are lost */
-    bool is_plain;      /* new connections are not decoded */
-    uint64_t id;        /* of the newest message */
-    uint64_t agreed_ms; /* when probes and messages last agreed */
-    uint64_t looked_ms; /* when a poll last looked for the marker */
-    raft_index commit;  /* the highest one that was shown while messages gave the facts */
-    uint32_t unknown;   /* of the node's last record from messages; 0 = there is none */
+    bool is_running;     /* else messages are lost */
+    bool is_plain;       /* new connections are not decoded */
+    uint64_t id;         /* of the newest message */
+    uint64_t differs_ms; /* since when probes and messages are seen to differ; 0 = they agree */
+    uint64_t looked_ms;  /* when a poll last looked for the marker */
+    raft_index commit;   /* the highest one that was shown while messages gave the facts */
+    uint32_t unknown;    /* of the node's last record from messages; 0 = there is none */
 } wire;
 
 /* Keeps the mask of the node's record if messages gave its facts. */
@@ -330,9 +330,12 @@ void wire_poll(void)
     }
     bool is_read =
         probes.has_wire_facts && (probed.unknown & (RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM)) == 0;
-    if (!is_read || raft_etcd_follow(adapter.common.facts, probed.core.role, probed.core.term,
-                                     now >= wire.agreed_ms + LATE_MS)) {
-        wire.agreed_ms = now;
+    bool is_sure = wire.differs_ms != 0 && now >= wire.differs_ms + LATE_MS;
+    if (!is_read ||
+        raft_etcd_follow(adapter.common.facts, probed.core.role, probed.core.term, is_sure)) {
+        wire.differs_ms = 0;
+    } else if (wire.differs_ms == 0) {
+        wire.differs_ms = now;
     }
 }
 

@@ -60,6 +60,11 @@ bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term t
     }
     facts->known =
         (facts->known | state) & (term > facts->term ? ~(uint32_t)RAFT_KNOWN_VOTE : UINT32_MAX);
+    if (role == RAFT_ROLE_LEADER && facts->role == RAFT_ROLE_CANDIDATE && term == facts->term) {
+        uint32_t votes = (uint32_t)__builtin_popcountll(facts->votes);
+        uint32_t voters = facts->options.config.count;
+        NOTIFY(facts, trace, RAFT_TRACE_WON, 0, votes > voters / 2 ? votes : 0, voters);
+    }
     raft_facts_raise_term(facts, term, role);
     raft_facts_set_role(facts, role);
     facts->leader = role == RAFT_ROLE_LEADER ? facts->options.self : 0;

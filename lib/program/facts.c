@@ -140,8 +140,8 @@ static void send_vote(struct raft_facts *facts, const struct raft_program_messag
 {
     const struct raft_message *meaning = &message->meaning;
     bool is_new = meaning->term > facts->term ||
-                  (meaning->term == facts->term && facts->role == RAFT_ROLE_FOLLOWER &&
-                   facts->vote == 0 && facts->leader == 0);
+                  (meaning->term == facts->term && facts->role != RAFT_ROLE_LEADER &&
+                   facts->vote == 0 && facts->leader == 0); /* A probe may have shown the role. */
     if (meaning->vote.pre) {
         return;
     }

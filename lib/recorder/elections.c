@@ -260,10 +260,20 @@ static void take_timeout(struct raft_elections *elections, const struct raft_shm
     elections->has_timeout = true;
 }
 
+/* Returns the newest candidacy of a node, unless the node has shown a later term. The beginning of
+ * its present candidacy was then not seen. */
+static struct raft_candidacy *find_present(struct raft_elections *elections, raft_id id)
+{
+    struct raft_candidacy *last = find_last(elections, id);
+    return last != NULL && last->term >= node_of(elections, id)->term ? last : NULL;
+}
+
 static void take_trace(struct raft_elections *elections, const struct raft_shm_event *event,
                        uint64_t time)
 {
-    struct raft_candidacy *own = find_last(elections, event->node);
+    struct raft_candidacy *own = event->a == RAFT_TRACE_VOTE_DENIED /* It raises the term. */
+                                     ? find_last(elections, event->node)
+                                     : find_present(elections, event->node);
     struct raft_ending ending = {.kind = RAFT_ENDING_STEPPED_DOWN,
                                  .reason = (enum raft_step_down_reason)event->c};
     switch (event->a) {

@@ -122,6 +122,16 @@ void raft_facts_outdate(struct raft_recording *recording, raft_id id)
     }
 }
 
+void raft_facts_expire(struct raft_recording *recording, uint64_t time)
+{
+    enum raft_fact_kind kind = recording->facts.list[0].kind;
+    bool is_timed = kind == RAFT_FACT_PROCESS || kind == RAFT_FACT_NETWORK ||
+                    kind == RAFT_FACT_ROLE || kind == RAFT_FACT_PROBED;
+    if (is_timed && !recording->is_simulated && time > recording->facts_begin + PROBED_NS) {
+        raft_facts_describe(recording, recording->facts_end);
+    }
+}
+
 /* Do the sentence and the reason of the last fact fit this one too? */
 static bool joins_last(const struct raft_recording *recording, const struct raft_fact *fact)
 {

@@ -224,6 +224,7 @@ static void drop_older_half(struct raft_recording *recording)
 void raft_recording_advance(struct raft_recording *recording, uint64_t time)
 {
     recording->begin = recording->begin == 0 ? time : recording->begin;
+    raft_facts_expire(recording, time);
     recording->now = time > recording->now ? time : recording->now;
     if (recording->steps > STEPS_MAX || (recording->count > CHANGES_MAX && recording->steps > 1)) {
         drop_older_half(recording);

@@ -277,6 +277,8 @@ void raft_facts_record(struct raft_recording *recording, const struct raft_fact 
 /* Role, term or log of a node change without a fact: ends a step whose picture needs the former
  * ones. */
 void raft_facts_outdate(struct raft_recording *recording, raft_id id);
+/* Ends a step of a real run that no fact at this time could join, so that it keeps its own time. */
+void raft_facts_expire(struct raft_recording *recording, uint64_t time);
 /* Ends the present step before this place. */
 void raft_facts_describe(struct raft_recording *recording, size_t place);
 /* Is the cluster too busy to tell each message? */

@@ -327,15 +327,44 @@ static uint32_t find_overwritten(const struct raft_recording_table *table)
            (table->events_cursor.lost > 0 ? RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM : 0);
 }
 
+/* Has the recording got a record from the ring of this node, or will it get one? */
+static bool has_records(struct raft_recording_table *table, raft_id id)
+{
+    bool is_found = raft_scene_find(&table->recording->present, id) != NULL &&
+                    raft_recording_seat(table->recording, id)->record > 0;
+    for (size_t i = 0; i < table->messages.count && !is_found; i++) {
+        is_found = table->messages.list[i].node == id;
+    }
+    return is_found;
+}
+
+/* Nothing is known of a process that has not reported yet. That says nothing about the kind of the
+ * node, nor about what an earlier process of one of our nodes has reported. */
+static uint32_t find_blank(struct raft_recording_table *table, const struct raft_view *view,
+                           raft_id id)
+{
+    bool is_polled = false;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        is_polled |= raft_view_is_polled(&view->nodes[i]);
+    }
+    if (raft_view_can(view, RAFT_CAN_MANAGE) && has_records(table, id)) {
+        return 0;
+    }
+    return RAFT_KNOWN_ALL | (is_polled ? RAFT_SHM_POLLED : 0);
+}
+
 static void take_unknown(struct raft_recording_table *table, const struct raft_view *view)
 {
     uint32_t lost = find_overwritten(table);
     uint32_t of_any = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        uint32_t unknown = find_unknown(table, node->id, node->node.unknown);
+        bool is_blank = node->has_record ? node->node.unknown == RAFT_KNOWN_ALL
+                                         : node->service.incarnation != 0;
+        uint32_t last = is_blank ? find_blank(table, view, node->id) : node->node.unknown;
+        uint32_t unknown = find_unknown(table, node->id, last);
         raft_recording_unknown(table->recording, node->id, unknown | lost);
-        of_any |= unknown;
+        of_any |= is_blank && raft_view_can(view, RAFT_CAN_MANAGE) ? 0 : unknown;
     }
     /* A node that has left has no record. It was of the same kind as the others. */
     for (size_t i = 0; i < table->events_count && of_any != 0; i++) {

@@ -85,6 +85,19 @@ static void test_a_vote_that_does_not_count(void **state)
     raft_json_free(&json);
 }
 
+static void a_win_does_not_count_for_a_candidacy_of_an_earlier_term(void **state)
+{
+    struct raft_round round;
+    (void)state;
+    trace(1, RAFT_TRACE_ELECTION_STARTED, 0, 3, 10);
+    turn(1, RAFT_ROLE_CANDIDATE, 7, 20);
+    trace(1, RAFT_TRACE_VOTE_RECEIVED, 2, 2, 30);
+    trace(1, RAFT_TRACE_WON, 0, 2, 30);
+    raft_elections_round(&report.elections, 3, 3, &round);
+    assert_int_equal(round.result, RAFT_RESULT_LOST);
+    assert_null(raft_elections_answer(round.list[0], 2, false));
+}
+
 /* Each round of pre-votes counts anew. */
 static void test_rounds_of_pre_votes(void **state)
 {
@@ -239,6 +252,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_long_run_keeps_its_newest_elections),
         cmocka_unit_test_setup_teardown(test_a_vote_that_does_not_count, begin, finish),
+        cmocka_unit_test_setup_teardown(a_win_does_not_count_for_a_candidacy_of_an_earlier_term,
+                                        begin, finish),
         cmocka_unit_test_setup_teardown(test_rounds_of_pre_votes, begin, finish),
         cmocka_unit_test_setup_teardown(test_main_events_stay, begin, finish),
         cmocka_unit_test_setup_teardown(test_too_few_nodes, begin, finish),

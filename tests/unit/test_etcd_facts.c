@@ -30,7 +30,18 @@ static struct {
     int64_t sent[6]; /* by peer: the id of the newest message */
     char verdict[400];
     bool changes_members;
+    uint32_t traces[256];
 } node;
+
+static void note_trace(void *context, enum raft_trace_code code, raft_id peer, uint64_t a,
+                       uint64_t b)
+{
+    (void)context;
+    (void)peer;
+    (void)a;
+    (void)b;
+    node.traces[code]++;
+}
 
 static void note_verdict(void *context, const struct raft_program_verdict *verdict,
                          const char *text)
@@ -42,13 +53,16 @@ static void note_verdict(void *context, const struct raft_program_verdict *verdi
 
 static int begin(void **state)
 {
+    static struct raft_node_observer observer = {.trace = note_trace};
     const struct raft_facts_options options = {
+        .observer = &observer,
         .self = 1,
         .config = {.count = 5, .members = {{1, 1}, {2, 1}, {3, 1}, {4, 1}, {5, 1}}},
         .broken = note_verdict};
     (void)state;
     node.facts = raft_facts_create(&options);
     node.verdict[0] = 0;
+    memset(node.traces, 0, sizeof node.traces);
     raft_facts_restart(node.facts, &(struct raft_program_promise){.term = 0}, 0);
     return 0;
 }
@@ -147,6 +161,22 @@ static void a_pre_vote_is_no_vote(void **state)
     assert_non_null(strstr(node.verdict, "n1 voted twice in term 2"));
 }
 
+static void an_election_is_traced_if_a_probe_is_ahead_of_its_messages(void **state)
+{
+    (void)state;
+    assert_true(raft_etcd_follow(node.facts, RAFT_ROLE_CANDIDATE, 2, true));
+    for (raft_id peer = 2; peer <= 3; peer++) {
+        SENDS(peer, VOTE, .term = 2, .index = 5, .log_term = 1);
+        GETS(peer, VOTE_RESP, .term = 2);
+    }
+    assert_true(raft_etcd_follow(node.facts, RAFT_ROLE_LEADER, 2, true));
+    SENDS(2, APP, .term = 2, .index = 5, .log_term = 1, .commit = 5, .entry_term = 2);
+    assert_int_equal(node.traces[RAFT_TRACE_ELECTION_STARTED], 1);
+    assert_int_equal(node.traces[RAFT_TRACE_WON], 1);
+    assert_int_equal(read_status().core.votes, 3);
+    assert_string_equal(node.verdict, "");
+}
+
 static void a_leader_steps_down_without_a_new_term(void **state)
 {
     (void)state;
@@ -221,6 +251,7 @@ int main(void)
         TEST(the_founding_entries_need_no_majority),
         TEST(the_reply_to_a_heartbeat_acknowledges_no_entry),
         TEST(a_pre_vote_is_no_vote),
+        TEST(an_election_is_traced_if_a_probe_is_ahead_of_its_messages),
         TEST(a_leader_steps_down_without_a_new_term),
         TEST(replies_find_their_appends_in_order),
         TEST(the_reply_to_an_old_leader_accepts_nothing),

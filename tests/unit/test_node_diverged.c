@@ -15,9 +15,9 @@ static void note_status(void *context, enum raft_reply_status status, raft_index
 
 static void make_odd(struct fixture *f)
 {
-    raft_node_compare_own(raft_native_of(f->node),
-                          &(struct raft_node_difference){.node = 1, .differs = 1});
-    raft_node_compare_apply(raft_native_of(f->node));
+    raft_node_compare_note_diverged(raft_native_of(f->node),
+                                    &(struct raft_node_difference){.node = 1, .differs = 1});
+    raft_node_compare_update_core(raft_native_of(f->node));
 }
 
 static void it_serves_no_snapshot(void **state)

@@ -6,11 +6,13 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 
 #include "raft/effect.h"
-#include "recorder/recording.h"
+#include "recorder/recording_table.h"
 
 #define MS UINT64_C(1000000)
 
@@ -51,10 +53,58 @@ static void a_step_joins_the_events_within_50_ms_of_its_first_one(void **state)
     }
 }
 
+static void assert_has(const struct raft_recording *recording, const char *wanted)
+{
+    struct raft_json *json = raft_recording_json(recording, "", NULL, SIZE_MAX);
+    char *text = raft_json_text(json);
+    if (strstr(text, wanted) == NULL) {
+        fail_msg("%s is not in %s", wanted, text);
+    }
+    free(text);
+    raft_json_free(&json);
+}
+
+static void a_step_does_not_get_the_time_of_a_much_later_change(void **state)
+{
+    struct raft_recording *recording = raft_recording_create(false);
+    struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_PROCESS, .node = 1, .a = RAFT_SHM_PROCESS_UP};
+    const struct raft_message vote = {.type = RAFT_MESSAGE_VOTE, .from = 1, .to = 1, .term = 1};
+    (void)state;
+    raft_recording_event(recording, &event, MS);
+    event.a = RAFT_SHM_PROCESS_PAUSED;
+    raft_recording_event(recording, &event, 2001 * MS);
+    raft_recording_message(recording, true, &vote, 9001 * MS);
+    raft_recording_end(recording, 9001 * MS);
+    assert_has(recording, "[2000.0,\"say\",\"n1 is paused.");
+    raft_recording_free(&recording);
+}
+
+static void the_log_of_a_node_without_a_record_is_not_called_empty(void **state)
+{
+    static struct raft_view view = {.nodes_count = 2};
+    struct raft_shm *shm = raft_shm_private(2);
+    struct raft_recording_table table;
+    (void)state;
+    raft_recording_table_begin(&table, shm, &view);
+    for (uint32_t i = 0; i < 2; i++) {
+        struct raft_shm_event event = {
+            .type = RAFT_SHM_EVENT_PROCESS, .node = i + 1, .a = RAFT_SHM_PROCESS_STARTING};
+        view.nodes[i] = (struct raft_view_node){.id = i + 1, .slot = i, .service.incarnation = 7};
+        (void)raft_shm_event_write(shm, i, &event);
+    }
+    raft_recording_table_read(&table, &view, true);
+    assert_has(table.recording, "\"2 nodes start.\"");
+    raft_recording_table_free(&table);
+    raft_shm_close(&shm);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_step_joins_the_events_within_50_ms_of_its_first_one),
+        cmocka_unit_test(a_step_does_not_get_the_time_of_a_much_later_change),
+        cmocka_unit_test(the_log_of_a_node_without_a_record_is_not_called_empty),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

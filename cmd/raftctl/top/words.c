@@ -30,7 +30,9 @@ const char *top_words_role(const struct raft_view_node *node)
         return raft_shm_process_name(node->process);
     }
     if (state == RAFT_TIMELINE_FOLLOWER && !raft_view_is_voter(node)) {
-        return node->member != 0 ? raft_view_member_name(node->member) : "no member";
+        return node->member != 0           ? raft_view_member_name(node->member)
+               : raft_view_is_polled(node) ? "no vote"
+                                           : "no member";
     }
     return state == RAFT_TIMELINE_PRE_VOTE ? "pre-candidate" : top_roles[state].name;
 }
