@@ -13,6 +13,7 @@
 
 #include "base/assert.h"
 #include "base/file.h"
+#include "base/random.h"
 #include "base/text.h"
 #include "serializer/base64.h"
 #include "spec/program.h"
@@ -41,12 +42,13 @@ enum word {
     KEY64 = KEY + CLIENT_TEXTS,
     BODY = KEY64 + CLIENT_TEXTS,
     BYTES,
+    RANDOM,
     NO_WORD
 };
 static const char *const names[NO_WORD] = {"port",  "port2", "port3", "port4", "port5",  "port6",
                                            "id",    "index", "count", "host",  "folder", "all",
                                            "peers", "key",   "value", "old",   "key64",  "value64",
-                                           "old64", "body",  "bytes"};
+                                           "old64", "body",  "bytes", "random"};
 
 /* How the bytes of a client are written. */
 enum escape {
@@ -60,6 +62,7 @@ struct filling {
     const struct raft_recipe_words *words;
     enum escape escape;
     struct raft_span body; /* for {body} and {bytes} */
+    uint64_t random;       /* the same in all of one request */
     const char *refused;   /* the word that could not be written; NULL = none */
 };
 
@@ -248,6 +251,8 @@ static char *fill(struct filling *filling, const char *text, size_t *bytes)
             write_list(out, words, word == ALL);
         } else if (word == BYTES) {
             fprintf(out, "%zu", filling->body.bytes);
+        } else if (word == RANDOM) {
+            fprintf(out, "%016llx", (unsigned long long)filling->random);
         } else if (word == BODY) {
             (void)write_value(out, filling->body, RAW, false); /* RAW refuses nothing. */
         } else {
@@ -338,6 +343,7 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
     }
     if (step->send[0] != 0) {
         char *body = request->data;
+        filling.random = raft_random_system();
         filling.body = (struct raft_span){body, request->data_bytes};
         filling.escape = choose_escape(step->send, false, false);
         request->data = fill(&filling, step->send, &request->data_bytes);

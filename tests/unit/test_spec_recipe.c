@@ -146,6 +146,17 @@ static void the_text_of_a_client_stays_one_value(void **state)
     }
 }
 
+static void a_request_has_one_random_word_and_the_next_has_another(void **state)
+{
+    static const char step[] = "tcp: '{port}', send: '{random} {random} {value}'";
+    char first[64];
+    (void)state;
+    snprintf(first, sizeof first, "%s", put(step, "v"));
+    assert_int_equal(strspn(first + 1, "0123456789abcdef"), 16);
+    assert_memory_equal(first + 1, first + 18, 16);
+    assert_string_not_equal(put(step, "v"), first);
+}
+
 static void a_start_writes_missing_files_and_makes_the_command(void **state)
 {
     char folder[] = "/tmp/test recipe.XXXXXX";
@@ -276,6 +287,7 @@ int main(void)
         cmocka_unit_test(words_are_replaced_and_other_braces_stay),
         cmocka_unit_test(only_a_command_with_port_makes_a_recipe),
         cmocka_unit_test(the_text_of_a_client_stays_one_value),
+        cmocka_unit_test(a_request_has_one_random_word_and_the_next_has_another),
         cmocka_unit_test(a_start_writes_missing_files_and_makes_the_command),
         cmocka_unit_test(ports_are_given_or_chosen),
         cmocka_unit_test(the_way_of_saving_does_not_change_a_recipe),
