@@ -23,7 +23,9 @@
 #include "shm/cause.h"
 #include "shm/event_text.h"
 
-enum { LATE_MS = 250 }; /* The probes overrule the messages when they have differed so long. */
+/* The probes overrule the messages when they have differed so long. A reading may be old, but a
+ * higher term cannot be: then only the messages of the former term need time to arrive. */
+enum { LATE_MS = 250, HIGHER_TERM_MS = 50 };
 enum { LOOK_MS = 200 }; /* between two looks for the marker; each verdict looks too */
 
 struct wire_link {
@@ -315,6 +317,19 @@ uint32_t wire_tail(const struct raft_node *node, raft_index first, raft_index la
     return probes.has_wire_facts ? raft_adapter_tail(node, first, last, entries, entries_max) : 0;
 }
 
+/* Returns how long this reading must differ from the facts. A frozen program has finished its step,
+ * and all of its output is read. */
+static uint64_t find_patience(const struct raft_node_status *probed)
+{
+    struct raft_node_status shown;
+    uint32_t index = raft_probe_find(&probes.reading, RAFT_RECIPE_ROLE) % RAFT_RECIPE_STEPS_MAX;
+    if (adapter_is_frozen() && probes.recipe.probes[index].source == RAFT_RECIPE_FILE) {
+        return 0;
+    }
+    raft_facts_status(adapter.common.facts, &shown);
+    return probed->core.term > shown.core.term ? HIGHER_TERM_MS : LATE_MS;
+}
+
 /* No message shows that a leader steps down, and a node without connections sends none. */
 void wire_poll(void)
 {
@@ -330,12 +345,17 @@ void wire_poll(void)
     }
     bool is_read =
         probes.has_wire_facts && (probed.unknown & (RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM)) == 0;
-    bool is_sure = wire.differs_ms != 0 && now >= wire.differs_ms + LATE_MS;
-    if (!is_read ||
-        raft_etcd_follow(adapter.common.facts, probed.core.role, probed.core.term, is_sure)) {
+    struct raft_facts *facts = adapter.common.facts;
+    if (!is_read || raft_etcd_follow(facts, probed.core.role, probed.core.term, false)) {
         wire.differs_ms = 0;
-    } else if (wire.differs_ms == 0) {
-        wire.differs_ms = now;
+        return;
+    }
+    wire.differs_ms = wire.differs_ms != 0 ? wire.differs_ms : now;
+    uint64_t sure_ms = wire.differs_ms + find_patience(&probed);
+    if (now < sure_ms) {
+        raft_probe_wake(probes.asker, (uint32_t)(sure_ms - now));
+    } else if (raft_etcd_follow(facts, probed.core.role, probed.core.term, true)) {
+        wire.differs_ms = 0;
     }
 }
 

@@ -54,8 +54,8 @@
  * "out", "peer": null = a client, "type", "arrived", "kept": by a breakpoint that holds, "text",
  * "content_at" (gate/gate.h)}]}. step {"input": "any" | "write" | "message" | "request" | "timer"}
  * processes one input, and a timer sets the cluster's clock forward to its time; the answer is
- * {"input": {"kind", "text", "content"}, "changes": [{"field", "from", "to"}], "sent": [text]}. If
- * no such input waits, it fails with exit 1.
+ * {"input": {"kind", "text", "content"}, "changes": [{"field", "from", "to"}], "sent": [text]}. A
+ * change has "was_unknown": true if "from" means nothing. If no such input waits, it exits with 1.
  *
  * pass {"id", "fate": "deliver" | "drop" | "copy": deliver it and keep it} does the same with
  * one held message, in any order; exit 4 = there is none with this id. poke {"term", "vote": 0 =

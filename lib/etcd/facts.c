@@ -60,7 +60,10 @@ bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term t
     }
     facts->known =
         (facts->known | state) & (term > facts->term ? ~(uint32_t)RAFT_KNOWN_VOTE : UINT32_MAX);
-    if (role == RAFT_ROLE_LEADER && facts->role == RAFT_ROLE_CANDIDATE && term == facts->term) {
+    if (role == RAFT_ROLE_CANDIDATE && term > facts->term) { /* It may reach nobody to ask. */
+        NOTIFY(facts, trace, RAFT_TRACE_ELECTION_STARTED, 0, term, 0);
+    } else if (role == RAFT_ROLE_LEADER && facts->role == RAFT_ROLE_CANDIDATE &&
+               term == facts->term) {
         uint32_t votes = (uint32_t)__builtin_popcountll(facts->votes);
         uint32_t voters = facts->options.config.count;
         NOTIFY(facts, trace, RAFT_TRACE_WON, 0, votes > voters / 2 ? votes : 0, voters);

@@ -141,13 +141,16 @@ static void send_vote(struct raft_facts *facts, const struct raft_program_messag
     const struct raft_message *meaning = &message->meaning;
     bool is_new = meaning->term > facts->term ||
                   (meaning->term == facts->term && facts->role != RAFT_ROLE_LEADER &&
-                   facts->vote == 0 && facts->leader == 0); /* A probe may have shown the role. */
+                   facts->vote == 0 && facts->leader == 0);
     if (meaning->vote.pre) {
         return;
     }
     raft_rules_campaign(facts, message);
     if (is_new) {
-        NOTIFY(facts, trace, RAFT_TRACE_ELECTION_STARTED, 0, meaning->term, 0);
+        /* A probe may have shown this candidacy already. */
+        if (meaning->term > facts->term || facts->role != RAFT_ROLE_CANDIDATE) {
+            NOTIFY(facts, trace, RAFT_TRACE_ELECTION_STARTED, 0, meaning->term, 0);
+        }
         if (raft_facts_has_last(message->missing)) {
             facts->shown_last = meaning->term;
             raft_facts_take_claim(

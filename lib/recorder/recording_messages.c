@@ -89,10 +89,11 @@ static void follow_log(struct raft_recording *recording, const struct raft_messa
         (is_end && node->role != RAFT_SCENE_CANDIDATE)) {
         return;
     }
-    if (is_end && shown.index == node->log.last + 1) {
+    bool may_be_length = is_end && !recording->has_exact_votes;
+    if (may_be_length && shown.index == node->log.last + 1) {
         return;
     }
-    if (is_end && shown.index > node->log.last) {
+    if (may_be_length && shown.index > node->log.last) {
         shown = (struct raft_last){shown.index - 1, 0};
     }
     const struct raft_recording_change change = {

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "control/control.h"
+#include "raft/known.h"
 
 static void note_message(void *context, bool outgoing, const struct raft_message *message)
 {
@@ -46,37 +47,20 @@ struct raft_step *raft_step_begin(struct raft_server *server)
     return step;
 }
 
-static void add_change(struct raft_json *changes, const char *field, uint64_t from, uint64_t to)
+static void add_value(struct raft_json *change, const char *key, uint32_t field, uint64_t value)
 {
-    if (from != to) {
-        struct raft_json *change = raft_json_add_object(changes, NULL);
-        raft_json_add_string(change, "field", field);
-        raft_json_add_count(change, "from", from);
-        raft_json_add_count(change, "to", to);
+    if (field == RAFT_KNOWN_ROLE) {
+        raft_json_add_string(change, key, raft_role_name((enum raft_role)value));
+    } else if (field == RAFT_KNOWN_SUBSTATE) {
+        raft_json_add_string(change, key, raft_substate_name((enum raft_substate)value));
+    } else if (field == RAFT_KNOWN_VOTE || field == RAFT_KNOWN_LEADER) {
+        raft_json_add_id(change, key, 'n', (raft_id)value);
+    } else {
+        raft_json_add_count(change, key, value);
     }
 }
 
-static void add_changed_name(struct raft_json *changes, const char *field, const char *from,
-                             const char *to)
-{
-    if (strcmp(from, to) != 0) {
-        struct raft_json *change = raft_json_add_object(changes, NULL);
-        raft_json_add_string(change, "field", field);
-        raft_json_add_string(change, "from", from);
-        raft_json_add_string(change, "to", to);
-    }
-}
-
-static void add_changed_node(struct raft_json *changes, const char *field, raft_id from, raft_id to)
-{
-    if (from != to) {
-        struct raft_json *change = raft_json_add_object(changes, NULL);
-        raft_json_add_string(change, "field", field);
-        raft_json_add_id(change, "from", 'n', from);
-        raft_json_add_id(change, "to", 'n', to);
-    }
-}
-
+/* Lists the fields that have changed and are known after the step. */
 static struct raft_json *render_changes(const struct raft_step *step)
 {
     struct raft_json *changes = raft_json_array();
@@ -84,15 +68,32 @@ static struct raft_json *render_changes(const struct raft_step *step)
     raft_node_status(step->server->node, &now);
     const struct raft_status *from = &step->before.core;
     const struct raft_status *to = &now.core;
-    add_changed_name(changes, "role", raft_role_name(from->role), raft_role_name(to->role));
-    add_changed_name(changes, "substate", raft_substate_name(from->substate),
-                     raft_substate_name(to->substate));
-    add_change(changes, "term", from->term, to->term);
-    add_changed_node(changes, "vote", from->vote, to->vote);
-    add_changed_node(changes, "leader", from->leader, to->leader);
-    add_change(changes, "last", from->last, to->last);
-    add_change(changes, "commit", from->commit, to->commit);
-    add_change(changes, "applied", step->before.applied, now.applied);
+    const struct {
+        const char *name;
+        uint32_t field;
+        uint64_t from, to;
+    } rows[] = {
+        {"role", RAFT_KNOWN_ROLE, from->role, to->role},
+        {"substate", RAFT_KNOWN_SUBSTATE, from->substate, to->substate},
+        {"term", RAFT_KNOWN_TERM, from->term, to->term},
+        {"vote", RAFT_KNOWN_VOTE, from->vote, to->vote},
+        {"leader", RAFT_KNOWN_LEADER, from->leader, to->leader},
+        {"last", RAFT_KNOWN_LOG, from->last, to->last},
+        {"commit", RAFT_KNOWN_COMMIT, from->commit, to->commit},
+        {"applied", RAFT_KNOWN_APPLIED, step->before.applied, now.applied},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if (rows[i].from == rows[i].to || (now.unknown & rows[i].field) != 0) {
+            continue;
+        }
+        struct raft_json *change = raft_json_add_object(changes, NULL);
+        raft_json_add_string(change, "field", rows[i].name);
+        add_value(change, "from", rows[i].field, rows[i].from);
+        add_value(change, "to", rows[i].field, rows[i].to);
+        if ((step->before.unknown & rows[i].field) != 0) {
+            raft_json_add_bool(change, "was_unknown", true);
+        }
+    }
     return changes;
 }
 

@@ -146,3 +146,22 @@ up_with_failing_etcd() {
   run -1 grep 'According to the probes' before
   grep -Eq 'n. is a leader' after
 }
+
+@test "etcd: a node that reaches nobody is a candidate in each term, also step by step" {
+  cd "$BATS_TEST_TMPDIR"
+  raftctl kill all
+  raftctl down --wipe --yes
+  ETCD_PRE_VOTE=false cluster_up 3 --like etcd
+  raftctl kill n2 n3
+  term=$({ raftctl status --json || true; } | json '["term"]')
+  raftctl wait "term>=$((term + 3))" -t 60
+  raftctl freeze
+  raftctl report run.html
+  run -0 grep -Eo '"node",1,"[a-z]+",[0-9]+' run.html
+  assert_line "\"node\",1,\"candidate\",$((term + 2))"
+  refute_line "\"node\",1,\"follower\",$((term + 2))"
+  term=$(raftctl status n1 -o term || true)
+  run -0 raftctl step --until "term>$term"
+  assert_line "  term $term -> $((term + 1))"
+  refute_output --partial '-> none'
+}

@@ -92,7 +92,11 @@ void parked_print(const struct call *call, raft_id id, struct raft_json *answer)
     for (size_t i = 0; i < raft_json_count(changes); i++) {
         const struct raft_json *change = raft_json_at(changes, i);
         printf("  %s ", raft_json_string(change, "field", "?"));
-        print_value_of(change, "from");
+        if (raft_json_bool(change, "was_unknown", false)) {
+            printf("unknown");
+        } else {
+            print_value_of(change, "from");
+        }
         printf(" -> ");
         print_value_of(change, "to");
         printf("\n");
