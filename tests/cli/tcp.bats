@@ -55,9 +55,10 @@ teardown() { cluster_down; }
   run -0 raftctl wait converged
   run -0 raftctl link all loss=10% corrupt=10% delay=1ms
   for i in 1 2 3 4 5; do must_put "key$i" "$i"; done
+  while [ "$(raftctl inspect n1 --json | json '["shaped"]["corrupted"]')" = 0 ]; do must_put key0 0; done
   run -0 raftctl heal
   run -0 raftctl wait converged
-  run -0 --separate-stderr raftctl inspect leader --json
+  run -0 --separate-stderr raftctl inspect n1 --json
   assert_equal "$(json '["sent"] > 0 < value["received"], value["shaped"]["corrupted"] > 0' <<< "$output")" "(True, True)"
   raftctl break add before-process --type append --if 'commit>=1' --once
   raftctl put key 6 3>&- &
