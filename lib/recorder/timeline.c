@@ -230,15 +230,33 @@ static void take_process(struct raft_timeline *timeline, struct raft_timeline_no
     }
 }
 
+/* After a start, a node is assumed to follow until its first event. This takes that back. */
+static void forget_assumed_role(struct raft_timeline_node *node)
+{
+    if (last_state(node) == RAFT_TIMELINE_FOLLOWER &&
+        (node->count == 1 || node->spans[node->count - 2].state == RAFT_TIMELINE_DOWN)) {
+        node->spans[node->count - 1].state = RAFT_TIMELINE_UNKNOWN;
+    }
+}
+
+void raft_timeline_note_lost(struct raft_timeline *timeline, uint64_t lost)
+{
+    for (uint32_t i = 0; i < timeline->nodes_count && lost > 0 && timeline->is_complete; i++) {
+        if (last_term(&timeline->nodes[i]) == 0) {
+            forget_assumed_role(&timeline->nodes[i]);
+        }
+    }
+    timeline->is_complete = lost == 0;
+}
+
 /* A node whose role is unknown and that knows a leader follows it, or leads. */
 static void take_leader(struct raft_timeline *timeline, struct raft_timeline_node *node,
                         const struct raft_shm_event *event, uint64_t time)
 {
     enum raft_timeline_state state = last_state(node);
     node->lacks_role = event->b != 0 ? event->b == 1 : node->lacks_role;
-    if (event->b == 1 && state == RAFT_TIMELINE_FOLLOWER &&
-        (node->count == 1 || node->spans[node->count - 2].state == RAFT_TIMELINE_DOWN)) {
-        node->spans[node->count - 1].state = RAFT_TIMELINE_UNKNOWN; /* It was only assumed. */
+    if (event->b == 1) {
+        forget_assumed_role(node);
     }
     if (event->b != 0 && state != RAFT_TIMELINE_DOWN && state != RAFT_TIMELINE_PAUSED) {
         state = event->b == 1 ? RAFT_TIMELINE_UNKNOWN
@@ -390,7 +408,7 @@ void raft_timeline_read(struct raft_timeline *timeline, const struct raft_shm *s
     struct raft_shm_cursor cursor = {.next = 1};
     struct raft_shm_event event;
     while (raft_shm_event_next(shm, &cursor, &event)) {
-        timeline->is_complete = cursor.lost == 0;
+        raft_timeline_note_lost(timeline, cursor.lost);
         raft_timeline_event(timeline, &event, event.real);
     }
 }

@@ -91,6 +91,10 @@ uint64_t raft_timeline_order(const struct raft_timeline *timeline, uint64_t time
 void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_event *event,
                          uint64_t time);
 
+/* Call it before each event, with the number of those that were overwritten so far. The start of a
+ * node is in the supervisor's ring, so it can outlast the node's own first events. */
+void raft_timeline_note_lost(struct raft_timeline *timeline, uint64_t lost);
+
 /* Adds all events of a table, at their real times. */
 void raft_timeline_read(struct raft_timeline *timeline, const struct raft_shm *shm);
 

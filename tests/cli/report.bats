@@ -286,3 +286,15 @@ EOF
   raftctl report "$RAFTCTL_HOME/page.html"
   grep -q '"log",1,1,' "$RAFTCTL_HOME/page.html"
 }
+
+@test "a report and a timeline show no role for the time whose events are overwritten" {
+  cd "$BATS_TEST_TMPDIR"
+  printf '%s\n' 'name: default' 'nodes: 3' 'election_timeout_ms: 10' 'heartbeat_ms: 2' 'pre_vote: false' > c.yaml
+  raftctl up -f c.yaml -d --frozen
+  raftctl kill n2 n3
+  raftctl thaw
+  raftctl wait 'term>=300' -t 300
+  raftctl report r.html
+  assert_equal "$(data r.html '["nodes"][0]["spans"][0][1]')" candidate
+  assert_equal "$(raftctl timeline --json | json '["nodes"][0]["spans"][0]["state"]')" unknown
+}

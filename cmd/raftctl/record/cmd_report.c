@@ -47,7 +47,7 @@ static void read_cluster(struct call *call, struct report *report, struct raft_v
 {
     struct raft_shm_event event;
     while (raft_shm_event_next(call->shm, cursor, &event)) {
-        report->timeline.is_complete = cursor->lost == 0;
+        raft_timeline_note_lost(&report->timeline, cursor->lost);
         report_event(report, &event, event.real);
     }
     raft_view_checks_read(checks, call->shm);

@@ -55,7 +55,7 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
         note_freeze(model, event->a != 0, event->real);
     }
     uint64_t time = read_clock(model, event->real);
-    model->timeline.is_complete = model->lost == 0;
+    raft_timeline_note_lost(&model->timeline, model->lost);
     raft_timeline_event(&model->timeline, event, time);
     raft_elections_event(&model->elections, event, raft_timeline_order(&model->timeline, time));
     const struct raft_view_node *node = raft_view_find(&model->view, event->node);
