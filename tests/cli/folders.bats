@@ -163,6 +163,9 @@ rename() {
   assert_line --partial "the cluster belongs to root, although it is in $top of user 65534"
   raftctl -c "sudo-$BASHPID" down --wipe --yes
   assert_equal "$(stat -c %u "$top/.local" "$top/.local/state")" $'65534\n65534'
+  RAFTCTL_HOME=$BATS_TEST_TMPDIR/elsewhere run -0 raftctl up 1 -d --timing fast
+  RAFTCTL_HOME=$BATS_TEST_TMPDIR/elsewhere raftctl down --wipe --yes
+  refute_output --partial "belongs to root"
 }
 
 @test "a store of another user is named, and not taken for an empty one" {

@@ -4,6 +4,7 @@
  *
  *   clock_waits clock          prints what its clocks show for each line that it reads
  *   clock_waits real           waits in the ways that count real time, then sleeps a bit longer
+ *   clock_waits many           300 threads sleep for an hour; each then prints a name
  *   clock_waits SECONDS [WAY]  waits in each way, or in this one, and prints the name of each that
  *                              has ended; "early" if its clock shows less than that
  */
@@ -394,6 +395,18 @@ static void wait_in_real_time(void)
     puts("long");
 }
 
+static void wait_in_many_threads(void)
+{
+    pthread_t threads[300];
+    seconds = 3600;
+    for (size_t i = 0; i < sizeof threads / sizeof threads[0]; i++) {
+        pthread_create(&threads[i], NULL, run, (void *)&ways[0]);
+    }
+    for (size_t i = 0; i < sizeof threads / sizeof threads[0]; i++) {
+        pthread_join(threads[i], NULL);
+    }
+}
+
 int main(int count, char **words)
 {
     pthread_t threads[WAYS];
@@ -416,6 +429,10 @@ int main(int count, char **words)
     }
     if (count > 1 && strcmp(words[1], "real") == 0) {
         wait_in_real_time();
+        return 0;
+    }
+    if (count > 1 && strcmp(words[1], "many") == 0) {
+        wait_in_many_threads();
         return 0;
     }
     seconds = count > 1 ? (int)strtol(words[1], NULL, 10) : 1;

@@ -17,6 +17,27 @@ static void a_truncated_body_is_malformed(void **state)
     }
 }
 
+/* The array is whole, but ends after fewer fields. Only messages and STATE packets may do that. */
+static void a_body_with_too_few_fields_is_malformed(void **state)
+{
+    (void)state;
+    uint8_t body[ROOM];
+    struct raft_packet got;
+    for (int kind = 0; kind < KINDS; kind++) {
+        enum raft_packet_kind of = make_sample(kind).kind;
+        size_t bytes = encode_sample(kind, body, ROOM);
+        if (of == RAFT_PACKET_MESSAGE || of == RAFT_PACKET_STATE) {
+            continue;
+        }
+        assert_int_equal(body[0] & 0xf0, 0x90); /* a fixarray */
+        while (body[0]-- > 0x90) {
+            for (size_t cut = 1; cut <= bytes; cut++) {
+                assert_int_equal(decode_as(kind, body, cut, &got), RAFT_MALFORMED);
+            }
+        }
+    }
+}
+
 static void trailing_bytes_are_malformed(void **state)
 {
     (void)state;
@@ -251,6 +272,7 @@ int main(void)
     };
     const struct CMUnitTest msgpack[] = {
         cmocka_unit_test(an_unknown_reply_status_is_malformed),
+        cmocka_unit_test(a_body_with_too_few_fields_is_malformed),
         cmocka_unit_test(huge_counts_allocate_nothing),
         cmocka_unit_test(impossible_values_are_malformed),
         cmocka_unit_test(integers_may_be_wider_than_needed),

@@ -108,10 +108,18 @@ static void each_error_has_its_exit_code(void **state)
     assert_int_equal(exit_of(RAFT_IO), 1);
 }
 
+static void an_exit_code_outside_the_table_is_a_signal_or_unknown(void **state)
+{
+    (void)state;
+    assert_string_equal(exit_text(128 + 9), "ended by a signal");
+    assert_string_equal(exit_text(99), "unknown");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_row_is_complete),
+        cmocka_unit_test(an_exit_code_outside_the_table_is_a_signal_or_unknown),
         cmocka_unit_test(options_do_not_clash),
         cmocka_unit_test(scripts_find_every_published_command),
         cmocka_unit_test(a_mistyped_command_finds_the_nearest_name),

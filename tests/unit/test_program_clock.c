@@ -99,6 +99,21 @@ static void waits_end_by_its_clock(void **state)
     stop(&run);
 }
 
+/* The timeouts of these threads need more than one page of memory. */
+static void many_threads_wait_by_its_clock(void **state)
+{
+    struct run run;
+    skip_without_clock();
+    start_waits(&run, *state, "many", 0);
+    expect_silence(&run);
+    set(&run, (HOUR - 1) * SECOND, 0);
+    expect_silence(&run);
+    set(&run, HOUR * SECOND, 0);
+    expect_names(&run, 300);
+    expect_end(&run, 0, 0);
+    stop(&run);
+}
+
 static int begin_servers(void **state)
 {
     (void)state;
@@ -423,6 +438,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WITH(waits_end_by_its_clock, "clock_waits"),
         WITH(waits_end_by_its_clock, "clock_waits_static"),
+        WITH(many_threads_wait_by_its_clock, "clock_waits"),
         WITH(all_ways_to_read_it_show_the_same, "clock_waits"),
         WITH(all_ways_to_read_it_show_the_same, "clock_waits_static"),
         WITH(processor_time_stops_with_it, "clock_waits"),

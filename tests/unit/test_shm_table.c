@@ -5,12 +5,14 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -255,6 +257,22 @@ static void test_names(void **state)
     assert_string_equal(raft_shm_event_type_name(RAFT_SHM_EVENT_COUNT), "unknown");
 }
 
+/* A write to a mapped file without space would end the process with SIGBUS. */
+static void test_a_table_without_space_is_refused(void **state)
+{
+    struct raft_shm *shm = NULL;
+    struct rlimit usual;
+    (void)state;
+    assert_int_equal(getrlimit(RLIMIT_FSIZE, &usual), 0);
+    assert_true(signal(SIGXFSZ, SIG_IGN) != SIG_ERR);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){4096, usual.rlim_max}), 0);
+    enum raft_error error = raft_shm_create(path, CLUSTER, &shm, message, sizeof message);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &usual), 0);
+    assert_int_not_equal(error, RAFT_OK);
+    assert_non_null(strstr(message, "File too large"));
+    assert_int_not_equal(access(path, F_OK), 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_directory, remove_directory)
@@ -271,6 +289,7 @@ int main(void)
         TEST(test_links_and_directories_are_refused),
         TEST(test_an_unusable_directory_is_named),
         TEST(test_a_private_table_needs_no_file),
+        TEST(test_a_table_without_space_is_refused),
         TEST(test_names),
     };
 #undef TEST
