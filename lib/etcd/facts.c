@@ -50,9 +50,6 @@ void raft_etcd_find_request(struct raft_facts *facts, struct raft_etcd_message *
 bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term term, bool is_sure)
 {
     const uint32_t state = RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM;
-    if (term == facts->term && role == RAFT_ROLE_CANDIDATE && facts->role != role) {
-        role = RAFT_ROLE_FOLLOWER; /* It asks for pre-votes. */
-    }
     bool is_known = (facts->known & state) == state;
     bool agrees = term < facts->term || (is_known && term == facts->term && role == facts->role);
     if (agrees || (is_known && !is_sure)) {
@@ -68,7 +65,12 @@ bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term t
         uint32_t voters = facts->options.config.count;
         NOTIFY(facts, trace, RAFT_TRACE_WON, 0, votes > voters / 2 ? votes : 0, voters);
     }
+    bool is_pre = role == RAFT_ROLE_CANDIDATE && term == facts->term; /* Its term has not risen. */
+    if (is_pre && facts->role == RAFT_ROLE_LEADER) {
+        raft_facts_set_role(facts, RAFT_ROLE_FOLLOWER);
+    }
     raft_facts_raise_term(facts, term, role);
+    facts->asks_pre_votes = is_pre;
     raft_facts_set_role(facts, role);
     facts->leader = role == RAFT_ROLE_LEADER ? facts->options.self : 0;
     raft_facts_report_leader(facts);
@@ -93,7 +95,12 @@ static bool take_special(struct raft_facts *facts, const struct raft_etcd_messag
         return meaning->term == facts->rules.led_term && facts->role != RAFT_ROLE_LEADER;
     }
     if (meaning->type == RAFT_MESSAGE_VOTE && meaning->vote.pre && is_sent) {
-        (void)raft_etcd_follow(facts, RAFT_ROLE_FOLLOWER, meaning->term - 1, true);
+        /* It does not lead. A probe tells that it campaigns: this message may be late. */
+        if (facts->role == RAFT_ROLE_CANDIDATE && facts->term == meaning->term - 1) {
+            facts->asks_pre_votes = true;
+        } else {
+            (void)raft_etcd_follow(facts, RAFT_ROLE_FOLLOWER, meaning->term - 1, true);
+        }
     }
     if (meaning->type != RAFT_MESSAGE_APPEND_REPLY) {
         return meaning->type == RAFT_MESSAGE_VOTE         ? meaning->vote.pre

@@ -81,6 +81,7 @@ void raft_facts_raise_term(struct raft_facts *facts, raft_term term, enum raft_r
     facts->term = term;
     facts->vote = 0;
     facts->votes = 0;
+    facts->asks_pre_votes = false;
     facts->rules.success.index = 0;
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         struct raft_program_peer *peer = &facts->peers[i];

@@ -65,7 +65,7 @@ static enum raft_substate find_substate(const struct raft_facts *facts)
         return RAFT_SUBSTATE_SENT_HEARTBEAT;
     }
     if (facts->role == RAFT_ROLE_CANDIDATE) {
-        return RAFT_SUBSTATE_VOTING;
+        return facts->asks_pre_votes ? RAFT_SUBSTATE_PRE_VOTE : RAFT_SUBSTATE_VOTING;
     }
     return facts->leader == 0 ? RAFT_SUBSTATE_STARTING : facts->following;
 }
@@ -145,8 +145,8 @@ void raft_facts_status(const struct raft_facts *facts, struct raft_node_status *
     core->durable = core->last;
     (void)raft_program_log_term(log, core->last, &core->last_term);
     core->heard = facts->role == RAFT_ROLE_LEADER ? facts->now : facts->heard;
-    core->votes = (uint32_t)__builtin_popcountll(facts->votes);
-    core->votes_granted = facts->votes;
+    core->votes_granted = core->substate == RAFT_SUBSTATE_PRE_VOTE ? 0 : facts->votes;
+    core->votes = (uint32_t)__builtin_popcountll(core->votes_granted);
     core->config = facts->options.config;
     core->config_committed = true;
     if (facts->role == RAFT_ROLE_LEADER) {

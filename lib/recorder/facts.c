@@ -126,6 +126,7 @@ void raft_facts_expire(struct raft_recording *recording, uint64_t time)
 {
     enum raft_fact_kind kind = recording->facts.list[0].kind;
     bool is_timed = kind == RAFT_FACT_PROCESS || kind == RAFT_FACT_NETWORK ||
+                    kind == RAFT_FACT_ASK || kind == RAFT_FACT_WON || kind == RAFT_FACT_LEAVE ||
                     kind == RAFT_FACT_ROLE || kind == RAFT_FACT_PROBED;
     /* The first step waits for the logs that the nodes load, if these are seen. */
     is_timed |= kind == RAFT_FACT_START && !raft_scene_is_seen(&recording->present.nodes[0]);

@@ -193,22 +193,28 @@ static uint64_t find_change(const struct raft_timeline *timeline, const struct r
     return next;
 }
 
-/* Tells if too few nodes ran for a good part of the gap. */
+/* Tells if too few nodes ran for a good part of the gap. Names the number that lasted longest. */
 static void explain_few(const struct raft_leaderless_run *run, uint32_t voters,
                         struct raft_leaderless *gap)
 {
-    uint32_t fewest = voters;
+    uint64_t times[RAFT_NODES_MAX + 1] = {0}; /* by the number of nodes, if that is too low */
+    uint32_t usual = 0;
     uint64_t sum = 0;
+    bool has_none = false;
     for (uint64_t at = gap->begin; at < gap->end;) {
         uint64_t next = find_change(run->timeline, gap, at);
         uint32_t running = count_running(run->timeline, run->view, at);
-        sum += running <= voters / 2 ? next - at : 0;
-        fewest = running < fewest ? running : fewest;
+        if (running <= voters / 2) {
+            sum += next - at;
+            times[running] += next - at;
+            usual = times[running] > times[usual] ? running : usual;
+        }
+        has_none |= running == 0;
         at = next;
     }
-    bool is_start = gap->begin == run->timeline->begin && fewest == 0;
+    bool is_start = gap->begin == run->timeline->begin && has_none;
     if (sum * SHARE >= gap->end - gap->begin && !is_start) {
-        add_reason(gap, "%u of %u %s were up, a quorum is %u%s.", fewest, voters,
+        add_reason(gap, "%u of %u %s were up, a quorum is %u%s.", usual, voters,
                    run->view->nodes_count != voters ? "voters" : "nodes", voters / 2 + 1,
                    raft_view_premise(run->view));
     }
@@ -257,6 +263,25 @@ static void explain_faults(const struct raft_leaderless_run *run, uint32_t voter
     }
 }
 
+/* Leaves out the candidacies of a lost round that began outside the gap. A node that is cut off
+ * may use the same term at another time. */
+static void cut_to_gap(struct raft_round *round, const struct raft_leaderless *gap)
+{
+    uint32_t count = 0;
+    bool has_votes = false;
+    for (uint32_t i = 0; i < round->count; i++) {
+        const struct raft_candidacy *one = round->list[i];
+        if (one->begin >= gap->begin && one->begin < gap->end) {
+            round->list[count++] = one;
+            has_votes |= one->has_votes;
+        }
+    }
+    if (count < round->count) {
+        round->result = has_votes ? RAFT_RESULT_LOST : RAFT_RESULT_NOT_STARTED;
+    }
+    round->count = count;
+}
+
 /* Explains the first term that got no leader, and counts the others. One that did not begin, for
  * want of pre-votes, is told only if there is no other. */
 static void explain_elections(const struct raft_leaderless_run *run, struct raft_leaderless *gap)
@@ -272,6 +297,7 @@ static void explain_elections(const struct raft_leaderless_run *run, struct raft
         if (round.result == RAFT_RESULT_ELECTED || raft_timeline_leader(run->timeline, term) != 0) {
             continue;
         }
+        cut_to_gap(&round, gap);
         char *place = round.result != RAFT_RESULT_NOT_STARTED ? text : early;
         count += place == text ? 1 : 0;
         if (place[0] == '\0') {

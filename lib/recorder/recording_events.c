@@ -141,6 +141,9 @@ static void take_role(struct raft_recording *recording, const struct raft_shm_ev
         seat->leave = 0;
         seat->unelected = 0;
     } else if (role != RAFT_SCENE_CANDIDATE || seat->timeout.way == RAFT_FACT_UNSEEN) {
+        /* Only etcd shows a new candidate whose term has not risen without a timeout. */
+        seat->is_asking |= role == RAFT_SCENE_CANDIDATE && node->role == RAFT_SCENE_FOLLOWER &&
+                           recording->has_servers && term == node->term;
         set_role(recording, event->node, role, term); /* Else take_request() follows. */
     }
 }

@@ -201,9 +201,9 @@ struct raft_recording {
     bool is_whole;              /* it has the first event of the cluster */
     struct raft_config members; /* at the beginning; count 0 = all nodes vote */
     bool has_other_voters;      /* a server has shown some, at a time that is not exact */
-    bool has_exact_votes;       /* a request for votes has the last index, never the length */
-    bool is_cut;                /* the beginning was left out */
-    bool lacks_nodes;           /* the scene had no room for a node */
+    bool has_servers; /* the nodes are servers with ports, so messages are those of etcd */
+    bool is_cut;      /* the beginning was left out */
+    bool lacks_nodes; /* the scene had no room for a node */
     uint64_t begin;
     uint64_t now;
     raft_index config;            /* of the members in the present scene */

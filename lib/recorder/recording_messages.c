@@ -89,7 +89,7 @@ static void follow_log(struct raft_recording *recording, const struct raft_messa
         (is_end && node->role != RAFT_SCENE_CANDIDATE)) {
         return;
     }
-    bool may_be_length = is_end && !recording->has_exact_votes;
+    bool may_be_length = is_end && !recording->has_servers;
     if (may_be_length && shown.index == node->log.last + 1) {
         return;
     }

@@ -18,7 +18,7 @@ void raft_recording_table_begin(struct raft_recording_table *table, const struct
         .recording = raft_recording_create(false), .shm = shm, .events_cursor = {.next = 1}};
     table->recording->members = view->config;
     table->recording->config = view->config_index;
-    table->recording->has_exact_votes = !raft_view_can(view, RAFT_CAN_CUT); /* as etcd has */
+    table->recording->has_servers = !raft_view_can(view, RAFT_CAN_CUT);
     table->recording->past.assumes_voters = !raft_view_can(view, RAFT_CAN_SHOW_VOTERS);
 }
 

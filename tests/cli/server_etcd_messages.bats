@@ -165,3 +165,18 @@ up_with_failing_etcd() {
   assert_line "  term $term -> $((term + 1))"
   refute_output --partial '-> none'
 }
+
+@test "etcd: a node that asks for pre-votes is a candidate without a leader" {
+  raftctl kill all
+  raftctl down --wipe --yes
+  ETCD_PRE_VOTE=true cluster_up 3 --like etcd
+  must_put colour blue
+  node=$(raftctl status followers -o id | head -n 1)
+  raftctl partition "$node"
+  raftctl wait "state $node=candidate" -t 60
+  until [[ $(raftctl status "$node" -o substate) == pre_vote ]]; do poll_pause; done
+  run -1 raftctl assert converged
+  raftctl heal
+  raftctl wait converged -t 60
+  raftctl check
+}
