@@ -35,7 +35,14 @@ teardown() { cluster_down; }
   cluster_up 3
   run -0 raftctl kill n1,n2
   run -6 raftctl load --for 100ms
-  assert_output --partial 'nothing was written'
+  assert_output --regexp 'nothing was written|no write was acknowledged'
+}
+
+@test "load does not say that nothing was written if a write has no answer" {
+  cluster_up 3
+  raftctl freeze
+  run -6 raftctl load --for 100ms
+  assert_output --partial 'no write was acknowledged; 1 may have been applied'
 }
 
 # Takes messages of 40 kB as 120 clients. The cluster keeps 4 MiB of answers, and removes the sessions
@@ -61,7 +68,7 @@ EOF
 }
 
 @test "load goes on after it was stopped while many other clients wrote" {
-  cluster_up 3 --app queue --timing fast
+  cluster_up 3 --app queue --timing wan # A slow write must not end the leader.
   mkfifo "$CLUSTER_HOME/load"
   "$RAFTCTL_BIN" load --rate 1 > "$CLUSTER_HOME/load" 3>&- &
   load=$!

@@ -28,8 +28,8 @@ const struct command command_load = {
     .usage = "",
     .details = "One client writes the key \"load\", credits 1, or puts a message into the topic\n"
                "\"load\" and takes it again. It waits for each answer, so the rate can be lower\n"
-               "than wanted. Prints what happened in each second. Exit code 6: nothing was\n"
-               "written.",
+               "than wanted. Prints what happened in each second. Exit code 6: no write was\n"
+               "acknowledged; the message says if some may have been applied.",
     .options = load_options,
     .run = run_load,
 };
@@ -44,6 +44,7 @@ struct load_tally {
     uint64_t begun_us;
     uint64_t written;
     uint64_t failed;
+    uint64_t unknown; /* of those that have failed: they may have been applied */
     uint64_t slowest_us;
 };
 
@@ -64,6 +65,7 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
     bool is_done = answer.outcome == RAFT_CLIENT_OK;
     tally->written += is_done ? 1 : 0;
     tally->failed += is_done ? 0 : 1;
+    tally->unknown += answer.outcome == RAFT_CLIENT_UNKNOWN ? 1 : 0;
     tally->slowest_us = taken > tally->slowest_us ? taken : tally->slowest_us;
 }
 
@@ -75,19 +77,32 @@ static void print_tally(const struct call *call, const struct load_tally *tally)
         struct raft_json *json = new_object("raftctl.load/1", NULL);
         raft_json_add_count(json, "written", tally->written);
         raft_json_add_count(json, "failed", tally->failed);
+        raft_json_add_count(json, "unknown", tally->unknown);
         raft_json_add_number(json, "rate", rate);
         raft_json_add_number(json, "slowest_ms", (double)tally->slowest_us / 1000);
         print_object(json);
     } else if (!call->quiet) {
-        printf("%.0f/s  slowest %.1f ms  %" PRIu64 " failed\n", rate,
+        printf("%.0f/s  slowest %.1f ms  %" PRIu64 " failed", rate,
                (double)tally->slowest_us / 1000, tally->failed);
+        if (tally->unknown > 0) {
+            printf(" (%" PRIu64 " may have been applied)", tally->unknown);
+        }
+        printf("\n");
     }
     (void)fflush(stdout); /* A closed output ends the loop. */
 }
 
-/* Writes until the time is over or the reader of the output has left. Returns how many succeeded.
- */
-static uint64_t write_entries(const struct call *call, const struct asking *asking)
+/* Prints a tally, adds it to the sum, and begins the next one. */
+static void end_tally(const struct call *call, struct load_tally *tally, struct load_tally *sum)
+{
+    print_tally(call, tally);
+    sum->written += tally->written;
+    sum->unknown += tally->unknown;
+    *tally = (struct load_tally){.begun_us = read_us()};
+}
+
+/* Writes until the time is over or the reader of the output has left. Returns the sum. */
+static struct load_tally write_entries(const struct call *call, const struct asking *asking)
 {
     uint64_t period = SECOND_US / options_number(&call->options, "rate", RATE);
     uint64_t for_ms = options_number(&call->options, "for", 0);
@@ -96,7 +111,7 @@ static uint64_t write_entries(const struct call *call, const struct asking *aski
     struct load_tally tally = {.begun_us = next};
     struct pollfd reader = output_reader();
     uint64_t number = 0;
-    uint64_t sum = 0;
+    struct load_tally sum = {.written = 0};
     for (uint64_t now = next; now < end; now = read_us()) {
         uint64_t left_ms = next > now ? (next - now) / 1000 : 0;
         if (poll(&reader, 1, (int)left_ms) > 0) {
@@ -105,22 +120,25 @@ static uint64_t write_entries(const struct call *call, const struct asking *aski
         write_entry(call, asking, ++number, &tally);
         next = next + SECOND_US < now ? now : next + period; /* no burst after a stall */
         if (read_us() >= tally.begun_us + SECOND_US) {
-            sum += tally.written;
-            print_tally(call, &tally);
-            tally = (struct load_tally){.begun_us = read_us()};
+            end_tally(call, &tally, &sum);
         }
     }
     if (tally.written + tally.failed > 0) {
-        print_tally(call, &tally);
+        end_tally(call, &tally, &sum);
     }
-    return sum + tally.written;
+    return sum;
 }
 
 static int run_load(struct call *call)
 {
     struct asking asking;
     ask_open(call, true, &asking);
-    uint64_t written = write_entries(call, &asking);
+    const struct load_tally sum = write_entries(call, &asking);
     ask_close(&asking);
-    return written > 0 ? EXIT_DONE : complain(call, EXIT_NO_LEADER, "nothing was written");
+    if (sum.written == 0 && sum.unknown > 0) {
+        return complain(call, EXIT_NO_LEADER,
+                        "no write was acknowledged; %" PRIu64 " may have been applied",
+                        sum.unknown);
+    }
+    return sum.written > 0 ? EXIT_DONE : complain(call, EXIT_NO_LEADER, "nothing was written");
 }
