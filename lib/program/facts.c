@@ -147,11 +147,11 @@ static void send_vote(struct raft_facts *facts, const struct raft_program_messag
         return;
     }
     raft_rules_campaign(facts, message);
+    /* A probe may have shown this candidacy already. */
+    if (is_new && (meaning->term > facts->term || facts->role != RAFT_ROLE_CANDIDATE)) {
+        NOTIFY(facts, trace, RAFT_TRACE_ELECTION_STARTED, 0, meaning->term, 0);
+    }
     if (is_new) {
-        /* A probe may have shown this candidacy already. */
-        if (meaning->term > facts->term || facts->role != RAFT_ROLE_CANDIDATE) {
-            NOTIFY(facts, trace, RAFT_TRACE_ELECTION_STARTED, 0, meaning->term, 0);
-        }
         if (raft_facts_has_last(message->missing)) {
             facts->shown_last = meaning->term;
             raft_facts_take_claim(
