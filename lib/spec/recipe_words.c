@@ -323,6 +323,13 @@ static void fill_http(struct filling *filling, const char *line,
     request->target = fill(filling, url, &bytes);
 }
 
+/* NATS sends a reply to every connection that has subscribed to its subject. */
+static bool has_shared_reply(const struct raft_recipe_step *step)
+{
+    return strstr(step->send, "\r\nSUB ") != NULL && strstr(step->send, "\r\nPUB ") != NULL &&
+           strstr(step->send, "{random}") == NULL;
+}
+
 enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
                                     const struct raft_recipe_step *step,
                                     struct raft_recipe_request *request, char *message,
@@ -331,6 +338,14 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
     struct filling filling = {.words = words};
     bool is_http = step->source == RAFT_RECIPE_HTTP;
     memset(request, 0, sizeof *request);
+    if (has_shared_reply(step)) {
+        return raft_text_fail(
+            message, message_bytes, RAFT_INVALID,
+            "all requests of the recipe have one reply subject (line %u), so one could get the "
+            "answer to another: "
+            "put {random} into it, or take the installed recipe with up --fresh --like nats",
+            step->line);
+    }
     if (step->source == RAFT_RECIPE_COMMAND &&
         !fill_command(&filling, step->target, &request->command, message, message_bytes)) {
         return RAFT_INVALID;

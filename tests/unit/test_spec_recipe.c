@@ -136,6 +136,7 @@ static void the_text_of_a_client_stays_one_value(void **state)
         {"command: 'sh -c \"echo {value}\" {key}'", "a.1", "|sh|-c|echo a.1|k"},
         {"command: 'sh -c \"echo {value}\"'", "$(id)", "refused"},
         {"command: 'echo {value}'", "a b", "refused"},
+        {"tcp: '{port}', send: \"x\\r\\nSUB r 1\\r\\nPUB k r {value}\"", "a", "refused"},
         {"command: 'echo {value}'", "--help", "refused"},
         {"command: 'curl -d {value}'", "@secret", "refused"},
         {"command: 'cat data/{value}'", "../key", "refused"},
