@@ -45,6 +45,7 @@ static struct {
     bool is_plain;       /* new connections are not decoded */
     uint64_t id;         /* of the newest message */
     uint64_t differs_ms; /* since when probes and messages are seen to differ; 0 = they agree */
+    uint64_t closed_ms;  /* when a connection ended, if no message was sent since; else 0 */
     uint64_t looked_ms;  /* when a poll last looked for the marker */
     raft_index commit;   /* the highest one that was shown while messages gave the facts */
     uint32_t unknown;    /* of the node's last record from messages; 0 = there is none */
@@ -143,6 +144,7 @@ static void send_piece(void *context, struct raft_span bytes, struct raft_etcd_m
     if (message == NULL || !wire.is_running) {
         return;
     }
+    wire.closed_ms = 0;
     raft_etcd_address(message, adapter.common.id, link->peer, (int64_t)++wire.id, -1);
     raft_etcd_find_request(adapter.common.facts, message);
     tell(message);
@@ -257,6 +259,7 @@ static void close_link(void *state)
 {
     raft_etcd_flow_finish(&((struct wire_link *)state)->flow);
     free(state);
+    wire.closed_ms = wire.closed_ms != 0 ? wire.closed_ms : raft_clock_ms();
 }
 
 const struct raft_relay_decoder *wire_open(void)
@@ -330,6 +333,19 @@ static uint64_t find_patience(const struct raft_node_status *probed)
     return probed->core.term > shown.core.term ? HIGHER_TERM_MS : LATE_MS;
 }
 
+/* A leader that has lost all connections appends entries that no message shows. */
+static void check_silence(uint64_t now)
+{
+    if (wire.closed_ms == 0 || adapter_is_frozen()) {
+        return;
+    }
+    if (now < wire.closed_ms + LATE_MS) {
+        raft_probe_wake(probes.asker, (uint32_t)(wire.closed_ms + LATE_MS - now));
+    } else {
+        raft_etcd_note_silence(adapter.common.facts);
+    }
+}
+
 /* No message shows that a leader steps down, and a node without connections sends none. */
 void wire_poll(void)
 {
@@ -339,6 +355,7 @@ void wire_poll(void)
     }
     uint64_t now = raft_clock_ms();
     probes_status(&probed);
+    check_silence(now);
     if (now >= wire.looked_ms + LOOK_MS || adapter_is_frozen()) {
         wire.looked_ms = now;
         (void)check_rules_apply();

@@ -63,5 +63,8 @@ void raft_etcd_tell(struct raft_facts *facts, struct raft_etcd_message *message,
 /* Compares the facts with a role and a term from another source. Takes them if is_sure, or if no
  * message has shown any. Returns false if they still differ. An older term does not count. */
 bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term term, bool is_sure);
+/* The node sends nothing. If it leads, its log is unknown from here on, until an append shows it.
+ */
+void raft_etcd_note_silence(struct raft_facts *facts);
 
 #endif

@@ -77,6 +77,14 @@ bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term t
     return true;
 }
 
+void raft_etcd_note_silence(struct raft_facts *facts)
+{
+    if (facts->role == RAFT_ROLE_LEADER && (facts->known & RAFT_KNOWN_LOG) != 0) {
+        facts->known &= ~(uint32_t)RAFT_KNOWN_LOG;
+        NOTIFY(facts, commit, facts->commit, facts->commit); /* The status is published anew. */
+    }
+}
+
 /* Handles the messages that program/facts.h would misread. Returns false for all others. */
 static bool take_special(struct raft_facts *facts, const struct raft_etcd_message *message,
                          struct raft_program_peer *peer, bool is_sent)

@@ -180,3 +180,16 @@ up_with_failing_etcd() {
   raftctl wait converged -t 60
   raftctl check
 }
+
+@test "etcd: the log of a leader without connections is unknown" {
+  must_put colour blue
+  raftctl wait converged
+  raftctl freeze # The leader stays.
+  old=$(leader)
+  raftctl kill "!$old"
+  raftctl thaw
+  until [[ $(raftctl status "$old" -o log) == - ]]; do poll_pause; done
+  run -11 raftctl assert "last $old>=1000"
+  raftctl start all
+  until [[ $(raftctl status "$old" -o log) == *[0-9] ]]; do raftctl put colour green -t 1 || true; done
+}

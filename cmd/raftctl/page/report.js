@@ -122,7 +122,7 @@ function showSummary(spans) {
   else if (unknown.length > 0) add(parent, "p", `No check failed, but ${unknown.length} of ${data.checks.length} could not see all events.`);
   else if (unchecked.length > 0) add(parent, "p", `No check failed, but ${unchecked.length} of ${data.checks.length} were not checked.`);
   else if (data.checks.length > 0) add(parent, "p", `Safe: all ${data.checks.length} checks held.${idle > 0 ? ` ${idle} of them had nothing to compare.` : ""}`, "good");
-  const source = sourceOf(listStepsOfRun().at(-1)?.roles ?? []);
+  const source = sourceOf(listStepsOfRun().flatMap((step) => step.roles ?? []));
   if (source) add(parent, "p", `Roles, votes, logs and their times in this report are inferred from the ${source}. Indexes count from 1.`);
   add(parent, "p", describeLeaders(spans));
 }
