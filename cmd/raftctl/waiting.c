@@ -200,7 +200,10 @@ static int judge(struct wait_run *run)
     /* The end of a watcher says nothing about its host. */
     if (run->dead != 0 && waiting->deaths_matter && raft_view_can(view, RAFT_CAN_CONTROL)) {
         char text[64];
-        snprintf(text, sizeof text, "n%u died unexpectedly", run->dead);
+        const struct raft_view_node *dead = raft_view_find(view, run->dead);
+        bool is_break = dead != NULL && dead->node.exit_reason == RAFT_SHM_KILLED_BY_BREAK;
+        snprintf(text, sizeof text,
+                 is_break ? "n%u was killed by a breakpoint" : "n%u died unexpectedly", run->dead);
         return explain(run, EXIT_NODE_DIED, text);
     }
     if (waiting->quorum_matters && lost_quorum(run)) {

@@ -11,6 +11,7 @@
 #include "control/control.h"
 #include "raft/known.h"
 #include "server/internal.h"
+#include "shm/cause.h"
 
 enum { TEXT_BYTES_MAX = 96 };
 
@@ -27,15 +28,27 @@ static void add_errors(struct raft_json *self, struct raft_server *server)
     }
 }
 
-static void add_timers(struct raft_json *self, const struct raft_server *server, raft_time next)
+static void add_flag(struct raft_json *to, const char *key, bool is_known, bool value)
 {
+    if (is_known) {
+        raft_json_add_bool(to, key, value);
+    } else {
+        raft_json_add_null(to, key);
+    }
+}
+
+static void add_timers(struct raft_json *self, const struct raft_server *server,
+                       const struct raft_node_status *status)
+{
+    raft_time next = status->core.deadline;
+    double unit = (status->unknown & RAFT_KNOWN_TIMER) == 0 ? 1000 : NAN; /* NAN gives null. */
     const struct raft_options *core = &server->options.node.core;
     struct raft_json *timers = raft_json_add_object(self, "timers");
     bool is_known = next != 0 && next != UINT64_MAX;
     double left = ((double)next - (double)server->now) / 1000;
     raft_json_add_number(timers, "next_in_ms", is_known ? left : NAN);
-    raft_json_add_number(timers, "election_timeout_ms", (double)core->election_timeout / 1000);
-    raft_json_add_number(timers, "heartbeat_interval_ms", (double)core->heartbeat_interval / 1000);
+    raft_json_add_number(timers, "election_timeout_ms", (double)core->election_timeout / unit);
+    raft_json_add_number(timers, "heartbeat_interval_ms", (double)core->heartbeat_interval / unit);
 }
 
 /* Adds the facts that are not in the node's record of the status table (view/fields.c). */
@@ -43,27 +56,32 @@ static void add_self(struct raft_json *answer, struct raft_server *server,
                      const struct raft_node_status *status)
 {
     struct raft_comms_counters counters;
+    bool is_own = (status->unknown & RAFT_KNOWN_INVARIANTS) == 0; /* Others do not tell these. */
     struct raft_json *self = raft_json_add_object(answer, "self");
     raft_json_add_id(self, "transferee", 'n', status->core.transferee);
     raft_json_add_known(self, "applied_term", (status->unknown & RAFT_KNOWN_APPLIED) == 0,
                         (int64_t)status->applied_term);
-    raft_json_add_count(self, "uncommitted_bytes", status->core.uncommitted_bytes);
-    raft_json_add_count(self, "clients", status->clients);
+    raft_json_add_known(self, "uncommitted_bytes", is_own, (int64_t)status->core.uncommitted_bytes);
+    raft_json_add_known(self, "clients", is_own, (int64_t)status->clients);
     raft_json_add_count(self, "accepts_failed",
                         raft_server_control_accepts_failed(server->control));
     add_errors(self, server);
-    add_timers(self, server, status->core.deadline);
+    add_timers(self, server, status);
     struct raft_json *reads = raft_json_add_object(self, "reads");
-    raft_json_add_bool(reads, "by_lease", server->options.node.core.lease_reads);
-    raft_json_add_bool(reads, "lease", status->core.lease);
-    raft_json_add(self, "config", raft_server_render_config(server, &status->core));
+    add_flag(reads, "by_lease", is_own, server->options.node.core.lease_reads);
+    add_flag(reads, "lease", is_own, status->core.lease);
+    if ((status->unknown & RAFT_SHM_POLLED) == 0) {
+        raft_json_add(self, "config", raft_server_render_config(server, &status->core));
+    } else {
+        raft_json_add_null(self, "config");
+    }
     struct raft_json *log = raft_json_add_object(self, "log");
-    raft_json_add_count(log, "persists_pending", status->persists_pending);
-    raft_json_add_count(log, "tail_bytes", status->tail_bytes);
+    raft_json_add_known(log, "persists_pending", is_own, (int64_t)status->persists_pending);
+    raft_json_add_known(log, "tail_bytes", is_own, (int64_t)status->tail_bytes);
     struct raft_json *snapshot = raft_json_add_object(self, "snapshot");
-    raft_json_add_count(snapshot, "bytes", status->core.snapshot.bytes);
-    raft_json_add_bool(snapshot, "taking", status->taking_snapshot);
-    raft_json_add_count(snapshot, "fetched_bytes", status->fetched_bytes);
+    raft_json_add_known(snapshot, "bytes", is_own, (int64_t)status->core.snapshot.bytes);
+    add_flag(snapshot, "taking", is_own, status->taking_snapshot);
+    raft_json_add_known(snapshot, "fetched_bytes", is_own, (int64_t)status->fetched_bytes);
     struct raft_json *messages = raft_json_add_object(self, "messages");
     raft_comms_counters(server->comms, &counters);
     raft_json_add_count(messages, "bytes_sent", counters.bytes_sent);

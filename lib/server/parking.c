@@ -166,6 +166,8 @@ static void note_hit(void *context, const struct raft_hit *hit)
     }
     (void)raft_server_publish_event(&server->publisher, &event);
     if (hit->action == RAFT_BREAK_KILL) {
+        server->publisher.record.exit_reason = RAFT_SHM_KILLED_BY_BREAK;
+        raft_shm_node_write(server->options.shm, server->options.slot, &server->publisher.record);
         (void)kill(getpid(), SIGKILL); /* cannot fail */
     }
 }

@@ -56,6 +56,9 @@ static inline bool raft_shm_lacks_vote(const struct raft_shm_node *record)
 /* In the same mask: the rule `voters` gives no usable list. The configuration has all nodes. */
 #define RAFT_SHM_NO_VOTERS (UINT32_C(1) << 25)
 
+/* Special value of the field exit_reason: a breakpoint has killed the node with SIGKILL. */
+enum { RAFT_SHM_KILLED_BY_BREAK = 128 + 9 };
+
 enum { RAFT_SHM_CAUSE_TEXT = 192 };
 
 struct raft_shm_cause {

@@ -15,6 +15,7 @@
 #include "base/process.h"
 #include "base/random.h"
 #include "base/text.h"
+#include "shm/cause.h"
 #include "shm/limits.h"
 #include "supervisor/members.h"
 #include "supervisor/ports.h"
@@ -308,7 +309,9 @@ void raft_child_ready(struct raft_supervisor *supervisor, struct raft_child *chi
 static void find_reason(struct raft_supervisor *supervisor, struct raft_child *child)
 {
     struct raft_shm_node record;
-    bool is_known = raft_child_read(supervisor, child, &record) && record.exit_reason != 0;
+    bool has_record = raft_child_read(supervisor, child, &record);
+    child->is_killed_by_break = has_record && record.exit_reason == RAFT_SHM_KILLED_BY_BREAK;
+    bool is_known = has_record && record.exit_reason != 0 && !child->is_killed_by_break;
     if (!child->ours) {
         child->exit_code = is_known ? (int)record.exit_reason : -1;
     }
@@ -351,7 +354,10 @@ static void note_exit(struct raft_supervisor *supervisor, struct raft_child *chi
         bool is_failed_start = child->ready_since == 0 && child->exit_signal == 0;
         raft_child_exit_text(child, exit, sizeof exit);
         snprintf(text, sizeof text, "%s%s%s%s", exit, child->failure[0] != 0 ? ": " : "",
-                 child->failure, was_asked || is_failed_start ? "" : " (unexpected)");
+                 child->failure,
+                 child->is_killed_by_break      ? " (by a breakpoint)"
+                 : was_asked || is_failed_start ? ""
+                                                : " (unexpected)");
     }
     child->ended = raft_shm_wall(supervisor->shm);
     child->deadline = 0;

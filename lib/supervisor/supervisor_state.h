@@ -26,6 +26,7 @@ struct raft_child {
     uint32_t slot;
     enum raft_shm_process state;
     bool desired_up;
+    bool is_killed_by_break;     /* It still counts as a crash. */
     bool end_asked;              /* the coming exit was requested */
     bool ours;                   /* our child process: its exit status is known */
     struct raft_process process; /* descriptors of -1 = none */

@@ -125,7 +125,8 @@ void raft_field_add_peers(const struct raft_field_cell *cell)
         raft_json_add_string(peer, "state", has_match ? raft_progress_state_name(state) : NULL);
         raft_json_add_known(peer, "match", has_match, (int64_t)record->peers[i].match);
         raft_json_add_known(peer, "next", has_match, (int64_t)record->peers[i].next);
-        raft_json_add_integer(peer, "inflight", record->peers[i].inflight);
+        raft_json_add_known(peer, "inflight", raft_view_knows(cell->node, RAFT_KNOWN_INVARIANTS),
+                            record->peers[i].inflight);
         raft_json_add_known(peer, "heard_age_ms", heard != 0,
                             (int64_t)(cell->view->now - heard) / 1000);
         double rtt = (double)record->peers[i].rtt_us / 1000;

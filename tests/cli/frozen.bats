@@ -106,6 +106,7 @@ begin_put() {
   raftctl break add before-persist --node "$node" --then kill --count 1
   must_put colour blue
   wait_for "down $node"
+  raftctl wait event "$node process killed by signal 9 .by a breakpoint.$" --after 0 -t 60
   run -0 raftctl log "$node"
   refute_output --partial "put colour"
   raftctl start "$node"

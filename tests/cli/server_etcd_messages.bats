@@ -193,3 +193,10 @@ up_with_failing_etcd() {
   raftctl start all
   until [[ $(raftctl status "$old" -o log) == *[0-9] ]]; do raftctl put colour green -t 1 || true; done
 }
+
+@test "etcd: inspect shows no timers, snapshot or sessions, which raftctl does not see" {
+  run -0 raftctl inspect n1
+  for field in timers.heartbeat_interval_ms timers.election_timeout_ms snapshot.bytes snapshot.taking clients reads.lease; do
+    assert_line --regexp "^self.$field +-$"
+  done
+}

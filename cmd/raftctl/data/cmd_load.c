@@ -60,7 +60,8 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
         .app = call->view->cluster.app, .name = name, .value = ask_span(value)};
     struct raft_span command = workload_encode(&workload, number, buffer, sizeof buffer);
     uint64_t begun = read_us();
-    raft_client_call(asking->client, command, asking->first, asking->only, ANSWER_MS, &answer);
+    raft_id first = asking->first == 0 && number == 1 ? call->view->leader : asking->first;
+    raft_client_call(asking->client, command, first, asking->only, ANSWER_MS, &answer);
     uint64_t taken = read_us() - begun;
     bool is_done = answer.outcome == RAFT_CLIENT_OK;
     tally->written += is_done ? 1 : 0;
