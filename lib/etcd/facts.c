@@ -122,7 +122,8 @@ static bool take_special(struct raft_facts *facts, const struct raft_etcd_messag
     }
     peer->heard = facts->now;
     if (reply->ok && meaning->term == facts->term) { /* It counts also without its request. */
-        peer->match = peer->acked = MAX(peer->acked, reply->index);
+        peer->match = MAX(peer->match, reply->index);
+        peer->acked = MAX(peer->acked, reply->index); /* It also has the indexes of refusals. */
         peer->next = MAX(peer->next, peer->match + 1);
         facts->rules.has_acks = true;
         raft_rules_acknowledged(facts);

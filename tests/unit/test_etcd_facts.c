@@ -177,6 +177,17 @@ static void an_election_is_traced_if_a_probe_is_ahead_of_its_messages(void **sta
     assert_string_equal(node.verdict, "");
 }
 
+static void a_refused_index_is_no_match_index(void **state)
+{
+    (void)state;
+    win_term_2();
+    SENDS(2, APP, .term = 2, .index = 7, .log_term = 2, .commit = 5, .entry_term = 2);
+    GETS(2, APP_RESP, .term = 2, .index = 7, .reject = 1);
+    GETS(2, APP_RESP, .term = 2, .index = 6);
+    assert_int_equal(read_status().core.peers[0].id, 2);
+    assert_int_equal(read_status().core.peers[0].match, 6);
+}
+
 static void a_leader_steps_down_without_a_new_term(void **state)
 {
     (void)state;
@@ -252,6 +263,7 @@ int main(void)
         TEST(the_reply_to_a_heartbeat_acknowledges_no_entry),
         TEST(a_pre_vote_is_no_vote),
         TEST(an_election_is_traced_if_a_probe_is_ahead_of_its_messages),
+        TEST(a_refused_index_is_no_match_index),
         TEST(a_leader_steps_down_without_a_new_term),
         TEST(replies_find_their_appends_in_order),
         TEST(the_reply_to_an_old_leader_accepts_nothing),
