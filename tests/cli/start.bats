@@ -38,3 +38,11 @@ teardown() { cluster_down; }
   run -3 raftctl start n1
   run -4 raftctl -c nosuch start n1
 }
+
+@test "start and resume name the nodes that they have not changed apart" {
+  raftctl kill n3
+  run -0 raftctl start all
+  assert_output --regexp '^started n3; nothing to do for n1, n2  seq [0-9]+$'
+  run -0 raftctl resume n1
+  assert_output --regexp '^nothing to do for n1  seq [0-9]+$'
+}

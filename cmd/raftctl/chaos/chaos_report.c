@@ -210,7 +210,7 @@ static void print_little(const struct chaos *chaos)
                    all - chaos->drawn);
         }
         if (chaos->leader != 0) {
-            printf(", %u change%s of the leader before the last tests", chaos->changes,
+            printf(", %u change%s of the leader or its term before the last tests", chaos->changes,
                    chaos->changes == 1 ? "" : "s");
         }
         printf(". A longer --for tries more\n");

@@ -132,15 +132,52 @@ const struct command command_resume = {
 /* The longest wait, without the grace period. */
 enum { ANSWER_MS = 30000, GRACE_MS = 10000 };
 
+/* Is the node in the state that this command would give it? */
+static bool is_unchanged(const char *command, const struct raft_view_node *node)
+{
+    bool is_up = node->process == RAFT_SHM_PROCESS_UP;
+    bool is_paused = node->process == RAFT_SHM_PROCESS_PAUSED;
+    return (strcmp(command, "start") == 0 && (is_up || is_paused)) ||
+           (strcmp(command, "resume") == 0 && is_up) ||
+           (strcmp(command, "pause") == 0 && is_paused) ||
+           (strcmp(command, "stop") == 0 && node->process == RAFT_SHM_PROCESS_DOWN);
+}
+
+/* Writes "started n3; nothing to do for n1, n2". Call it before the request. */
+static void describe_change(const struct call *call, const struct raft_target *target,
+                            const char *done, char *text, size_t bytes)
+{
+    struct raft_target changed = {.count = 0};
+    struct raft_target unchanged = {.count = 0};
+    char names[512];
+    for (uint32_t i = 0; i < target->count; i++) {
+        const struct raft_view_node *node = raft_view_find(call->view, target->ids[i]);
+        struct raft_target *list =
+            node != NULL && is_unchanged(call->command->name, node) ? &unchanged : &changed;
+        list->ids[list->count++] = target->ids[i];
+    }
+    text[0] = '\0';
+    if (changed.count > 0 || unchanged.count == 0) {
+        names_of(&changed, names, sizeof names);
+        raft_text_append(text, bytes, "%s %s", done, names);
+    }
+    if (unchanged.count > 0) {
+        names_of(&unchanged, names, sizeof names);
+        raft_text_append(text, bytes, "%snothing to do for %s", changed.count > 0 ? "; " : "",
+                         names);
+    }
+}
+
 /* Sends the command's name as the verb. done is "killed" or the like; signal is 0 but for kill. */
 static int change_nodes(struct call *call, const char *done, int signal)
 {
     struct raft_target target;
-    char names[512];
+    char text[1100];
     bool has_grace = call->command->options == stop_options; /* That is what --timeout means. */
     uint32_t ms = request_timeout(call, has_grace ? GRACE_MS : ANSWER_MS);
     must(call_open(call, false));
     must(call_target(call, call->argv[0], &target));
+    describe_change(call, &target, done, text, sizeof text);
     struct raft_json *request = request_new(call, call->command->name);
     request_add_nodes(request, &target);
     if (signal != 0) {
@@ -149,8 +186,7 @@ static int change_nodes(struct call *call, const char *done, int signal)
     raft_json_add_integer(request, "timeout_ms", ms);
     const struct raft_json *answer =
         must_send_to_supervisor(call, request, ms + (has_grace ? ANSWER_MS : 1000));
-    names_of(&target, names, sizeof names);
-    print_change(call, answer, &target, "%s %s", done, names);
+    print_change(call, answer, &target, "%s", text);
     return EXIT_DONE;
 }
 

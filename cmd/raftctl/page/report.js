@@ -245,7 +245,7 @@ function showLeaderless(spans, steps) {
   const gaps = listLeaderless(spans).sort((a, b) => sumTime([b]) - sumTime([a])).slice(0, 20);
   const unseen = listUnseen(spans);
   if (gaps.length + unseen.length === 0) add($("leaderless"), "p", "No time without a leader was seen.");
-  if (data.other_voters) add($("leaderless"), "p", "This counts only the nodes. A voter that raftctl does not run may have led.");
+  if (data.other_voters) add($("leaderless"), "p", "This counts only the nodes. A voter that is not known as one of them may have led.");
   if (data.watched) add($("leaderless"), "p", `This counts only the watched servers. If the cluster has another member, that one may have led. The probes cannot measure times under ${duration(data.shortest_gap_ms)}, so these are not listed.`);
   else if (gaps.length > 0 && sourceOf(listStepsOfRun().at(-1)?.roles ?? []).includes("probes")) add($("leaderless"), "p", "Probes see a change about a quarter of a second late. In a shorter time, a node may have led.");
   showMost($("leaderless"), gaps, 5, (gap) => {
