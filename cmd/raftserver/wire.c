@@ -48,7 +48,7 @@ static struct {
     uint64_t closed_ms;  /* when a connection ended, if no message was sent since; else 0 */
     uint64_t looked_ms;  /* when a poll last looked for the marker */
     raft_index commit;   /* the highest one that was shown while messages gave the facts */
-    uint32_t unknown;    /* of the node's last record from messages; 0 = there is none */
+    uint32_t unknown;    /* the mask of the last record that messages gave, or 0 */
 } wire;
 
 /* Keeps the mask of the node's record if messages gave its facts. */

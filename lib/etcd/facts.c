@@ -57,7 +57,7 @@ bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term t
     }
     facts->known =
         (facts->known | state) & (term > facts->term ? ~(uint32_t)RAFT_KNOWN_VOTE : UINT32_MAX);
-    if (role == RAFT_ROLE_CANDIDATE && term > facts->term) { /* It may reach nobody to ask. */
+    if (role == RAFT_ROLE_CANDIDATE && term > facts->term) { /* It may send no request. */
         NOTIFY(facts, trace, RAFT_TRACE_ELECTION_STARTED, 0, term, 0);
     } else if (role == RAFT_ROLE_LEADER && facts->role == RAFT_ROLE_CANDIDATE &&
                term == facts->term) {

@@ -3,7 +3,7 @@
  * Handles data folders that may be older copies, such as one that was put back from a backup.
  *
  * A copy has another id than its original (log/origin.h). Like an empty folder, it may not vote
- * until a leader registers its id. That needs a majority of registered folders. If there is none,
+ * until a leader registers its id. That needs a majority of registered folders. Without it,
  * for example after all folders were moved, the election must be unanimous: the winner needs the
  * vote of every member, and its first entry registers the copies. Nodes with an empty folder must
  * vote too, to show that they have nothing newer. The nodes that have data must be a majority.

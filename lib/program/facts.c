@@ -86,6 +86,7 @@ void raft_facts_raise_term(struct raft_facts *facts, raft_term term, enum raft_r
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         struct raft_program_peer *peer = &facts->peers[i];
         peer->match = peer->next = peer->acked = peer->refused = 0;
+        peer->heard = 0;
     }
     NOTIFY(facts, term, from, term);
     facts->leader = 0;

@@ -142,6 +142,12 @@ void raft_describe_store(const struct raft_recording *recording, struct raft_des
     }
 }
 
+/* The first commit index that a server shows after its start may come from its disk. */
+static bool may_be_old(const struct raft_recording *recording)
+{
+    return recording->has_servers && recording->facts.list[0].first == 1;
+}
+
 void raft_describe_commit(const struct raft_recording *recording, struct raft_describe *tell)
 {
     char text[RAFT_SCENE_ENTRIES];
@@ -150,6 +156,10 @@ void raft_describe_commit(const struct raft_recording *recording, struct raft_de
     raft_term term = raft_terms_at(&leader->log, fact->last);
     uint32_t copies =
         (uint32_t)__builtin_popcountll(raft_scene_holders(&recording->past, fact->last, term));
+    if (may_be_old(recording) && (term == 0 || term != leader->term)) {
+        SAY("n%u has the commit index %" PRIu64 ".", fact->node, fact->last);
+        return;
+    }
     SAY("n%u commits its log up to %s.", fact->node,
         raft_scene_entries(&leader->log, fact->last, fact->last, text));
     if (!raft_scene_is_seen(leader) || term == 0 || term != leader->term ||
@@ -166,8 +176,9 @@ void raft_describe_commit(const struct raft_recording *recording, struct raft_de
 void raft_describe_learn(const struct raft_recording *recording, struct raft_describe *tell)
 {
     struct raft_scene_group group = raft_describe_nodes(recording);
-    SAY("%s learn%s that the log is committed up to index %" PRIu64 ".", group.names,
-        group.count == 1 ? "s" : "", find_last(recording));
+    SAY("%s %s%s that the log is committed up to index %" PRIu64 ".", group.names,
+        may_be_old(recording) ? "know" : "learn", group.count == 1 ? "s" : "",
+        find_last(recording));
     say_further(recording, find_last(recording), tell);
     if (!raft_scene_knows(raft_scene_find(&recording->past, recording->facts.list[0].node),
                           RAFT_KNOWN_LOG | RAFT_KNOWN_ROLE | RAFT_KNOWN_TIMER)) {

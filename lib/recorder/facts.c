@@ -125,12 +125,10 @@ void raft_facts_outdate(struct raft_recording *recording, raft_id id)
 void raft_facts_expire(struct raft_recording *recording, uint64_t time)
 {
     enum raft_fact_kind kind = recording->facts.list[0].kind;
-    bool is_timed = kind == RAFT_FACT_PROCESS || kind == RAFT_FACT_NETWORK ||
-                    kind == RAFT_FACT_ASK || kind == RAFT_FACT_WON || kind == RAFT_FACT_LEAVE ||
-                    kind == RAFT_FACT_ROLE || kind == RAFT_FACT_PROBED;
     /* The first step waits for the logs that the nodes load, if these are seen. */
-    is_timed |= kind == RAFT_FACT_START && !raft_scene_is_seen(&recording->present.nodes[0]);
-    if (is_timed && !recording->is_simulated && time > recording->facts_begin + PROBED_NS) {
+    bool waits = kind == RAFT_FACT_BUSY || kind == RAFT_FACT_BROKEN ||
+                 (kind == RAFT_FACT_START && raft_scene_is_seen(&recording->present.nodes[0]));
+    if (!waits && !recording->is_simulated && time > recording->facts_begin + PROBED_NS) {
         raft_facts_describe(recording, recording->facts_end);
     }
 }
@@ -199,6 +197,13 @@ static bool extends_own_fact(struct raft_recording *recording, const struct raft
     return false;
 }
 
+static bool is_probed(const struct raft_recording *recording)
+{
+    const struct raft_scene_node *node =
+        raft_scene_find(&recording->present, recording->facts.list[0].node);
+    return node != NULL && (node->unknown & RAFT_SHM_POLLED) != 0;
+}
+
 void raft_facts_describe(struct raft_recording *recording, size_t place)
 {
     if (recording->facts.count == 0) {
@@ -210,6 +215,8 @@ void raft_facts_describe(struct raft_recording *recording, size_t place)
                                  true);
         }
         place = recording->count;
+    } else if (is_probed(recording) && place > recording->facts_end) {
+        place = recording->facts_end; /* Later messages did not follow from a probe's reading. */
     }
     while (recording->told < place) {
         raft_recording_apply(&recording->past, &recording->changes[recording->told++]);

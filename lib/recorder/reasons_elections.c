@@ -153,7 +153,7 @@ void raft_reasons_round(const struct raft_elections *elections, const struct raf
     } else if (best != NULL) {
         (void)snprintf(text, bytes, "n%u asked for %svotes in term %" PRIu64 ": it got %s%u",
                        best->id, best->has_votes ? "" : "pre-", round->term,
-                       elections->has_unread ? "at least " : "", most);
+                       elections->has_unread && most != round->voters ? "at least " : "", most);
         raft_text_append(text, bytes, quorum != 0 ? ", %u needed." : ".", quorum);
         add_refusals(elections, best, text, bytes);
     }

@@ -11,6 +11,7 @@
 #include "control/control.h"
 #include "raft/known.h"
 #include "server/internal.h"
+#include "shm/abilities.h"
 #include "shm/cause.h"
 
 enum { TEXT_BYTES_MAX = 96 };
@@ -37,18 +38,28 @@ static void add_flag(struct raft_json *to, const char *key, bool is_known, bool 
     }
 }
 
+/* A server with ports is not told the timing of the cluster. All other nodes are. */
+static bool has_cluster_timing(const struct raft_server *server)
+{
+    struct raft_shm_cluster cluster;
+    return !raft_shm_cluster_read(server->options.shm, &cluster) ||
+           (cluster.lacks & RAFT_CAN_CUT) == 0;
+}
+
 static void add_timers(struct raft_json *self, const struct raft_server *server,
                        const struct raft_node_status *status)
 {
     raft_time next = status->core.deadline;
-    double unit = (status->unknown & RAFT_KNOWN_TIMER) == 0 ? 1000 : NAN; /* NAN gives null. */
+    bool has_timing = has_cluster_timing(server);
     const struct raft_options *core = &server->options.node.core;
     struct raft_json *timers = raft_json_add_object(self, "timers");
     bool is_known = next != 0 && next != UINT64_MAX;
     double left = ((double)next - (double)server->now) / 1000;
     raft_json_add_number(timers, "next_in_ms", is_known ? left : NAN);
-    raft_json_add_number(timers, "election_timeout_ms", (double)core->election_timeout / unit);
-    raft_json_add_number(timers, "heartbeat_interval_ms", (double)core->heartbeat_interval / unit);
+    raft_json_add_number(timers, "election_timeout_ms",
+                         has_timing ? (double)core->election_timeout / 1000 : NAN);
+    raft_json_add_number(timers, "heartbeat_interval_ms",
+                         has_timing ? (double)core->heartbeat_interval / 1000 : NAN);
 }
 
 /* Adds the facts that are not in the node's record of the status table (view/fields.c). */

@@ -30,7 +30,7 @@ static bool is_newer(const struct raft_view_node *a, const struct raft_view_node
 }
 
 /* Returns the node whose configuration counts: the leader, else the node with the newest valid one;
- * NULL if there is none. */
+ * NULL if no node has a valid one. */
 static const struct raft_view_node *find_source(const struct raft_view *view)
 {
     const struct raft_view_node *source = raft_view_claimant(view);

@@ -126,3 +126,11 @@ begin_start() {
   raftctl down
   await_exit "$program"
 }
+
+@test "inspect shows the timing that the program got with init" {
+  start_program
+  init=$(raftctl get init)
+  run -0 raftctl inspect n1
+  [[ $init =~ \"heartbeat_ms\":\ ?([0-9]+) ]]
+  assert_line --regexp "^self.timers.heartbeat_interval_ms +${BASH_REMATCH[1]}$"
+}

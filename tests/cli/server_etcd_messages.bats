@@ -147,7 +147,7 @@ up_with_failing_etcd() {
   grep -Eq 'n. is a leader' after
 }
 
-@test "etcd: a node that reaches nobody is a candidate in each term, also step by step" {
+@test "etcd: a lone node is a candidate in each term, also in steps" {
   cd "$BATS_TEST_TMPDIR"
   raftctl kill all
   raftctl down --wipe --yes

@@ -246,6 +246,17 @@ static void a_lost_entry_is_reported_after_a_restart(void **state)
     assert_non_null(strstr(node.verdict, "but after a restart it refuses message"));
 }
 
+static void a_new_leader_has_not_heard_its_former_followers(void **state)
+{
+    (void)state;
+    win_term_2();
+    assert_int_not_equal(read_status().core.peers[0].heard, 0);
+    SENDS(2, VOTE, .term = 4, .index = 6, .log_term = 2);
+    SENDS(2, BEAT, .term = 4);
+    assert_int_equal(read_status().core.role, RAFT_ROLE_LEADER);
+    assert_int_equal(read_status().core.peers[0].heard, 0);
+}
+
 static void only_later_entries_change_the_members(void **state)
 {
     (void)state;
@@ -269,6 +280,7 @@ int main(void)
         TEST(the_reply_to_an_old_leader_accepts_nothing),
         TEST(after_a_snapshot_the_log_is_unknown),
         TEST(a_lost_entry_is_reported_after_a_restart),
+        TEST(a_new_leader_has_not_heard_its_former_followers),
         TEST(only_later_entries_change_the_members),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -28,7 +28,7 @@ const struct command command_load = {
     .usage = "",
     .details = "One client writes the key \"load\", credits 1, or puts a message into the topic\n"
                "\"load\" and takes it again. It waits for each answer, so the rate can be lower\n"
-               "than wanted. Prints what happened in each second. Exit code 6: no write was\n"
+               "than wanted. Prints a line about once a second. Exit code 6: no write was\n"
                "acknowledged; the message says if some may have been applied.",
     .options = load_options,
     .run = run_load,
