@@ -132,5 +132,5 @@ begin_start() {
   init=$(raftctl get init)
   run -0 raftctl inspect n1
   [[ $init =~ \"heartbeat_ms\":\ ?([0-9]+) ]]
-  assert_line --regexp "^self.timers.heartbeat_interval_ms +${BASH_REMATCH[1]}$"
+  assert_line --regexp "^self.timers.heartbeat_interval_ms +${BASH_REMATCH[1]}.0$"
 }
