@@ -48,6 +48,8 @@ if(CMOCKA_FOUND)
     endforeach()
     target_compile_definitions(test_former_datagrams PRIVATE
         FORMER_DATA="${CMAKE_CURRENT_SOURCE_DIR}/compat/data")
+    target_compile_definitions(test_installed_recipes PRIVATE
+        RECIPES="${PROJECT_SOURCE_DIR}/clusters/recipes")
 else()
     message(STATUS "libcmocka-dev is not installed, so the tests in C cannot be built")
 endif()

@@ -138,6 +138,26 @@ static void test_too_few_nodes(void **state)
     assert_string_equal(gaps[1].reasons[1], "This lasted until the end.");
 }
 
+/* n3 campaigns in term 2 while n1 leads. Later only n3 runs, and for a moment no node does. */
+static void a_gap_has_the_reasons_of_its_own_time(void **state)
+{
+    static struct raft_leaderless gaps[RAFT_LEADERLESS_MAX];
+    const struct raft_leaderless_run run = {
+        .timeline = &report.timeline, .elections = &report.elections, .view = &view};
+    (void)state;
+    turn(1, RAFT_ROLE_LEADER, 1, 1);
+    trace(3, RAFT_TRACE_ELECTION_STARTED, 0, 2, 20);
+    process(1, RAFT_SHM_PROCESS_DOWN, 100);
+    trace(2, RAFT_TRACE_ELECTION_STARTED, 0, 2, 110);
+    process(2, RAFT_SHM_PROCESS_DOWN, 120);
+    process(3, RAFT_SHM_PROCESS_DOWN, 500);
+    process(3, RAFT_SHM_PROCESS_UP, 510);
+    raft_timeline_end(&report.timeline, &view, 1000);
+    assert_int_equal(raft_leaderless_find(&run, gaps), 1);
+    assert_string_equal(gaps[0].reasons[1], "1 of 3 nodes were up, a quorum is 2.");
+    assert_string_equal(gaps[0].reasons[2], "n2 asked for votes in term 2: it got 1, 2 needed.");
+}
+
 static void a_leader_leads_on_after_a_pause(void **state)
 {
     (void)state;
@@ -257,6 +277,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_rounds_of_pre_votes, begin, finish),
         cmocka_unit_test_setup_teardown(test_main_events_stay, begin, finish),
         cmocka_unit_test_setup_teardown(test_too_few_nodes, begin, finish),
+        cmocka_unit_test_setup_teardown(a_gap_has_the_reasons_of_its_own_time, begin, finish),
         cmocka_unit_test_setup_teardown(a_leader_leads_on_after_a_pause, begin, finish),
         cmocka_unit_test_setup_teardown(a_refusal_of_an_older_request_is_no_answer, begin, finish),
         cmocka_unit_test_setup_teardown(a_node_of_unknown_role_may_lead, begin, finish),

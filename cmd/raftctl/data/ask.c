@@ -325,15 +325,20 @@ bool ask_is_text(struct raft_span bytes)
     return true;
 }
 
+void ask_add_base64(struct raft_json *json, const char *key, struct raft_span bytes)
+{
+    char name[32];
+    char *text = raft_base64_text(bytes);
+    snprintf(name, sizeof name, "%s_base64", key);
+    raft_json_add_string(json, name, text);
+    free(text);
+}
+
 void ask_add_bytes(struct raft_json *json, const char *key, struct raft_span bytes)
 {
     raft_json_add_bytes(json, key, bytes.data, bytes.bytes);
     if (!ask_is_text(bytes)) {
-        char name[32];
-        char *text = raft_base64_text(bytes);
-        snprintf(name, sizeof name, "%s_base64", key);
-        raft_json_add_string(json, name, text);
-        free(text);
+        ask_add_base64(json, key, bytes);
     }
 }
 

@@ -75,6 +75,8 @@ void ask_done(const struct call *call, const struct raft_client_answer *answer, 
 /* Adds bytes as a string. JSON has no strings but Unicode: where they are no UTF-8 the string has
  * U+FFFD, and KEY_base64 beside it has the bytes themselves. */
 void ask_add_bytes(struct raft_json *json, const char *key, struct raft_span bytes);
+/* Adds only KEY_base64. */
+void ask_add_base64(struct raft_json *json, const char *key, struct raft_span bytes);
 
 /* The same for a result, which is null if its data is NULL. */
 void ask_add_result(struct raft_json *json, const char *key, struct raft_span bytes);

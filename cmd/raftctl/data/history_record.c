@@ -10,18 +10,13 @@
 #include "app/kv.h"
 #include "app/queue.h"
 #include "data/history.h"
-#include "serializer/base64.h"
 #include "spec/recipe.h"
 
 /* The reader of the file takes no NUL byte in a text. */
 static void add_bytes(struct raft_json *json, const char *key, struct raft_span bytes)
 {
     if (bytes.bytes > 0 && memchr(bytes.data, 0, bytes.bytes) != NULL) {
-        char name[32];
-        char *text = raft_base64_text(bytes);
-        (void)snprintf(name, sizeof name, "%s_base64", key);
-        raft_json_add_string(json, name, text);
-        free(text);
+        ask_add_base64(json, key, bytes);
     } else {
         ask_add_bytes(json, key, bytes);
     }

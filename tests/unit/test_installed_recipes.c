@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What the rules of the installed recipes find in answers of servers that bin/test does not run.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "probe/field.h"
+#include "spec/recipe.h"
+#include "spec/spec_file.h"
+
+#define CONNECTED "Connecting to 127.0.0.1:2181\n\nWATCHER::\n\nWatchedEvent state:SyncConnected\n"
+#define STAT(length)                                                                               \
+    "\ncZxid = 0x2\nctime = x\nmZxid = 0x2\nmtime = x\npZxid = 0x2\ncversion = 0\n"                \
+    "dataVersion = 0\naclVersion = 0\nephemeralOwner = 0x0\ndataLength = " #length                 \
+    "\nnumChildren = 0\n"
+
+static struct raft_recipe recipe;
+
+static void load(const char *path)
+{
+    static struct raft_spec_file file;
+    static struct raft_spec spec;
+    const struct raft_spec_options options = {.name = "x", .file = &file, .nodes = 3};
+    char why[512];
+    if (raft_spec_load(path, &file, why, sizeof why) != RAFT_OK ||
+        raft_spec_fill(&options, &spec, why, sizeof why) != RAFT_OK ||
+        raft_recipe_read(&spec, path, &recipe, why, sizeof why) != RAFT_OK) {
+        fail_msg("%s", why);
+    }
+    raft_spec_file_finish(&file);
+}
+
+static void expect_get(enum raft_recipe_rule rule, const char *answer, const char *wanted)
+{
+    char why[256];
+    struct raft_probe_field *field = raft_probe_field_make(recipe.get.rules[rule], why, sizeof why);
+    struct raft_probe_text text = {.bytes = {answer, strlen(answer)}};
+    assert_non_null(field);
+    char *value = raft_probe_field_read(field, &text);
+    assert_string_equal(value != NULL ? value : "(none)", wanted);
+    free(value);
+    raft_probe_field_free(&field);
+}
+
+static void zookeeper_gives_the_whole_value_or_none(void **state)
+{
+    (void)state;
+    load(RECIPES "/zookeeper.yaml");
+    expect_get(RAFT_RECIPE_VALUE, CONNECTED "blue" STAT(4), "blue");
+    expect_get(RAFT_RECIPE_VALUE, CONNECTED "a\ncZxid = 1\nb" STAT(13), "a\ncZxid = 1\nb");
+    expect_get(RAFT_RECIPE_VALUE, CONNECTED "null" STAT(4), "null");
+    expect_get(RAFT_RECIPE_VALUE, CONNECTED "null" STAT(0), "");
+    expect_get(RAFT_RECIPE_VALUE, CONNECTED "WATCHER::\n\nx\ny" STAT(14), "(none)");
+    expect_get(RAFT_RECIPE_VALUE, CONNECTED "a\xef\xbf\xbd" STAT(2), "(none)");
+}
+
+static void a_value_of_zookeeper_cannot_hide_its_key(void **state)
+{
+    (void)state;
+    load(RECIPES "/zookeeper.yaml");
+    expect_get(RAFT_RECIPE_MISSING, CONNECTED "Node does not exist" STAT(19), "(none)");
+    expect_get(RAFT_RECIPE_MISSING, CONNECTED "Node does not exist: /a\n",
+               CONNECTED "Node does not exist");
+}
+
+static void a_voter_of_nats_without_a_name_still_counts(void **state)
+{
+    static const char answer[] =
+        "{\"meta_cluster\": {\"name\": \"raftctl\", \"leader\": \"n1\", \"replicas\": ["
+        "{\"name\": \"n2\", \"current\": true},"
+        "{\"name\": \"Server name unknown at this time (peerID: x)\", \"current\": false}]}}";
+    static struct raft_probe_list voters;
+    struct raft_probe_text text = {.bytes = {answer, strlen(answer)}};
+    char why[256];
+    (void)state;
+    load(RECIPES "/nats.yaml");
+    struct raft_probe_field *field =
+        raft_probe_field_make(recipe.probes[1].rules[RAFT_RECIPE_VOTERS], why, sizeof why);
+    assert_true(raft_probe_field_list(field, &text, &voters));
+    assert_string_equal(voters.words, "n1 n2 unknown ");
+    raft_probe_field_free(&field);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(zookeeper_gives_the_whole_value_or_none),
+        cmocka_unit_test(a_value_of_zookeeper_cannot_hide_its_key),
+        cmocka_unit_test(a_voter_of_nats_without_a_name_still_counts),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
