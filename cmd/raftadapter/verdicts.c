@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * Publishes what the rules find (program/rules.h), with the messages that prove it, and compares
- * the commands that the programs apply. view/checks.c reads these notes.
+ * Publishes verdicts, and compares the commands that the programs apply.
+ *
+ * A verdict says that a program has broken a rule of Raft (program/rules.h), and quotes the
+ * messages that prove it. It is published as a note: a JSON text in the status table that all
+ * nodes can read. view/checks.c reads these notes.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,10 +15,10 @@
 #include "shm/event_text.h"
 #include "shm/notes.h"
 
-enum { LINE_BYTES = 300 }; /* of the message in a note of an applied command */
+enum { LINE_BYTES = 300 }; /* the size of a message that a note quotes */
 
-static bool has_compared;             /* an applied command with that of another node */
-static char led_line[2 * LINE_BYTES]; /* the first append of its newest term as leader */
+static bool has_compared; /* an applied command was compared with that of another node */
+static char first_append[2 * LINE_BYTES]; /* of the newest term in which this node has led */
 
 bool adapter_write_note(enum raft_shm_note_kind kind, uint64_t number, struct raft_json *note)
 {
@@ -35,8 +38,7 @@ struct raft_json *adapter_read_note(enum raft_shm_note_kind kind, uint64_t numbe
     return raft_json_parse(text, bytes, &note, why, sizeof why) == RAFT_OK ? note : NULL;
 }
 
-/* -- checks that cannot be made ---------------------------------------------------------------- */
-
+/* Publishes which checks cannot be made, and the newest term in which this node has led. */
 void adapter_publish_checked(struct raft_adapter *common)
 {
     struct raft_json *note = raft_json_object();
@@ -49,7 +51,7 @@ void adapter_publish_checked(struct raft_adapter *common)
     raft_json_add_bool(note, "applied", has_compared);
     raft_json_add_count(note, "leader", common->led != 0 ? common->id : 0);
     raft_json_add_count(note, "term", common->led);
-    raft_json_add_string(note, "line", led_line);
+    raft_json_add_string(note, "line", first_append);
     /* Without the note, the status table still shows which fields are unknown. */
     (void)adapter_write_note(RAFT_SHM_NOTE_CHECKED, adapter.slot, note);
 }
@@ -95,9 +97,9 @@ void adapter_tell_broken(void *context, const struct raft_program_verdict *verdi
 }
 
 /* Each adapter writes its note before it reads the others, so the later one finds the pair. */
-void adapter_compare_leaders(struct raft_adapter *common, int64_t id)
+void adapter_compare_leaders(struct raft_adapter *common, int64_t message_id)
 {
-    raft_adapter_newest(common, led_line, sizeof led_line);
+    raft_adapter_newest(common, first_append, sizeof first_append);
     adapter_publish_checked(common);
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         char text[128];
@@ -106,7 +108,7 @@ void adapter_compare_leaders(struct raft_adapter *common, int64_t id)
             (void)snprintf(text, sizeof text, "n%u and n%u both lead term %llu",
                            (raft_id)raft_json_integer(note, "leader", 0), common->id,
                            (unsigned long long)common->led);
-            publish(VERDICT(ONE_LEADER, common->led, {common->id, id}), common->id, text,
+            publish(VERDICT(ONE_LEADER, common->led, {common->id, message_id}), common->id, text,
                     raft_json_string(note, "line", ""));
         }
         raft_json_free(&note);
@@ -122,7 +124,7 @@ void adapter_note_entry(struct raft_adapter *common, uint64_t hash, const char *
 
 /* -- applied commands -------------------------------------------------------------------------- */
 
-/* Returns what a node has applied first at this index; NULL if that is not known. */
+/* Returns the note of the first node that has applied this index, or NULL. */
 static struct raft_json *read_first(int64_t index)
 {
     struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_APPLIED, (uint64_t)index);

@@ -69,12 +69,12 @@ static long map(const union shim_word *a)
 
 static long set_action(const union shim_word *a)
 {
-    if (a[0].fd < 1 || a[0].fd > SIGNALS) {
+    if (a[0].i < 1 || a[0].i > SIGNALS) {
         return -EINVAL;
     }
-    struct shim_action old = actions[a[0].fd];
+    struct shim_action old = actions[a[0].i];
     if (a[1].p != NULL) {
-        actions[a[0].fd] = *(struct shim_action *)a[1].p;
+        actions[a[0].i] = *(struct shim_action *)a[1].p;
     }
     return copy_out(a[2].p, &old, sizeof old);
 }
@@ -137,22 +137,21 @@ static long machine_call(long number, const union shim_word *a)
     case SYS_brk: return set_break(a[0].n);
     case SYS_mmap: return map(a);
     case SYS_mremap:
-        return a[3].fd != MREMAP_MAYMOVE
-                   ? NOT_OURS
-                   : REAL(mremap, a[0].n, a[1].n, a[2].n, MREMAP_MAYMOVE | MREMAP_FIXED,
-                          next_address(a[2].n));
+        return a[3].i != MREMAP_MAYMOVE ? NOT_OURS
+                                        : REAL(mremap, a[0].n, a[1].n, a[2].n,
+                                               MREMAP_MAYMOVE | MREMAP_FIXED, next_address(a[2].n));
     case SYS_madvise: /* Other advice is ignored: it may hinder a fork, or make it slow. */
-        return a[2].fd == MADV_DONTNEED ? NOT_OURS : 0;
+        return a[2].i == MADV_DONTNEED ? NOT_OURS : 0;
     case SYS_rt_sigaction: return set_action(a);
     case SYS_rt_sigprocmask: return copy_out(a[2].p, NULL, MASK_BYTES);
     case SYS_sigaltstack:
         return copy_out(a[1].p, &(stack_t){current->signal_stack, 0, SIGNAL_STACK},
                         sizeof(stack_t));
     case SYS_kill:
-        return a[0].fd == own_pid || a[0].fd == 0 ? send_signal(0, a[1].fd)
-                                                  : deny(ESRCH, "kill() of another process", false);
-    case SYS_tkill: return send_signal(a[0].fd, a[1].fd);
-    case SYS_tgkill: return send_signal(a[1].fd, a[2].fd);
+        return a[0].i == own_pid || a[0].i == 0 ? send_signal(0, a[1].i)
+                                                : deny(ESRCH, "kill() of another process", false);
+    case SYS_tkill: return send_signal(a[0].i, a[1].i);
+    case SYS_tgkill: return send_signal(a[1].i, a[2].i);
     default: return NOT_OURS;
     }
 }
@@ -191,7 +190,7 @@ static long refused_call(long number, const union shim_word *a)
     switch (number) {
     case SYS_clone3: /* Only the C library uses these two, and it works without them. */
     case SYS_rseq: return -ENOSYS;
-    case SYS_exit_group: end_life(RAFT_VIRTUAL_EXITED, a[0].fd & 255, "");
+    case SYS_exit_group: end_life(RAFT_VIRTUAL_EXITED, a[0].i & 255, "");
     case SYS_fork:
     case SYS_vfork:
     case SYS_execve:
@@ -202,7 +201,7 @@ static long refused_call(long number, const union shim_word *a)
     case SYS_timer_settime:
     case SYS_timer_delete: return 0;
     case SYS_socket: /* Runtimes make sockets only to learn whether there is IPv6. */
-        return a[0].fd == AF_NETLINK ? deny(EAFNOSUPPORT, "a netlink socket", false) : NOT_OURS;
+        return a[0].i == AF_NETLINK ? deny(EAFNOSUPPORT, "a netlink socket", false) : NOT_OURS;
     case SYS_connect: return connect_socket(a[1].p);
     case SYS_bind:
     case SYS_listen:

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Standard streams, pipes, socket pairs, eventfd, timerfd, epoll and /dev/urandom. They are in our
- * memory, so a fork shares none of them. A real descriptor of the same kind reserves the number and
- * answers fstat(). A write never waits.
+ * Emulates the system calls on standard streams, pipes, socket pairs, eventfd, timerfd, epoll and
+ * /dev/urandom. They are in our memory, so a fork shares none of them. A real descriptor of the
+ * same kind reserves the number and answers fstat(). A write never waits.
  */
 #include <fcntl.h>
 #include <poll.h>
@@ -15,7 +15,7 @@
 #include "shim.h"
 
 enum { FILES = FD_SETSIZE, STREAM_BYTES = 4 * RAFT_CHANNEL_INPUT };
-enum file_kind { STREAM, OUTPUT, ERRORS, COUNTER, TIMER, EPOLL, RANDOM };
+enum file_kind { STREAM, STDOUT, STDERR, EVENTFD, TIMER, EPOLL, RANDOM };
 
 struct shim_file {
     enum file_kind kind;
@@ -42,13 +42,13 @@ struct shim_watch {
 };
 
 static struct shim_file slots[FILES]; /* The first one is stdin, also after it is closed. */
-static struct shim_file *files[FILES];
+static struct shim_file *file_by_fd[FILES];
 static struct shim_watch watches[FILES];
 static struct shim_watch *watches_end = watches;
 
 static struct shim_file *find_file(int fd)
 {
-    return fd >= 0 && fd < FILES ? files[fd] : NULL;
+    return fd >= 0 && fd < FILES ? file_by_fd[fd] : NULL;
 }
 
 static long add_file(long fd, enum file_kind kind, long flags)
@@ -60,10 +60,10 @@ static long add_file(long fd, enum file_kind kind, long flags)
     if (fd >= FILES || f == slots + FILES) {
         end_life(RAFT_VIRTUAL_LIMIT, FILES, "open files");
     }
-    if (fd >= 0) {
+    if (fd >= 0) { /* The slot keeps its buffer. */
         *f = (struct shim_file){kind, 1, .is_nonblocking = (flags & O_NONBLOCK) != 0,
                                 .data = f->data, .due = NEVER};
-        files[fd] = f;
+        file_by_fd[fd] = f;
     }
     return fd;
 }
@@ -78,8 +78,8 @@ static long add_pair(long result, const int *fds, long flags)
     if (result == 0) {
         add_file(fds[0], STREAM, flags);
         add_file(fds[1], STREAM, flags);
-        files[fds[0]]->peer = files[fds[1]];
-        files[fds[1]]->peer = files[fds[0]];
+        file_by_fd[fds[0]]->peer = file_by_fd[fds[1]];
+        file_by_fd[fds[1]]->peer = file_by_fd[fds[0]];
     }
     return result;
 }
@@ -96,7 +96,7 @@ static void release_fd(int fd)
     if (f == NULL) {
         return;
     }
-    files[fd] = NULL;
+    file_by_fd[fd] = NULL;
     if (--f->users > 0) {
         return;
     }
@@ -117,8 +117,8 @@ long duplicate(int old, long fd)
     if (fd >= 0 && fd != old) {
         release_fd((int)fd);
         if (find_file(old) != NULL && fd < FILES) {
-            files[fd] = files[old];
-            files[fd]->users++;
+            file_by_fd[fd] = file_by_fd[old];
+            file_by_fd[fd]->users++;
         }
     }
     return fd;
@@ -129,11 +129,11 @@ void files_begin(void)
     int ends[2] = {-1, -1};
     REAL(pipe, ends);
     add_file(REAL(dup2, ends[0], 0), STREAM, 0);
-    add_file(REAL(dup2, ends[1], 1), OUTPUT, 0);
-    add_file(REAL(dup2, ends[1], 2), ERRORS, 0);
+    add_file(REAL(dup2, ends[1], 1), STDOUT, 0);
+    add_file(REAL(dup2, ends[1], 2), STDERR, 0);
     REAL(close, ends[0]);
     REAL(close, ends[1]);
-    slots[0].users++;
+    slots[0].users++; /* Keeps this slot for stdin. */
 }
 
 static long append(struct shim_file *f, const char *from, long bytes)
@@ -169,7 +169,7 @@ static int events_of(struct shim_file *f, long *until)
     }
     *until = f->due < *until ? f->due : *until;
     bool can_write =
-        f->peer != NULL || f->kind == OUTPUT || f->kind == ERRORS || f->kind == COUNTER;
+        f->peer != NULL || f->kind == STDOUT || f->kind == STDERR || f->kind == EVENTFD;
     return (f->count != 0 || f->head < f->tail ? POLLIN : 0) | (f->has_ended ? POLLHUP : 0) |
            (can_write ? POLLOUT : 0);
 }
@@ -205,9 +205,9 @@ static long write_file(struct shim_file *f, const struct iovec *parts, long coun
 {
     long sum = 0;
     for (const struct iovec *part = parts; part < parts + count; part++) {
-        if (f->kind == OUTPUT || f->kind == ERRORS) {
-            write_output(f->kind == ERRORS, part->iov_base, (long)part->iov_len);
-        } else if (f->kind == COUNTER) {
+        if (f->kind == STDOUT || f->kind == STDERR) {
+            write_output(f->kind == STDERR, part->iov_base, (long)part->iov_len);
+        } else if (f->kind == EVENTFD) {
             f->count += *(const long *)part->iov_base;
             note_change(f);
         } else if (f->peer != NULL) {
@@ -246,12 +246,13 @@ static long poll_files(struct pollfd *list, int count, long deadline)
 
 static long select_files(const union shim_word *a, long deadline)
 {
-    const short events[] = {0, POLLIN | POLLHUP, POLLOUT, POLLPRI}; /* of the arguments */
+    /* The events for the arguments 1 to 3 of select(): read, write, except. */
+    const short events[] = {0, POLLIN | POLLHUP, POLLOUT, POLLPRI};
     struct pollfd list[FILES * 3];
     int count = 0;
     long ready = 0;
     for (int i = 1; i <= 3; i++) {
-        for (int fd = 0; a[i].p != NULL && fd < a[0].fd && fd < FILES; fd++) {
+        for (int fd = 0; a[i].p != NULL && fd < a[0].i && fd < FILES; fd++) {
             if (FD_ISSET(fd, (fd_set *)a[i].p)) {
                 list[count++] = (struct pollfd){fd, events[i], 0};
             }
@@ -271,18 +272,18 @@ static long select_files(const union shim_word *a, long deadline)
     return ready;
 }
 
-/* The timeout has seconds, then units of so many ns. As on Linux, it becomes the time left. */
-static long select_with_timeout(const union shim_word *a, long unit)
+/* select() has microseconds, and pselect() nanoseconds. As on Linux, the time left is returned. */
+static long select_with_timeout(const union shim_word *a, long ns_per_unit)
 {
     long *left = a[4].p;
     if (left == NULL) {
         return select_files(a, NEVER);
     }
-    long deadline = deadline_of(&(struct timespec){left[0], left[1] * unit}, false, 0);
+    long deadline = deadline_of(&(struct timespec){left[0], left[1] * ns_per_unit}, false, 0);
     long ready = select_files(a, deadline);
     long ns = deadline > now ? deadline - now : 0;
     left[0] = ns / SECOND;
-    left[1] = ns % SECOND / unit;
+    left[1] = ns % SECOND / ns_per_unit;
     return ready;
 }
 
@@ -295,12 +296,16 @@ static long change_watch(struct shim_file *epoll, int change, int fd, struct epo
     if (find_file(fd) == NULL || w == watches + FILES) {
         return find_file(fd) == NULL ? -EPERM : -ENOSPC;
     }
-    if ((w < watches_end) == (change == EPOLL_CTL_ADD)) {
-        return change == EPOLL_CTL_ADD ? -EEXIST : -ENOENT;
+    bool exists = w < watches_end;
+    if (change == EPOLL_CTL_ADD ? exists : !exists) {
+        return exists ? -EEXIST : -ENOENT;
     }
-    watches_end += change == EPOLL_CTL_ADD;
-    *w = change == EPOLL_CTL_DEL ? *--watches_end
-                                 : (struct shim_watch){epoll, find_file(fd), fd, *event, -1};
+    if (change == EPOLL_CTL_DEL) {
+        *w = *--watches_end;
+    } else {
+        watches_end += exists ? 0 : 1;
+        *w = (struct shim_watch){epoll, find_file(fd), fd, *event, -1};
+    }
     wake_file_waiters();
     return 0;
 }
@@ -311,7 +316,7 @@ static long await_watches(const struct shim_file *epoll, const union shim_word *
     for (;;) {
         long until = deadline;
         int count = 0;
-        for (struct shim_watch *w = watches; w < watches_end && count < a[2].fd; w++) {
+        for (struct shim_watch *w = watches; w < watches_end && count < a[2].i; w++) {
             uint32_t wanted = w->event.events;
             uint32_t events = w->epoll == epoll ? (uint32_t)events_of(w->file, &until) : 0;
             events &= wanted != 0 ? wanted | POLLHUP : 0;
@@ -342,7 +347,7 @@ static long set_timer(struct shim_file *f, int flags, const struct itimerspec *t
 
 static long control(struct shim_file *f, long number, const union shim_word *a)
 {
-    int request = a[1].fd;
+    int request = a[1].i;
     if (number == SYS_ioctl && request == FIONREAD) {
         *(int *)a[2].p = (int)(f->tail - f->head);
     } else if (number == SYS_ioctl && request == FIONBIO) {
@@ -366,21 +371,21 @@ static long call_on_file(struct shim_file *f, long number, const union shim_word
     case SYS_read: return read_file(f, a[1].p, a[2].n, true);
     case SYS_recvfrom: return read_file(f, a[1].p, a[2].n, (a[3].n & MSG_DONTWAIT) == 0);
     case SYS_readv:
-        for (int left = a[2].fd; left > 1 && parts->iov_len == 0; left--) {
+        for (int left = a[2].i; left > 1 && parts->iov_len == 0; left--) {
             parts++;
         }
         return read_file(f, parts->iov_base, (long)parts->iov_len, true);
     case SYS_write:
     case SYS_sendto: return write_file(f, &(struct iovec){a[1].p, a[2].bytes}, 1);
-    case SYS_writev: return write_file(f, parts, a[2].fd);
+    case SYS_writev: return write_file(f, parts, a[2].i);
     case SYS_ioctl:
     case SYS_fcntl: return control(f, number, a);
     case SYS_close: return release_fd(a[0].fd), NOT_OURS;
-    case SYS_epoll_ctl: return change_watch(f, a[1].fd, a[2].fd, a[3].p);
+    case SYS_epoll_ctl: return change_watch(f, a[1].i, a[2].fd, a[3].p);
     case SYS_epoll_wait:
-    case SYS_epoll_pwait: return await_watches(f, a, after_ms(a[3].fd));
+    case SYS_epoll_pwait: return await_watches(f, a, after_ms(a[3].i));
     case SYS_epoll_pwait2: return await_watches(f, a, deadline_of(a[3].p, false, 0));
-    case SYS_timerfd_settime: return set_timer(f, a[1].fd, a[2].p);
+    case SYS_timerfd_settime: return set_timer(f, a[1].i, a[2].p);
     default: return NOT_OURS;
     }
 }
@@ -407,10 +412,10 @@ long file_call(long number, const union shim_word *a)
     case SYS_epoll_create1: return add_file(call_kernel(number, a), EPOLL, 0);
     case SYS_eventfd2:
     case SYS_timerfd_create:
-        fd = add_file(call_kernel(number, a), number == SYS_eventfd2 ? COUNTER : TIMER, a[1].n);
+        fd = add_file(call_kernel(number, a), number == SYS_eventfd2 ? EVENTFD : TIMER, a[1].n);
         if (fd >= 0) { /* The first argument is the clock or the count. */
-            files[fd]->clock = a[0].fd;
-            files[fd]->count = number == SYS_eventfd2 ? (unsigned)a[0].fd : 0;
+            file_by_fd[fd]->clock = a[0].i;
+            file_by_fd[fd]->count = number == SYS_eventfd2 ? (unsigned)a[0].i : 0;
         }
         return fd;
     case SYS_dup:
@@ -419,10 +424,11 @@ long file_call(long number, const union shim_word *a)
     case SYS_sendfile: return copy_between(a[0].fd, a[1].fd, "sendfile()");
     case SYS_splice: return copy_between(a[0].fd, a[2].fd, "splice()");
     case SYS_copy_file_range: return copy_between(a[0].fd, a[2].fd, "copy_file_range()");
-    case SYS_poll: return poll_files(a[0].p, a[1].fd, after_ms(a[2].fd));
-    case SYS_ppoll: return poll_files(a[0].p, a[1].fd, deadline_of(a[2].p, false, 0));
+    case SYS_poll: return poll_files(a[0].p, a[1].i, after_ms(a[2].i));
+    case SYS_ppoll: return poll_files(a[0].p, a[1].i, deadline_of(a[2].p, false, 0));
     case SYS_select: return select_with_timeout(a, 1000);
     case SYS_pselect6: return select_with_timeout(a, 1);
-    default: return find_file(a[0].fd) != NULL ? call_on_file(files[a[0].fd], number, a) : NOT_OURS;
+    default:
+        return find_file(a[0].fd) != NULL ? call_on_file(file_by_fd[a[0].fd], number, a) : NOT_OURS;
     }
 }

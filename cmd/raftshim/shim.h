@@ -36,7 +36,8 @@ enum { PAGE = 4096, MS = 1000000, SIGNAL_STACK = 1 << 18 };
 /* An argument of a system call. */
 union shim_word {
     long n;
-    int fd; /* or another int: the upper half of its register may contain anything */
+    int fd;
+    int i; /* The upper half of its register may contain anything. */
     size_t bytes;
     void *p;
 };

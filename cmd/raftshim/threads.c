@@ -195,13 +195,13 @@ static long wake_futex(const int *word, int most, unsigned bits)
 
 static long use_futex(const union shim_word *a)
 {
-    int operation = a[1].fd & FUTEX_CMD_MASK;
+    int operation = a[1].i & FUTEX_CMD_MASK;
     bool has_bits = operation == FUTEX_WAIT_BITSET || operation == FUTEX_WAKE_BITSET;
-    unsigned bits = has_bits ? (unsigned)a[5].fd : FUTEX_BITSET_MATCH_ANY;
-    int clock = a[1].fd & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC;
+    unsigned bits = has_bits ? (unsigned)a[5].i : FUTEX_BITSET_MATCH_ANY;
+    int clock = a[1].i & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC;
     switch (operation) {
     case FUTEX_WAKE:
-    case FUTEX_WAKE_BITSET: return wake_futex(a[0].p, a[2].fd, bits);
+    case FUTEX_WAKE_BITSET: return wake_futex(a[0].p, a[2].i, bits);
     case FUTEX_REQUEUE:
     case FUTEX_CMP_REQUEUE:
         return wake_futex(a[0].p, INT_MAX, bits); /* futex(2) allows spurious wake-ups. */
@@ -209,7 +209,7 @@ static long use_futex(const union shim_word *a)
     case FUTEX_WAIT_BITSET:
         current->futex = a[0].p;
         current->futex_bits = bits;
-        if (*current->futex != a[2].fd) {
+        if (*current->futex != a[2].i) {
             return -EAGAIN;
         }
         return block(ON_FUTEX, deadline_of(a[3].p, has_bits, clock)) ? 0 : -ETIMEDOUT;
@@ -236,7 +236,7 @@ long thread_call(long number, const union shim_word *a, ucontext_t *context)
 {
     switch (number) {
     case SYS_clone: return clone_thread(a, context);
-    case SYS_exit: return exit_thread(a[0].fd);
+    case SYS_exit: return exit_thread(a[0].i);
     case SYS_futex: return use_futex(a);
     case SYS_gettid: return current->tid;
     case SYS_set_tid_address: return current->clear_tid = a[0].p, current->tid;
@@ -246,8 +246,8 @@ long thread_call(long number, const union shim_word *a, ucontext_t *context)
     case SYS_rt_sigtimedwait: return block(SLEEPS, deadline_of(a[2].p, false, 0)), -EAGAIN;
     case SYS_nanosleep: return block(SLEEPS, deadline_of(a[0].p, false, 0));
     case SYS_clock_nanosleep:
-        return block(SLEEPS, deadline_of(a[2].p, a[1].n & TIMER_ABSTIME, a[0].fd));
-    case SYS_clock_gettime: return read_clock(a[0].fd, a[1].p);
+        return block(SLEEPS, deadline_of(a[2].p, a[1].n & TIMER_ABSTIME, a[0].i));
+    case SYS_clock_gettime: return read_clock(a[0].i, a[1].p);
     case SYS_gettimeofday: return read_timeofday(a[0].p);
     case SYS_time: return read_seconds(a[0].p);
     default: return NOT_OURS;

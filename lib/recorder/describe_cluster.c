@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
  * Sentences about processes, the network and the members.
- * recording_internal.h explains the fields way, number and limit of each kind of fact.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -14,7 +13,7 @@ void raft_describe_start(const struct raft_recording *recording, struct raft_des
     struct raft_scene_group group = raft_describe_nodes(recording);
     bool is_same = true;
     bool is_known = true;
-    if (recording->facts.list[0].number != 0) { /* The nodes run elsewhere. */
+    if (recording->facts.list[0].is_watched) {
         SAY("raftctl begins to watch %s.", group.names);
         return;
     }
@@ -45,12 +44,12 @@ void raft_describe_process(const struct raft_recording *recording, struct raft_d
         [RAFT_FACT_PAUSED] = {"is paused", "are paused"},
         [RAFT_FACT_DOWN] = {"goes down", "go down"},
         [RAFT_FACT_KILLED] = {"is killed", "are killed"}};
-    uint32_t way = recording->facts.list[0].way;
+    uint32_t way = recording->facts.list[0].process;
     struct raft_scene_group group = raft_describe_nodes(recording);
     bool led = false;
     for (uint32_t i = 0; i < recording->facts.count; i++) {
         const struct raft_fact *fact = &recording->facts.list[i];
-        led |= fact->limit != 0;
+        led |= fact->has_led != 0;
         if (fact->text[0] != '\0' && tell->why.text[0] == '\0') {
             WHY("n%u has ended with an error: “%s%s”. ", fact->node, fact->text,
                 strlen(fact->text) + 1 == sizeof fact->text ? ".." : "");
@@ -85,10 +84,10 @@ void raft_describe_network(const struct raft_recording *recording, struct raft_d
         split = fact->text[0] == '\0' ? fact : split;
         if (fact->text[0] != '\0') {
             SAY("%s%s: %s.", tell->text[0] != '\0' ? " " : "",
-                fact->limit != 0 ? "A fault of the network ends" : "The network gets a fault",
+                fact->has_ended ? "A fault of the network ends" : "The network gets a fault",
                 fact->text);
         }
-        if (fact->text[0] != '\0' && fact->number != 0 && tell->why.text[0] == '\0') {
+        if (fact->text[0] != '\0' && fact->has_hidden_cuts && tell->why.text[0] == '\0') {
             WHY("Single links are cut, which the picture does not show: a node may reach "
                 "only some of the others. man raftctl-faults explains each kind. ");
         }
@@ -110,8 +109,8 @@ void raft_describe_network(const struct raft_recording *recording, struct raft_d
     }
     if (count > 1) {
         SAY("The network is split: %s.%s", sides,
-            split->number != 0 ? " More links are cut within a side." : "");
-    } else if (split->number != 0) {
+            split->has_hidden_cuts ? " More links are cut within a side." : "");
+    } else if (split->has_hidden_cuts) {
         SAY("Some links are cut. The picture does not show which.");
     } else {
         SAY("The network is whole again.");
@@ -124,7 +123,7 @@ static void describe_member(const struct raft_recording *recording, struct raft_
 {
     for (uint32_t i = 0; i < recording->facts.count; i++) {
         const struct raft_fact *fact = &recording->facts.list[i];
-        enum raft_recording_member member = (enum raft_recording_member)(fact->number - 1);
+        enum raft_recording_member member = (enum raft_recording_member)(fact->member - 1);
         SAY("%sn%u %s.", i > 0 ? " " : "A change of the members is committed: ", fact->node,
             member == RAFT_RECORDING_VOTER     ? "is a voter"
             : member == RAFT_RECORDING_LEARNER ? "is a learner, which gets the log and has no vote"
@@ -143,7 +142,7 @@ void raft_describe_members(const struct raft_recording *recording, struct raft_d
     }
     struct raft_scene_group voters = raft_scene_group(&recording->past, voting);
     struct raft_scene_group learners = raft_scene_group(&recording->past, learning);
-    if (fact->number > 0) {
+    if (fact->member > 0) {
         describe_member(recording, tell);
         if (!recording->past.is_joint) {
             WHY("Now %s %s, and a majority is %u of %u.", voters.names,
@@ -174,24 +173,24 @@ void raft_describe_time(const struct raft_recording *recording, struct raft_desc
     for (uint32_t i = 0; i < recording->past.count; i++) {
         frozen += recording->past.nodes[i].is_frozen;
     }
-    bool is_all = (fact->number != 0 ? frozen : group.count) == recording->past.count;
+    bool is_all = (fact->is_frozen ? frozen : group.count) == recording->past.count;
     group = raft_scene_group(&recording->past, group.places & ~find_down(&recording->past, false));
     bool is_one = group.count == 1;
     if (!is_all && group.count == 0) {
         return;
     }
     if (is_all) {
-        SAY(fact->number != 0 ? "Time stops for all nodes." : "Time goes on.");
-    } else if (fact->number != 0) {
+        SAY(fact->is_frozen ? "Time stops for all nodes." : "Time goes on.");
+    } else if (fact->is_frozen) {
         SAY("%s %s frozen.", group.names, is_one ? "is" : "are");
     } else {
         SAY("%s %s on.", group.names, is_one ? "goes" : "go");
         WHY("%s frozen.", is_one ? "It was" : "They were");
     }
-    if (fact->limit != 0) {
-        WHY("Breakpoint b%" PRIu64 " has stopped it. ", fact->limit);
+    if (fact->breakpoint != 0) {
+        WHY("Breakpoint b%" PRIu64 " has stopped it. ", fact->breakpoint);
     }
-    if (fact->number != 0) {
+    if (fact->is_frozen) {
         WHY("%s, and messages wait until somebody lets them pass.",
             is_all   ? "No timer runs"
             : is_one ? "Its timer does not fire"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
  * Sentences about elections.
- * recording_internal.h explains the fields way, number and limit of each kind of fact.
  */
 #include <inttypes.h>
 
@@ -9,7 +8,13 @@
 #include "recorder/describe.h"
 #include "recorder/reasons.h"
 
-/* The timers were in a race only if the other node heard no leader either. */
+/* Only our own Raft reports its timers, and why it acts. */
+static bool reports_reasons(const struct raft_scene_node *node)
+{
+    return raft_scene_knows(node, RAFT_KNOWN_TIMER);
+}
+
+/* Mentions the timer of the rival only if both nodes were on one side, which had no leader. */
 static void explain_timer(const struct raft_recording *recording, struct raft_describe *tell)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
@@ -20,15 +25,15 @@ static void explain_timer(const struct raft_recording *recording, struct raft_de
         const struct raft_scene_node *node = &recording->past.nodes[i];
         is_race = node->role != RAFT_SCENE_LEADER || node->side != rival->side;
     }
-    if (fact->number > 0) {
-        WHY("It had heard no heartbeat for %" PRIu64 " ms. ", fact->number);
+    if (fact->silence_ms > 0) {
+        WHY("It had heard no heartbeat for %" PRIu64 " ms. ", fact->silence_ms);
     }
-    if (fact->first != 0) {
-        WHY("It had timed out before n%" PRIu64 " asked. ", fact->first);
+    if (fact->earlier_candidate != 0) {
+        WHY("It had timed out before n%" PRIu64 " asked. ", fact->earlier_candidate);
     } else if (is_race) {
         tell->why.claim = RAFT_CLAIM_RACE;
         tell->why.places = raft_describe_bit(recording, fact->peer);
-        WHY("The timer of n%u had %" PRIu64 " ms left. ", fact->peer, fact->limit);
+        WHY("The timer of n%u had %" PRIu64 " ms left. ", fact->peer, fact->rival_left_ms);
     }
 }
 
@@ -38,7 +43,7 @@ void raft_describe_ask(const struct raft_recording *recording, struct raft_descr
     struct raft_scene_group group = raft_describe_nodes(recording);
     const char *s = group.count == 1 ? "s" : "";
     SAY("%s ", group.names);
-    if (fact->way == RAFT_FACT_TIMER) {
+    if (fact->cause == RAFT_FACT_TIMER) {
         SAY("time%s out and ", s);
     }
     if (fact->is_pre) {
@@ -46,14 +51,14 @@ void raft_describe_ask(const struct raft_recording *recording, struct raft_descr
     } else {
         SAY("begin%s an election for term %" PRIu64 ".", s, fact->term);
     }
-    if (fact->way == RAFT_FACT_TIMER && recording->facts.count == 1) {
+    if (fact->cause == RAFT_FACT_TIMER && recording->facts.count == 1) {
         explain_timer(recording, tell);
-    } else if (fact->way == RAFT_FACT_COMMAND) {
+    } else if (fact->cause == RAFT_FACT_COMMAND) {
         WHY("%s has ended the election timer early. ",
             recording->is_simulated ? "The simulator" : "The command raftctl campaign");
-    } else if (fact->way == RAFT_FACT_TRANSFER) {
+    } else if (fact->cause == RAFT_FACT_TRANSFER) {
         WHY("n%u has asked it to take over. ", fact->peer);
-    } else if (fact->way == RAFT_FACT_PRE_VOTES) {
+    } else if (fact->cause == RAFT_FACT_PRE_VOTES) {
         WHY("A majority has said yes in the pre-vote. ");
     }
     if (fact->is_pre) {
@@ -82,10 +87,10 @@ static void compare_logs(const struct raft_fact *fact, const struct raft_scene_n
     raft_index last = candidate->log.last;
     if (last == 0) {
         WHY("The log of n%u is empty. %s log is %s.", fact->peer, whose,
-            fact->number == 0 ? "empty too" : "more up-to-date");
+            fact->refusal == 0 ? "empty too" : "more up-to-date");
     } else {
         WHY("The log of n%u ends at %s. %s log %s", fact->peer,
-            raft_scene_entries(&candidate->log, last, last, entry), whose, ends[fact->way]);
+            raft_scene_entries(&candidate->log, last, last, entry), whose, ends[fact->logs]);
     }
 }
 
@@ -93,14 +98,15 @@ static void compare_logs(const struct raft_fact *fact, const struct raft_scene_n
 static void explain_refusal(const struct raft_fact *fact, bool is_one, struct raft_describe *tell)
 {
     const char *who = is_one ? "It has" : "They have";
-    switch ((enum raft_vote_reason)(fact->number - 1)) {
+    switch ((enum raft_vote_reason)(fact->refusal - 1)) {
     case RAFT_VOTE_REASON_TERM:
         WHY("%s a later term than the request.", who);
         break;
     case RAFT_VOTE_REASON_VOTED:
-        if (fact->way != 0) {
-            WHY(is_one && fact->way == fact->node ? "%s voted for itself." : "%s voted for n%u.",
-                who, fact->way);
+        if (fact->voted_for != 0) {
+            WHY(is_one && fact->voted_for == fact->node ? "%s voted for itself."
+                                                        : "%s voted for n%u.",
+                who, fact->voted_for);
             WHY(" A node has one vote in each term.");
         } else if (fact->is_pre) {
             WHY("%s already voted in the term of the request.", who);
@@ -125,22 +131,24 @@ void raft_describe_answer(const struct raft_recording *recording, struct raft_de
     const struct raft_scene_node *candidate = raft_scene_find(&recording->past, fact->peer);
     struct raft_scene_group group = raft_describe_nodes(recording);
     bool is_one = group.count == 1;
-    const char *verb = fact->is_pre        ? (fact->number == 0 ? "would vote" : "would not vote")
-                       : fact->number == 0 ? (is_one ? "votes" : "vote")
-                                           : (is_one ? "refuses to vote" : "refuse to vote");
-    bool is_vote = fact->number == 0 && !fact->is_pre; /* A refusal does not name its term. */
+    bool is_yes = fact->refusal == 0;
+    const char *verb = fact->is_pre ? (is_yes ? "would vote" : "would not vote")
+                       : is_yes     ? (is_one ? "votes" : "vote")
+                                    : (is_one ? "refuses to vote" : "refuse to vote");
+    bool is_vote = is_yes && !fact->is_pre; /* A refusal does not name its term. */
     SAY("%s %s for n%u", group.names, verb, fact->peer);
     SAY(is_vote && fact->term != 0 ? " in term %" PRIu64 "." : ".", fact->term);
-    if (fact->number == 0 && fact->is_pre) {
+    if (is_yes && fact->is_pre) {
         WHY("These answers are not votes, and promise nothing.");
-    } else if (fact->way != 0 && fact->number != 1 + RAFT_VOTE_REASON_VOTED) {
+    } else if (fact->refusal != 1 + RAFT_VOTE_REASON_VOTED &&
+               fact->logs != RAFT_FACT_LOGS_UNKNOWN) {
         compare_logs(fact, candidate, is_one ? "The voter’s" : "Each voter’s", tell);
-    } else if (fact->number == 1 + RAFT_VOTE_REASON_LEADER && is_one &&
+    } else if (fact->refusal == 1 + RAFT_VOTE_REASON_LEADER && is_one &&
                raft_scene_find(&recording->past, fact->node)->role == RAFT_SCENE_LEADER) {
         WHY("It is a leader itself.");
-    } else if (fact->number == 1 + RAFT_VOTE_REASON_LEADER && is_one && fact->limit > 0) {
-        WHY("It has heard its leader %" PRIu64 " ms ago.", fact->limit - 1);
-    } else if (fact->number != 0) {
+    } else if (fact->refusal == 1 + RAFT_VOTE_REASON_LEADER && is_one && fact->leader_heard > 0) {
+        WHY("It has heard its leader %" PRIu64 " ms ago.", fact->leader_heard - 1);
+    } else if (!is_yes) {
         explain_refusal(fact, is_one, tell);
     }
 }
@@ -165,7 +173,7 @@ void raft_describe_split(const struct raft_recording *recording, struct raft_des
     }
     SAY(".");
     WHY("A leader needs %u%s.", raft_scene_quorum(scene),
-        !raft_scene_knows(&scene->nodes[0], RAFT_KNOWN_TIMER)
+        !reports_reasons(&scene->nodes[0])
             ? ""
             : ", so no candidate can win this term. Each node waits for a new random time, so that "
               "one of them is likely to begin the next term alone");
@@ -174,42 +182,42 @@ void raft_describe_split(const struct raft_recording *recording, struct raft_des
 void raft_describe_won(const struct raft_recording *recording, struct raft_describe *tell)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    bool is_majority = fact->number > fact->limit / 2;
-    SAY("n%u %s the leader", fact->node, fact->peer != 0 ? "acts as" : "becomes");
+    bool is_majority = fact->votes > fact->voters / 2;
+    bool is_unelected = fact->peer != 0;
+    SAY("n%u %s the leader", fact->node, is_unelected ? "acts as" : "becomes");
     SAY(fact->term != 0 ? " of term %" PRIu64 "." : ".", fact->term);
-    WHY("%s", fact->peer != 0 ? "It was not seen to ask for votes in this term." : "");
-    if (recording->past.is_joint || fact->number == 0) { /* 0: the votes were not read. */
+    WHY("%s", is_unelected ? "It was not seen to ask for votes in this term." : "");
+    if (recording->past.is_joint || fact->votes == 0) {
         return;
     }
     WHY(is_majority ? "It has received %" PRIu64 " of %" PRIu64 " votes. That is a majority, so it "
                       "needs no more answers."
                     : "Only %" PRIu64 " of %" PRIu64 " votes for it were seen.",
-        fact->number, fact->limit);
+        fact->votes, fact->voters);
 }
 
 void raft_describe_leave(const struct raft_recording *recording, struct raft_describe *tell)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    bool is_told =
-        raft_scene_knows(raft_scene_find(&recording->past, fact->node), RAFT_KNOWN_TIMER);
-    SAY("n%u %s leading", fact->node, is_told ? "stops" : "has stopped");
+    bool knows_why = reports_reasons(raft_scene_find(&recording->past, fact->node));
+    SAY("n%u %s leading", fact->node, knows_why ? "stops" : "has stopped");
     SAY(fact->term != 0 ? " term %" PRIu64 "." : ".", fact->term);
-    WHY("%s", is_told ? raft_reasons_step_down(fact->number) : "It was not seen when or why.");
+    WHY("%s", knows_why ? raft_reasons_step_down(fact->step_down) : "It was not seen when or why.");
 }
 
 void raft_describe_role(const struct raft_recording *recording, struct raft_describe *tell)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     struct raft_scene_group group = raft_describe_nodes(recording);
-    if (fact->way == 0 && fact->term == 0) {
+    if (fact->role == 0 && fact->term == 0) {
         SAY(group.count == 1 ? "The role of %s is not known." : "The roles of %s are not known.",
             group.names);
         return;
     }
     SAY("%s %s", group.names, group.count == 1 ? "is" : "are");
-    if (fact->way != 0) {
+    if (fact->role != 0) {
         SAY(group.count == 1 ? " a %s" : " %ss",
-            raft_scene_role_name((enum raft_scene_role)fact->way));
+            raft_scene_role_name((enum raft_scene_role)fact->role));
     }
     SAY(fact->term != 0 ? " in term %" PRIu64 "." : ".", fact->term);
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
  * Describes and explains the steps of log replication in a recorded run.
- * recording_internal.h explains the fields way, number and limit of each kind of fact.
  */
 #include <inttypes.h>
 
@@ -25,13 +24,13 @@ void raft_describe_write(const struct raft_recording *recording, struct raft_des
     char text[RAFT_SCENE_ENTRIES];
     const struct raft_fact *fact = &recording->facts.list[0];
     const struct raft_scene_node *node = raft_scene_find(&recording->past, fact->node);
-    bool is_empty = fact->number == 1 + RAFT_ENTRY_NOOP;
+    bool is_empty = fact->entry_type == 1 + RAFT_ENTRY_NOOP;
     SAY("%sn%u appends %s at %s.",
-        fact->number == 1 + RAFT_ENTRY_COMMAND ? "A client writes: " : "", fact->node,
-        fact->first < fact->last                ? "entries"
-        : is_empty                              ? "an empty entry"
-        : fact->number == 1 + RAFT_ENTRY_CONFIG ? "the members"
-                                                : "an entry",
+        fact->entry_type == 1 + RAFT_ENTRY_COMMAND ? "A client writes: " : "", fact->node,
+        fact->first < fact->last                    ? "entries"
+        : is_empty                                  ? "an empty entry"
+        : fact->entry_type == 1 + RAFT_ENTRY_CONFIG ? "the members"
+                                                    : "an entry",
         raft_scene_entries(&node->log, fact->first, fact->last, text));
     WHY("AppendEntries carries new entries to the followers. ");
     if (is_empty && !raft_scene_explain_conflict(&recording->past, node, &tell->why)) {
@@ -71,7 +70,7 @@ void raft_describe_delete(const struct raft_recording *recording, struct raft_de
     bool is_one = fact->first == fact->last;
     SAY("n%u deletes its %s at %s.", fact->node, is_one ? "entry" : "entries", fact->text);
     tell->why.focus = (struct raft_scene_focus){fact->first, fact->term, .is_doomed = true};
-    if (fact->way == RAFT_SCENE_YES) {
+    if (fact->was_committed == RAFT_SCENE_YES) {
         tell->why.claim = RAFT_CLAIM_COMMITTED;
         WHY("Index %" PRIu64 " was committed. Raft must never delete such an entry.", fact->first);
         return;
@@ -80,14 +79,14 @@ void raft_describe_delete(const struct raft_recording *recording, struct raft_de
         WHY("The leader has an entry of term %" PRIu64 " at index %" PRIu64 ". ", other,
             fact->first);
     }
-    if (fact->way == RAFT_SCENE_NO) {
+    if (fact->was_committed == RAFT_SCENE_NO) {
         tell->why.claim = RAFT_CLAIM_UNCOMMITTED;
         WHY("%s never committed, so no client was told that %s safe.",
-            fact->number >= raft_scene_quorum(&recording->past)
+            fact->copies >= raft_scene_quorum(&recording->past)
                 ? "A majority had stored the deleted entry, but it was"
             : is_one ? "The deleted entry was"
                      : "The deleted entries were",
-            is_one || fact->number >= raft_scene_quorum(&recording->past) ? "it is" : "they are");
+            is_one || fact->copies >= raft_scene_quorum(&recording->past) ? "it is" : "they are");
     }
 }
 

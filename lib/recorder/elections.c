@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-/* shm/event.h explains the fields a to d of each event. */
 #include "recorder/elections.h"
 
 #include <stdio.h>
@@ -8,6 +7,7 @@
 
 #include "base/array.h"
 #include "raft/vote_refusal.h"
+#include "shm/event_fields.h"
 #include "shm/event_text.h"
 #include "shm/timers.h"
 
@@ -60,20 +60,22 @@ static void take_process(struct raft_elections *elections, const struct raft_shm
                          uint64_t time)
 {
     struct raft_ending ending = {.kind = RAFT_ENDING_NONE};
-    if (event->a == RAFT_SHM_PROCESS_PAUSED) {
+    uint64_t process = raft_shm_process_of(event);
+    bool has_pid_or_signal = event->b != 0 || event->d != 0; /* A simulated node has neither. */
+    if (process == RAFT_SHM_PROCESS_PAUSED) {
         ending.kind = RAFT_ENDING_PAUSED;
-    } else if (event->a == RAFT_SHM_PROCESS_DOWN || event->a == RAFT_SHM_PROCESS_BACKOFF) {
+    } else if (process == RAFT_SHM_PROCESS_DOWN || process == RAFT_SHM_PROCESS_BACKOFF) {
         ending.kind = RAFT_ENDING_PROCESS;
-    } else if (event->a != RAFT_SHM_PROCESS_UP) {
+    } else if (process != RAFT_SHM_PROCESS_UP) {
         return;
     }
-    if (event->b != 0 || event->d != 0) { /* A simulated node has no pid and no signal. */
+    if (has_pid_or_signal) {
         raft_shm_event_text(event, ending.text, sizeof ending.text);
     }
     end_last(elections, event->node, time, &ending);
 }
 
-static struct raft_candidacy *add_one(struct raft_elections *elections)
+static struct raft_candidacy *append_candidacy(struct raft_elections *elections)
 {
     if (elections->count == RAFT_ELECTIONS_MAX) {
         elections->count /= 2;
@@ -99,18 +101,18 @@ static struct raft_elections_node *node_of(struct raft_elections *elections, raf
     return &elections->nodes[elections->nodes_count++];
 }
 
-static struct raft_candidacy *begin_one(struct raft_elections *elections,
-                                        const struct raft_shm_event *event, uint64_t time)
+static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
+                                              const struct raft_shm_event *event, uint64_t time)
 {
     struct raft_elections_node *node = node_of(elections, event->node);
     struct raft_candidacy *one = find_last(elections, event->node);
-    if (one == NULL || one->term != event->c || one->is_elected) {
+    if (one == NULL || one->term != raft_shm_term_of(event) || one->is_elected) {
         const struct raft_ending ending = {
             .kind = one == NULL || one->is_elected ? RAFT_ENDING_UNSEEN : RAFT_ENDING_AGAIN};
         end_last(elections, event->node, time, &ending);
-        one = add_one(elections);
+        one = append_candidacy(elections);
         *one = (struct raft_candidacy){.id = event->node,
-                                       .term = event->c,
+                                       .term = raft_shm_term_of(event),
                                        .begin = time,
                                        .former = elections->leader,
                                        .trigger = node->trigger};
@@ -139,48 +141,51 @@ const struct raft_answered *raft_elections_answer(const struct raft_candidacy *o
 /* Notes an answer, which the voter and then the candidate report. A vote may be given again. */
 static void note_answer(struct raft_candidacy *one, const struct raft_answered *answer)
 {
-    struct raft_answered *place =
+    struct raft_answered *stored =
         (struct raft_answered *)raft_elections_answer(one, answer->voter, answer->is_pre);
-    if (place == NULL && one->answers_count < RAFT_ELECTIONS_ANSWERS) {
-        place = &one->answers[one->answers_count++];
-        *place = (struct raft_answered){.answer = RAFT_ANSWER_NONE};
+    if (stored == NULL && one->answers_count < RAFT_ELECTIONS_ANSWERS) {
+        stored = &one->answers[one->answers_count++];
+        *stored = (struct raft_answered){.answer = RAFT_ANSWER_NONE};
     }
-    if (place == NULL || place->answer == RAFT_ANSWER_COUNTED ||
-        (place->answer == RAFT_ANSWER_GRANTED && answer->answer == RAFT_ANSWER_REFUSED)) {
+    if (stored == NULL || stored->answer == RAFT_ANSWER_COUNTED ||
+        (stored->answer == RAFT_ANSWER_GRANTED && answer->answer == RAFT_ANSWER_REFUSED)) {
         return; /* Refusing a copy of the request takes no vote back. */
     }
-    if (answer->answer == RAFT_ANSWER_REFUSED && place->answer == RAFT_ANSWER_REFUSED &&
+    if (answer->answer == RAFT_ANSWER_REFUSED && stored->answer == RAFT_ANSWER_REFUSED &&
         !answer->has_reason) {
-        place->has_arrived = true; /* The voter has told the reason. */
+        stored->has_arrived = true; /* The voter has told the reason. */
         return;
     }
-    *place = *answer;
+    *stored = *answer;
 }
 
 /* What a candidate reports: its own vote, and the answers that reach it. */
 static void take_count(struct raft_candidacy *own, const struct raft_shm_event *event)
 {
-    bool is_pre = event->d != 0;
-    bool is_granted = event->a == RAFT_TRACE_VOTE_RECEIVED;
-    const struct raft_answered answer = {.voter = (raft_id)event->b,
+    bool is_pre = raft_shm_is_pre_vote(event);
+    bool is_granted = raft_shm_trace_of(event) == RAFT_TRACE_VOTE_RECEIVED;
+    const struct raft_answered answer = {.voter = raft_shm_peer_of(event),
                                          .is_pre = is_pre,
                                          .has_arrived = true,
                                          .answer = is_granted ? RAFT_ANSWER_COUNTED
                                                               : RAFT_ANSWER_REFUSED};
-    /* A lower term refuses an older request, unless a program's voter has not raised its own. */
+    /* A refusal with a lower term answers an older request, and is ignored. But a program may
+     * refuse without raising its term: it counts if the voter has reported it too. */
     const struct raft_answered *told = raft_elections_answer(own, answer.voter, is_pre);
-    if (is_granted || is_pre || event->c >= own->term ||
+    if (is_granted || is_pre || raft_shm_term_of(event) >= own->term ||
         (told != NULL && told->answer == RAFT_ANSWER_REFUSED)) {
         note_answer(own, &answer);
     }
-    own->counted = is_granted && !is_pre ? (uint32_t)event->c : own->counted;
+    if (is_granted && !is_pre) {
+        own->counted = (uint32_t)event->c; /* its votes so far */
+    }
 }
 
 /* A refusal does not name the term of its request. Can it be meant for this candidacy? */
-static bool fits(const struct raft_candidacy *one, const struct raft_answered *refusal,
-                 raft_term voter_term)
+static bool can_answer(const struct raft_candidacy *one, const struct raft_answered *refusal,
+                       raft_term voter_term)
 {
-    if (refusal->is_pre == one->has_votes) {
+    if (refusal->is_pre == one->has_requested_votes) {
         return false;
     }
     if (refusal->reason == RAFT_VOTE_REASON_TERM) {
@@ -205,19 +210,21 @@ static void note_in_term(struct raft_elections *elections, raft_id id, uint32_t 
 /* What a voter reports. */
 static void take_answer(struct raft_elections *elections, const struct raft_shm_event *event)
 {
-    struct raft_candidacy *candidate = find_last(elections, (raft_id)event->b);
+    struct raft_candidacy *candidate = find_last(elections, raft_shm_peer_of(event));
     const struct raft_candidacy *own = find_last(elections, event->node);
     struct raft_elections_node *voter = node_of(elections, event->node);
-    struct raft_answered answer = {.voter = event->node, .is_pre = event->d != 0};
-    if (event->a == RAFT_TRACE_VOTE_GRANTED) {
+    struct raft_answered answer = {.voter = event->node, .is_pre = raft_shm_is_pre_vote(event)};
+    if (raft_shm_trace_of(event) == RAFT_TRACE_VOTE_GRANTED) {
         answer.answer = RAFT_ANSWER_GRANTED;
-        voter->term = answer.is_pre ? voter->term : event->c;
-        note_in_term(elections, (raft_id)event->b, (uint32_t)event->c, &answer);
+        voter->term = answer.is_pre ? voter->term : raft_shm_term_of(event);
+        note_in_term(elections, raft_shm_peer_of(event), (uint32_t)raft_shm_term_of(event),
+                     &answer);
         return;
     }
     answer.answer = RAFT_ANSWER_REFUSED;
     if (!raft_refusal_has_reason(event->c)) {
-        note_in_term(elections, (raft_id)event->b, (uint32_t)(event->c >> 32), &answer);
+        uint32_t request_term = (uint32_t)(event->c >> 32);
+        note_in_term(elections, raft_shm_peer_of(event), request_term, &answer);
         return;
     }
     answer.has_reason = true;
@@ -226,23 +233,23 @@ static void take_answer(struct raft_elections *elections, const struct raft_shm_
     answer.leads = (own != NULL && own->is_elected && is_open(&own->ending)) ||
                    (elections->leader.id == event->node && is_open(&elections->leader.ending));
     answer.heard = raft_shm_leader_heard(event);
-    if (candidate != NULL && fits(candidate, &answer, voter->term)) {
+    if (candidate != NULL && can_answer(candidate, &answer, voter->term)) {
         note_answer(candidate, &answer);
     }
 }
 
 /* -- events -------------------------------------------------------------------------------------*/
 
-static void begin_round(struct raft_elections *elections, const struct raft_shm_event *event,
-                        uint64_t time)
+static void take_request(struct raft_elections *elections, const struct raft_shm_event *event,
+                         uint64_t time)
 {
-    bool is_pre = event->a == RAFT_TRACE_PRE_VOTE_STARTED;
-    struct raft_candidacy *own = begin_one(elections, event, time);
+    bool is_pre = raft_shm_trace_of(event) == RAFT_TRACE_PRE_VOTE_STARTED;
+    struct raft_candidacy *own = begin_candidacy(elections, event, time);
     const struct raft_answered self = {
         .voter = own->id, .is_pre = is_pre, .has_arrived = true, .answer = RAFT_ANSWER_COUNTED};
     own->tries += is_pre ? 1 : 0;
     own->answers_count = is_pre ? 0 : own->answers_count;
-    own->has_votes |= !is_pre;
+    own->has_requested_votes |= !is_pre;
     note_answer(own, &self);
 }
 
@@ -251,11 +258,11 @@ static void take_timeout(struct raft_elections *elections, const struct raft_shm
 {
     struct raft_elections_node *node = node_of(elections, event->node);
     bool is_command = node->commanded != 0 && time - node->commanded < COMMAND_NS;
-    node->trigger =
-        (struct raft_trigger){.kind = is_command ? RAFT_TRIGGER_COMMAND : RAFT_TRIGGER_TIMEOUT,
-                              .silence_ms = event->c,
-                              .next = elections->has_timeout || is_command ? 0 : (raft_id)event->b,
-                              .next_ms = event->d};
+    node->trigger = (struct raft_trigger){
+        .kind = is_command ? RAFT_TRIGGER_COMMAND : RAFT_TRIGGER_TIMEOUT,
+        .silence_ms = event->c,
+        .next = elections->has_timeout || is_command ? 0 : raft_shm_peer_of(event),
+        .next_ms = event->d};
     node->commanded = 0;
     elections->has_timeout = true;
 }
@@ -268,25 +275,44 @@ static struct raft_candidacy *find_present(struct raft_elections *elections, raf
     return last != NULL && last->term >= node_of(elections, id)->term ? last : NULL;
 }
 
+static void take_win(struct raft_elections *elections, struct raft_candidacy *own,
+                     const struct raft_shm_event *event, uint64_t time)
+{
+    uint64_t votes = event->c;
+    uint32_t voters = (uint32_t)event->d;
+    elections->voters = elections->has_changed ? elections->voters : voters;
+    elections->has_unread |= votes == 0;
+    elections->has_timeout = false;
+    if (raft_shm_peer_of(event) != 0) { /* Its election was not seen. */
+        end_last(elections, event->node, time,
+                 &(struct raft_ending){.kind = RAFT_ENDING_UNELECTED});
+    } else if (own != NULL) {
+        own->is_elected = true;
+        own->end = time;
+        own->ending = (struct raft_ending){.kind = RAFT_ENDING_NONE};
+    }
+}
+
 static void take_trace(struct raft_elections *elections, const struct raft_shm_event *event,
                        uint64_t time)
 {
-    struct raft_candidacy *own = event->a == RAFT_TRACE_VOTE_DENIED /* It raises the term. */
+    /* A refusal may have raised the term already. find_present() would then miss the candidacy. */
+    struct raft_candidacy *own = raft_shm_trace_of(event) == RAFT_TRACE_VOTE_DENIED
                                      ? find_last(elections, event->node)
                                      : find_present(elections, event->node);
     struct raft_ending ending = {.kind = RAFT_ENDING_STEPPED_DOWN,
                                  .reason = (enum raft_step_down_reason)event->c};
-    switch (event->a) {
+    switch (raft_shm_trace_of(event)) {
     case RAFT_TRACE_TIMEOUT:
         take_timeout(elections, event, time);
         break;
     case RAFT_TRACE_TRANSFER_ASKED:
         node_of(elections, event->node)->trigger =
-            (struct raft_trigger){.kind = RAFT_TRIGGER_TRANSFER, .leader = (raft_id)event->b};
+            (struct raft_trigger){.kind = RAFT_TRIGGER_TRANSFER, .leader = raft_shm_peer_of(event)};
         break;
     case RAFT_TRACE_PRE_VOTE_STARTED:
     case RAFT_TRACE_ELECTION_STARTED:
-        begin_round(elections, event, time);
+        take_request(elections, event, time);
         break;
     case RAFT_TRACE_VOTE_GRANTED:
     case RAFT_TRACE_VOTE_REFUSED:
@@ -300,23 +326,13 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
         break;
     case RAFT_TRACE_CONFIG_ADOPTED:
     case RAFT_TRACE_CONFIG_DROPPED:
-        elections->has_changed |= event->c > 0; /* c: the index of their entry */
+        elections->has_changed |= raft_shm_index_of(event) > 0;
         break;
-    case RAFT_TRACE_WON: /* b: a peer if its election was not seen, c: votes, d: voters */
-        elections->voters = elections->has_changed ? elections->voters : (uint32_t)event->d;
-        elections->has_unread |= event->c == 0;
-        elections->has_timeout = false;
-        if (own != NULL && event->b == 0) {
-            own->is_elected = true;
-            own->end = time;
-            own->ending = (struct raft_ending){.kind = RAFT_ENDING_NONE};
-        } else if (event->b != 0) {
-            ending.kind = RAFT_ENDING_UNELECTED;
-            end_last(elections, event->node, time, &ending);
-        }
+    case RAFT_TRACE_WON:
+        take_win(elections, own, event, time);
         break;
     case RAFT_TRACE_TERM_SEEN:
-        node_of(elections, event->node)->term = event->c;
+        node_of(elections, event->node)->term = raft_shm_term_of(event);
         break;
     case RAFT_TRACE_STEPPED_DOWN:
         end_last(elections, event->node, time, &ending);
@@ -332,6 +348,7 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_sh
     const struct raft_ending role = {.kind = RAFT_ENDING_ROLE};
     struct raft_elections_node *node = node_of(elections, event->node);
     bool is_role = event->type == RAFT_SHM_EVENT_ROLE;
+    /* After lost events, the next timeout may not be the first one. */
     elections->has_timeout |= event->seq > elections->seq + 1;
     elections->has_changed |= event->data.change == RAFT_SHM_CHANGE_MEMBER ||
                               event->data.change == RAFT_SHM_CHANGE_VOTERS;
@@ -340,149 +357,16 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_sh
         node->commanded = time;
     }
     if (is_role || event->type == RAFT_SHM_EVENT_LEADER || event->type == RAFT_SHM_EVENT_SUBSTATE) {
-        node->term = event->c;
+        node->term = raft_shm_term_of(event);
     }
     if (event->type == RAFT_SHM_EVENT_TRACE) {
         take_trace(elections, event, time);
     } else if (event->type == RAFT_SHM_EVENT_PROCESS) {
         take_process(elections, event, time);
-    } else if (is_role && event->b == RAFT_ROLE_FOLLOWER) {
+    } else if (is_role && raft_shm_role_of(event) == RAFT_ROLE_FOLLOWER) {
         end_last(elections, event->node, time, &role);
-    } else if (is_role && event->b == RAFT_ROLE_LEADER) {
-        elections->leader = (struct raft_elected){.id = event->node, .term = event->c};
+    } else if (is_role && raft_shm_role_of(event) == RAFT_ROLE_LEADER) {
+        elections->leader =
+            (struct raft_elected){.id = event->node, .term = raft_shm_term_of(event)};
     }
-}
-
-/* -- reading ------------------------------------------------------------------------------------*/
-
-enum raft_answer raft_elections_vote(const struct raft_candidacy *one,
-                                     const struct raft_view_node *voter)
-{
-    const struct raft_answered *answer = raft_elections_answer(one, voter->id, !one->has_votes);
-    raft_id vote =
-        one->has_votes && voter->has_record && voter->node.term == one->term ? voter->node.vote : 0;
-    bool is_counted = answer != NULL && answer->answer == RAFT_ANSWER_COUNTED;
-    return vote == 0 || is_counted ? (answer != NULL ? answer->answer : RAFT_ANSWER_NONE)
-           : vote == one->id       ? RAFT_ANSWER_GRANTED
-                                   : RAFT_ANSWER_REFUSED;
-}
-
-uint32_t raft_elections_votes(const struct raft_candidacy *one, bool is_pre)
-{
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < one->answers_count; i++) {
-        count += one->answers[i].is_pre == is_pre && one->answers[i].answer == RAFT_ANSWER_COUNTED;
-    }
-    return !is_pre && one->counted != 0 ? one->counted : count;
-}
-
-/* Lists the candidacies of a term by their beginning. */
-static uint32_t list_term(const struct raft_elections *elections, raft_term term,
-                          const struct raft_candidacy *list[RAFT_NODES_MAX])
-{
-    uint32_t count = 0;
-    for (size_t i = 0; i < elections->count && count < RAFT_NODES_MAX; i++) {
-        if (elections->list[i].term == term) {
-            list[count++] = &elections->list[i];
-        }
-    }
-    return count;
-}
-
-bool raft_elections_has_rival(const struct raft_elections *elections,
-                              const struct raft_candidacy *one)
-{
-    bool has_rival = false;
-    for (size_t i = 0; i < elections->count && one->has_votes; i++) {
-        const struct raft_candidacy *other = &elections->list[i];
-        if (other->term > one->term && other->is_elected && other->end <= one->asked) {
-            return false;
-        }
-        has_rival |= other->id != one->id && other->term == one->term && other->has_votes &&
-                     (other->end == 0 || other->end >= one->asked) &&
-                     (one->end == 0 || one->end >= other->asked);
-    }
-    return has_rival;
-}
-
-/* Counts the voters that refused a candidate although they were not seen to vote for another. */
-static uint32_t count_withheld(const struct raft_round *round, const struct raft_candidacy *one)
-{
-    uint32_t count = 0;
-    for (const struct raft_answered *no = one->answers; no < one->answers + one->answers_count;
-         no++) {
-        bool is_withheld = !no->is_pre && no->answer == RAFT_ANSWER_REFUSED;
-        for (uint32_t i = 0; i < round->count; i++) {
-            const struct raft_answered *vote =
-                raft_elections_answer(round->list[i], no->voter, false);
-            is_withheld &= vote == NULL || vote->answer == RAFT_ANSWER_REFUSED;
-        }
-        count += is_withheld ? 1 : 0;
-    }
-    return count;
-}
-
-void raft_elections_round(const struct raft_elections *elections, raft_term term, uint32_t voters,
-                          struct raft_round *round)
-{
-    uint32_t candidates = 0;
-    uint32_t rivals = 0;
-    uint32_t votes = 0; /* for the rivals */
-    uint32_t most = 0;  /* that one could have got without a rival's voters */
-    bool is_elected = false;
-    bool is_known = elections->voters != 0 || !elections->has_changed;
-    *round = (struct raft_round){.term = term};
-    round->count = list_term(elections, term, round->list);
-    for (uint32_t i = 0; i < round->count; i++) {
-        const struct raft_candidacy *one = round->list[i];
-        uint32_t own = one->has_votes ? raft_elections_votes(one, false) : 0;
-        is_elected |= one->is_elected;
-        is_known &= !one->is_after_change;
-        candidates += one->has_votes ? 1 : 0;
-        if (raft_elections_has_rival(elections, one)) {
-            rivals++;
-            votes += own;
-        }
-        own += count_withheld(round, one);
-        most = own > most ? own : most;
-    }
-    voters = is_known && elections->voters != 0 ? elections->voters : voters;
-    bool is_split = rivals > 1 && votes > voters / 2 && most <= voters / 2;
-    round->voters = is_known ? voters : 0;
-    round->result = is_elected       ? RAFT_RESULT_ELECTED
-                    : is_split       ? RAFT_RESULT_SPLIT
-                    : candidates > 0 ? RAFT_RESULT_LOST
-                                     : RAFT_RESULT_NOT_STARTED;
-}
-
-raft_term raft_elections_next_term(const struct raft_elections *elections, raft_term term,
-                                   uint64_t begin, uint64_t end)
-{
-    raft_term next = UINT64_MAX;
-    for (size_t i = 0; i < elections->count; i++) {
-        const struct raft_candidacy *one = &elections->list[i];
-        bool is_inside = one->begin >= begin && one->begin < end;
-        next = is_inside && one->term > term && one->term < next ? one->term : next;
-    }
-    return next != UINT64_MAX ? next : 0;
-}
-
-uint32_t raft_elections_newest(const struct raft_elections *elections,
-                               const struct raft_candidacy *list[RAFT_NODES_MAX])
-{
-    const struct raft_candidacy *newest = NULL;
-    for (size_t i = 0; i < elections->count; i++) {
-        const struct raft_candidacy *one = &elections->list[i];
-        newest = newest == NULL || one->asked >= newest->asked ? one : newest;
-    }
-    uint32_t count = newest != NULL ? list_term(elections, newest->term, list) : 0;
-    for (uint32_t i = 1; i < count; i++) {
-        const struct raft_candidacy *one = list[i];
-        uint32_t place = i;
-        for (; place > 0 && list[place - 1]->asked <= one->asked; place--) {
-            list[place] = list[place - 1];
-        }
-        list[place] = one;
-    }
-    return count;
 }

@@ -76,11 +76,11 @@ struct raft_candidacy {
     raft_id id;
     raft_term term;
     uint64_t begin;
-    uint64_t asked; /* when its last round of votes or pre-votes began */
-    uint64_t end;   /* 0 = it still lasts */
-    uint64_t until; /* of an elected one: when it no longer led; 0 = it still leads */
-    uint32_t tries; /* rounds of pre-votes */
-    bool has_votes; /* real votes were asked for: the term had begun */
+    uint64_t asked;           /* when its last round of votes or pre-votes began */
+    uint64_t end;             /* 0 = it still lasts */
+    uint64_t until;           /* of an elected one: when it no longer led; 0 = it still leads */
+    uint32_t tries;           /* rounds of pre-votes */
+    bool has_requested_votes; /* real votes were asked for: the term had begun */
     bool is_elected;
     bool is_after_change;       /* of the members: which ones it used is not known */
     struct raft_elected former; /* at its beginning */

@@ -75,7 +75,7 @@ void raft_recording_fail(struct raft_recording *recording,
     const struct raft_fact fact = {.kind = RAFT_FACT_BROKEN,
                                    .node = failure->node,
                                    .term = failure->term,
-                                   .first = failure->time};
+                                   .failed_at = failure->time};
     int length = (int)strcspn(failure->text, "\n");
     raft_recording_advance(recording, failure->found);
     if (facts->count > 0 && facts->list[0].kind == RAFT_FACT_WON &&
@@ -151,13 +151,14 @@ static bool joins_last(const struct raft_recording *recording, const struct raft
     case RAFT_FACT_NETWORK:
         return age <= AT_ONCE_NS;
     case RAFT_FACT_ASK:
-        return fact->way != RAFT_FACT_TRANSFER && (recording->is_simulated || age <= TOGETHER_NS) &&
+        return fact->cause != RAFT_FACT_TRANSFER &&
+               (recording->is_simulated || age <= TOGETHER_NS) &&
                last->has_other_members == fact->has_other_members;
     case RAFT_FACT_MEMBERS:
-        return last->number != 0 && fact->number != 0;
+        return last->member != 0 && fact->member != 0;
     case RAFT_FACT_PROBED:
     case RAFT_FACT_ROLE:
-        return fact->way != RAFT_SCENE_LEADER && age <= PROBED_NS;
+        return fact->role != RAFT_SCENE_LEADER && age <= PROBED_NS;
     case RAFT_FACT_LEARN:
     case RAFT_FACT_SNAPSHOT:
         return last->last == fact->last;
@@ -284,7 +285,7 @@ static void insert_sentence(struct raft_recording *recording, size_t place)
                                                    .text = copy_trimmed(tell.text),
                                                    .why = copy_trimmed(tell.why.text),
                                                    .a = focus->index,
-                                                   .b = is_broken ? fact->first : focus->term,
+                                                   .b = is_broken ? fact->failed_at : focus->term,
                                                    .c = focus->is_doomed || is_error ? 1 : 0,
                                                    .term = fact->is_pre ? 0 : fact->term,
                                                    .count = fact->kind + 1};

@@ -268,16 +268,16 @@ static void explain_faults(const struct raft_leaderless_run *run, uint32_t voter
 static void cut_to_gap(struct raft_round *round, const struct raft_leaderless *gap)
 {
     uint32_t count = 0;
-    bool has_votes = false;
+    bool has_requested_votes = false;
     for (uint32_t i = 0; i < round->count; i++) {
         const struct raft_candidacy *one = round->list[i];
         if (one->begin >= gap->begin && one->begin < gap->end) {
             round->list[count++] = one;
-            has_votes |= one->has_votes;
+            has_requested_votes |= one->has_requested_votes;
         }
     }
     if (count < round->count) {
-        round->result = has_votes ? RAFT_RESULT_LOST : RAFT_RESULT_NOT_STARTED;
+        round->result = has_requested_votes ? RAFT_RESULT_LOST : RAFT_RESULT_NOT_STARTED;
     }
     round->count = count;
 }

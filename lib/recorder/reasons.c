@@ -218,12 +218,12 @@ static bool explain_split(const struct present *present, struct raft_reason *rea
 static uint32_t count_counted(const struct raft_view_node *node, const struct raft_candidacy *one)
 {
     const struct raft_shm_node *record = &node->node;
-    bool is_same =
-        record->role == RAFT_ROLE_CANDIDATE &&
-        (one->has_votes ? record->substate == RAFT_SUBSTATE_VOTING && record->term == one->term
+    bool is_same = record->role == RAFT_ROLE_CANDIDATE &&
+                   (one->has_requested_votes
+                        ? record->substate == RAFT_SUBSTATE_VOTING && record->term == one->term
                         : record->substate == RAFT_SUBSTATE_PRE_VOTE);
     return is_same ? (uint32_t)__builtin_popcountll(record->votes_granted)
-                   : raft_elections_votes(one, !one->has_votes);
+                   : raft_elections_votes(one, !one->has_requested_votes);
 }
 
 /* Counts the answers that a node has sent and the candidate has not got. */
@@ -232,7 +232,8 @@ static uint32_t count_sent(const struct raft_view *view, const struct raft_candi
     uint32_t count = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         raft_id id = view->nodes[i].id;
-        const struct raft_answered *answer = raft_elections_answer(one, id, !one->has_votes);
+        const struct raft_answered *answer =
+            raft_elections_answer(one, id, !one->has_requested_votes);
         bool is_refusal = answer != NULL && answer->answer == RAFT_ANSWER_REFUSED;
         bool is_missing = is_refusal
                               ? !answer->has_arrived
@@ -248,7 +249,7 @@ static void write_candidate(const struct present *present, const struct raft_can
     const struct raft_view *view = present->view;
     uint32_t counted = count_counted(raft_view_find(view, one->id), one);
     uint32_t sent = count_sent(view, one);
-    const char *pre = one->has_votes ? "" : "pre-";
+    const char *pre = one->has_requested_votes ? "" : "pre-";
     reason->kind = RAFT_REASON_VOTES;
     if (sent > 0) {
         SAY("n%u has %u of %u %svotes for term %" PRIu64 ", %u answer%s not arrived.", one->id,
@@ -257,7 +258,7 @@ static void write_candidate(const struct present *present, const struct raft_can
         SAY("n%u asks for %svotes in term %" PRIu64 ": it has %u, %u needed.", one->id, pre,
             one->term, counted, view->quorum);
     }
-    if (!one->has_votes) {
+    if (!one->has_requested_votes) {
         MORE("Pre-vote: would a majority vote for it? Only then the term begins.");
     } else if (counted == 0) {
         MORE("Its own vote counts when it is on its disk.");

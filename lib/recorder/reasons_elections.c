@@ -120,7 +120,7 @@ static void add_refusals(const struct raft_elections *elections, const struct ra
         const struct raft_answered *answer = &one->answers[i];
         char why[RAFT_REASONS_TEXT];
         raft_reasons_refusal(elections, one, answer, why, sizeof why);
-        if (answer->is_pre != one->has_votes && why[0] != '\0') {
+        if (answer->is_pre != one->has_requested_votes && why[0] != '\0') {
             raft_text_append(text, bytes, " n%u refused: %s.", answer->voter, why);
         }
     }
@@ -138,9 +138,9 @@ void raft_reasons_round(const struct raft_elections *elections, const struct raf
     text[0] = '\0';
     for (uint32_t i = 0; i < round->count; i++) {
         const struct raft_candidacy *one = round->list[i];
-        if (one->has_votes || round->result == RAFT_RESULT_NOT_STARTED) {
+        if (one->has_requested_votes || round->result == RAFT_RESULT_NOT_STARTED) {
             candidates[count] = one;
-            votes[count] = raft_elections_votes(one, !one->has_votes);
+            votes[count] = raft_elections_votes(one, !one->has_requested_votes);
             best = best == NULL || votes[count] > most ? one : best;
             most = votes[count] > most ? votes[count] : most;
             count++;
@@ -152,7 +152,7 @@ void raft_reasons_round(const struct raft_elections *elections, const struct raf
         (void)snprintf(text, bytes, "%s", split);
     } else if (best != NULL) {
         (void)snprintf(text, bytes, "n%u asked for %svotes in term %" PRIu64 ": it got %s%u",
-                       best->id, best->has_votes ? "" : "pre-", round->term,
+                       best->id, best->has_requested_votes ? "" : "pre-", round->term,
                        elections->has_unread && most != round->voters ? "at least " : "", most);
         raft_text_append(text, bytes, quorum != 0 ? ", %u needed." : ".", quorum);
         add_refusals(elections, best, text, bytes);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * Faults, frozen nodes and members: what happens to a cluster from outside. shm/event.h explains
- * the fields a to d of each event.
+ * Faults, frozen nodes and members: what happens to a cluster from outside.
  */
 #include "faults/split.h"
 #include "raft/config.h"
 #include "recorder/recording_internal.h"
 #include "shm/cause.h"
+#include "shm/event_fields.h"
 #include "shm/event_text.h"
 
 /* -- faults -------------------------------------------------------------------------------------*/
@@ -14,7 +14,8 @@
 void raft_recording_take_sides(struct raft_recording *recording)
 {
     const struct raft_scene *scene = &recording->present;
-    const struct raft_fact fact = {.kind = RAFT_FACT_NETWORK, .number = recording->has_hidden_cuts};
+    const struct raft_fact fact = {.kind = RAFT_FACT_NETWORK,
+                                   .has_hidden_cuts = recording->has_hidden_cuts};
     uint32_t sides[RAFT_NODES_MAX] = {0};
     bool is_split = false;
     bool has_changed = false;
@@ -37,22 +38,25 @@ void raft_recording_take_sides(struct raft_recording *recording)
     raft_facts_more(recording);
 }
 
-/* A fault that the sides do not show is quoted. A story of our nodes has comments for that. */
+/* Records the text of a fault that the sides cannot show. A simulation of our own Raft needs none:
+ * the comments of its story describe the fault. */
 static void take_fault(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_shm_event_data *data = &event->data;
-    struct raft_fact fact = {.kind = RAFT_FACT_NETWORK, .limit = event->b != 1};
-    bool hides = data->has_cuts > (data->network.count > 0 ? 1 : 0);
-    bool is_hidden =
-        data->nodes.count == 0 || hides || (event->b != 1 && recording->has_hidden_cuts);
+    bool is_made = event->b == 1;
+    struct raft_fact fact = {.kind = RAFT_FACT_NETWORK, .has_ended = !is_made};
+    bool has_sides = data->network.count > 0;
+    bool has_hidden_cuts = has_sides ? data->has_cuts == 2 : data->has_cuts != 0; /* shm/event.h */
+    bool needs_text =
+        data->nodes.count == 0 || has_hidden_cuts || (!is_made && recording->has_hidden_cuts);
     recording->sides = data->network;
-    recording->has_hidden_cuts = hides;
+    recording->has_hidden_cuts = has_hidden_cuts;
     raft_recording_take_sides(recording);
-    bool is_told = !recording->is_simulated ||
-                   (data->detail[0] != '\0' && recording->present.count > 0 &&
-                    !raft_scene_knows(&recording->present.nodes[0], RAFT_KNOWN_TIMER));
-    if (is_hidden && is_told && data->change != RAFT_SHM_CHANGE_EXTENDED) {
-        fact.number = hides && event->b == 1;
+    bool may_describe = !recording->is_simulated ||
+                        (data->detail[0] != '\0' && recording->present.count > 0 &&
+                         !raft_scene_knows(&recording->present.nodes[0], RAFT_KNOWN_TIMER));
+    if (needs_text && may_describe && data->change != RAFT_SHM_CHANGE_EXTENDED) {
+        fact.has_hidden_cuts = has_hidden_cuts && is_made;
         raft_shm_event_fault_text(event, fact.text, sizeof fact.text);
         raft_facts_record(recording, &fact, NULL);
     }
@@ -66,8 +70,8 @@ void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
     const struct raft_fact fact = {.kind = RAFT_FACT_TIME,
                                    .node = id,
-                                   .number = is_frozen ? 1 : 0,
-                                   .limit = is_frozen ? recording->hit : 0};
+                                   .is_frozen = is_frozen,
+                                   .breakpoint = is_frozen ? recording->hit : 0};
     const struct raft_recording_change change = {
         .kind = RAFT_RECORDING_FROZEN, .node = id, .a = is_frozen ? 1 : 0};
     if (node == NULL || node->is_frozen == is_frozen) {
@@ -81,10 +85,13 @@ void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is
 static void take_freeze(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_sides *named = &event->data.nodes;
-    uint32_t count = event->b == 0 ? recording->present.count : named->nodes_count;
-    for (uint32_t i = 0; i < count && event->a <= 1; i++) {
-        raft_id id = event->b == 0 ? recording->present.nodes[i].id : named->ids[i];
-        raft_recording_freeze(recording, id, event->a == 1, recording->now);
+    bool is_all = event->b == 0;
+    bool is_frozen = event->a == 1;
+    bool is_overflow = event->a > 1; /* too many messages wait */
+    uint32_t count = is_all ? recording->present.count : named->nodes_count;
+    for (uint32_t i = 0; i < count && !is_overflow; i++) {
+        raft_id id = is_all ? recording->present.nodes[i].id : named->ids[i];
+        raft_recording_freeze(recording, id, is_frozen, recording->now);
     }
 }
 
@@ -92,10 +99,11 @@ static void take_drop(struct raft_recording *recording, const struct raft_shm_ev
 {
     const struct raft_fact fact = {
         .kind = RAFT_FACT_DROP, .node = (raft_id)event->c, .peer = (raft_id)event->b};
+    uint64_t message_id = event->d;
     raft_facts_add(recording, &fact);
     for (size_t i = 0; i < recording->flights_count; i++) {
         const struct raft_message *one = &recording->flights[i].message;
-        if (one->from == fact.peer && one->to == fact.node && one->id == event->d &&
+        if (one->from == fact.peer && one->to == fact.node && one->id == message_id &&
             one->type == event->data.action) {
             raft_recording_fate(recording, i, RAFT_RECORDING_LOST, recording->now);
             break;
@@ -139,7 +147,7 @@ static void set_member(struct raft_recording *recording, const struct raft_scene
     }
 }
 
-static void take_other_voters(struct raft_recording *recording)
+static void note_other_voters(struct raft_recording *recording)
 {
     recording->has_other_voters = true;
     raft_recording_hide_majorities(recording, true);
@@ -171,18 +179,18 @@ static bool has_probed_node(const struct raft_scene *scene)
     return is_found;
 }
 
-/* The supervisor reports a change after it is committed. The picture has it since its entry, so
- * the step is left out if the picture shows other members by now. */
+/* The scene shows a change when its entry is appended, and the supervisor reports it after the
+ * commit. Skips the step if the members have changed again. */
 static void take_member(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     enum raft_recording_member member = member_of(event->data.member_now);
     const struct raft_fact fact = {
-        .kind = RAFT_FACT_MEMBERS, .node = event->node, .number = 1 + (uint32_t)member};
+        .kind = RAFT_FACT_MEMBERS, .node = event->node, .member = 1 + (uint32_t)member};
     bool is_joining =
         ((event->data.member_was | event->data.member_now) & RAFT_MEMBER_JOINING) != 0;
     if (node != NULL && has_probed_node(&recording->present)) { /* Probes show no entry. */
-        take_other_voters(recording);
+        note_other_voters(recording);
         set_member(recording, node, member);
     }
     if (node != NULL && node->votes == (member == RAFT_RECORDING_VOTER) &&
@@ -198,33 +206,34 @@ void raft_recording_adopt(struct raft_recording *recording, const struct raft_sh
     for (uint32_t i = 0; i < members->nodes_count; i++) {
         (void)raft_config_set(&config, members->ids[i], members->sides[i]); /* All have room. */
     }
-    if (config.count == 0 && event->c > recording->config) {
+    if (config.count == 0 && raft_shm_index_of(event) > recording->config) {
         raft_recording_hide_majorities(recording, true);
     }
-    raft_recording_config(recording, event->node, event->c, &config, recording->now);
+    raft_recording_config(recording, event->node, raft_shm_index_of(event), &config,
+                          recording->now);
 }
 
-/* The leader's configuration counts; without a leader, the newest one. The table shows a change
- * late: if it is committed by then, other steps have told it. */
+/* Uses the configuration of the leader, or the newest one if there is no leader. The status table
+ * lags, so a change that is committed already gets no step. */
 void raft_recording_config(struct raft_recording *recording, raft_id id, raft_index index,
                            const struct raft_config *config, uint64_t time)
 {
     raft_recording_advance(recording, time);
     const struct raft_scene_node *leader = raft_scene_leader(&recording->present);
     bool is_first = recording->config == 0 && index == 0;
-    bool counts =
+    bool is_current =
         leader != NULL ? leader->id == id && index != recording->config : index > recording->config;
     const struct raft_fact fact = {.kind = RAFT_FACT_MEMBERS, .node = id, .first = index};
-    if (config->count == 0 || (!is_first && !counts)) {
+    if (config->count == 0 || (!is_first && !is_current)) {
         return;
     }
-    bool is_told = !is_first;
+    bool needs_step = !is_first;
     for (uint32_t i = 0; i < recording->present.count && !recording->is_simulated; i++) {
-        is_told &= recording->present.nodes[i].commit < index;
+        needs_step &= recording->present.nodes[i].commit < index;
     }
     if (is_first) {
         recording->members = *config; /* for nodes that start later and do not know it yet */
-    } else if (is_told) {
+    } else if (needs_step) {
         raft_facts_add(recording, &fact);
     }
     recording->config = index;
@@ -236,7 +245,7 @@ void raft_recording_config(struct raft_recording *recording, raft_id id, raft_in
         set_member(recording, node, raft_recording_member(config, node->id));
     }
     raft_recording_hide_majorities(recording, raft_config_is_joint(config));
-    if (is_told) {
+    if (needs_step) {
         raft_facts_more(recording);
     }
 }
@@ -254,7 +263,7 @@ void raft_recording_cluster_event(struct raft_recording *recording,
     } else if (change == RAFT_SHM_CHANGE_MEMBER) {
         take_member(recording, event);
     } else if (change == RAFT_SHM_CHANGE_VOTERS) {
-        take_other_voters(recording);
+        note_other_voters(recording);
     } else if (change == RAFT_SHM_CHANGE_PROBED) {
         take_probed(recording, event->node);
     } else if (change == RAFT_SHM_CHANGE_DROPPED) {

@@ -2,14 +2,15 @@
  *
  * The inside of a recording, for the files of lib/recorder only.
  *
- * A change is one edit of the scene. A fact is one act of a node, and one or more facts make a
- * step. A step is "told" when its sentence has been written.
+ * A change is one edit of the scene. One or more facts (fact.h) make a step. A step is
+ * "told" when its sentence has been written.
  */
 #ifndef RAFT_RECORDER_RECORDING_INTERNAL_H
 #define RAFT_RECORDER_RECORDING_INTERNAL_H
 
 #include "recorder/recording.h"
 
+#include "recorder/fact.h"
 #include "recorder/flows.h"
 
 /* The numbers a, b and c of each change are explained behind it. */
@@ -54,86 +55,6 @@ struct raft_recording_change {
     uint32_t count;
     char *text; /* owned */
     char *why;  /* owned */
-};
-
-/* What a step is about, with its name in JSON. A step has one fact, or the same one of several
- * nodes. */
-#define RAFT_FACT_KINDS(X)                                                                         \
-    X(START, "start")                                                                              \
-    X(PROCESS, "process") /* way: enum raft_fact_process */                                        \
-    X(NETWORK, "network") /* text: a fault; else the sides have changed, number: 1 = more cuts */  \
-    X(ASK, "ask")         /* a candidate asks for votes; way: enum raft_fact_cause */              \
-    X(ANSWER, "answer") /* way: whom it has voted for if that is why, else enum raft_fact_logs */  \
-    X(SPLIT, "split")                                                                              \
-    X(WON, "won")                                                                                  \
-    X(LEAVE, "leave")                                                                              \
-    X(WRITE, "write")   /* number: enum raft_entry_type + 1; 0 = not known */                      \
-    X(MISFIT, "reject") /* a follower lacks the entry before the new ones */                       \
-    X(DELETE, "delete") /* way: enum raft_scene_answer: was it committed? number: its copies */    \
-    X(LOSS, "loss")     /* a node has started without entries that it had */                       \
-    X(STORE, "store")                                                                              \
-    X(COMMIT, "commit")                                                                            \
-    X(LEARN, "learn")     /* a follower learns what is committed */                                \
-    X(MEMBERS, "members") /* first: their entry; or number: 1 + enum raft_recording_member */      \
-    X(TIME, "time")       /* number: 1 = frozen, 0 = it goes on */                                 \
-    X(SNAPSHOT, "snapshot")                                                                        \
-    X(BROKEN, "broken") /* a check has failed; the recording has its words. first: its time */     \
-    X(BUSY, "busy")                                                                                \
-    X(ROLE, "role")     /* only the state was seen. way: enum raft_scene_role, 0 = unknown */      \
-    X(DROP, "drop")     /* a held message from `peer` to `node`; 0 = a client */                   \
-    X(PROBED, "probed") /* probes take the place of a node's messages */
-
-enum raft_fact_kind {
-#define X(name, text) RAFT_FACT_##name,
-    RAFT_FACT_KINDS(X)
-#undef X
-};
-
-enum raft_fact_process {
-    RAFT_FACT_STARTS,
-    RAFT_FACT_RESTARTS,
-    RAFT_FACT_REBOOTS,
-    RAFT_FACT_RESUMES,
-    RAFT_FACT_PAUSED,
-    RAFT_FACT_DOWN,
-    RAFT_FACT_KILLED
-};
-
-/* Why a node asks for votes. */
-enum raft_fact_cause {
-    RAFT_FACT_UNSEEN,
-    RAFT_FACT_TIMER,
-    RAFT_FACT_COMMAND,
-    RAFT_FACT_TRANSFER,
-    RAFT_FACT_PRE_VOTES
-};
-
-/* The end of a voter's log, compared with that of the candidate (Raft paper 5.4.1). */
-enum raft_fact_logs {
-    RAFT_FACT_LOGS_UNKNOWN,
-    RAFT_FACT_NOT_LONGER, /* the same term */
-    RAFT_FACT_LOWER_TERM,
-    RAFT_FACT_LOWER_TERM_LONGER,
-    RAFT_FACT_LONGER, /* the same term */
-    RAFT_FACT_HIGHER_TERM
-};
-
-struct raft_fact {
-    enum raft_fact_kind kind;
-    uint32_t way;           /* which variant of its kind */
-    bool is_pre;            /* ASK, ANSWER: of a pre-vote */
-    bool has_other_members; /* ASK: it may use other ones than the scene has */
-    raft_id node;
-    raft_id peer;
-    raft_term term;
-    raft_index first; /* ASK: a node that has asked since the timeout of this one */
-    raft_index last;
-    uint64_t number; /* ASK: ms since the leader was heard; ANSWER: enum raft_vote_reason + 1, 0 =
-                        yes; WON: votes; LEAVE: reason + 1 */
-    uint64_t limit;  /* ASK: ms that the timer of `peer` had left; ANSWER: ms since the leader was
-                        heard + 1; WON: voters; TIME: a breakpoint; PROCESS: 1 = it led;
-                        NETWORK: 1 = the fault ends */
-    char text[RAFT_SCENE_ENTRIES]; /* NETWORK: a fault; PROCESS: an error; DELETE, LOSS: entries */
 };
 
 enum { RAFT_FACTS_MAX = 2 * RAFT_NODES_MAX };
@@ -256,6 +177,16 @@ void raft_recording_match(struct raft_recording *recording, const struct raft_sc
 struct raft_recording_seat *raft_recording_seat(struct raft_recording *recording, raft_id id);
 /* Returns what a seat remembers of a peer. If there is no room, another peer is forgotten. */
 struct raft_recording_peer *raft_recording_peer(struct raft_recording_seat *seat, raft_id id);
+
+/* recording_events.c */
+/* Changes role, term and vote of a node, if they differ. */
+void raft_recording_set_node(struct raft_recording *recording, raft_id id,
+                             enum raft_scene_role role, raft_term term, raft_id vote);
+/* A node that learns of a higher term becomes a follower. */
+void raft_recording_set_term(struct raft_recording *recording, raft_id id, raft_term term);
+
+/* recording_traces.c */
+void raft_recording_trace(struct raft_recording *recording, const struct raft_shm_event *event);
 
 /* recording_cluster.c */
 enum raft_recording_member raft_recording_member(const struct raft_config *config, raft_id id);

@@ -57,7 +57,8 @@ void raft_recording_append(struct raft_recording *recording, raft_id id,
                                    .node = id,
                                    .first = first->index,
                                    .last = first->index + count - 1,
-                                   .number = leads ? find_type(recording, node, first, count) : 0};
+                                   .entry_type =
+                                       leads ? find_type(recording, node, first, count) : 0};
     if (node->role == RAFT_SCENE_CANDIDATE || (leads && first->term != node->term)) {
         raft_facts_outdate(recording, id);
         if (!leads && first->term == node->term) { /* It has won, which is the next step. */
@@ -102,12 +103,12 @@ void raft_recording_truncate(struct raft_recording *recording, raft_id id, raft_
         .kind = RAFT_RECORDING_CUT, .node = id, .a = first};
     struct raft_fact fact = {
         .kind = RAFT_FACT_DELETE,
-        .way = was_committed(scene, node, first),
+        .was_committed = was_committed(scene, node, first),
         .node = id,
         .term = term,
         .first = first,
         .last = node->log.last,
-        .number = (uint64_t)__builtin_popcountll(raft_scene_holders(scene, first, term))};
+        .copies = (uint64_t)__builtin_popcountll(raft_scene_holders(scene, first, term))};
     (void)raft_scene_entries(&node->log, first, node->log.last, fact.text);
     seat->deleted = 0;
     raft_facts_record(recording, &fact, &change);

@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Opens, polls and closes a relay, and has the functions that its other files share. The gate
+ * (gate/gate.h) holds the inputs of a frozen node until the user passes them.
+ */
 #include "relay/relay.h"
 
 #include <stdarg.h>
@@ -20,7 +24,8 @@ static void note_timer(struct raft_relay *relay, struct raft_relay_watch *watch,
 {
     (void)watch;
     (void)events;
-    relay->timer_at = UINT64_MAX; /* This poll sets the timer, which makes it unreadable. */
+    relay->timer_at =
+        UINT64_MAX; /* So this poll calls timerfd_settime(), which clears the event. */
 }
 
 enum raft_error raft_relay_open(const struct raft_relay_options *options, int calls,
@@ -84,7 +89,7 @@ int raft_relay_fd(const struct raft_relay *relay)
     return relay->epoll;
 }
 
-/* A timer that is too early stays: one more poll is cheaper than a system call in each poll. */
+/* Only moves the timer earlier. An early poll costs less than setting the timer in each poll. */
 static void set_timer(struct raft_relay *relay)
 {
     uint64_t at = raft_clock_ns() + relay->wake_ns;
@@ -169,7 +174,7 @@ bool raft_relay_is_due(struct raft_relay *relay, const struct raft_link *link, r
                        uint64_t jitter_draw)
 {
     raft_time jitter = link->quality[RAFT_LINK_JITTER];
-    /* The due time plus `jitter`, which cannot be negative. */
+    /* It is due at sent + delay +/- jitter. Both sides add `jitter`, so that none is below 0. */
     raft_time shifted_due = sent + link->quality[RAFT_LINK_DELAY] + jitter_draw % (2 * jitter + 1);
     if (relay->now + jitter >= shifted_due) {
         return true;
@@ -187,7 +192,7 @@ void raft_relay_wake_in(struct raft_relay *relay, uint64_t ns)
 void raft_relay_give(struct raft_relay *relay, struct raft_gate_input *input, raft_id peer)
 {
     input->kind = RAFT_GATE_MESSAGE;
-    input->has_point = true;
+    input->has_point = true; /* A breakpoint can stop at it, and match its peer. */
     input->number = peer;
     if (relay->gate != NULL) {
         (void)raft_gate_give(relay->gate, input); /* It is delivered now or later. */

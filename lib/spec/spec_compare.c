@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Compares a cluster file with a cluster that exists already.
+ * Computes the digest of a cluster file, and compares the file with a cluster that exists.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -22,7 +22,7 @@ static uint64_t hash_endpoint(uint64_t hash, const struct raft_endpoint *endpoin
     return raft_hash_u64(hash_text(hash, endpoint->host), endpoint->port);
 }
 
-/* Line breaks in a recipe only keep the lines of its file. */
+/* Ignores the line breaks of the recipe (recipe.h): they only give errors their line number. */
 static uint64_t hash_recipe(uint64_t hash, const struct raft_spec *spec)
 {
     for (const char *at = spec->recipe; *at != 0; at++) {
@@ -124,23 +124,24 @@ static void name_timing(const struct raft_spec *spec, char *text, size_t bytes)
 static bool differs_in_settings(const struct raft_spec_file *file, const struct raft_spec *stored,
                                 char *text, size_t bytes)
 {
-    /* `up` can change http_open, and the name of a cluster is chosen where it is made. */
+    /* `up` can change http_open, and the name of a cluster is chosen where it is made. The timing
+     * is compared below. */
     static const uint32_t ignored =
         RAFT_SPEC_GIVEN_NAME | RAFT_SPEC_GIVEN_HTTP_OPEN | RAFT_SPEC_GIVEN_TIMING;
-    static const uint32_t of_course = RAFT_SPEC_GIVEN_APP | RAFT_SPEC_GIVEN_TIMING |
-                                      RAFT_SPEC_GIVEN_PRE_VOTE | RAFT_SPEC_GIVEN_CHECK_QUORUM;
+    static const uint32_t given_by_course = RAFT_SPEC_GIVEN_APP | RAFT_SPEC_GIVEN_TIMING |
+                                            RAFT_SPEC_GIVEN_PRE_VOTE | RAFT_SPEC_GIVEN_CHECK_QUORUM;
     const struct raft_spec *spec = &file->spec;
-    uint32_t given = file->given | (file->is_course ? of_course : 0);
-    static char mine[RAFT_SPEC_PROGRAM_BYTES];
-    static char theirs[RAFT_SPEC_PROGRAM_BYTES];
+    uint32_t given = file->given | (file->is_course ? given_by_course : 0);
+    static char stored_text[RAFT_SPEC_PROGRAM_BYTES];
+    static char file_text[RAFT_SPEC_PROGRAM_BYTES];
     for (size_t i = 0; i < raft_spec_fields.count; i++) {
         const struct raft_fields_row *row = &raft_spec_fields.rows[i];
         if ((row->given & given & ~ignored) == 0) {
             continue;
         }
-        raft_fields_show(row, stored, mine, sizeof mine);
-        raft_fields_show(row, spec, theirs, sizeof theirs);
-        if (strcmp(mine, theirs) == 0 ||
+        raft_fields_show(row, stored, stored_text, sizeof stored_text);
+        raft_fields_show(row, spec, file_text, sizeof file_text);
+        if (strcmp(stored_text, file_text) == 0 ||
             (strcmp(row->name, "program") == 0 &&
              raft_spec_program_is_same(spec->program, stored->program))) {
             continue;
@@ -148,7 +149,7 @@ static bool differs_in_settings(const struct raft_spec_file *file, const struct 
         if (row->given == RAFT_SPEC_GIVEN_TOKEN) { /* a secret */
             snprintf(text, bytes, "another http_token");
         } else {
-            snprintf(text, bytes, "%s %s, not %s", row->name, mine, theirs);
+            snprintf(text, bytes, "%s %s, not %s", row->name, stored_text, file_text);
         }
         return true;
     }
@@ -157,9 +158,9 @@ static bool differs_in_settings(const struct raft_spec_file *file, const struct 
          spec->heartbeat_interval == stored->heartbeat_interval)) {
         return false;
     }
-    name_timing(stored, mine, sizeof mine);
-    name_timing(spec, theirs, sizeof theirs);
-    snprintf(text, bytes, "%s, not %s", mine, theirs);
+    name_timing(stored, stored_text, sizeof stored_text);
+    name_timing(spec, file_text, sizeof file_text);
+    snprintf(text, bytes, "%s, not %s", stored_text, file_text);
     return true;
 }
 
@@ -169,12 +170,20 @@ static bool is_elsewhere(const struct raft_endpoint *wanted, const struct raft_e
     return wanted->port != 0 && !raft_endpoint_is_same(wanted, stored);
 }
 
+static void name_endpoints(raft_id id, const char *which, const struct raft_endpoint *stored,
+                           const struct raft_endpoint *wanted, char *text, size_t bytes)
+{
+    char stored_text[96];
+    char file_text[96];
+    raft_endpoint_text(stored, stored_text, sizeof stored_text);
+    raft_endpoint_text(wanted, file_text, sizeof file_text);
+    snprintf(text, bytes, "n%u%s at %s, not %s", id, which, stored_text, file_text);
+}
+
 static bool differs_in_nodes(const struct raft_spec_file *file, const struct raft_spec *stored,
                              char *text, size_t bytes)
 {
     const struct raft_spec *spec = &file->spec;
-    char mine[96];
-    char theirs[96];
     text[0] = 0;
     if (spec->nodes_count != 0 && spec->nodes_count != stored->nodes_count) {
         snprintf(text, bytes, "%u node%s, not %u", stored->nodes_count,
@@ -199,14 +208,11 @@ static bool differs_in_nodes(const struct raft_spec_file *file, const struct raf
                          port);
             }
         }
-        bool is_http = !is_elsewhere(&wanted->endpoint, &node->endpoint);
-        if (is_http && !is_elsewhere(&wanted->http, &node->http)) {
-            continue;
+        if (is_elsewhere(&wanted->endpoint, &node->endpoint)) {
+            name_endpoints(node->id, "", &node->endpoint, &wanted->endpoint, text, bytes);
+        } else if (is_elsewhere(&wanted->http, &node->http)) {
+            name_endpoints(node->id, "'s HTTP", &node->http, &wanted->http, text, bytes);
         }
-        raft_endpoint_text(is_http ? &node->http : &node->endpoint, mine, sizeof mine);
-        raft_endpoint_text(is_http ? &wanted->http : &wanted->endpoint, theirs, sizeof theirs);
-        snprintf(text, bytes, "n%u%s at %s, not %s", wanted->id, is_http ? "'s HTTP" : "", mine,
-                 theirs);
     }
     return text[0] != 0;
 }

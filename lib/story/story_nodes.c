@@ -78,11 +78,12 @@ bool raft_story_restart(struct raft_story *story)
     if (!any_down && !(is_killed ? raft_story_kill(story) : each_node(story, stop_node))) {
         return false;
     }
-    act(story, set, raft_sim_start); /* After the stop, `leader` and `up` name other nodes. */
+    /* Uses the set from before the stop, after which `leader` and `up` name other nodes. */
+    act(story, set, raft_sim_start);
     return true;
 }
 
-/* "kill n1 keep=2", "kill -TERM n1" */
+/* "kill n1 keep=2": the first two unfinished writes reach its disk. "kill -TERM n1": all do. */
 bool raft_story_kill(struct raft_story *story)
 {
     const char *signal = raft_story_value(story, "signal");
@@ -118,7 +119,8 @@ bool raft_story_campaign(struct raft_story *story)
     return true;
 }
 
-/* "transfer n1 n2" asks n1; "transfer n1" too if it leads, else n1 is to lead. */
+/* "transfer n1 n2": n1 hands over to n2. "transfer n1": if n1 leads, it hands over. Otherwise the
+ * leader hands over to n1. */
 bool raft_story_transfer(struct raft_story *story)
 {
     struct raft_sim *sim = raft_story_world(story);
@@ -168,7 +170,8 @@ static bool add_members(struct raft_story *story, const char *key, uint32_t flag
     return true;
 }
 
-/* A story forces its changes, unless it says checked=1. The trace shows a refusal. */
+/* Only with checked=1 must the leader have heard a majority of the new voters. The trace shows a
+ * refusal. */
 static void request_change(struct raft_story *story, raft_id id, const struct raft_config *config)
 {
     const struct raft_change_request request = {
@@ -189,7 +192,7 @@ bool raft_story_change(struct raft_story *story)
         return false;
     }
     if (!raft_config_is_valid(&config)) {
-        return raft_story_fail(story, "no such configuration can be");
+        return raft_story_fail(story, "the members need at least one voter");
     }
     request_change(story, id, &config);
     return true;
@@ -263,8 +266,11 @@ bool raft_story_member(struct raft_story *story)
     if (!read_member(story, config, is_new, &id)) {
         return false;
     }
-    if (!raft_config_set(config, id, flags) || !raft_config_is_valid(config)) {
-        return raft_story_fail(story, "no such configuration can be");
+    if (!raft_config_set(config, id, flags)) {
+        return raft_story_fail(story, "too many members");
+    }
+    if (!raft_config_is_valid(config)) {
+        return raft_story_fail(story, "the members need at least one voter");
     }
     if (is_new) {
         raft_sim_start(sim, id);

@@ -107,7 +107,8 @@ static const struct raft_candidacy *last(void)
 static void expect_refusal(raft_id voter, const char *wanted)
 {
     char text[RAFT_REASONS_TEXT];
-    const struct raft_answered *answer = raft_elections_answer(last(), voter, !last()->has_votes);
+    const struct raft_answered *answer =
+        raft_elections_answer(last(), voter, !last()->has_requested_votes);
     assert_non_null(answer);
     raft_reasons_refusal(&elections, last(), answer, text, sizeof text);
     assert_string_equal(text, wanted);

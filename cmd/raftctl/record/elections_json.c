@@ -68,7 +68,7 @@ static struct raft_json *describe_one(const struct raft_elections *elections,
     if (one->tries > 0) {
         raft_json_add(json, "pre_votes", list_votes(elections, one, voters, true));
     }
-    if (one->has_votes) {
+    if (one->has_requested_votes) {
         raft_json_add(json, "votes", list_votes(elections, one, voters, false));
     }
     return json;
@@ -96,19 +96,19 @@ static void write_title(const struct raft_round *round, raft_id leader, char *te
  * pre-votes. */
 static void write_counts(const struct raft_round *round, bool has_unread, char *text, size_t bytes)
 {
-    bool has_votes = false;
+    bool has_requested_votes = false;
     for (uint32_t i = 0; i < round->count; i++) {
-        has_votes |= round->list[i]->has_votes;
+        has_requested_votes |= round->list[i]->has_requested_votes;
     }
     text[0] = '\0';
     for (uint32_t i = 0; i < round->count; i++) {
         const struct raft_candidacy *one = round->list[i];
-        uint32_t votes = raft_elections_votes(one, !has_votes);
+        uint32_t votes = raft_elections_votes(one, !has_requested_votes);
         const char *comma = text[0] != '\0' ? ", " : "";
-        if (has_votes && one->has_votes) {
+        if (has_requested_votes && one->has_requested_votes) {
             append(text, bytes, "%sn%u got %s%u vote%s", comma, one->id,
                    has_unread ? "at least " : "", votes, votes == 1 ? "" : "s");
-        } else if (!has_votes) {
+        } else if (!has_requested_votes) {
             append(text, bytes, "%s%u would vote for n%u", comma, votes, one->id);
         }
     }

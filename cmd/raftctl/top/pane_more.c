@@ -61,14 +61,14 @@ static void draw_candidacy(const struct top_model *model, const struct raft_cand
         }
     }
     snprintf(text, sizeof text, "n%u %s.", one->id,
-             one->is_elected  ? "won"
-             : one->end == 0  ? "asks"
-             : one->has_votes ? "lost"
-                              : "asked");
+             one->is_elected            ? "won"
+             : one->end == 0            ? "asks"
+             : one->has_requested_votes ? "lost"
+                                        : "asked");
     top_flow_text(flow, one->is_elected ? TOP_GREEN | TOP_BOLD : TOP_YELLOW, text);
     static const char *const labels[2][2] = {{"Would vote:", "Would not:"}, {"Yes:", "No:"}};
     for (size_t i = 0; i < 2; i++) {
-        snprintf(text, sizeof text, "%s%s.", labels[one->has_votes][i], voters[i]);
+        snprintf(text, sizeof text, "%s%s.", labels[one->has_requested_votes][i], voters[i]);
         top_flow_text(flow, TOP_PLAIN, voters[i][0] != '\0' ? text : "");
     }
     top_flow_break(flow);
@@ -83,7 +83,7 @@ void top_pane_votes(const struct top_model *model, struct top_frame *frame,
     bool has_begun = false;
     char title[64] = "No election is recorded";
     for (uint32_t i = 0; i < count; i++) {
-        has_begun |= list[i]->has_votes;
+        has_begun |= list[i]->has_requested_votes;
         snprintf(title, sizeof title, "%s term %" PRIu64, has_begun ? "Votes in" : "Pre-votes for",
                  list[i]->term);
     }
@@ -91,7 +91,7 @@ void top_pane_votes(const struct top_model *model, struct top_frame *frame,
     top_pane_note(frame, box, true, count > 0 && !has_begun ? "pre-votes are not votes" : "");
     struct top_flow flow = top_flow_at(top_pane_row(frame, box, 0), box->rows - TOP_BORDER_ROWS);
     for (uint32_t i = 0; i < count; i++) {
-        if (list[i]->has_votes == has_begun) {
+        if (list[i]->has_requested_votes == has_begun) {
             draw_candidacy(model, list[i], &flow);
         }
     }

@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A fact is one act of a node. One or more facts make a step of a recording.
+ */
+#ifndef RAFT_RECORDER_FACT_H
+#define RAFT_RECORDER_FACT_H
+
+#include "recorder/scene.h"
+
+/* What a step is about, with its name in JSON. A step has one fact, or the same one of several
+ * nodes. */
+#define RAFT_FACT_KINDS(X)                                                                         \
+    X(START, "start")                                                                              \
+    X(PROCESS, "process")                                                                          \
+    X(NETWORK, "network") /* a fault; without a text, the sides have changed */                    \
+    X(ASK, "ask")         /* a candidate asks for votes */                                         \
+    X(ANSWER, "answer")   /* to the candidate `peer` */                                            \
+    X(SPLIT, "split")                                                                              \
+    X(WON, "won") /* with a peer, its election was not seen */                                     \
+    X(LEAVE, "leave")                                                                              \
+    X(WRITE, "write")                                                                              \
+    X(MISFIT, "reject") /* a follower lacks the entry before the new ones */                       \
+    X(DELETE, "delete")                                                                            \
+    X(LOSS, "loss") /* a node has started without entries that it had */                           \
+    X(STORE, "store")                                                                              \
+    X(COMMIT, "commit")                                                                            \
+    X(LEARN, "learn") /* a follower learns what is committed */                                    \
+    X(MEMBERS, "members")                                                                          \
+    X(TIME, "time")                                                                                \
+    X(SNAPSHOT, "snapshot")                                                                        \
+    X(BROKEN, "broken") /* a check has failed; the recording has its words */                      \
+    X(BUSY, "busy")                                                                                \
+    X(ROLE, "role")     /* only the state was seen */                                              \
+    X(DROP, "drop")     /* a held message from `peer` to `node`; 0 = a client */                   \
+    X(PROBED, "probed") /* probes take the place of a node's messages */
+
+enum raft_fact_kind {
+#define X(name, text) RAFT_FACT_##name,
+    RAFT_FACT_KINDS(X)
+#undef X
+};
+
+enum raft_fact_process {
+    RAFT_FACT_STARTS,
+    RAFT_FACT_RESTARTS,
+    RAFT_FACT_REBOOTS,
+    RAFT_FACT_RESUMES,
+    RAFT_FACT_PAUSED,
+    RAFT_FACT_DOWN,
+    RAFT_FACT_KILLED
+};
+
+/* Why a node asks for votes. */
+enum raft_fact_cause {
+    RAFT_FACT_UNSEEN,
+    RAFT_FACT_TIMER,
+    RAFT_FACT_COMMAND,
+    RAFT_FACT_TRANSFER,
+    RAFT_FACT_PRE_VOTES
+};
+
+/* The end of a voter's log, compared with that of the candidate (Raft paper 5.4.1). */
+enum raft_fact_logs {
+    RAFT_FACT_LOGS_UNKNOWN,
+    RAFT_FACT_NOT_LONGER, /* the same term */
+    RAFT_FACT_LOWER_TERM,
+    RAFT_FACT_LOWER_TERM_LONGER,
+    RAFT_FACT_LONGER, /* the same term */
+    RAFT_FACT_HIGHER_TERM
+};
+
+/* The kinds share four fields. Code that is the same for all kinds uses the first name of each. */
+struct raft_fact {
+    enum raft_fact_kind kind;
+    bool is_pre;            /* ASK, ANSWER: of a pre-vote */
+    bool has_other_members; /* ASK: it may use other ones than the scene has */
+    raft_id node;
+    raft_id peer;
+    raft_term term;
+    raft_index last;
+    union {
+        uint32_t way;
+        uint32_t process;       /* PROCESS: enum raft_fact_process */
+        uint32_t cause;         /* ASK: enum raft_fact_cause */
+        uint32_t voted_for;     /* ANSWER, if it has voted already; 0 = not known */
+        uint32_t logs;          /* other ANSWERs: enum raft_fact_logs */
+        uint32_t was_committed; /* DELETE: enum raft_scene_answer */
+        uint32_t role;          /* ROLE: enum raft_scene_role; 0 = not known */
+    };
+    union {
+        raft_index first;
+        uint64_t earlier_candidate; /* ASK: a node that has asked since this one timed out */
+        uint64_t failed_at;         /* BROKEN: the time, or 0 */
+    };
+    union {
+        uint64_t number;
+        uint64_t is_watched;      /* START: the nodes run elsewhere */
+        uint64_t has_hidden_cuts; /* NETWORK: the sides do not show all cuts */
+        uint64_t silence_ms;      /* ASK: since it heard a leader */
+        uint64_t refusal;         /* ANSWER: 1 + enum raft_vote_reason; 0 = it says yes */
+        uint64_t votes;           /* WON: 0 = they were not read */
+        uint64_t step_down;       /* LEAVE: 1 + enum raft_step_down_reason; 0 = not known */
+        uint64_t entry_type;      /* WRITE: 1 + enum raft_entry_type; 0 = not known */
+        uint64_t copies;          /* DELETE: of the first entry */
+        uint64_t member;          /* MEMBERS: 1 + enum raft_recording_member; 0 = all, at `first` */
+        uint64_t is_frozen;       /* TIME */
+    };
+    union {
+        uint64_t limit;
+        uint64_t has_led;       /* PROCESS */
+        uint64_t has_ended;     /* NETWORK: the fault ends */
+        uint64_t rival_left_ms; /* ASK: of the timer of `peer` */
+        uint64_t leader_heard;  /* ANSWER: 1 + the ms since it heard its leader; 0 = not known */
+        uint64_t voters;        /* WON */
+        uint64_t breakpoint;    /* TIME: the one that has stopped it, or 0 */
+    };
+    char text[RAFT_SCENE_ENTRIES]; /* NETWORK: a fault; PROCESS: an error; DELETE, LOSS: entries */
+};
+
+#endif
