@@ -167,6 +167,14 @@ static uint16_t find_server_port(const struct raft_spec *spec, uint16_t given)
     return 0;
 }
 
+/* k is 0 for {port}, which each node has, and 1 for {port2}. */
+static bool is_port_used(const struct raft_spec *spec, uint32_t k)
+{
+    char word[24];
+    (void)snprintf(word, sizeof word, "{port%u}", k + 1);
+    return k == 0 || strstr(spec->recipe, word) != NULL;
+}
+
 /* Gives each server all ports that the recipe uses: its own from the file, else one counted from a
  * base port, else a free one. */
 static enum raft_error give_server_ports(struct raft_spec *spec, uint16_t base_port, char *message,
@@ -184,7 +192,7 @@ static enum raft_error give_server_ports(struct raft_spec *spec, uint16_t base_p
             uint16_t *port = &spec->nodes[i].server.ports[k];
             uint32_t given = *port != 0 ? *port : base != 0 ? base + i : 0;
             *port = 0; /* It must not count as taken by itself. */
-            if (given > UINT16_MAX || (given == 0 && !runs_here)) {
+            if (given > UINT16_MAX || (given == 0 && !runs_here && is_port_used(spec, k))) {
                 error = raft_text_fail(
                     message, message_bytes, RAFT_INVALID, "n%u: {port%.0u} is %s",
                     spec->nodes[i].id, k > 0 ? k + 1 : 0,

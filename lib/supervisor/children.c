@@ -347,7 +347,9 @@ static void note_exit(struct raft_supervisor *supervisor, struct raft_child *chi
 {
     char text[2 * RAFT_CHILD_TEXT + 64];
     bool was_asked = child->end_asked || !child->desired_up;
-    if (child->process.pid == 0) {
+    bool is_adapter_code = /* Its program has another one, which `failure` names. */
+        supervisor->spec.program[0] != 0 && child->exit_code == RAFT_SHM_EXIT_CONFIG;
+    if (child->process.pid == 0 || (is_adapter_code && child->failure[0] != 0)) {
         snprintf(text, sizeof text, "did not start: %s", child->failure);
     } else {
         char exit[RAFT_CHILD_TEXT];

@@ -67,6 +67,7 @@ up_with_failing_etcd() {
   raftctl wait event "n3 has left" --after 0
   run -0 raftctl events
   refute_output --partial "n2 has left"
+  refute_output --partial "bad configuration"
 }
 
 @test "etcd: the last node stays in the cluster file when it is removed" {

@@ -207,6 +207,11 @@ static void ports_are_given_or_chosen(void **state)
     assert_string_equal(message, "n1: {port2} is above 65535");
     assert_int_equal(make("client: '{port}'", 0), RAFT_INVALID);
     assert_string_equal(message, "n1: {port} is not given in nodes or by base_port");
+    assert_int_equal(
+        make("nodes: [{port: 7, port3: 8}, {port: 9, port3: 10}]\nclient: '{port3}'", 0), RAFT_OK);
+    assert_memory_equal(ports, ((uint16_t[]){9, 0, 10}), 3 * sizeof *ports);
+    assert_int_equal(make("nodes: [{port: 7}]\nclient: '{port3}'", 0), RAFT_INVALID);
+    assert_string_equal(message, "n1: {port3} is not given in nodes or by base_port");
 }
 
 /* A file that takes writes but does not grow makes the counter give the same port each time. It is

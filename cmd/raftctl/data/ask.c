@@ -14,7 +14,7 @@ enum { TIMEOUT_MS = 30000 };
 
 #define STALE_OPTION                                                                               \
     FLAG_OPTION(0, "stale",                                                                        \
-                "read what the node has, even if it is old; with --at it needs no leader")
+                "read what the node has, even if it is old; with --at raftctl needs no leader")
 
 #define CLIENT_OPTIONS                                                                             \
     TIMEOUT_OPTION("how long to wait for the answer (30)"),                                        \

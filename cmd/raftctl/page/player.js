@@ -254,7 +254,7 @@ const verdictOf = (film) => ({ "not live": ["Not live", "the cluster makes no pr
 
 function showFailure(film) {
   $("verdict").hidden = film.failure < 0;
-  $("failure").textContent = `${verdictOf(film).join(": ")} in step ${film.failure + 1}`;
+  $("failure").textContent = film.failure < 0 ? "" : `${verdictOf(film).join(": ")} in step ${film.failure + 1}`;
   $("cause").hidden = film.causes.length === 0;
 }
 
