@@ -91,7 +91,7 @@ static bool has_loose_terms(void)
 /* Reports what has changed. A role or leader that becomes unknown is no change. */
 static void tell_observers(void)
 {
-    static bool had_role; /* The first role that is seen is no change from another one. */
+    static bool had_role; /* A role after an unknown one is no change from an earlier one. */
     struct raft_node_status now = {.unknown = 0};
     if (adapter.common.base.observers == NULL) { /* The node has not started yet. */
         return;
@@ -132,7 +132,7 @@ static void tell_observers(void)
     now.core.role = is_new_role ? core->role : told.core.role;
     now.core.leader = is_new_leader ? core->leader : told.core.leader;
     now.core.term = is_new_term ? core->term : told.core.term;
-    had_role |= (now.unknown & RAFT_KNOWN_ROLE) == 0;
+    had_role = (now.unknown & RAFT_KNOWN_ROLE) == 0;
     told = now;
 }
 

@@ -279,6 +279,15 @@ END
   shows commit None
 }
 
+@test "probes: chaos does not fail a server because its log shows no end of a leader" {
+  printf '%s\n' "run: sh -c 'echo leader {id}; exec sleep 600' {port}" "election_timeout_ms: 50" \
+    "probe: {file: log, role: '^([a-z]+)', term: ' (\\d+)'}" > recipe.yaml
+  raftctl up 2 -d -f recipe.yaml -t 0.1 || true # Neither follows the other.
+  wait_for state n1=leader state n2=leader
+  run -11 raftctl chaos --faults none --for 0.1 -t 1
+  assert_output --partial "the line with which a leader steps down"
+}
+
 @test "probes: the event of a new follower has no term from before" {
   cat > recipe.yaml << END
 run: sh -c 'echo leader 2; exec cat $PWD/lines' {port}
@@ -346,6 +355,10 @@ END
   refute_output --partial follower
   run -0 raftctl timeline --json
   refute_output --partial '"follower"'
+  set_answer 'echo state follower'
+  until [[ $(raftctl status n1 -o state) == - ]]; do poll_pause; done
+  set_answer 'echo role candidate'
+  wait_for event 'n1 role candidate$' --after 0 # It is not known what it was just before.
   set_answer 'exec sleep 600'
   status_says() { { raftctl status 2>&1 || true; } | grep -F "$1"; }
   until_true status_says 'its last probe has failed: no answer within'

@@ -106,32 +106,58 @@ static int read_keys(struct chaos *chaos, uint64_t still_ms)
     return code;
 }
 
-int chaos_demand_work(struct chaos *chaos)
+/* A log shows a former leader as a leader for ever if the recipe misses the line of its end. */
+static bool has_leaders_by_log(const struct chaos *chaos)
+{
+    const struct raft_view *view = chaos->call->view;
+    uint32_t leaders = 0;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        leaders += raft_view_has_role(&view->nodes[i], RAFT_ROLE_LEADER) ? 1 : 0;
+    }
+    for (uint32_t i = 0; chaos->recipe != NULL && i < chaos->recipe->probes_count; i++) {
+        if (chaos->recipe->probes[i].rules[RAFT_RECIPE_ROLE][0] != 0) {
+            return chaos->recipe->probes[i].source == RAFT_RECIPE_FILE && leaders > 1;
+        }
+    }
+    return false;
+}
+
+/* Without clients, only the roles show that the cluster works. */
+static int await_stable(struct chaos *chaos)
 {
     char wait[128];
-    int code = EXIT_DONE;
+    uint64_t hold_ms = chaos->recipe != NULL ? 2 * chaos_timeout_ms(chaos) : 0; /* of stable */
+    (void)snprintf(wait, sizeof wait, "wait --timeout %" PRIu64 "ms '%s'",
+                   chaos_patience_ms(chaos) + hold_ms,
+                   chaos->recipe != NULL ? "stable" : "leader & converged | leader & commit+1");
+    if (chaos->recipe != NULL && chaos->call->view->leader == 0) {
+        say(chaos->call, "waiting up to %g s for a stable leader",
+            (double)(chaos_patience_ms(chaos) + hold_ms) / 1000);
+    }
+    bool works = chaos_command(chaos->call, &chaos->child, wait) == EXIT_DONE;
+    int code = chaos_watch(chaos);
+    if (code != EXIT_DONE || works) {
+        return code;
+    }
+    if (has_leaders_by_log(chaos)) {
+        return complain(chaos->call, EXIT_INCONCLUSIVE,
+                        "INCONCLUSIVE: by their logs, several nodes of the healed cluster lead. "
+                        "Does the rule for role find the line with which a leader steps down?");
+    }
+    return chaos->call->view->health != RAFT_HEALTH_UNKNOWN
+               ? EXIT_NOT_LIVE
+               : complain(chaos->call, EXIT_INCONCLUSIVE,
+                          "INCONCLUSIVE: it is not known who leads the healed cluster");
+}
+
+int chaos_demand_work(struct chaos *chaos)
+{
     if (chaos->clients == NULL && !raft_view_can(chaos->call->view, RAFT_CAN_SHOW_ROLE)) {
         return complain(chaos->call, EXIT_INCONCLUSIVE,
                         "no node has died, but the recipe shows no leader and no data");
     }
     if (chaos->clients == NULL) {
-        uint64_t hold_ms = chaos->recipe != NULL ? 2 * chaos_timeout_ms(chaos) : 0; /* of stable */
-        (void)snprintf(wait, sizeof wait, "wait --timeout %" PRIu64 "ms '%s'",
-                       chaos_patience_ms(chaos) + hold_ms,
-                       chaos->recipe != NULL ? "stable" : "leader & converged | leader & commit+1");
-        if (chaos->recipe != NULL && chaos->call->view->leader == 0) {
-            say(chaos->call, "waiting up to %g s for a stable leader",
-                (double)(chaos_patience_ms(chaos) + hold_ms) / 1000);
-        }
-        bool works = chaos_command(chaos->call, &chaos->child, wait) == EXIT_DONE;
-        code = chaos_watch(chaos);
-        if (code != EXIT_DONE || works) {
-            return code;
-        }
-        return chaos->call->view->health != RAFT_HEALTH_UNKNOWN
-                   ? EXIT_NOT_LIVE
-                   : complain(chaos->call, EXIT_INCONCLUSIVE,
-                              "INCONCLUSIVE: it is not known who leads the healed cluster");
+        return await_stable(chaos);
     }
     chaos->counted_ms = chaos_now_ms(chaos);
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
@@ -139,7 +165,7 @@ int chaos_demand_work(struct chaos *chaos)
             raft_view_find(chaos->call->view, chaos->before.nodes.ids[i]);
         chaos->nodes[i].sent = node != NULL ? node->node.sent : 0;
     }
-    code = read_keys(chaos, chaos_patience_ms(chaos));
+    int code = read_keys(chaos, chaos_patience_ms(chaos));
     return code == EXIT_NOT_LIVE ? explain_no_progress(chaos) : code;
 }
 

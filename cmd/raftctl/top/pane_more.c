@@ -81,7 +81,7 @@ void top_pane_votes(const struct top_model *model, struct top_frame *frame,
     const struct raft_candidacy *list[RAFT_NODES_MAX];
     uint32_t count = raft_elections_newest(&model->elections, list);
     bool has_begun = false;
-    char title[64] = "No election is recorded";
+    char title[64] = "No votes are recorded";
     for (uint32_t i = 0; i < count; i++) {
         has_begun |= list[i]->has_requested_votes;
         snprintf(title, sizeof title, "%s term %" PRIu64, has_begun ? "Votes in" : "Pre-votes for",
