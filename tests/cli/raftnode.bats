@@ -392,7 +392,8 @@ serve_of_three() {
   put_members "$output" ' 200$|n3 has not said that it can read endpoints'
   run -0 curl -s -m 20 --noproxy '*' "$MEMBERS"
   refute_output --regexp ":$((PORT + 2))\", ?\"http\": ?\"[0-9.]*:$((PORT + 1))\"" # Redirects go there.
-  MEMBERS=${MEMBERS%members}leader put_members '{"id": 3}' 'transfer to this node is under way.* 409$'
+  # One curl sends both requests. To start another one may take longer than the transfer lasts.
+  MEMBERS="${MEMBERS%members}{leader,leader}" put_members '{"id": 3}' 'transfer to this node is under way.* 409$'
   put_members '{"members": [{"id": "n2", "as": "none"}], "force": true}' ' 200$'
 }
 
