@@ -4,6 +4,7 @@
  * be made, and why it has ended.
  */
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -370,5 +371,7 @@ void raft_adapter_explain_end(const char *errors, int code, int signal, char *te
     } else {
         (void)snprintf(text, bytes, "its program ended with exit code %d", code);
     }
-    raft_adapter_add_cause(errors, ": ", text, bytes);
+    if (signal != SIGKILL) { /* It comes from outside, so no line of the program explains it. */
+        raft_adapter_add_cause(errors, ": ", text, bytes);
+    }
 }

@@ -75,6 +75,54 @@ static void take_process(struct raft_elections *elections, const struct raft_shm
     end_last(elections, event->node, time, &ending);
 }
 
+/* Probes show no traces, and may miss a role. So a candidacy or the time of a leader also ends when
+ * the node shows a state that does not fit it. */
+static void take_role(struct raft_elections *elections, const struct raft_shm_event *event,
+                      uint64_t time)
+{
+    const struct raft_candidacy *last = find_last(elections, event->node);
+    uint64_t role = raft_shm_role_of(event);
+    raft_term term = raft_shm_term_of(event);
+    bool has_led = last != NULL ? last->is_elected : elections->leader.id == event->node;
+    struct raft_ending ending = {.kind = RAFT_ENDING_NONE};
+    if (role == RAFT_ROLE_FOLLOWER) {
+        ending.kind = RAFT_ENDING_ROLE;
+    } else if (role == RAFT_ROLE_CANDIDATE && has_led) {
+        ending.kind = RAFT_ENDING_UNSEEN;
+    } else if (last != NULL && term > last->term) {
+        ending.kind = has_led ? RAFT_ENDING_UNELECTED : RAFT_ENDING_AGAIN;
+    }
+    if (ending.kind != RAFT_ENDING_NONE) {
+        end_last(elections, event->node, time, &ending);
+    }
+    if (role == RAFT_ROLE_LEADER) {
+        elections->leader = (struct raft_elected){.id = event->node, .term = term};
+    }
+}
+
+/* The role of a probed server becomes unknown, or is known again. */
+static void take_role_known(struct raft_elections *elections, const struct raft_shm_event *event,
+                            uint64_t time)
+{
+    struct raft_candidacy *last = find_last(elections, event->node);
+    struct raft_elected *leader = &elections->leader;
+    bool leads = event->b == 2 + RAFT_ROLE_LEADER;
+    raft_term term = raft_shm_term_of(event);
+    if (event->b == 1) {
+        end_last(elections, event->node, time, &(struct raft_ending){.kind = RAFT_ENDING_UNKNOWN});
+    }
+    /* A leader of the same term has led all the time. */
+    if (leads && last != NULL && last->is_elected && last->term == term &&
+        last->ending.kind == RAFT_ENDING_UNKNOWN) {
+        last->ending.kind = RAFT_ENDING_NONE;
+        last->until = 0;
+    }
+    if (leads && leader->id == event->node && leader->term == term &&
+        leader->ending.kind == RAFT_ENDING_UNKNOWN) {
+        leader->ending.kind = RAFT_ENDING_NONE;
+    }
+}
+
 static struct raft_candidacy *append_candidacy(struct raft_elections *elections)
 {
     if (elections->count == RAFT_ELECTIONS_MAX) {
@@ -345,7 +393,6 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
 void raft_elections_event(struct raft_elections *elections, const struct raft_shm_event *event,
                           uint64_t time)
 {
-    const struct raft_ending role = {.kind = RAFT_ENDING_ROLE};
     struct raft_elections_node *node = node_of(elections, event->node);
     bool is_role = event->type == RAFT_SHM_EVENT_ROLE;
     /* After lost events, the next timeout may not be the first one. */
@@ -363,10 +410,9 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_sh
         take_trace(elections, event, time);
     } else if (event->type == RAFT_SHM_EVENT_PROCESS) {
         take_process(elections, event, time);
-    } else if (is_role && raft_shm_role_of(event) == RAFT_ROLE_FOLLOWER) {
-        end_last(elections, event->node, time, &role);
-    } else if (is_role && raft_shm_role_of(event) == RAFT_ROLE_LEADER) {
-        elections->leader =
-            (struct raft_elected){.id = event->node, .term = raft_shm_term_of(event)};
+    } else if (is_role) {
+        take_role(elections, event, time);
+    } else if (event->type == RAFT_SHM_EVENT_LEADER) {
+        take_role_known(elections, event, time);
     }
 }

@@ -55,6 +55,7 @@ struct raft_ending {
         RAFT_ENDING_STEPPED_DOWN, /* see reason */
         RAFT_ENDING_UNELECTED,    /* it acted as a leader without an election that was seen */
         RAFT_ENDING_ROLE,         /* it became a follower for another reason */
+        RAFT_ENDING_UNKNOWN,      /* its role became unknown, so it may have ended later */
         RAFT_ENDING_PAUSED,
         RAFT_ENDING_PROCESS /* see text */
     } kind;
@@ -132,6 +133,9 @@ struct raft_round {
 void raft_elections_event(struct raft_elections *elections, const struct raft_shm_event *event,
                           uint64_t time);
 void raft_elections_free(struct raft_elections *elections); /* leaves it all 0 */
+
+/* False if `until` is only the time at which the node was seen in another state, or in none. */
+bool raft_elections_saw_end(const struct raft_candidacy *one);
 
 /* Did another node ask for votes of this term at the same time, before a later term was won? */
 bool raft_elections_has_rival(const struct raft_elections *elections,

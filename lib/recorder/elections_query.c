@@ -40,6 +40,12 @@ static uint32_t list_term(const struct raft_elections *elections, raft_term term
     return count;
 }
 
+bool raft_elections_saw_end(const struct raft_candidacy *one)
+{
+    return one->ending.kind != RAFT_ENDING_UNKNOWN && one->ending.kind != RAFT_ENDING_UNSEEN &&
+           one->ending.kind != RAFT_ENDING_UNELECTED;
+}
+
 bool raft_elections_has_rival(const struct raft_elections *elections,
                               const struct raft_candidacy *one)
 {

@@ -175,14 +175,15 @@ static const char *name_step_down(enum raft_step_down_reason reason)
 
 const char *raft_reasons_end(const struct raft_ending *ending)
 {
-    static const char *const texts[] = {[RAFT_ENDING_NONE] = "",
-                                        [RAFT_ENDING_AGAIN] = "it tried again for another term",
-                                        [RAFT_ENDING_UNSEEN] = "not seen; later it asked for votes",
-                                        [RAFT_ENDING_UNELECTED] =
-                                            "not seen; later it acted as a leader",
-                                        [RAFT_ENDING_ROLE] = "it became a follower",
-                                        [RAFT_ENDING_PAUSED] = "it was paused",
-                                        [RAFT_ENDING_PROCESS] = "it went down"};
+    static const char *const texts[] = {
+        [RAFT_ENDING_NONE] = "",
+        [RAFT_ENDING_AGAIN] = "it tried again for another term",
+        [RAFT_ENDING_UNSEEN] = "not seen; later it asked for votes",
+        [RAFT_ENDING_UNELECTED] = "not seen; later it acted as a leader",
+        [RAFT_ENDING_ROLE] = "it became a follower",
+        [RAFT_ENDING_UNKNOWN] = "not seen, because its role became unknown",
+        [RAFT_ENDING_PAUSED] = "it was paused",
+        [RAFT_ENDING_PROCESS] = "it went down"};
     if (ending->kind == RAFT_ENDING_PROCESS && ending->text[0] != '\0') {
         return ending->text;
     }

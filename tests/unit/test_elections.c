@@ -158,6 +158,42 @@ static void a_gap_has_the_reasons_of_its_own_time(void **state)
     assert_string_equal(gaps[0].reasons[2], "n2 asked for votes in term 2: it got 1, 2 needed.");
 }
 
+static void tell_role_known(raft_id id, uint64_t code, raft_term term, uint64_t time)
+{
+    const struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_LEADER, .node = id, .b = code, .c = term};
+    report_event(&report, &event, time);
+}
+
+static void elect_n1(raft_term term, uint64_t time)
+{
+    trace(1, RAFT_TRACE_ELECTION_STARTED, 0, term, time);
+    trace(1, RAFT_TRACE_WON, 0, 2, time);
+    turn(1, RAFT_ROLE_LEADER, term, time);
+}
+
+static void a_later_event_is_not_the_end_of_a_leader_that_probes_have_missed(void **state)
+{
+    (void)state;
+    elect_n1(1, 2);
+    tell_role_known(1, 1, 1, 10);
+    tell_role_known(1, 2 + RAFT_ROLE_LEADER, 1, 20);
+    assert_int_equal(report.elections.list[0].ending.kind, RAFT_ENDING_NONE);
+    tell_role_known(1, 1, 1, 30);
+    process(1, RAFT_SHM_PROCESS_DOWN, 40);
+    assert_int_equal(report.elections.list[0].ending.kind, RAFT_ENDING_UNKNOWN);
+    process(1, RAFT_SHM_PROCESS_UP, 50);
+    elect_n1(2, 60);
+    turn(1, RAFT_ROLE_CANDIDATE, 3, 70);
+    elect_n1(4, 80);
+    turn(1, RAFT_ROLE_LEADER, 6, 90);
+    process(1, RAFT_SHM_PROCESS_DOWN, 100);
+    assert_int_equal(report.elections.count, 3);
+    for (size_t i = 0; i < report.elections.count; i++) {
+        assert_false(raft_elections_saw_end(&report.elections.list[i]));
+    }
+}
+
 static void a_leader_leads_on_after_a_pause(void **state)
 {
     (void)state;
@@ -278,6 +314,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_main_events_stay, begin, finish),
         cmocka_unit_test_setup_teardown(test_too_few_nodes, begin, finish),
         cmocka_unit_test_setup_teardown(a_gap_has_the_reasons_of_its_own_time, begin, finish),
+        cmocka_unit_test_setup_teardown(
+            a_later_event_is_not_the_end_of_a_leader_that_probes_have_missed, begin, finish),
         cmocka_unit_test_setup_teardown(a_leader_leads_on_after_a_pause, begin, finish),
         cmocka_unit_test_setup_teardown(a_refusal_of_an_older_request_is_no_answer, begin, finish),
         cmocka_unit_test_setup_teardown(a_node_of_unknown_role_may_lead, begin, finish),

@@ -58,7 +58,7 @@ static struct raft_json *describe_one(const struct raft_elections *elections,
     raft_json_add_id(json, "node", 'n', one->id);
     add_ms(json, "begin_ms", one->begin, begin);
     add_ms(json, "end_ms", one->end, begin);
-    add_ms(json, "until_ms", one->until, begin);
+    add_ms(json, "until_ms", raft_elections_saw_end(one) ? one->until : 0, begin);
     raft_json_add_string(json, "why", why);
     raft_json_add_string(json, "timer", timer[0] != '\0' ? timer : NULL);
     raft_json_add_string(json, "former", former);
@@ -107,7 +107,8 @@ static void write_counts(const struct raft_round *round, bool has_unread, char *
         const char *comma = text[0] != '\0' ? ", " : "";
         if (has_requested_votes && one->has_requested_votes) {
             append(text, bytes, "%sn%u got %s%u vote%s", comma, one->id,
-                   has_unread ? "at least " : "", votes, votes == 1 ? "" : "s");
+                   has_unread && votes != round->voters ? "at least " : "", votes,
+                   votes == 1 ? "" : "s");
         } else if (!has_requested_votes) {
             append(text, bytes, "%s%u would vote for n%u", comma, votes, one->id);
         }
