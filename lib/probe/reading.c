@@ -365,6 +365,10 @@ void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_n
     if (role_probe == RAFT_RECIPE_STEPS_MAX) {
         has_role = core->leader != 0;
         core->role = core->leader == reading->id ? RAFT_ROLE_LEADER : RAFT_ROLE_FOLLOWER;
+    } else if (role == NULL && reading->recipe->probes[role_probe].source == RAFT_RECIPE_FILE) {
+        /* A server may print its role only when that changes. */
+        has_role = core->leader != 0 && core->leader != reading->id &&
+                   !reading->sources[role_probe].has_failed;
     } else if (has_role && (core->role != RAFT_ROLE_FOLLOWER || core->leader == reading->id)) {
         /* The role overrules the leader. If a follower names itself, its leader is unknown. */
         has_leader = core->role != RAFT_ROLE_FOLLOWER;

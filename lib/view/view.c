@@ -294,7 +294,7 @@ static void judge_following(struct raft_view *view, struct raft_view_node *node)
         node->cause.kind = RAFT_SHM_CAUSE_APART;
         snprintf(node->cause.text, sizeof node->cause.text, "%s",
                  refuses    ? "its last answer to an append of the leader was a refusal"
-                 : is_known ? "it is not seen to follow the leader"
+                 : is_known ? "not seen to follow the leader"
                             : "its role is not known");
     }
 }

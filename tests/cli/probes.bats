@@ -98,7 +98,7 @@ END
   cluster_up 3 -f recipe.yaml
   run -0 raftctl status
   assert_line --partial "degraded, leader n1, term 4"
-  assert_line --partial "n3: it is not seen to follow the leader"
+  assert_line --partial "n3: not seen to follow the leader"
   echo n2 4 | tee n1 n2 > n3
   wait_for leader=n2 converged
   run -0 raftctl status
@@ -161,6 +161,17 @@ END
   assert_line "n1, n3: its role is not known"
   raftctl partition leader
   run -11 raftctl assert leader
+}
+
+@test "probes: a node that prints its leader but no role is a follower" {
+  cat > recipe.yaml << 'END'
+run: sh -c 'if [ {id} = 2 ]; then echo leader; fi; echo follows 2; exec sleep 600' {port}
+probe: {file: log, role: '^(leader|follower)', leader: '^follows (\d)'}
+END
+  cluster_up 3 -f recipe.yaml
+  wait_for converged
+  run -0 raftctl status followers -o id
+  assert_output $'n1\nn3'
 }
 
 @test "probes: a new supervisor keeps the servers, get names a lasting failure, and port needs no process" {
