@@ -87,7 +87,8 @@ static void take_notes(struct raft_view_checks *checks, const struct raft_shm *s
 {
     static const struct raft_view_rule rules[RAFT_LIVE_COUNT] = {
         [RAFT_LIVE_ELECTION].causes = "a node votes twice; a candidate counts votes of an older "
-                                      "term; a leader takes a higher term and does not step back",
+                                      "term; a leader takes a higher term and does not step back; "
+                                      "a node forgets its term or vote in a restart",
         [RAFT_LIVE_LOG_MATCHING].causes =
             "a follower appends entries that it has already, or at the end of its log and not "
             "after prev_log_index; a leader sends entries that do not follow prev_log_index"};

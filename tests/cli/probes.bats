@@ -296,7 +296,19 @@ END
   raftctl up 2 -d -f recipe.yaml -t 0.1 || true # Neither follows the other.
   wait_for state n1=leader state n2=leader
   run -11 raftctl chaos --faults none --for 0.1 -t 1
-  assert_output --partial "the line with which a leader steps down"
+  assert_output --partial "several nodes of the healed cluster say that they lead"
+}
+
+@test "probes: chaos does not pass a former leader that never steps down" {
+  cat > recipe.yaml << 'END'
+run: sh -c 'case {id} in 1) echo leader 1;; 2) echo leader 2;; 3) echo follower 2;; esac; exec sleep 600' {port}
+election_timeout_ms: 50
+probe: {file: log, role: '^([a-z]+)', term: ' (\d+)'}
+END
+  raftctl up 3 -d -f recipe.yaml -t 0.1 || true # n1 never follows.
+  wait_for leader=n2
+  run -11 raftctl chaos --faults none --for 0.1 -t 1
+  assert_output --partial "several nodes of the healed cluster say that they lead"
 }
 
 @test "probes: the event of a new follower has no term from before" {

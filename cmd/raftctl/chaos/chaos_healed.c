@@ -106,17 +106,22 @@ static int read_keys(struct chaos *chaos, uint64_t still_ms)
     return code;
 }
 
-/* A log shows a former leader as a leader for ever if the recipe misses the line of its end. */
-static bool has_leaders_by_log(const struct chaos *chaos)
+static bool has_several_leaders(const struct chaos *chaos)
 {
     const struct raft_view *view = chaos->call->view;
     uint32_t leaders = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         leaders += raft_view_has_role(&view->nodes[i], RAFT_ROLE_LEADER) ? 1 : 0;
     }
-    for (uint32_t i = 0; chaos->recipe != NULL && i < chaos->recipe->probes_count; i++) {
-        if (chaos->recipe->probes[i].rules[RAFT_RECIPE_ROLE][0] != 0) {
-            return chaos->recipe->probes[i].source == RAFT_RECIPE_FILE && leaders > 1;
+    return chaos->recipe != NULL && leaders > 1;
+}
+
+/* A log shows a former leader as a leader for ever if the recipe misses the line of its end. */
+static bool has_roles_from_log(const struct raft_recipe *recipe)
+{
+    for (uint32_t i = 0; i < recipe->probes_count; i++) {
+        if (recipe->probes[i].rules[RAFT_RECIPE_ROLE][0] != 0) {
+            return recipe->probes[i].source == RAFT_RECIPE_FILE;
         }
     }
     return false;
@@ -134,15 +139,22 @@ static int await_stable(struct chaos *chaos)
         say(chaos->call, "waiting up to %g s for a stable leader",
             (double)(chaos_patience_ms(chaos) + hold_ms) / 1000);
     }
+    uint64_t end_ms = chaos_now_ms(chaos) + chaos_patience_ms(chaos) + hold_ms;
     bool works = chaos_command(chaos->call, &chaos->child, wait) == EXIT_DONE;
     int code = chaos_watch(chaos);
+    while (works && goes_on(chaos, code) && has_several_leaders(chaos) &&
+           chaos_now_ms(chaos) < end_ms) { /* A former leader may learn of its successor late. */
+        code = chaos_watch(chaos);
+    }
+    if (code == EXIT_DONE && has_several_leaders(chaos) &&
+        (works || has_roles_from_log(chaos->recipe))) {
+        return complain(
+            chaos->call, EXIT_INCONCLUSIVE,
+            "INCONCLUSIVE: several nodes of the healed cluster say that they lead. "
+            "Either a former leader does not step down, or the rule for role misses it");
+    }
     if (code != EXIT_DONE || works) {
         return code;
-    }
-    if (has_leaders_by_log(chaos)) {
-        return complain(chaos->call, EXIT_INCONCLUSIVE,
-                        "INCONCLUSIVE: by their logs, several nodes of the healed cluster lead. "
-                        "Does the rule for role find the line with which a leader steps down?");
     }
     return chaos->call->view->health != RAFT_HEALTH_UNKNOWN
                ? EXIT_NOT_LIVE
