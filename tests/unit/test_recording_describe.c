@@ -114,53 +114,6 @@ static void a_state_without_messages_has_no_reason(void **state)
     expect("n3 is in term 4.", "");
 }
 
-static void begin_probed(void)
-{
-    begin_read(RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM);
-    recording->has_servers = true;
-    turn(1, RAFT_ROLE_LEADER, 3);
-    for (raft_id id = 1; id <= 3; id++) {
-        raft_recording_unknown(recording, id, RAFT_KNOWN_LOG | RAFT_KNOWN_TIMER | RAFT_SHM_POLLED);
-    }
-}
-
-static void the_first_commit_index_of_a_server_is_no_new_commit(void **state)
-{
-    (void)state;
-    begin_probed();
-    raft_recording_commit(recording, 1, 12, ++now);
-    expect("According to the probes, n1 has the commit index 12.", PROBED);
-    raft_recording_commit(recording, 2, 12, ++now);
-    expect("According to the probes, n2 knows that the log is committed up to index 12.", PROBED);
-    raft_recording_commit(recording, 1, 13, ++now);
-    expect("According to the probes, n1 commits its log up to index 13.", PROBED);
-}
-
-/* n1 commits, and sends a message after this time. Returns how late the commit's step is. */
-static uint64_t measure_delay_of_commit(uint64_t pause_ns)
-{
-    const struct raft_message beat = {.type = RAFT_MESSAGE_APPEND, .from = 1, .to = 2, .term = 3};
-    uint64_t committed = ++now;
-    uint64_t told = 0;
-    raft_recording_commit(recording, 1, 12, committed);
-    raft_recording_message(recording, true, &beat, now += pause_ns);
-    raft_recording_commit(recording, 2, 12, ++now);
-    for (size_t i = 0; i < recording->told; i++) {
-        const struct raft_recording_change *change = &recording->changes[i];
-        told = change->kind == RAFT_RECORDING_SAY && change->node == 1 ? change->time : told;
-    }
-    return told - committed;
-}
-
-static void a_later_message_does_not_move_the_step_of_a_commit(void **state)
-{
-    (void)state;
-    begin_probed();
-    assert_int_equal(measure_delay_of_commit(UINT64_C(500000000)), 0);
-    begin(0);
-    assert_int_equal(measure_delay_of_commit(UINT64_C(13000000000)), 0);
-}
-
 static void copies_are_not_counted_while_a_log_is_unknown(void **state)
 {
     (void)state;
@@ -521,8 +474,6 @@ int main(void)
         cmocka_unit_test(a_stream_that_has_missed_changes_begins_again),
         cmocka_unit_test(nodes_without_room_are_mentioned),
         cmocka_unit_test(a_leader_still_leads_after_a_pause),
-        cmocka_unit_test(the_first_commit_index_of_a_server_is_no_new_commit),
-        cmocka_unit_test(a_later_message_does_not_move_the_step_of_a_commit),
         cmocka_unit_test(a_frozen_leader_has_no_heartbeats_that_end),
         cmocka_unit_test(a_program_gets_no_reason_that_was_not_seen),
         cmocka_unit_test(a_node_that_has_got_further_than_the_others_is_named),

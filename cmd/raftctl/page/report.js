@@ -54,9 +54,9 @@ function findGaps(spans) {
   return gaps;
 }
 
-// A node whose role is not known may lead. So may one between two probes.
 // A server's role is unknown from a moment after its start. That moment is no outage.
 const isStart = (gap, spans) => gap.to - gap.from < 5 && spans.some((span) => span.state === "unknown" && span.from === gap.to);
+// A node whose role is not known may lead. So may one between two probes.
 const listLeaderless = (spans) => findGaps(spans.filter((span) => span.state === "leader" || span.state === "unknown"))
   .filter((gap) => gap.to - gap.from >= data.shortest_gap_ms && !isStart(gap, spans));
 // The times after the first leader in which none was seen, but a watched node that did not answer may have led.
