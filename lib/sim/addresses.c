@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The addresses that a process knows: those of the first members from its file, those of the
- * members from its log, and the sources of packets. A restart forgets what is not in the file or
- * the log. The tables and rules are those of real adapters without a key (comms/peers.h).
+ * Simulates which peers a process can reach. It learns addresses from its cluster file, from the
+ * configurations in its log, and from packets that arrive. A restart forgets those from packets.
+ * The table and its rules are those of real adapters without a key (comms/peers.h).
  */
 
 #include "base/assert.h"
@@ -12,16 +12,17 @@
 struct raft_sim_addresses {
     struct raft_peers peers;
     struct raft_node_observer observer;
-    raft_id listed; /* its file has the ids up to this one */
+    raft_id listed; /* the cluster file lists the ids up to this one */
 };
 
+/* Makes up an address for a node: its id is the IPv4 address. */
 static union raft_socket_address make_address(raft_id id)
 {
     return (union raft_socket_address){
         .v4 = {.sin_family = AF_INET, .sin_port = htons(1), .sin_addr.s_addr = htonl(id)}};
 }
 
-static void introduce(struct raft_peers *peers, raft_id id)
+static void add_peer(struct raft_peers *peers, raft_id id)
 {
     if (raft_peers_find(peers, id) == NULL) {
         const union raft_socket_address address = make_address(id);
@@ -32,6 +33,7 @@ static void introduce(struct raft_peers *peers, raft_id id)
     }
 }
 
+/* Forgets removed nodes, unless the cluster file lists them, and adds all members. */
 static void note_config(void *context, raft_index index, const struct raft_config *config,
                         bool committed)
 {
@@ -45,22 +47,22 @@ static void note_config(void *context, raft_index index, const struct raft_confi
         }
     }
     for (uint32_t i = 0; i < config->count; i++) {
-        introduce(peers, config->members[i].id);
+        add_peer(peers, config->members[i].id);
     }
 }
 
-static void read_file(struct raft_sim_addresses *addresses, raft_id listed)
+static void add_listed_peers(struct raft_sim_addresses *addresses, raft_id listed)
 {
     addresses->listed = listed > addresses->listed ? listed : addresses->listed;
     for (raft_id id = 1; id <= addresses->listed; id++) {
-        introduce(&addresses->peers, id);
+        add_peer(&addresses->peers, id);
     }
 }
 
 void raft_sim_addresses_reload(struct raft_sim_process *process)
 {
     if (process->addresses != NULL) {
-        read_file(process->addresses, process->listed);
+        add_listed_peers(process->addresses, process->listed);
     }
 }
 
@@ -73,7 +75,7 @@ struct raft_sim_addresses *raft_sim_addresses_create(struct raft_sim_process *pr
     peers->nodes[peers->count++] =
         (struct raft_node_address){.id = process->id, .address = make_address(process->id)};
     addresses->listed = options->voters;
-    read_file(addresses, process->listed);
+    add_listed_peers(addresses, process->listed);
     addresses->observer = (struct raft_node_observer){.context = addresses, .config = note_config};
     raft_node_observe(process->node, &addresses->observer);
     return addresses;

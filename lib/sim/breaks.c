@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The breakpoints of a world: one list for all nodes, whose gates compare it with what happens.
+ * The breakpoints of a world (pause.h). All nodes share one list. The gate of each node
+ * (gate/gate.h) compares its inputs and outputs with the list, and calls the functions here.
  */
 
 #include "base/assert.h"
@@ -9,8 +10,8 @@
 
 static uint64_t count_hit(void *context, uint32_t place);
 static bool show_packet(void *context, const struct raft_hit *hit, struct raft_packet *packet);
-static void take_hit(void *context, const struct raft_hit *hit);
-static uint64_t note_arrival(void *context);
+static void handle_hit(void *context, const struct raft_hit *hit);
+static uint64_t number_arrival(void *context);
 static bool call_user(struct raft_sim *sim, const struct raft_hit *hit,
                       struct raft_message *message);
 static uint32_t find_place(const struct raft_sim *sim, uint64_t number);
@@ -23,9 +24,9 @@ struct raft_gate *raft_sim_gate_create(struct raft_sim_process *process)
         .breaks = &process->sim->breaks,
         .context = process,
         .count = count_hit,
-        .hit = take_hit,
+        .hit = handle_hit,
         .look = show_packet,
-        .clock = note_arrival,
+        .clock = number_arrival,
     };
     return raft_gate_create(&options);
 }
@@ -33,26 +34,28 @@ struct raft_gate *raft_sim_gate_create(struct raft_sim_process *process)
 uint64_t raft_sim_break(struct raft_sim *sim, const struct raft_sim_break *added, char *message,
                         size_t message_bytes)
 {
-    struct raft_break one = {
+    struct raft_break breakpoint = {
         .nodes = added->nodes, .peers = added->peers, .skip = added->skip, .count = added->count};
-    char why[RAFT_BREAK_TEXT + 200];
+    char unused_message[RAFT_BREAK_TEXT + 200];
     uint64_t number = 0;
-    message = message != NULL ? message : why;
-    message_bytes = message == why ? sizeof why : message_bytes;
+    if (message == NULL) {
+        message = unused_message;
+        message_bytes = sizeof unused_message;
+    }
     const char *at = added->at != NULL ? added->at : "";
     const char *then = added->then != NULL ? added->then : "freeze";
-    enum raft_error error = raft_break_read_point(&one, at, message, message_bytes);
+    enum raft_error error = raft_break_read_point(&breakpoint, at, message, message_bytes);
     if (error == RAFT_OK) {
-        error = raft_break_read_action(&one, then, message, message_bytes);
+        error = raft_break_read_action(&breakpoint, then, message, message_bytes);
     }
     if (error == RAFT_OK && added->type != NULL) {
-        error = raft_break_read_types(&one, added->type, message, message_bytes);
+        error = raft_break_read_types(&breakpoint, added->type, message, message_bytes);
     }
     if (error == RAFT_OK && added->when != NULL) {
-        error = raft_break_read_terms(&one, added->when, message, message_bytes);
+        error = raft_break_read_terms(&breakpoint, added->when, message, message_bytes);
     }
     if (error == RAFT_OK) {
-        error = raft_breaks_add(&sim->breaks, &one, &number, message, message_bytes);
+        error = raft_breaks_add(&sim->breaks, &breakpoint, &number, message, message_bytes);
     }
     if (error != RAFT_OK) {
         return 0;
@@ -86,8 +89,9 @@ static bool show_packet(void *context, const struct raft_hit *hit, struct raft_p
     return call_user(process->sim, hit, is_message ? &packet->message : NULL);
 }
 
-/* For a hit with a message, show_packet() has called the user's function already. */
-static void take_hit(void *context, const struct raft_hit *hit)
+/* Traces a hit, and freezes or kills if the breakpoint says so. Calls the user's function, unless
+ * the hit has a message: then show_packet() has called it already. */
+static void handle_hit(void *context, const struct raft_hit *hit)
 {
     struct raft_sim_process *process = context;
     struct raft_sim *sim = process->sim;
@@ -107,7 +111,7 @@ static void take_hit(void *context, const struct raft_hit *hit)
 }
 
 /* Numbers the held inputs of all nodes in the order of arrival. */
-static uint64_t note_arrival(void *context)
+static uint64_t number_arrival(void *context)
 {
     const struct raft_sim_process *process = context;
     return ++process->sim->arrivals;
@@ -127,6 +131,7 @@ static bool call_user(struct raft_sim *sim, const struct raft_hit *hit,
     return passes;
 }
 
+/* Returns the index of a breakpoint in the list. */
 static uint32_t find_place(const struct raft_sim *sim, uint64_t number)
 {
     uint32_t place = 0;

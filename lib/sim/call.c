@@ -10,7 +10,7 @@
 
 enum { ELECTION_TIMEOUTS_MAX = 100, ENTRY_BYTES = 64 * 1024 };
 
-/* It stays until its answer came, which may be after the caller has given up. */
+/* A submitted command. It is kept while an answer can come, even if the caller has timed out. */
 struct raft_sim_call {
     struct raft_sim_process *process;
     uint64_t life; /* of the process */
@@ -22,7 +22,7 @@ struct raft_sim_call {
 static void note_answer(void *context, enum raft_reply_status status, raft_index index,
                         struct raft_span result);
 static bool is_open(const struct raft_sim_call *call);
-static void free_ended_calls(struct raft_sim *sim, bool all);
+static void free_ended_calls(struct raft_sim *sim, bool open_too);
 
 struct raft_sim_answer raft_sim_call(struct raft_sim *sim, raft_id id, struct raft_span command)
 {
@@ -91,12 +91,12 @@ static bool is_open(const struct raft_sim_call *call)
     return !call->answered && call->process->node != NULL && call->process->lives == call->life;
 }
 
-static void free_ended_calls(struct raft_sim *sim, bool all)
+static void free_ended_calls(struct raft_sim *sim, bool open_too)
 {
     struct raft_sim_call **link = &sim->calls;
     while (*link != NULL) {
         struct raft_sim_call *call = *link;
-        if (all || !is_open(call)) {
+        if (open_too || !is_open(call)) {
             *link = call->next;
             free((void *)call->answer.result.data);
             free(call);

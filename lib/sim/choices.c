@@ -67,8 +67,8 @@ uint64_t raft_sim_choose(struct raft_sim_choices *choices, uint32_t stream, uint
     return value;
 }
 
-/* Multiplies instead of dividing where n is small: this runs millions of times, and a bias of one
- * in four billion does no harm. */
+/* For a small n, scales 32 random bits by a multiplication, which is faster than a division. This
+ * runs millions of times, and the small bias does no harm. */
 static uint64_t draw(struct raft_sim_choices *choices, uint32_t stream, uint64_t n)
 {
     struct raft_random *random = &choices->randoms[stream];
@@ -204,13 +204,14 @@ static bool write_track(const struct raft_sim_track *track, uint32_t stream, FIL
     return status >= 0 && fputc('\n', out) == '\n';
 }
 
+/* Reads the first line. Returns what is wrong, or NULL. */
 static const char *read_title(struct raft_sim_recording *recording, const char **text)
 {
     bool good = strncmp(*text, title, strlen(title)) == 0;
     *text += good ? strlen(title) : 0;
-    return good && raft_text_digits(text, &recording->version) && (**text == '\n' || **text == '\0')
-               ? NULL
-               : "this is no choice log: it does not begin with raft-choices";
+    good = good && raft_text_digits(text, &recording->version);
+    good = good && (**text == '\n' || **text == '\0');
+    return good ? NULL : "this is no choice log: it does not begin with raft-choices";
 }
 
 /* Reads a line, or a track with its values; returns what is wrong, or NULL. */
@@ -235,7 +236,7 @@ static const char *read_part(struct raft_sim_recording *recording, const char **
     return "a line begins with seed, note or track";
 }
 
-/* "network.3 17", and the values on the next lines. */
+/* Reads "network.3 17" and the values on the next lines. Returns what is wrong, or NULL. */
 static const char *read_track(struct raft_sim_recording *recording, const char **text)
 {
     uint32_t stream;
@@ -258,7 +259,7 @@ static const char *read_track(struct raft_sim_recording *recording, const char *
     return NULL;
 }
 
-/* "network.3 " */
+/* Reads the name of a stream and the blank after it: "network.3 ". */
 static bool read_stream(const char **text, uint32_t *stream)
 {
     uint64_t number = 0;
@@ -274,7 +275,7 @@ static bool read_stream(const char **text, uint32_t *stream)
     return false;
 }
 
-/* One word: "5" or "0*17". */
+/* Reads one word, "5" or "0*17". `left` counts the values that the track still lacks. */
 static bool read_value(struct raft_sim_recording *recording, uint32_t stream, const char **text,
                        uint64_t *left)
 {

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * Choices: the only source of chance in a simulated world.
+ * Choices: the only source of randomness in a simulated world.
  *
- * Whatever a world leaves open (is this packet lost, who crashes, what does a client write) is
- * decided by raft_sim_choose(choices, stream, n), which returns a number in [0, n). 0 always means
- * the plainest case: no fault, the shortest delay. The numbers come from a seed, or from a
- * recording of an earlier run, which gives 0 where it has none: so parts of it may be cut out or
- * set to 0.
+ * Every random decision of a world (is this packet lost, which node crashes, what does a client
+ * write) is made by raft_sim_choose(choices, stream, n), which returns a number in [0, n). 0 always
+ * means the simplest case: no fault, the shortest delay. The numbers come from a seed, or from a
+ * recording of an earlier run. A recording gives 0 when it has no more values, so parts of it may
+ * be cut out or set to 0.
  *
  * A recording is written to a text file, which replays the run without its seed. Each stream
  * belongs to one thing (the packets of one sender, the disk of one node, ..), so that a choice left
@@ -26,13 +26,13 @@
 
 #include "base/span.h"
 
-/* What a stream decides; its number says whose (a node's id, a client's number, 0 = the world). */
+/* A stream has one of these kinds, and a number: a node's id, a client's number, a fault. */
 #define RAFT_SIM_STREAMS(X)                                                                        \
     X(SWARM, "swarm")     /* what kind of world this is */                                         \
     X(FAULTS, "faults")   /* what is injected and when, by kind of fault */                        \
     X(NETWORK, "network") /* fate and delay of packets, by sender */                               \
     X(DISK, "disk")       /* latency, by node */                                                   \
-    X(LIFE, "life")       /* what a node draws its election timeouts from, one for each life */    \
+    X(LIFE, "life")       /* the seed of a node's election timeouts, one for each start */         \
     X(CLIENT, "client")   /* operations, by client */
 
 enum raft_sim_stream_kind {
@@ -54,7 +54,7 @@ struct raft_sim_track {
     size_t capacity;
 };
 
-/* What the choices mean: the number grows when worlds draw other things, or in another order. */
+/* Increase it when worlds draw other things, or draw them in another order. */
 enum { RAFT_SIM_CHOICES_VERSION = 6 };
 
 /* Recorded choices; all zero is an empty recording. */
@@ -74,7 +74,7 @@ void raft_sim_recording_push(struct raft_sim_recording *recording, uint32_t stre
  * NAME.N COUNT`, followed by its values, at most eight a line; `0*17` is seventeen zeros. */
 bool raft_sim_recording_write(const struct raft_sim_recording *recording, FILE *out);
 /* Returns false, with a message that begins with the line number, if the text is not such a file.
- * Of a file of another version it reads only the seed and the note. */
+ * If the file has another version, reads only the seed and the note. */
 bool raft_sim_recording_read(struct raft_sim_recording *recording, const char *text, char *message,
                              size_t message_bytes);
 

@@ -15,30 +15,31 @@
 #include "sim/internal.h"
 
 enum {
-    LONG_PAUSES = 50,
-    REST_ODDS = 1024,
+    LONG_PAUSE_FACTOR = 50,
+    REST_ODDS = 1024, /* a client rests for REST_US before one of so many operations */
     REST_US = 1000 * 1000,
     PAUSE_US = 20 * 1000,
     PAUSE_MIN_US = 1000,
     KEYS = 5,
     SMALL_VALUE_MAX = 64,
     LARGE_VALUE_MAX = 20000,
-    MAGNITUDES = 8,
+    MAGNITUDES = 8, /* a large value has at most LARGE_VALUE_MAX >> 0..7 bytes */
     NAME_BYTES = 24 /* of an operation: the id of its client, and its number */
 };
-/* A command is drawn from KINDS kinds. The lower ones are small puts, the higher ones gets. */
+/* A command is one of KINDS kinds. Those below LARGE_PUT are small puts, those above DELETE
+ * gets. */
 enum { LARGE_PUT = 11, DELETE = 12, KINDS = 16 };
 
 struct raft_sim_client {
     uint32_t number;
-    uint64_t seq;
-    uint64_t turn; /* timers of earlier turns are outdated */
+    uint64_t seq;  /* number of the present operation */
+    uint64_t turn; /* counts its timers; only the newest one is valid */
     raft_id target;
     bool open;        /* an operation has no answer yet */
-    bool redirected;  /* a node named target as the leader */
+    bool redirected;  /* the next request goes to target, not to a random node */
     bool read;        /* the operation goes by read index, without a log entry */
     raft_index heard; /* the newest index in an answer */
-    raft_index known; /* heard when the operation began */
+    raft_index known; /* the value of `heard` when the operation began */
     uint8_t *command; /* of the operation, RAFT_KV_COMMAND_BYTES_MAX */
     size_t command_bytes;
 };
@@ -46,7 +47,7 @@ struct raft_sim_client {
 static uint32_t stream_of(uint32_t number);
 static void end_operation(struct raft_sim *sim, struct raft_sim_client *client,
                           enum raft_check_outcome outcome, const struct raft_reply *reply);
-static bool misbehaves(struct raft_sim *sim, const struct raft_sim_client *client);
+static bool draw_misbehaviour(struct raft_sim *sim, const struct raft_sim_client *client);
 static void schedule_turn(struct raft_sim *sim, struct raft_sim_client *client, raft_time delay);
 static void start_operation(struct raft_sim *sim, struct raft_sim_client *client);
 static void maybe_change_target(struct raft_sim *sim, struct raft_sim_client *client);
@@ -109,7 +110,7 @@ void raft_sim_client_wake(struct raft_sim *sim, uint32_t number, uint64_t epoch)
         client->target = pick_node(sim, number);
     }
     client->redirected = false;
-    if (client->open && misbehaves(sim, client)) {
+    if (client->open && draw_misbehaviour(sim, client)) {
         sim->counts.unknown++;
         end_operation(sim, client, RAFT_CHECK_UNKNOWN, NULL);
     }
@@ -139,7 +140,7 @@ void raft_sim_client_reply(struct raft_sim *sim, uint32_t number, raft_id from,
         return;
     }
     struct raft_sim_client *client = &sim->clients[number];
-    if (misbehaves(sim, client)) {
+    if (draw_misbehaviour(sim, client)) {
         return; /* It has missed the answer, and sends the command again. */
     }
     if (reply->index > client->heard) {
@@ -158,8 +159,8 @@ void raft_sim_client_reply(struct raft_sim *sim, uint32_t number, raft_id from,
         client->target = client->redirected ? reply->leader : client->target;
     }
     raft_time pause = sim->workload.client_pause > 0 ? sim->workload.client_pause : PAUSE_US;
-    if (!client->open && misbehaves(sim, client)) {
-        pause *= LONG_PAUSES;
+    if (!client->open && draw_misbehaviour(sim, client)) {
+        pause *= LONG_PAUSE_FACTOR;
     }
     raft_time most = pause > PAUSE_MIN_US ? pause - PAUSE_MIN_US : 0;
     schedule_turn(sim, client, pause - raft_sim_draw(sim, stream_of(number), 0, most));
@@ -188,7 +189,7 @@ static void end_operation(struct raft_sim *sim, struct raft_sim_client *client,
     raft_audit_feed(sim->audit, &(struct raft_check_event){.kind = RAFT_ON_RETURN, .call = &call});
 }
 
-static bool misbehaves(struct raft_sim *sim, const struct raft_sim_client *client)
+static bool draw_misbehaviour(struct raft_sim *sim, const struct raft_sim_client *client)
 {
     return raft_sim_chance(sim, stream_of(client->number), sim->workload.unruly_permille);
 }
@@ -244,7 +245,7 @@ static void send_command(struct raft_sim *sim, struct raft_sim_client *client)
     struct raft_address address = {.bytes = sizeof client->number};
     memcpy(address.data, &client->number, sizeof client->number);
     raft_sim_network_post(sim, &packet, &address, 0);
-    if (misbehaves(sim, client)) {
+    if (draw_misbehaviour(sim, client)) {
         packet.to = pick_node(sim, client->number);
         raft_sim_network_post(sim, &packet, &address, 0);
     }
@@ -276,7 +277,8 @@ static size_t make_command(struct raft_sim *sim, const struct raft_sim_client *c
     return raft_kv_encode(&command, client->command, RAFT_KV_COMMAND_BYTES_MAX);
 }
 
-/* Writes the name of an operation, as the node stores it in front of the command. */
+/* Writes the name of an operation, as the node stores it in front of the command: 16 bytes of
+ * client id ("client", and its number in byte 8), then 8 bytes of seq. */
 static void make_name(const struct raft_sim_client *client, uint8_t name[NAME_BYTES])
 {
     static const uint8_t prefix[6] = {'c', 'l', 'i', 'e', 'n', 't'};

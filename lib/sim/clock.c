@@ -64,9 +64,9 @@ void raft_sim_pause(struct raft_sim *sim, raft_id id, bool frozen)
     raft_sim_apply_freeze(process);
 }
 
-/* Everything that waited in its socket arrives at once, the oldest first, and its disk goes on. The
- * process was paused at the worst moment: after its host had read the clock, before it read the
- * socket. */
+/* The packets in the inbox arrive at once, the oldest first, and the disk goes on. This simulates a
+ * pause at the worst moment: after the host has read the clock and before it reads the socket. So
+ * the node handles these packets with the time from before the pause. */
 void raft_sim_resume(struct raft_sim *sim, raft_id id)
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Packets on their way through a world's network, encoded as on a wire: so every packet passes the
- * serializer both ways. Made by malloc(); the owner frees them.
+ * A datagram is a packet on its way through a world's network. It is encoded as on a real network,
+ * so each packet is serialized and parsed again. The owner frees a datagram with free().
  */
 #ifndef RAFT_SIM_DATAGRAM_H
 #define RAFT_SIM_DATAGRAM_H
@@ -11,7 +11,7 @@
 struct raft_sim_datagram {
     struct raft_packet header; /* kind, from, to, incarnation, id, message.type, line.meaning */
     struct raft_address address;
-    uint64_t number; /* names it: 1, 2, .. in the order in which the world carried them; 0 = none */
+    uint64_t number; /* 1, 2, .. in the order of entering the event queue; 0 = none yet */
     size_t bytes;
     uint8_t body[];
 };
@@ -26,7 +26,8 @@ struct raft_sim_datagram *raft_sim_datagram_copy(const struct raft_sim_datagram 
 bool raft_sim_datagram_unpack(const struct raft_sim_datagram *datagram, struct raft_packet *packet,
                               struct raft_entry *entries);
 
-/* Returns the message of Raft that a packet has or means; NULL = none. */
+/* Returns the Raft message in a packet, or the one that the line of a user's program stands for.
+ * NULL = none. */
 const struct raft_message *raft_sim_packet_message(const struct raft_packet *packet);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * A disk in virtual time. Operations finish in order, each after its latency. A crash loses what is
- * not finished, or, as on a real disk, makes a first part of it durable without telling the node.
+ * A disk in virtual time. Operations finish in order, each after its latency. A crash loses the
+ * unfinished writes, but the first few may become durable without a report to the node, as on a
+ * real disk.
  *
  * A write is never torn: LMDB writes new pages elsewhere, syncs, and then writes one meta page that
  * names the newest tree. After a crash a transaction is there as a whole or not at all. Here each
@@ -15,7 +16,7 @@ enum { RETRY_US = 10 * 1000 };
 
 static void enqueue(struct raft_operation_writer *port, struct raft_operation *operation);
 static bool is_write(const struct raft_operation *operation);
-static bool finish(struct raft_sim_disk *disk, struct raft_operation *operation);
+static bool run_operation(struct raft_sim_disk *disk, struct raft_operation *operation);
 static enum raft_error finish_write(struct raft_sim_disk *disk, const struct raft_log_write *write);
 static enum raft_error finish_store(struct raft_sim_disk *disk,
                                     const struct raft_operation *operation);
@@ -65,7 +66,7 @@ void raft_sim_disk_due(struct raft_sim_disk *disk)
         raft_sim_inject_crash(disk->sim, disk->id);
     } else if (disk->rotten && !is_write(operation)) {
         raft_sim_lose_disk(disk->sim, disk->id);
-    } else if (finish(disk, operation)) {
+    } else if (run_operation(disk, operation)) {
         raft_operation_deliver(raft_operation_pop(&disk->operations), &disk->outcomes,
                                process->gate);
     } else {
@@ -91,7 +92,7 @@ void raft_sim_disk_crash(struct raft_sim_disk *disk, uint32_t finished)
     struct raft_operation *operation;
     while ((operation = raft_operation_pop(&disk->operations)) != NULL) {
         if (finished > 0 && is_write(operation)) {
-            bool is_done = finish(disk, operation) && operation->error == RAFT_OK;
+            bool is_done = run_operation(disk, operation) && operation->error == RAFT_OK;
             finished = is_done ? finished - 1 : 0;
         }
         raft_operation_free(operation);
@@ -160,7 +161,7 @@ static bool is_write(const struct raft_operation *operation)
 }
 
 /* Runs the operation. Returns false when the disk is too full for a write. */
-static bool finish(struct raft_sim_disk *disk, struct raft_operation *operation)
+static bool run_operation(struct raft_sim_disk *disk, struct raft_operation *operation)
 {
     if (operation->kind == RAFT_OPERATION_PERSIST) {
         return finish_write(disk, &operation->write) != RAFT_FULL;
@@ -209,6 +210,7 @@ static enum raft_error finish_store(struct raft_sim_disk *disk,
 
 /* -- the outcomes, after the gate ---------------------------------------------------------------*/
 
+/* Adds a number to the hash of the run, and returns the node of the disk. */
 static struct raft_node *hash_and_get_node(const struct raft_sim_disk *disk, uint64_t number)
 {
     raft_sim_hash_add(disk->sim, number);

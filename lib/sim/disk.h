@@ -10,16 +10,16 @@
 struct raft_sim;
 
 struct raft_sim_disk {
-    struct raft_operation_writer port; /* first */
+    struct raft_operation_writer port; /* must be the first field */
     struct raft_sim *sim;
     raft_id id;
-    struct raft_log *log;              /* survives crashes */
-    struct raft_operations operations; /* that have not finished */
-    struct raft_operation_sink outcomes;
-    raft_time busy_until;
+    struct raft_log *log;                /* survives crashes */
+    struct raft_operations operations;   /* that have not finished */
+    struct raft_operation_sink outcomes; /* callbacks that give results to the node */
+    raft_time busy_until;                /* when the last queued operation finishes */
     raft_time latency_min;
     raft_time latency_max;
-    bool held;
+    bool held; /* no operation finishes */
     bool full;
     bool broken;         /* the next write fails */
     bool rotten;         /* a bit has flipped: the next read finds it */
@@ -33,7 +33,7 @@ void raft_sim_disk_finish(struct raft_sim_disk *disk);
 void raft_sim_disk_due(struct raft_sim_disk *disk);
 /* Schedules the end of every pending operation after a delay. */
 void raft_sim_disk_wake(struct raft_sim_disk *disk, raft_time delay);
-/* Finishes so many writes and drops the other operations. */
+/* Makes the first `finished` pending writes durable and drops all other operations. */
 void raft_sim_disk_crash(struct raft_sim_disk *disk, uint32_t finished);
 
 #endif

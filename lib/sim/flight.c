@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Access to single packets in flight.
+ * Lists, delivers, copies, loses and delays single packets in the event queue, and describes the
+ * next event as text (sim.h).
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Simulates data folders with ids (node/folders.h): the founding options of each node, the loss of
- * a disk, and which disks still count as voters.
+ * a disk, and which disks still count as voters. A disk's label has its own id (folder) and that of
+ * the cluster's founding; 0 = none. A disk is "registered" if the configuration has its id.
  */
 #include "node/folders.h"
 
@@ -10,7 +11,7 @@
 #include "log/origin.h"
 #include "sim/internal.h"
 
-enum { GIVEN_FOUNDING = 0x10001 };
+enum { GIVEN_FOUNDING = 0x10001 }; /* the id of the founding with RAFT_SIM_FOUNDING_GIVEN */
 
 static struct raft_log_label read_label(const struct raft_sim_process *process)
 {
@@ -18,6 +19,12 @@ static struct raft_log_label read_label(const struct raft_sim_process *process)
     enum raft_error error = raft_log_label(process->disk.log, &label);
     ASSERT(error == RAFT_OK); /* This call only reads the label. */
     return label;
+}
+
+/* Returns the id of the disk that has the node's vote; 0 = none. */
+static uint64_t find_registered_folder(const struct raft_sim *sim, raft_id id)
+{
+    return sim->named != 0 ? sim->processes[id - 1].named : raft_folder_derive(GIVEN_FOUNDING, id);
 }
 
 void raft_sim_folders_fill(struct raft_sim_process *process, struct raft_node_options *options)
@@ -35,14 +42,18 @@ void raft_sim_folders_fill(struct raft_sim_process *process, struct raft_node_op
     if (founding == RAFT_SIM_FOUNDING_NONE || runs_old_version) {
         return;
     }
+    /* The id for a disk that has none yet. It differs in each life and is never 0. */
     options->folder = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, process->id), process->lives) | 1;
     for (raft_id id = 1; id <= process->listed && read_label(process).founding != 0; id++) {
         (void)raft_config_set(&options->others, id, RAFT_MEMBER_LEARNER); /* They fit. */
     }
     options->fresh = options->fresh && process->lives == 1;
-    options->founding = founding == RAFT_SIM_FOUNDING_ALL     ? RAFT_FOUNDING_ALL
-                        : founding == RAFT_SIM_FOUNDING_GIVEN ? RAFT_FOUNDING_NEVER
-                                                              : RAFT_FOUNDING_MAJORITY;
+    options->founding = RAFT_FOUNDING_MAJORITY;
+    if (founding == RAFT_SIM_FOUNDING_ALL) {
+        options->founding = RAFT_FOUNDING_ALL;
+    } else if (founding == RAFT_SIM_FOUNDING_GIVEN) {
+        options->founding = RAFT_FOUNDING_NEVER;
+    }
     options->founded = founding == RAFT_SIM_FOUNDING_GIVEN && has_first_disk ? GIVEN_FOUNDING : 0;
 }
 
@@ -66,7 +77,7 @@ bool raft_sim_is_founded(const struct raft_sim *sim)
     return sim->named != 0 || sim->options.founding == RAFT_SIM_FOUNDING_GIVEN;
 }
 
-void raft_sim_upgrade(struct raft_sim *sim, raft_id id)
+void raft_sim_stop_old_version(struct raft_sim *sim, raft_id id)
 {
     if (raft_sim_is_founded(sim) && read_label(raft_sim_process(sim, id)).folder == 0) {
         raft_sim_crash(sim, id, UINT32_MAX);
@@ -86,12 +97,13 @@ uint64_t raft_sim_unregistered(const struct raft_sim *sim)
     for (raft_id id = 1; id <= sim->started_max; id++) {
         const struct raft_sim_process *process = &sim->processes[id - 1];
         const struct raft_log_label label = read_label(process);
-        uint64_t named = sim->named != 0 ? process->named : raft_folder_derive(GIVEN_FOUNDING, id);
+        uint64_t registered = find_registered_folder(sim, id);
+        bool has_other_folder = registered == 0 || label.folder != registered;
         bool needs_same_folder = id <= sim->options.voters || process->facts->wipes > 0;
         bool lacks_founding = label.founding == 0 && founding != RAFT_SIM_FOUNDING_ALL;
-        set |= (uint64_t)(lacks_founding ||
-                          (needs_same_folder && (named == 0 || label.folder != named)))
-               << (id - 1);
+        if (lacks_founding || (needs_same_folder && has_other_folder)) {
+            set |= UINT64_C(1) << (id - 1);
+        }
     }
     return set;
 }
@@ -99,8 +111,7 @@ uint64_t raft_sim_unregistered(const struct raft_sim *sim)
 bool raft_sim_is_copy(const struct raft_sim *sim, raft_id id)
 {
     const struct raft_sim_process *process = &sim->processes[id - 1];
-    uint64_t named = sim->named != 0 ? process->named : raft_folder_derive(GIVEN_FOUNDING, id);
-    return raft_folder_is_related(read_label(process).folder, named);
+    return raft_folder_is_related(read_label(process).folder, find_registered_folder(sim, id));
 }
 
 uint64_t raft_sim_without_founding(const struct raft_sim *sim)

@@ -14,7 +14,7 @@ struct raft_sim;
 
 struct raft_sim_guest {
     struct raft_node_maker maker;
-    /* A new world begins. The former one has ended. It gets the context of the maker. */
+    /* Called with maker.context when a world begins. The previous world has ended by then. */
     void (*begin)(void *context, struct raft_sim *sim);
     /* Gets each line that a node prints for people, as printable text. May be NULL. */
     void (*printed)(void *context, raft_id id, const char *text);

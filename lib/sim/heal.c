@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Ends faults: all of them, or those of some nodes while the others keep theirs.
+ * Ends faults: all of them, or those of some nodes while the others keep theirs. Then
+ * raft_sim_demand() checks that the healed nodes have recovered. A set of nodes has bit id - 1.
  */
 #include <string.h>
 
@@ -91,13 +92,13 @@ static void end_network_faults(struct raft_sim *sim)
 static void heal_node(struct raft_sim *sim, raft_id id)
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
-    process->crash_in = 0; /* Else the effects of its resuming could end it. */
+    process->crash_in = 0; /* Cancels a planned crash, which resuming could trigger. */
     raft_sim_inject_repair_disk(sim, id);
     raft_sim_resume(sim, id);
     if (process->clock.rate_permille != 1000) {
         raft_sim_clock(sim, id, 1000, 0);
     }
-    raft_sim_upgrade(sim, id);
+    raft_sim_stop_old_version(sim, id);
     raft_sim_start(sim, id);
 }
 
@@ -112,9 +113,10 @@ static void cut_off_others(struct raft_sim *sim, uint64_t set)
     struct raft_fault fault = {.kind = "rest", .target = "the others"};
     uint64_t id;
     uint64_t all = (UINT64_C(1) << sim->options.nodes) - 1;
-    bool any = kind != CUT_MUTE && raft_fault_add_links(&fault, all & set, all & ~set);
-    any |= kind != CUT_DEAF && raft_fault_add_links(&fault, all & ~set, all & set);
+    bool has_cut_links = kind != CUT_MUTE && raft_fault_add_links(&fault, all & set, all & ~set);
+    has_cut_links |= kind != CUT_DEAF && raft_fault_add_links(&fault, all & ~set, all & set);
     (void)raft_faults_heal(&sim->faults, 0, 0); /* The number of faults does not matter. */
-    enum raft_error error = any ? raft_faults_add(&sim->faults, &fault, true, &id) : RAFT_OK;
+    enum raft_error error =
+        has_cut_links ? raft_faults_add(&sim->faults, &fault, true, &id) : RAFT_OK;
     ASSERT(error == RAFT_OK);
 }

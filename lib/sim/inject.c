@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: MIT
  *
  * The fault injector. Each kind of fault is injected again and again, with times and choices from
- * its own random stream. All nodes may be down at once. But a disk is destroyed only if a quorum of
- * every configuration that may come into force keeps its disks, because lost entries never return.
- * Where disks have ids, its node restarts empty. A disk may lose a part of any log that still
- * exists elsewhere.
+ * its own random stream. All nodes may be down at once. But lost entries never return, so a disk is
+ * destroyed only if every configuration that may come into force keeps a quorum of disks. If disks
+ * have ids, the node then restarts empty. A disk may lose a part of any log that still exists
+ * elsewhere.
  *
  * Choice 0 is the harmless one (for the minimiser): no fault, and the next one is far away.
  */
 #include "sim/inject.h"
 
 enum {
-    ALL_AT_ONCE_PERMILLE = 40,
-    LONG_PERMILLE = 120,
-    LONG_TIMEOUTS = 80,
-    EFFECTS_MAX = 24,
-    AT_ONCE_PERMILLE = 300,
-    NO_ACT_ODDS = 256
+    POWER_CUT_PERMILLE = 40,     /* crashes that hit all nodes */
+    LONG_DOWN_PERMILLE = 120,    /* crashes after which the node stays down longer */
+    LONG_DOWN_TIMEOUTS = 80,     /* by at most so many election timeouts */
+    EFFECTS_MAX = 24,            /* a planned crash comes within so many effects */
+    FAST_RESTART_PERMILLE = 300, /* other crashes after which the node restarts at once */
+    SKIP_ODDS = 256              /* one of so many faults is skipped: that is choice 0 */
 };
 enum { JUMP_PERMILLE = 400, BACKWARDS_PERMILLE = 500 }; /* of changes of a clock */
 
@@ -38,7 +38,8 @@ static void hit_snapshot(struct raft_sim *sim, raft_id id);
 static void plan_next(struct raft_sim *sim, enum raft_sim_fault fault);
 static void plan_end(struct raft_sim *sim, enum raft_sim_fault fault, raft_id id, raft_time after);
 
-/* A kind of fault has `act` or `hit`. The kinds without a row are options of the network. */
+/* How each kind of fault begins and ends. `act` chooses its own victims; `hit` gets one. The kinds
+ * without a row are options of the network, the clients or the start. */
 static const struct {
     void (*act)(struct raft_sim *sim);
     void (*hit)(struct raft_sim *sim, raft_id id);      /* gets a drawn node */
@@ -62,9 +63,10 @@ static const struct {
     [RAFT_SIM_FAULT_TRANSFER] = {.act = act_transfer},
     [RAFT_SIM_FAULT_CAMPAIGN] = {.hit = raft_sim_campaign},
     [RAFT_SIM_FAULT_SNAPSHOT] = {.hit = hit_snapshot},
-    [RAFT_SIM_FAULT_TAKEOVER] = {raft_sim_inject_takeover, .step = raft_sim_inject_takeover_step},
+    [RAFT_SIM_FAULT_TAKEOVER] = {.act = raft_sim_inject_takeover,
+                                 .step = raft_sim_inject_takeover_step},
     [RAFT_SIM_FAULT_MEMBER] = {.act = raft_sim_inject_member},
-    [RAFT_SIM_FAULT_SPLIT] = {raft_sim_inject_split, .step = raft_sim_inject_split_step},
+    [RAFT_SIM_FAULT_SPLIT] = {.act = raft_sim_inject_split, .step = raft_sim_inject_split_step},
     [RAFT_SIM_FAULT_DECAY] = {.hit = hit_decay},
     [RAFT_SIM_FAULT_HANG] = {.hit = hit_hang, .end = raft_sim_inject_repair_disk},
     [RAFT_SIM_FAULT_COPY] = {.hit = raft_sim_inject_copy},
@@ -98,10 +100,10 @@ void raft_sim_inject_act(struct raft_sim *sim, enum raft_sim_fault fault, uint64
         }
         return;
     }
-    if (raft_sim_below(sim, raft_sim_inject_stream(fault), NO_ACT_ODDS) == 0) {
+    if (raft_sim_below(sim, raft_sim_inject_stream(fault), SKIP_ODDS) == 0) {
         return;
     }
-    if (epoch > RAFT_SIM_UNPLANNED) {
+    if (epoch > RAFT_SIM_SINGLE_FAULT) {
         kinds[fault].step(sim, epoch);
         return;
     }
@@ -127,7 +129,7 @@ void raft_sim_inject_follow_up(struct raft_sim *sim)
         fault = (fault + 1) % RAFT_SIM_FAULT_COUNT;
     }
     raft_sim_schedule(sim, sim->now + raft_sim_draw(sim, stream, 0, most), RAFT_SIM_EVENT_FAULT,
-                      (uint32_t)fault, RAFT_SIM_UNPLANNED);
+                      (uint32_t)fault, RAFT_SIM_SINGLE_FAULT);
 }
 
 /* As in figure 8 of the Raft paper, a leader crashes before it has replicated more than an entry or
@@ -148,14 +150,16 @@ void raft_sim_inject_elected(struct raft_sim *sim, raft_id id)
 void raft_sim_inject_crash(struct raft_sim *sim, raft_id id)
 {
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_CRASH);
-    raft_time away = raft_sim_inject_duration(sim, RAFT_SIM_FAULT_CRASH);
-    raft_sim_crash(sim, id, (uint32_t)raft_sim_below(sim, stream, 5));
-    if (raft_sim_chance(sim, stream, LONG_PERMILLE)) {
-        away += raft_sim_draw(sim, stream, 0, LONG_TIMEOUTS * sim->options.election_timeout);
-    } else if (raft_sim_chance(sim, stream, AT_ONCE_PERMILLE)) {
-        away = raft_sim_draw(sim, stream, 1, sim->options.election_timeout / 8);
+    raft_time downtime = raft_sim_inject_duration(sim, RAFT_SIM_FAULT_CRASH);
+    uint32_t durable_writes = (uint32_t)raft_sim_below(sim, stream, 5);
+    raft_sim_crash(sim, id, durable_writes);
+    if (raft_sim_chance(sim, stream, LONG_DOWN_PERMILLE)) {
+        downtime +=
+            raft_sim_draw(sim, stream, 0, LONG_DOWN_TIMEOUTS * sim->options.election_timeout);
+    } else if (raft_sim_chance(sim, stream, FAST_RESTART_PERMILLE)) {
+        downtime = raft_sim_draw(sim, stream, 1, sim->options.election_timeout / 8);
     }
-    plan_end(sim, RAFT_SIM_FAULT_CRASH, id, away);
+    plan_end(sim, RAFT_SIM_FAULT_CRASH, id, downtime);
 }
 
 void raft_sim_inject_end(struct raft_sim *sim, raft_id id, enum raft_sim_fault fault)
@@ -170,7 +174,7 @@ uint32_t raft_sim_inject_stream(enum raft_sim_fault fault)
     return raft_sim_stream(RAFT_SIM_STREAM_FAULTS, (uint32_t)fault);
 }
 
-/* From T / 4 to 32 T, each order of magnitude with the same probability. */
+/* From 1/4 to 32 election timeouts. Each power of two has the same probability. */
 raft_time raft_sim_inject_duration(struct raft_sim *sim, enum raft_sim_fault fault)
 {
     uint32_t stream = raft_sim_inject_stream(fault);
@@ -209,7 +213,7 @@ static void crash_if_up(struct raft_sim *sim, raft_id id)
 
 static void act_crash(struct raft_sim *sim)
 {
-    if (!raft_sim_chance(sim, raft_sim_inject_stream(RAFT_SIM_FAULT_CRASH), ALL_AT_ONCE_PERMILLE)) {
+    if (!raft_sim_chance(sim, raft_sim_inject_stream(RAFT_SIM_FAULT_CRASH), POWER_CUT_PERMILLE)) {
         crash_if_up(sim, raft_sim_inject_target(sim, RAFT_SIM_FAULT_CRASH));
         return;
     }
@@ -321,8 +325,8 @@ static void hit_decay(struct raft_sim *sim, raft_id id)
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_DECAY);
     const struct raft_sim_process *process = raft_sim_process(sim, id);
     uint64_t count = 1 + raft_sim_below(sim, stream, UINT64_C(2) << raft_sim_below(sim, stream, 8));
-    uint64_t left = ~(raft_sim_gone(sim) | raft_sim_unregistered(sim));
-    if ((left >> (id - 1) & 1) == 0) {
+    uint64_t usable = ~(raft_sim_gone(sim) | raft_sim_unregistered(sim));
+    if ((usable >> (id - 1) & 1) == 0) {
         return;
     }
     if (process->node != NULL) {
@@ -330,7 +334,7 @@ static void hit_decay(struct raft_sim *sim, raft_id id)
     }
     raft_index last = process->facts->disk.chain.count;
     if (last > process->disk.snapshot &&
-        raft_audit_can_elect(sim->audit, left & ~(UINT64_C(1) << (id - 1)), left)) {
+        raft_audit_can_elect(sim->audit, usable & ~(UINT64_C(1) << (id - 1)), usable)) {
         raft_index most = last - process->disk.snapshot;
         raft_sim_lose_entries(sim, id, last + 1 - (count < most ? count : most));
     }
@@ -367,6 +371,8 @@ bool raft_sim_inject_may_lose(const struct raft_sim *sim, raft_id id)
     return (lost & bit) == 0 && raft_audit_can_go_on(sim->audit, ~(lost | bit));
 }
 
+/* Schedules the next periodic fault of this kind, within two periods. Choice 0 is the latest
+ * time. */
 static void plan_next(struct raft_sim *sim, enum raft_sim_fault fault)
 {
     raft_time period = sim->workload.periods[fault];

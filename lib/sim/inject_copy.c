@@ -6,7 +6,11 @@
 #include "log/origin.h"
 #include "sim/inject.h"
 
-enum { MOVE_PERMILLE = 300, MOVED_PERMILLE = 800, SPARED_PERMILLE = 600 };
+enum {
+    MOVE_PERMILLE = 300,  /* faults that also move folders */
+    MOVED_PERMILLE = 800, /* the chance of each node but a leader to be moved then */
+    SPARED_PERMILLE = 600 /* moves that leave the leader alone */
+};
 
 static uint32_t copy_stream(void)
 {
@@ -25,8 +29,9 @@ static void take_copy(const struct raft_sim_process *process, struct raft_sim_co
                     process->facts->disk.chain.count);
 }
 
-/* The node is down. For the checkers it gets a new disk, which has promised nothing. As the manual
- * says, all hosts get a file with all nodes. */
+/* Replaces the disk of a node that is down with the copy. For the checkers this is a new disk,
+ * which has promised nothing. Every host gets a cluster file with all nodes, as the manual
+ * demands. */
 static void put_copy_back(struct raft_sim_process *process, const struct raft_sim_copy *copy)
 {
     struct raft_audit_disk *facts = &process->facts->disk;
@@ -46,8 +51,9 @@ static void put_copy_back(struct raft_sim_process *process, const struct raft_si
     raft_chain_copy(&facts->chain, &copy->facts.chain, copy->facts.chain.count);
 }
 
-/* Without a majority of registered folders all members must vote, and most must have their data. A
- * leader that has not noticed a loss yet could take the vote from a copy, so it is moved too. */
+/* Restarts many nodes on exact copies. Then all members may have to vote, so this is skipped unless
+ * all can and a quorum has its data. If a disk is empty, the leader is always moved too: it may not
+ * have noticed that loss, and could take the vote from a copy. */
 static void move_folders(struct raft_sim *sim)
 {
     struct raft_sim_copy exact = {.log = NULL};
@@ -63,7 +69,9 @@ static void move_folders(struct raft_sim *sim)
     for (raft_id id = 1; id <= sim->started_max; id++) {
         struct raft_sim_process *process = raft_sim_process(sim, id);
         bool leads = process->facts->role == RAFT_ROLE_LEADER;
-        if (leads ? !spares_leader : raft_sim_chance(sim, copy_stream(), MOVED_PERMILLE)) {
+        bool is_moved =
+            leads ? !spares_leader : raft_sim_chance(sim, copy_stream(), MOVED_PERMILLE);
+        if (is_moved) {
             raft_sim_inject_crash(sim, id);
             take_copy(process, &exact);
             put_copy_back(process, &exact);
@@ -77,7 +85,7 @@ static void move_folders(struct raft_sim *sim)
 void raft_sim_inject_copy(struct raft_sim *sim, raft_id id)
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
-    uint32_t moves = MOVE_PERMILLE;
+    uint32_t move_permille = MOVE_PERMILLE;
     if (!raft_sim_is_founded(sim)) {
         return;
     }
@@ -88,9 +96,9 @@ void raft_sim_inject_copy(struct raft_sim *sim, raft_id id)
         put_copy_back(process, &process->copy);
         raft_sim_copy_finish(&process->copy);
         raft_sim_trace(sim, RAFT_SIM_WORLD, id, "gets an older copy of its disk");
-        moves = 2 * MOVE_PERMILLE; /* Only all voters together notice what it lacks. */
+        move_permille = 2 * MOVE_PERMILLE; /* A move then needs a unanimous election. */
     }
-    if (raft_sim_chance(sim, copy_stream(), moves)) {
+    if (raft_sim_chance(sim, copy_stream(), move_permille)) {
         move_folders(sim);
     }
 }

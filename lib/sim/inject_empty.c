@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * The fault "wipe": nodes lose their disks and restart empty. It prefers founders, often several at
- * once, and partitions them with nodes that have not stored the founding (node/folders.h).
+ * The fault "wipe": nodes lose their disks and restart empty. It prefers founders (the first
+ * members), often several at once, and partitions them with nodes that have not stored the founding
+ * (node/folders.h).
  */
 #include "sim/inject.h"
+
+enum { PARTITION_PERMILLE = 700 }; /* wipes that come with a partition */
 
 static uint32_t wipe_stream(void)
 {
@@ -14,7 +17,7 @@ static bool draw_partition(struct raft_sim *sim)
 {
     return sim->workload.periods[RAFT_SIM_FAULT_WIPE] > 0 &&
            sim->workload.periods[RAFT_SIM_FAULT_PARTITION] > 0 &&
-           raft_sim_chance(sim, wipe_stream(), 700);
+           raft_sim_chance(sim, wipe_stream(), PARTITION_PERMILLE);
 }
 
 static bool has_clogged_link(const struct raft_sim *sim)
@@ -33,14 +36,15 @@ static bool may_wipe(struct raft_sim *sim, raft_id id)
 {
     uint64_t bit = UINT64_C(1) << (id - 1);
     uint64_t lost = raft_sim_gone(sim) | raft_sim_repairing(sim) | raft_sim_unregistered(sim);
-    bool is_heard =
+    bool is_reachable =
         sim->workload.is_connected && !has_clogged_link(sim) && (raft_sim_members(sim) & bit) != 0;
     return (raft_sim_gone(sim) & bit) == 0 && raft_audit_can_go_on(sim->audit, ~(lost | bit)) &&
-           (is_heard || !raft_sim_could_found_again(sim, id));
+           (is_reachable || !raft_sim_could_found_again(sim, id));
 }
 
-/* Such a founder may have heard the other empty ones already. A clog would cut them off. */
-static bool has_listening_founder(struct raft_sim *sim)
+/* Such a founder may have heard the other empty founders already, so its links must not be
+ * clogged. */
+static bool has_running_empty_founder(struct raft_sim *sim)
 {
     uint64_t empty = raft_sim_without_founding(sim);
     for (raft_id id = 1; id <= sim->options.voters; id++) {
@@ -51,9 +55,10 @@ static bool has_listening_founder(struct raft_sim *sim)
     return false;
 }
 
-/* The network of the empty nodes begins to work late, and first among themselves. That is safe
- * only if a founder has its data: they do not wait for later members that their files lack. */
-static void connect_late(struct raft_sim *sim)
+/* Clogs all links of the empty nodes. The links between two of them open first. That is safe only
+ * if a founder still has its data: empty nodes do not wait for members that joined later, because
+ * their cluster files do not list them. */
+static void clog_empty_nodes(struct raft_sim *sim)
 {
     uint64_t empty = raft_sim_without_founding(sim);
     uint64_t founders = (UINT64_C(1) << sim->options.voters) - 1;
@@ -66,23 +71,23 @@ static void connect_late(struct raft_sim *sim)
     raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "the links of the empty nodes are clogged");
     for (raft_id from = 1; from <= sim->options.nodes; from++) {
         for (raft_id to = 1; to <= sim->options.nodes; to++) {
-            uint64_t ends = (empty >> (from - 1) & 1) + (empty >> (to - 1) & 1);
-            if (ends > 0 && from != to) {
-                raft_sim_link_clog(sim, from, to, ends == 2 ? early : late);
+            uint64_t empty_ends = (empty >> (from - 1) & 1) + (empty >> (to - 1) & 1);
+            if (empty_ends > 0 && from != to) {
+                raft_sim_link_clog(sim, from, to, empty_ends == 2 ? early : late);
             }
         }
     }
 }
 
-/* Wipes this node, and then up to three of the first ones. If one of them must keep its disk, and
- * members may change, it also adds a member. */
+/* Wipes this node, and then the nodes `more`, .., 2, 1, where `more` is drawn from 0..3. If one of
+ * them must keep its disk, and members may change, also adds a member. */
 void raft_sim_inject_empty(struct raft_sim *sim, raft_id id)
 {
     bool has_partition = draw_partition(sim);
     bool is_blocked = false;
     bool could_found = false;
     bool may_clog =
-        sim->options.founding == RAFT_SIM_FOUNDING_MAJORITY && !has_listening_founder(sim);
+        sim->options.founding == RAFT_SIM_FOUNDING_MAJORITY && !has_running_empty_founder(sim);
     for (uint64_t more = raft_sim_below(sim, wipe_stream(), 4); id != 0; id = (raft_id)more--) {
         if (id > sim->started_max || !may_wipe(sim, id)) {
             is_blocked = true;
@@ -93,16 +98,16 @@ void raft_sim_inject_empty(struct raft_sim *sim, raft_id id)
         if (has_partition || could_found) {
             raft_sim_start(sim, id); /* at once: it is cut off, or must hear the others */
         } else {
-            raft_sim_inject_crash(sim, id);
+            raft_sim_inject_crash(sim, id); /* It is down already; this schedules its restart. */
         }
     }
     if (has_partition) {
         raft_sim_partition(sim, raft_sim_without_founding(sim));
     } else if (could_found && may_clog) {
-        connect_late(sim);
+        clog_empty_nodes(sim);
     }
     if (is_blocked && sim->workload.periods[RAFT_SIM_FAULT_MEMBER] > 0) {
-        raft_sim_inject_growth(sim);
+        raft_sim_inject_add_member(sim);
     }
 }
 
@@ -115,9 +120,9 @@ void raft_sim_inject_empty_elected(struct raft_sim *sim, raft_id leader)
         return;
     }
     for (uint32_t i = 0; i < (sim->started_max - 1) / 2; i++) {
-        side |= UINT64_C(1) << (leader + i) % sim->started_max;
+        side |= UINT64_C(1) << ((leader + i) % sim->started_max); /* the ids after the leader */
     }
     raft_sim_partition(sim, side);
     raft_sim_schedule(sim, sim->now + sim->options.election_timeout, RAFT_SIM_EVENT_FAULT,
-                      RAFT_SIM_FAULT_WIPE, RAFT_SIM_UNPLANNED);
+                      RAFT_SIM_FAULT_WIPE, RAFT_SIM_SINGLE_FAULT);
 }

@@ -6,21 +6,23 @@
 #include "base/random.h"
 #include "sim/inject.h"
 
-enum { TAIL_DOUBLINGS = 8 };
+enum { TAIL_DOUBLINGS = 8 }; /* the jitter of a slow link is at most delay_max << 0..7 */
 enum { ONE_LINK, ALL_OUTGOING, ALL_INCOMING, LINK_SHAPES };
-enum { DEAF, MUTE, DEAF_AND_MUTE, CUT_KINDS };
+enum { DEAF, MUTE, DEAF_AND_MUTE, CUT_KINDS }; /* A node cannot receive, cannot send, or both. */
+enum { ONE_WAY_PERMILLE = 300, KEEP_OLD_CUTS_PERMILLE = 250, ISOLATE_MANY_PERMILLE = 300 };
 
 static void draw_shape(struct raft_sim *sim, struct raft_partition_spec *spec);
 static void draw_slots(struct raft_sim *sim, struct raft_partition_spec *spec);
 static uint64_t draw_side(struct raft_sim *sim);
-static void open_some_ways(struct raft_sim *sim, struct raft_fault *fault);
+static void uncut_some_senders(struct raft_sim *sim, struct raft_fault *fault);
 
 static uint32_t partition_stream(void)
 {
     return raft_sim_inject_stream(RAFT_SIM_FAULT_PARTITION);
 }
 
-/* Replaces the former partition or adds to it, and ends by itself. */
+/* Draws a partition, which replaces the present cuts or adds to them. It expires after some
+ * time. */
 void raft_sim_inject_partition(struct raft_sim *sim)
 {
     struct raft_fault fault = {.kind = "injected", .target = "links", .made = sim->now};
@@ -35,11 +37,11 @@ void raft_sim_inject_partition(struct raft_sim *sim)
     if (raft_partition_rows(&spec, fault.row, NULL, 0) != RAFT_OK) {
         return; /* The cluster is too small for this shape. */
     }
-    if (raft_sim_chance(sim, partition_stream(), 300)) {
-        open_some_ways(sim, &fault);
+    if (raft_sim_chance(sim, partition_stream(), ONE_WAY_PERMILLE)) {
+        uncut_some_senders(sim, &fault);
     }
     fault.until = sim->now + raft_sim_inject_duration(sim, RAFT_SIM_FAULT_PARTITION);
-    bool replace = !raft_sim_chance(sim, partition_stream(), 250);
+    bool replace = !raft_sim_chance(sim, partition_stream(), KEEP_OLD_CUTS_PERMILLE);
     if (raft_faults_add(&sim->faults, &fault, replace, &id) == RAFT_OK) {
         raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "links are cut: %s", raft_partition_name(spec.kind));
     }
@@ -54,10 +56,11 @@ static raft_id draw_links(struct raft_sim *sim, enum raft_sim_fault kind, struct
     uint64_t others = ((UINT64_C(1) << sim->options.nodes) - 1) & ~self;
     uint64_t one = UINT64_C(1) << raft_sim_below(sim, stream, sim->options.nodes);
     uint64_t shape = raft_sim_below(sim, stream, LINK_SHAPES);
-    (void)raft_fault_add_links(fault, shape == ALL_INCOMING ? others : self,
-                               shape == ONE_LINK       ? one
-                               : shape == ALL_OUTGOING ? others
-                                                       : self);
+    if (shape == ALL_INCOMING) {
+        (void)raft_fault_add_links(fault, others, self);
+    } else {
+        (void)raft_fault_add_links(fault, self, shape == ONE_LINK ? one : others);
+    }
     return id;
 }
 
@@ -76,7 +79,7 @@ void raft_sim_inject_clog(struct raft_sim *sim)
     }
 }
 
-/* Each packet on these links takes another time. Few links are very slow. */
+/* Gives some links a random delay for each packet, for a while. Large delays are rare. */
 void raft_sim_inject_tail(struct raft_sim *sim)
 {
     struct raft_fault fault = {.kind = "injected", .target = "slow", .made = sim->now};
@@ -104,7 +107,8 @@ static void draw_shape(struct raft_sim *sim, struct raft_partition_spec *spec)
         spec->groups[1] = all & ~spec->groups[0];
         spec->groups_count = 2;
     } else if (spec->kind == RAFT_PARTITION_ISOLATE) {
-        spec->groups[0] = raft_sim_chance(sim, partition_stream(), 300) ? draw_side(sim) : one;
+        bool isolates_many = raft_sim_chance(sim, partition_stream(), ISOLATE_MANY_PERMILLE);
+        spec->groups[0] = isolates_many ? draw_side(sim) : one;
         spec->groups_count = 1;
     } else if (spec->kind == RAFT_PARTITION_BRIDGE || spec->kind == RAFT_PARTITION_STAR) {
         spec->groups[0] = one;
@@ -128,6 +132,7 @@ static void draw_slots(struct raft_sim *sim, struct raft_partition_spec *spec)
     }
 }
 
+/* Draws a set of nodes that is neither empty nor all of them. */
 static uint64_t draw_side(struct raft_sim *sim)
 {
     uint64_t sides = (UINT64_C(1) << sim->options.nodes) - 2;
@@ -146,10 +151,9 @@ void raft_sim_inject_cut_off(struct raft_sim *sim, raft_id id, raft_time duratio
     (void)raft_fault_add_links(&fault, self, kind != DEAF ? all : 0);
     (void)raft_faults_expire(&sim->faults, sim->now); /* The number does not matter. */
     if (raft_faults_add(&sim->faults, &fault, false, &number) == RAFT_OK) {
-        raft_sim_trace(sim, RAFT_SIM_WORLD, id, "is %s",
-                       kind == DEAF   ? "deaf"
-                       : kind == MUTE ? "mute"
-                                      : "cut off");
+        static const char *const names[CUT_KINDS] = {
+            [DEAF] = "deaf", [MUTE] = "mute", [DEAF_AND_MUTE] = "cut off"};
+        raft_sim_trace(sim, RAFT_SIM_WORLD, id, "is %s", names[kind]);
     }
 }
 
@@ -167,8 +171,8 @@ void raft_sim_inject_divide(struct raft_sim *sim, uint64_t set, raft_time durati
     }
 }
 
-/* Some nodes can still send to all others. */
-static void open_some_ways(struct raft_sim *sim, struct raft_fault *fault)
+/* Lets about half of the nodes send to all others again, so their cuts are one-way. */
+static void uncut_some_senders(struct raft_sim *sim, struct raft_fault *fault)
 {
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         if (raft_sim_below(sim, partition_stream(), 2) == 1) {

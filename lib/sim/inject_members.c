@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Changes of the members: asks the leader for any change at any time, of one member or of many,
- * with new processes under ids that were never used before.
+ * Injects changes of the members. The fault "member" asks the leader for a random change, of one
+ * member or of many; added nodes get ids that were never used. The fault "schism" is further below.
  */
 #include "sim/inject.h"
 
@@ -9,19 +9,19 @@ enum { ANY_VOTER_ODDS = 4 };
 
 enum act { ADD_JOINING, ADD_LEARNER, PROMOTE, DEMOTE, REMOVE, REPLACE, SHUFFLE, ACTS };
 
-static void change(struct raft_sim *sim, enum act act, struct raft_config *target);
+static void edit_config(struct raft_sim *sim, enum act act, struct raft_config *target);
 static void set_flags(struct raft_config *target, raft_id id, uint32_t flags);
 static raft_id draw_voter(struct raft_sim *sim, enum act act, const struct raft_config *config);
 static raft_id draw_member(struct raft_sim *sim, const struct raft_config *config, uint32_t flags);
-static raft_id start_new(struct raft_sim *sim);
-static void shuffle(struct raft_sim *sim, struct raft_config *target);
+static raft_id start_spare_node(struct raft_sim *sim);
+static void shuffle_roles(struct raft_sim *sim, struct raft_config *target);
 
 static uint32_t member_stream(void)
 {
     return raft_sim_inject_stream(RAFT_SIM_FAULT_MEMBER);
 }
 
-static void inject_act(struct raft_sim *sim, enum act act)
+static void request_change(struct raft_sim *sim, enum act act)
 {
     struct raft_node_status status;
     raft_id leader = raft_sim_leader(sim);
@@ -34,7 +34,7 @@ static void inject_act(struct raft_sim *sim, enum act act)
         const struct raft_member *member = &status.core.config.members[i];
         set_flags(&target, member->id, member->flags & ~(uint32_t)RAFT_MEMBER_OLD_VOTER);
     }
-    change(sim, act, &target);
+    edit_config(sim, act, &target);
     if (!raft_config_equals(&target, &status.core.config)) {
         raft_sim_inject_change(sim, leader, &target);
     }
@@ -42,16 +42,17 @@ static void inject_act(struct raft_sim *sim, enum act act)
 
 void raft_sim_inject_member(struct raft_sim *sim)
 {
-    inject_act(sim, (enum act)raft_sim_below(sim, member_stream(), ACTS));
+    request_change(sim, (enum act)raft_sim_below(sim, member_stream(), ACTS));
 }
 
-void raft_sim_inject_growth(struct raft_sim *sim)
+void raft_sim_inject_add_member(struct raft_sim *sim)
 {
-    inject_act(sim, ADD_JOINING);
+    request_change(sim, ADD_JOINING);
 }
 
-/* The change is forced, so it must leave a majority of disks. That holds also if a new voter joins
- * first, because the leader has not heard it (node/folders.h). */
+/* The change is forced, so this function checks that a quorum of disks remains. An added voter that
+ * the leader has not heard joins as a learner first (node/folders.h), so the quorum must also exist
+ * without such voters. */
 void raft_sim_inject_change(struct raft_sim *sim, raft_id leader, const struct raft_config *target)
 {
     struct raft_check_config config = {0};
@@ -64,25 +65,29 @@ void raft_sim_inject_change(struct raft_sim *sim, raft_id leader, const struct r
     raft_node_status(node, &status);
     for (uint32_t i = 0; i < target->count; i++) {
         raft_id id = target->members[i].id;
-        uint64_t bit = UINT64_C(1) << (id - 1) % RAFT_AUDIT_NODES_MAX;
+        uint64_t bit = UINT64_C(1) << ((id - 1) % RAFT_AUDIT_NODES_MAX);
         bool is_new = (raft_config_flags(&status.core.config, id) & RAFT_MEMBER_VOTER) == 0;
         config.voters |= (target->members[i].flags & RAFT_MEMBER_VOTER) != 0 ? bit : 0;
         config.joining |= (target->members[i].flags & RAFT_MEMBER_JOINING) != 0 ? bit : 0;
         unheard |= is_new && raft_node_features(node, id) == 0 ? bit : 0;
     }
     uint64_t lost = raft_sim_gone(sim) | raft_sim_repairing(sim) | raft_sim_unregistered(sim);
-    struct raft_check_config first = config;
-    first.voters &= (config.voters & lost) != 0 ? ~unheard : UINT64_MAX;
-    if (raft_check_config_can_go_on(&config, ~lost) && raft_check_config_can_go_on(&first, ~lost)) {
+    struct raft_check_config without_unheard = config;
+    if ((config.voters & lost) != 0) {
+        without_unheard.voters &= ~unheard;
+    }
+    if (raft_check_config_can_go_on(&config, ~lost) &&
+        raft_check_config_can_go_on(&without_unheard, ~lost)) {
         raft_sim_change(sim, leader, target);
     }
 }
 
-static void change(struct raft_sim *sim, enum act act, struct raft_config *target)
+static void edit_config(struct raft_sim *sim, enum act act, struct raft_config *target)
 {
     raft_id voter = draw_voter(sim, act, target);
     raft_id learner = draw_member(sim, target, RAFT_MEMBER_LEARNER);
-    raft_id added = act == ADD_JOINING || act == ADD_LEARNER || act == REPLACE ? start_new(sim) : 0;
+    raft_id added =
+        act == ADD_JOINING || act == ADD_LEARNER || act == REPLACE ? start_spare_node(sim) : 0;
     if (raft_config_count(target, RAFT_MEMBER_VOTER) <= 1 || (act == REPLACE && added == 0)) {
         voter = 0;
     }
@@ -108,7 +113,7 @@ static void change(struct raft_sim *sim, enum act act, struct raft_config *targe
         break;
     case SHUFFLE:
     case ACTS:
-        shuffle(sim, target);
+        shuffle_roles(sim, target);
         break;
     }
 }
@@ -152,7 +157,7 @@ static raft_id draw_member(struct raft_sim *sim, const struct raft_config *confi
 }
 
 /* Starts a process under the next unused id; 0 = there is none left. */
-static raft_id start_new(struct raft_sim *sim)
+static raft_id start_spare_node(struct raft_sim *sim)
 {
     if (sim->started_max >= sim->options.nodes) {
         return 0;
@@ -161,8 +166,8 @@ static raft_id start_new(struct raft_sim *sim)
     return sim->started_max;
 }
 
-/* Gives every member another role, so that many voters change at once. */
-static void shuffle(struct raft_sim *sim, struct raft_config *target)
+/* Gives every member a random role, so that many voters change at once. */
+static void shuffle_roles(struct raft_sim *sim, struct raft_config *target)
 {
     struct raft_config former = *target;
     for (uint32_t i = 0; i < former.count; i++) {
@@ -204,7 +209,9 @@ static uint32_t split_stream(void)
     return raft_sim_inject_stream(RAFT_SIM_FAULT_SPLIT);
 }
 
-static void divide(struct raft_sim *sim, raft_id leader)
+/* Cuts off the leader with some other nodes, and schedules requests to it. Each node is on its side
+ * with a chance of density / DENSITIES. The epoch of a request is 1 + the leader's id. */
+static void cut_off_leader(struct raft_sim *sim, raft_id leader)
 {
     raft_time timeout = sim->options.election_timeout;
     uint64_t density = raft_sim_below(sim, split_stream(), DENSITIES);
@@ -225,14 +232,14 @@ void raft_sim_inject_split(struct raft_sim *sim)
 {
     raft_id leader = raft_sim_leader(sim);
     if (leader != 0) {
-        divide(sim, leader);
+        cut_off_leader(sim, leader);
     }
 }
 
 void raft_sim_inject_split_elected(struct raft_sim *sim, raft_id id)
 {
     if (raft_sim_chance(sim, split_stream(), sim->workload.splits_permille)) {
-        divide(sim, id);
+        cut_off_leader(sim, id);
     }
 }
 

@@ -1,21 +1,31 @@
 /* SPDX-License-Identifier: MIT
  *
  * The fault "usurp": a leader is cut off, delayed or paused, and at the same time others restart or
- * are told to campaign. So there are often two nodes that believe to lead, and clients still use
- * the old one. This finds bugs of leases, of reads, of transfers and of a leader's last entries.
+ * are told to campaign. So there are often two nodes that act as leader, and clients still use the
+ * old one. This finds bugs of leases, of reads, of transfers and of a leader's last entries.
  */
 #include "sim/inject.h"
 
 /* The steps of a takeover. The epoch of an event has the step in its low bits, the leader above. */
-enum step { CUT = 1, DELAY, STOP, RESTART, CAMPAIGN, TRANSFER, MUTE, DEAFEN, REPLACE };
+enum step {
+    CUT = 1,
+    DELAY_EACH_SENDER,
+    PAUSE,
+    RESTART,
+    CAMPAIGN,
+    TRANSFER,
+    DELAY_OUTGOING,
+    DELAY_INCOMING,
+    CAMPAIGN_NEXT
+};
 
-enum { STEP_BITS = 8, OTHERS_MAX = 3, STALL_ODDS = 2, STALL_CAMPAIGNS = 3 };
+enum { STEP_BITS = 8, EXTRA_STEPS_MAX = 3, STALL_ODDS = 2, STALL_CAMPAIGNS = 3 };
 
-static void plan(struct raft_sim *sim, raft_id leader, enum step step, raft_time within);
-static void plan_at(struct raft_sim *sim, raft_id leader, enum step step, raft_time after);
-static void delay(struct raft_sim *sim, raft_id leader);
-static void restart(struct raft_sim *sim, raft_id leader);
-static void stall(struct raft_sim *sim, raft_id leader);
+static void plan_within(struct raft_sim *sim, raft_id leader, enum step step, raft_time within);
+static void plan_after(struct raft_sim *sim, raft_id leader, enum step step, raft_time after);
+static void delay_each_sender(struct raft_sim *sim, raft_id leader);
+static void restart_other(struct raft_sim *sim, raft_id leader);
+static void stall_followers(struct raft_sim *sim, raft_id leader);
 static void delay_links(struct raft_sim *sim, raft_id leader, bool is_outgoing);
 
 static uint32_t takeover_stream(void)
@@ -32,23 +42,24 @@ void raft_sim_inject_takeover(struct raft_sim *sim)
 {
     raft_id leader = raft_sim_leader(sim);
     raft_time within = sim->options.delay_max << raft_sim_below(sim, takeover_stream(), 6);
-    uint64_t others = 1 + raft_sim_below(sim, takeover_stream(), OTHERS_MAX);
+    uint64_t extra_steps = 1 + raft_sim_below(sim, takeover_stream(), EXTRA_STEPS_MAX);
     if (leader == 0) {
         return;
     }
     if (sim->options.lease_reads && raft_sim_below(sim, stall_stream(), STALL_ODDS) > 0) {
-        stall(sim, leader);
+        stall_followers(sim, leader);
         return;
     }
-    plan(sim, leader, CUT, within);
+    plan_within(sim, leader, CUT, within);
     if (raft_sim_below(sim, takeover_stream(), 3) == 2) {
-        plan(sim, leader, DELAY, within);
+        plan_within(sim, leader, DELAY_EACH_SENDER, within);
     }
     if (raft_sim_below(sim, takeover_stream(), 2) == 1) {
-        plan(sim, leader, STOP, within);
+        plan_within(sim, leader, PAUSE, within);
     }
-    while (others-- > 0) {
-        plan(sim, leader, RESTART + (enum step)raft_sim_below(sim, takeover_stream(), 3), within);
+    while (extra_steps-- > 0) { /* Each is RESTART, CAMPAIGN or TRANSFER. */
+        plan_within(sim, leader, RESTART + (enum step)raft_sim_below(sim, takeover_stream(), 3),
+                    within);
     }
 }
 
@@ -61,15 +72,15 @@ void raft_sim_inject_takeover_step(struct raft_sim *sim, uint64_t epoch)
         raft_sim_inject_cut_off(sim, leader,
                                 raft_sim_draw(sim, takeover_stream(), timeout / 2, 8 * timeout));
         break;
-    case DELAY:
-        delay(sim, leader);
+    case DELAY_EACH_SENDER:
+        delay_each_sender(sim, leader);
         break;
-    case STOP:
+    case PAUSE:
         raft_sim_inject_pause(sim, RAFT_SIM_FAULT_PAUSE, leader,
                               raft_sim_draw(sim, takeover_stream(), timeout / 2, 4 * timeout));
         break;
     case RESTART:
-        restart(sim, leader);
+        restart_other(sim, leader);
         break;
     case CAMPAIGN:
         raft_sim_campaign(sim, raft_sim_inject_target(sim, RAFT_SIM_FAULT_TAKEOVER));
@@ -77,31 +88,31 @@ void raft_sim_inject_takeover_step(struct raft_sim *sim, uint64_t epoch)
     case TRANSFER:
         (void)raft_sim_transfer(sim, leader, 0); /* It may be refused. */
         break;
-    case MUTE:
+    case DELAY_OUTGOING:
         delay_links(sim, leader, true);
         break;
-    case DEAFEN:
+    case DELAY_INCOMING:
         delay_links(sim, leader, false);
         break;
-    case REPLACE:
+    case CAMPAIGN_NEXT:
         raft_sim_campaign(sim, 1 + leader % sim->started_max);
         break;
     }
 }
 
-static void plan(struct raft_sim *sim, raft_id leader, enum step step, raft_time within)
+static void plan_within(struct raft_sim *sim, raft_id leader, enum step step, raft_time within)
 {
-    plan_at(sim, leader, step, raft_sim_draw(sim, takeover_stream(), 0, within));
+    plan_after(sim, leader, step, raft_sim_draw(sim, takeover_stream(), 0, within));
 }
 
-static void plan_at(struct raft_sim *sim, raft_id leader, enum step step, raft_time after)
+static void plan_after(struct raft_sim *sim, raft_id leader, enum step step, raft_time after)
 {
     raft_sim_schedule(sim, sim->now + after, RAFT_SIM_EVENT_FAULT, RAFT_SIM_FAULT_TAKEOVER,
                       (uint64_t)leader << STEP_BITS | (uint64_t)step);
 }
 
 /* Delays what each of the others sends to the leader, each by another time. */
-static void delay(struct raft_sim *sim, raft_id leader)
+static void delay_each_sender(struct raft_sim *sim, raft_id leader)
 {
     raft_time timeout = sim->options.election_timeout;
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
@@ -112,7 +123,7 @@ static void delay(struct raft_sim *sim, raft_id leader)
 }
 
 /* Restarts another node before the others can notice. */
-static void restart(struct raft_sim *sim, raft_id leader)
+static void restart_other(struct raft_sim *sim, raft_id leader)
 {
     raft_id id = (raft_id)(1 + raft_sim_below(sim, takeover_stream(), sim->started_max));
     raft_time away = raft_sim_draw(sim, takeover_stream(), 1, sim->options.election_timeout / 8);
@@ -123,10 +134,10 @@ static void restart(struct raft_sim *sim, raft_id leader)
     raft_sim_schedule(sim, sim->now + away, RAFT_SIM_EVENT_FAULT_END, id, RAFT_SIM_FAULT_CRASH);
 }
 
-/* Pauses all others for less than an election timeout. Then they answer what the leader has sent
- * meanwhile, all links to and from the leader are delayed, and one of the others campaigns. A node
- * that counts its promise to the leader from before the pause votes for another one too early. */
-static void stall(struct raft_sim *sim, raft_id leader)
+/* Tests leases. Pauses all others for less than an election timeout. Then they answer what the
+ * leader has sent meanwhile, all links of the leader are delayed, and one of them campaigns. A node
+ * with a bug measures its promise not to vote from before the pause, and votes too early. */
+static void stall_followers(struct raft_sim *sim, raft_id leader)
 {
     raft_time timeout = sim->options.election_timeout;
     raft_time pause = raft_sim_draw(sim, stall_stream(), timeout * 3 / 4, timeout * 7 / 8);
@@ -136,11 +147,11 @@ static void stall(struct raft_sim *sim, raft_id leader)
             raft_sim_inject_pause(sim, RAFT_SIM_FAULT_PAUSE, id, pause);
         }
     }
-    plan_at(sim, leader, MUTE, silence);
-    plan_at(sim, leader, DEAFEN, pause + 2 * sim->options.delay_max);
+    plan_after(sim, leader, DELAY_OUTGOING, silence);
+    plan_after(sim, leader, DELAY_INCOMING, pause + 2 * sim->options.delay_max);
     for (uint32_t i = 0; i < STALL_CAMPAIGNS; i++) {
-        plan_at(sim, leader, REPLACE,
-                pause + raft_sim_draw(sim, stall_stream(), timeout / 8, timeout / 2));
+        plan_after(sim, leader, CAMPAIGN_NEXT,
+                   pause + raft_sim_draw(sim, stall_stream(), timeout / 8, timeout / 2));
     }
 }
 

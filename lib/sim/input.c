@@ -16,7 +16,7 @@ static void describe(raft_id id, const struct raft_gate_message *input, char *te
 
 raft_id raft_sim_input(struct raft_sim *sim, raft_id id, char *text, size_t text_bytes)
 {
-    const uint32_t timer = 1U << RAFT_GATE_TIMER;
+    const uint32_t timer = 1U << RAFT_GATE_TIMER; /* As a mask of kinds, ~timer = all others. */
     char line[RAFT_HIT_TEXT + 40];
     struct raft_gate_message input;
     if (!sim->is_frozen || raft_sim_failure(sim) != NULL) {
@@ -49,12 +49,13 @@ raft_id raft_sim_input(struct raft_sim *sim, raft_id id, char *text, size_t text
     if (raft_sim_node(sim, chosen) != NULL) { /* It may have crashed meanwhile. */
         (void)raft_gate_pass(raft_sim_process(sim, chosen)->gate, input.id, RAFT_GATE_DELIVER);
     }
-    raft_sim_settle(sim);
+    raft_sim_end_inputs(sim);
     sim->must_stop = false;
     return chosen;
 }
 
-/* A disk that is full, or whose writes are suspended, may never finish. */
+/* Runs the world until all pending writes have finished, at most until `until`. Does not wait for a
+ * disk that is full or held. */
 static void finish_writes(struct raft_sim *sim, raft_time until)
 {
     raft_id id = 1;

@@ -16,12 +16,12 @@
 #include "sim/queue.h"
 #include "sim/sim.h"
 
-enum { RAFT_SIM_ARCHIVE = 32 };
+enum { RAFT_SIM_ARCHIVE = 32 };       /* old datagrams that a world keeps */
 #define RAFT_SIM_UNCHECKED UINT32_MAX /* as audit->without: no checker runs */
 
 struct raft_sim_link {
     raft_time delay;   /* 0 = the world's */
-    raft_time clog;    /* nothing arrives before */
+    raft_time clog;    /* no packet arrives before this time */
     raft_time busy;    /* with a limited rate: it sends earlier packets until then */
     uint32_t hold;     /* mask of message types, bit 0 = all */
     uint32_t lose[16]; /* how many to lose, by message type, 0 = any */
@@ -30,7 +30,7 @@ struct raft_sim_link {
 struct raft_sim_client;
 struct raft_sim_call;
 
-/* The function of a breakpoint. */
+/* The user's callback of a breakpoint, and the number of its hits. */
 struct raft_sim_looker {
     raft_sim_look look; /* may be NULL */
     void *context;
@@ -40,11 +40,11 @@ struct raft_sim_looker {
 struct raft_sim {
     struct raft_sim_options options;    /* voters is not 0 */
     const struct raft_sim_guest *guest; /* NULL = the nodes are our Raft */
-    const char *rule; /* that a guest has broken, as a sentence; NULL = only the checker is known */
+    const char *rule; /* the rule that a guest has broken, as a sentence; may be NULL */
     struct raft_limits limits;
     raft_time now;
-    raft_time elapsed; /* since the world began: what the trace shows */
-    uint64_t hash;
+    raft_time elapsed;                /* since the world began: what the trace shows */
+    uint64_t hash;                    /* of everything that has happened */
     struct raft_sim_choices *choices; /* owned, unless they are options.choices */
     struct raft_sim_queue queue;
     struct raft_faults faults;
@@ -57,29 +57,29 @@ struct raft_sim {
     bool committed; /* with lease reads: a leader committed in this step */
     bool reading;   /* lease_reads.c queries a node */
     struct raft_sim_client *clients;
-    struct raft_sim_call *calls; /* of raft_sim_call() */
-    struct raft_entry found;     /* by raft_sim_entry() */
+    struct raft_sim_call *calls; /* list of the calls of raft_sim_call() */
+    struct raft_entry found;     /* the result of raft_sim_entry() */
     void *found_data;            /* owned: its payload */
     bool clients_rest;
     struct raft_sim_workload workload;
     bool healed;         /* no more faults are injected */
     raft_id started_max; /* the highest id that was ever started */
-    raft_index named;    /* the newest committed configuration that names disks; 0 = none */
+    raft_index named;    /* index of the newest committed configuration with disk ids; 0 = none */
     struct raft_audit *audit;
     struct raft_sim_counts counts;
     struct raft_breaks breaks;
     struct raft_sim_looker looks[RAFT_BREAKS_MAX]; /* by place in breaks */
-    bool has_breaks;                               /* or had some */
+    bool has_breaks;                               /* a breakpoint was added at some time */
     bool is_frozen;                                /* all nodes */
-    bool has_hit;                                  /* the cluster was frozen by .. */
-    struct raft_hit hit;
+    bool has_hit;                                  /* a breakpoint has frozen the cluster */
+    struct raft_hit hit;                           /* of that breakpoint */
     bool must_stop;    /* after a hit: the next raft_sim_step() returns false */
     bool is_looking;   /* inside the function of a breakpoint, which must not run or change nodes */
-    uint64_t arrivals; /* inputs that had to wait */
-    raft_time stuck_at; /* steps since time last advanced: finds a livelock */
-    uint64_t stuck_steps;
-    raft_time storm_at; /* packets since then: finds a storm */
-    uint64_t storm_packets;
+    uint64_t arrivals; /* counts the inputs that had to wait at a gate */
+    raft_time stuck_at;     /* the time of the last step */
+    uint64_t stuck_steps;   /* steps at that time; too many are a livelock */
+    raft_time storm_at;     /* start of the interval in which packets are counted */
+    uint64_t storm_packets; /* counts.packets at that start */
 };
 
 /* world.c */
@@ -95,13 +95,14 @@ void raft_sim_fail(struct raft_sim *sim, const char *checker, const char *format
 void raft_sim_hash_add(struct raft_sim *sim, uint64_t value);
 /* Draws a time in [min, max]; choice 0 is min. */
 raft_time raft_sim_draw(struct raft_sim *sim, uint32_t stream, raft_time min, raft_time max);
-/* Choice 0 is false. */
+/* Returns true with this probability; choice 0 is false. */
 bool raft_sim_chance(struct raft_sim *sim, uint32_t stream, uint32_t permille);
+/* Draws a number in [0, n). */
 uint64_t raft_sim_below(struct raft_sim *sim, uint32_t stream, uint64_t n);
 
 /* pause.c */
 /* Ends a series of inputs: removes dead processes, and freezes the cluster after a hit. */
-void raft_sim_settle(struct raft_sim *sim);
+void raft_sim_end_inputs(struct raft_sim *sim);
 /* Stops or restarts the clock and the gate of a process, according to what is frozen now. */
 void raft_sim_apply_freeze(struct raft_sim_process *process);
 
@@ -110,7 +111,7 @@ struct raft_gate *raft_sim_gate_create(struct raft_sim_process *process);
 
 /* network.c */
 void raft_sim_network_post(struct raft_sim *sim, const struct raft_packet *packet,
-                           const struct raft_address *address, raft_time late);
+                           const struct raft_address *address, raft_time extra_delay);
 void raft_sim_network_arrive(struct raft_sim *sim, struct raft_sim_datagram *datagram);
 
 /* clients.c */
@@ -124,7 +125,7 @@ void raft_sim_calls_finish(struct raft_sim *sim);
 
 /* inject.c */
 void raft_sim_inject_begin(struct raft_sim *sim);
-/* epoch as in the event. */
+/* Handles an event RAFT_SIM_EVENT_FAULT; queue.h explains its epoch. */
 void raft_sim_inject_act(struct raft_sim *sim, enum raft_sim_fault fault, uint64_t epoch);
 void raft_sim_inject_end(struct raft_sim *sim, raft_id id, enum raft_sim_fault fault);
 /* With some probability another fault follows the present event soon. */
@@ -136,9 +137,9 @@ void raft_sim_inject_crash(struct raft_sim *sim, raft_id id);
 /* process.c */
 /* Returns an up node that is not paused, or NULL. */
 struct raft_node *raft_sim_awake(struct raft_sim *sim, raft_id id);
-/* The same, but also a frozen one: it processes the caller's request now, as a single input. */
+/* Like raft_sim_awake(), but also returns a frozen node, which then processes one request. */
 struct raft_node *raft_sim_node_for_request(struct raft_sim *sim, raft_id id);
-/* Loses the node's disk, and the node with it. */
+/* Destroys the node's disk. The node crashes and never starts again. */
 void raft_sim_lose_disk(struct raft_sim *sim, raft_id id);
 /* The disk of a node that is down loses entries after its snapshot, but not the term and vote. */
 void raft_sim_lose_entries(struct raft_sim *sim, raft_id id, raft_index first);
@@ -149,17 +150,17 @@ void raft_sim_remove_dead(struct raft_sim *sim);
 void raft_sim_folders_fill(struct raft_sim_process *process, struct raft_node_options *options);
 /* Notes a configuration that a node has applied. */
 void raft_sim_folders_applied(struct raft_sim *sim, const struct raft_entry *entry);
-/* Whether a node whose disk is lost can come back. */
+/* Whether the cluster has a founding. Only then can a node come back after losing its disk. */
 bool raft_sim_is_founded(const struct raft_sim *sim);
-/* Stops a node of an older version that was no member at the founding: it can never join. */
-void raft_sim_upgrade(struct raft_sim *sim, raft_id id);
+/* In a founded cluster, crashes a node of an older version (its disk has no id): it cannot join. */
+void raft_sim_stop_old_version(struct raft_sim *sim, raft_id id);
 /* Returns the nodes whose disks have no vote yet, although they may be voters by their ids. */
 uint64_t raft_sim_unregistered(const struct raft_sim *sim);
 /* Whether the node's disk is a copy of one that has its vote. */
 bool raft_sim_is_copy(const struct raft_sim *sim, raft_id id);
 /* Returns the started nodes that know no founding. */
 uint64_t raft_sim_without_founding(const struct raft_sim *sim);
-/* Whether so many founders would be empty without this node's disk that they could found again. */
+/* Whether the empty founders could found a second cluster, if this node were empty too. */
 bool raft_sim_could_found_again(const struct raft_sim *sim, raft_id id);
 
 /* lease_reads.c */

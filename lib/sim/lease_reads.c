@@ -31,7 +31,8 @@ void raft_sim_read_by_lease(struct raft_sim *sim)
     }
 }
 
-/* Only a leader with a lease answers at once; others ask a quorum first and learn the new term. */
+/* Fails if the old leader answers at once (sim->reading) with outdated data. Only a leader with a
+ * lease answers at once; the others ask a quorum first and learn the new term. */
 static void judge_answer(void *context, enum raft_reply_status status, raft_index index,
                          struct raft_span result)
 {

@@ -9,7 +9,7 @@
 /* Shorter spans wait until all longer ones were tried. */
 enum { SPAN_COARSE = 32, SHORT_SPAN_MAX = 8 };
 
-/* Below about this number of choices, fewer lines are worth more than fewer choices. */
+/* Is added to the number of choices in a size. So with few choices, lines and steps count more. */
 enum { FEW_CHOICES = 16 };
 
 enum edit { EDIT_ZERO, EDIT_CUT, EDIT_LOWER };
@@ -20,13 +20,13 @@ struct work {
     struct raft_sim_recording candidate;
     struct raft_sim_recording used; /* the choices that the last candidate used */
     uint64_t lower;                 /* what EDIT_LOWER makes of a choice */
-    uint64_t runs_max;              /* the attempt ends then */
+    uint64_t runs_max;              /* the search ends after so many runs */
     raft_time stop;                 /* look no further than this; 0 = to the end */
     uint64_t size;                  /* of the best; the fewer choices, lines and steps the better */
     bool accepts_larger;            /* a candidate may be larger than the best */
 };
 
-static void attempt(struct work *work);
+static void search(struct work *work);
 static void count_line(void *lines, const char *text);
 static void zero_tracks(struct work *work);
 static void edit_spans(struct work *work, size_t chunk_min);
@@ -35,18 +35,17 @@ static void edit_track(struct work *work, uint32_t stream, enum edit edit, size_
 static size_t longest_track(const struct work *work);
 static bool try_edit(struct work *work, uint32_t stream, enum edit edit, size_t first,
                      size_t count);
-static bool apply(const struct work *work, struct raft_sim_track *track, enum edit edit,
-                  size_t first, size_t count);
+static bool apply_edit(const struct work *work, struct raft_sim_track *track, enum edit edit,
+                       size_t first, size_t count);
 static void cut_short_spans(struct work *work);
 static void lower_choices(struct work *work);
 static void lower_choice(struct work *work, uint32_t stream, size_t place);
 static bool may_cut(uint32_t stream);
-static bool is_over(const struct work *work);
+static bool is_out_of_runs(const struct work *work);
 static uint64_t count_choices(const struct raft_sim_recording *recording);
 
-/* Tries twice, since a search may end in a local minimum: the second attempt accepts larger
- * candidates at first. With a function of the caller the size is unknown, and there is one attempt
- * only. */
+/* Searches twice, since a search may end in a local minimum: the second search accepts larger
+ * candidates at first. With minimise->fails the size is unknown, so there is only one search. */
 void raft_sim_minimise_run(struct raft_sim_minimise *minimise, struct raft_sim_recording *recording)
 {
     struct raft_sim_recording other = {0};
@@ -61,9 +60,9 @@ void raft_sim_minimise_run(struct raft_sim_minimise *minimise, struct raft_sim_r
     minimise->answers_before = count_choices(recording);
     minimise->runs = 0;
     raft_sim_recording_copy(&other, recording);
-    attempt(&first);
+    search(&first);
     if (twice) {
-        attempt(&second);
+        search(&second);
     }
     if (second.size < first.size) {
         raft_sim_recording_copy(recording, &other);
@@ -72,7 +71,7 @@ void raft_sim_minimise_run(struct raft_sim_minimise *minimise, struct raft_sim_r
     minimise->answers_after = count_choices(recording);
 }
 
-static void attempt(struct work *work)
+static void search(struct work *work)
 {
     uint64_t before;
     zero_tracks(work);
@@ -83,13 +82,14 @@ static void attempt(struct work *work)
         edit_spans(work, SPAN_COARSE);
         edit_spans(work, 1);
         cut_short_spans(work);
-    } while (!is_over(work) && count_choices(work->best) < before);
+    } while (!is_out_of_runs(work) && count_choices(work->best) < before);
     lower_choices(work);
     raft_sim_recording_finish(&work->candidate);
     raft_sim_recording_finish(&work->used);
 }
 
-/* If the candidate still fails, it is the new best. */
+/* Runs the candidate. If it still fails and is not too large, makes it the best and returns
+ * true. */
 static bool keeps_failing(struct work *work)
 {
     struct raft_sim_minimise *minimise = work->minimise;
@@ -134,13 +134,13 @@ static void count_line(void *lines, const char *text)
 /* Sets all tracks of one kind to 0, for instance those of the network. */
 static void zero_tracks(struct work *work)
 {
-    for (uint32_t kind = RAFT_SIM_STREAM_KINDS; kind-- > 0 && !is_over(work);) {
+    for (uint32_t kind = RAFT_SIM_STREAM_KINDS; kind-- > 0 && !is_out_of_runs(work);) {
         bool any = false;
         raft_sim_recording_copy(&work->candidate, work->best);
         for (uint32_t number = 0; number < RAFT_SIM_STREAM_NUMBERS; number++) {
             struct raft_sim_track *track =
                 &work->candidate.tracks[raft_sim_stream((enum raft_sim_stream_kind)kind, number)];
-            any = apply(work, track, EDIT_ZERO, 0, track->count) || any;
+            any = apply_edit(work, track, EDIT_ZERO, 0, track->count) || any;
         }
         if (any) {
             (void)keeps_failing(work); /* Either way the next kind is tried. */
@@ -151,7 +151,8 @@ static void zero_tracks(struct work *work)
 /* Begins with the longest spans: what they remove needs no more trials. */
 static void edit_spans(struct work *work, size_t chunk_min)
 {
-    for (size_t parts = 1; longest_track(work) / parts >= chunk_min && !is_over(work); parts *= 2) {
+    for (size_t parts = 1; longest_track(work) / parts >= chunk_min && !is_out_of_runs(work);
+         parts *= 2) {
         edit_tracks(work, EDIT_ZERO, parts, chunk_min);
         edit_tracks(work, EDIT_CUT, parts, chunk_min);
     }
@@ -171,7 +172,7 @@ static void edit_tracks(struct work *work, enum edit edit, size_t parts, size_t 
 static void edit_track(struct work *work, uint32_t stream, enum edit edit, size_t chunk)
 {
     size_t first = 0;
-    while (first < work->best->tracks[stream].count && !is_over(work)) {
+    while (first < work->best->tracks[stream].count && !is_out_of_runs(work)) {
         size_t left = work->best->tracks[stream].count - first;
         if (!try_edit(work, stream, edit, first, chunk < left ? chunk : left) ||
             edit == EDIT_ZERO) {
@@ -191,18 +192,19 @@ static size_t longest_track(const struct work *work)
     return longest;
 }
 
-/* Also returns false if nothing changed, or if the run used as many choices as before: then zeros
- * replaced the removed ones. */
+/* Returns true if the edited recording has become the best. A cut counts only if the track is
+ * shorter after the run: else the run has filled its end with zeros. */
 static bool try_edit(struct work *work, uint32_t stream, enum edit edit, size_t first, size_t count)
 {
     size_t before = work->best->tracks[stream].count;
     raft_sim_recording_copy(&work->candidate, work->best);
-    return apply(work, &work->candidate.tracks[stream], edit, first, count) &&
+    return apply_edit(work, &work->candidate.tracks[stream], edit, first, count) &&
            keeps_failing(work) && (edit != EDIT_CUT || work->best->tracks[stream].count < before);
 }
 
-static bool apply(const struct work *work, struct raft_sim_track *track, enum edit edit,
-                  size_t first, size_t count)
+/* Edits `count` choices from `first` on. Returns whether the track has changed. */
+static bool apply_edit(const struct work *work, struct raft_sim_track *track, enum edit edit,
+                       size_t first, size_t count)
 {
     bool changed = false;
     if (count == 0) {
@@ -235,8 +237,9 @@ static void cut_short_spans(struct work *work)
         const struct raft_sim_track *track = &work->best->tracks[stream];
         for (size_t count = SHORT_SPAN_MAX; count > 0 && may_cut(stream); count--) {
             size_t first = 0;
-            while (first + count <= track->count && !is_over(work)) {
-                first += !try_edit(work, stream, EDIT_CUT, first, count);
+            while (first + count <= track->count && !is_out_of_runs(work)) {
+                bool is_cut = try_edit(work, stream, EDIT_CUT, first, count);
+                first += is_cut ? 0 : 1;
             }
         }
     }
@@ -245,7 +248,7 @@ static void cut_short_spans(struct work *work)
 static void lower_choices(struct work *work)
 {
     for (uint32_t stream = 0; stream < RAFT_SIM_STREAMS_MAX; stream++) {
-        for (size_t i = 0; i < work->best->tracks[stream].count && !is_over(work); i++) {
+        for (size_t i = 0; i < work->best->tracks[stream].count && !is_out_of_runs(work); i++) {
             lower_choice(work, stream, i);
         }
     }
@@ -255,7 +258,7 @@ static void lower_choices(struct work *work)
 static void lower_choice(struct work *work, uint32_t stream, size_t place)
 {
     uint64_t too_low = 0;
-    while (place < work->best->tracks[stream].count && !is_over(work)) {
+    while (place < work->best->tracks[stream].count && !is_out_of_runs(work)) {
         uint64_t enough = work->best->tracks[stream].values[place];
         if (enough <= too_low + 1) {
             return;
@@ -274,7 +277,7 @@ static bool may_cut(uint32_t stream)
     return kind == RAFT_SIM_STREAM_FAULTS || kind == RAFT_SIM_STREAM_CLIENT;
 }
 
-static bool is_over(const struct work *work)
+static bool is_out_of_runs(const struct work *work)
 {
     return work->minimise->runs >= work->runs_max;
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The network: encoded packets take their time, and a story may hold or lose them. comms_fault cuts
- * links and makes them bad, before packets come here.
+ * The simulated network. A packet first passes comms_fault, which cuts links and makes them bad.
+ * Then raft_sim_network_post() encodes it, applies the holds, losses and delays of its link, and
+ * puts it into the event queue. raft_sim_network_arrive() gives it to a node or client; 0 = client.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -12,19 +13,20 @@
 #include "sim/internal.h"
 
 enum {
-    HEAD_BYTES = 96,
-    HEADERS_BYTES = 100,      /* of a packet on the wire, besides its body */
+    HASHED_BYTES = 96,
+    OVERHEAD_BYTES = 100,     /* of a packet on the wire, besides its body */
     QUEUE_US_MAX = 300 * 1000 /* of a link with a limited rate */
 };
 
-static void carry(struct raft_sim *sim, struct raft_sim_datagram *datagram, raft_time extra_delay);
+static void transmit(struct raft_sim *sim, struct raft_sim_datagram *datagram,
+                     raft_time extra_delay);
 static void replay_old(struct raft_sim *sim, const struct raft_sim_datagram *datagram);
 static bool wait_for_link(struct raft_sim *sim, const struct raft_sim_datagram *datagram,
                           raft_time *wait);
 static raft_time draw_delay(struct raft_sim *sim, const struct raft_sim_datagram *datagram);
 static uint64_t hash_head(const struct raft_sim_datagram *datagram);
 static struct raft_sim_link *find_link(struct raft_sim *sim, raft_id from, raft_id to);
-static bool is_lost(struct raft_sim *sim, const struct raft_sim_datagram *datagram);
+static bool use_ordered_loss(struct raft_sim *sim, const struct raft_sim_datagram *datagram);
 static bool is_held(struct raft_sim *sim, const struct raft_sim_datagram *datagram);
 static size_t find_held(const struct raft_sim *sim, raft_id from, raft_id to, uint32_t nth);
 static void trace_datagram(struct raft_sim *sim, raft_id id, const char *verb,
@@ -32,6 +34,7 @@ static void trace_datagram(struct raft_sim *sim, raft_id id, const char *verb,
 static void damage(struct raft_sim *sim, const struct raft_packet *packet, uint64_t dice);
 static void push_datagram(struct raft_sim *sim, struct raft_sim_datagram *datagram, raft_time at);
 
+/* Counts the packet as an effect. Returns false if the process is dead or lacks the address. */
 static bool can_send(struct raft_sim_process *process, const struct raft_packet *packet)
 {
     if (!raft_sim_process_count_effect(process)) {
@@ -49,9 +52,9 @@ void raft_sim_network_send(void *context, const struct raft_packet *packet,
                            const struct raft_address *address)
 {
     struct raft_sim_process *process = context;
-    const struct raft_address peer = {.bytes = 0};
+    const struct raft_address no_address = {.bytes = 0};
     if (can_send(process, packet)) {
-        raft_sim_network_post(process->sim, packet, address != NULL ? address : &peer, 0);
+        raft_sim_network_post(process->sim, packet, address != NULL ? address : &no_address, 0);
     }
 }
 
@@ -60,14 +63,14 @@ void raft_sim_network_carry(void *context, const struct raft_packet *packet, raf
                             uint64_t dice)
 {
     struct raft_sim_process *process = context;
-    const struct raft_address peer = {.bytes = 0};
+    const struct raft_address no_address = {.bytes = 0};
     if (!can_send(process, packet)) {
         return;
     }
-    if (dice != 0) { /* It chooses the bits to flip. */
+    if (dice != 0) { /* A random number, which chooses the bits to flip. */
         damage(process->sim, packet, dice);
     } else {
-        raft_sim_network_post(process->sim, packet, &peer, wait);
+        raft_sim_network_post(process->sim, packet, &no_address, wait);
     }
 }
 
@@ -79,7 +82,7 @@ void raft_sim_network_post(struct raft_sim *sim, const struct raft_packet *packe
     sim->counts.bytes += datagram->bytes;
     sim->counts.chunks += packet->kind == RAFT_PACKET_CHUNK ? datagram->bytes : 0;
     raft_sim_hash_add(sim, hash_head(datagram));
-    if (is_lost(sim, datagram)) {
+    if (use_ordered_loss(sim, datagram)) {
         free(datagram);
         return;
     }
@@ -88,7 +91,7 @@ void raft_sim_network_post(struct raft_sim *sim, const struct raft_packet *packe
         push_datagram(sim, datagram, RAFT_SIM_NEVER);
         return;
     }
-    carry(sim, datagram, extra_delay);
+    transmit(sim, datagram, extra_delay);
 }
 
 void raft_sim_network_arrive(struct raft_sim *sim, struct raft_sim_datagram *datagram)
@@ -197,8 +200,8 @@ void raft_sim_link_lose(struct raft_sim *sim, raft_id from, raft_id to, enum raf
 
 void raft_sim_inject(struct raft_sim *sim, const struct raft_packet *packet)
 {
-    struct raft_address peer = {.bytes = 0};
-    push_datagram(sim, raft_sim_datagram_pack(packet, &peer), sim->now);
+    struct raft_address no_address = {.bytes = 0};
+    push_datagram(sim, raft_sim_datagram_pack(packet, &no_address), sim->now);
 }
 
 /* The first bytes are enough: payloads enter the hash when they are appended to a log. */
@@ -206,7 +209,7 @@ static uint64_t hash_head(const struct raft_sim_datagram *datagram)
 {
     uint64_t link = (uint64_t)datagram->header.from << 32 | datagram->header.to;
     return raft_hash_words(link ^ (uint64_t)datagram->bytes << 16, datagram->body,
-                           datagram->bytes < HEAD_BYTES ? datagram->bytes : HEAD_BYTES);
+                           datagram->bytes < HASHED_BYTES ? datagram->bytes : HASHED_BYTES);
 }
 
 static struct raft_sim_link *find_link(struct raft_sim *sim, raft_id from, raft_id to)
@@ -215,7 +218,7 @@ static struct raft_sim_link *find_link(struct raft_sim *sim, raft_id from, raft_
     return &sim->links[(size_t)from * (sim->options.nodes + 1) + to];
 }
 
-/* 0 for client traffic. */
+/* Returns the type of the Raft message; 0 = it has none, as in client traffic. */
 static unsigned type_of(const struct raft_sim_datagram *datagram)
 {
     const struct raft_message *message = raft_sim_packet_message(&datagram->header);
@@ -228,7 +231,7 @@ static uint32_t stream_of(const struct raft_sim_datagram *datagram)
 }
 
 /* Uses up one loss that raft_sim_link_lose() has ordered for this link, if there is one. */
-static bool is_lost(struct raft_sim *sim, const struct raft_sim_datagram *datagram)
+static bool use_ordered_loss(struct raft_sim *sim, const struct raft_sim_datagram *datagram)
 {
     struct raft_sim_link *link = find_link(sim, datagram->header.from, datagram->header.to);
     uint32_t *rule =
@@ -244,7 +247,7 @@ static bool is_lost(struct raft_sim *sim, const struct raft_sim_datagram *datagr
 static bool is_held(struct raft_sim *sim, const struct raft_sim_datagram *datagram)
 {
     const struct raft_sim_link *link = find_link(sim, datagram->header.from, datagram->header.to);
-    return (link->hold & (1U | 1U << type_of(datagram))) != 0;
+    return (link->hold & (1U | 1U << type_of(datagram))) != 0; /* Bit 0 holds all types. */
 }
 
 static void trace_datagram(struct raft_sim *sim, raft_id id, const char *verb,
@@ -258,9 +261,10 @@ static void trace_datagram(struct raft_sim *sim, raft_id id, const char *verb,
     }
 }
 
-/* Loses large packets and replays old ones, also from before a restart. comms_fault, which knows
- * neither sizes nor restarts, causes all other faults. */
-static void carry(struct raft_sim *sim, struct raft_sim_datagram *datagram, raft_time extra_delay)
+/* Schedules the arrival. Also loses large packets and replays old ones: comms_fault cannot do that,
+ * because it knows neither sizes nor restarts. */
+static void transmit(struct raft_sim *sim, struct raft_sim_datagram *datagram,
+                     raft_time extra_delay)
 {
     const struct raft_sim_options *options = &sim->options;
     bool large = options->mtu_bytes > 0 && datagram->bytes > options->mtu_bytes;
@@ -289,12 +293,13 @@ static bool wait_for_link(struct raft_sim *sim, const struct raft_sim_datagram *
     if (begin - sim->now > QUEUE_US_MAX) {
         return false;
     }
-    link->busy = begin + (datagram->bytes + HEADERS_BYTES) * 1000 / sim->options.rate;
+    link->busy = begin + (datagram->bytes + OVERHEAD_BYTES) * 1000 / sim->options.rate;
     *wait = link->busy - sim->now;
     return true;
 }
 
-/* Flips bits in a real datagram: its checksum must find every such damage. */
+/* Flips bits in a real datagram and checks that a receiver would reject it. Nothing is
+ * delivered. */
 static void damage(struct raft_sim *sim, const struct raft_packet *packet, uint64_t dice)
 {
     static uint8_t wire[RAFT_PACKET_BYTES_MAX];
@@ -305,8 +310,9 @@ static void damage(struct raft_sim *sim, const struct raft_packet *packet, uint6
     size_t bytes = raft_datagram_encode(serializer, 1, packet, wire, sizeof wire);
     struct raft_span span = {wire, bytes};
     ASSERT(bytes > 0);
-    raft_datagram_damage(wire, bytes, (dice >> 8) % (8 * bytes),
-                         1 + (dice & UINT8_MAX) % RAFT_DATAGRAM_FLIPS_MAX);
+    uint64_t first_bit = (dice >> 8) % (8 * bytes);
+    uint64_t flips = 1 + (dice & UINT8_MAX) % RAFT_DATAGRAM_FLIPS_MAX;
+    raft_datagram_damage(wire, bytes, first_bit, flips);
     if (raft_datagram_open(span, &header) == RAFT_DROP_NONE &&
         raft_datagram_decode(serializer, span, &header, &damaged, entries) == RAFT_DROP_NONE) {
         raft_audit_fail(sim->audit, "wire: damage of a packet is not found out");
@@ -317,7 +323,8 @@ static void damage(struct raft_sim *sim, const struct raft_packet *packet, uint6
     raft_sim_hash_add(sim, dice);
 }
 
-/* Keeps a few packets of all times, also across restarts, and sends one of them again. */
+/* Stores a copy at a random place of the archive, and sends the packet that was there again. That
+ * packet may be from before a restart. */
 static void replay_old(struct raft_sim *sim, const struct raft_sim_datagram *datagram)
 {
     uint64_t place = raft_sim_below(sim, stream_of(datagram), RAFT_SIM_ARCHIVE);
@@ -328,8 +335,7 @@ static void replay_old(struct raft_sim *sim, const struct raft_sim_datagram *dat
     }
 }
 
-/* Everything sent through a clogged link arrives at once and in order when the clog ends; a delay
- * of comms_fault is the same for early and late packets. */
+/* Draws the delay of a packet. On a clogged link the delay lasts at least until the clog ends. */
 static raft_time draw_delay(struct raft_sim *sim, const struct raft_sim_datagram *datagram)
 {
     const struct raft_sim_link *link = find_link(sim, datagram->header.from, datagram->header.to);

@@ -14,7 +14,7 @@ void raft_sim_report(struct raft_sim_process *process, struct raft_check_event *
     raft_audit_feed(process->sim->audit, event);
 }
 
-/* The role, the log and the commit index of a user's program are not seen directly. */
+/* Ends trace lines about a user's program (sim->guest), whose state is only inferred. */
 static const char inferred[] = ", according to the messages";
 
 static void on_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
@@ -86,6 +86,7 @@ static void on_commit(void *context, raft_index commit, raft_index applied)
     }
 }
 
+/* Remembers the first committed configuration that lists a node, for on_removed(). */
 static void note_member(struct raft_sim *sim, raft_id id, raft_index index, bool committed)
 {
     struct raft_sim_process *member = raft_sim_process(sim, id);
@@ -214,8 +215,8 @@ static void on_applied(void *context, const struct raft_entry *entry, uint64_t d
     raft_sim_folders_applied(process->sim, entry);
 }
 
-/* The nodes' own comparison has found a difference. In a real cluster it is the only check of the
- * state machine. */
+/* The nodes' own comparison has found a difference. That is an error, unless messages are forged,
+ * or a node has lost entries because its disk was wiped. */
 static void on_differs(void *context, const struct raft_node_difference *difference)
 {
     struct raft_sim *sim = ((struct raft_sim_process *)context)->sim;

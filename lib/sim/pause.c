@@ -63,7 +63,7 @@ void raft_sim_freeze(struct raft_sim *sim, raft_id id)
     }
 }
 
-/* A held message may cause the next hit; then the nodes that are still frozen stay so. */
+/* Opens the gates one by one. If a held message hits a breakpoint, the other gates stay closed. */
 void raft_sim_thaw(struct raft_sim *sim, raft_id id)
 {
     ASSERT(!sim->is_looking);
@@ -83,7 +83,7 @@ void raft_sim_thaw(struct raft_sim *sim, raft_id id)
     for (raft_id i = 1; i <= sim->options.nodes && !sim->has_hit; i++) {
         update_gate(raft_sim_process(sim, i));
     }
-    raft_sim_settle(sim);
+    raft_sim_end_inputs(sim);
 }
 
 bool raft_sim_is_frozen(const struct raft_sim *sim, raft_id id)
@@ -113,7 +113,7 @@ const char *raft_sim_edit(struct raft_sim *sim, raft_id id, const struct raft_ed
     return refusal;
 }
 
-void raft_sim_settle(struct raft_sim *sim)
+void raft_sim_end_inputs(struct raft_sim *sim)
 {
     if (sim->has_dead) {
         raft_sim_remove_dead(sim);
@@ -140,7 +140,7 @@ static bool do_all_follow(struct raft_sim *sim, raft_id leader)
     return true;
 }
 
-/* Closes the gate of a frozen node and opens that of another one, unless its process is paused. */
+/* Closes the gate if the node is frozen, else opens it. Leaves a paused process as it is. */
 static void update_gate(struct raft_sim_process *process)
 {
     struct raft_sim *sim = process->sim;

@@ -18,9 +18,9 @@
  * and raft_sim_step() return there. The node has completed its input; what it still wanted to send
  * waits. Breakpoints are those of `raftctl break` (faults/breakpoint.h).
  *
- * Calls need no order: freezing twice is like freezing once. A function of a breakpoint may read
- * the state of nodes and change the message that it gets. It must not run, crash or change nodes;
- * do that when the cluster has stopped.
+ * Freezing or thawing twice is the same as doing it once. A function of a breakpoint may read the
+ * state of nodes and change the message that it gets. It must not run, crash or change nodes; do
+ * that when the cluster has stopped.
  */
 #ifndef RAFT_SIM_PAUSE_H
 #define RAFT_SIM_PAUSE_H
@@ -37,8 +37,7 @@ struct raft_sim *raft_sim_begin(uint32_t nodes);
  * failure, or if there is no leader within 100 election timeouts. */
 raft_id raft_sim_elect(struct raft_sim *sim);
 
-/* Copies the state of an up node: role, substate, term, leader, log. Returns false if it is down.
- */
+/* Copies the state of a node: role, substate, term, leader, log. Returns false if it is down. */
 bool raft_sim_status(struct raft_sim *sim, raft_id id, struct raft_node_status *status);
 
 void raft_sim_freeze(struct raft_sim *sim, raft_id id);
@@ -70,7 +69,7 @@ struct raft_sim_break {
 uint64_t raft_sim_break(struct raft_sim *sim, const struct raft_sim_break *added, char *message,
                         size_t message_bytes);
 
-/* Removes a breakpoint, or all; returns how many. */
+/* Removes a breakpoint (number 0 = all); returns how many were removed. */
 uint32_t raft_sim_unbreak(struct raft_sim *sim, uint64_t number);
 
 /* Returns the breakpoint's hit at which the cluster was frozen; NULL = it runs, or was frozen by
@@ -82,8 +81,8 @@ const struct raft_hit *raft_sim_hit(const struct raft_sim *sim);
  * the oldest. Returns the node, or 0 if there is no input; text says what it was. */
 raft_id raft_sim_input(struct raft_sim *sim, raft_id id, char *text, size_t text_bytes);
 
-/* Changes a node's term, vote and log. Returns NULL, or why this is impossible. The checkers end,
- * unless only the term was raised: the node may have lost what it has promised. */
+/* Changes a node's term, vote and log. Returns NULL, or why this is impossible. Turns the checkers
+ * off, unless only the term was raised: the node may have lost what it has promised. */
 const char *raft_sim_edit(struct raft_sim *sim, raft_id id, const struct raft_edit *edit);
 
 /* A timer that runs. */
@@ -103,8 +102,8 @@ uint32_t raft_sim_timers(struct raft_sim *sim, raft_id id,
 bool raft_sim_timer_pause(struct raft_sim *sim, raft_id id, const char *name);
 bool raft_sim_timer_resume(struct raft_sim *sim, raft_id id, const char *name);
 
-/* Ends a node and empties its disk. raft_sim_start() starts it again as a node without memory, and
- * the leader sends it the whole log. The checkers end, unless disks have ids (options.founding). */
+/* Crashes a node and empties its disk. raft_sim_start() starts it again, and the leader sends it
+ * the whole log. Turns the checkers off, unless disks have ids (options.founding). */
 void raft_sim_wipe(struct raft_sim *sim, raft_id id);
 
 #endif

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Runs a trial phase by phase: faults, then the healing of a quorum, then of all nodes.
+ * Runs a trial phase by phase. Faults take the first 4/6 of its time. Then a quorum is healed and
+ * must settle (have one leader and equal logs) by 5/6. Then all nodes are healed and must settle by
+ * the end.
  */
 #include "sim/play.h"
 
@@ -12,8 +14,9 @@
 
 /* Election timeouts until a leader with a hanging disk has been replaced. */
 enum { HANG_TIMEOUTS = 20 };
+enum { SETTLE_POLLS = 64 }; /* per `half` of struct raft_sim_play */
 
-/* The phases of a trial. The last three run for a quorum, then for all nodes. */
+/* The phases of a trial. WORK, REST and SETTLE run for a quorum, then again for all nodes. */
 enum phase {
     PHASE_FAULTS, /* everything may go wrong */
     PHASE_WORK,   /* healed; clients work */
@@ -43,9 +46,10 @@ static bool check_settled(struct raft_sim_play *play);
 static uint64_t find_checked(struct raft_sim *sim, const struct raft_sim_swarm *swarm,
                              uint64_t set);
 static void stop_removed(struct raft_sim *sim, const struct raft_sim_swarm *swarm);
-static uint64_t find_all(const struct raft_sim *sim);
+static uint64_t find_nodes_with_disk(const struct raft_sim *sim);
 static void heal_quorum(struct raft_sim_play *play, raft_time end);
-static uint64_t draw_quorum(struct raft_sim *sim, struct raft_sim_choices *choices, raft_id last);
+static uint64_t draw_quorum(struct raft_sim *sim, struct raft_sim_choices *choices,
+                            raft_id excluded);
 
 struct raft_sim_play *raft_sim_play_create(const struct raft_sim_trial *trial)
 {
@@ -157,7 +161,7 @@ static bool end_phase(struct raft_sim_play *play)
             return false;
         }
         if (has_member_faults(&play->swarm)) {
-            heal(play, find_all(sim), play->start + play->trial.time);
+            heal(play, find_nodes_with_disk(sim), play->start + play->trial.time);
         } else {
             heal_quorum(play, play->start + 5 * (play->trial.time / 6));
         }
@@ -183,7 +187,7 @@ static bool end_phase(struct raft_sim_play *play)
     return false;
 }
 
-/* Clients work for half of the time and rest for the other half. */
+/* Heals the set, which must settle by `end`. Clients work for the first half of that time. */
 static void heal(struct raft_sim_play *play, uint64_t set, raft_time end)
 {
     play->set = set;
@@ -195,13 +199,14 @@ static void heal(struct raft_sim_play *play, uint64_t set, raft_time end)
     raft_sim_heal(play->sim, set);
 }
 
-/* Checks again later if there is time left; else checks the healed nodes now. */
+/* If the healed nodes have not settled and time is left, plans another check and returns false.
+ * Else judges them, then heals all nodes or ends the trial, and returns true. */
 static bool check_settled(struct raft_sim_play *play)
 {
     struct raft_sim *sim = play->sim;
     if (raft_sim_now(sim) < play->end &&
         !raft_sim_is_settled(sim, find_checked(sim, &play->swarm, play->set))) {
-        play->until = raft_sim_now(sim) + (play->half + 63) / 64;
+        play->until = raft_sim_now(sim) + (play->half + SETTLE_POLLS - 1) / SETTLE_POLLS;
         return false;
     }
     raft_sim_demand(sim, find_checked(sim, &play->swarm, play->set));
@@ -209,12 +214,12 @@ static bool check_settled(struct raft_sim_play *play)
     if (raft_sim_failure(sim) != NULL || play->end == end) {
         play->phase = PHASE_OVER;
     } else {
-        heal(play, find_all(sim), end);
+        heal(play, find_nodes_with_disk(sim), end);
     }
     return true;
 }
 
-/* Returns the set, without removed nodes and nodes that have not joined. */
+/* Returns the nodes that must settle: the set, or if members change, the members with a disk. */
 static uint64_t find_checked(struct raft_sim *sim, const struct raft_sim_swarm *swarm, uint64_t set)
 {
     uint64_t members = raft_sim_members(sim);
@@ -236,14 +241,13 @@ static void stop_removed(struct raft_sim *sim, const struct raft_sim_swarm *swar
     }
 }
 
-/* Returns every node that still has a disk. */
-static uint64_t find_all(const struct raft_sim *sim)
+static uint64_t find_nodes_with_disk(const struct raft_sim *sim)
 {
     return ((UINT64_C(1) << raft_sim_nodes(sim)) - 1) & ~raft_sim_gone(sim);
 }
 
-/* In some worlds the other nodes still send messages, but their disks hang. If possible one of them
- * is the leader, and must hand over. That takes time. */
+/* Heals a random quorum. In some worlds the other nodes still send messages, but their disks hang.
+ * If possible the leader is among them, so it must be replaced, which takes time. */
 static void heal_quorum(struct raft_sim_play *play, raft_time end)
 {
     const struct raft_sim_swarm *swarm = &play->swarm;
@@ -259,14 +263,16 @@ static void heal_quorum(struct raft_sim_play *play, raft_time end)
     }
 }
 
-/* Draws nodes until they are a quorum and one of them can be elected by the others. If that fails
- * without the node `last` (0 = none), it returns all nodes. */
-static uint64_t draw_quorum(struct raft_sim *sim, struct raft_sim_choices *choices, raft_id last)
+/* Draws nodes until they are a quorum and one of them can be elected by the others. Never draws the
+ * node `excluded` (0 = none). If there is no such quorum, returns all nodes with a disk. */
+static uint64_t draw_quorum(struct raft_sim *sim, struct raft_sim_choices *choices,
+                            raft_id excluded)
 {
     uint32_t stream = raft_sim_stream(RAFT_SIM_STREAM_SWARM, 1);
-    uint64_t left = find_all(sim);
+    uint64_t left = find_nodes_with_disk(sim);
     uint32_t nodes = raft_sim_nodes(sim);
-    uint64_t avoided = (last != 0 ? UINT64_C(1) << (last - 1) : 0) | raft_sim_unregistered(sim);
+    uint64_t avoided =
+        (excluded != 0 ? UINT64_C(1) << (excluded - 1) : 0) | raft_sim_unregistered(sim);
     raft_id ids[RAFT_NODES_MAX];
     uint32_t count = 0;
     uint64_t quorum = 0;

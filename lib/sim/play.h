@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * A trial (trial.h) event by event: the world of one seed, the faults, and the healing at the end.
- * raft_sim_trial_run() runs it to its end; a player stops it anywhere.
+ * Runs a trial (trial.h) event by event: the world of one seed, the faults, and the healing at the
+ * end. raft_sim_trial_run() runs all events; the dashboard's player stops after any of them.
  */
 #ifndef RAFT_SIM_PLAY_H
 #define RAFT_SIM_PLAY_H
@@ -15,9 +15,9 @@ struct raft_sim_play;
 struct raft_sim_play *raft_sim_play_create(const struct raft_sim_trial *trial);
 void raft_sim_play_destroy(struct raft_sim_play **play); /* NULL is fine */
 
-/* Runs the next event that is due by then: one of the world, or an act of the trial such as the
- * healing of a quorum. Else it sets the time to `until` and returns false, also after the end of
- * the trial or a failure. */
+/* Runs the next event that is due by `until`: an event of the world, or an action of the trial such
+ * as healing a quorum. If there is none, advances the time to `until` and returns false. Also
+ * returns false after the end of the trial or a failure. */
 bool raft_sim_play_step(struct raft_sim_play *play, raft_time until);
 
 /* When the next event is due; UINT64_MAX = never. */

@@ -12,7 +12,7 @@
 
 static void build_node(struct raft_sim_process *process);
 static void destroy_ports(struct raft_sim_process *process);
-static uint64_t give_entropy(void *context);
+static uint64_t get_entropy(void *context);
 static uint64_t draw_fault(void *context, uint64_t below);
 static bool is_settled_like(const struct raft_node_status *one,
                             const struct raft_node_status *other);
@@ -186,11 +186,12 @@ uint64_t raft_sim_gone(const struct raft_sim *sim)
     return gone;
 }
 
+/* Also gives the node the present time, because the caller may give it an input next. */
 struct raft_node *raft_sim_node(struct raft_sim *sim, raft_id id)
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
     process->is_due_valid = false; /* The caller may change its deadline. */
-    if (!process->stalled || process->resumed_at != sim->now) { /* See raft_sim_resume(). */
+    if (!process->stalled || process->resumed_at != sim->now) { /* See process.h: stalled. */
         raft_sim_process_read_clock(process);
     }
     return process->node;
@@ -277,6 +278,7 @@ bool raft_sim_is_settled(struct raft_sim *sim, uint64_t set)
     return first.core.leader != 0 && (set >> (first.core.leader - 1) & 1) != 0;
 }
 
+/* Whether `one` has a leader, has applied its whole log, and has the same state as `other`. */
 static bool is_settled_like(const struct raft_node_status *one,
                             const struct raft_node_status *other)
 {
@@ -375,7 +377,7 @@ static void build_node(struct raft_sim_process *process)
         .limits = process->sim->limits,
         .incarnation = process->lives,
         .seed = from->seed + process->facts->wipes, /* A new disk counts its starts anew. */
-        .entropy = give_entropy,
+        .entropy = get_entropy,
         .entropy_context = process,
         .clock = raft_sim_process_time,
         .clock_context = process,
@@ -428,9 +430,9 @@ static uint64_t draw_fault(void *context, uint64_t below)
                           below);
 }
 
-/* Returns the random part of an election timeout. It depends on the restart count and on time in
- * steps of T / 2, not on the number of events: so it stays when the minimiser removes an event. */
-static uint64_t give_entropy(void *context)
+/* Returns the random part of an election timeout. It is a hash of the life and of the time in steps
+ * of half an election timeout. So it does not change when the minimiser removes an event. */
+static uint64_t get_entropy(void *context)
 {
     struct raft_sim_process *process = context;
     const struct raft_sim *sim = process->sim;

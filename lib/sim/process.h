@@ -16,8 +16,8 @@ enum { RAFT_SIM_INBOX = 256 }; /* The buffer of a real socket is bounded too. */
 
 /* A node's own clock, which may run at another rate than the world's. */
 struct raft_sim_clock {
-    raft_time world; /* at this time of the world .. */
-    raft_time local; /* .. it showed this */
+    raft_time world; /* a time of the world */
+    raft_time local; /* what this clock showed at that time */
     uint32_t rate_permille;
     bool stopped;
 };
@@ -42,22 +42,22 @@ struct raft_sim_process {
     struct raft_node_observer observer;
     struct raft_sim_disk disk;
     struct raft_sim_copy copy;
-    raft_id listed;       /* its file has the nodes up to this id, and the first members */
+    raft_id listed;       /* its cluster file lists the first members and all ids up to this one */
     raft_time timeout;    /* a fixed election timeout, 0 = drawn */
     enum raft_role given; /* start state: the role in its first life */
     uint32_t given_peers_count;
     struct raft_known_peer *given_peers;
-    uint64_t lives;  /* starts so far */
-    uint64_t chance; /* of this life: its election timeouts are drawn from it */
-    uint64_t entropy;
-    raft_time entropy_until; /* then a new one is drawn */
+    uint64_t lives;          /* starts so far */
+    uint64_t chance;         /* seed of the election timeouts of this life */
+    uint64_t entropy;        /* the random part of its next election timeout */
+    raft_time entropy_until; /* entropy is computed again from this time on */
     struct raft_sim_clock clock;
     bool is_due_valid; /* due is valid: neither the node nor its clock has changed since */
     raft_time due;     /* when its timer fires, in the world's time; UINT64_MAX = never */
     bool is_frozen;    /* by raft_sim_freeze, alone */
     bool suspended;    /* paused, and its clock stands still */
-    bool paused;
-    bool stalled; /* it read its clock before it was paused, and at resumed_at reads its socket */
+    bool paused;       /* by raft_sim_pause(): packets wait in the inbox */
+    bool stalled; /* just resumed: at resumed_at it still uses the time from before its pause */
     raft_time resumed_at;
     raft_time appended;                              /* when it last sent an append */
     struct raft_sim_datagram *inbox[RAFT_SIM_INBOX]; /* arrived while it was paused; owned */
@@ -66,9 +66,9 @@ struct raft_sim_process {
     bool dead;         /* it died within the present step: no effect leaves it any more */
     bool killed;       /* by a breakpoint: it does not restart by itself */
     bool gone;         /* its disk is lost: it never comes back */
-    uint64_t named;    /* the disk that has its vote, by the newest committed configuration */
-    bool was_member;   /* by a committed configuration .. */
-    raft_index joined; /* .. of which this is the first one */
+    uint64_t named;    /* id of the disk that has its vote, by the newest committed configuration */
+    bool was_member;   /* a committed configuration has listed it */
+    raft_index joined; /* index of the first such configuration */
     uint32_t seen;     /* substates since the story's last command, one bit each */
     struct raft_audit_node *facts; /* what the audit knows of it; borrowed */
 };
@@ -80,7 +80,7 @@ void raft_sim_copy_finish(struct raft_sim_copy *copy);
 /* Returns the world's time at which the clock shows local; at least now. */
 raft_time raft_sim_clock_when(const struct raft_sim_clock *clock, raft_time local, raft_time now);
 raft_time raft_sim_process_time(void *process);
-/* The host reads the clock before it takes its next input. */
+/* Gives the node the present time of its clock, as a host does before each input. */
 void raft_sim_process_read_clock(struct raft_sim_process *process);
 
 /* process.c: counts the events that its core has stepped in this life. */
@@ -97,9 +97,9 @@ void raft_sim_observe(struct raft_sim_process *process);
 /* Sends an event about the process to the checkers. */
 void raft_sim_report(struct raft_sim_process *process, struct raft_check_event *event);
 
-/* addresses.c: call the first one when the node is made; free() ends them. */
+/* addresses.c: create them after the node, and release them with free(). */
 struct raft_sim_addresses *raft_sim_addresses_create(struct raft_sim_process *process);
-/* Reads the file of a running process again. */
+/* Adds the nodes up to process->listed, as if a running process read its cluster file again. */
 void raft_sim_addresses_reload(struct raft_sim_process *process);
 /* Whether the process can send to a node. */
 bool raft_sim_addresses_has(struct raft_sim_process *process, raft_id to);
@@ -111,7 +111,7 @@ void raft_sim_network_send(void *process, const struct raft_packet *packet,
                            const struct raft_address *address);
 void raft_sim_network_carry(void *process, const struct raft_packet *packet, raft_time wait,
                             uint64_t dice);
-/* The packets of the inbox arrive now, in order, or are lost. */
+/* Empties the inbox. If `arrives`, its packets arrive now, in order; else they are lost. */
 void raft_sim_network_empty_inbox(struct raft_sim_process *process, bool arrives);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * A sorted array with the next event last. Most new events are due soon, so they are inserted near
- * the end and move few others.
+ * The event queue: a sorted array of keys, with the next event last. Most events are due soon, so
+ * their keys are inserted near the end and move few others.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "base/assert.h"
 #include "sim/internal.h"
 
-enum { PLACE_BITS = 20, NEAR = 8 };
+enum { PLACE_BITS = 20, LINEAR_SEARCH_MAX = 8 };
 
 static uint32_t place_of(const struct raft_sim_key *key);
 static void grow(struct raft_sim_queue *queue);
@@ -95,7 +95,7 @@ static size_t find_position(const struct raft_sim_queue *queue, const struct raf
 {
     size_t low = 0;
     size_t high = queue->count;
-    for (unsigned i = 0; i < NEAR; i++) {
+    for (unsigned i = 0; i < LINEAR_SEARCH_MAX; i++) {
         if (high == 0 || is_before(added, &queue->keys[high - 1])) {
             return high;
         }

@@ -22,23 +22,25 @@ struct raft_sim_event {
     raft_time at;
     enum raft_sim_event_kind kind;
     uint32_t number; /* node id, client or kind of fault */
-    uint64_t epoch;  /* of a disk or client: its life or turn, others are outdated. Of a fault:
-                        0 = a periodic one, 1 = a single one, more = a step of one */
+    /* DISK: the life of the process. CLIENT: its turn. An event with an older value is ignored.
+     * FAULT: 0 = periodic, 1 = single, more = a later step of a fault, in its own encoding. */
+    uint64_t epoch;
     struct raft_sim_datagram *datagram; /* owned */
 };
 
+/* An event stays at one index ("place") of `events`. Only these small keys are sorted. */
 struct raft_sim_key {
     raft_time at;
     uint64_t order; /* of scheduling, with the event's place in the low bits: breaks ties */
 };
 
 struct raft_sim_queue {
-    struct raft_sim_key *keys;     /* the next one last */
+    struct raft_sim_key *keys;     /* sorted; the key of the next event is the last */
     struct raft_sim_event *events; /* by place */
     uint32_t *places;              /* a stack: free places are those from count on */
     size_t count;
     size_t capacity; /* of all three */
-    uint64_t seq;
+    uint64_t seq;    /* counts the pushed events */
 };
 
 void raft_sim_queue_push(struct raft_sim_queue *queue, const struct raft_sim_event *event);
@@ -46,7 +48,7 @@ bool raft_sim_queue_pop(struct raft_sim_queue *queue, raft_time until,
                         struct raft_sim_event *event);
 /* The event that is due after `after` others; NULL = there are not so many. */
 const struct raft_sim_event *raft_sim_queue_at(const struct raft_sim_queue *queue, size_t after);
-/* Takes that event out. */
+/* Removes the event that raft_sim_queue_at() returns for `after`, and copies it to `event`. */
 void raft_sim_queue_take(struct raft_sim_queue *queue, size_t after, struct raft_sim_event *event);
 /* The time of the next event; UINT64_MAX = there is none. */
 raft_time raft_sim_queue_next(const struct raft_sim_queue *queue);

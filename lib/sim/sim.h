@@ -43,7 +43,7 @@ enum raft_sim_topic {
 
 struct raft_sim_options {
     uint32_t nodes;  /* 1..RAFT_NODES_MAX */
-    uint32_t voters; /* the first so many are the first members; 0 = all */
+    uint32_t voters; /* ids 1..voters are the first members; 0 = all */
     uint64_t seed;
     struct raft_sim_choices *choices; /* borrowed; NULL = from the seed */
     raft_time election_timeout;       /* T */
@@ -51,8 +51,8 @@ struct raft_sim_options {
     bool pre_vote;
     bool check_quorum;
     bool forgetful;                /* has no effect: see raft_sim_wipe() */
-    bool lease_reads;              /* then clocks keep the contract of raft.h .. */
-    uint32_t clock_drift_permille; /* .. with this drift */
+    bool lease_reads;              /* then clocks keep the contract of raft.h */
+    uint32_t clock_drift_permille; /* the drift that this contract allows */
     bool forged;                   /* raft_sim_inject may forge messages: only local checkers run */
     uint32_t without;              /* mask of checkers that do not run (raft_check_parse) */
     bool fresh;                    /* the first election comes at once */
@@ -97,8 +97,7 @@ uint32_t raft_sim_nodes(const struct raft_sim *sim);
 /* Returns a hash over everything that happened so far, in order. */
 uint64_t raft_sim_hash(const struct raft_sim *sim);
 
-/* Returns what the first failed checker found, and its name ("world": the world itself), or NULL.
- */
+/* Return the message and the name of the first failed checker ("world" = no checker), or NULL. */
 const char *raft_sim_failure(const struct raft_sim *sim);
 const char *raft_sim_failure_check(const struct raft_sim *sim);
 
@@ -136,7 +135,7 @@ raft_id raft_sim_leader(struct raft_sim *sim);
 /* Copies the terms of a node's log, in memory (up) or on its disk (down). */
 uint32_t raft_sim_log(struct raft_sim *sim, raft_id id, raft_term *terms, uint32_t terms_max);
 
-/* The same from an index on. */
+/* Like raft_sim_log(), from the entry `first` on. */
 uint32_t raft_sim_log_part(struct raft_sim *sim, raft_id id, raft_index first, raft_term *terms,
                            uint32_t terms_max);
 
@@ -158,7 +157,7 @@ enum raft_refusal raft_sim_change(struct raft_sim *sim, raft_id id,
 enum raft_refusal raft_sim_change_places(struct raft_sim *sim, raft_id id,
                                          const struct raft_config *config,
                                          const struct raft_member_places *places);
-/* The two above are forced; this one has all options (node/change.h). */
+/* The two functions above force the change. This one has all options (node/change.h). */
 enum raft_refusal raft_sim_request_change(struct raft_sim *sim, raft_id id,
                                           const struct raft_change_request *request);
 void raft_sim_propose(struct raft_sim *sim, raft_id id, const char *value); /* a kv command */
@@ -192,7 +191,7 @@ struct raft_faults *raft_sim_faults(struct raft_sim *sim);
  * the network is whole again. What was sent over a cut link is lost. */
 void raft_sim_partition(struct raft_sim *sim, uint64_t side);
 
-/* Single links. type 0 = all types. */
+/* Delay all packets of one link, or hold its messages of a type (0 = all types). */
 void raft_sim_link_delay(struct raft_sim *sim, raft_id from, raft_id to, raft_time delay);
 void raft_sim_link_hold(struct raft_sim *sim, raft_id from, raft_id to,
                         enum raft_message_type type);
@@ -214,13 +213,12 @@ struct raft_sim_flight {
     uint32_t content_at;      /* the offset in text of the content, "term 3, .." */
     struct raft_message raft; /* type 0 = no message of Raft; entries must not be read */
 };
-/* Copies the packets on their way, in the order of arrival, held ones last. Returns their number.
- */
+/* Copies the packets on their way, in order of arrival, held ones last. Returns their number. */
 uint32_t raft_sim_flights(const struct raft_sim *sim, struct raft_sim_flight *list, uint32_t max);
 /* Decides the fate of one of them: it or a copy arrives now, or it is lost. Returns false if there
  * is none with this number. */
 bool raft_sim_flight_fate(struct raft_sim *sim, uint64_t number, enum raft_sim_fate fate);
-/* It arrives at this time. */
+/* Sets the time at which the packet arrives. Returns false if there is no such packet. */
 bool raft_sim_flight_delay(struct raft_sim *sim, uint64_t number, raft_time at);
 /* Loses the next count messages of a type. */
 void raft_sim_link_lose(struct raft_sim *sim, raft_id from, raft_id to, enum raft_message_type type,
@@ -281,8 +279,8 @@ struct raft_sim_counts {
     uint64_t steps;     /* events of the world */
     uint64_t events;    /* of all cores */
     uint64_t packets;   /* sent */
-    uint64_t bytes;     /* of their bodies */
-    uint64_t chunks;    /* of these, bytes of snapshots */
+    uint64_t bytes;     /* of the bodies of these packets */
+    uint64_t chunks;    /* the part of `bytes` that carried snapshots */
     uint64_t elections; /* leaders elected */
     uint64_t crashes;
     uint64_t snapshots; /* taken */

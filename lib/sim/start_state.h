@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Start states: what a node's disk has before its first start (raft_sim_past, sim.h), and the role
- * that it begins in.
+ * Start states: the content of a node's disk before its first start (raft_sim_past, sim.h), and the
+ * role that it begins in.
  */
 #ifndef RAFT_SIM_START_STATE_H
 #define RAFT_SIM_START_STATE_H

@@ -14,6 +14,7 @@ enum { ENTRIES_MAX = 8 };
 static void draw_log(struct raft_sim *sim, struct raft_start_state *state);
 static void give_state(struct raft_sim *sim, const struct raft_start_state *state);
 
+/* raft_start_settle() adjusts terms and votes, so that Raft could have produced the states. */
 void raft_sim_draw_start_states(struct raft_sim *sim)
 {
     uint32_t stream = raft_sim_stream(RAFT_SIM_STREAM_SWARM, 2);

@@ -2,6 +2,9 @@
  *
  * Draws the settings of a random world. A fault's details are drawn even if it is left out, so the
  * minimiser can remove a fault without changing the rest of the world.
+ *
+ * choose(swarm, n) == k is true in one of n worlds. The numbers in this file set only how often a
+ * kind of world occurs. Times are microseconds. The order of the draws must not change (choices.h).
  */
 #include "sim/swarm.h"
 
@@ -9,7 +12,7 @@
 
 #include "base/text.h"
 
-enum { MS = 1000, SECOND = 1000 * 1000, SLOW_PAUSE = 300 * 1000, SPARES = 6 };
+enum { MS = 1000, SECOND = 1000 * 1000, SLOW_CLIENT_PAUSE_US = 300 * 1000, SPARE_NODES = 6 };
 
 #define BIT(fault) (UINT64_C(1) << RAFT_SIM_FAULT_##fault)
 
@@ -22,12 +25,14 @@ static void draw_network(struct raft_sim_swarm *swarm);
 static void draw_limits(struct raft_sim_swarm *swarm);
 static void draw_workload(struct raft_sim_swarm *swarm);
 static void slow_down_clients(struct raft_sim_swarm *swarm);
-static void draw_extra(struct raft_sim_swarm *swarm, enum raft_sim_fault fault, uint64_t faults);
+static void draw_extra_fault(struct raft_sim_swarm *swarm, enum raft_sim_fault fault,
+                             uint64_t faults);
 static void draw_figure8(struct raft_sim_swarm *swarm);
 static void draw_founding(struct raft_sim_swarm *swarm);
 static void keep_faults(struct raft_sim_swarm *swarm, uint64_t faults);
 static raft_time draw_start(struct raft_sim_swarm *swarm);
-static uint32_t draw_share(struct raft_sim_swarm *swarm, enum raft_sim_fault fault, uint32_t most);
+static uint32_t draw_permille(struct raft_sim_swarm *swarm, enum raft_sim_fault fault,
+                              uint32_t most);
 
 void raft_sim_swarm_draw(struct raft_sim_swarm *swarm, struct raft_sim_choices *choices,
                          uint32_t nodes, uint64_t faults, bool churn)
@@ -44,9 +49,9 @@ void raft_sim_swarm_draw(struct raft_sim_swarm *swarm, struct raft_sim_choices *
     draw_network(swarm);
     draw_limits(swarm);
     draw_workload(swarm);
-    draw_extra(swarm, RAFT_SIM_FAULT_DECAY, faults);
-    draw_extra(swarm, RAFT_SIM_FAULT_HANG, faults);
-    draw_extra(swarm, RAFT_SIM_FAULT_COPY, faults);
+    draw_extra_fault(swarm, RAFT_SIM_FAULT_DECAY, faults);
+    draw_extra_fault(swarm, RAFT_SIM_FAULT_HANG, faults);
+    draw_extra_fault(swarm, RAFT_SIM_FAULT_COPY, faults);
     draw_figure8(swarm);
     swarm->options.compares = choose(swarm, 2) == 1;
     draw_founding(swarm);
@@ -70,13 +75,15 @@ void raft_sim_swarm_text(const struct raft_sim_swarm *swarm, char *text, size_t 
     }
 }
 
-/* Draws half of the faults before DECAY, or in some worlds a few, which leave time to recover. */
+/* Draws each fault with a chance of 1/2. In some worlds the chance is 1/4 or 1/6, which leaves time
+ * to recover. draw_extra_fault() draws the faults from DECAY on. */
 static uint64_t draw_faults(struct raft_sim_swarm *swarm)
 {
     uint64_t rarity = choose(swarm, 4);
+    uint64_t odds = rarity < 2 ? 2 : 2 * rarity;
     uint64_t faults = 0;
     for (uint32_t fault = 0; fault < RAFT_SIM_FAULT_DECAY; fault++) {
-        faults |= (uint64_t)(choose(swarm, rarity < 2 ? 2 : 2 * rarity) == 1) << fault;
+        faults |= (uint64_t)(choose(swarm, odds) == 1) << fault;
     }
     return faults;
 }
@@ -87,20 +94,20 @@ static uint64_t choose(struct raft_sim_swarm *swarm, uint64_t n)
 }
 
 /* Draws from least to least << doublings, each order of magnitude with the same probability. */
-static uint64_t spread(struct raft_sim_swarm *swarm, uint64_t least, uint64_t doublings)
+static uint64_t draw_spread(struct raft_sim_swarm *swarm, uint64_t least, uint64_t doublings)
 {
     uint64_t scale = least << choose(swarm, doublings);
     return scale + choose(swarm, scale);
 }
 
-/* The same for values where larger is more harmless: choice 0 gives the largest. */
-static uint64_t spread_down(struct raft_sim_swarm *swarm, uint64_t least, uint64_t doublings)
+/* Like draw_spread(), for values where larger is more harmless: choice 0 gives the largest. */
+static uint64_t draw_spread_down(struct raft_sim_swarm *swarm, uint64_t least, uint64_t doublings)
 {
     uint64_t scale = least << (doublings - 1 - choose(swarm, doublings));
     return 2 * scale - choose(swarm, scale);
 }
 
-static bool has(const struct raft_sim_swarm *swarm, enum raft_sim_fault fault)
+static bool has_fault(const struct raft_sim_swarm *swarm, enum raft_sim_fault fault)
 {
     return (swarm->faults >> fault & 1) != 0;
 }
@@ -108,12 +115,12 @@ static bool has(const struct raft_sim_swarm *swarm, enum raft_sim_fault fault)
 /* Adds spare nodes if members change. The fault SPLIT needs such changes. */
 static void draw_members(struct raft_sim_swarm *swarm, uint32_t nodes)
 {
-    if (!has(swarm, RAFT_SIM_FAULT_MEMBER)) {
+    if (!has_fault(swarm, RAFT_SIM_FAULT_MEMBER)) {
         swarm->faults &= ~(UINT64_C(1) << RAFT_SIM_FAULT_SPLIT);
         return;
     }
     swarm->options.voters = nodes;
-    swarm->options.nodes = nodes + SPARES;
+    swarm->options.nodes = nodes + SPARE_NODES;
 }
 
 static void draw_times(struct raft_sim_swarm *swarm)
@@ -127,7 +134,7 @@ static void draw_times(struct raft_sim_swarm *swarm)
     draw_lease(swarm);
     options->start = draw_start(swarm);
     options->disk_min = 50;
-    options->disk_max = spread(swarm, 100, 7);
+    options->disk_max = draw_spread(swarm, 100, 7);
 }
 
 /* Lease reads need a contract (raft.h): check-quorum, and clocks that never stop and drift little.
@@ -144,18 +151,19 @@ static void draw_lease(struct raft_sim_swarm *swarm)
     swarm->faults &= ~(UINT64_C(1) << RAFT_SIM_FAULT_FREEZE);
 }
 
-/* Draws what the clock shows at the start: 0, an old clock, or a time shortly before a 32-bit
- * number of milliseconds or microseconds overflows. */
+/* Draws what the clock shows at the start: 0, a large random time, or a time shortly before a
+ * limit: 2^32 or 2^31 milliseconds or microseconds, or the 53 bits of a double. */
 static raft_time draw_start(struct raft_sim_swarm *swarm)
 {
-    static const uint64_t edges[] = {UINT64_C(4294967296) * MS, UINT64_C(2147483648) * MS,
-                                     UINT64_C(4294967296), UINT64_C(2147483648), UINT64_C(1) << 53};
+    static const uint64_t overflows[] = {UINT64_C(4294967296) * MS, UINT64_C(2147483648) * MS,
+                                         UINT64_C(4294967296), UINT64_C(2147483648),
+                                         UINT64_C(1) << 53};
     uint64_t kind = choose(swarm, 8);
     if (kind == 0) {
         return 0;
     }
-    if (kind <= sizeof edges / sizeof edges[0]) {
-        return edges[kind - 1] - choose(swarm, UINT64_C(60) * SECOND);
+    if (kind <= sizeof overflows / sizeof overflows[0]) {
+        return overflows[kind - 1] - choose(swarm, UINT64_C(60) * SECOND);
     }
     return choose(swarm, UINT64_C(1) << 44);
 }
@@ -164,15 +172,15 @@ static raft_time draw_start(struct raft_sim_swarm *swarm)
 static void draw_network(struct raft_sim_swarm *swarm)
 {
     struct raft_sim_options *options = &swarm->options;
-    options->delay_max = spread(swarm, 200, 6);
-    options->delay_min = has(swarm, RAFT_SIM_FAULT_REORDER) ? 50 : options->delay_max;
-    options->loss_permille = draw_share(swarm, RAFT_SIM_FAULT_LOSS, 250);
-    options->duplicate_permille = draw_share(swarm, RAFT_SIM_FAULT_DUPLICATE, 250);
-    options->far_permille = draw_share(swarm, RAFT_SIM_FAULT_TAIL, 150);
-    options->corrupt_permille = draw_share(swarm, RAFT_SIM_FAULT_CORRUPT, 100);
-    options->stale_permille = draw_share(swarm, RAFT_SIM_FAULT_STALE, 150);
-    options->mtu_permille = draw_share(swarm, RAFT_SIM_FAULT_MTU, 1000);
-    uint64_t mtu = spread(swarm, 500, 6);
+    options->delay_max = draw_spread(swarm, 200, 6);
+    options->delay_min = has_fault(swarm, RAFT_SIM_FAULT_REORDER) ? 50 : options->delay_max;
+    options->loss_permille = draw_permille(swarm, RAFT_SIM_FAULT_LOSS, 250);
+    options->duplicate_permille = draw_permille(swarm, RAFT_SIM_FAULT_DUPLICATE, 250);
+    options->far_permille = draw_permille(swarm, RAFT_SIM_FAULT_TAIL, 150);
+    options->corrupt_permille = draw_permille(swarm, RAFT_SIM_FAULT_CORRUPT, 100);
+    options->stale_permille = draw_permille(swarm, RAFT_SIM_FAULT_STALE, 150);
+    options->mtu_permille = draw_permille(swarm, RAFT_SIM_FAULT_MTU, 1000);
+    uint64_t mtu = draw_spread(swarm, 500, 6);
     options->mtu_bytes = options->mtu_permille > 0 ? (uint32_t)mtu : 0;
 }
 
@@ -181,13 +189,13 @@ static void draw_limits(struct raft_sim_swarm *swarm)
 {
     swarm->limits = raft_limits_default();
     if (choose(swarm, 3) == 2) {
-        swarm->options.tail_bytes_max = spread(swarm, 500, 5);
+        swarm->options.tail_bytes_max = draw_spread(swarm, 500, 5);
     }
     if (choose(swarm, 3) == 2) {
         swarm->options.sessions_max = (uint32_t)(1 + choose(swarm, 4));
     }
     if (choose(swarm, 2) == 1) {
-        swarm->options.snapshot_every = (uint32_t)spread(swarm, 3, 7);
+        swarm->options.snapshot_every = (uint32_t)draw_spread(swarm, 3, 7);
         swarm->options.snapshot_trailing = (uint32_t)choose(swarm, 20);
     }
     if (choose(swarm, 3) != 2) {
@@ -195,11 +203,11 @@ static void draw_limits(struct raft_sim_swarm *swarm)
     }
     /* The term table needs a run for each leader that dies before it has committed anything. With
      * fewer than 64 it could fill up, and the best node could never be a candidate. */
-    swarm->limits.trail_runs_max = (uint32_t)spread(swarm, 64, 3);
-    swarm->limits.persists_max = (uint32_t)spread(swarm, 4, 3);
-    swarm->limits.proposals_max = (uint32_t)spread(swarm, 8, 3);
-    swarm->limits.inflight_max = (uint32_t)spread(swarm, 1, 4);
-    swarm->limits.batch_max = (uint32_t)spread(swarm, 8, 2);
+    swarm->limits.trail_runs_max = (uint32_t)draw_spread(swarm, 64, 3);
+    swarm->limits.persists_max = (uint32_t)draw_spread(swarm, 4, 3);
+    swarm->limits.proposals_max = (uint32_t)draw_spread(swarm, 8, 3);
+    swarm->limits.inflight_max = (uint32_t)draw_spread(swarm, 1, 4);
+    swarm->limits.batch_max = (uint32_t)draw_spread(swarm, 8, 2);
 }
 
 static void draw_workload(struct raft_sim_swarm *swarm)
@@ -208,19 +216,19 @@ static void draw_workload(struct raft_sim_swarm *swarm)
     *workload = (struct raft_sim_workload){.clients = 0};
     workload->clients = (uint32_t)(1 + choose(swarm, 6));
     workload->client_timeout = swarm->options.election_timeout * (16 - choose(swarm, 16)) / 2;
-    workload->client_pause = spread_down(swarm, UINT64_C(4) * MS, 6);
+    workload->client_pause = draw_spread_down(swarm, UINT64_C(4) * MS, 6);
     if (swarm->limits.batch_max < raft_limits_default().batch_max) {
         slow_down_clients(swarm);
     }
     for (uint32_t fault = RAFT_SIM_FAULT_TAIL; fault < RAFT_SIM_FAULT_DECAY; fault++) {
-        raft_time period = spread_down(swarm, UINT64_C(300) * MS, 6);
-        if (has(swarm, (enum raft_sim_fault)fault)) {
+        raft_time period = draw_spread_down(swarm, UINT64_C(300) * MS, 6);
+        if (has_fault(swarm, (enum raft_sim_fault)fault)) {
             swarm->workload.periods[fault] = period;
         }
     }
-    swarm->workload.short_leaders_permille = draw_share(swarm, RAFT_SIM_FAULT_LEADERS, 900);
-    swarm->workload.splits_permille = draw_share(swarm, RAFT_SIM_FAULT_SPLIT, 900);
-    swarm->workload.unruly_permille = draw_share(swarm, RAFT_SIM_FAULT_CLIENT, 300);
+    swarm->workload.short_leaders_permille = draw_permille(swarm, RAFT_SIM_FAULT_LEADERS, 900);
+    swarm->workload.splits_permille = draw_permille(swarm, RAFT_SIM_FAULT_SPLIT, 900);
+    swarm->workload.unruly_permille = draw_permille(swarm, RAFT_SIM_FAULT_CLIENT, 300);
     if (choose(swarm, 2) == 1) {
         swarm->workload.reads_permille = (uint32_t)(100 + choose(swarm, 800));
     }
@@ -231,8 +239,10 @@ static void draw_workload(struct raft_sim_swarm *swarm)
     workload->aim_permille = 200 + 300 * (uint32_t)choose(swarm, 3);
 }
 
-/* Uses another stream, so that a seed gives the same world with and without this fault. */
-static void draw_extra(struct raft_sim_swarm *swarm, enum raft_sim_fault fault, uint64_t faults)
+/* Draws a fault from DECAY on, if the mask `faults` allows it, and its period. Uses another stream,
+ * so that a seed gives the same world with and without this fault. */
+static void draw_extra_fault(struct raft_sim_swarm *swarm, enum raft_sim_fault fault,
+                             uint64_t faults)
 {
     struct raft_sim_choices *choices = swarm->options.choices;
     uint32_t number = (uint32_t)fault - RAFT_SIM_FAULT_DECAY;
@@ -251,8 +261,8 @@ static void slow_down_clients(struct raft_sim_swarm *swarm)
     if (swarm->workload.clients > 2) {
         swarm->workload.clients = 2;
     }
-    if (swarm->workload.client_pause < SLOW_PAUSE) {
-        swarm->workload.client_pause = SLOW_PAUSE;
+    if (swarm->workload.client_pause < SLOW_CLIENT_PAUSE_US) {
+        swarm->workload.client_pause = SLOW_CLIENT_PAUSE_US;
     }
 }
 
@@ -260,7 +270,7 @@ static void slow_down_clients(struct raft_sim_swarm *swarm)
  * replicated more than an entry or two, and there are no other faults. */
 static void draw_figure8(struct raft_sim_swarm *swarm)
 {
-    if (!has(swarm, RAFT_SIM_FAULT_LEADERS) || has(swarm, RAFT_SIM_FAULT_MEMBER) ||
+    if (!has_fault(swarm, RAFT_SIM_FAULT_LEADERS) || has_fault(swarm, RAFT_SIM_FAULT_MEMBER) ||
         choose(swarm, 4) != 3) {
         return;
     }
@@ -269,22 +279,23 @@ static void draw_figure8(struct raft_sim_swarm *swarm)
     swarm->options.check_quorum = false;
     swarm->options.lease_reads = false;
     swarm->workload.bursts_permille = 0;
-    swarm->options.delay_max = spread(swarm, UINT64_C(5) * MS, 2);
+    swarm->options.delay_max = draw_spread(swarm, UINT64_C(5) * MS, 2);
     swarm->limits.batch_max = 1;
     slow_down_clients(swarm);
     swarm->workload.short_leaders_permille = 800;
 }
 
-/* Founders that ask each other begin without a log. In some worlds with lost disks all
- * nodes hear each other, and only there may most founders be empty at once. */
+/* Draws how the cluster is founded. If the founders ask each other, no node begins with a log. Some
+ * of these worlds keep only faults that cut no node off (is_connected): only there may most
+ * founders lose their disks at once. */
 static void draw_founding(struct raft_sim_swarm *swarm)
 {
     struct raft_sim_options *options = &swarm->options;
     options->founding = (enum raft_sim_founding)choose(swarm, RAFT_SIM_FOUNDING_COUNT);
     bool founds_by_asking = options->founding == RAFT_SIM_FOUNDING_MAJORITY ||
                             options->founding == RAFT_SIM_FOUNDING_ALL;
-    if (choose(swarm, 3) == 2 && founds_by_asking && has(swarm, RAFT_SIM_FAULT_WIPE) &&
-        has(swarm, RAFT_SIM_FAULT_MEMBER)) {
+    if (choose(swarm, 3) == 2 && founds_by_asking && has_fault(swarm, RAFT_SIM_FAULT_WIPE) &&
+        has_fault(swarm, RAFT_SIM_FAULT_MEMBER)) {
         keep_faults(swarm, BIT(WIPE) | BIT(MEMBER) | BIT(REORDER) | BIT(DUPLICATE) | BIT(TRANSFER) |
                                BIT(CAMPAIGN) | BIT(SNAPSHOT) | BIT(CLIENT));
         options->loss_permille = 0;
@@ -296,24 +307,26 @@ static void draw_founding(struct raft_sim_swarm *swarm)
         swarm->workload.splits_permille = 0;
         swarm->workload.is_connected = true;
     }
-    if (founds_by_asking && has(swarm, RAFT_SIM_FAULT_START)) {
+    if (founds_by_asking && has_fault(swarm, RAFT_SIM_FAULT_START)) {
         swarm->faults &= ~BIT(START);
     }
 }
 
+/* Turns off all faults that are not in the mask. */
 static void keep_faults(struct raft_sim_swarm *swarm, uint64_t faults)
 {
     swarm->faults &= faults;
     for (uint32_t fault = 0; fault < RAFT_SIM_FAULT_COUNT; fault++) {
-        if (!has(swarm, (enum raft_sim_fault)fault)) {
+        if (!has_fault(swarm, (enum raft_sim_fault)fault)) {
             swarm->workload.periods[fault] = 0;
         }
     }
 }
 
 /* Returns 0 if the fault was not drawn, else 1 .. most per thousand. */
-static uint32_t draw_share(struct raft_sim_swarm *swarm, enum raft_sim_fault fault, uint32_t most)
+static uint32_t draw_permille(struct raft_sim_swarm *swarm, enum raft_sim_fault fault,
+                              uint32_t most)
 {
     uint64_t share = 1 + choose(swarm, most);
-    return has(swarm, fault) ? (uint32_t)share : 0;
+    return has_fault(swarm, fault) ? (uint32_t)share : 0;
 }

@@ -17,8 +17,7 @@ struct raft_sim_swarm {
     uint64_t faults; /* drawn ones: mask of 1 << enum raft_sim_fault */
 };
 
-/* Draws a world with this number of nodes and with faults from the mask. churn: its members change.
- */
+/* Draws a world with this number of nodes and faults from the mask. churn: members must change. */
 void raft_sim_swarm_draw(struct raft_sim_swarm *swarm, struct raft_sim_choices *choices,
                          uint32_t nodes, uint64_t faults, bool churn);
 

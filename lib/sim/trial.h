@@ -33,16 +33,16 @@ struct raft_sim_trial {
     raft_time stop;                          /* look no further than this; 0 = to the end */
     const struct raft_sim_recording *replay; /* choices instead of the seed's; NULL = none */
     struct raft_sim_recording *record;       /* gets every choice; NULL = none */
-    uint32_t topics;                         /* what line tells */
+    uint32_t topics;                         /* mask of the trace topics that `line` gets */
     void (*line)(void *context, const char *text);
     void *line_context;
 };
 
 struct raft_sim_result {
     enum raft_sim_verdict verdict;
-    char checker[40];   /* the name of the failed checker; empty = held */
+    char checker[40];   /* the name of the failed checker; empty = none failed */
     char sentence[512]; /* what it found */
-    raft_time at;       /* after so much time, in this world */
+    raft_time at;       /* simulated time from the start to the end or the failure */
     uint64_t hash;      /* over all that happened */
     uint64_t events;    /* of the world and the trial (play.h) */
     struct raft_sim_counts counts;
@@ -51,15 +51,16 @@ struct raft_sim_result {
 
 void raft_sim_trial_run(const struct raft_sim_trial *trial, struct raft_sim_result *result);
 
-/* The note of a recording: "nodes=5 time=60000ms churn=0 faults=all", and which checkers were out.
- */
+/* Writes the note of a recording: "nodes=5 time=60000ms churn=0 faults=all", maybe "without=..". */
 void raft_sim_trial_note(const struct raft_sim_trial *trial, char *text, size_t bytes);
-/* Reads the fields from a note; returns false, with the reason in message, if it is none. */
+/* Reads the fields from a note; returns false, with the reason in message, if the note is
+ * invalid. */
 bool raft_sim_trial_parse(struct raft_sim_trial *trial, const char *note, char *message,
                           size_t message_bytes);
 
-/* Reads a choice log and its trial; the caller frees the recording. If it is none, or one of
- * another version (RAFT_VERSION), message says so; it follows the name of the file and a colon. */
+/* Reads a recording and its trial from the text of a file; the caller frees the recording. Fails if
+ * the text is no recording, or has another version (RAFT_VERSION). The caller prints the message
+ * after the name of the file and a colon. */
 enum raft_error raft_sim_trial_read(struct raft_sim_trial *trial,
                                     struct raft_sim_recording *recording, const char *text,
                                     char *message, size_t message_bytes) RAFT_MUST_USE;

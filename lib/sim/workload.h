@@ -61,8 +61,8 @@ void raft_sim_faults_text(uint64_t mask, char *text, size_t bytes);
  * with the reason in message, if it is no such list. */
 bool raft_sim_faults_parse(const char *text, uint64_t *mask, char *message, size_t message_bytes);
 
-/* How a world begins. In all but the first, a voter is a disk: a node whose disk is lost comes back
- * empty, and gets its vote again. */
+/* How a cluster is founded (node/folders.h). Except with NONE, a vote belongs to a disk with an id:
+ * a node whose disk is lost comes back empty, and the leader gives its new disk the vote. */
 #define RAFT_SIM_FOUNDINGS(X)                                                                      \
     X(NONE, "none")         /* as before version 0.3: disks have no ids */                         \
     X(GIVEN, "given")       /* as under raftctl up */                                              \
@@ -85,7 +85,7 @@ struct raft_sim_workload {
     raft_time client_pause;    /* the longest between two operations; 0 = 20 ms */
     uint32_t unruly_permille;  /* operations given up, sent twice, or followed by a long pause */
     uint32_t roaming_permille; /* operations sent to any node instead of the known leader */
-    uint32_t reads_permille;   /* operations that read, beside a few of the others */
+    uint32_t reads_permille;   /* extra share of reads; some other operations read too */
     uint32_t bursts_permille;  /* faults that cause another one */
     uint32_t aim_permille;     /* faults that hit the leader */
     raft_time periods[RAFT_SIM_FAULT_COUNT]; /* mean time between two injections; 0 = never */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Makes a world, and advances its time: runs one event or timer after the other.
+ * Makes a world and advances its time. Each step runs what is due first: an event of the queue
+ * (packet, disk, client, fault), or the timer of a node. Timers are not in the queue: each process
+ * caches when its next one is due.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -12,9 +14,9 @@
 
 enum { STUCK_STEPS_MAX = 200000, STORM_PACKETS_MAX = 5000 };
 
-static void init_links(struct raft_sim *sim);
+static void init_link_quality(struct raft_sim *sim);
 static raft_id find_due_node(struct raft_sim *sim, raft_time *at);
-static void find_due(struct raft_sim_process *process);
+static void update_due(struct raft_sim_process *process);
 static void run_timer(struct raft_sim_process *process);
 static void run_event(struct raft_sim *sim, const struct raft_sim_event *event);
 static void end_event(struct raft_sim *sim);
@@ -48,7 +50,7 @@ struct raft_sim *raft_sim_create(const struct raft_sim_options *options)
     sim->choices =
         options->choices != NULL ? options->choices : raft_sim_choices_seed(options->seed);
     raft_faults_init(&sim->faults);
-    init_links(sim);
+    init_link_quality(sim);
     raft_breaks_init(&sim->breaks);
     sim->options.voters = options->voters == 0 ? options->nodes : options->voters;
     sim->audit = raft_audit_create(UINT64_MAX >> (64 - sim->options.voters), &sim->elapsed);
@@ -83,7 +85,7 @@ void raft_sim_host(struct raft_sim *sim, const struct raft_sim_guest *guest)
     guest->begin(guest->maker.context, sim);
 }
 
-static void init_links(struct raft_sim *sim)
+static void init_link_quality(struct raft_sim *sim)
 {
     const struct raft_sim_options *options = &sim->options;
     const uint32_t permille[RAFT_LINK_QUALITY_COUNT] = {
@@ -212,7 +214,10 @@ raft_time raft_sim_due(struct raft_sim *sim)
     raft_time due;
     raft_time next = raft_sim_queue_next(&sim->queue);
     (void)find_due_node(sim, &due); /* Only the time matters. */
-    return raft_sim_failure(sim) != NULL ? UINT64_MAX : next < due ? next : due;
+    if (raft_sim_failure(sim) != NULL) {
+        return UINT64_MAX;
+    }
+    return next < due ? next : due;
 }
 
 void raft_sim_deliver(struct raft_sim *sim, struct raft_sim_datagram *datagram)
@@ -266,6 +271,7 @@ struct raft_sim_process *raft_sim_process(struct raft_sim *sim, raft_id id)
     return &sim->processes[id - 1];
 }
 
+/* Mixes the time in too. The odd constant (2^64 / golden ratio) spreads its bits. */
 void raft_sim_hash_add(struct raft_sim *sim, uint64_t value)
 {
     sim->hash = raft_hash_word(sim->hash ^ sim->now * UINT64_C(0x9e3779b97f4a7c15), value);
@@ -289,6 +295,7 @@ uint64_t raft_sim_below(struct raft_sim *sim, uint32_t stream, uint64_t n)
     return raft_sim_choose(sim->choices, stream, n);
 }
 
+/* Returns the node whose timer is due first, and that time; 0 and UINT64_MAX = none. */
 static raft_id find_due_node(struct raft_sim *sim, raft_time *at)
 {
     raft_id id = 0;
@@ -296,7 +303,7 @@ static raft_id find_due_node(struct raft_sim *sim, raft_time *at)
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         struct raft_sim_process *process = &sim->processes[i];
         if (!process->is_due_valid) {
-            find_due(process);
+            update_due(process);
         }
         raft_time due = process->due > sim->now ? process->due : sim->now;
         if (due < *at) {
@@ -307,7 +314,9 @@ static raft_id find_due_node(struct raft_sim *sim, raft_time *at)
     return id;
 }
 
-static void find_due(struct raft_sim_process *process)
+/* Takes the earliest of: the node's deadline, a message that a breakpoint has delayed, and a packet
+ * that comms_fault holds back. */
+static void update_due(struct raft_sim_process *process)
 {
     process->due = UINT64_MAX;
     if (process->node != NULL && !raft_sim_process_is_stopped(process)) {
@@ -361,7 +370,7 @@ static void run_event(struct raft_sim *sim, const struct raft_sim_event *event)
 static void end_event(struct raft_sim *sim)
 {
     if (sim->has_dead || sim->must_stop) {
-        raft_sim_settle(sim);
+        raft_sim_end_inputs(sim);
     }
     if (sim->committed) {
         raft_sim_read_by_lease(sim);
