@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * What commands share: messages, exit codes, opening a cluster, and resolving targets.
+ * What commands share (command.h): messages, exit codes, opening a cluster, and resolving targets.
+ * A call is one run of a command. The table is the cluster's status table in shared memory, and a
+ * view is a copy of it. A target is a text that names nodes, such as "n1,n3" or "leader".
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -90,7 +92,7 @@ void end_without_memory(const char *text)
     if (lack != NULL) {
         char line[128];
         size_t bytes = (size_t)snprintf(line, sizeof line, "raftctl: %s\n", lack);
-        /* stdio may allocate. The exit code also reports it if stderr is closed. */
+        /* Uses write(), because stdio may allocate. If it fails, the exit code remains. */
         ssize_t written = write(STDERR_FILENO, line, bytes);
         (void)written;
         _exit(is_memory ? EXIT_NO_MEMORY : EXIT_FALSE);
@@ -178,7 +180,7 @@ int call_stopped(const struct call *call)
 }
 
 /* A cluster without visible processes is stopped, or it runs where this command cannot see it. */
-static int judge_stopped(const struct call *call, bool stopped_is_fine)
+static int check_stopped(const struct call *call, bool stopped_is_fine)
 {
     if (raft_running_is_hidden(&call->paths)) {
         return complain(call, EXIT_FALSE,
@@ -199,7 +201,7 @@ static int open_by_processes(struct call *call, bool stopped_is_fine, enum raft_
     raft_view_probe(&call->paths, view);
     if (!view_runs(view)) {
         free(view);
-        return judge_stopped(call, stopped_is_fine);
+        return check_stopped(call, stopped_is_fine);
     }
     call->view = view;
     if ((call->command->flags & COMMAND_ANY_VERSION) != 0) {
@@ -225,7 +227,7 @@ static int open_table(struct call *call, bool stopped_is_fine)
     raft_paths_table(&call->paths, path, sizeof path);
     enum raft_error error = raft_shm_open(path, false, &call->shm, message, sizeof message);
     if (error == RAFT_NOT_FOUND || error == RAFT_FOREIGN) {
-        return judge_stopped(call, stopped_is_fine);
+        return check_stopped(call, stopped_is_fine);
     }
     if (error == RAFT_VERSION || error == RAFT_CORRUPT) {
         return open_by_processes(call, stopped_is_fine, error, message);
@@ -235,24 +237,28 @@ static int open_table(struct call *call, bool stopped_is_fine)
                         call->paths.name, message);
     }
     call_refresh(call);
-    return view_runs(call->view) ? EXIT_DONE : judge_stopped(call, stopped_is_fine);
+    return view_runs(call->view) ? EXIT_DONE : check_stopped(call, stopped_is_fine);
 }
 
 int call_own_nodes(const struct call *call)
 {
-    bool is_server = call->view != NULL && !raft_view_can(call->view, RAFT_CAN_CUT);
+    if (call->view == NULL) {
+        return EXIT_DONE;
+    }
+    bool is_server = !raft_view_can(call->view, RAFT_CAN_CUT); /* such as etcd */
     if (is_server && !raft_view_can(call->view, RAFT_CAN_CONTROL)) {
         return complain(call, EXIT_USAGE,
                         "cluster %s is only watched (raftctl help connect lists what works)",
                         call->paths.name);
     }
-    return call->view != NULL && !raft_view_can(call->view, RAFT_CAN_MANAGE)
-               ? complain(call, EXIT_USAGE,
-                          "cluster %s runs a %s, and this needs raftctl's own nodes "
-                          "(man raftctl-%s lists what works)",
-                          call->paths.name, is_server ? "server" : "program of yours",
-                          is_server ? "servers" : "own-nodes")
-               : EXIT_DONE;
+    if (raft_view_can(call->view, RAFT_CAN_MANAGE)) {
+        return EXIT_DONE;
+    }
+    return complain(call, EXIT_USAGE,
+                    "cluster %s runs a %s, and this needs raftctl's own nodes "
+                    "(man raftctl-%s lists what works)",
+                    call->paths.name, is_server ? "server" : "program of yours",
+                    is_server ? "servers" : "own-nodes");
 }
 
 void call_stoppable(const struct call *call)
@@ -280,8 +286,9 @@ int call_open(struct call *call, bool stopped_is_fine)
     }
     int code = open_table(call, stopped_is_fine);
     enum command_group group = call->command->group;
-    if (code == EXIT_DONE && call->view != NULL && !raft_view_can(call->view, RAFT_CAN_CONTROL) &&
-        (group == GROUP_NODES || group == GROUP_FAULTS || group == GROUP_TIME)) {
+    bool needs_control = group == GROUP_NODES || group == GROUP_FAULTS || group == GROUP_TIME;
+    if (code == EXIT_DONE && needs_control && call->view != NULL &&
+        !raft_view_can(call->view, RAFT_CAN_CONTROL)) {
         bool asks_leader = call->command == &command_member || call->command == &command_transfer;
         return asks_leader && raft_view_can(call->view, RAFT_CAN_ASK_LEADER)
                    ? EXIT_DONE
@@ -308,7 +315,7 @@ bool view_runs(const struct raft_view *view)
 }
 
 /* Seeds the random choice of targets. The same seed chooses the same nodes of the same cluster. */
-static int seed_picks(const struct call *call, struct raft_random *random)
+static int seed_target_choice(const struct call *call, struct raft_random *random)
 {
     const char *text = getenv("RAFTCTL_SEED");
     uint64_t seed = call->view->cluster.seed ^ call->view->seq;
@@ -324,7 +331,7 @@ int call_target(const struct call *call, const char *text, struct raft_target *t
 {
     char message[256] = "";
     struct raft_random random;
-    int code = seed_picks(call, &random);
+    int code = seed_target_choice(call, &random);
     if (code != EXIT_DONE) {
         return code;
     }

@@ -80,7 +80,7 @@ static void print_command(const struct command *command)
     }
 }
 
-/* The two columns and five other lines fit a terminal of 24 lines. */
+/* The overview has two columns. With its five other lines it fits a terminal of 24 lines. */
 enum { COLUMN_LINES = 19, COLUMN_BYTES = 40 };
 
 struct help_column {

@@ -113,7 +113,7 @@ static void print_break_actions(struct call *call)
     }
 }
 
-/* What follows `break add` and `break rm`. */
+/* Prints the points for `break add`, and the ids for `break rm`. */
 static void print_breakpoints(struct call *call)
 {
     struct raft_breaks breaks;
@@ -203,7 +203,7 @@ static const struct {
 };
 
 /* Prints the names of a kind ("nodes", "conditions", ..). False if there is no such kind. */
-static bool names_print(struct call *call, const char *kind)
+static bool print_names(struct call *call, const char *kind)
 {
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         if (strcmp(kinds[i].kind, kind) == 0) {
@@ -223,8 +223,8 @@ static bool names_print(struct call *call, const char *kind)
 struct line {
     const struct command *command;    /* NULL = none yet */
     const struct option_row *pending; /* an option whose value comes next */
-    bool is_unknown;                  /* the command: nothing fits */
-    int arguments;                    /* of the command */
+    bool is_unknown;                  /* no command has the typed name */
+    int arguments;                    /* how many the command has so far */
     bool only_arguments;              /* after -- */
     const char *cluster;              /* of -c; NULL = none */
 };
@@ -237,9 +237,9 @@ static void print_kind(struct call *call, const char *kind);
 static void print_summaries(void);
 static void print_options(const struct option_row *rows);
 
-/* Prints candidates, one a line, for the last of the words that follow "raftctl"; a description may
- * follow a tab. The shell picks those that fit what is typed. ":files" asks it for file names.
- * After "--timing=" these are the values alone. */
+/* Prints the candidates for the last word of argv, one per line. A description may follow a tab.
+ * The shell picks those that fit the typed text. The line ":files" asks the shell for file names.
+ * For a word like "--timing=", the candidates are the values without the option. */
 static void complete_line(struct call *call, int argc, const char *const *argv)
 {
     struct line line = {.command = NULL};
@@ -301,7 +301,7 @@ static void read_word(struct line *line, const char *word)
     }
 }
 
-static bool is_called(const struct option_row *row, const char *name, size_t bytes)
+static bool has_long_name(const struct option_row *row, const char *name, size_t bytes)
 {
     return (strlen(row->name) == bytes && strncmp(row->name, name, bytes) == 0) ||
            (row->also != NULL && strlen(row->also) == bytes &&
@@ -322,7 +322,8 @@ static const struct option_row *find_option(const struct line *line, const char 
         for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
             for (const struct option_row *row = tables[i];
                  found == NULL && row != NULL && row->kind != OPTION_END; row++) {
-                found = (is_long ? is_called(row, name, bytes) : row->letter == *name) ? row : NULL;
+                found =
+                    (is_long ? has_long_name(row, name, bytes) : row->letter == *name) ? row : NULL;
             }
         }
         bool has_value = found != NULL && found->kind != OPTION_FLAG;
@@ -336,7 +337,7 @@ static const struct option_row *find_option(const struct line *line, const char 
     return NULL;
 }
 
-/* The names of nodes and faults are those of this cluster. */
+/* Sets --cluster to the name from the typed line, so that its nodes and faults are offered. */
 static void choose_cluster(struct call *call, const char *name)
 {
     for (uint32_t i = 0; name != NULL && i < call->options.count; i++) {
@@ -348,7 +349,7 @@ static void choose_cluster(struct call *call, const char *name)
     }
 }
 
-/* The names of a kind, or the words of a list "a|b". */
+/* Prints the names of a kind, or the words of a list "a|b". */
 static void print_kind(struct call *call, const char *kind)
 {
     if (kind == NULL) {
@@ -359,7 +360,7 @@ static void print_kind(struct call *call, const char *kind)
         return;
     }
     if (strchr(kind, '|') == NULL) {
-        (void)names_print(call, kind); /* every kind of the tables is there */
+        (void)print_names(call, kind); /* commands and options name only known kinds */
         return;
     }
     while (*kind != 0) {
@@ -399,5 +400,5 @@ static int run_names(struct call *call)
         complete_line(call, call->argc - 1, call->argv + 1);
         return EXIT_DONE;
     }
-    return names_print(call, call->argv[0]) ? EXIT_DONE : EXIT_USAGE;
+    return print_names(call, call->argv[0]) ? EXIT_DONE : EXIT_USAGE;
 }

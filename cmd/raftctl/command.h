@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
- * A command is a row: its names, arguments, options and help, and the function that runs it. Each
- * stands in its own file cmd_*.c; commands.c lists them. Help, completion and the test of the
- * manual read the same rows.
+ * A struct command has the names, arguments, options and help of a command, and the function that
+ * runs it. Commands are defined in the files cmd_*.c, and commands.c lists them. Help, completion
+ * and the test of the manual read the same list.
  *
- * A call is one run of a command: the row, the options and, after call_open(), the cluster's table
- * and a view of it. The functions below are shared by the commands.
+ * A call is one run of a command. After call_open() it has the cluster's status table in shared
+ * memory (the "table") and a copy of the table's contents (the "view").
  *
- * An error is printed where it is found: "raftctl: VERB: what, why, way out". If the command cannot
- * go on, fatal() ends the program there. A function that returns an exit code leaves this choice to
- * its caller, which mostly reads `must(call_open(call, false));`.
+ * An error is printed where it is found: "raftctl: COMMAND: what, why, what to do". If the command
+ * cannot go on, fatal() ends the program there. A function that returns an exit code leaves this
+ * choice to its caller, which mostly writes `must(call_open(call, false));`.
  */
 #ifndef RAFTCTL_COMMAND_H
 #define RAFTCTL_COMMAND_H
@@ -31,7 +31,7 @@ enum command_flags {
     COMMAND_OPTIONLESS = 4,   /* its arguments are left as they are (conditions, internal words) */
     COMMAND_SIGNALS = 8,      /* -9 and -TERM stand for -s 9 and -s TERM */
     COMMAND_NO_JSON = 16,     /* what it prints is for people or shells: --json is refused */
-    COMMAND_NO_SCRIPT = 32,   /* it has no place in a script */
+    COMMAND_NO_SCRIPT = 32,   /* a script of `raftctl run` must not use it */
     COMMAND_ANY_VERSION = 64, /* works too for a cluster that another version started */
     COMMAND_OWN_NODES = 256,  /* needs raftctl's own nodes: a program of the user cannot do it */
     COMMAND_TARGETS = 128     /* its arguments are targets; the command gets them as one: "n3,n4" */
@@ -44,7 +44,7 @@ enum command_group {
     GROUP_TOOLS,
     GROUP_FAULTS,
     GROUP_WATCH,
-    GROUP_DATA, /* this one and the next: one line without summaries */
+    GROUP_DATA,
     GROUP_TIME,
     GROUP_NONE /* not listed */
 };
@@ -59,7 +59,7 @@ struct command {
     const struct option_row *options;
     const char *completes; /* what its first argument is: "targets", "nodes", .. or a list "a|b" */
     const char *completes_rest; /* and those after it; NULL = nothing to offer */
-    const char *app;            /* what the cluster must run for it; NULL = anything */
+    const char *app;            /* the state machine that it needs; NULL = any */
     unsigned flags;
     int args_min;
     int args_max; /* -1 = any number */
@@ -82,7 +82,7 @@ struct call {
     struct raft_json *answer; /* of must_send_to_supervisor, must_send_to_node or try_supervisor */
 };
 
-/* -- the table (commands.c) -- */
+/* -- the list of commands (commands.c, command_find.c) -- */
 extern const struct command *const commands[];
 extern const uint32_t commands_count;
 
@@ -141,11 +141,10 @@ void say(const struct call *call, const char *format, ...) __attribute__((format
 /* Says that the cluster is frozen, unless the dashboard runs this command and shows that itself. */
 void say_frozen(const struct call *call, const char *advice);
 
-/* The exit code that stands for an error of the world. */
+/* Returns the exit code for an error of lib/. */
 int exit_of(enum raft_error error);
 
-/* Ends the program if the assertion with this text failed for want of memory or descriptors.
- */
+/* Ends the program if the assertion with this text failed for lack of memory or descriptors. */
 void end_without_memory(const char *text);
 
 /* The exit code for an errno of a file that was to be written. */
@@ -157,10 +156,10 @@ const char *exit_text(int code);
 /* Makes this the cluster of the call: sets call->paths. */
 int call_choose(struct call *call, const char *name);
 
-/* Does the cluster of this call exist (has it a file of its own)? If not, errno says why. */
+/* Returns whether the cluster of this call has a stored description. If not, errno says why. */
 bool call_exists(const struct call *call);
 
-/* Complains that the cluster does not run (3). */
+/* Complains that the cluster does not run, and returns EXIT_NOT_RUNNING. */
 int call_stopped(const struct call *call);
 
 /* Reads the stored description of the cluster. Complains when it cannot. */
@@ -176,39 +175,39 @@ void print_object(struct raft_json *json);
 /* A short name for the many texts that commands build. */
 #define append(...) raft_text_append(__VA_ARGS__)
 
-/* Maps the table and looks once. Complains with 4 (no such cluster) or, unless stopped is fine,
- * with 3. With stopped_is_fine and no table, call->view is NULL. If another version wrote the
- * table, commands with COMMAND_ANY_VERSION get a view without a table (raft_view_probe); others are
- * refused with 1. */
+/* Maps the table and reads the view. Complains if the cluster does not exist or, unless
+ * stopped_is_fine, does not run. With stopped_is_fine and no table, call->view is NULL. If another
+ * version wrote the table, commands with COMMAND_ANY_VERSION get a view without a table
+ * (raft_view_probe); others are refused. */
 int call_open(struct call *call, bool stopped_is_fine);
 
-/* Complains if the open cluster runs a program of the user. */
+/* Complains unless the open cluster runs raftctl's own nodes. */
 int call_own_nodes(const struct call *call);
 
-/* Fatal if the time of the open cluster cannot stand still here, because it runs a program of the
- * user and the system forbids to control its clock. */
+/* Ends the program if the open cluster cannot be frozen: it runs a program of the user, and the
+ * cluster file or the system does not allow to control the program's clock. */
 void call_stoppable(const struct call *call);
 
-/* Looks again at the open table. */
+/* Reads call->view again from the open table. */
 void call_refresh(struct call *call);
 
-/* Does anything of it run: its supervisor or a node? */
+/* Returns whether the supervisor or any node runs. */
 bool view_runs(const struct raft_view *view);
 
 /* Resolves a target against the view; prints nodes that were chosen at random. */
 int call_target(const struct call *call, const char *text, struct raft_target *target);
 
-/* A target that must be one node. */
+/* Resolves a target that must be one node. */
 int call_node(const struct call *call, const char *text, raft_id *id);
 
-/* call_open(), and the one node that the first argument is. */
+/* Runs call_open(), then call_node() for the first argument. */
 int call_open_node(struct call *call, raft_id *id);
 
-/* A node of a cluster that is not running, by its name: other targets mean nothing then. */
+/* Finds a node of a stopped cluster. Only a target like "n1" or "1" works then. */
 int call_stored_node(const struct call *call, const struct raft_spec *spec, const char *text,
                      raft_id *id);
 
-/* Asks a question on the terminal unless --yes is given. Without a yes the program ends with 5. */
+/* Asks a question on the terminal unless --yes is given. Without a yes it ends the program. */
 void call_confirm(const struct call *call, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
@@ -217,7 +216,7 @@ uint32_t call_timeout(const struct call *call, uint32_t fallback_ms);
 
 void call_close(struct call *call);
 
-/* "n1, n2": names for a person; always terminated. */
+/* Writes the names of the nodes, such as "n1, n2". */
 void names_of(const struct raft_target *target, char *text, size_t bytes);
 
 /* -- requests to the supervisor and to nodes (request.c) -- */
@@ -227,10 +226,10 @@ void names_of(const struct raft_target *target, char *text, size_t bytes);
 int send_to_supervisor(struct call *call, struct raft_json *request, uint32_t timeout_ms,
                        struct raft_json **answer);
 
-/* Does the supervisor that the view shows still answer? If not, its end is waited for. */
+/* Returns whether the supervisor still accepts requests. If it is exiting, waits for its end. */
 bool supervisor_serves(struct call *call);
 
-/* Waits until the supervisor that the view shows has ended (a while at most). */
+/* Waits until the supervisor that the view shows has ended, for 10 seconds at most. */
 void await_supervisor_end(const struct call *call);
 
 /* Sends a request to the socket of a node; complains at once if it is paused or down. */
@@ -252,13 +251,13 @@ enum raft_error try_supervisor(struct call *call, struct raft_json *request, uin
  * the supervisor's default. */
 uint32_t request_timeout(const struct call *call, uint32_t fallback_ms);
 
-/* {"verb": verb, "text": what was typed}. */
+/* Returns {"verb": verb, "text": what was typed, "pid": of this process}. */
 struct raft_json *request_new(const struct call *call, const char *verb);
 
 /* Adds "nodes": [ids]. */
 void request_add_nodes(struct raft_json *request, const struct raft_target *target);
 
-/* Prints "what  seq N", or only N with -q. */
+/* Prints "what  seq N", or only N with -q. N is the sequence number of an event. */
 void print_seq(const struct call *call, const char *what, uint64_t seq);
 
 /* Prints the result of a change: "what  seq N", JSON with --json, only the seq with -q. answer

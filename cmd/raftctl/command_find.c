@@ -115,7 +115,7 @@ static const struct {
     {"write", "put"},
 };
 
-static const char *find_beginning(const char *name);
+static const char *find_by_prefix(const char *name);
 static const char *find_nearest(const char *name);
 
 const char *command_nearest(const char *word)
@@ -125,7 +125,7 @@ const char *command_nearest(const char *word)
             return foreign_words[i].command;
         }
     }
-    const char *command = find_beginning(word);
+    const char *command = find_by_prefix(word);
     return command != NULL ? command : find_nearest(word);
 }
 
@@ -136,8 +136,8 @@ void command_describe_unknown(const char *word, char *text, size_t bytes)
              nearest);
 }
 
-/* Returns the only command that begins so, or NULL. */
-static const char *find_beginning(const char *name)
+/* Returns the only command that begins with name, or NULL. name needs three characters or more. */
+static const char *find_by_prefix(const char *name)
 {
     const char *found = NULL;
     uint32_t count = 0;

@@ -14,8 +14,8 @@ static struct {
     char *const *argv;
 } program;
 
-/* Text that was copied from a web page or a word processor may have these where a shell needs plain
- * ones. They are valid in keys and values, so they are only named after a command has failed. */
+/* Text that was copied from a web page may have these characters in place of ASCII ones. They are
+ * valid in keys and values, so they are reported only after a command has failed. */
 static const struct {
     const char *bytes; /* UTF-8 */
     const char *name;

@@ -40,7 +40,7 @@ struct exit_watcher {
 };
 
 /* Each descriptor is reported once. EPOLLERR and EPOLLHUP need no flag (epoll_ctl(2)). */
-static bool watch(const struct exit_watcher *watcher, int fd, enum watched what)
+static bool watch_fd(const struct exit_watcher *watcher, int fd, enum watched what)
 {
     struct epoll_event event = {
         .events = what == WATCHED_READER ? EPOLLONESHOT : EPOLLONESHOT | EPOLLIN, .data.u32 = what};
@@ -55,7 +55,7 @@ static void ring(struct raft_shm *shm)
     }
 }
 
-static void *run(void *context)
+static void *run_thread(void *context)
 {
     struct exit_watcher *watcher = context;
     for (;;) {
@@ -96,10 +96,11 @@ struct exit_watcher *exit_watcher_start(const struct raft_paths *paths)
     raft_paths_table(paths, path, sizeof path);
     watcher->epoll = epoll_create1(EPOLL_CLOEXEC);
     watcher->stop = eventfd(0, EFD_CLOEXEC);
-    (void)watch(watcher, STDOUT_FILENO, WATCHED_READER); /* fails for a file, which has no reader */
-    if (watch(watcher, watcher->stop, WATCHED_STOP) &&
+    (void)watch_fd(watcher, STDOUT_FILENO,
+                   WATCHED_READER); /* fails for a file, which has no reader */
+    if (watch_fd(watcher, watcher->stop, WATCHED_STOP) &&
         raft_shm_open(path, true, &watcher->shm, message, sizeof message) == RAFT_OK &&
-        pthread_create(&watcher->thread, NULL, run, watcher) == 0) {
+        pthread_create(&watcher->thread, NULL, run_thread, watcher) == 0) {
         return watcher;
     }
     free_watcher(watcher);
@@ -107,7 +108,8 @@ struct exit_watcher *exit_watcher_start(const struct raft_paths *paths)
 }
 
 /* Watches a process in place of the former one. Rings if it has ended since the view was read. */
-static void follow(struct exit_watcher *watcher, uint32_t place, uint32_t pid, uint64_t start_ticks)
+static void watch_process(struct exit_watcher *watcher, uint32_t place, uint32_t pid,
+                          uint64_t start_ticks)
 {
     struct watched_process *process = &watcher->processes[place];
     if (process->pid == pid && process->start_ticks == start_ticks) {
@@ -115,7 +117,7 @@ static void follow(struct exit_watcher *watcher, uint32_t place, uint32_t pid, u
     }
     raft_file_close(&process->pidfd);
     *process = (struct watched_process){pid, start_ticks, raft_process_find(pid, start_ticks)};
-    if (!watch(watcher, process->pidfd, WATCHED_PROCESS)) {
+    if (!watch_fd(watcher, process->pidfd, WATCHED_PROCESS)) {
         ring(watcher->shm);
     }
 }
@@ -126,13 +128,13 @@ void exit_watcher_update(struct exit_watcher *watcher, const struct raft_view *v
         return;
     }
     if (view->supervised) {
-        follow(watcher, SUPERVISOR, view->cluster.supervisor_pid,
-               view->cluster.supervisor_start_ticks);
+        watch_process(watcher, SUPERVISOR, view->cluster.supervisor_pid,
+                      view->cluster.supervisor_start_ticks);
     }
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (node->process != RAFT_SHM_PROCESS_DOWN && node->process != RAFT_SHM_PROCESS_BACKOFF) {
-            follow(watcher, node->slot, node->service.pid, node->service.start_ticks);
+            watch_process(watcher, node->slot, node->service.pid, node->service.start_ticks);
         }
     }
 }

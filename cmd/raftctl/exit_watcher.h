@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * A thread that rings the table's bell when a process ends or when standard output is closed
- * (`| head -1`).
+ * A thread that wakes a waiting command when a process of the cluster ends, or when standard output
+ * is closed (`| head -1`).
  *
- * Commands that follow a cluster sleep on the bell. The supervisor rings it when a node ends, but
- * it may be dead itself; and a quiet cluster prints nothing, so that no write fails for want of a
- * reader. The thread holds a pidfd of the supervisor and of each live node, and compares the
- * kernel's start time after opening it, because a pid may be in use again.
+ * Commands that follow a cluster sleep on the bell, a futex in the status table. To ring the bell
+ * is to wake them. The supervisor rings it when a node ends, but the supervisor may be dead too.
+ * And a command that has nothing to print would not notice a closed output. The thread holds a
+ * pidfd of the supervisor and of each live node. The start time of the process is compared too,
+ * because a pid may be reused.
  */
 #ifndef RAFTCTL_EXIT_WATCHER_H
 #define RAFTCTL_EXIT_WATCHER_H

@@ -16,7 +16,7 @@
 
 static void end_by_assert(const char *file, int line, const char *text);
 static int run(struct call *call, int argc, char **argv);
-static void find_command(struct call *call, int argc, char **argv);
+static void parse_command_line(struct call *call, int argc, char **argv);
 static void check_json(const struct call *call);
 static void check_arguments(const struct call *call);
 static void join_targets(struct call *call);
@@ -42,7 +42,7 @@ int main(int argc, char **argv)
     (void)raft_assert_set_hook(end_by_assert);
     raft_spawn_below_init();
     ending_prepare(&call, argc - 1, argv + 1);
-    umask(umask(077) & 077); /* This user must be able to use what is created. */
+    umask(umask(077) & 077); /* Clears the owner's bits: new files must be usable by this user. */
     /* A closed pipe or a file size limit makes a write fail instead of ending the program. */
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN);
@@ -58,7 +58,7 @@ static void end_by_assert(const char *file, int line, const char *text)
 
 static int run(struct call *call, int argc, char **argv)
 {
-    find_command(call, argc, argv);
+    parse_command_line(call, argc, argv);
     call->json = options_given(&call->options, "json");
     call->quiet = options_given(&call->options, "quiet");
     call->verbose = options_given(&call->options, "verbose");
@@ -81,7 +81,7 @@ static int run(struct call *call, int argc, char **argv)
     return call->command->run(call);
 }
 
-/* Keeps the words from the command's name on, for its event. */
+/* Stores the command's name and the words after it. The cluster's events show this text. */
 static void store_typed(struct call *call, int argc, char **argv)
 {
     call->typed[0] = '\0';
@@ -104,9 +104,10 @@ static const struct command *choose_default(const struct call *call)
     end_program(EXIT_USAGE);
 }
 
-/* docker compose takes a command's options before the command; raftctl takes them after it. */
-static _Noreturn void refuse_global(const struct call *call, int argc, char **argv,
-                                    const char *message)
+/* Reports a bad option before the command's name. If it is unknown, the user may have put an option
+ * of the command there, as docker compose allows. */
+static _Noreturn void refuse_global_options(const struct call *call, int argc, char **argv,
+                                            const char *message)
 {
     for (int i = 0; i < argc && call->options.has_unknown; i++) {
         const struct command *command = command_find(argv[i]);
@@ -119,13 +120,13 @@ static _Noreturn void refuse_global(const struct call *call, int argc, char **ar
     fatal(call, EXIT_USAGE, "%s (raftctl help)", message);
 }
 
-/* Global options, the command's name, then its own options and the global ones mixed. */
-static void find_command(struct call *call, int argc, char **argv)
+/* Reads global options, then the command's name, then its own and global options in any order. */
+static void parse_command_line(struct call *call, int argc, char **argv)
 {
     char message[256] = "";
     options_add(&call->options, global_options);
     if (!options_parse(&call->options, argc, argv, true, message, sizeof message)) {
-        refuse_global(call, argc, argv, message);
+        refuse_global_options(call, argc, argv, message);
     }
     if (call->options.argc == 0) {
         call->command = choose_default(call);
@@ -136,7 +137,7 @@ static void find_command(struct call *call, int argc, char **argv)
         command_describe_unknown(call->options.argv[0], message, sizeof message);
         fatal(call, EXIT_USAGE, "no command %s%s", call->options.argv[0], message);
     }
-    int used = argc - call->options.argc + 1;
+    int used = argc - call->options.argc + 1; /* words up to and including the command's name */
     store_typed(call, argc - used + 1, argv + used - 1);
     options_free(&call->options);
     options_add(&call->options, call->command->options);

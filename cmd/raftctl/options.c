@@ -24,8 +24,8 @@ enum { LONG_BASE = 256 }; /* getopt's value of row i is LONG_BASE + i */
 static void make_tables(const struct options *options, bool stop_at_argument,
                         struct getopt_tables *tables);
 static char **hide_numbers(int argc, char *const *argv);
-static bool take_option(struct options *options, uint32_t i, const char *text, char *message,
-                        size_t message_bytes);
+static bool set_value(struct options *options, uint32_t i, const char *text, char *message,
+                      size_t message_bytes);
 static bool explain_bad_option(struct options *options, int result, const char *word, char *message,
                                size_t message_bytes);
 
@@ -37,7 +37,7 @@ void options_add(struct options *options, const struct option_row *rows)
     }
 }
 
-/* Which row a letter means. */
+/* Returns the index of the option with this letter, or -1. */
 static int find_letter(const struct options *options, int letter)
 {
     for (uint32_t i = 0; i < options->count; i++) {
@@ -66,7 +66,8 @@ bool options_parse(struct options *options, int argc, char *const *argv, bool st
     bool ok = true;
     optind = 0;
     opterr = 0;
-    /* getopt skips its first word, the program's name: words has one in front. */
+    /* words begins with the program's name, so words[i] is argv[i - 1]. The last word that getopt
+     * has read is argv[optind - 2]. It is taken from argv, where negative numbers are intact. */
     while (ok) {
         int result = getopt_long(argc + 1, words, tables.letters, tables.longs, NULL);
         const char *word = optind >= 2 && optind - 2 < argc ? argv[optind - 2] : "";
@@ -83,9 +84,9 @@ bool options_parse(struct options *options, int argc, char *const *argv, bool st
             ok = explain_bad_option(options, result, word, message, message_bytes);
         } else {
             int i = result >= LONG_BASE ? result - LONG_BASE : find_letter(options, result);
-            bool separate = optarg != NULL && optarg == words[optind - 1];
-            ok =
-                take_option(options, (uint32_t)i, separate ? word : optarg, message, message_bytes);
+            bool is_value_separate = optarg != NULL && optarg == words[optind - 1];
+            const char *text = is_value_separate ? word : optarg;
+            ok = set_value(options, (uint32_t)i, text, message, message_bytes);
         }
     }
     options->plain = options->argc;
@@ -107,7 +108,7 @@ bool options_environment(struct options *options, char *message, size_t message_
             continue;
         }
         char why[200];
-        if (!take_option(options, i, text, why, sizeof why)) {
+        if (!set_value(options, i, text, why, sizeof why)) {
             snprintf(message, message_bytes, "%s in the environment: %s", value->row->env, why);
             return false;
         }
@@ -194,7 +195,9 @@ bool options_duration(const char *text, uint64_t unit_ms, uint64_t *ms)
     return true;
 }
 
-/* "-" in front: arguments come back one by one, in order; "+": stop at the first. */
+/* The first character of `letters` sets getopt's mode. With "-" it returns each argument in order,
+ * as option 1. With "+" it stops at the first argument. After ":" it returns ':' for a missing
+ * value. */
 static void make_tables(const struct options *options, bool stop_at_argument,
                         struct getopt_tables *tables)
 {
@@ -285,8 +288,8 @@ static bool join_or_refuse(const struct option_value *value, const char **text, 
     return true;
 }
 
-static bool take_option(struct options *options, uint32_t i, const char *text, char *message,
-                        size_t message_bytes)
+static bool set_value(struct options *options, uint32_t i, const char *text, char *message,
+                      size_t message_bytes)
 {
     struct option_value *value = &options->values[i];
     const struct option_row *row = value->row;

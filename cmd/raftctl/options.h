@@ -4,9 +4,9 @@
  * manual read.
  *
  * The kind of a row decides how its value is read. Values are checked while parsing, so a command
- * gets valid ones. The environment variable of a row stands in for an option
- * that is not given. A word like -3 or -10.. is an argument, not an option: no option is a digit,
- * and "up: -3 is not a number of nodes" helps more than "unknown option".
+ * gets valid ones. If an option is not given, the environment variable of its row supplies it.
+ * A word like -3 or -10.. is an argument, not an option: no option is a digit, and "up: -3 is not a
+ * number of nodes" helps more than "unknown option".
  *
  * Ownership: texts point into argv and the environment, which outlive everything here.
  */
@@ -39,9 +39,9 @@ struct option_row {
     char letter;           /* 0 = none */
     const char *name;      /* the long name, without dashes */
     const char *also;      /* a second long name, which other tools use; NULL = none */
-    const char *metavar;   /* how the help calls the value; NULL for flags */
+    const char *metavar;   /* the name of the value in the help; NULL for flags */
     const char *help;      /* one line */
-    const char *bare;      /* the value if it is the last word; NULL = it needs one */
+    const char *bare;      /* default if no word follows the option; NULL = a value is required */
     const char *env;       /* variable with its default value; NULL = none */
     const char *choices;   /* text: "auto|always|never"; NULL = anything */
     const char *completes; /* what a shell offers for the value (`raftctl names KIND`), besides
@@ -65,7 +65,7 @@ struct options {
     struct option_value values[OPTIONS_MAX];
     bool has_unknown;  /* options_parse failed at an option that is in no row */
     int argc;          /* arguments that are no options */
-    int plain;         /* so many of them stand before a word `--`; argc if there is none */
+    int plain;         /* how many of them come before the word `--`; argc if there is none */
     const char **argv; /* freed by options_free; the texts are the caller's */
 };
 
@@ -82,12 +82,12 @@ bool options_environment(struct options *options, char *message, size_t message_
 
 void options_free(struct options *options);
 
-/* By long name, which must be in a table. */
+/* These find an option by its long name, which must be in an added table. */
 bool options_given(const struct options *options, const char *name);
 const char *options_text(const struct options *options, const char *name, const char *fallback);
 uint64_t options_number(const struct options *options, const char *name, uint64_t fallback);
 
-/* "30", "1.5s", "500ms", "2m", "1h" into milliseconds; unit_ms is that of a bare number. */
+/* Parses "30", "1.5s", "500ms", "2m" or "1h". unit_ms is the unit of a number without one. */
 bool options_duration(const char *text, uint64_t unit_ms, uint64_t *ms);
 
 enum { ARGUMENTS_TEXT = 1024 }; /* enough to name every node several times */
@@ -96,7 +96,7 @@ enum { ARGUMENTS_TEXT = 1024 }; /* enough to name every node several times */
  * False: too long. */
 bool arguments_join(int argc, const char *const *argv, char *text, size_t bytes);
 
-/* -- short forms of rows; letter 0 = none -- */
+/* -- short forms of rows: l is the letter (0 = none), n the long name, text the help -- */
 
 #define FLAG_OPTION(l, n, text)                                                                    \
     {                                                                                              \

@@ -15,7 +15,8 @@
 #include "base/clock.h"
 #include "base/text.h"
 
-enum { COLUMNS_MAX = 64, GAP = 2 }; /* the bits of a mask; blanks between columns */
+enum { COLUMNS_MAX = 64 }; /* A mask has one bit for each column. */
+enum { GAP = 2 };          /* blanks between columns */
 
 static const char *const sequences[] = {
     [PLAIN] = "\033[0m", [BOLD] = "\033[1m",     [DIM] = "\033[2m",
@@ -99,7 +100,7 @@ static void print_cell(const struct table *table, uint32_t i, int width, FILE *f
 }
 
 /* Hides optional columns until the table fits the terminal. */
-static void fit(struct table *table, const int *widths, FILE *file)
+static void hide_spare_columns(struct table *table, const int *widths, FILE *file)
 {
     struct winsize size = {.ws_col = 0};
     int total = -GAP;
@@ -125,7 +126,7 @@ void table_print(struct table *table, FILE *file, bool colour)
         int bytes = (int)strlen(table->cells[i].text);
         *width = bytes > *width ? bytes : *width;
     }
-    fit(table, widths, file);
+    hide_spare_columns(table, widths, file);
     for (uint32_t i = 0; i < table->count; i++) {
         print_cell(table, i, widths[i % table->columns], file, colour);
     }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * Printing: tables whose columns fit their cells, and colour that is only ever an extra.
+ * Prints tables, values and times. Colour is optional: the text alone has all the information.
  *
- * Colour is used when --color says so, else never with NO_COLOR, always with CLICOLOR_FORCE, else
- * on a terminal that is not dumb. Letters carry every meaning without it.
+ * Precedence for colour: --color, NO_COLOR (off), CLICOLOR_FORCE (on). Without these, colour is
+ * used on a terminal whose TERM is not "dumb".
  */
 #ifndef RAFTCTL_PRINT_H
 #define RAFTCTL_PRINT_H
@@ -32,12 +32,11 @@ struct table_cell {
 
 struct table {
     uint32_t columns;
-    uint32_t count; /* cells so far, row by row */
-    size_t room;
-    uint64_t right;  /* bit c: column c is set flush right */
-    uint64_t spare;  /* bit c: on a terminal that is too narrow column c may be left out, the last
-                        one first */
-    uint64_t hidden; /* bit c: it is */
+    uint32_t count;  /* cells so far, row by row */
+    size_t room;     /* capacity of cells */
+    uint64_t right;  /* bit c: column c is aligned to the right */
+    uint64_t spare;  /* bit c: column c may be hidden on a narrow terminal, the last one first */
+    uint64_t hidden; /* bit c: column c is not printed */
     struct table_cell *cells;
 };
 
@@ -51,7 +50,7 @@ void table_print(struct table *table, FILE *file, bool colour);
 void table_free(struct table *table);
 
 /* Prints a value and, unless it is raw, a line end. The bytes stay as they are, except on a
- * terminal: there those that would change it are escaped. */
+ * terminal: there control characters are escaped. */
 void print_value(struct raft_span value, bool is_raw);
 
 /* "12:04:31.006", local time of nanoseconds since 1970. */

@@ -14,7 +14,7 @@
 #include "supervisor/supervisor.h"
 
 static int restart_supervisor(struct call *call);
-static int judge_answer(struct call *call, const struct raft_json *answer);
+static int check_answer(struct call *call, const struct raft_json *answer);
 
 struct raft_json *request_new(const struct call *call, const char *verb)
 {
@@ -33,12 +33,13 @@ void request_add_nodes(struct raft_json *request, const struct raft_target *targ
     }
 }
 
-/* Did the supervisor die before it took the request? Either the socket was dead, or the connection
- * was closed and there is no event of the command, which is written before anything is done. An
- * older supervisor writes no pid, so its events may be of this command. */
-static bool was_not_taken(struct call *call, enum raft_error error, uint64_t before)
+/* Returns whether the supervisor died before it acted on the request, so that a retry is safe.
+ * This is so if its socket was dead, or if the connection was closed and the command has no event.
+ * The supervisor writes this event first, with the sender's pid in `a`. An older supervisor writes
+ * no pid, so its events may be of this command. */
+static bool was_not_received(struct call *call, enum raft_error error, uint64_t seq_before)
 {
-    struct raft_shm_cursor cursor = {.next = before + 1};
+    struct raft_shm_cursor cursor = {.next = seq_before + 1};
     struct raft_shm_event event;
     if (error == RAFT_CLOSED && call->view != NULL && call->shm != NULL) {
         await_supervisor_end(call);
@@ -76,12 +77,12 @@ int send_to_supervisor(struct call *call, struct raft_json *request, uint32_t ti
     raft_paths_control(&call->paths, path, sizeof path);
     enum raft_error error = RAFT_NOT_FOUND;
     bool alive = call->view == NULL || call->view->supervised;
-    uint64_t before = call->shm != NULL ? raft_shm_seq(call->shm) : 0;
+    uint64_t seq_before = call->shm != NULL ? raft_shm_seq(call->shm) : 0;
     int code = alive ? EXIT_DONE : restart_supervisor(call);
     if (code == EXIT_DONE) {
         error = raft_control_request(path, request, timeout_ms, answer, message, sizeof message);
     }
-    if (code == EXIT_DONE && alive && was_not_taken(call, error, before)) {
+    if (code == EXIT_DONE && alive && was_not_received(call, error, seq_before)) {
         code = restart_supervisor(call);
         if (code == EXIT_DONE) {
             error =
@@ -101,7 +102,7 @@ int send_to_supervisor(struct call *call, struct raft_json *request, uint32_t ti
                         "starts another one)",
                         call->paths.name, message[0] != 0 ? message : raft_error_text(error));
     }
-    return judge_answer(call, *answer);
+    return check_answer(call, *answer);
 }
 
 struct raft_json *must_send_to_supervisor(struct call *call, struct raft_json *request,
@@ -185,7 +186,7 @@ int send_to_node(struct call *call, raft_id id, struct raft_json *request, uint3
         raft_control_request(path, request, timeout_ms, answer, message, sizeof message);
     raft_json_free(&request);
     if (error == RAFT_OK) {
-        return judge_answer(call, *answer);
+        return check_answer(call, *answer);
     }
     call_refresh(call);
     node = raft_view_find(call->view, id);
@@ -199,7 +200,7 @@ int send_to_node(struct call *call, raft_id id, struct raft_json *request, uint3
                     message[0] != 0 ? message : raft_error_text(error));
 }
 
-/* Copies what only some answers have. */
+/* Copies the optional fields of the answer. */
 static void add_details(struct raft_json *json, const struct raft_json *answer)
 {
     static const char *const numbers[] = {"parked", "thawed", "us", "removed", "ppm"};
@@ -277,18 +278,19 @@ static int restart_supervisor(struct call *call)
                         call->paths.name, message, call->paths.data);
     }
     if (call->shm != NULL) {
-        call_refresh(call); /* the new one's pid is in the table now */
+        call_refresh(call); /* reads the pid of the started supervisor */
     }
     return EXIT_DONE;
 }
 
-static int judge_answer(struct call *call, const struct raft_json *answer)
+/* Complains if the answer is an error. Returns the exit code. */
+static int check_answer(struct call *call, const struct raft_json *answer)
 {
     if (raft_json_bool(answer, "ok", false)) {
         return EXIT_DONE;
     }
     int64_t code = raft_json_integer(answer, "exit", EXIT_FALSE);
-    /* The other side may have put the verb in front as well. */
+    /* complain() prints the command's name, so it is removed from the start of the error. */
     const char *error = raft_json_string(answer, "error", "it failed, no reason given");
     size_t verb = strlen(call->command->name);
     if (strncmp(error, call->command->name, verb) == 0 && strncmp(error + verb, ": ", 2) == 0) {

@@ -9,7 +9,7 @@
 #include "status/explain.h"
 
 enum { SETTLE_MS = 1000, RECHECK_NS = 20000000 };
-enum { WAITS = -1 }; /* in place of an exit code */
+enum { KEEP_WAITING = -1 }; /* in place of an exit code */
 
 /* One run of waiting_run. */
 struct wait_run {
@@ -22,13 +22,13 @@ struct wait_run {
     bool hides_leader;             /* the messages of a program show no leader */
     raft_id dead;                  /* one that died unexpectedly; 0 = none */
     bool has_event;                /* is_awaited was true */
-    uint64_t judged;               /* when the condition was last tested, in ns */
+    uint64_t tested_at;            /* when the condition was last tested, in ns */
     uint32_t pids[RAFT_NODES_MAX]; /* by index in the view: alive at the last check */
 };
 
 static void follow_events(struct wait_run *run);
-static void note_deaths(struct wait_run *run);
-static int judge(struct wait_run *run);
+static void note_unsupervised_deaths(struct wait_run *run);
+static int decide(struct wait_run *run);
 static uint64_t sleep_ns(const struct wait_run *run);
 
 int waiting_run(struct call *call, struct waiting *waiting)
@@ -44,12 +44,12 @@ int waiting_run(struct call *call, struct waiting *waiting)
         follow_events(&run);
         call_refresh(call);
         exit_watcher_update(exit_watcher, call->view);
-        note_deaths(&run);
-        code = judge(&run);
-        if (code != WAITS) {
+        note_unsupervised_deaths(&run);
+        code = decide(&run);
+        if (code != KEEP_WAITING) {
             break;
         }
-        (void)raft_shm_bell_wait(call->shm, bell, sleep_ns(&run)); /* judge() reads the clock */
+        (void)raft_shm_bell_wait(call->shm, bell, sleep_ns(&run)); /* decide() reads the clock */
     }
     exit_watcher_stop(&exit_watcher);
     return code;
@@ -131,7 +131,7 @@ static void follow_events(struct wait_run *run)
 }
 
 /* Without a supervisor there is no event, and every death is unexpected. */
-static void note_deaths(struct wait_run *run)
+static void note_unsupervised_deaths(struct wait_run *run)
 {
     const struct raft_view *view = run->call->view;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -153,7 +153,7 @@ static int explain(struct wait_run *run, int code, const char *what)
     return code;
 }
 
-/* Have so many died, and stayed down, that the others are no majority? */
+/* Returns whether so many voters have died, and stayed down, that the others are no majority. */
 static bool lost_quorum(const struct wait_run *run)
 {
     const struct raft_view *view = run->call->view;
@@ -161,8 +161,8 @@ static bool lost_quorum(const struct wait_run *run)
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         bool votes = (node->member & RAFT_MEMBER_VOTER) != 0;
-        left -=
-            votes && node->process == RAFT_SHM_PROCESS_DOWN && (run->died >> node->slot & 1) != 0;
+        bool has_died = (run->died >> node->slot & 1) != 0;
+        left -= votes && has_died && node->process == RAFT_SHM_PROCESS_DOWN;
     }
     return left < view->quorum;
 }
@@ -178,26 +178,31 @@ static bool have_all_started(const struct raft_view *view)
     return true;
 }
 
-/* Returns the exit code, or WAITS. */
-static int judge(struct wait_run *run)
+/* Returns the exit code, or KEEP_WAITING. */
+static int decide(struct wait_run *run)
 {
     struct waiting *waiting = run->waiting;
     const struct raft_view *view = run->call->view;
     uint64_t now = raft_clock_ns();
-    run->judged = now;
+    run->tested_at = now;
     bool is_ready = (!waiting->quorum_matters || have_all_started(view)) &&
                     (waiting->is_awaited == NULL || run->has_event);
     bool holds = raft_condition_holds(waiting->condition, view) && is_ready;
     bool is_holding = raft_condition_is_holding(waiting->condition) && is_ready;
-    bool stable = raft_condition_is_only_stable(waiting->condition); /* It holds by itself. */
-    run->true_since = !is_holding ? 0 : run->true_since == 0 ? now : run->true_since;
+    bool stable =
+        raft_condition_is_only_stable(waiting->condition); /* It applies hold_ms itself. */
+    if (!is_holding) {
+        run->true_since = 0;
+    } else if (run->true_since == 0) {
+        run->true_since = now;
+    }
     if (holds && (stable || now - run->true_since >= waiting->hold_ms * 1000000)) {
         return EXIT_DONE;
     }
     if (waiting->or_fail != NULL && raft_condition_holds(waiting->or_fail, view)) {
         return explain(run, EXIT_FALSE, "the condition of --or-fail came true");
     }
-    /* The end of a watcher says nothing about its host. */
+    /* In a cluster that is only watched, the process that died is not the server itself. */
     if (run->dead != 0 && waiting->deaths_matter && raft_view_can(view, RAFT_CAN_CONTROL)) {
         char text[64];
         const struct raft_view_node *dead = raft_view_find(view, run->dead);
@@ -223,31 +228,32 @@ static int judge(struct wait_run *run)
         snprintf(text, sizeof text, "not true within %.1f s", (double)waiting->timeout_ms / 1000);
         return explain(run, EXIT_TIMEOUT, text);
     }
-    return WAITS;
+    return KEEP_WAITING;
 }
 
-static uint64_t least(uint64_t a, uint64_t b)
+static uint64_t min_of(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
 
-/* Until the first moment at which time alone can change the outcome. */
+/* Returns the time until the first moment at which time alone can change the outcome. */
 static uint64_t sleep_ns(const struct wait_run *run)
 {
     const struct raft_shm *shm = run->call->shm;
     uint64_t now = raft_clock_ns();
     uint64_t ns = run->end > now ? run->end - now : 0;
     raft_time deadline =
-        least(run->call->view->changes_at, raft_condition_deadline(run->waiting->condition));
+        min_of(run->call->view->changes_at, raft_condition_deadline(run->waiting->condition));
     if (run->waiting->or_fail != NULL) {
-        deadline = least(deadline, raft_condition_deadline(run->waiting->or_fail));
+        deadline = min_of(deadline, raft_condition_deadline(run->waiting->or_fail));
     }
     if (deadline != UINT64_MAX) {
-        ns = least(ns, raft_shm_real_until(shm, deadline));
+        ns = min_of(ns, raft_shm_real_until(shm, deadline));
     }
     uint64_t hold_end = run->true_since + run->waiting->hold_ms * 1000000;
-    if (run->true_since != 0 && hold_end > run->judged) { /* After it only `stable` is missing. */
-        ns = least(ns, hold_end > now ? hold_end - now : 0);
+    /* If the hold had ended at the last test, only `stable` is missing, which has a deadline. */
+    if (run->true_since != 0 && hold_end > run->tested_at) {
+        ns = min_of(ns, hold_end > now ? hold_end - now : 0);
     }
     return ns;
 }
