@@ -11,7 +11,7 @@
 
 enum {
     KEYS_AT_ONCE = 3,
-    REQUESTS_PER_TURN = 100 * KEYS_AT_ONCE, /* then the next keys are written */
+    REQUESTS_PER_KEY_SET = 100 * KEYS_AT_ONCE, /* then the next keys are written */
     LINES_BYTES = 3000,
     REFUSED_MAX = 1000, /* a key with so many requests keeps no more refused ones */
     STATES_MAX = 200000 /* of a search; the clients wait meanwhile */
@@ -32,12 +32,12 @@ const struct raft_view_rule chaos_wrong_answers = {
 
 /* Picks a random key that has a value. With is_due, picks a key that must be read again instead.
  * Returns NULL if no key fits. */
-static struct chaos_key *find_old(struct chaos_answers *answers, bool is_due)
+static struct chaos_key *pick_old_key(struct chaos_answers *answers, bool is_due)
 {
     struct chaos_key *found = NULL;
     uint64_t count = 0;
     for (struct chaos_key *key = answers->keys; key < answers->keys + CHAOS_KEYS; key++) {
-        if ((is_due ? key->due_after : key->value) != 0 &&
+        if ((is_due ? key->reread_after : key->value) != 0 &&
             raft_random_below(&answers->random, ++count) == 0) {
             found = key;
         }
@@ -47,10 +47,10 @@ static struct chaos_key *find_old(struct chaos_answers *answers, bool is_due)
 
 /* Picks one of the keys that are written at present. They advance as requests are recorded, so the
  * history of each key stays short. */
-static struct chaos_key *find_new(struct chaos_answers *answers)
+static struct chaos_key *pick_current_key(struct chaos_answers *answers)
 {
     uint64_t number = answers->first_key + raft_random_below(&answers->random, KEYS_AT_ONCE) +
-                      answers->recorded / REQUESTS_PER_TURN * KEYS_AT_ONCE;
+                      answers->recorded / REQUESTS_PER_KEY_SET * KEYS_AT_ONCE;
     struct chaos_key *key = &answers->keys[number % CHAOS_KEYS];
     if (key->number != number) {
         free(key->requests);
@@ -60,12 +60,13 @@ static struct chaos_key *find_new(struct chaos_answers *answers)
 }
 
 /* Would the next keys take the place of one that must still be read? */
-static bool is_next_due(const struct chaos_answers *answers)
+static bool would_evict_due_key(const struct chaos_answers *answers)
 {
-    uint64_t next = answers->first_key + (answers->recorded / REQUESTS_PER_TURN + 1) * KEYS_AT_ONCE;
+    uint64_t next =
+        answers->first_key + (answers->recorded / REQUESTS_PER_KEY_SET + 1) * KEYS_AT_ONCE;
     bool is_due = false;
     for (uint32_t i = 0; i < KEYS_AT_ONCE; i++) {
-        is_due |= answers->keys[(next + i) % CHAOS_KEYS].due_after != 0;
+        is_due |= answers->keys[(next + i) % CHAOS_KEYS].reread_after != 0;
     }
     return is_due;
 }
@@ -74,22 +75,22 @@ struct raft_history_operation chaos_answers_begin(struct chaos_answers *answers,
                                                   raft_id node, uint64_t ms)
 {
     struct raft_history_operation facts = {.call = ++answers->moment, .done = RAFT_HISTORY_NEVER};
-    /* Of ten requests one reads any written key, and five read a key that is due, if there is one.
-     * Of ten others two are cas, four put and four get. */
-    uint64_t old = raft_random_below(&answers->random, 10);
-    uint64_t dice = raft_random_below(&answers->random, 10);
-    struct chaos_key *key = old < 6 ? find_old(answers, old > 0) : NULL;
+    /* key_dice 0 reads any key with a value, 1 to 5 a key that must be read again. All other
+     * requests go to a current key: of ten, two are cas, four put and four get. */
+    uint64_t key_dice = raft_random_below(&answers->random, 10);
+    uint64_t action_dice = raft_random_below(&answers->random, 10);
+    struct chaos_key *key = key_dice < 6 ? pick_old_key(answers, key_dice > 0) : NULL;
     if (key == NULL) {
-        key = find_new(answers);
-        bool may_swap =
+        key = pick_current_key(answers);
+        bool may_cas =
             key->value != 0 && !answers->lacks_cas &&
             (answers->succeeded[RAFT_HISTORY_CAS] > 0 || answers->cas_failed < CHAOS_CAS_MAX);
-        facts.action = dice < 2 && may_swap ? RAFT_HISTORY_CAS
-                       : dice < 6           ? RAFT_HISTORY_PUT
-                                            : RAFT_HISTORY_GET;
+        facts.action = action_dice < 2 && may_cas ? RAFT_HISTORY_CAS
+                       : action_dice < 6          ? RAFT_HISTORY_PUT
+                                                  : RAFT_HISTORY_GET;
     }
     facts.object = key->number;
-    facts.argument = facts.action != RAFT_HISTORY_GET ? facts.call : 0;
+    facts.argument = facts.action != RAFT_HISTORY_GET ? facts.call : 0; /* a unique value */
     facts.expected = facts.action == RAFT_HISTORY_CAS ? key->value : 0;
     answers->open[client] = (struct chaos_request){.facts = facts, .node = node, .begin_ms = ms};
     return facts;
@@ -129,14 +130,15 @@ static void note_success(struct chaos_answers *answers, struct chaos_key *key,
 {
     uint64_t value = facts->argument != 0 ? facts->argument : facts->result;
     key->value = value != 0 ? value : key->value;
-    if (facts->action == RAFT_HISTORY_GET && key->due_after != 0 && facts->call > key->due_after) {
-        key->due_after = 0;
+    if (facts->action == RAFT_HISTORY_GET && key->reread_after != 0 &&
+        facts->call > key->reread_after) {
+        key->reread_after = 0;
         answers->has_kept |= key->sealed != 0 && facts->result == key->sealed;
     }
     if (facts->action == RAFT_HISTORY_PUT && answers->write_after != 0 &&
         facts->call > answers->write_after) {
         answers->write_after = 0;
-        key->due_after = facts->done;
+        key->reread_after = facts->done;
     }
 }
 
@@ -150,7 +152,7 @@ bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
     bool is_done = chaos_answers_read(&request, answer);
     request.facts.done = is_done ? ++answers->moment : RAFT_HISTORY_NEVER;
     answers->succeeded[request.facts.action] += is_done;
-    /* A node that only does not lead has not tried the request. */
+    /* A refusal such as "not leader" is no failed cas: the node has not tried it. */
     answers->cas_failed +=
         request.facts.action == RAFT_HISTORY_CAS && !is_done &&
         (answer->outcome == RAFT_CLIENT_OK || answer->outcome == RAFT_CLIENT_UNKNOWN);
@@ -158,7 +160,7 @@ bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
         request.facts.call > answers->cas_after) {
         answers->cas_after = 0;
     }
-    if (key->number != request.facts.object) {
+    if (key->number != request.facts.object) { /* A newer key has replaced it. */
         return is_done;
     }
     if (is_done) {
@@ -170,14 +172,14 @@ bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
                                            sizeof request);
         key->requests[key->count++] = request;
     }
-    answers->recorded += !request.is_refused && !is_next_due(answers);
+    answers->recorded += !request.is_refused && !would_evict_due_key(answers);
     key->is_changed = true;
     return is_done;
 }
 
 void chaos_answers_seal(struct chaos_answers *answers)
 {
-    answers->recorded += REQUESTS_PER_TURN - answers->recorded % REQUESTS_PER_TURN;
+    answers->recorded += REQUESTS_PER_KEY_SET - answers->recorded % REQUESTS_PER_KEY_SET;
     for (struct chaos_key *key = answers->keys; key < answers->keys + CHAOS_KEYS; key++) {
         key->sealed = key->value;
     }
@@ -189,8 +191,8 @@ void chaos_answers_demand(struct chaos_answers *answers)
     answers->write_after = ++answers->moment;
     answers->cas_after = answers->succeeded[RAFT_HISTORY_CAS] > 0 ? answers->moment : 0;
     for (struct chaos_key *key = answers->keys; key < answers->keys + CHAOS_KEYS; key++) {
-        key->due_after = key->value != 0 ? answers->moment : 0;
-        key->said[0] = 0;
+        key->reread_after = key->value != 0 ? answers->moment : 0;
+        key->read_error[0] = 0;
     }
 }
 
@@ -199,7 +201,7 @@ uint32_t chaos_answers_missing(const struct chaos_answers *answers)
     uint32_t count = answers->write_after != 0 ? 2 : 0; /* the write, and a read of its key */
     count += answers->cas_after != 0;
     for (uint32_t i = 0; i < CHAOS_KEYS; i++) {
-        count += answers->keys[i].due_after != 0;
+        count += answers->keys[i].reread_after != 0;
     }
     return count;
 }
@@ -223,11 +225,12 @@ static void add_request(const struct chaos_request *request, struct raft_json *l
     append(lines, LINES_BYTES, " at n%u: %s", request->node, request->result);
 }
 
-/* Lists the requests in conflict, and the writes of the values that these have found. A list that
- * is cut lacks these writes, because they may be among the requests that it only counts. */
-static struct raft_json *describe(const struct chaos_key *key, struct raft_history *history,
-                                  const struct raft_history_report *report, char *text,
-                                  size_t bytes, uint64_t *end_ms)
+/* Lists the requests in conflict, and the writes whose values they have seen. If the conflict is
+ * too long to list, these writes are left out: they may be among the unlisted requests. */
+static struct raft_json *describe_conflict(const struct chaos_key *key,
+                                           struct raft_history *history,
+                                           const struct raft_history_report *report, char *text,
+                                           size_t bytes, uint64_t *end_ms)
 {
     struct raft_json *json = raft_json_object();
     char lines[LINES_BYTES] = "";
@@ -278,7 +281,7 @@ struct raft_json *chaos_answers_judge(struct chaos_answers *answers, char *text,
         if (report.verdict == RAFT_HISTORY_UNDECIDED) {
             answers->undecided = raft_history_cause(&report);
         } else if (report.verdict == RAFT_HISTORY_ILLEGAL) {
-            wrong = describe(key, history, &report, text, bytes, &answers->wrong_ms);
+            wrong = describe_conflict(key, history, &report, text, bytes, &answers->wrong_ms);
         }
         raft_history_destroy(&history);
     }

@@ -7,6 +7,9 @@
  * some hundred requests new keys are used, so that a search over one key stays short. Old keys are
  * still read.
  *
+ * A "moment" is a logical time: a counter of calls and answers. To see that the cluster works after
+ * a fault, the caller "demands" some answers and waits until none of them is missing.
+ *
  * No clock, no I/O, one thread: the caller sends the requests.
  */
 #ifndef RAFTCTL_CHAOS_ANSWERS_H
@@ -25,7 +28,7 @@ enum {
     CHAOS_CLIENTS = 3,
     CHAOS_SAID_BYTES = 200,
     CHAOS_KEYS = 192,  /* the newest ones are remembered */
-    CHAOS_CAS_MAX = 10 /* failed cas; then no more are sent, unless one has succeeded */
+    CHAOS_CAS_MAX = 10 /* after so many failures and no success, no more cas is sent */
 };
 
 struct chaos_request {
@@ -39,22 +42,22 @@ struct chaos_request {
 
 struct chaos_key {
     uint64_t number;
-    uint64_t value;     /* the last one that a client saw; 0 = none */
-    uint64_t sealed;    /* its value at the last chaos_answers_seal() */
-    uint64_t due_after; /* moment after which it must be read again; 0 = it need not */
-    bool is_changed;    /* since it was judged */
+    uint64_t value;        /* the last one that a client saw; 0 = none */
+    uint64_t sealed;       /* its value at the last chaos_answers_seal() */
+    uint64_t reread_after; /* moment after which it must be read again; 0 = it need not */
+    bool is_changed;       /* since the last chaos_answers_judge() */
     uint32_t count;
     size_t capacity;
-    struct chaos_request *requests; /* in the order of their ends */
-    char said[CHAOS_SAID_BYTES];    /* why its last read has failed; the caller writes it */
+    struct chaos_request *requests;    /* in the order of their ends */
+    char read_error[CHAOS_SAID_BYTES]; /* why its last read has failed; the caller writes it */
 };
 
-/* It begins as zeros, with first_key, random and the two flags set. */
+/* The caller zeroes it, and sets the first four fields. */
 struct chaos_answers {
     uint64_t first_key; /* no key from here on may exist */
     struct raft_random random;
     bool lacks_cas;
-    bool has_stale_reads;  /* they may return old values, and are not judged */
+    bool has_stale_reads;  /* reads may return old values, and are not checked */
     uint64_t moment;       /* counts calls and answers */
     uint64_t recorded;     /* requests that may have run; it chooses the keys to write */
     uint64_t write_after;  /* moment after which a put must succeed; 0 = none must */
@@ -63,8 +66,8 @@ struct chaos_answers {
     const char *undecided; /* why the last search that gave up did so; NULL = none has */
     uint64_t succeeded[RAFT_HISTORY_CAS + 1];
     uint64_t cas_failed;
-    uint64_t wrong_ms; /* when the last answer of the last proof came */
-    struct chaos_request open[CHAOS_CLIENTS];
+    uint64_t wrong_ms;                        /* when the last of the reported wrong answers came */
+    struct chaos_request open[CHAOS_CLIENTS]; /* the pending request of each client */
     struct chaos_key keys[CHAOS_KEYS];
 };
 
@@ -75,7 +78,7 @@ struct raft_history_operation chaos_answers_begin(struct chaos_answers *answers,
 bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
                        const struct raft_client_answer *answer, uint64_t ms);
 
-/* Puts the outcome into a request that is not recorded. Returns the same. */
+/* Puts the outcome into the request, but does not record it. Returns whether it was executed. */
 bool chaos_answers_read(struct chaos_request *request, const struct raft_client_answer *answer);
 
 /* Ends the writes to all keys so far. A program may answer the read of a lost key with any error,
@@ -86,8 +89,8 @@ void chaos_answers_demand(struct chaos_answers *answers);
 /* Returns how many of the demanded answers are missing. */
 uint32_t chaos_answers_missing(const struct chaos_answers *answers);
 
-/* Returns NULL, or the key and the requests whose answers no order explains. Then text says the
- * same in several lines. */
+/* Returns NULL unless the answers for a key are not linearizable. Then it returns this key and the
+ * requests in conflict, and text says the same in several lines. */
 struct raft_json *chaos_answers_judge(struct chaos_answers *answers, char *text, size_t bytes);
 
 void chaos_answers_finish(struct chaos_answers *answers);

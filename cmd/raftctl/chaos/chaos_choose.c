@@ -16,7 +16,7 @@ void chaos_choose(struct chaos *chaos)
     const struct call *call = chaos->call;
     const char *given = options_text(&call->options, "faults", NULL);
     char message[512];
-    if (raft_view_can(call->view, RAFT_CAN_DIGEST)) {
+    if (raft_view_can(call->view, RAFT_CAN_DIGEST)) { /* raftctl's own nodes: all faults apply */
         return;
     }
     must(call_spec(call, &spec));
@@ -28,20 +28,20 @@ void chaos_choose(struct chaos *chaos)
         fatal(call, EXIT_FALSE, "%s", message);
     }
     /* A correct server may rely on TCP against these two: etcd runs a repeated put twice. */
-    uint64_t unfit = given == NULL ? CHAOS_BIT(DUPLICATE) | CHAOS_BIT(CORRUPT) : 0;
+    uint64_t excluded = given == NULL ? CHAOS_BIT(DUPLICATE) | CHAOS_BIT(CORRUPT) : 0;
     chaos->plan.is_stream = !raft_view_can(call->view, RAFT_CAN_LOSE);
-    unfit |= chaos->plan.is_stream ? CHAOS_LINKS & ~CHAOS_BIT(REORDER) : 0;
-    if (given != NULL && strstr(given, "all") == NULL && (chaos->faults & unfit) != 0) {
+    excluded |= chaos->plan.is_stream ? CHAOS_LINKS & ~CHAOS_BIT(REORDER) : 0;
+    if (given != NULL && strstr(given, "all") == NULL && (chaos->faults & excluded) != 0) {
         fatal(call, EXIT_USAGE, "--faults: TCP has no loss, duplicate and corrupt");
     }
-    chaos->faults &= ~unfit;
-    const uint64_t of_links = CHAOS_BIT(PARTITION) | CHAOS_LINKS;
-    if ((chaos->faults & of_links) != 0 && !raft_sockets_test(message, sizeof message)) {
+    chaos->faults &= ~excluded;
+    const uint64_t network_faults = CHAOS_BIT(PARTITION) | CHAOS_LINKS;
+    if ((chaos->faults & network_faults) != 0 && !raft_sockets_test(message, sizeof message)) {
         if (given != NULL) {
             fatal(call, EXIT_REFUSED, "%s (--faults crash,pause needs no links)", message);
         }
         say(call, "only crash and pause are tried: %s", message);
-        chaos->faults &= ~of_links;
+        chaos->faults &= ~network_faults;
         chaos->lacks_links = true;
     }
 }
@@ -56,7 +56,7 @@ static bool names_file(const struct raft_recipe_words *words, const char *text, 
 }
 
 /* Is it a file that the recipe has made, or one that a probe reads? */
-static bool is_of_recipe(const struct raft_recipe_words *words, const char *path)
+static bool is_recipe_file(const struct raft_recipe_words *words, const char *path)
 {
     const struct raft_recipe *recipe = words->node != NULL ? words->recipe : NULL;
     bool is_found = false;
@@ -82,7 +82,7 @@ static bool has_file(const struct chaos *chaos, raft_id id)
     for (FTSENT *entry = NULL; walk != NULL && !is_found && (entry = fts_read(walk)) != NULL;) {
         is_found = entry->fts_info == FTS_F && entry->fts_statp->st_size > 0 &&
                    strncmp(entry->fts_name, ".raftctl", strlen(".raftctl")) != 0 &&
-                   !is_of_recipe(&words, entry->fts_path);
+                   !is_recipe_file(&words, entry->fts_path);
     }
     if (walk != NULL) {
         fts_close(walk);
@@ -90,7 +90,8 @@ static bool has_file(const struct chaos *chaos, raft_id id)
     return is_found;
 }
 
-/* Raft does not survive a crash without a disk, so only --faults asks for that. */
+/* Raft does not survive a crash without a disk. So crashes are left out until a node has written a
+ * file, unless --faults is given. */
 uint64_t chaos_choose_faults(struct chaos *chaos)
 {
     for (uint32_t i = 0; i < chaos->before.nodes.count && chaos->lacks_files; i++) {

@@ -7,13 +7,13 @@
 
 #include "chaos/chaos_report.h"
 
-/* Reads the recipe of the open cluster, and narrows chaos->faults. Ends the program if --faults
- * names one that cannot be made. */
+/* Reads the recipe of the open cluster (spec/recipe.h), and removes from chaos->faults those that
+ * do not apply. Ends the program if --faults names a fault that cannot be made. */
 void chaos_choose(struct chaos *chaos);
 
 /* Returns the mask of the faults that may be drawn now. */
 uint64_t chaos_choose_faults(struct chaos *chaos);
 
-bool chaos_has_data(const struct raft_recipe *recipe); /* put and get */
+bool chaos_has_data(const struct raft_recipe *recipe); /* whether it has put and get */
 
 #endif

@@ -87,8 +87,8 @@ static void run_request(struct chaos_worker *worker)
         pthread_mutex_unlock(&clients->lock);
         return;
     }
-    uint32_t place = choose_node(worker);
-    const struct raft_client_target target = {.only = clients->nodes.ids[place],
+    uint32_t node_index = choose_node(worker);
+    const struct raft_client_target target = {.only = clients->nodes.ids[node_index],
                                               .timeout_ms = clients->answer_ms};
     const struct raft_history_operation request = chaos_answers_begin(
         &clients->answers, number, target.only, raft_clock_ms() - clients->begin_ms);
@@ -99,14 +99,15 @@ static void run_request(struct chaos_worker *worker)
     bool is_done =
         chaos_answers_end(&clients->answers, number, &answer, raft_clock_ms() - clients->begin_ms);
     if (is_healed && request.action != RAFT_HISTORY_CAS) {
-        chaos_clients_describe(clients->last[place][request.action == RAFT_HISTORY_GET], is_done,
-                               &answer);
-        atomic_store(&clients->has_last, true);
+        chaos_clients_describe(
+            clients->last_outcome[node_index][request.action == RAFT_HISTORY_GET], is_done,
+            &answer);
+        atomic_store(&clients->has_healed_outcome, true);
     }
     bool is_first_cas =
         request.action == RAFT_HISTORY_CAS && clients->answers.succeeded[RAFT_HISTORY_CAS] == 0;
-    if (is_done || (answer.status == RAFT_REPLY_UNKNOWN && answer.said[0] != 0 &&
-                    (is_healed || is_first_cas))) {
+    bool is_unclear = answer.status == RAFT_REPLY_UNKNOWN && answer.said[0] != 0;
+    if (is_done || (is_unclear && (is_healed || is_first_cas))) {
         (void)snprintf(clients->unclear[request.action], CHAOS_SAID_BYTES, "%s",
                        is_done ? "" : answer.said);
     }
@@ -114,10 +115,12 @@ static void run_request(struct chaos_worker *worker)
     struct chaos_key *key = &clients->answers.keys[request.object % CHAOS_KEYS];
     if (!is_done && request.action == RAFT_HISTORY_GET && key->number == request.object &&
         target.only == (clients->leader != 0 ? clients->leader : worker->node)) {
-        chaos_clients_describe(key->said, false, &answer);
+        chaos_clients_describe(key->read_error, false, &answer);
     }
-    if (is_done ? request.argument != 0 : target.only == worker->node) {
-        worker->node = is_done ? target.only : 0;
+    if (is_done && request.argument != 0) {
+        worker->node = target.only;
+    } else if (!is_done && target.only == worker->node) {
+        worker->node = 0;
     }
     pthread_mutex_unlock(&clients->lock);
 }
@@ -128,12 +131,12 @@ static void *run_worker(void *context)
     while (!atomic_load(&worker->clients->is_over)) {
         run_request(worker);
         /* Sets the rate; a signal may shorten it. */
-        (void)poll(NULL, 0, worker->clients->is_costly ? COSTLY_PAUSE_MS : PAUSE_MS);
+        (void)poll(NULL, 0, worker->clients->runs_programs ? COSTLY_PAUSE_MS : PAUSE_MS);
     }
     return NULL;
 }
 
-/* Not from the seed: an earlier run with the same seed has left its keys. */
+/* Does not use the seed: the keys of an earlier run with the same seed may still exist. */
 uint64_t chaos_clients_draw_key(void)
 {
     return FIRST_KEY_MIN + raft_random_system() % FIRST_KEYS;
@@ -142,24 +145,24 @@ uint64_t chaos_clients_draw_key(void)
 int chaos_clients_start(struct call *call, const struct raft_target *nodes,
                         const struct raft_recipe *recipe, struct chaos_clients **clients)
 {
-    struct chaos_clients *made = raft_calloc(1, sizeof *made);
-    *clients = made;
-    made->begin_ms = raft_clock_ms();
-    made->nodes = *nodes;
-    made->answer_ms = ANSWER_MS;
+    struct chaos_clients *created = raft_calloc(1, sizeof *created);
+    *clients = created;
+    created->begin_ms = raft_clock_ms();
+    created->nodes = *nodes;
+    created->answer_ms = ANSWER_MS;
     if (recipe != NULL) {
-        made->is_costly = recipe->put.source == RAFT_RECIPE_COMMAND;
-        made->answers.lacks_cas = recipe->cas.source == RAFT_RECIPE_NONE;
-        made->answers.has_stale_reads = !recipe->is_linearizable;
+        created->runs_programs = recipe->put.source == RAFT_RECIPE_COMMAND;
+        created->answers.lacks_cas = recipe->cas.source == RAFT_RECIPE_NONE;
+        created->answers.has_stale_reads = !recipe->is_linearizable;
     }
-    made->answers.first_key = chaos_clients_draw_key();
-    raft_random_seed(&made->answers.random, raft_random_system());
-    int failed = pthread_mutex_init(&made->lock, NULL);
+    created->answers.first_key = chaos_clients_draw_key();
+    raft_random_seed(&created->answers.random, raft_random_system());
+    int failed = pthread_mutex_init(&created->lock, NULL);
     ASSERT(failed == 0);
     for (uint32_t i = 0; i < CHAOS_CLIENTS; i++) {
-        struct chaos_worker *worker = &made->workers[i];
+        struct chaos_worker *worker = &created->workers[i];
         struct client_id id;
-        worker->clients = made;
+        worker->clients = created;
         client_id_make(&id);
         int code = ask_open_client(call, &id, &worker->client);
         if (code != EXIT_DONE) {
@@ -167,7 +170,7 @@ int chaos_clients_start(struct call *call, const struct raft_target *nodes,
         }
         failed = pthread_create(&worker->thread, NULL, run_worker, worker);
         ASSERT(failed == 0);
-        made->count++;
+        created->count++;
     }
     return EXIT_DONE;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Threads that send the requests of chaos_answers.h to a running cluster. Each request goes to one
- * node, once, so that each answer has a node.
+ * node, once, so that it is known which node gave each answer.
  */
 #ifndef RAFTCTL_CHAOS_CLIENTS_H
 #define RAFTCTL_CHAOS_CLIENTS_H
@@ -25,23 +25,23 @@ struct chaos_clients {
     struct raft_target nodes;
     uint32_t count; /* of threads */
     atomic_bool is_over;
-    atomic_bool has_last; /* a request to the healed cluster has ended */
-    bool is_costly;       /* each request starts a program, so the clients rest longer */
+    atomic_bool has_healed_outcome; /* a request to the healed cluster has ended */
+    bool runs_programs;             /* each request starts a program, so the clients rest longer */
     uint64_t begin_ms;
     pthread_mutex_t lock; /* guards the rest; the caller updates the next four */
     raft_id leader;       /* 0 = none is known */
-    uint32_t answer_ms;   /* how long they wait for an answer */
-    bool is_healed;       /* they stay with a node that answers, and fill `last` */
-    bool asks_leader; /* they ask no other node; the caller aborts requests that are elsewhere */
-    char last[RAFT_NODES_MAX][2][CHAOS_SAID_BYTES]; /* as nodes: the outcome of a put, of a get */
+    uint32_t answer_ms;   /* how long a client waits for an answer */
+    bool is_healed;       /* the clients stay with a node that answers, and fill last_outcome */
+    bool asks_leader;     /* the clients ask only the leader; the caller aborts other requests */
+    /* By index in `nodes`: the outcome of the last put [0] and of the last get [1]. */
+    char last_outcome[RAFT_NODES_MAX][2][CHAOS_SAID_BYTES];
     /* For each action, the last answer that was neither a success nor a refusal. A success clears
-     * it. Those during the faults count only for a cas that has never succeeded. */
+     * it. Before the cluster is healed, it is set only for cas, and only until a cas succeeds. */
     char unclear[RAFT_HISTORY_CAS + 1][CHAOS_SAID_BYTES];
     struct chaos_answers answers;
 };
 
-/* Starts them for these nodes of the open cluster. recipe NULL = it has none. Returns an exit code.
- */
+/* Starts the threads for these nodes. recipe is NULL if there is none. Returns an exit code. */
 int chaos_clients_start(struct call *call, const struct raft_target *nodes,
                         const struct raft_recipe *recipe, struct chaos_clients **clients);
 

@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * A set of nodes is a mask here: bit i is chaos->before.nodes.ids[i]. "Clients" are the threads of
+ * chaos_clients.h; only a user's program, or a server with put and get, has them.
+ */
 #include "chaos/chaos_healed.h"
 
 #include <inttypes.h>
@@ -8,9 +12,14 @@
 #include "chaos/chaos_watch.h"
 #include "status/explain.h"
 
-/* Limits of chaos_try_leaders(): attempts in all and for one node, the election timeouts after
- * which no attempt begins, and how long a step may stand still (the sum of the last two). */
-enum { ROUNDS = 4, TRIES = 2, ROUNDS_TIMEOUTS = 30, STEP_TIMEOUTS = 6, STEP_MS = 2000 };
+/* Limits of chaos_try_leaders(). A name with _TIMEOUTS counts election timeouts. */
+enum {
+    ROUNDS = 4,           /* attempts in all */
+    TRIES = 2,            /* attempts for one node */
+    ROUNDS_TIMEOUTS = 30, /* after this time no attempt begins */
+    STEP_TIMEOUTS = 6,    /* how long a step may make no progress */
+    STEP_MS = 2000        /* added to both times */
+};
 
 enum { TEXT_BYTES = 512, FLOOD_PER_S = 1000 };
 
@@ -37,7 +46,7 @@ static int explain_no_progress(struct chaos *chaos)
     const struct call *call = chaos->call;
     complain(call, EXIT_NOT_LIVE,
              "the healed cluster does not work%s: clients have waited %g s for a put or a get",
-             chaos_patience_ms(chaos) < CHAOS_STILL_MS ? ", or needs a longer --timeout" : "",
+             chaos_patience_ms(chaos) < CHAOS_PATIENCE_MS ? ", or needs a longer --timeout" : "",
              (double)chaos_patience_ms(chaos) / 1000);
     const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
     bool has_answer = false;
@@ -66,7 +75,7 @@ static int explain_no_progress(struct chaos *chaos)
 }
 
 /* Returns the bit of the leader, as in before.nodes; 0 if no node leads. */
-static uint64_t find_leader(const struct chaos *chaos)
+static uint64_t leader_bit(const struct chaos *chaos)
 {
     uint64_t bit = 0;
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
@@ -75,30 +84,30 @@ static uint64_t find_leader(const struct chaos *chaos)
     return bit;
 }
 
-static bool goes_on(const struct chaos *chaos, int code)
+static bool can_continue(const struct chaos *chaos, int code)
 {
     return code == EXIT_DONE && chaos->child.signal == 0;
 }
 
 /* Demands a write and a read of each key, and waits for them. Returns EXIT_NOT_LIVE, without a
- * message, if the clients get no further for still_ms. */
-static int read_keys(struct chaos *chaos, uint64_t still_ms)
+ * message, if the clients get no further for stall_ms. */
+static int read_keys(struct chaos *chaos, uint64_t stall_ms)
 {
     pthread_mutex_lock(&chaos->clients->lock);
     chaos_answers_demand(&chaos->clients->answers);
     uint32_t fewest = chaos_answers_missing(&chaos->clients->answers);
     pthread_mutex_unlock(&chaos->clients->lock);
-    uint64_t moved_ms = chaos_now_ms(chaos);
+    uint64_t progress_ms = chaos_now_ms(chaos);
     uint64_t reader = UINT64_MAX; /* the node that has led at each step forward */
     int code = EXIT_DONE;
-    while (goes_on(chaos, code) && fewest > 0) {
+    while (can_continue(chaos, code) && fewest > 0) {
         code = chaos_watch(chaos);
         if (chaos->missing < fewest) {
             fewest = chaos->missing;
-            moved_ms = chaos_now_ms(chaos);
-            reader &= find_leader(chaos);
-        } else if (code == EXIT_DONE && atomic_load(&chaos->clients->has_last) &&
-                   chaos_now_ms(chaos) - moved_ms > still_ms) {
+            progress_ms = chaos_now_ms(chaos);
+            reader &= leader_bit(chaos);
+        } else if (code == EXIT_DONE && atomic_load(&chaos->clients->has_healed_outcome) &&
+                   chaos_now_ms(chaos) - progress_ms > stall_ms) {
             code = EXIT_NOT_LIVE;
         }
     }
@@ -116,7 +125,8 @@ static bool has_several_leaders(const struct chaos *chaos)
     return chaos->recipe != NULL && leaders > 1;
 }
 
-/* A log shows a former leader as a leader for ever if the recipe misses the line of its end. */
+/* Returns whether the recipe reads the roles from a log file. A former leader then stays a leader
+ * for ever if the recipe misses the line in which it steps down. */
 static bool has_roles_from_log(const struct raft_recipe *recipe)
 {
     for (uint32_t i = 0; i < recipe->probes_count; i++) {
@@ -142,7 +152,7 @@ static int await_stable(struct chaos *chaos)
     uint64_t end_ms = chaos_now_ms(chaos) + chaos_patience_ms(chaos) + hold_ms;
     bool works = chaos_command(chaos->call, &chaos->child, wait) == EXIT_DONE;
     int code = chaos_watch(chaos);
-    while (works && goes_on(chaos, code) && has_several_leaders(chaos) &&
+    while (works && can_continue(chaos, code) && has_several_leaders(chaos) &&
            chaos_now_ms(chaos) < end_ms) { /* A former leader may learn of its successor late. */
         code = chaos_watch(chaos);
     }
@@ -181,26 +191,26 @@ int chaos_demand_work(struct chaos *chaos)
     return code == EXIT_NOT_LIVE ? explain_no_progress(chaos) : code;
 }
 
-/* Waits for a leader that is not among `held`; with `writes` also for a new write. Returns
- * EXIT_NOT_LIVE, without a message, after still_ms. */
-static int await_leader(struct chaos *chaos, uint64_t held, bool writes, uint64_t still_ms)
+/* Waits for a leader that is not among `absent`; with needs_write also for a new write. Returns
+ * EXIT_NOT_LIVE, without a message, after stall_ms. */
+static int await_leader(struct chaos *chaos, uint64_t absent, bool needs_write, uint64_t stall_ms)
 {
-    uint64_t end_ms = chaos_now_ms(chaos) + still_ms;
+    uint64_t end_ms = chaos_now_ms(chaos) + stall_ms;
     int code = EXIT_DONE;
     bool is_done = false;
     chaos_tell_clients(chaos, chaos_answers_demand);
-    while (goes_on(chaos, code) && !is_done) {
+    while (can_continue(chaos, code) && !is_done) {
         code = chaos_now_ms(chaos) < end_ms ? chaos_watch(chaos) : EXIT_NOT_LIVE;
         pthread_mutex_lock(&chaos->clients->lock);
-        is_done = (find_leader(chaos) & ~held) != 0 &&
-                  (!writes || chaos->clients->answers.write_after == 0);
+        is_done = (leader_bit(chaos) & ~absent) != 0 &&
+                  (!needs_write || chaos->clients->answers.write_after == 0);
         pthread_mutex_unlock(&chaos->clients->lock);
     }
     return code;
 }
 
 /* Takes the nodes out of the cluster by an allowed fault. `undo` gets the command that ends it. */
-static int hold_nodes(struct chaos *chaos, uint64_t nodes, char *undo)
+static int take_out_nodes(struct chaos *chaos, uint64_t nodes, char *undo)
 {
     char names[TEXT_BYTES - 32] = "";
     char text[TEXT_BYTES];
@@ -222,8 +232,8 @@ static int hold_nodes(struct chaos *chaos, uint64_t nodes, char *undo)
     return chaos_make(chaos, kind, text);
 }
 
-/* Adds nodes that are not among `others`, until no more can be out without the loss of the quorum.
- */
+/* Extends `nodes` (none or one) to the largest set that can be absent without loss of the quorum.
+ * Adds no node of `others`. */
 static uint64_t fill_minority(const struct chaos *chaos, uint64_t nodes, uint64_t others)
 {
     uint32_t count = chaos->before.nodes.count;
@@ -237,24 +247,25 @@ static uint64_t fill_minority(const struct chaos *chaos, uint64_t nodes, uint64_
     return nodes;
 }
 
-/* One minority misses a write. Then it returns, and another one with the leader is taken out. Of
- * an odd number of nodes, only the wanted one is left with the newest log, so only it can win
- * (Raft paper 5.4.1). `undo` gets the command that ends the present fault. */
-static int hand_over(struct chaos *chaos, uint64_t wanted, uint64_t still_ms, char *undo)
+/* Tries to make `wanted` the leader. First a minority is taken out and misses a write. Then it
+ * returns, and another minority with the leader is taken out. With an odd number of nodes, only
+ * `wanted` is left with the newest log, so only it can win (Raft paper 5.4.1). `undo` gets the
+ * command that ends the present fault. */
+static int force_leader(struct chaos *chaos, uint64_t wanted, uint64_t stall_ms, char *undo)
 {
     char undo_behind[TEXT_BYTES];
-    uint64_t leader = find_leader(chaos);
+    uint64_t leader = leader_bit(chaos);
     uint64_t behind = fill_minority(chaos, 0, leader | wanted);
-    uint64_t held = fill_minority(chaos, leader, behind | wanted);
-    int code = hold_nodes(chaos, behind, undo);
-    code = goes_on(chaos, code) ? await_leader(chaos, behind, true, still_ms) : code;
-    if (!goes_on(chaos, code)) {
+    uint64_t absent = fill_minority(chaos, leader, behind | wanted);
+    int code = take_out_nodes(chaos, behind, undo);
+    code = can_continue(chaos, code) ? await_leader(chaos, behind, true, stall_ms) : code;
+    if (!can_continue(chaos, code)) {
         return code;
     }
     (void)snprintf(undo_behind, sizeof undo_behind, "%s", undo);
-    code = hold_nodes(chaos, held, undo);
+    code = take_out_nodes(chaos, absent, undo);
     code = code == EXIT_DONE ? chaos_act(chaos, undo_behind) : code;
-    return goes_on(chaos, code) ? await_leader(chaos, held, false, still_ms) : code;
+    return can_continue(chaos, code) ? await_leader(chaos, absent, false, stall_ms) : code;
 }
 
 /* Returns the position of the oldest process that is still to be tried, or the count of nodes. */
@@ -276,33 +287,34 @@ static uint32_t find_oldest(const struct chaos *chaos, const uint8_t *tries)
 
 int chaos_try_leaders(struct chaos *chaos)
 {
-    const uint64_t fit = CHAOS_BIT(PARTITION) | CHAOS_BIT(PAUSE) | CHAOS_BIT(CRASH);
-    uint64_t still_ms = STEP_MS + STEP_TIMEOUTS * chaos_timeout_ms(chaos);
+    const uint64_t usable_faults = CHAOS_BIT(PARTITION) | CHAOS_BIT(PAUSE) | CHAOS_BIT(CRASH);
+    uint64_t stall_ms = STEP_MS + STEP_TIMEOUTS * chaos_timeout_ms(chaos);
     uint64_t end_ms = chaos_now_ms(chaos) + STEP_MS + ROUNDS_TIMEOUTS * chaos_timeout_ms(chaos);
     uint8_t tries[RAFT_NODES_MAX] = {0};
     int code = EXIT_DONE;
     if (chaos->clients == NULL || chaos->recipe != NULL || chaos->call->view->leader == 0 ||
         chaos->before.nodes.count <= chaos->call->view->quorum ||
-        (chaos_choose_faults(chaos) & fit) == 0) {
+        (chaos_choose_faults(chaos) & usable_faults) == 0) {
         return EXIT_DONE;
     }
     chaos->asks_leader = true;
-    for (uint32_t i = 0; i < ROUNDS && goes_on(chaos, code) && chaos_now_ms(chaos) < end_ms; i++) {
+    for (uint32_t i = 0; i < ROUNDS && can_continue(chaos, code) && chaos_now_ms(chaos) < end_ms;
+         i++) {
         char undo[TEXT_BYTES] = "";
-        uint32_t place = find_oldest(chaos, tries);
-        if (place == chaos->before.nodes.count) {
+        uint32_t node_index = find_oldest(chaos, tries);
+        if (node_index == chaos->before.nodes.count) {
             break;
         }
-        tries[place]++;
-        code = await_leader(chaos, 0, true, still_ms);
-        if (goes_on(chaos, code) && find_leader(chaos) != UINT64_C(1) << place) {
-            code = hand_over(chaos, UINT64_C(1) << place, still_ms, undo);
+        tries[node_index]++;
+        code = await_leader(chaos, 0, true, stall_ms);
+        if (can_continue(chaos, code) && leader_bit(chaos) != UINT64_C(1) << node_index) {
+            code = force_leader(chaos, UINT64_C(1) << node_index, stall_ms, undo);
         }
         if (code == EXIT_NOT_LIVE) {
-            tries[place] = TRIES;
+            tries[node_index] = TRIES;
             code = EXIT_DONE;
-        } else if (goes_on(chaos, code) && (find_leader(chaos) & ~chaos->readers) != 0) {
-            code = read_keys(chaos, still_ms);
+        } else if (can_continue(chaos, code) && (leader_bit(chaos) & ~chaos->readers) != 0) {
+            code = read_keys(chaos, stall_ms);
         }
         if (code == EXIT_NOT_LIVE) { /* This leader stays for the last test, which waits longer. */
             end_ms = 0;
@@ -311,5 +323,5 @@ int chaos_try_leaders(struct chaos *chaos)
         code = code == EXIT_DONE && undo[0] != 0 ? chaos_act(chaos, undo) : code;
     }
     chaos->asks_leader = false;
-    return goes_on(chaos, code) ? chaos_demand_work(chaos) : code;
+    return can_continue(chaos, code) ? chaos_demand_work(chaos) : code;
 }

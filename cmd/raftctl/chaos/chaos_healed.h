@@ -7,13 +7,12 @@
 
 #include "chaos/chaos_report.h"
 
-/* The healed cluster must answer the clients. Without clients it must have a leader that commits.
- */
+/* Checks that the healed cluster answers the clients or, without clients, has a working leader. */
 int chaos_demand_work(struct chaos *chaos);
 
-/* Reads show only the store of the leader. So other nodes of a program are made to lead, the oldest
- * process first, and the keys are read again. If a node does not come to lead, that is no failure.
- * After an error or a signal, a fault may be left. */
+/* Makes other nodes of a user's program the leader, the oldest process first, and reads the keys
+ * again each time, because reads show only the leader's data. It is no failure if a node does not
+ * become leader. After an error or a signal, a fault may be left. */
 int chaos_try_leaders(struct chaos *chaos);
 
 #endif

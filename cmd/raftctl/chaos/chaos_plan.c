@@ -6,7 +6,7 @@
 #include "command.h"
 
 /* Times in election timeouts: between two faults, and how long one lasts. */
-enum { PAUSE_MIN = 1, PAUSE_MAX = 8, LAST_MIN = 1, LAST_MAX = 14 };
+enum { GAP_MIN = 1, GAP_MAX = 8, DURATION_MIN = 1, DURATION_MAX = 14 };
 
 /* For a user's program the unit of time is at most the run's length divided by UNITS, or
  * UNIT_MS_MIN if that is longer. */
@@ -15,10 +15,13 @@ enum { UNITS = 40, UNIT_MS_MIN = 500 };
 /* One of so many faults of a program cuts its leader off, for so many election timeouts. */
 enum { ISOLATE_EVERY = 5, ISOLATE_TIMEOUTS = 4 };
 
-/* The more interesting shapes need so many nodes. */
+/* All shapes of a partition but "halves" are drawn only with at least so many nodes. */
 enum { SHAPES_NODES = 5 };
 
-static uint32_t below(struct chaos_plan *plan, uint32_t bound)
+/* The qualities of a bad link, as bits. */
+enum { LINK_LOSS = 1, LINK_DELAY = 2, LINK_DUP = 4, LINK_REORDER = 8, LINK_CORRUPT = 16 };
+
+static uint32_t draw_below(struct chaos_plan *plan, uint32_t bound)
 {
     return (uint32_t)raft_random_below(&plan->random, bound);
 }
@@ -31,26 +34,26 @@ static uint64_t draw_ms(struct chaos_plan *plan, uint64_t least, uint64_t most)
 
 static raft_id draw_node(struct chaos_plan *plan)
 {
-    return plan->ids[below(plan, plan->count)];
+    return plan->ids[draw_below(plan, plan->count)];
 }
 
 /* Mostly one node, sometimes several, seldom all. */
 static uint64_t draw_nodes(struct chaos_plan *plan)
 {
     uint64_t all = plan->count < 64 ? (UINT64_C(1) << plan->count) - 1 : UINT64_MAX;
-    uint64_t nodes = UINT64_C(1) << below(plan, plan->count);
-    uint32_t luck = below(plan, 16);
+    uint64_t nodes = UINT64_C(1) << draw_below(plan, plan->count);
+    uint32_t dice = draw_below(plan, 16);
     uint64_t more = raft_random_next(&plan->random) & all;
-    return luck == 0 ? all : luck < 4 ? nodes | more : nodes;
+    return dice == 0 ? all : dice < 4 ? nodes | more : nodes;
 }
 
 static void draw_partition(struct chaos_plan *plan, char *words, size_t bytes)
 {
     static const char *const shapes[] = {"halves", "bridge", "ring", "majority-ring", "chain"};
     uint32_t kinds = plan->count >= SHAPES_NODES ? 8 : 4; /* From 3 on a kind is a shape. */
-    uint32_t kind = plan->count > 2 ? below(plan, kinds) : 0;
+    uint32_t kind = plan->count > 2 ? draw_below(plan, kinds) : 0;
     raft_id node = draw_node(plan);
-    raft_id other = plan->ids[below(plan, plan->count)];
+    raft_id other = plan->ids[draw_below(plan, plan->count)];
     uint64_t seed = raft_random_next(&plan->random) >> 48;
     if (kind == 0) {
         append(words, bytes, "isolate n%u", node);
@@ -66,32 +69,32 @@ static void draw_partition(struct chaos_plan *plan, char *words, size_t bytes)
 /* Returns false if none of the drawn qualities is among the faults. */
 static bool draw_link(struct chaos_plan *plan, uint64_t faults, char *words, size_t bytes)
 {
-    uint32_t where = below(plan, 3);
+    uint32_t where = draw_below(plan, 3);
     raft_id node = draw_node(plan);
     if (where == 0) {
         append(words, bytes, "all");
     } else {
         append(words, bytes, "n%u", node);
     }
-    uint32_t qualities = 1 + below(plan, 31); /* bits: loss, delay, dup, reorder, corrupt; not 0 */
-    uint32_t delay_ms = 1 + below(plan, (uint32_t)plan->timeout_ms / 2 + 1);
-    uint32_t loss = 1 + below(plan, 60);
-    static const char *const others[] = {" dup=20%", " reorder=20%", " corrupt=5%"};
-    static const uint64_t bits[] = {CHAOS_BIT(LOSS), CHAOS_BIT(REORDER), CHAOS_BIT(DUPLICATE),
-                                    CHAOS_BIT(REORDER), CHAOS_BIT(CORRUPT)};
-    for (uint32_t i = 0; i < sizeof bits / sizeof bits[0]; i++) {
-        qualities &= (faults & bits[i]) != 0 ? ~0U : ~(1U << i);
+    uint32_t qualities = 1 + draw_below(plan, 31); /* LINK_ bits, at least one */
+    uint32_t delay_ms = 1 + draw_below(plan, (uint32_t)plan->timeout_ms / 2 + 1);
+    uint32_t loss = 1 + draw_below(plan, 60);
+    /* For each LINK_ bit, the fault that allows it. */
+    static const uint64_t allowed_by[] = {CHAOS_BIT(LOSS), CHAOS_BIT(REORDER), CHAOS_BIT(DUPLICATE),
+                                          CHAOS_BIT(REORDER), CHAOS_BIT(CORRUPT)};
+    for (uint32_t i = 0; i < sizeof allowed_by / sizeof allowed_by[0]; i++) {
+        qualities &= (faults & allowed_by[i]) != 0 ? ~0U : ~(1U << i);
     }
-    qualities &= plan->is_stream ? 2U : ~0U; /* only the delay */
-    if ((qualities & 1) != 0) {
+    qualities &= plan->is_stream ? (uint32_t)LINK_DELAY : ~0U;
+    if ((qualities & LINK_LOSS) != 0) {
         append(words, bytes, " loss=%u%%", loss);
     }
-    if ((qualities & 2) != 0) {
+    if ((qualities & LINK_DELAY) != 0) {
         append(words, bytes, " delay=%ums jitter=%ums", delay_ms, delay_ms / 2);
     }
-    for (uint32_t i = 0; i < 3; i++) {
-        append(words, bytes, "%s", (qualities >> (i + 2) & 1) != 0 ? others[i] : "");
-    }
+    append(words, bytes, "%s", (qualities & LINK_DUP) != 0 ? " dup=20%" : "");
+    append(words, bytes, "%s", (qualities & LINK_REORDER) != 0 ? " reorder=20%" : "");
+    append(words, bytes, "%s", (qualities & LINK_CORRUPT) != 0 ? " corrupt=5%" : "");
     return qualities != 0;
 }
 
@@ -119,9 +122,10 @@ bool chaos_plan_begin_program(struct chaos_plan *plan, uint64_t faults, uint64_t
 /* Returns false if the drawn fault is not among the faults. */
 static bool draw_fault(struct chaos_plan *plan, uint64_t faults, struct chaos_fault *fault)
 {
-    *fault =
-        (struct chaos_fault){.at_ms = plan->at_ms, .for_ms = draw_ms(plan, LAST_MIN, LAST_MAX)};
-    fault->kind = (enum chaos_kind)below(plan, plan->count > 1 ? CHAOS_LINK + 1 : CHAOS_PARTITION);
+    *fault = (struct chaos_fault){.at_ms = plan->at_ms,
+                                  .for_ms = draw_ms(plan, DURATION_MIN, DURATION_MAX)};
+    fault->kind =
+        (enum chaos_kind)draw_below(plan, plan->count > 1 ? CHAOS_LINK + 1 : CHAOS_PARTITION);
     if (fault->kind == CHAOS_LINK) {
         return draw_link(plan, faults, fault->words, sizeof fault->words);
     }
@@ -130,14 +134,14 @@ static bool draw_fault(struct chaos_plan *plan, uint64_t faults, struct chaos_fa
         return (faults & CHAOS_BIT(PARTITION)) != 0;
     }
     fault->nodes = draw_nodes(plan);
-    fault->is_leader = below(plan, 3) == 0;
+    fault->is_leader = draw_below(plan, 3) == 0;
     return (faults & (fault->kind == CHAOS_KILL ? CHAOS_BIT(CRASH) : CHAOS_BIT(PAUSE))) != 0;
 }
 
 void chaos_plan_next(struct chaos_plan *plan, uint64_t faults, struct chaos_fault *fault)
 {
     faults &= plan->count > 1 ? CHAOS_ALL : CHAOS_BIT(CRASH) | CHAOS_BIT(PAUSE);
-    plan->at_ms += draw_ms(plan, PAUSE_MIN, PAUSE_MAX);
+    plan->at_ms += draw_ms(plan, GAP_MIN, GAP_MAX);
     if (plan->isolate_ms != 0 && (faults & CHAOS_BIT(PARTITION)) != 0 &&
         plan->drawn++ % ISOLATE_EVERY == 0) {
         *fault =

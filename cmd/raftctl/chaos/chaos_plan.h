@@ -42,16 +42,16 @@ struct chaos_plan {
     uint64_t timeout_ms; /* the election timeout: the unit of all times */
     uint64_t at_ms;      /* of the last draw */
     uint64_t isolate_ms; /* how long the leader of a program is cut off; 0 = no program */
-    uint32_t drawn;
-    bool is_stream; /* the links can only delay; that counts as the fault reorder */
+    uint32_t drawn;      /* counts the draws that could have isolated the leader */
+    bool is_stream;      /* the links can only delay; that counts as the fault reorder */
 };
 
-/* count and ids are the nodes that may be hit. */
+/* The caller sets count and ids: the nodes that may be hit. */
 void chaos_plan_begin(struct chaos_plan *plan, uint64_t seed, uint64_t timeout_ms);
 
-/* Call it next for a user's program, which may have long timeouts: their length does not thin out
- * the faults of a run. The first fault doubles and reorders messages for half of it. Returns false
- * if the faults have neither. */
+/* For a user's program, call this after chaos_plan_begin(). It shortens the unit of time, so that a
+ * program with long timeouts still gets enough faults. It writes the first fault, which duplicates
+ * and reorders messages for half of the run. Returns false if this fault does not apply. */
 bool chaos_plan_begin_program(struct chaos_plan *plan, uint64_t faults, uint64_t for_ms,
                               struct chaos_fault *fault);
 

@@ -12,7 +12,7 @@
 enum { FAULTS_ENOUGH = 10, CHANGES_ENOUGH = 3 };
 
 /* Writes the command that draws the same faults. */
-static void write_again(const struct chaos *chaos, char *text, size_t bytes)
+static void write_repeat_command(const struct chaos *chaos, char *text, size_t bytes)
 {
     const struct options *options = &chaos->call->options;
     const char *cluster = options_text(options, "cluster", NULL);
@@ -34,9 +34,9 @@ void chaos_write_nodes(const struct chaos *chaos, uint64_t nodes, char *text, si
     }
 }
 
-/* Prints a line, or adds the same fact to an object. */
-static void tell(const struct chaos *chaos, struct raft_json *json, const char *title,
-                 const char *key, const char *text)
+/* Adds key and text to json. Without --json it also prints "TITLE KEY: TEXT". */
+static void report_fact(const struct chaos *chaos, struct raft_json *json, const char *title,
+                        const char *key, const char *text)
 {
     raft_json_add_string(json, key, text);
     if (!chaos->call->json) {
@@ -46,6 +46,7 @@ static void tell(const struct chaos *chaos, struct raft_json *json, const char *
     }
 }
 
+/* Reports four counts in the same two ways. A count whose key is NULL is left out. */
 static void print_counts(const struct chaos *chaos, struct raft_json *json, const char *title,
                          const char *const *keys, const uint64_t *counts)
 {
@@ -68,7 +69,7 @@ static void print_unread(const struct chaos *chaos, struct raft_json *json)
     const struct chaos_key *oldest = NULL;
     char text[CHAOS_SAID_BYTES + 120];
     for (const struct chaos_key *key = keys; key < keys + CHAOS_KEYS; key++) {
-        if (key->due_after != 0 && key->said[0] != 0 &&
+        if (key->reread_after != 0 && key->read_error[0] != 0 &&
             (oldest == NULL || key->number < oldest->number)) {
             oldest = key;
         }
@@ -76,8 +77,8 @@ static void print_unread(const struct chaos *chaos, struct raft_json *json)
     if (oldest != NULL) {
         (void)snprintf(text, sizeof text,
                        "%" PRIu64 " had the confirmed value %" PRIu64 "; now: %s", oldest->number,
-                       oldest->value, oldest->said);
-        tell(chaos, raft_json_add_object(json, "unreadable"), "unreadable", "key", text);
+                       oldest->value, oldest->read_error);
+        report_fact(chaos, raft_json_add_object(json, "unreadable"), "unreadable", "key", text);
     }
 }
 
@@ -87,12 +88,12 @@ static void print_readers(const struct chaos *chaos, struct raft_json *json)
     char text[600];
     chaos_write_nodes(chaos, chaos->readers, text, sizeof text);
     if (text[0] != 0) {
-        tell(chaos, json, "keys read again at the end, under the", "leaders", text);
+        report_fact(chaos, json, "keys read again at the end, under the", "leaders", text);
     }
     chaos_write_nodes(chaos, ~chaos->readers, text, sizeof text);
     if (text[0] != 0) {
         append(text, sizeof text, " (not seen to lead while all keys were read at the end)");
-        tell(chaos, raft_json_get(json, "not_checked"), "not checked:", "stores", text);
+        report_fact(chaos, raft_json_get(json, "not_checked"), "not checked:", "stores", text);
     }
 }
 
@@ -101,7 +102,7 @@ static void print_answers(const struct chaos *chaos, int code, struct raft_json 
     static const char *const verbs[] = {
         [RAFT_HISTORY_GET] = "get", [RAFT_HISTORY_PUT] = "put", [RAFT_HISTORY_CAS] = "cas"};
     struct chaos_clients *clients = chaos->clients;
-    struct raft_json *open = raft_json_get(json, "not_checked");
+    struct raft_json *not_checked = raft_json_get(json, "not_checked");
     struct raft_json *last = raft_json_add_object(json, "last_requests");
     pthread_mutex_lock(&clients->lock);
     for (uint32_t i = 0; code == EXIT_NOT_LIVE && i < clients->nodes.count; i++) {
@@ -111,9 +112,10 @@ static void print_answers(const struct chaos *chaos, int code, struct raft_json 
         (void)snprintf(title, sizeof title, "%s, last", node);
         struct raft_json *outcomes = raft_json_add_object(last, node);
         for (int j = 0; j < 2; j++) {
-            const char *text = clients->last[i][j];
-            tell(chaos, outcomes, title, j == 0 ? "put" : "get",
-                 text[0] != 0 ? text : "none was completed at this node since the faults ended");
+            const char *text = clients->last_outcome[i][j];
+            report_fact(chaos, outcomes, title, j == 0 ? "put" : "get",
+                        text[0] != 0 ? text
+                                     : "none was completed at this node since the faults ended");
         }
     }
     if (code == EXIT_NOT_LIVE) {
@@ -128,13 +130,14 @@ static void print_answers(const struct chaos *chaos, int code, struct raft_json 
         const char *said = clients->unclear[RAFT_HISTORY_CAS];
         char text[CHAOS_SAID_BYTES + 32] = "no cas has succeeded";
         append(text, sizeof text, "%s%s", said[0] != 0 ? "; " : "", said);
-        tell(chaos, open, "not checked:", "cas",
-             clients->answers.lacks_cas ? "the recipe has none" : text);
+        report_fact(chaos, not_checked, "not checked:", "cas",
+                    clients->answers.lacks_cas ? "the recipe has none" : text);
     }
     if (clients->answers.has_stale_reads) {
-        tell(chaos, open, "not checked:", "reads",
-             "the recipe does not say reads: linearizable, so an old value or a lost write is not "
-             "found");
+        report_fact(
+            chaos, not_checked, "not checked:", "reads",
+            "the recipe does not say reads: linearizable, so an old value or a lost write is not "
+            "found");
     }
     char why[128] = "";
     if (chaos->has_few_answers) {
@@ -146,26 +149,27 @@ static void print_answers(const struct chaos *chaos, int code, struct raft_json 
         append(why, sizeof why, "a key had %s", clients->answers.undecided);
     }
     if (why[0] != 0) {
-        tell(chaos, open, "not checked:", "answers", why);
+        report_fact(chaos, not_checked, "not checked:", "answers", why);
     }
     pthread_mutex_unlock(&clients->lock);
 }
 
-/* Prints a line for each report of a relay. In JSON these lines are one text. */
-static void print_network(const struct chaos *chaos, struct raft_json *open)
+/* Prints a line for each kind of traffic that the faults missed. In JSON they are one text. */
+static void print_network(const struct chaos *chaos, struct raft_json *not_checked)
 {
     char all[RAFT_SHM_NOTE_BYTES] = "";
     if (chaos->lacks_links) {
-        tell(chaos, open, "not checked:", "network",
-             "partitions and bad links cannot be made on this machine (man raftctl-servers)");
+        report_fact(
+            chaos, not_checked, "not checked:", "network",
+            "partitions and bad links cannot be made on this machine (man raftctl-servers)");
         return;
     }
     struct raft_json *missed = fault_find_missed(chaos->call);
     for (size_t i = 0; raft_json_key(missed, i) != NULL; i++) {
         const char *text = raft_json_string(missed, raft_json_key(missed, i), "");
-        tell(chaos, open, "not checked:", "network", text);
+        report_fact(chaos, not_checked, "not checked:", "network", text);
         append(all, sizeof all, "%s%s", i > 0 ? "\n" : "", text);
-        raft_json_add_string(open, "network", all);
+        raft_json_add_string(not_checked, "network", all);
     }
     raft_json_free(&missed);
 }
@@ -185,7 +189,7 @@ static void print_checks(const struct chaos *chaos)
     }
 }
 
-/* Was no rule of Raft and no read of these servers judged? */
+/* Returns true for servers of which no rule of Raft and no read was checked. */
 static bool is_safety_unknown(const struct chaos *chaos)
 {
     return chaos->recipe != NULL && check_worst(&chaos->checks) == RAFT_LIVE_UNCHECKED &&
@@ -194,30 +198,33 @@ static bool is_safety_unknown(const struct chaos *chaos)
 
 static uint64_t count_faults(const struct chaos *chaos)
 {
-    return chaos->made[0] + chaos->made[1] + chaos->made[2] + chaos->made[3];
+    return chaos->made[CHAOS_KILL] + chaos->made[CHAOS_PAUSE] + chaos->made[CHAOS_PARTITION] +
+           chaos->made[CHAOS_LINK];
 }
 
-static void print_little(const struct chaos *chaos)
+static void warn_of_short_run(const struct chaos *chaos)
 {
     uint64_t all = count_faults(chaos);
     if (chaos->leader == 0) {
         printf("  it is not known how often the leader changed: none was seen during the faults\n");
     }
-    if (chaos->drawn < FAULTS_ENOUGH || (chaos->leader != 0 && chaos->changes < CHANGES_ENOUGH)) {
+    if (chaos->drawn < FAULTS_ENOUGH ||
+        (chaos->leader != 0 && chaos->leader_changes < CHANGES_ENOUGH)) {
         printf("  but little was tried: %" PRIu64 " fault%s", all, all == 1 ? "" : "s");
         if (all > chaos->drawn) {
             printf(" (%" PRIu64 " at random, %" PRIu64 " in the last tests)", chaos->drawn,
                    all - chaos->drawn);
         }
         if (chaos->leader != 0) {
-            printf(", %u change%s of the leader or its term before the last tests", chaos->changes,
-                   chaos->changes == 1 ? "" : "s");
+            printf(", %u change%s of the leader or its term before the last tests",
+                   chaos->leader_changes, chaos->leader_changes == 1 ? "" : "s");
         }
         printf(". A longer --for tries more\n");
     }
 }
 
-/* self_checks is no rule of Raft, and no name of a field can help it. */
+/* Prints the verdict of a run in which nothing failed, and its limits. RAFT_LIVE_SELF is not
+ * counted, because it is no rule of Raft. */
 static void print_passed(const struct chaos *chaos)
 {
     uint32_t unchecked = 0;
@@ -261,13 +268,13 @@ static void print_passed(const struct chaos *chaos)
     bool is_lab = call_spec(chaos->call, &spec) == EXIT_DONE && lab_folder(spec.program, folder);
     if (chaos->lacks_files) {
         char again[256];
-        write_again(chaos, again, sizeof again);
+        write_repeat_command(chaos, again, sizeof again);
         printf("  but the nodes stored nothing in their data folders: a restart would lose all "
                "data%s\n"
                "  to test restarts: %s --faults all\n",
                is_lab ? "" : ", unless it is stored elsewhere", again);
     }
-    print_little(chaos);
+    warn_of_short_run(chaos);
     if (has_clients && chaos->recipe == NULL) {
         printf("  a pass can miss a rare bug, such as a vote that is lost in a restart. raftctl "
                "sim %s searches for those: see raftctl-own-nodes(7)\n",
@@ -282,11 +289,11 @@ void chaos_report(struct chaos *chaos, int code)
     struct raft_json *json = new_object("raftctl.chaos/1", call->paths.name);
     uint64_t faults = count_faults(chaos);
     char again[256];
-    write_again(chaos, again, sizeof again);
+    write_repeat_command(chaos, again, sizeof again);
     raft_json_add_count(json, "seed", chaos->seed);
     raft_json_add_count(json, "faults", faults);
     if (chaos->leader != 0) {
-        raft_json_add_count(json, "leader_changes", chaos->changes);
+        raft_json_add_count(json, "leader_changes", chaos->leader_changes);
     } else {
         raft_json_add_string(json, "leader_changes", NULL);
     }
@@ -296,7 +303,7 @@ void chaos_report(struct chaos *chaos, int code)
     raft_json_add_string(json, "again", again);
     raft_json_add_id(json, "leader", 'n', call->view->leader);
     raft_json_add(json, "wrong_answers", chaos->wrong != NULL ? chaos->wrong : raft_json_object());
-    struct raft_json *open = raft_json_add_object(json, "not_checked");
+    struct raft_json *not_checked = raft_json_add_object(json, "not_checked");
     if (!call->json) {
         print_checks(chaos);
     }
@@ -304,18 +311,19 @@ void chaos_report(struct chaos *chaos, int code)
     if (chaos->clients != NULL) {
         print_answers(chaos, code, json);
     } else {
-        tell(chaos, open, "not checked:", "answers",
-             chaos->recipe != NULL ? "the recipe lacks put or get"
-                                   : "chaos sends no requests to these nodes");
+        report_fact(chaos, not_checked, "not checked:", "answers",
+                    chaos->recipe != NULL ? "the recipe lacks put or get"
+                                          : "chaos sends no requests to these nodes");
     }
     if (chaos->lacks_files) {
-        tell(chaos, open, "not checked:", "crash",
-             "no node has written a file in its data folder, so none was killed (--faults all "
-             "kills them)");
+        report_fact(
+            chaos, not_checked, "not checked:", "crash",
+            "no node has written a file in its data folder, so none was killed (--faults all "
+            "kills them)");
     }
-    print_network(chaos, open);
+    print_network(chaos, not_checked);
     if (is_safety_unknown(chaos)) {
-        raft_json_add_string(open, "safety", "no rule of Raft and no read was judged");
+        raft_json_add_string(not_checked, "safety", "no rule of Raft and no read was judged");
     }
     if (call->json) {
         print_object(json);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The state of a run of `chaos`, and its closing lines.
+ * The state of a run of `chaos`, and the report that is printed at its end. The nodes are raftctl's
+ * own, a user's program, or a server such as etcd, which has a recipe (spec/recipe.h).
  */
 #ifndef RAFTCTL_CHAOS_REPORT_H
 #define RAFTCTL_CHAOS_REPORT_H
@@ -11,13 +12,13 @@
 #include "spec/recipe.h"
 #include "status/check_results.h"
 
-enum { CHAOS_ANSWERS_ENOUGH = 30 }; /* No pass rests on fewer answers to the clients. */
+enum { CHAOS_ANSWERS_ENOUGH = 30 }; /* Fewer answers are too few for a verdict. */
 
 struct chaos {
     struct call *call;
     struct chaos_before before;
-    struct raft_process guard;
-    struct script_child child;
+    struct raft_process guard; /* undoes the faults if this process dies */
+    struct script_child child; /* runs the commands that make the faults */
     struct raft_view_checks checks;
     struct chaos_clients *clients; /* NULL = the cluster needs none */
     struct raft_recipe *recipe;    /* of a server; NULL = the cluster has none */
@@ -29,13 +30,13 @@ struct chaos {
     uint64_t made[CHAOS_LINK + 1]; /* faults so far */
     uint64_t drawn;                /* those of them that were drawn at random */
     uint64_t broken_ms;            /* when a check failed */
-    uint64_t counted_ms;           /* when the healed cluster was last told to work */
+    uint64_t counted_ms;           /* when nodes[].sent was noted */
     uint64_t judged_ms;            /* when the answers were last judged */
-    raft_term led;                 /* the term of the last leader that was seen */
+    raft_term leader_term;         /* the term of the last leader that was seen */
     raft_id leader;                /* its id */
-    uint32_t changes;              /* of these two, while faults were made */
-    uint32_t missing;              /* demanded answers */
-    uint64_t readers; /* bits as before.nodes: all keys were read while it led, after the faults */
+    uint32_t leader_changes;       /* of these two, while faults were made */
+    uint32_t missing;              /* the last result of chaos_answers_missing() */
+    uint64_t readers; /* the leaders under which all keys were read; bit i is before.nodes.ids[i] */
     bool asks_leader; /* see chaos_clients */
     uint32_t failed_before; /* checks that had failed before the run */
     bool lacks_links;       /* network faults do not work on this machine */
@@ -43,17 +44,17 @@ struct chaos {
     bool has_few_answers;   /* nothing has failed, but the clients got too few */
     uint64_t answered[RAFT_HISTORY_CAS + 1]; /* at the end of the run */
     bool is_healed;
-    bool lacks_files;        /* so crashes are left out */
-    struct raft_json *wrong; /* answers; NULL = none */
+    bool lacks_files;        /* no node has written a file, so crashes are left out */
+    struct raft_json *wrong; /* the answers that are not linearizable; NULL = none */
     struct {
         uint64_t until_ms;   /* when it runs again; 0 = it runs */
         uint64_t sent;       /* its messages at counted_ms */
         uint32_t restarts;   /* by the supervisor, before the run */
         bool is_killed;      /* else it is paused */
-    } nodes[RAFT_NODES_MAX]; /* as before.nodes */
+    } nodes[RAFT_NODES_MAX]; /* in the order of before.nodes */
 };
 
-/* Writes the names of these bits, as before.nodes: "n1,n3". */
+/* Writes names like "n1,n3". Bit i of nodes is before.nodes.ids[i]. */
 void chaos_write_nodes(const struct chaos *chaos, uint64_t nodes, char *text, size_t bytes);
 
 /* Prints what the run has tried and found. code is its exit code. */

@@ -14,8 +14,8 @@ enum { FIXED_WORDS = 4, TARGET_BYTES = 512, LINE_BYTES = 1024 };
 
 static int run_restore(struct call *call);
 
-/* restore NODES FAULT: the guard process. It waits until `chaos` and its last command, which have
- * the other end of its standard output, have ended. */
+/* restore NODES FAULT: the guard process. `chaos` and its last command hold the other end of the
+ * guard's standard output. The guard waits until that end is closed, and then restores. */
 const struct command command_restore = {
     .name = "restore",
     .summary = "undo chaos after its end",

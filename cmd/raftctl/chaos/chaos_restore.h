@@ -2,8 +2,8 @@
  *
  * Undoes what `raftctl chaos` did: nodes that ran before it run again, and its faults are healed.
  *
- * A second process, the guard, waits for the end of chaos and does the same. So a cluster is whole
- * again too after `kill -9` of chaos.
+ * A second process, the guard, waits for the end of chaos and does the same. So the cluster is
+ * restored even after `kill -9` of chaos.
  */
 #ifndef RAFTCTL_CHAOS_RESTORE_H
 #define RAFTCTL_CHAOS_RESTORE_H
@@ -12,7 +12,7 @@
 #include "scripts/script_child.h"
 #include "supervisor/spawn.h"
 
-/* What was there before. */
+/* The state of the cluster before the run. */
 struct chaos_before {
     struct raft_target nodes; /* that were up */
     uint64_t fault;           /* id of the first new fault */
@@ -25,7 +25,7 @@ int chaos_command(struct call *call, struct script_child *child, const char *tex
 /* Resumes, starts and heals what differs from before. */
 int chaos_restore(struct call *call, struct script_child *child, const struct chaos_before *before);
 
-/* Starts the guard. It ends with us or by chaos_guard_end(). */
+/* Starts the guard. chaos_guard_end() kills it, so that it restores nothing. */
 void chaos_guard_start(struct call *call, const struct chaos_before *before,
                        struct raft_process *guard);
 void chaos_guard_end(struct raft_process *guard);

@@ -11,7 +11,8 @@
 enum { ANSWER_MS = 30 * 1000, KEYS = 2 };
 enum { LATE_MS = 2000 }; /* A get may show an old value for this time and two election timeouts. */
 
-/* The requests of one trial. `object` is added to a new key. */
+/* The requests of one trial, with their expected results. `object` is added to the trial's first
+ * key. The status RAFT_HISTORY_ABSENT marks a request that must fail. */
 static const struct raft_history_operation steps[] = {
     {.action = RAFT_HISTORY_PUT, .argument = 101},
     {.action = RAFT_HISTORY_GET, .result = 101},
@@ -24,9 +25,9 @@ static const struct raft_history_operation steps[] = {
     {.action = RAFT_HISTORY_GET, .result = 104}};
 enum { STEPS = sizeof steps / sizeof steps[0] };
 
-enum trial_outcome { FITS, WRONG, UNANSWERED };
+enum trial_outcome { AS_EXPECTED, WRONG, UNANSWERED };
 
-/* Sends one step. `line` gets the request, its answer, and the answer that fits. */
+/* Sends one step. `line` gets the request and its answer as text. */
 static enum trial_outcome try_step(struct raft_client *client, struct raft_history_operation step,
                                    raft_id node, char *line, size_t line_bytes)
 {
@@ -46,12 +47,12 @@ static enum trial_outcome try_step(struct raft_client *client, struct raft_histo
                        ? (seen.result[0] != 0 ? seen.result : "an empty value")
                        : said);
     if (must_fail) { /* A recipe needs no rule for a missing key or another value. */
-        return is_done && seen.facts.status != RAFT_HISTORY_ABSENT ? WRONG : FITS;
+        return is_done && seen.facts.status != RAFT_HISTORY_ABSENT ? WRONG : AS_EXPECTED;
     }
     if (answer.outcome != RAFT_CLIENT_OK) {
         return UNANSWERED;
     }
-    return is_done && seen.facts.result == step.result ? FITS : WRONG;
+    return is_done && seen.facts.result == step.result ? AS_EXPECTED : WRONG;
 }
 
 static _Noreturn void refuse(struct chaos *chaos, enum trial_outcome outcome, const char *lines)
@@ -75,7 +76,7 @@ int chaos_trial(struct chaos *chaos)
     char lines[STEPS * 2 * CHAOS_SAID_BYTES] = "";
     uint64_t key = chaos_clients_draw_key();
     uint64_t began = raft_clock_ms();
-    uint64_t fitted = began; /* when the last step has fitted */
+    uint64_t last_step_ms = began; /* when the previous step ended */
     uint32_t trials = 0;
     client_id_make(&id);
     int code = ask_open_client(chaos->call, &id, &client);
@@ -90,17 +91,17 @@ int chaos_trial(struct chaos *chaos)
         enum trial_outcome outcome =
             try_step(client, step, nodes->ids[trials % nodes->count], line, sizeof line);
         uint64_t now = raft_clock_ms();
-        uint64_t late_ms = LATE_MS + chaos->call->view->cluster.election_timeout / 500;
-        if (outcome == WRONG && step.action == RAFT_HISTORY_GET && now < fitted + late_ms) {
+        uint64_t late_ms = LATE_MS + 2 * chaos->call->view->cluster.election_timeout / 1000;
+        if (outcome == WRONG && step.action == RAFT_HISTORY_GET && now < last_step_ms + late_ms) {
             code = chaos_watch(chaos);
-            continue;
+            continue; /* repeats the get */
         }
         raft_text_escape(ask_span(line), shown, sizeof shown);
         append(lines, sizeof lines, "  %s\n", shown);
         if (outcome == WRONG || (outcome == UNANSWERED && now > began + patience_ms)) {
             refuse(chaos, outcome, lines);
         }
-        fitted = now;
+        last_step_ms = now;
         i++;
         if (outcome == UNANSWERED) {
             code = chaos_watch(chaos);

@@ -14,11 +14,11 @@
 
 enum { POLL_MS = 50, JUDGE_MS = 1000, REAL_RATE = 1000000 };
 
-/* The healed cluster may stand still for CHAOS_STILL_MS, or so many election timeouts. */
-enum { STILL_TIMEOUTS = 30 };
+/* The default of --timeout is so many election timeouts, but at least CHAOS_PATIENCE_MS. */
+enum { PATIENCE_TIMEOUTS = 30 };
 
-/* A healthy one may need the sum of these, so a shorter --timeout is raised to it. A server may
- * start slowly. */
+/* --timeout is raised to at least LEAST_TIMEOUTS election timeouts plus LEAST_MS, which a healthy
+ * cluster may need. A server gets LEAST_SERVER_MS instead, because it may start slowly. */
 enum { LEAST_MS = 5000, LEAST_SERVER_MS = 30 * 1000, LEAST_TIMEOUTS = 10 };
 
 /* Clients wait for an answer for this time and two election timeouts. */
@@ -87,7 +87,7 @@ int chaos_look_for_deaths(const struct chaos *chaos)
     return EXIT_DONE;
 }
 
-/* Takes the nodes out of the run that have left the cluster. */
+/* Removes from the run each node that has left the cluster. */
 static void forget_removed(struct chaos *chaos)
 {
     struct raft_target *nodes = &chaos->before.nodes;
@@ -96,7 +96,8 @@ static void forget_removed(struct chaos *chaos)
         if (node == NULL || node->node.exit_reason == RAFT_SHM_EXIT_REMOVED) {
             say(chaos->call, "n%u was removed from the cluster; the run goes on without it",
                 nodes->ids[i]);
-            size_t later = (chaos->plan.count = --nodes->count) - i;
+            chaos->plan.count = --nodes->count;
+            size_t later = nodes->count - i;
             memmove(&nodes->ids[i], &nodes->ids[i + 1], later * sizeof nodes->ids[0]);
             memmove(&chaos->nodes[i], &chaos->nodes[i + 1], later * sizeof chaos->nodes[0]);
             memcpy(chaos->plan.ids, nodes->ids, sizeof chaos->plan.ids);
@@ -106,8 +107,8 @@ static void forget_removed(struct chaos *chaos)
     }
 }
 
-/* Sleeps briefly. A signal or a closed output ends the run. */
-static void rest(struct chaos *chaos)
+/* Notes a signal or a closed output in chaos->child.signal, which ends the run. */
+static void sleep_briefly(struct chaos *chaos)
 {
     struct signalfd_siginfo info;
     struct pollfd watched[] = {{.fd = chaos->child.signals, .events = POLLIN}, output_reader()};
@@ -128,15 +129,16 @@ uint64_t chaos_timeout_ms(const struct chaos *chaos)
     return view->cluster.election_timeout * 1000 / (is_slow ? view->rate : REAL_RATE);
 }
 
-/* Judges the answers once a second, and after the last demanded one. */
-static void judge_answers(struct chaos *chaos)
+/* Gives the clients the present state of the cluster. Checks that their answers are linearizable:
+ * once a second, and after the last demanded answer. */
+static void update_clients_and_judge(struct chaos *chaos)
 {
     struct chaos_clients *clients = chaos->clients;
     char text[4096];
     pthread_mutex_lock(&clients->lock);
     if (clients->nodes.count != chaos->before.nodes.count) {
         clients->nodes = chaos->before.nodes;
-        memset(clients->last, 0, sizeof clients->last);
+        memset(clients->last_outcome, 0, sizeof clients->last_outcome);
     }
     clients->leader = chaos->call->view->leader;
     clients->is_healed = chaos->is_healed;
@@ -168,11 +170,11 @@ static void judge_answers(struct chaos *chaos)
 
 int chaos_watch(struct chaos *chaos)
 {
-    rest(chaos);
+    sleep_briefly(chaos);
     call_refresh(chaos->call);
     raft_view_checks_read(&chaos->checks, chaos->call->shm);
     if (chaos->clients != NULL) {
-        judge_answers(chaos);
+        update_clients_and_judge(chaos);
     }
     chaos->broken_ms = chaos_now_ms(chaos);
     if (!view_runs(chaos->call->view) || chaos->call->view->cluster.going_down != 0) {
@@ -194,10 +196,10 @@ int chaos_watch(struct chaos *chaos)
 
 uint64_t chaos_patience_ms(const struct chaos *chaos)
 {
-    uint64_t ms = STILL_TIMEOUTS * chaos_timeout_ms(chaos);
+    uint64_t ms = PATIENCE_TIMEOUTS * chaos_timeout_ms(chaos);
     uint64_t least = LEAST_TIMEOUTS * chaos_timeout_ms(chaos) +
                      (chaos->recipe != NULL ? LEAST_SERVER_MS : LEAST_MS);
-    ms =
-        options_number(&chaos->call->options, "timeout", ms > CHAOS_STILL_MS ? ms : CHAOS_STILL_MS);
+    ms = options_number(&chaos->call->options, "timeout",
+                        ms > CHAOS_PATIENCE_MS ? ms : CHAOS_PATIENCE_MS);
     return ms > least ? ms : least;
 }

@@ -7,21 +7,22 @@
 
 #include "chaos/chaos_report.h"
 
-enum { CHAOS_STILL_MS = 60 * 1000 }; /* the least default of --timeout */
+enum { CHAOS_PATIENCE_MS = 60 * 1000 }; /* the least default of --timeout */
 
-uint64_t chaos_now_ms(const struct chaos *chaos);
-/* The election timeout of the nodes. It takes longer if the cluster's clock is slow. */
+uint64_t chaos_now_ms(const struct chaos *chaos); /* since the run began */
+/* Returns the election timeout in real time. It is longer if the cluster's clock is slow. */
 uint64_t chaos_timeout_ms(const struct chaos *chaos);
-/* How long the healed cluster may stand still. */
+/* Returns how long the healed cluster may make no progress. */
 uint64_t chaos_patience_ms(const struct chaos *chaos);
 
 /* Runs a command and prints it. */
 int chaos_act(struct chaos *chaos, const char *text);
-/* The same for a fault, which counts if it was made. */
+/* The same for a command that makes a fault. Counts the fault if the command succeeds. */
 int chaos_make(struct chaos *chaos, enum chaos_kind kind, const char *text);
+/* Calls `change` under the lock of the clients, if there are clients. */
 void chaos_tell_clients(struct chaos *chaos, void (*change)(struct chaos_answers *answers));
 
-/* Complains of a node that is down, but not by a command. */
+/* Complains if a node has died, and no command caused that. Returns an exit code. */
 int chaos_look_for_deaths(const struct chaos *chaos);
 /* Waits briefly, and runs all checks. Returns an exit code. */
 int chaos_watch(struct chaos *chaos);

@@ -2,6 +2,9 @@
  *
  * chaos: kills and pauses nodes and breaks their network, as a seed says, and checks the safety of
  * the cluster meanwhile (view/checks.h). At the end the cluster must work again.
+ *
+ * run_chaos() prepares the run, run_faults() makes the faults of the plan (chaos_plan.h), and
+ * finish() undoes them and runs the last tests (chaos_healed.h). chaos_report.h has struct chaos.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -63,7 +66,7 @@ const struct command command_chaos = {
 };
 
 /* Starts or resumes the nodes whose fault has ended; with is_all also the others. */
-static int end_due(struct chaos *chaos, bool is_all)
+static int revive_nodes(struct chaos *chaos, bool is_all)
 {
     int code = EXIT_DONE;
     for (uint32_t i = 0; i < chaos->before.nodes.count && code == EXIT_DONE; i++) {
@@ -91,19 +94,19 @@ static int hit_nodes(struct chaos *chaos)
     char text[512];
     raft_id leader = fault->is_leader ? chaos->call->view->leader : 0;
     (void)snprintf(text, sizeof text, "%s ", fault->kind == CHAOS_KILL ? "kill" : "pause");
-    size_t empty = strlen(text);
+    size_t verb_bytes = strlen(text);
     for (uint32_t i = 0; i < nodes->count; i++) {
         bool is_hit = leader != 0 ? nodes->ids[i] == leader : (fault->nodes >> i & 1) != 0;
         if (is_hit && chaos->nodes[i].until_ms == 0) {
-            append(text, sizeof text, "%sn%u", text[empty] == 0 ? "" : ",", nodes->ids[i]);
+            append(text, sizeof text, "%sn%u", text[verb_bytes] == 0 ? "" : ",", nodes->ids[i]);
             chaos->nodes[i].until_ms = chaos_now_ms(chaos) + fault->for_ms;
             chaos->nodes[i].is_killed = fault->kind == CHAOS_KILL;
         }
     }
-    if (fault->kind == CHAOS_KILL && text[empty] != 0) {
+    if (fault->kind == CHAOS_KILL && text[verb_bytes] != 0) {
         chaos_tell_clients(chaos, chaos_answers_seal);
     }
-    return text[empty] != 0 ? chaos_make(chaos, fault->kind, text) : EXIT_DONE;
+    return text[verb_bytes] != 0 ? chaos_make(chaos, fault->kind, text) : EXIT_DONE;
 }
 
 static int make_fault(struct chaos *chaos)
@@ -122,39 +125,41 @@ static int make_fault(struct chaos *chaos)
     return chaos_make(chaos, fault->kind, text);
 }
 
-static int play(struct chaos *chaos, uint64_t for_ms)
+static int run_faults(struct chaos *chaos, uint64_t for_ms)
 {
     int code = EXIT_DONE;
     while (code == EXIT_DONE && chaos->child.signal == 0 && chaos_now_ms(chaos) < for_ms) {
         uint32_t count = chaos->plan.count;
-        code = end_due(chaos, false);
+        code = revive_nodes(chaos, false);
         if (code == EXIT_DONE && chaos->next.at_ms <= chaos_now_ms(chaos)) {
             code = make_fault(chaos);
-            chaos->drawn = chaos->made[0] + chaos->made[1] + chaos->made[2] + chaos->made[3];
+            chaos->drawn = chaos->made[CHAOS_KILL] + chaos->made[CHAOS_PAUSE] +
+                           chaos->made[CHAOS_PARTITION] + chaos->made[CHAOS_LINK];
             chaos_plan_next(&chaos->plan, chaos_choose_faults(chaos), &chaos->next);
         }
-        int seen = chaos_watch(chaos);
+        int watch_code = chaos_watch(chaos);
         const struct raft_view_node *leader =
             raft_view_find(chaos->call->view, chaos->call->view->leader);
-        if (leader != NULL && (leader->node.term > chaos->led || leader->id != chaos->leader)) {
-            /* A term that was not known before is no new one. */
-            chaos->changes +=
-                chaos->leader != 0 && (leader->id != chaos->leader || chaos->led != 0);
-            chaos->led = leader->node.term;
+        if (leader != NULL &&
+            (leader->node.term > chaos->leader_term || leader->id != chaos->leader)) {
+            /* The first leader is no change. Nor is the first known term of the same leader. */
+            chaos->leader_changes +=
+                chaos->leader != 0 && (leader->id != chaos->leader || chaos->leader_term != 0);
+            chaos->leader_term = leader->node.term;
             chaos->leader = leader->id;
         }
-        /* A command fails if one of its nodes was just removed. */
-        code = seen != EXIT_DONE || chaos->plan.count < count ? seen : code;
+        /* Ignores a failed command if a node was just removed: the command may have named it. */
+        code = watch_code != EXIT_DONE || chaos->plan.count < count ? watch_code : code;
     }
     return code;
 }
 
 /* After a crash of all nodes, the answers can only come from what they have stored. */
-static int demand_storage(struct chaos *chaos)
+static int test_crash_of_all(struct chaos *chaos)
 {
     chaos->next = (struct chaos_fault){.kind = CHAOS_KILL, .nodes = UINT64_MAX};
     int code = make_fault(chaos);
-    code = code == EXIT_DONE ? end_due(chaos, true) : code;
+    code = code == EXIT_DONE ? revive_nodes(chaos, true) : code;
     return code == EXIT_DONE ? chaos_demand_work(chaos) : code;
 }
 
@@ -178,7 +183,7 @@ static int finish(struct chaos *chaos, int code)
     chaos->child.signal = 0;
     chaos_tell_clients(chaos, chaos_answers_seal);
     int restored = chaos_restore(chaos->call, &chaos->child, &chaos->before);
-    bool is_whole = restored == EXIT_DONE && chaos->child.signal == 0;
+    bool is_restored = restored == EXIT_DONE && chaos->child.signal == 0;
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
         chaos->nodes[i].until_ms = 0;
     }
@@ -190,21 +195,21 @@ static int finish(struct chaos *chaos, int code)
         code = chaos_try_leaders(chaos);
         if (code == EXIT_DONE && chaos->child.signal == 0 &&
             (chaos_choose_faults(chaos) & CHAOS_BIT(CRASH)) != 0) {
-            code = demand_storage(chaos);
+            code = test_crash_of_all(chaos);
         }
         signal = chaos->child.signal;
         chaos->child.signal = 0;
-        is_whole = code != EXIT_FALSE;
-        if (is_whole && (code != EXIT_DONE || signal != 0)) {
-            is_whole = chaos_restore(chaos->call, &chaos->child, &chaos->before) == EXIT_DONE &&
-                       chaos->child.signal == 0;
+        is_restored = code != EXIT_FALSE;
+        if (is_restored && (code != EXIT_DONE || signal != 0)) {
+            is_restored = chaos_restore(chaos->call, &chaos->child, &chaos->before) == EXIT_DONE &&
+                          chaos->child.signal == 0;
         }
     }
     if (code == EXIT_FALSE) { /* A start fails if the program dies. */
         call_refresh(chaos->call);
         code = chaos_look_for_deaths(chaos) != EXIT_DONE ? EXIT_NODE_DIED : code;
     }
-    if (is_whole) {
+    if (is_restored) {
         chaos_guard_end(&chaos->guard);
     }
     enum raft_live_state worst = check_worst(&chaos->checks);
@@ -235,7 +240,7 @@ static void note_before(struct chaos *chaos)
         if (has_died) {
             say(call, "n%u has died before this run%s%s", node->id,
                 node->service.failure[0] != 0 ? ": " : "", node->service.failure);
-            chaos->nodes[nodes->count].until_ms = 1;
+            chaos->nodes[nodes->count].until_ms = 1; /* so that revive_nodes() starts it */
             chaos->nodes[nodes->count].is_killed = true;
         }
         if (node->process == RAFT_SHM_PROCESS_UP || has_died) {
@@ -265,7 +270,7 @@ static void read_options(struct chaos *chaos)
 {
     const struct call *call = chaos->call;
     const char *faults = options_text(&call->options, "faults", "all");
-    char ignored[160]; /* It is about the faults of the simulator. */
+    char ignored[160]; /* The parser's message is about the faults of the simulator. */
     chaos->seed = options_number(&call->options, "seed", raft_random_system() >> 32);
     chaos->lacks_files = !options_given(&call->options, "faults");
     if (call->argc > 0) {
@@ -313,12 +318,12 @@ static int run_chaos(struct call *call)
         chaos_plan_next(&chaos.plan, chaos_choose_faults(&chaos), &chaos.next);
     }
     chaos.begin_ms = raft_clock_ms();
-    int code = end_due(&chaos, true);
+    int code = revive_nodes(&chaos, true);
     if (code == EXIT_DONE && is_program && (chaos.recipe == NULL || chaos_has_data(chaos.recipe))) {
         code = chaos.recipe != NULL ? chaos_trial(&chaos) : code;
         must(chaos_clients_start(call, &chaos.before.nodes, chaos.recipe, &chaos.clients));
     }
-    code = finish(&chaos, code == EXIT_DONE ? play(&chaos, for_ms) : code);
+    code = finish(&chaos, code == EXIT_DONE ? run_faults(&chaos, for_ms) : code);
     chaos_clients_stop(&chaos.clients);
     raft_view_checks_keep(&chaos.checks, call->shm);
     raft_view_checks_finish(&chaos.checks);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* faults: lists the active partitions and bad links. */
 #include <inttypes.h>
 #include <string.h>
 

@@ -60,7 +60,8 @@ static int run_heal(struct call *call)
     uint32_t healed = 0;
     bool wants_all = options_given(&call->options, "all");
     bool wants_newest = options_given(&call->options, "newest");
-    if (call->argc > 0 ? wants_all || wants_newest : wants_all && wants_newest) {
+    int choices = (call->argc > 0) + wants_all + wants_newest;
+    if (choices > 1) {
         fatal(call, EXIT_USAGE, "either %s or \"%s\"", wants_newest ? "--newest" : "--all",
               call->argc > 0 ? call->argv[0] : "--all");
     }
@@ -121,7 +122,8 @@ static bool has_fault(const struct raft_view *view, const struct raft_target *no
 }
 
 /* "1" is node n1. It is refused if only fault f1 can be meant: n1 has no fault and f1 is active. */
-static void check_number(const struct call *call, const char *text, const struct raft_target *nodes)
+static void refuse_fault_number(const struct call *call, const char *text,
+                                const struct raft_target *nodes)
 {
     uint64_t id = 0;
     if (raft_text_number(text, &id) && is_active(&call->view->faults, id) &&
@@ -143,7 +145,7 @@ static void add_nodes(const struct call *call, const char *text, struct raft_tar
               text);
     }
     must(call_target(call, text, &added));
-    check_number(call, text, &added);
+    refuse_fault_number(call, text, &added);
     for (uint32_t i = 0; i < added.count; i++) {
         bool is_new = true;
         for (uint32_t k = 0; k < nodes->count; k++) {

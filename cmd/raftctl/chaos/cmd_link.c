@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * link: makes links bad (lib/faults/link.h).
+ * link: makes links lose, delay, duplicate, reorder or corrupt messages (lib/faults/link.h).
  */
 #include <stdio.h>
 #include <string.h>
@@ -34,7 +34,7 @@ const struct command command_link = {
     .run = run_link,
 };
 
-/* "loss=20%" into the fault. */
+/* Parses a text like "loss=20%" into the fault. */
 static void read_quality(const struct call *call, const char *text, struct raft_fault *fault)
 {
     enum raft_link_quality quality;

@@ -121,9 +121,9 @@ static void begin_shape(const struct call *call, struct shape *shape)
 }
 
 /* Adds the links that the spec cuts. */
-static void add_rows(const struct call *call, struct shape *shape)
+static void cut_links(const struct call *call, struct shape *shape)
 {
-    static const char verb[] = "partition "; /* both messages would begin with it */
+    static const char verb[] = "partition "; /* fatal() prints the command's name already */
     char message[256] = "";
     enum raft_error error =
         raft_partition_make(&shape->spec, &shape->fault, message, sizeof message);
@@ -161,10 +161,11 @@ static void add_link(const struct call *call, struct shape *shape, const char *f
     append(fault->target, sizeof fault->target, "%s%s%c%s", fault->target[0] == 0 ? "" : " ",
            names[0], is_cut ? '-' : '>', names[1]);
     append(fault->rule, sizeof fault->rule, " %s%c%s", a.words, is_cut ? '-' : '>', b.words);
-    add_rows(call, shape);
+    cut_links(call, shape);
 }
 
-/* Links (n1:n2 ..), or the two sides of one (1,2 3-4). In `one-way` a dash is a range. */
+/* Parses links (n1:n2 ..), or the two sides of one link (1,2 3,4). In `one-way` a dash is a range.
+ */
 static void parse_links(const struct call *call, struct shape *shape)
 {
     bool is_cut = shape->spec.kind == RAFT_PARTITION_CUT;
@@ -214,7 +215,7 @@ static void parse_groups(const struct call *call, struct shape *shape)
     }
 }
 
-static void parse_one(const struct call *call, struct shape *shape)
+static void parse_target(const struct call *call, struct shape *shape)
 {
     char text[ARGUMENTS_TEXT];
     if (call->argc == 1) {
@@ -242,11 +243,11 @@ static void parse_arguments(const struct call *call, struct shape *shape)
         parse_groups(call, shape);
     } else if (kind == RAFT_PARTITION_ISOLATE || kind == RAFT_PARTITION_STAR ||
                (kind == RAFT_PARTITION_BRIDGE && call->argc > 1)) {
-        parse_one(call, shape);
+        parse_target(call, shape);
     } else if (call->argc > 1) {
         fatal(call, EXIT_USAGE, "%s takes no arguments", call->argv[0]);
     }
-    add_rows(call, shape);
+    cut_links(call, shape);
 }
 
 static void send_shape(struct call *call, struct shape *shape)

@@ -95,6 +95,7 @@ struct raft_json *fault_find_missed(const struct call *call)
         for (size_t k = 0; (kind = raft_json_key(note, k)) != NULL; k++) {
             char text[RAFT_SHM_DETAIL + 16] = "";
             append(text, sizeof text, "n%u: %s", node->id, raft_json_string(note, kind, ""));
+            /* An earlier text for this kind is kept. */
             raft_json_add_string(all, kind, raft_json_string(all, kind, text));
         }
         raft_json_free(&note);
@@ -137,13 +138,13 @@ static void add_target(const struct raft_view *view, const struct raft_link_ends
     if (ends->to != RAFT_LINK_OTHERS) {
         fault_mask_text(view, ends->to, to, sizeof to);
     }
-    bool is_all = ends->from == RAFT_LINK_OTHERS && ends->to == RAFT_LINK_OTHERS;
-    append(fault->target, sizeof fault->target, "%s%s%c%s", fault->target[0] == 0 ? "" : " ",
-           is_all ? "" : from,
-           is_all       ? '*'
-           : ends->both ? '-'
-                        : '>',
-           is_all ? "" : to);
+    const char *blank = fault->target[0] == 0 ? "" : " ";
+    if (ends->from == RAFT_LINK_OTHERS && ends->to == RAFT_LINK_OTHERS) {
+        append(fault->target, sizeof fault->target, "%s*", blank);
+    } else {
+        append(fault->target, sizeof fault->target, "%s%s%c%s", blank, from, ends->both ? '-' : '>',
+               to);
+    }
 }
 
 void fault_add_links(const struct call *call, const char *text, struct raft_fault *fault)
@@ -163,7 +164,7 @@ void fault_add_links(const struct call *call, const char *text, struct raft_faul
     fault_find_nodes(call, sides.to, &to);
     const struct raft_link_ends ends = {
         .all = all.mask,
-        .from = from.mask == all.mask ? RAFT_LINK_OTHERS : from.mask, /* in the same words as "*" */
+        .from = from.mask == all.mask ? RAFT_LINK_OTHERS : from.mask, /* "all" is shown as "*" */
         .to = to.mask == all.mask ? RAFT_LINK_OTHERS : to.mask,
         .both = sides.both};
     if (!raft_fault_add_ends(fault, &ends)) {

@@ -13,7 +13,7 @@ void fault_check_duration(const struct call *call);
 
 /* The nodes of a target. */
 struct fault_nodes {
-    uint64_t mask;               /* their slots; RAFT_FAULT_LATER_BIT: later nodes too */
+    uint64_t mask;               /* their slots; RAFT_FAULT_LATER_BIT: nodes added later too */
     char words[RAFT_FAULT_TEXT]; /* as typed if later nodes belong to it, else their names */
 };
 
@@ -30,8 +30,8 @@ void fault_add_links(const struct call *call, const char *text, struct raft_faul
  */
 void fault_send(struct call *call, struct raft_json *request, const struct raft_fault *fault);
 
-/* Returns a new object with a text for each kind of traffic that faults miss: the report of the
- * first server that has seen it. */
+/* A server may have traffic that faults do not reach. Returns a new object with a text for each
+ * kind of such traffic: the report of the first node that has seen it. */
 struct raft_json *fault_find_missed(const struct call *call);
 
 #endif
