@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Builds the seccomp filter of calls.h as a BPF program. The filter has one block for each row of
+ * `calls`: the block allows the uses that need no tracer, and stops the program at all others.
+ */
 #include "program/calls.h"
 
 #ifdef __x86_64__
@@ -39,7 +43,7 @@ static const struct raft_calls calls[] = {
     {SYS_gettimeofday, RAFT_CALLS_READ, 0},
     {SYS_time, RAFT_CALLS_READ, 0},
 };
-enum { CALLS = sizeof calls / sizeof calls[0], LINES_MAX = 256 };
+enum { CALLS = sizeof calls / sizeof calls[0], INSTRUCTIONS_MAX = 256 };
 
 const struct raft_calls *raft_calls_find(long number)
 {
@@ -52,13 +56,14 @@ const struct raft_calls *raft_calls_find(long number)
 }
 
 struct filter {
-    struct sock_filter lines[LINES_MAX];
+    struct sock_filter instructions[INSTRUCTIONS_MAX];
     unsigned short count;
 };
 
+/* Appends a BPF instruction. if_true and if_false: the number of instructions that a jump skips. */
 static void add(struct filter *filter, int code, uint32_t value, int if_true, int if_false)
 {
-    filter->lines[filter->count++] = (struct sock_filter){
+    filter->instructions[filter->count++] = (struct sock_filter){
         .code = (uint16_t)code, .jt = (uint8_t)if_true, .jf = (uint8_t)if_false, .k = value};
 }
 
@@ -101,6 +106,7 @@ static void add_exceptions(struct filter *filter, const struct raft_calls *call)
     if (call->kind == RAFT_CALLS_FUTEX) {
         load_argument(filter, 1);
         add(filter, BPF_ALU | BPF_AND | BPF_K, (uint32_t)FUTEX_CMD_MASK, 0, 0);
+        /* An operation that waits jumps over the return below. */
         for (int i = 0; i < WAITS; i++) {
             add(filter, BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)waits[i], WAITS - i, 0);
         }
@@ -127,12 +133,14 @@ bool raft_calls_is_light(const raft_tracee_registers *registers)
 }
 
 /* Allows the uses of a call for which raft_calls_is_light() holds. */
-static void add_light(struct filter *filter, const struct raft_calls *call)
+static void add_light_exceptions(struct filter *filter, const struct raft_calls *call)
 {
     if (call->number == SYS_futex) {
         load_argument(filter, 1);
+        /* Any other operation skips the three instructions below. */
         add(filter, BPF_JMP | BPF_JEQ | BPF_K, FUTEX_WAIT_PRIVATE, 0, 3);
     }
+    /* The upper half of the address is 0 for code below 4 GiB. */
     load(filter, offsetof(struct seccomp_data, instruction_pointer) + sizeof(uint32_t));
     allow_if(filter, BPF_JEQ, 0);
 }
@@ -151,11 +159,12 @@ static struct filter make_filter(bool is_light)
         unsigned short test = filter.count;
         add(&filter, BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)calls[i].number, 0, 0);
         if (is_light && is_used_by_go(calls[i].number)) {
-            add_light(&filter, &calls[i]);
+            add_light_exceptions(&filter, &calls[i]);
         }
         add_exceptions(&filter, &calls[i]);
         add_return(&filter, SECCOMP_RET_TRACE);
-        filter.lines[test].jf = (uint8_t)(filter.count - test - 1);
+        /* Another call skips this block. */
+        filter.instructions[test].jf = (uint8_t)(filter.count - test - 1);
     }
     add_return(&filter, SECCOMP_RET_ALLOW);
     return filter;
@@ -164,7 +173,7 @@ static struct filter make_filter(bool is_light)
 bool raft_calls_filter(bool is_light)
 {
     struct filter filter = make_filter(is_light);
-    struct sock_fprog program = {.len = filter.count, .filter = filter.lines};
+    struct sock_fprog program = {.len = filter.count, .filter = filter.instructions};
     return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
            syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, 0, &program) == 0;
 }
@@ -173,10 +182,11 @@ void raft_calls_add_filter(struct raft_tracee *thread)
 {
     const struct filter filter = make_filter(false);
     uintptr_t data = thread->page + RAFT_INSIDE_TIMEOUTS; /* No thread waits yet. */
+    /* A struct sock_fprog. Its instructions follow it. */
     const uint64_t program[] = {filter.count, data + sizeof(struct sock_fprog)};
     const unsigned long long arguments[6] = {SECCOMP_SET_MODE_FILTER, 0, data};
     raft_tracee_write(thread, data, program, sizeof program);
-    raft_tracee_write(thread, program[1], filter.lines, sizeof filter.lines);
+    raft_tracee_write(thread, program[1], filter.instructions, sizeof filter.instructions);
     raft_tracee_call(thread, thread->page, SYS_seccomp, arguments);
 }
 

@@ -5,8 +5,9 @@
  *
  * The runtime of Go waits hundreds of times a second, and each stop costs more than the wait. But
  * these waits are relative, may end early, and are followed by a read of the clock. So they need no
- * tracer while the clock has real speed. The light filter lets them pass. It knows them by their
- * call and by the address of their code: Go links programs below 4 GiB, and the C library is above.
+ * tracer while the clock has real speed. The "light" filter lets them pass, unlike the "full" one.
+ * It knows them by their call and by the address of their code: Go links programs below 4 GiB, and
+ * the C library is above.
  */
 #ifndef RAFT_PROGRAM_CALLS_H
 #define RAFT_PROGRAM_CALLS_H
@@ -17,9 +18,9 @@
 
 enum raft_calls_kind {
     RAFT_CALLS_READ,         /* reads a clock */
-    RAFT_CALLS_MS,           /* waits for so many ms */
-    RAFT_CALLS_TIMESPEC,     /* waits for a struct timespec, */
-    RAFT_CALLS_TIMEVAL,      /* or a struct timeval */
+    RAFT_CALLS_MS,           /* waits; the timeout is an int of ms */
+    RAFT_CALLS_TIMESPEC,     /* waits; the timeout is a struct timespec */
+    RAFT_CALLS_TIMEVAL,      /* waits; the timeout is a struct timeval */
     RAFT_CALLS_NANOSLEEP_AT, /* clock_nanosleep() */
     RAFT_CALLS_FUTEX,
     RAFT_CALLS_DEADLINE,    /* waits until a date; futex_waitv() names its clock */
@@ -32,7 +33,7 @@ enum { RAFT_CALLS_EPOLL_PWAIT2 = 441, RAFT_CALLS_FUTEX_WAITV = 449 }; /* Older h
 struct raft_calls {
     int number;
     enum raft_calls_kind kind;
-    int timeout; /* which argument it is */
+    int timeout; /* index of the argument with the timeout; for a read, with the result */
 };
 
 /* Returns NULL if the call has nothing to do with time. */

@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Keeps role, term, vote and leader of the program up to date from the messages that it sends.
+ * raft_facts_sent() at the end of this file passes each message to one note_sent_*() function.
+ * facts_received.c handles the other direction, facts_log.c keeps the log, and rules*.c judge the
+ * messages. facts_state.h explains the state and NOTIFY.
+ */
 #include "program/facts.h"
 
 #include <stdlib.h>
@@ -95,12 +101,12 @@ void raft_facts_raise_term(struct raft_facts *facts, raft_term term, enum raft_r
 
 /* Records what the program must still know after a restart, and tells the observers if it is new.
  * A delayed reply of an older term promises nothing. */
-static void promise(struct raft_facts *facts, raft_term term, raft_id vote, raft_index acked)
+static void note_promise(struct raft_facts *facts, raft_term term, raft_id vote, raft_index acked)
 {
     struct raft_program_promise *promised = &facts->promised;
     bool is_new = term > promised->term;
-    if (term == 0 || term < promised->term ||
-        (!is_new && (vote == 0 || vote == promised->vote) && acked <= promised->last)) {
+    bool is_known = !is_new && (vote == 0 || vote == promised->vote) && acked <= promised->last;
+    if (term == 0 || term < promised->term || is_known) {
         return;
     }
     if (is_new) {
@@ -130,7 +136,7 @@ void raft_facts_restart(struct raft_facts *facts, const struct raft_program_prom
         NOTIFY(facts, leader, 0, 0); /* Its term is not known: it may be above the promised one. */
     }
     facts->vote = facts->promised.term == facts->term ? facts->promised.vote : 0;
-    /* The votes that it has got in this term stay: a program may store them, or its role. */
+    /* facts->votes is kept: a program may store the votes that it has received, or its role. */
     facts->assumed_last = facts->promised.last;
     facts->known = 0;
     facts->may_campaign = false;
@@ -138,17 +144,17 @@ void raft_facts_restart(struct raft_facts *facts, const struct raft_program_prom
 
 /* -- what the program sends ---------------------------------------------------------------------*/
 
-static void send_vote(struct raft_facts *facts, const struct raft_program_message *message)
+static void note_sent_vote_request(struct raft_facts *facts,
+                                   const struct raft_program_message *message)
 {
     const struct raft_message *meaning = &message->meaning;
-    bool is_new = meaning->term > facts->term ||
-                  (meaning->term == facts->term && facts->role != RAFT_ROLE_LEADER &&
-                   facts->vote == 0 && facts->leader == 0);
+    bool is_undecided = facts->role != RAFT_ROLE_LEADER && facts->vote == 0 && facts->leader == 0;
+    bool is_new = meaning->term > facts->term || (meaning->term == facts->term && is_undecided);
     if (meaning->vote.pre) {
         return;
     }
-    raft_rules_campaign(facts, message);
-    /* A probe may have shown this candidacy already. */
+    raft_rules_judge_campaign(facts, message);
+    /* The program may be known as a candidate of this term already. */
     if (is_new && (meaning->term > facts->term || facts->role != RAFT_ROLE_CANDIDATE)) {
         NOTIFY(facts, trace, RAFT_TRACE_ELECTION_STARTED, 0, meaning->term, 0);
     }
@@ -165,8 +171,9 @@ static void send_vote(struct raft_facts *facts, const struct raft_program_messag
     }
 }
 
-static void send_append(struct raft_facts *facts, const struct raft_program_message *message,
-                        struct raft_program_peer *peer)
+/* An append shows that the program leads its term. `is_new` is true for the first such append. */
+static void note_sent_append(struct raft_facts *facts, const struct raft_program_message *message,
+                             struct raft_program_peer *peer)
 {
     const struct raft_message *meaning = &message->meaning;
     const struct raft_append *append = &meaning->append;
@@ -174,14 +181,16 @@ static void send_append(struct raft_facts *facts, const struct raft_program_mess
     if (meaning->term < facts->term) {
         return; /* It was printed late, or the program has not noticed the new term. */
     }
-    /* It may send a term in which it has never asked for votes. No role in between was seen. */
+    /* The program may never have asked for votes in this term, so the last seen role is kept. */
     raft_facts_raise_term(facts, meaning->term, facts->role);
     bool has_voted = facts->vote != 0 && facts->vote != facts->options.self;
     raft_id vote = facts->rules.campaign == meaning->term && !has_voted ? facts->options.self : 0;
-    struct raft_last sure = {facts->commit > facts->log.base ? facts->commit : facts->log.base, 0};
-    if (is_new && facts->shown_last != meaning->term) { /* Later entries may be replaced. */
-        (void)raft_program_log_term(&facts->log, sure.index, &sure.term);
-        raft_facts_take_last(facts, sure);
+    struct raft_last certain = {facts->commit > facts->log.base ? facts->commit : facts->log.base,
+                                0};
+    /* Without a request for votes that showed the last entry, later entries may have changed. */
+    if (is_new && facts->shown_last != meaning->term) {
+        (void)raft_program_log_term(&facts->log, certain.index, &certain.term);
+        raft_facts_take_last(facts, certain);
     }
     if (raft_facts_has_prev(message->missing)) {
         raft_facts_take_entries(facts, (struct raft_last){append->prev_index, append->prev_term},
@@ -191,21 +200,21 @@ static void send_append(struct raft_facts *facts, const struct raft_program_mess
         facts->vote = vote != 0 ? vote : facts->vote;
         facts->votes |= raft_facts_bit(facts, facts->options.self);
         uint32_t votes = (uint32_t)__builtin_popcountll(facts->votes);
-        bool is_unread =
+        bool is_count_unknown =
             votes <= facts->options.config.count / 2 &&
             (facts->rules.has_unread_votes || facts->rules.unread_term == facts->term || vote == 0);
         /* With a peer, the trace says that no election was seen. */
-        NOTIFY(facts, trace, RAFT_TRACE_WON, is_unread && vote == 0 ? peer->id : 0,
-               is_unread ? 0 : votes, facts->options.config.count);
+        NOTIFY(facts, trace, RAFT_TRACE_WON, is_count_unknown && vote == 0 ? peer->id : 0,
+               is_count_unknown ? 0 : votes, facts->options.config.count);
         enum raft_role from = facts->role;
         facts->role = RAFT_ROLE_LEADER;
         NOTIFY(facts, role, from, RAFT_ROLE_LEADER, facts->term);
         facts->leader = facts->options.self;
     }
-    /* A candidate has promised nothing: it may ask for votes while it stores its own. */
-    promise(facts, meaning->term, vote, 0);
+    /* The own vote counts as promised only here: a candidate may ask before it has stored it. */
+    note_promise(facts, meaning->term, vote, 0);
     peer->refused = append->prev_index < peer->refused ? 0 : peer->refused;
-    raft_rules_lead(facts, message, is_new);
+    raft_rules_judge_append(facts, message, is_new);
     facts->is_commit_doubted |=
         is_new && facts->rules.process == 1 && append->commit < facts->commit;
     raft_facts_take_commit(facts, append->commit);
@@ -214,25 +223,27 @@ static void send_append(struct raft_facts *facts, const struct raft_program_mess
     }
 }
 
-static void answer_vote(struct raft_facts *facts, const struct raft_program_message *message,
-                        const struct raft_program_request *request)
+static void note_sent_vote_reply(struct raft_facts *facts,
+                                 const struct raft_program_message *message,
+                                 const struct raft_program_request *request)
 {
     const struct raft_message *meaning = &message->meaning;
-    if (request == NULL || request->is_pre || /* Without one it may answer a pre-vote too. */
+    /* A reply whose request is not known may answer a pre-vote too. */
+    if (request == NULL || request->is_pre ||
         raft_facts_lacks(message->missing, RAFT_PROGRAM_VOTE_GRANTED)) {
         return;
     }
     raft_facts_raise_term(facts, meaning->term, RAFT_ROLE_FOLLOWER);
     raft_term term = request->term;
     if (meaning->vote_reply.granted && meaning->term <= term) {
-        if (!raft_rules_vote(facts, message, request)) {
+        if (!raft_rules_judge_vote(facts, message, request)) {
             return;
         }
         raft_facts_raise_term(facts, term, RAFT_ROLE_FOLLOWER);
         facts->vote = term == facts->term ? meaning->to : facts->vote;
         NOTIFY(facts, trace, RAFT_TRACE_VOTE_GRANTED, meaning->to, term, 0);
         if (request->unread_hash == 0) { /* Else it may be a pre-vote. */
-            promise(facts, term, meaning->to, 0);
+            note_promise(facts, term, meaning->to, 0);
         }
     } else if (!meaning->vote_reply.granted) {
         raft_facts_report_leader(facts); /* Observers get its new term first. */
@@ -241,7 +252,8 @@ static void answer_vote(struct raft_facts *facts, const struct raft_program_mess
     }
 }
 
-/* A follower's log is that of its leader as far as it has ever acknowledged it in this term. */
+/* Returns the highest index that the program has acknowledged in this term. Up to there its log
+ * equals that of its leader. */
 static raft_index find_acked(const struct raft_facts *facts)
 {
     raft_index promised = facts->promised.term == facts->term ? facts->promised.last : 0;
@@ -254,7 +266,8 @@ void raft_facts_follow_commit(struct raft_facts *facts, raft_index commit, raft_
     raft_facts_take_commit(facts, commit < match ? commit : match);
 }
 
-/* The program has these entries. Those of a repeated answer are known already. */
+/* Adds the entries of an accepted request to the log, up to the index `match`. Then frees the
+ * request's copy of them: a repeated answer finds them in the log. */
 static void accept_entries(struct raft_facts *facts, struct raft_program_request *request,
                            raft_index match)
 {
@@ -268,13 +281,14 @@ static void accept_entries(struct raft_facts *facts, struct raft_program_request
     }
     raft_facts_follow_commit(facts, request->commit, match);
     const struct raft_program_had *had = &facts->rules.had;
-    promise(facts, request->term, 0, had->term == request->term ? had->last.index : 0);
+    note_promise(facts, request->term, 0, had->term == request->term ? had->last.index : 0);
     facts->open_bytes -= request->bytes;
-    raft_program_request_drop(request);
+    raft_program_request_free_entries(request);
 }
 
-static void answer_append(struct raft_facts *facts, const struct raft_program_message *message,
-                          struct raft_program_request *request)
+static void note_sent_append_reply(struct raft_facts *facts,
+                                   const struct raft_program_message *message,
+                                   struct raft_program_request *request)
 {
     const struct raft_message *meaning = &message->meaning;
     const struct raft_append_reply *reply = &meaning->append_reply;
@@ -282,12 +296,13 @@ static void answer_append(struct raft_facts *facts, const struct raft_program_me
     if (request == NULL) {
         return;
     }
-    /* A program may answer before it has installed a snapshot. A higher term alone refuses. */
+    /* is_read: the result of the reply counts. It does not count for a snapshot, because a program
+     * may answer before it has installed it. A reply with a higher term is always a refusal. */
     bool is_read = !raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS) &&
                    !request->is_snapshot && meaning->term <= request->term;
     if (is_read) {
         raft_facts_raise_term(facts, reply->ok ? request->term : 0, RAFT_ROLE_FOLLOWER);
-        raft_rules_answer(facts, message, request);
+        raft_rules_judge_reply(facts, message, request);
     }
     if (request->term != facts->term) {
         return;
@@ -297,7 +312,8 @@ static void answer_append(struct raft_facts *facts, const struct raft_program_me
     facts->may_campaign = false;
     /* Observers must know the term in which entries are committed. */
     raft_facts_report_leader(facts);
-    /* Some programs refuse every heartbeat, also one that must fit: "nothing was appended". */
+    /* Some programs refuse every heartbeat, even one that fits their log, to say "nothing was
+     * appended". That does not count as a refusal. */
     raft_index had = find_acked(facts);
     bool is_heartbeat = is_read && request->last.index == request->prev.index &&
                         raft_facts_has_prev(request->missing);
@@ -307,12 +323,11 @@ static void answer_append(struct raft_facts *facts, const struct raft_program_me
         raft_facts_follow_commit(facts, request->commit, 0);
         is_read = false;
     }
-    facts->following = !is_read    ? RAFT_SUBSTATE_JOINED
-                       : reply->ok ? RAFT_SUBSTATE_SYNCED
-                                   : RAFT_SUBSTATE_OUT_OF_SYNC;
     if (!is_read) {
+        facts->following = RAFT_SUBSTATE_JOINED;
         return;
     }
+    facts->following = reply->ok ? RAFT_SUBSTATE_SYNCED : RAFT_SUBSTATE_OUT_OF_SYNC;
     if (reply->ok) {
         accept_entries(facts, request, reply->index);
         return;
@@ -344,11 +359,12 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
     }
     if (meaning->type == 0) {
         raft_facts_note_unknown(facts, message);
-        raft_rules_unknown(facts, message, &peer->received);
+        raft_rules_note_unknown(facts, message, &peer->received);
         return;
     }
     if (meaning->type == RAFT_MESSAGE_VOTE || meaning->type == RAFT_MESSAGE_APPEND) {
-        raft_program_requests_add(&peer->sent, message, facts->seq)->is_snapshot = message != whole;
+        bool is_snapshot = message != whole; /* Only a snapshot is copied. */
+        raft_program_requests_add(&peer->sent, message, facts->seq)->is_snapshot = is_snapshot;
     } else {
         request = raft_program_requests_find(&peer->received, message);
         raft_facts_complete_reply(facts, message, request);
@@ -357,14 +373,14 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
     raft_facts_measure_timing(facts, meaning);
     raft_rules_sent(facts, message, request);
     if (meaning->type == RAFT_MESSAGE_VOTE) {
-        send_vote(facts, message);
+        note_sent_vote_request(facts, message);
     } else if (meaning->type == RAFT_MESSAGE_APPEND) {
-        send_append(facts, message, peer);
+        note_sent_append(facts, message, peer);
     } else if (meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
-        answer_vote(facts, message, request);
+        note_sent_vote_reply(facts, message, request);
     } else {
         peer->is_waiting = false;
-        answer_append(facts, message, request);
+        note_sent_append_reply(facts, message, request);
     }
     facts->present = NULL;
     raft_facts_note_known(facts, whole, request);

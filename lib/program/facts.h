@@ -42,14 +42,15 @@ struct raft_facts_options {
 struct raft_facts *raft_facts_create(const struct raft_facts_options *options);
 void raft_facts_destroy(struct raft_facts **facts); /* NULL is allowed */
 
-/* A new process of the program begins, and all that its predecessor has printed was read. What that
- * one promised must still hold. Is called before the first message, too; promised is what the
- * status table has of an earlier process. */
+/* What the program must still know after a restart. */
 struct raft_program_promise {
     raft_term term;
     raft_id vote;
-    raft_index last; /* acknowledged */
+    raft_index last; /* the highest index that it has acknowledged in this term */
 };
+/* Notes that a process of the program begins. Call it before the first message, and after all
+ * output of the previous process was read. The promises of earlier processes must still hold;
+ * `promised` has those from the status table. */
 void raft_facts_restart(struct raft_facts *facts, const struct raft_program_promise *promised,
                         raft_time now);
 
@@ -64,9 +65,9 @@ struct raft_program_lesson {
 void raft_facts_study(struct raft_facts *facts, struct raft_program_names *names,
                       struct raft_program_message *message, struct raft_program_lesson *lesson);
 
-/* The program has sent a message, or one was written to its stdin; that is told before an answer to
- * it. Messages with clients and blank lines may be told too. Completes whole->meaning from the
- * request that a reply belongs to. */
+/* Notes a message that the program has sent, or that was written to its stdin. Report a received
+ * message before the answer to it. Messages of clients and blank lines are allowed too. For a
+ * reply, both functions complete whole->meaning from its request. */
 void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whole, raft_time now);
 void raft_facts_received(struct raft_facts *facts, struct raft_program_message *whole,
                          raft_time now);
@@ -75,15 +76,15 @@ void raft_facts_received(struct raft_facts *facts, struct raft_program_message *
  * present process have not shown. */
 void raft_facts_status(const struct raft_facts *facts, struct raft_node_status *status);
 
-/* Has a message that was not understood kept the rules from judging a commit? */
+/* Returns whether commits cannot be judged, because some message was not understood. */
 bool raft_facts_doubts_commits(const struct raft_facts *facts);
 
-/* Has a node sent a heartbeat with nothing but a term, in which it had not asked for votes? It may
- * be a second leader, or a follower. */
+/* Returns whether a node has sent a heartbeat that has only a term, in a term in which it had not
+ * asked for votes. Such a node may be a second leader, or a follower. */
 bool raft_facts_ignores_heartbeats(const struct raft_program_names *names);
 
-/* Have the replies to appends contradicted themselves, or what their leader did next? Then their
- * results are not read. */
+/* Returns whether the results in replies to appends are not read. This happens after a reply has
+ * contradicted itself, or what its leader did next. */
 bool raft_facts_ignores_replies(const struct raft_program_names *names);
 
 /* Returns the election timeout that fits the program's heartbeats and elections: that of the

@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Keeps facts->log, our copy of the program's log, and its commit index. Messages show only parts
+ * of the log, so the copy may begin late. The observers get each change. facts_state.h describes
+ * the public functions.
+ */
 #include "base/hash.h"
 #include "program/facts_state.h"
 
@@ -8,10 +13,11 @@ static void append(struct raft_facts *facts, const struct raft_entry *entry)
     NOTIFY(facts, appended, copy);
 }
 
+/* Removes the entries from `first` on, because an entry of `term` replaces that one. */
 static void truncate(struct raft_facts *facts, raft_index first, raft_term term)
 {
     raft_index last = raft_program_log_last(&facts->log);
-    raft_rules_replace(facts, first, term);
+    raft_rules_judge_replace(facts, first, term);
     facts->is_commit_doubted |= first <= facts->commit;
     facts->claimed_last = 0;
     raft_program_log_truncate(&facts->log, first);
@@ -33,14 +39,15 @@ static void skip_to(struct raft_facts *facts, struct raft_last last)
     }
 }
 
-/* Makes the log contain the entry `prev`. Another term than the known one does not prove that the
- * entry was replaced: the sender may have filled it in wrongly. */
+/* Makes the log contain the entry `prev`. If its term differs from the known one, the log is
+ * forgotten and no rule is judged: the sender may have filled in a wrong term. */
 static void take_prev(struct raft_facts *facts, struct raft_last prev)
 {
     struct raft_program_log *log = &facts->log;
     raft_index last = raft_program_log_last(log);
     raft_term term;
     if (last == 0 && prev.term == 0 && prev.index <= RAFT_PROGRAM_EMPTY_ENTRIES) {
+        /* Many programs begin their log with empty entries of term 0. */
         for (raft_index i = 1; i <= prev.index; i++) {
             append(facts, &(struct raft_entry){.index = i, .type = RAFT_ENTRY_NOOP});
         }
@@ -78,7 +85,7 @@ void raft_facts_take_last(struct raft_facts *facts, struct raft_last last)
 {
     struct raft_program_log *log = &facts->log;
     facts->assumed_last = 0;
-    raft_rules_replace(facts, last.index, last.term);
+    raft_rules_judge_replace(facts, last.index, last.term);
     facts->rules.success.is_log_unsure = false;
     take_prev(facts, last);
     if (last.index < log->base) {
@@ -101,14 +108,15 @@ void raft_facts_take_claim(struct raft_facts *facts, struct raft_last last)
     facts->assumed_last = 0;
 }
 
-/* The digest is that of this entry alone: of entries before it we may know nothing. */
+/* Reports an entry as applied. The digest covers only this entry: earlier ones may be unknown. */
 static void apply(struct raft_facts *facts, const struct raft_entry *entry)
 {
     uint64_t hash = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, entry->term), entry->type);
     NOTIFY(facts, applied, entry, raft_hash_bytes(hash, entry->data, entry->bytes));
 }
 
-/* A later leader may have replaced its log, although it still sends its old term. */
+/* Returns whether the program has received an append of a higher term than its own. That leader may
+ * have replaced its log, although the program still sends its old term. */
 static bool has_later_leader(const struct raft_facts *facts)
 {
     for (uint32_t i = 0; i < facts->options.config.count; i++) {
@@ -128,6 +136,8 @@ void raft_facts_take_commit(struct raft_facts *facts, raft_index commit)
         return;
     }
     commit = commit < last ? commit : last;
+    /* A commit index that reaches the known one confirms it. A log that ends below it adds
+     * doubt. */
     facts->is_commit_doubted = commit < from && (facts->is_commit_doubted || last < from);
     if (commit <= from) {
         return;

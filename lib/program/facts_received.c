@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * What the messages that a program gets tell about it.
+ * Updates the facts from the messages that the program receives. A request is only remembered,
+ * because the program may not have read it yet; facts.c uses it when the program answers. A reply
+ * updates the program's votes, or the progress of a follower.
  */
 #include "program/facts_state.h"
 
-/* Entries that were delivered and are not acknowledged use at most so much memory. Of further ones
- * only the number is known. */
+/* The memory for entries that were delivered but not yet acknowledged. Beyond this limit a request
+ * is remembered without its entries. */
 enum { OPEN_BYTES_MAX = 32 << 20 };
 
 static void receive_request(struct raft_facts *facts, const struct raft_program_message *message,
@@ -24,11 +26,13 @@ static void receive_request(struct raft_facts *facts, const struct raft_program_
     if (meaning->term >= facts->term) {
         facts->heard = facts->now;
     }
-    raft_rules_follow(facts, peer, meaning->term);
+    raft_rules_note_leader(facts, peer, meaning->term);
+    /* Some programs do not answer heartbeats. So a second append without an answer to the first one
+     * also shows whom the program follows. */
     if (meaning->term == facts->term && facts->role == RAFT_ROLE_FOLLOWER && peer->is_waiting) {
         facts->following = facts->leader == 0 ? RAFT_SUBSTATE_JOINED : facts->following;
         facts->may_campaign = false;
-        facts->leader = meaning->from; /* Some programs do not answer heartbeats. */
+        facts->leader = meaning->from;
         raft_facts_report_leader(facts);
         if (!facts->accepts_heartbeats) {
             raft_facts_follow_commit(facts, meaning->append.commit, 0);
@@ -45,8 +49,8 @@ static void receive_request(struct raft_facts *facts, const struct raft_program_
     }
 }
 
-static void receive_vote(struct raft_facts *facts, const struct raft_program_message *message,
-                         const struct raft_program_request *request)
+static void receive_vote_reply(struct raft_facts *facts, const struct raft_program_message *message,
+                               const struct raft_program_request *request)
 {
     const struct raft_message *meaning = &message->meaning;
     raft_term term = request == NULL ? meaning->term : request->term;
@@ -68,11 +72,13 @@ static void receive_vote(struct raft_facts *facts, const struct raft_program_mes
     }
 }
 
-/* Takes the answer to an append. claimed: the match index that it names, 0 = none. A leader may
- * use any number of an answer as the match index, also that of a refusal. */
-static void receive_match(struct raft_facts *facts, const struct raft_program_message *message,
-                          struct raft_program_peer *peer,
-                          const struct raft_program_request *request, raft_index claimed)
+/* Updates a follower's progress from its reply. claimed: the match index in the reply, 0 = none.
+ * peer->acked gets the highest index that the leader could read from the reply, even from a
+ * refusal. */
+static void receive_append_reply(struct raft_facts *facts,
+                                 const struct raft_program_message *message,
+                                 struct raft_program_peer *peer,
+                                 const struct raft_program_request *request, raft_index claimed)
 {
     const struct raft_message *meaning = &message->meaning;
     const struct raft_append_reply *reply = &meaning->append_reply;
@@ -113,7 +119,7 @@ void raft_facts_received(struct raft_facts *facts, struct raft_program_message *
         bool is_answer =
             raft_program_requests_type(&peer->sent, message->reply_to) == RAFT_MESSAGE_APPEND;
         peer->heard = is_answer ? now : peer->heard;
-        raft_rules_unknown(facts, message, &peer->sent);
+        raft_rules_note_unknown(facts, message, &peer->sent);
         return;
     }
     if (meaning->type == RAFT_MESSAGE_VOTE || meaning->type == RAFT_MESSAGE_APPEND) {
@@ -135,8 +141,8 @@ void raft_facts_received(struct raft_facts *facts, struct raft_program_message *
     const struct raft_message shown = raft_program_shown(message);
     NOTIFY(facts, message, false, &shown);
     if (meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
-        receive_vote(facts, message, request);
+        receive_vote_reply(facts, message, request);
     } else {
-        receive_match(facts, message, peer, request, claimed);
+        receive_append_reply(facts, message, peer, request, claimed);
     }
 }

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * The state behind facts.h, for the files that keep and judge it: this folder and etcd/facts.c.
+ *
+ * "The program" is the user's own program. A field of a message is "unread" if it was not
+ * understood. `seq` numbers the program's messages; `id` is a msg_id that a program has chosen.
  */
 #ifndef RAFT_PROGRAM_FACTS_STATE_H
 #define RAFT_PROGRAM_FACTS_STATE_H
@@ -14,21 +17,21 @@
 /* The earliest request of a leader's term that the program has accepted. */
 struct raft_program_accepted {
     raft_term term;
-    raft_index prev; /* 0 also after a refusal */
+    raft_index prev; /* its previous index; 0 also after a refusal */
     int64_t id;
 };
 
 struct raft_program_peer {
     raft_id id;
-    struct raft_program_requests received; /* from it */
+    struct raft_program_requests received; /* requests from this peer */
     struct raft_program_requests sent;
     raft_index match; /* while the program leads */
     raft_index next;
     raft_time heard;
     raft_term led;      /* the highest term of its appends */
     bool is_waiting;    /* its last append has no reply */
-    uint64_t ends;      /* bit i = it was sent the entries from the first one up to i */
-    raft_index acked;   /* the highest index that it can have meant in the present term */
+    uint64_t ends;      /* bit i = an append from the start of the log ended at index i */
+    raft_index acked;   /* the highest index that it may have acknowledged in this term */
     raft_index refused; /* the end of entries that it has refused, until they are sent again */
     struct raft_program_accepted accepted;
 };
@@ -36,7 +39,7 @@ struct raft_program_peer {
 struct raft_program_study {
     char type[RAFT_PROGRAM_TYPE_BYTES]; /* of the newest unknown request that the program sent */
     uint32_t seen;    /* mask of the types of messages that were understood, in any direction */
-    uint32_t unknown; /* messages that it sent before an append and a reply were */
+    uint32_t unknown; /* sent messages not understood, until an append and its reply are seen */
     uint32_t told;    /* mask of the fields that were reported as unread */
     bool is_from_one; /* a first entry came after the index 0 */
 };
@@ -46,7 +49,7 @@ struct raft_program_timing {
     raft_time elections[3];  /* the newest times of silence before an own election */
     raft_time reset_at;      /* when the election timer was probably started */
     raft_term term;          /* of the newest append */
-    raft_index commit;       /* the same */
+    raft_index commit;       /* commit index of the newest append */
 };
 
 struct raft_facts {
@@ -80,7 +83,7 @@ struct raft_facts {
     struct raft_program_rules rules;
     struct raft_program_study study;
     struct raft_program_timing timing;
-    const struct raft_program_message *present;     /* the one that the program has just sent */
+    const struct raft_program_message *present;     /* the sent message that is being handled */
     struct raft_program_peer peers[RAFT_NODES_MAX]; /* as in options.config; self is unused */
 };
 
@@ -92,7 +95,7 @@ struct raft_facts {
         }                                                                                          \
     }
 
-/* Returns the bit of a member in a set of nodes; 0 if it is none. */
+/* Returns the bit of a member in a set of nodes; 0 if `id` is not a member. */
 uint64_t raft_facts_bit(const struct raft_facts *facts, raft_id id);
 
 /* Returns NULL for the node itself, and for one that is no member. */
@@ -102,7 +105,7 @@ void raft_facts_raise_term(struct raft_facts *facts, raft_term term, enum raft_r
 void raft_facts_set_role(struct raft_facts *facts, enum raft_role role);
 /* Tells the observers once for each change of leader or term, like an own node. */
 void raft_facts_report_leader(struct raft_facts *facts);
-/* Measures with a message of Raft in any direction, before the facts change. */
+/* Takes timing samples from a sent or received message of Raft. Call it before the facts change. */
 void raft_facts_measure_timing(struct raft_facts *facts, const struct raft_message *meaning);
 
 /* Fills in what a reply does not say itself. request: the one that it answers, or NULL. */
@@ -115,8 +118,9 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
 /* The same for a sent message that is not understood. */
 void raft_facts_note_unknown(struct raft_facts *facts, const struct raft_program_message *message);
 
-/* For the facts an InstallSnapshot is an append without entries after the snapshot's last one,
- * which is committed. Returns the message, or such a copy. */
+/* The facts treat an InstallSnapshot as an append without entries, whose previous entry and commit
+ * index are the snapshot's last entry. Returns `copy` filled in this way for a snapshot, otherwise
+ * `message`. */
 struct raft_program_message *raft_facts_as_append(struct raft_program_message *message,
                                                   struct raft_program_message *copy);
 
@@ -133,12 +137,13 @@ void raft_facts_take_commit(struct raft_facts *facts, raft_index commit);
  */
 void raft_facts_follow_commit(struct raft_facts *facts, raft_index commit, raft_index match);
 
+/* Returns whether a field is in the mask `missing` of a message or request. */
 static inline bool raft_facts_lacks(uint32_t missing, enum raft_program_field field)
 {
     return (missing & UINT32_C(1) << field) != 0;
 }
 
-/* Has an append the index and the term of the entry before its own? One alone says nothing. */
+/* Returns whether an append has both the index and the term of its previous entry. */
 static inline bool raft_facts_has_prev(uint32_t missing)
 {
     return (missing & (1U << RAFT_PROGRAM_PREV_LOG_INDEX | 1U << RAFT_PROGRAM_PREV_LOG_TERM)) == 0;

@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Builds the status of a node from its facts. Messages may leave fields open. So facts->known
+ * collects the fields that messages have shown (RAFT_KNOWN_* of raft/known.h), and find_unknown()
+ * removes those that are in doubt.
+ */
 #include <string.h>
 
 #include "program/facts_state.h"
@@ -6,8 +11,8 @@
 void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_message *message,
                            const struct raft_program_request *request)
 {
-    const uint32_t state = RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_TERM |
-                           RAFT_KNOWN_VOTE | RAFT_KNOWN_LEADER;
+    const uint32_t state_fields = RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_TERM |
+                                  RAFT_KNOWN_VOTE | RAFT_KNOWN_LEADER;
     const struct raft_message *meaning = &message->meaning;
     uint32_t missing = request != NULL ? request->missing : message->missing;
     bool is_accepted = meaning->type == RAFT_MESSAGE_APPEND_REPLY && meaning->append_reply.ok &&
@@ -26,13 +31,14 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
         facts->role == RAFT_ROLE_CANDIDATE && meaning->term != 0 && meaning->term < facts->term;
     if (request != NULL &&
         (is_older || (is_unread && !request->is_pre && request->term > facts->term))) {
-        facts->known &= ~state;
+        facts->known &= ~state_fields;
         return;
     }
-    /* Terms may count from 0. But if an earlier leader had it too, the field is not in use. */
+    /* A term of 0 counts only in the first leader, since terms may count from 0. If an earlier
+     * leader had it too, the program does not fill in the field. */
     bool leads_first = facts->term == 0 && facts->role == RAFT_ROLE_LEADER &&
                        facts->rules.asked != 0 && facts->rules.appends_seq == 0;
-    facts->known |= request != NULL || meaning->term != 0 || leads_first ? state : 0;
+    facts->known |= request != NULL || meaning->term != 0 || leads_first ? state_fields : 0;
     raft_term term = is_accepted ? request->term : meaning->term;
     if ((meaning->type != RAFT_MESSAGE_APPEND && !is_accepted) || term != facts->term) {
         return;
@@ -49,7 +55,8 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
     }
 }
 
-/* A follower sends requests only to its leader. */
+/* A follower sends requests only to its leader. So an unknown request with a term to another node
+ * may ask for a vote. */
 void raft_facts_note_unknown(struct raft_facts *facts, const struct raft_program_message *message)
 {
     if (message->has_term && message->reply_to < 0 && message->to != facts->leader &&
@@ -86,8 +93,9 @@ static void copy_peers(const struct raft_facts *facts, struct raft_status *core)
     }
 }
 
-/* A heartbeat after the index 0 fits any log. So it shows no empty log in a node that has run
- * before, or that leads without a request for votes which told its last entry. */
+/* Returns whether the log only seems empty. A heartbeat with the previous index 0 fits any log. So
+ * it proves nothing about a node that has run before, or about a leader whose request for votes did
+ * not show its last entry. */
 static bool may_hide_entries(const struct raft_facts *facts)
 {
     return raft_program_log_last(&facts->log) == 0 && facts->assumed_last == 0 &&
@@ -96,7 +104,8 @@ static bool may_hide_entries(const struct raft_facts *facts)
             (facts->rules.process == 1 && facts->rules.restart_term > 0));
 }
 
-/* Messages that were not understood may be votes, acknowledgements, or the only kind of append. */
+/* Returns the mask of the status fields that are not known. Messages that were not understood may
+ * be votes, acknowledgements, or the only kind of append. */
 static uint32_t find_unknown(const struct raft_facts *facts)
 {
     const struct raft_program_rules *rules = &facts->rules;
@@ -104,8 +113,12 @@ static uint32_t find_unknown(const struct raft_facts *facts)
                    facts->claimed_last == 0;
     bool has_appends = facts->role == RAFT_ROLE_LEADER || rules->appends_seq != 0;
     uint32_t unknown = RAFT_KNOWN_ALL & ~facts->known;
-    unknown &= has_log && facts->log.base == 0 ? ~(uint32_t)RAFT_KNOWN_FIRST : UINT32_MAX;
-    unknown &= has_log && !rules->has_other_messages ? ~(uint32_t)RAFT_KNOWN_MATCH : UINT32_MAX;
+    if (has_log && facts->log.base == 0) {
+        unknown &= ~(uint32_t)RAFT_KNOWN_FIRST;
+    }
+    if (has_log && !rules->has_unread_replication) {
+        unknown &= ~(uint32_t)RAFT_KNOWN_MATCH;
+    }
     unknown |= has_log ? 0 : RAFT_KNOWN_LOG;
     bool lacks_commit = facts->commit > raft_program_log_last(&facts->log);
     unknown |= facts->is_commit_doubted || lacks_commit ? RAFT_KNOWN_COMMIT : 0;
@@ -113,7 +126,7 @@ static uint32_t find_unknown(const struct raft_facts *facts)
     bool may_have_voted =
         facts->vote == 0 && facts->term != 0 && facts->term == rules->restart_term;
     unknown |= rules->has_unread_votes || may_have_voted ? RAFT_KNOWN_VOTE : 0;
-    if (rules->has_other_messages && !has_appends) {
+    if (rules->has_unread_replication && !has_appends) {
         unknown |= RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_LEADER;
     }
     if (facts->may_campaign && facts->role == RAFT_ROLE_FOLLOWER) {
@@ -124,7 +137,7 @@ static uint32_t find_unknown(const struct raft_facts *facts)
 
 bool raft_facts_doubts_commits(const struct raft_facts *facts)
 {
-    return facts->rules.has_other_messages || facts->rules.has_unread_commit;
+    return facts->rules.has_unread_replication || facts->rules.has_unread_commit;
 }
 
 void raft_facts_status(const struct raft_facts *facts, struct raft_node_status *status)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Learns from the sequence of a program's messages which types are replies, and whether its log
- * counts from 0. The result for one message is a "lesson": the names that were learnt, and the
+ * Learns from the sequence of a program's messages which types are replies, whether its log counts
+ * from 0, and which fields cannot be trusted. raft_facts_study() at the end of this file runs these
+ * checks on each message. Its result is a "lesson": the names that were learnt (names.h), and the
  * types and fields that the user must name.
  */
 #include <string.h>
@@ -15,10 +16,12 @@
 
 enum { ROUNDS = 6 }; /* of messages to all peers that are not understood, before it is reported */
 
-/* A message that names a request of Raft is its reply, if its term fits. A restarted node uses its
- * ids again, so the request alone does not tell. A type with "pre" may answer a pre-vote. */
-static void find_reply(struct raft_program_message *message, const struct raft_program_names *names,
-                       const struct raft_program_requests *requests)
+/* Reads a message of an unknown type as a reply, if its in_reply_to names a request of Raft and its
+ * term fits. The id alone is not enough, because a restarted node uses its ids again. A type with
+ * "pre" is left alone: it may answer a pre-vote. */
+static void read_as_reply(struct raft_program_message *message,
+                          const struct raft_program_names *names,
+                          const struct raft_program_requests *requests)
 {
     enum raft_message_type type = raft_program_requests_type(requests, message->reply_to);
     const struct raft_message *meaning = &message->meaning;
@@ -51,11 +54,13 @@ void raft_facts_complete_reply(const struct raft_facts *facts, struct raft_progr
     if (meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
         meaning->vote_reply.pre = request != NULL && request->is_pre;
     } else if (request != NULL) {
-        /* A smaller index than the request's own can be that of a part of it. */
+        /* An index inside the request acknowledges a part of its entries. */
         bool is_part = reply->index > request->prev.index && reply->index < request->last.index;
-        reply->index = !reply->ok ? request->prev.index
-                       : is_part  ? reply->index
-                                  : request->last.index;
+        if (!reply->ok) {
+            reply->index = request->prev.index;
+        } else if (!is_part) {
+            reply->index = request->last.index;
+        }
     }
 }
 
@@ -115,11 +120,12 @@ static void find_unread(struct raft_facts *facts, const struct raft_program_mess
     study->told |= lesson->unread;
 }
 
-/* In a program that has counted from 1, an index of -1 is a mistake of one message, such as a
- * nextIndex that was lowered too often. Without entries after it, -1 may mark a heartbeat. Such
- * messages say nothing about the log. A commit index may begin at -1 in any log. */
-static void doubt_from_zero(struct raft_facts *facts, const struct raft_program_names *names,
-                            struct raft_program_message *message)
+/* Keeps an index of -1 from being learnt as "the log counts from 0" if it has another cause. In a
+ * program that has counted from 1, it is a mistake of one message, such as a nextIndex that was
+ * lowered too often. Without entries after it, -1 may mark a heartbeat. Such messages say nothing
+ * about the log. A commit index may begin at -1 in any log. */
+static void reject_false_from_zero(struct raft_facts *facts, const struct raft_program_names *names,
+                                   struct raft_program_message *message)
 {
     const struct raft_append *append = &message->meaning.append;
     if (message->meaning.type != RAFT_MESSAGE_APPEND ||
@@ -135,12 +141,12 @@ static void doubt_from_zero(struct raft_facts *facts, const struct raft_program_
     }
 }
 
-/* The index before the first entry may only mean "none": -1 in a log from 1, or 0 in a log from 0.
- * Then a leader's next entries do not begin where its first ones have ended. Returns whether this
- * append shows that. is_shifted: the log is taken to count from 0, so 1 was added to its indexes.
- */
-static bool is_misplaced(const struct raft_facts *facts, struct raft_program_peer *peer,
-                         const struct raft_append *append, bool is_shifted)
+/* Returns whether this append shows that the assumed first index (0 or 1) is wrong. A program may
+ * use the previous index of its first entry only to say "none": -1 in a log from 1, or 0 in a log
+ * from 0. Then a leader's next entries do not begin where its first ones ended. is_shifted: the log
+ * is taken to count from 0, so 1 was added to its indexes. */
+static bool contradicts_index_base(const struct raft_facts *facts, struct raft_program_peer *peer,
+                                   const struct raft_append *append, bool is_shifted)
 {
     raft_index prev = append->prev_index;
     uint64_t ends = peer->ends; /* Only indexes below 63 fit into its bits. */
@@ -159,14 +165,17 @@ static bool is_misplaced(const struct raft_facts *facts, struct raft_program_pee
         return is_shifted && prev == 1 && facts->term == 1 && append->entries[0].term > 0 &&
                last == 0;
     }
-    peer->ends = 0; /* No first append ended at prev, but one ended next to it. */
-    return prev < 63 && (ends >> prev & 1) == 0 &&
-           ((is_shifted ? ends << 1 : ends >> 1) >> prev & 1) != 0;
+    peer->ends = 0;
+    /* The base is wrong if no first append ended at prev, but one ended next to it. */
+    uint64_t ends_off_by_one = is_shifted ? ends << 1 : ends >> 1;
+    return prev < 63 && (ends >> prev & 1) == 0 && (ends_off_by_one >> prev & 1) != 0;
 }
 
-/* A leader's message that contradicts its own log says nothing about that log. Followers too may
- * send a heartbeat that has only a term. Returns true for such a one. */
-static bool doubt_append(const struct raft_facts *facts, struct raft_program_message *message)
+/* Marks prev_log_term as missing if it contradicts the leader's own log. Removes the meaning of a
+ * heartbeat that has only a term, if the program has not asked for votes in that term: followers
+ * may send such heartbeats too. Returns true if the meaning was removed. */
+static bool discard_doubtful_append(const struct raft_facts *facts,
+                                    struct raft_program_message *message)
 {
     const uint32_t place = BIT(PREV_LOG_INDEX) | BIT(PREV_LOG_TERM) | BIT(LEADER_COMMIT);
     const struct raft_append *append = &message->meaning.append;
@@ -202,8 +211,9 @@ static bool contradicts_itself(const struct raft_program_message *message,
 
 /* Does a leader go back to entries before all that it has offered in this term, although each
  * answer was read as yes? A late message has a lower id. */
-static bool steps_back(const struct raft_facts *facts, const struct raft_program_peer *peer,
-                       const struct raft_program_message *message)
+static bool resends_earlier_entries(const struct raft_facts *facts,
+                                    const struct raft_program_peer *peer,
+                                    const struct raft_program_message *message)
 {
     const struct raft_append *append = &message->meaning.append;
     const struct raft_program_accepted *accepted = &peer->accepted;
@@ -213,8 +223,8 @@ static bool steps_back(const struct raft_facts *facts, const struct raft_program
 }
 
 /* Returns whether this message shows that "success" does not mean what it means in the paper. */
-static bool doubt_replies(struct raft_facts *facts, struct raft_program_peer *peer,
-                          struct raft_program_message *message, bool is_sent)
+static bool disproves_success(struct raft_facts *facts, struct raft_program_peer *peer,
+                              struct raft_program_message *message, bool is_sent)
 {
     const struct raft_message *meaning = &message->meaning;
     if (meaning->type == RAFT_MESSAGE_VOTE_REPLY && meaning->vote_reply.granted &&
@@ -222,7 +232,8 @@ static bool doubt_replies(struct raft_facts *facts, struct raft_program_peer *pe
         message->missing |= BIT(VOTE_GRANTED);
     }
     if (meaning->type != RAFT_MESSAGE_APPEND_REPLY) {
-        return meaning->type == RAFT_MESSAGE_APPEND && !is_sent && steps_back(facts, peer, message);
+        return meaning->type == RAFT_MESSAGE_APPEND && !is_sent &&
+               resends_earlier_entries(facts, peer, message);
     }
     const struct raft_program_request *request =
         raft_program_requests_find(is_sent ? &peer->received : &peer->sent, message);
@@ -245,8 +256,8 @@ bool raft_facts_ignores_replies(const struct raft_program_names *names)
     return raft_program_names_has(names, RAFT_PROGRAM_IGNORE, "appendentriesreply");
 }
 
-/* The names carry the doubt to the other nodes and to later processes. What earlier replies have
- * shown is dropped too. */
+/* Drops the result of this reply, and what earlier replies have shown. The other nodes and later
+ * processes learn from the names that they must do the same. */
 static void ignore_replies(struct raft_facts *facts, struct raft_program_message *message)
 {
     struct raft_program_rules *rules = &facts->rules;
@@ -254,7 +265,7 @@ static void ignore_replies(struct raft_facts *facts, struct raft_program_message
         facts->known &= ~(uint32_t)(RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT);
         rules->campaign_last = 0;
     }
-    rules->ignores_replies = rules->has_other_messages = true;
+    rules->ignores_replies = rules->has_unread_replication = true;
     if (rules->had.leader != facts->options.self) {
         rules->had = (struct raft_program_had){.term = 0};
     }
@@ -274,12 +285,12 @@ void raft_facts_study(struct raft_facts *facts, struct raft_program_names *names
     if (peer == NULL) {
         return;
     }
-    doubt_from_zero(facts, names, message);
+    reject_false_from_zero(facts, names, message);
     list_fields(message->from_zero, "from_zero=", lesson->learnt, sizeof lesson->learnt);
     if (is_sent && message->meaning.type == RAFT_MESSAGE_APPEND &&
         raft_facts_has_prev(message->missing) &&
-        is_misplaced(facts, peer, &message->meaning.append,
-                     raft_program_from_zero(names, "prev_log_index"))) {
+        contradicts_index_base(facts, peer, &message->meaning.append,
+                               raft_program_from_zero(names, "prev_log_index"))) {
         raft_text_append(lesson->learnt, sizeof lesson->learnt, " from_zero=unknown");
     }
     if (message->term_place != 0) {
@@ -293,14 +304,14 @@ void raft_facts_study(struct raft_facts *facts, struct raft_program_names *names
         lesson->learnt[0] = '\0';
     }
     if (message->meaning.type == 0 && message->reply_to >= 0) {
-        find_reply(message, names, is_sent ? &peer->received : &peer->sent);
+        read_as_reply(message, names, is_sent ? &peer->received : &peer->sent);
     }
-    if (is_sent && message->meaning.type == RAFT_MESSAGE_APPEND && doubt_append(facts, message) &&
-        !raft_facts_ignores_heartbeats(names) &&
+    if (is_sent && message->meaning.type == RAFT_MESSAGE_APPEND &&
+        discard_doubtful_append(facts, message) && !raft_facts_ignores_heartbeats(names) &&
         raft_program_names_add(names, "ignore=unelected_heartbeat", why, sizeof why)) {
         raft_text_append(lesson->learnt, sizeof lesson->learnt, " ignore=unelected_heartbeat");
     }
-    if (!raft_facts_ignores_replies(names) && doubt_replies(facts, peer, message, is_sent) &&
+    if (!raft_facts_ignores_replies(names) && disproves_success(facts, peer, message, is_sent) &&
         raft_program_names_add(names, "ignore=append_entries_reply", why, sizeof why)) {
         raft_text_append(lesson->learnt, sizeof lesson->learnt, " ignore=append_entries_reply");
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The timing of a program, as its messages show it.
+ * Estimates the election timeout of a program from its messages. It measures the time between idle
+ * heartbeats, and the silence before each own election, and keeps the newest three of each.
  */
 #include "program/facts_state.h"
 
@@ -16,7 +17,7 @@ static void add_sample(raft_time samples[3], raft_time value)
     }
 }
 
-/* With the median one pause or one lost message does not count. */
+/* The median ignores a single pause or lost message. */
 static raft_time find_median(const raft_time samples[3])
 {
     raft_time low = samples[0] < samples[1] ? samples[0] : samples[1];

@@ -14,7 +14,7 @@
 enum { CODE_SEGMENT_64 = 0x33, WORD = sizeof(uint64_t), ERRNO_MAX = 4095 };
 enum { GO_START = 0x400000, GO_HEADER_BYTES = 4096 };
 
-static const unsigned char call_instruction[] = {0x0f, 0x05};
+static const unsigned char syscall_instruction[] = {0x0f, 0x05};
 
 static uint64_t read_word(const struct raft_tracee *thread, uintptr_t from)
 {
@@ -40,20 +40,21 @@ static uintptr_t find_auxiliary(const struct raft_tracee *thread, uintptr_t stac
     return 0;
 }
 
-/* Makes the traced program map memory for our code and, behind it, writable data. */
+/* Makes the traced program map memory for our code and, behind it, writable data. entry: the
+ * program's entry point, which is overwritten for a moment. Returns the address, or 0. */
 static uintptr_t map_memory(struct raft_tracee *thread, uintptr_t entry, size_t bytes)
 {
     const unsigned long long map[] = {
         0, bytes, PROT_READ | PROT_EXEC, MAP_PRIVATE | MAP_ANONYMOUS, (unsigned long long)-1, 0};
-    uint64_t first;
-    if (!raft_tracee_read(thread, entry, &first, sizeof first)) {
+    uint64_t original;
+    if (!raft_tracee_read(thread, entry, &original, sizeof original)) {
         return 0;
     }
-    uint64_t patched = first; /* The entry point is a syscall instruction during one call. */
-    memcpy(&patched, call_instruction, sizeof call_instruction);
+    uint64_t patched = original; /* a syscall instruction, for one call */
+    memcpy(&patched, syscall_instruction, sizeof syscall_instruction);
     raft_tracee_force(thread, entry, &patched, sizeof patched);
     long page = raft_tracee_call(thread, entry, SYS_mmap, map);
-    raft_tracee_force(thread, entry, &first, sizeof first);
+    raft_tracee_force(thread, entry, &original, sizeof original);
     if (page >= -ERRNO_MAX && page <= 0) {
         return 0;
     }
@@ -61,7 +62,7 @@ static uintptr_t map_memory(struct raft_tracee *thread, uintptr_t entry, size_t 
                                           bytes - RAFT_INSIDE_CLOCK, PROT_READ | PROT_WRITE};
     unsigned long long arguments[6] = {0};
     memcpy(arguments, protect, sizeof protect);
-    raft_tracee_force(thread, (uintptr_t)page, call_instruction, sizeof call_instruction);
+    raft_tracee_force(thread, (uintptr_t)page, syscall_instruction, sizeof syscall_instruction);
     return raft_tracee_call(thread, (uintptr_t)page, SYS_mprotect, arguments) == 0 ? (uintptr_t)page
                                                                                    : 0;
 }
@@ -128,8 +129,9 @@ static bool redirect_all(const struct raft_tracee *thread, const struct raft_ins
     return is_redirected && *kernel != 0;
 }
 
-/* Go's linker puts a note with the build id into the first page. Another program with code below
- * 4 GiB needs the full filter. */
+/* Sets thread->is_go: Go's linker puts a note with the build id into the first page. Adds the full
+ * filter to any other program with code below 4 GiB, because the light filter would take its waits
+ * for those of Go. */
 static void choose_filter(struct raft_tracee *thread, uintptr_t stack)
 {
     static const char note[] = "\4\0\0\0Go\0"; /* its type and name */
@@ -146,7 +148,7 @@ void raft_inject(struct raft_tracee *thread, const struct raft_inside *clock, si
                  bool is_light)
 {
     const uint64_t ignore = AT_IGNORE;
-    struct raft_inside own = *clock;
+    struct raft_inside copy = *clock;
     struct raft_inside_code code;
     raft_tracee_registers registers;
     thread->page = 0;
@@ -169,12 +171,12 @@ void raft_inject(struct raft_tracee *thread, const struct raft_inside *clock, si
         choose_filter(thread, registers.rsp);
     }
     raft_tracee_force(thread, thread->page + RAFT_INSIDE_CODE, code.bytes, code.size);
-    own.kernel = 0;
-    if (!redirect_all(thread, &code, &own.kernel) && vdso != 0) {
+    copy.kernel = 0;
+    if (!redirect_all(thread, &code, &copy.kernel) && vdso != 0) {
         /* Hides the vDSO: the program then reads the clock with system calls, which are traced. */
         raft_tracee_write(thread, vdso, &ignore, sizeof ignore);
     }
-    raft_tracee_write(thread, thread->page + RAFT_INSIDE_CLOCK, &own, sizeof own);
+    raft_tracee_write(thread, thread->page + RAFT_INSIDE_CLOCK, &copy, sizeof copy);
 }
 
 #endif

@@ -10,8 +10,9 @@
 
 #ifdef __x86_64__
 
-/* thread is stopped in execve(). Other kinds of program, such as 32-bit ones, keep real time.
- * is_light: it has the light filter of calls.h. */
+/* `thread` is stopped in execve(). A program that is not x86-64 code keeps real time. timeouts: the
+ * number of threads that need a place for a timeout (inside.h). is_light: the program has the light
+ * filter of calls.h. */
 void raft_inject(struct raft_tracee *thread, const struct raft_inside *clock, size_t timeouts,
                  bool is_light);
 

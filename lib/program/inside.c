@@ -10,8 +10,8 @@
 
 #ifdef __x86_64__
 
-#define INSIDE __attribute__((section("inside"), used))
-#define PART   static inline __attribute__((always_inline))
+#define COPIED  __attribute__((section("inside"), used))
+#define INLINED static inline __attribute__((always_inline))
 
 #define SECOND UINT64_C(1000000000)
 
@@ -21,7 +21,7 @@ extern const char __stop_inside[] __attribute__((visibility("hidden")));
 
 typedef long clock_function(int id, struct timespec *time);
 
-PART long call_kernel(long id, struct timespec *time)
+INLINED long call_kernel(long id, struct timespec *time)
 {
     long result;
     long mark = RAFT_INSIDE_MARK;
@@ -33,33 +33,35 @@ PART long call_kernel(long id, struct timespec *time)
     return result;
 }
 
-PART long read_real(const struct raft_inside *clock, int id, struct timespec *time)
+INLINED long read_real(const struct raft_inside *clock, int id, struct timespec *time)
 {
     clock_function *kernel = (clock_function *)(uintptr_t)clock->kernel;
     return kernel != NULL ? kernel(id, time) : call_kernel(id, time);
 }
 
-PART long read_clock(int id, struct timespec *time)
+INLINED long read_clock(int id, struct timespec *time)
 {
     uintptr_t here;
     uint64_t ahead;
     uint64_t end;
     uint64_t shown;
+    /* The clock is in the page after this code (see the layout in inside.h). */
     __asm__ volatile("lea 0(%%rip), %0" : "=r"(here));
     const struct raft_inside *clock =
         (const void *)((here & ~(uintptr_t)(RAFT_INSIDE_CLOCK - 1)) + RAFT_INSIDE_CLOCK);
-    bool is_used = id == CLOCK_PROCESS_CPUTIME_ID;
-    if (!raft_inside_ahead(clock, id, &ahead) && !is_used) {
+    bool is_cpu_time = id == CLOCK_PROCESS_CPUTIME_ID;
+    if (!raft_inside_offset(clock, id, &ahead) && !is_cpu_time) {
         return read_real(clock, id, time);
     }
+    /* Repeats the read if the tracer has changed the clock meanwhile. */
     do {
         end = *(const volatile uint64_t *)&clock->end;
         __asm__ volatile("" ::: "memory");
-        read_real(clock, is_used ? id : CLOCK_BOOTTIME, time);
-        raft_inside_ahead(clock, id, &ahead);
+        read_real(clock, is_cpu_time ? id : CLOCK_BOOTTIME, time);
+        raft_inside_offset(clock, id, &ahead);
         uint64_t real = (uint64_t)time->tv_sec * SECOND + (uint64_t)time->tv_nsec;
-        shown = is_used ? raft_inside_used(clock->used, clock->rate, real) + clock->steps
-                        : raft_inside_shown(clock, real) + ahead;
+        shown = is_cpu_time ? raft_inside_used(clock->used, clock->rate, real) + clock->steps
+                            : raft_inside_shown(clock, real) + ahead;
         __asm__ volatile("" ::: "memory");
     } while (*(const volatile uint64_t *)&clock->begin != end);
     time->tv_sec = (time_t)(shown / SECOND);
@@ -67,12 +69,12 @@ PART long read_clock(int id, struct timespec *time)
     return 0;
 }
 
-INSIDE static long inside_clock_gettime(int id, struct timespec *time)
+COPIED static long inside_clock_gettime(int id, struct timespec *time)
 {
     return read_clock(id, time);
 }
 
-INSIDE static long inside_gettimeofday(struct timeval *time, struct timezone *zone)
+COPIED static long inside_gettimeofday(struct timeval *time, struct timezone *zone)
 {
     struct timespec now;
     if (zone != NULL) {
@@ -87,7 +89,7 @@ INSIDE static long inside_gettimeofday(struct timeval *time, struct timezone *zo
     return 0;
 }
 
-INSIDE static time_t inside_time(time_t *seconds)
+COPIED static time_t inside_time(time_t *seconds)
 {
     struct timespec now;
     read_clock(CLOCK_REALTIME, &now);

@@ -61,15 +61,16 @@ static inline uint64_t raft_inside_shown(const struct raft_inside *clock, uint64
     return shown > clock->least ? shown : clock->least;
 }
 
+/* Returns the processor time that the program sees when the kernel has counted `real`. */
 static inline uint64_t raft_inside_used(struct raft_inside_used used, uint64_t rate, uint64_t real)
 {
     uint64_t passed = real > used.real ? real - used.real : 0;
     return used.shown + (uint64_t)((raft_inside_wide)passed * rate >> 32);
 }
 
-/* Gives the offset of one of the kernel's clocks from the program's clock. False: that clock counts
- * processor time or is unknown. */
-static inline bool raft_inside_ahead(const struct raft_inside *clock, int id, uint64_t *ahead)
+/* Sets *ahead to the ns by which the kernel's clock `id` is ahead of the program's clock. Returns
+ * false if that clock counts processor time or is unknown. */
+static inline bool raft_inside_offset(const struct raft_inside *clock, int id, uint64_t *ahead)
 {
     bool is_date = id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE ||
                    id == CLOCK_REALTIME_ALARM || id == CLOCK_TAI;

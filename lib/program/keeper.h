@@ -15,7 +15,8 @@
 
 #include "program/process.h"
 
-/* The keeper's messages. It receives a new time, and sends READY when all threads have it. */
+/* The messages from the keeper. It sends READY after it has received a time and all threads of the
+ * program have it. */
 enum raft_keeper_event {
     RAFT_KEEPER_STARTED, /* value: the program's pid */
     RAFT_KEEPER_READY,

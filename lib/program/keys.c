@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Gives each key of a message a score for each field of Raft, and takes the best key. `rows` has
+ * the usual and the similar names of the fields, as patterns for raft_program_matches(). The second
+ * half of the file draws hints from the keys that were not taken.
+ */
 #include "program/keys.h"
 
 #include <fnmatch.h>
@@ -10,8 +15,9 @@
 #include "base/text.h"
 #include "program/meaning.h"
 
-/* The key with the highest score is taken for a field. Its name is GIVEN in program_fields, that
- * of the PAPER (the first usual one), USUAL or SIMILAR. Each level further out adds OUTER. */
+/* The scores of a key: its name is GIVEN in program_fields, is that of the PAPER (the first usual
+ * name), is USUAL or is SIMILAR. Each level of nesting less than DEPTH_MAX adds OUTER. So score %
+ * OUTER gives back PAPER, USUAL or SIMILAR. */
 enum { GIVEN = 100, PAPER = 3, USUAL = 2, SIMILAR = 1, OUTER = 4, DEPTH_MAX = 3 };
 
 static const struct {
@@ -57,7 +63,8 @@ bool raft_program_matches(const char *patterns, const char *simple)
         size_t bytes = strcspn(patterns, " ");
         memcpy(pattern, patterns, bytes);
         pattern[bytes] = '\0';
-        bool may_match = pattern[0] < 'a' || pattern[0] == simple[0]; /* saves most calls */
+        /* Saves most calls of fnmatch(): a pattern that begins with a letter needs this letter. */
+        bool may_match = pattern[0] < 'a' || pattern[0] == simple[0];
         if (may_match && fnmatch(pattern + (pattern[0] == '!' ? 1 : 0), simple, 0) == 0) {
             return pattern[0] != '!';
         }
@@ -77,8 +84,8 @@ static bool is_given(const struct raft_program_keys *keys, const struct raft_pro
 static void add_keys(struct raft_program_keys *keys, const struct raft_json *object,
                      struct raft_program_key *outer)
 {
-    /* In these objects a term is that of an entry, or data of a client. Their keys count only if
-     * program_fields names them, or as the index and term of a place in the log. */
+    /* `data` names objects that hold an entry or a client's data. A key in them is listed only if
+     * program_fields names it, or if it is the index or term in one of the `places`. */
     static const char data[] = "entr* prev* last* command cmd op value state store kv gotypes";
     static const char places[] =
         "prev prevlog* previouslog* preventry last lastlog* lastentry lastincl*";
@@ -94,13 +101,13 @@ static void add_keys(struct raft_program_keys *keys, const struct raft_json *obj
         raft_program_simplify(name, strlen(name), own);
         raft_text_append(key.simple, sizeof key.simple, "%s%s", is_data ? outer->simple : "", own);
         raft_text_append(key.path, sizeof key.path, "%s%s", outer != NULL ? outer->path : "", own);
-        bool counts = !is_data || (raft_program_matches(places, outer->simple) &&
-                                   raft_program_matches("index idx term", own));
-        for (int field = 0; !counts && field < RAFT_PROGRAM_FIELD_COUNT; field++) {
-            counts = keys->names->list[field][0] != '\0' &&
-                     is_given(keys, &key, (enum raft_program_field)field);
+        bool is_listed = !is_data || (raft_program_matches(places, outer->simple) &&
+                                      raft_program_matches("index idx term", own));
+        for (int field = 0; !is_listed && field < RAFT_PROGRAM_FIELD_COUNT; field++) {
+            is_listed = keys->names->list[field][0] != '\0' &&
+                        is_given(keys, &key, (enum raft_program_field)field);
         }
-        if (counts) {
+        if (is_listed) {
             keys->list[keys->count++] = key;
         }
     }
@@ -157,7 +164,8 @@ static int find_best(const struct raft_program_keys *keys, enum raft_program_fie
             found = -1;
         }
     }
-    /* A vague name such as "ok" may be about the call, and another flag the result. */
+    /* A vague name such as "ok" may only say that the call worked. It is not taken if there is
+     * another flag, which may be the result. */
     bool is_vague = rows[field].kind == RAFT_JSON_BOOL && found >= 0 && best % OUTER == SIMILAR &&
                     !raft_program_matches("*grant* *suc*ess* accept*", keys->list[found].simple);
     for (uint32_t i = 0; is_vague && i < keys->count; i++) {
@@ -182,7 +190,7 @@ bool raft_program_keys_has(const struct raft_program_keys *keys, enum raft_progr
     return find_best(keys, field) >= 0;
 }
 
-bool raft_program_keys_mark_pre(const struct raft_program_keys *keys)
+bool raft_program_keys_may_be_pre_vote(const struct raft_program_keys *keys)
 {
     bool is_pre = false;
     for (const struct raft_program_key *key = keys->list; key < keys->list + keys->count; key++) {
@@ -204,7 +212,8 @@ bool raft_program_keys_mark_pre(const struct raft_program_keys *keys)
     return is_pre;
 }
 
-/* A name with other characters is listed in its normalized form, which is safe to print. */
+/* Appends the name of a key to a list with commas. A name with unusual characters is normalized, so
+ * that it is safe to print. */
 static void list_key(const struct raft_program_key *key, char *list, size_t bytes)
 {
     const char *name = fnmatch("*[!A-Za-z0-9_]*", key->name, 0) == 0 ? key->simple : key->name;
@@ -213,8 +222,8 @@ static void list_key(const struct raft_program_key *key, char *list, size_t byte
     }
 }
 
-void raft_program_keys_hash_rest(const struct raft_program_keys *keys,
-                                 struct raft_program_message *message)
+void raft_program_keys_hash_unread(const struct raft_program_keys *keys,
+                                   struct raft_program_message *message)
 {
     static const char harmless[] =
         "type inreplyto gotypes id msgid cand*id candidate voter voterid "
@@ -237,7 +246,7 @@ void raft_program_keys_hash_rest(const struct raft_program_keys *keys,
     message->unread_hash = hash;
 }
 
-bool raft_program_keys_name_leader(const struct raft_program_keys *keys)
+bool raft_program_keys_has_leader(const struct raft_program_keys *keys)
 {
     bool is_named = false;
     for (uint32_t i = 0; i < keys->count; i++) {
@@ -246,19 +255,20 @@ bool raft_program_keys_name_leader(const struct raft_program_keys *keys)
     return is_named;
 }
 
-/* A number below 1 may only mean that the field is not filled in. */
-static void note_result(const struct raft_program_key *key, int64_t shift,
-                        struct raft_program_message *message)
+/* Notes in message->rest what an unread key says about the result of a reply. A number below 1 is
+ * ignored: the field may not be filled in. shift: 1 if the log counts from 0. */
+static void note_result_hint(const struct raft_program_key *key, int64_t shift,
+                             struct raft_program_message *message)
 {
     static const char no[] = "!no* *conflict* *reject* *refus* *fail* *mismatch* *inconsisten*";
     static const char yes[] = "!*no* !*un* !need* *succe* *grant* *accept* *match* *consisten*";
     const char *name = key->simple;
     int64_t number = raft_json_integer(key->object, key->name, 0);
     if (key->kind == RAFT_JSON_BOOL) {
-        bool is_no = raft_program_matches(no, name);
-        message->rest.says_no |= raft_json_bool(key->object, key->name, false)
-                                     ? is_no
-                                     : !is_no && raft_program_matches(yes, name);
+        bool means_no = raft_program_matches(no, name);
+        bool means_yes = !means_no && raft_program_matches(yes, name);
+        bool is_set = raft_json_bool(key->object, key->name, false);
+        message->rest.says_no |= is_set ? means_no : means_yes;
     } else if (number > 0 && raft_program_matches("*conflict*term xterm", name)) {
         message->rest.says_no = true;
     } else if (number > 0 && raft_program_matches("*conflict*index *conflict*idx xindex", name)) {
@@ -269,15 +279,15 @@ static void note_result(const struct raft_program_key *key, int64_t shift,
     }
 }
 
-void raft_program_keys_note_rest(const struct raft_program_keys *keys,
-                                 struct raft_program_message *message)
+void raft_program_keys_note_unread(const struct raft_program_keys *keys,
+                                   struct raft_program_message *message)
 {
     int64_t shift = raft_program_from_zero(keys->names, "prev_log_index") ? 1 : 0;
     message->claimed = 0;
     memset(&message->rest, 0, sizeof message->rest);
     for (const struct raft_program_key *key = keys->list; key < keys->list + keys->count; key++) {
         if (!key->is_read) {
-            note_result(key, shift, message);
+            note_result_hint(key, shift, message);
         }
         if (!key->is_read && key->kind == RAFT_JSON_INTEGER &&
             !raft_program_matches("*id inreplyto *term* *time* *seq*", key->simple)) {
@@ -299,6 +309,7 @@ const char *raft_program_find_key(const struct raft_json *body,
     return key != NULL ? key->name : "";
 }
 
+/* See meaning.h. Tries each of the first PLACES elements of the entries as their term. */
 size_t raft_program_find_term_place(const struct raft_json *list,
                                     const struct raft_program_names *names,
                                     struct raft_program_message *message)
@@ -310,7 +321,7 @@ size_t raft_program_find_term_place(const struct raft_json *list,
     size_t found = SIZE_MAX;
     for (size_t place = 0; place < PLACES; place++) {
         int64_t least = (int64_t)meaning->append.prev_term;
-        const char name[] = {(char)('1' + place), '\0'};
+        const char name[] = {(char)('1' + place), '\0'}; /* entry_term counts from 1 */
         bool fits = !is_named || raft_program_names_has(names, RAFT_PROGRAM_ENTRY_TERM, name);
         bool is_same = true;
         for (size_t i = 0; fits && i < raft_json_count(list); i++) {

@@ -2,8 +2,9 @@
  *
  * Finds the fields of Raft among the keys of a JSON object, and of the objects in it.
  *
- * A name of program_fields counts first, then a usual name, then a name whose words and kind of
- * value say what it is (lPrefixTerm). If two keys fit in the last way, neither is taken.
+ * The best match is a name that program_fields gives (names.h), then a usual name, then a similar
+ * name with the right kind of value (lPrefixTerm). If two keys are equally similar, neither is
+ * taken. A key is "unread" until it is taken for a field.
  */
 #ifndef RAFT_PROGRAM_KEYS_H
 #define RAFT_PROGRAM_KEYS_H
@@ -13,12 +14,12 @@
 enum { RAFT_PROGRAM_KEYS_MAX = 64 }; /* Further keys are ignored: no message has so many. */
 
 struct raft_program_key {
-    const struct raft_json *object; /* that has it */
-    const char *name;               /* as the program writes it */
-    enum raft_json_kind kind;       /* of its value */
-    uint32_t depth;                 /* 0 = a key of the outermost object */
-    char simple[RAFT_PROGRAM_TYPE_BYTES];
-    char path[RAFT_PROGRAM_TYPE_BYTES]; /* the same, after the names of the objects around it */
+    const struct raft_json *object;       /* the object that has this key */
+    const char *name;                     /* as the program writes it */
+    enum raft_json_kind kind;             /* of its value */
+    uint32_t depth;                       /* 0 = a key of the outermost object */
+    char simple[RAFT_PROGRAM_TYPE_BYTES]; /* its normalized name: raft_program_simplify() */
+    char path[RAFT_PROGRAM_TYPE_BYTES];   /* the same, after the names of the objects around it */
     bool is_read;
 };
 
@@ -39,18 +40,19 @@ const struct raft_program_key *raft_program_keys_find(struct raft_program_keys *
 bool raft_program_keys_has(const struct raft_program_keys *keys, enum raft_program_field field);
 
 /* May an unread key of a request for a vote mark a pre-vote, which promises nothing? */
-bool raft_program_keys_mark_pre(const struct raft_program_keys *keys);
+bool raft_program_keys_may_be_pre_vote(const struct raft_program_keys *keys);
 /* Sets message->unread_hash and unread_keys from the unread keys, without names of nodes, ids of
  * messages, flags that are known, and keys that program_fields ignores. */
-void raft_program_keys_hash_rest(const struct raft_program_keys *keys,
-                                 struct raft_program_message *message);
-bool raft_program_keys_name_leader(const struct raft_program_keys *keys);
-/* Sets what the unread numbers may tell: message->claimed and message->has_commit. */
-void raft_program_keys_note_rest(const struct raft_program_keys *keys,
-                                 struct raft_program_message *message);
+void raft_program_keys_hash_unread(const struct raft_program_keys *keys,
+                                   struct raft_program_message *message);
+/* Returns whether a key is called "leader" or "leader_id". */
+bool raft_program_keys_has_leader(const struct raft_program_keys *keys);
+/* Sets what the unread keys may tell: message->claimed, has_commit and rest. */
+void raft_program_keys_note_unread(const struct raft_program_keys *keys,
+                                   struct raft_program_message *message);
 
-/* Matches a normalized name with patterns of the shell, which blanks separate. The first one that
- * fits decides; after a ! it says no. */
+/* Matches a name with shell patterns that are separated by blanks. The first pattern that fits
+ * decides: the result is true, unless that pattern begins with "!". */
 bool raft_program_matches(const char *patterns, const char *simple);
 
 #endif

@@ -2,8 +2,8 @@
  *
  * The entries that a user's own program is known to have.
  *
- * Of the entries up to `base` only the last one's term is known, or not even that: the program had
- * them before we saw a message, or they were too many to remember.
+ * The entries up to `base` are not kept: the program had them before we saw a message, or they were
+ * too many. At most the term of the entry `base` is known.
  */
 #ifndef RAFT_PROGRAM_LOG_H
 #define RAFT_PROGRAM_LOG_H
@@ -18,8 +18,8 @@ struct raft_program_log {
     struct raft_entry *entries; /* from base + 1 on; their data is owned */
     size_t first;               /* the place of entry base + 1 */
     size_t end;                 /* the place after the last entry */
-    size_t room;
-    size_t bytes;
+    size_t room;                /* capacity of `entries` */
+    size_t bytes;               /* of the data of all entries */
 };
 
 void raft_program_log_finish(struct raft_program_log *log);

@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Translates the JSON of a message into a struct raft_message. types.c finds the type and keys.c
+ * finds the key of each field; this file reads the values: single fields, then entries, then whole
+ * messages. A field that cannot be read is marked in message->missing.
+ */
 #include "program/meaning.h"
 
 #include <stdio.h>
@@ -13,6 +18,8 @@
 
 #define BIT RAFT_PROGRAM_BIT
 
+enum { NO_NUMBER = -2 }; /* -1 is a valid index or term in some programs. */
+
 struct reader {
     struct raft_program_message *message;
     const struct raft_program_names *names;
@@ -21,8 +28,9 @@ struct reader {
 
 /* -- fields -------------------------------------------------------------------------------------*/
 
-/* A field without a key is missing, and the user may be able to name it. */
-static const struct raft_program_key *find(struct reader *reader, enum raft_program_field field)
+/* Returns the key of a field. Without one, marks the field as missing and as one that the user may
+ * be able to name. */
+static const struct raft_program_key *find_key(struct reader *reader, enum raft_program_field field)
 {
     const struct raft_program_key *key = raft_program_keys_find(&reader->keys, field);
     reader->message->missing |= key == NULL ? 1U << field : 0;
@@ -30,14 +38,14 @@ static const struct raft_program_key *find(struct reader *reader, enum raft_prog
     return key;
 }
 
-/* Reads a number of at least -1; a missing one gives -2. */
+/* Reads a number of at least -1. Returns NO_NUMBER if it is missing or out of range. */
 static int64_t read_number(struct reader *reader, enum raft_program_field field)
 {
-    const struct raft_program_key *key = find(reader, field);
-    int64_t number = key == NULL ? -2 : raft_json_integer(key->object, key->name, -2);
+    const struct raft_program_key *key = find_key(reader, field);
+    int64_t number = key == NULL ? NO_NUMBER : raft_json_integer(key->object, key->name, NO_NUMBER);
     if (number < -1 || (uint64_t)number + 1 >= RAFT_INDEX_MAX) {
         reader->message->missing |= 1U << field;
-        return -2;
+        return NO_NUMBER;
     }
     return number;
 }
@@ -49,16 +57,18 @@ static raft_term read_term(struct reader *reader, enum raft_program_field field)
     return number < 0 ? 0 : (raft_term)number;
 }
 
-/* Reads an index and makes it 1-based. Only prev_log_index shows how a log counts. Programs mix
- * indexes with lengths, so the commit index and a candidate's last one must have been -1 too. */
+/* Reads an index and makes it 1-based. Only prev_log_index shows whether a log counts from 0.
+ * Programs mix indexes with lengths, so the commit index and a candidate's last index are shifted
+ * only if they have been seen as -1 too. */
 static raft_index read_index(struct reader *reader, enum raft_program_field field)
 {
-    static const uint32_t telling = BIT(PREV_LOG_INDEX) | BIT(LAST_LOG_INDEX) | BIT(LEADER_COMMIT);
+    static const uint32_t may_show_base =
+        BIT(PREV_LOG_INDEX) | BIT(LAST_LOG_INDEX) | BIT(LEADER_COMMIT);
     struct raft_program_message *message = reader->message;
     int64_t number = read_number(reader, field);
     bool is_shifted = raft_program_from_zero(reader->names, "prev_log_index");
     bool was_negative = raft_program_from_zero(reader->names, raft_program_field_name(field));
-    message->from_zero |= number == -1 && !was_negative ? telling & 1U << field : 0;
+    message->from_zero |= number == -1 && !was_negative ? may_show_base & 1U << field : 0;
     if (raft_program_from_zero(reader->names, "unknown") ||
         (field == RAFT_PROGRAM_LAST_LOG_INDEX && number >= 0 && is_shifted != was_negative)) {
         message->missing |= 1U << field;
@@ -76,10 +86,12 @@ static void write_value(const struct raft_program_key *key, char *text, size_t b
     free(json);
 }
 
-/* Yes is true or 1, or a value that program_fields gives; then all other values are no. */
+/* Reads success or vote_granted. If program_fields gives values for the key ("status:ok"), only
+ * those mean yes. Otherwise true and 1 mean yes, false and 0 mean no, and any other value makes the
+ * field missing. */
 static bool read_result(struct reader *reader, enum raft_program_field field)
 {
-    const struct raft_program_key *key = find(reader, field);
+    const struct raft_program_key *key = find_key(reader, field);
     char name[RAFT_PROGRAM_TYPE_BYTES];
     char yes[RAFT_PROGRAM_LIST_BYTES];
     char value[RAFT_PROGRAM_LIST_BYTES];
@@ -105,11 +117,12 @@ static bool read_result(struct reader *reader, enum raft_program_field field)
     return !has_values && raft_program_matches("true 1", value);
 }
 
-/* Names the keys that were not read and may be fields of Raft; results with their values. */
-static void list_others(struct reader *reader)
+/* Lists in message->others the unread keys that may be fields of Raft. Adds their values if the
+ * result of a reply was not found. */
+static void list_unread_keys(struct reader *reader)
 {
     struct raft_program_message *message = reader->message;
-    bool has_result = (message->unnamed & (BIT(SUCCESS) | BIT(VOTE_GRANTED))) != 0;
+    bool lacks_result = (message->unnamed & (BIT(SUCCESS) | BIT(VOTE_GRANTED))) != 0;
     for (uint32_t i = 0; i < reader->keys.count; i++) {
         const struct raft_program_key *key = &reader->keys.list[i];
         char value[RAFT_PROGRAM_NAME_BYTES] = "";
@@ -117,17 +130,18 @@ static void list_others(struct reader *reader)
             raft_program_matches("type inreplyto *id leader candidate gotypes", key->simple)) {
             continue;
         }
-        if (has_result) {
+        if (lacks_result) {
             write_value(key, value, sizeof value);
         }
         raft_text_append(message->others, sizeof message->others, "%s%s%s%s",
-                         message->others[0] != '\0' ? ", " : "", key->name, has_result ? ":" : "",
+                         message->others[0] != '\0' ? ", " : "", key->name, lacks_result ? ":" : "",
                          value);
     }
 }
 
 /* -- entries ------------------------------------------------------------------------------------*/
 
+/* The commands of all entries of a message, one after the other. */
 struct payloads {
     char *text;
     size_t bytes;
@@ -135,7 +149,8 @@ struct payloads {
     bool has_command; /* also in an entry of term 0 */
 };
 
-/* Returns the command of an entry as JSON: the key with such a name, else all but the term. */
+/* Returns the command of an entry as JSON: an object called "command", "cmd" or "op"; else the only
+ * value beside term and index; else the whole entry. NULL if it has only term and index. */
 static char *make_payload(const struct raft_json *entry, const struct raft_program_keys *keys)
 {
     const char *command = NULL;
@@ -154,7 +169,8 @@ static char *make_payload(const struct raft_json *entry, const struct raft_progr
                       : raft_json_text_sorted(parts > 1 ? entry : raft_json_get(entry, command));
 }
 
-/* Keeps no command of term 0. Sets no data pointer yet: the buffer may still be reallocated. */
+/* Appends the command `text` to the payloads and frees it. An entry of term 0 or with an empty
+ * command becomes a NOOP. entry->data is set later, because the buffer may still move. */
 static void add_payload(struct payloads *payloads, struct raft_entry *entry, char *text)
 {
     size_t bytes =
@@ -172,11 +188,12 @@ static void add_payload(struct payloads *payloads, struct raft_entry *entry, cha
     free(text);
 }
 
-/* The command of an array is its first object or array, else its first string or number.
- * The rest may be notes that differ from node to node. The first number that equals the term is
- * left out: the command must be the same before and after the term's place is known. */
-static bool read_array(const struct raft_json *json, size_t term_place, struct raft_entry *entry,
-                       struct payloads *payloads)
+/* Reads an entry that is an array. Returns false if the term's place is not known (SIZE_MAX). The
+ * command is its first object or array, else its first string or number. The rest may be notes that
+ * differ from node to node. The first number that equals the term is never the command, so that the
+ * command stays the same when the term's place is learnt. */
+static bool read_array_entry(const struct raft_json *json, size_t term_place,
+                             struct raft_entry *entry, struct payloads *payloads)
 {
     static const int ranks[] = {[RAFT_JSON_OBJECT] = 3,
                                 [RAFT_JSON_ARRAY] = 3,
@@ -199,8 +216,8 @@ static bool read_array(const struct raft_json *json, size_t term_place, struct r
 
 /* Returns false if the entry has no term, or names another index than its place gives. Removes the
  * keys that may differ from node to node. */
-static bool read_object(const struct reader *outer, struct raft_json *json,
-                        struct raft_entry *entry, struct payloads *payloads)
+static bool read_object_entry(const struct reader *outer, struct raft_json *json,
+                              struct raft_entry *entry, struct payloads *payloads)
 {
     static const char notes[] =
         "*commit* *appl* *ack *acks *acked* *repl[iy]* *confirm* *vote* *count status *time* "
@@ -218,8 +235,8 @@ static bool read_object(const struct reader *outer, struct raft_json *json,
     }
     raft_program_keys_list(&reader.keys, json, outer->names, 0);
     int64_t term = read_number(&reader, RAFT_PROGRAM_ENTRY_TERM);
-    if (term < -1) {
-        list_others(&reader);
+    if (term == NO_NUMBER) {
+        list_unread_keys(&reader);
         return false;
     }
     entry->term = term < 0 ? 0 : (raft_term)term;
@@ -251,8 +268,8 @@ static void read_entries(struct reader *reader, const struct raft_json *list)
         struct raft_json *json = raft_json_at(list, i);
         entry->index = append->prev_index + i + 1;
         bool is_read = raft_json_kind(json) == RAFT_JSON_OBJECT
-                           ? read_object(reader, json, entry, &payloads)
-                           : read_array(json, place, entry, &payloads);
+                           ? read_object_entry(reader, json, entry, &payloads)
+                           : read_array_entry(json, place, entry, &payloads);
         if (!is_read || entry->term > RAFT_TERM_MAX || (i > 0 && entry->term < entry[-1].term)) {
             message->missing |= BIT(ENTRIES);
             forget_prev(message);
@@ -283,8 +300,8 @@ static void read_vote(struct reader *reader)
     message->meaning.type = RAFT_MESSAGE_VOTE;
     vote->last_index = read_index(reader, RAFT_PROGRAM_LAST_LOG_INDEX);
     vote->last_term = read_term(reader, RAFT_PROGRAM_LAST_LOG_TERM);
-    vote->pre = raft_program_keys_mark_pre(&reader->keys);
-    raft_program_keys_hash_rest(&reader->keys, message);
+    vote->pre = raft_program_keys_may_be_pre_vote(&reader->keys);
+    raft_program_keys_hash_unread(&reader->keys, message);
 }
 
 static void read_append(struct reader *reader)
@@ -302,10 +319,10 @@ static void read_append(struct reader *reader)
     message->has_entries =
         key != NULL && raft_json_count(raft_json_get(key->object, key->name)) > 0;
     if (key == NULL) { /* An empty list is often left out. */
-        list_others(reader);
+        list_unread_keys(reader);
         bool is_heartbeat = raft_program_matches("heartbeat*", type);
         if (is_heartbeat || message->others[0] != '\0') {
-            forget_prev(message); /* Its receiver may not compare its log. */
+            forget_prev(message); /* The receiver may skip the check of its log. */
             message->missing |= is_heartbeat ? 0 : BIT(ENTRIES);
             message->unnamed |= is_heartbeat ? 0 : BIT(ENTRIES);
         }
@@ -332,7 +349,7 @@ static void read_reply(struct reader *reader, enum raft_program_field type)
     if (type == RAFT_PROGRAM_REQUEST_VOTE_REPLY) {
         meaning->type = RAFT_MESSAGE_VOTE_REPLY;
         meaning->vote_reply.granted = read_result(reader, RAFT_PROGRAM_VOTE_GRANTED);
-        raft_program_keys_hash_rest(&reader->keys, message);
+        raft_program_keys_hash_unread(&reader->keys, message);
         return;
     }
     meaning->type = RAFT_MESSAGE_APPEND_REPLY;
@@ -344,7 +361,7 @@ static void read_reply(struct reader *reader, enum raft_program_field type)
         message->missing &= ~BIT(SUCCESS);
         message->unnamed &= ~BIT(SUCCESS);
     } else if (meaning->append_reply.ok) {
-        raft_program_keys_hash_rest(&reader->keys, message);
+        raft_program_keys_hash_unread(&reader->keys, message);
     }
 }
 
@@ -398,9 +415,9 @@ void raft_program_find_meaning(struct raft_program_message *message,
         meaning->snapshot.index = read_index(&reader, RAFT_PROGRAM_LAST_INCLUDED_INDEX);
         meaning->snapshot.term = read_term(&reader, RAFT_PROGRAM_LAST_INCLUDED_TERM);
     }
-    raft_program_keys_note_rest(&reader.keys, message);
+    raft_program_keys_note_unread(&reader.keys, message);
     if (message->unnamed != 0 && message->others[0] == '\0') {
-        list_others(&reader);
+        list_unread_keys(&reader);
     }
     if (!is_answer && (message->missing & BIT(TERM)) != 0) {
         *meaning = (struct raft_message){.from = 0};

@@ -66,7 +66,7 @@ static enum raft_error parse_line(struct raft_span line, struct raft_json **json
 }
 
 /* Returns the number of a node, "n3"; 0 for all other names. */
-static raft_id read_id(const char *name)
+static raft_id read_node_id(const char *name)
 {
     return name[0] == 'n' && name[1] != '0' ? raft_text_node(name) : 0;
 }
@@ -78,7 +78,9 @@ static int64_t read_number(const struct raft_json *body, const char *key)
     return number < 0 ? -1 : number;
 }
 
-static enum raft_error read_frame(struct raft_program_message *message, char *why, size_t why_bytes)
+/* Reads the parts that every message has: src, dest, type and the ids. */
+static enum raft_error read_envelope(struct raft_program_message *message, char *why,
+                                     size_t why_bytes)
 {
     const struct raft_json *body = raft_json_get(message->json, "body");
     const struct {
@@ -114,8 +116,8 @@ static enum raft_error read_frame(struct raft_program_message *message, char *wh
         }
         memcpy(parts[i].copy, text, strlen(text) + 1);
     }
-    message->from = read_id(message->src);
-    message->to = read_id(message->dest);
+    message->from = read_node_id(message->src);
+    message->to = read_node_id(message->dest);
     message->id = read_number(body, "msg_id");
     message->reply_to = read_number(body, "in_reply_to");
     return RAFT_OK;
@@ -140,7 +142,7 @@ enum raft_error raft_program_read(const char *line, size_t bytes,
     enum raft_error error =
         parse_line((struct raft_span){line, bytes}, &message->json, why, why_bytes);
     if (error == RAFT_OK) {
-        error = read_frame(message, why, why_bytes);
+        error = read_envelope(message, why, why_bytes);
     }
     if (error != RAFT_OK) {
         raft_program_message_finish(message);

@@ -30,23 +30,24 @@ struct raft_program_message {
     int64_t id;                         /* msg_id; -1 = none */
     int64_t reply_to;                   /* in_reply_to; -1 = none */
     struct raft_json *json;             /* the whole object; owned */
-    /* What it means; meaning.type 0 = no message of Raft. meaning.id is that of the request. The
-     * data of an entry is the JSON of its command, with sorted keys. An entry of term 0, with which
-     * many logs begin, is a NOOP without data. */
+    /* The message as one of Raft; meaning.type is 0 if it is none. In a reply, meaning.id is the id
+     * of the request. The data of an entry is the JSON of its command, with sorted keys. Many logs
+     * begin with an entry of term 0; it becomes a NOOP without data. */
     struct raft_message meaning;
-    uint32_t missing;    /* mask of 1 << enum raft_program_field: unknown; its 0 means nothing */
+    uint32_t missing;    /* mask of the unknown fields (RAFT_PROGRAM_BIT); they read as 0 */
     uint32_t unnamed;    /* those of them for which no key was found */
     char others[160];    /* if there are such: the keys that were not understood, "idx, info" */
     uint32_t from_zero;  /* mask of the indexes that are -1, which the names do not tell yet */
     uint32_t negative;   /* mask of the terms that are -1; the meaning has 0 for them */
-    uint32_t term_place; /* in entries that are arrays, from 1, if only it fits and is not named */
+    uint32_t term_place; /* learnt place of the term in array entries, from 1; 0 = none */
     raft_index claimed;  /* a reply: the highest number in it that may be an index */
     struct {
         bool says_no;        /* a flag, or the term of a conflict */
         raft_index conflict; /* 0 = none */
         raft_index end;      /* of the sender's log, or the index after it; 0 = none */
     } rest;                  /* a reply: what its further fields say about the result */
-    /* A vote, its request, or a success: of the fields that are not understood; 0 = none. */
+    /* In a request for a vote, its reply, or a successful reply to an append: a hash of the fields
+     * that are not understood; 0 = there are none. */
     uint64_t unread_hash;
     char unread_keys[64];       /* the names of these fields, as a list of program_fields */
     bool has_term;              /* also if its type is not known */
@@ -56,9 +57,8 @@ struct raft_program_message {
     char *payloads;             /* of the entries; owned */
 };
 
-/* Reads a line, with or without its line end. On an error the message is empty, and `why` says in a
- * sentence what is wrong with the line and what belongs there: the reader is somebody whose program
- * prints its first lines. Finish the message in any case. */
+/* Reads a line, with or without its line end. On an error the message is empty, and `why` tells a
+ * beginner what is wrong with the line and how a message looks. Finish the message in any case. */
 enum raft_error raft_program_read(const char *line, size_t bytes,
                                   const struct raft_program_names *names,
                                   struct raft_program_message *message, char *why,

@@ -73,8 +73,9 @@ static enum raft_program_field find_nearest(const char *key, size_t *mistakes)
 }
 
 /* Returns another type of request that has one of these names, or the field itself. */
-static enum raft_program_field find_rival(const struct raft_program_names *names,
-                                          enum raft_program_field field, const char *list)
+static enum raft_program_field find_conflicting_type(const struct raft_program_names *names,
+                                                     enum raft_program_field field,
+                                                     const char *list)
 {
     static const enum raft_program_field types[] = {
         RAFT_PROGRAM_REQUEST_VOTE, RAFT_PROGRAM_APPEND_ENTRIES, RAFT_PROGRAM_INSTALL_SNAPSHOT};
@@ -91,6 +92,7 @@ static enum raft_program_field find_rival(const struct raft_program_names *names
     return field;
 }
 
+/* Adds one word of the form FIELD=NAME,NAME. Returns false with `why` if it is wrong. */
 static bool add_word(struct raft_program_names *names, const char *word, char *why,
                      size_t why_bytes)
 {
@@ -108,10 +110,10 @@ static bool add_word(struct raft_program_names *names, const char *word, char *w
     } else if (mistakes > 0) {
         (void)snprintf(why, why_bytes, "there is no field \"%s\": did you mean %s%s?", key,
                        raft_program_field_name(field), given);
-    } else if (find_rival(names, field, given + 1) != field) {
+    } else if (find_conflicting_type(names, field, given + 1) != field) {
         (void)snprintf(why, why_bytes,
                        "%s: %s has the same name; give them different names, or remove both", word,
-                       raft_program_field_name(find_rival(names, field, given + 1)));
+                       raft_program_field_name(find_conflicting_type(names, field, given + 1)));
     } else if ((field == RAFT_PROGRAM_FROM_ZERO || field == RAFT_PROGRAM_ENTRY_TERM ||
                 field == RAFT_PROGRAM_IGNORE) &&
                strchr(given, ',') == NULL && raft_program_names_has(names, field, given)) {

@@ -66,10 +66,11 @@ void raft_program_simplify(const char *name, size_t bytes, char simple[RAFT_PROG
 bool raft_program_names_next(const char **list, char simple[RAFT_PROGRAM_TYPE_BYTES],
                              char value[RAFT_PROGRAM_LIST_BYTES]);
 
-/* Does the list of this field have the name? */
+/* Returns whether the list of this field has the name. Names are compared in normalized form. */
 bool raft_program_names_has(const struct raft_program_names *names, enum raft_program_field field,
                             const char *name);
 
+/* Returns whether from_zero lists this name: an index such as "prev_log_index", or "unknown". */
 static inline bool raft_program_from_zero(const struct raft_program_names *names, const char *name)
 {
     return names->list[RAFT_PROGRAM_FROM_ZERO][0] != '\0' &&

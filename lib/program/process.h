@@ -43,7 +43,7 @@ struct raft_program_options {
     int output;
     int errors;
     bool has_clock; /* false: real time; raft_program_set_time() has no effect */
-    bool is_server; /* if it is written in Go, it is cheaper at real speed and dearer at others */
+    bool is_server; /* light filter (calls.h): Go is faster at real speed, slower at others */
     struct raft_program_time time;
     /* The date (CLOCK_REALTIME, in ns) when its clock shows 0. Nodes with the same value have the
      * same date. 0: the program starts with the date of this machine. */
@@ -56,7 +56,7 @@ enum raft_error raft_program_start(const struct raft_program_options *options,
                                    struct raft_program **program, char *message,
                                    size_t message_bytes) RAFT_MUST_USE;
 
-/* Returns whether its clock can be set: false if has_clock was, or if the system forbids it. */
+/* Returns whether its clock can be set: has_clock was true, and the system allows it. */
 bool raft_program_has_clock(const struct raft_program *program);
 
 /* Sets the clock; returns when all threads of the program have it. While the clock stands the
@@ -75,7 +75,7 @@ void raft_program_serve(struct raft_program *program, uint32_t ms, bool (*serve)
 int raft_program_fd(const struct raft_program *program);
 /* How it ended: an exit code, or -1 and a signal. False: it still runs. */
 bool raft_program_has_ended(const struct raft_program *program, int *code, int *signal);
-/* It leads a process group of this number: kill(-pid, ..) reaches also what it has started. */
+/* Returns its pid, which is also its process group: kill(-pid, ..) reaches its children too. */
 uint32_t raft_program_pid(const struct raft_program *program);
 
 /* Sends SIGTERM to all processes of the program. Its clock goes on from `shown` (ns) in real time,

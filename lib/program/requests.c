@@ -12,17 +12,18 @@ static struct raft_program_request *find_place(const struct raft_program_request
     return &requests->list[number % RAFT_PROGRAM_REQUESTS];
 }
 
-static bool is_copy(const struct raft_program_request *one,
-                    const struct raft_program_request *other)
+static bool is_duplicate(const struct raft_program_request *one,
+                         const struct raft_program_request *other)
 {
     return one->type == other->type && one->is_pre == other->is_pre && one->term == other->term &&
            one->last.index == other->last.index && one->last.term == other->last.term &&
            one->prev.index == other->prev.index && one->prev.term == other->prev.term;
 }
 
-/* An earlier request with the same id is a copy of this one, or makes both unsure. */
-static void compare_ids(struct raft_program_requests *requests,
-                        struct raft_program_request *request)
+/* Looks for earlier requests with the same id. If they are equal, this one is a duplicate and takes
+ * the earlier seq. Otherwise both are marked as unsure. */
+static void check_reused_id(struct raft_program_requests *requests,
+                            struct raft_program_request *request)
 {
     if (request->id > requests->newest || request->id < 0) {
         requests->newest = request->id < 0 ? requests->newest : request->id;
@@ -33,7 +34,7 @@ static void compare_ids(struct raft_program_requests *requests,
         if (other == request || other->type == 0 || other->id != request->id) {
             continue;
         }
-        if (is_copy(request, other)) {
+        if (is_duplicate(request, other)) {
             request->seq = other->seq < request->seq ? other->seq : request->seq;
         } else {
             request->is_unsure = true;
@@ -76,9 +77,9 @@ struct raft_program_request *raft_program_requests_add(struct raft_program_reque
         requests->list = raft_calloc(RAFT_PROGRAM_REQUESTS, sizeof *requests->list);
     }
     struct raft_program_request *request = find_place(requests, requests->count++);
-    raft_program_request_drop(request);
+    raft_program_request_free_entries(request);
     fill(request, message, seq);
-    compare_ids(requests, request);
+    check_reused_id(requests, request);
     return request;
 }
 
@@ -107,7 +108,7 @@ void raft_program_request_keep(struct raft_program_request *request,
     request->bytes = bytes;
 }
 
-void raft_program_request_drop(struct raft_program_request *request)
+void raft_program_request_free_entries(struct raft_program_request *request)
 {
     free(request->entries);
     request->entries = NULL;
@@ -125,8 +126,9 @@ raft_program_requests_find(const struct raft_program_requests *requests,
         requests->count < RAFT_PROGRAM_REQUESTS ? requests->count : RAFT_PROGRAM_REQUESTS;
     struct raft_program_request *found = NULL;
     bool has_id = reply->reply_to >= 0;
-    for (uint64_t i = 1; i <= count && (found == NULL || (!has_id && type == RAFT_MESSAGE_VOTE));
-         i++) {
+    /* A vote without an id is uncertain if its term has both a pre-vote and a real request. */
+    bool must_see_all = !has_id && type == RAFT_MESSAGE_VOTE;
+    for (uint64_t i = 1; i <= count && (found == NULL || must_see_all); i++) {
         struct raft_program_request *request = find_place(requests, requests->count - i);
         if (request->type != type ||
             (has_id ? request->id != reply->reply_to : request->term != reply->meaning.term)) {
@@ -154,7 +156,7 @@ enum raft_message_type raft_program_requests_type(const struct raft_program_requ
 void raft_program_requests_finish(struct raft_program_requests *requests)
 {
     for (uint32_t i = 0; requests->list != NULL && i < RAFT_PROGRAM_REQUESTS; i++) {
-        raft_program_request_drop(&requests->list[i]);
+        raft_program_request_free_entries(&requests->list[i]);
     }
     free(requests->list);
     *requests = (struct raft_program_requests){.count = 0};

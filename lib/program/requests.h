@@ -17,10 +17,10 @@ struct raft_program_request {
     bool is_unsure;              /* another one had the same id: its sender was restarted */
     bool is_answered;            /* set only for etcd, whose replies do not name their request */
     uint32_t missing;            /* as in struct raft_program_message */
-    uint64_t unread_hash;        /* the same */
+    uint64_t unread_hash;        /* as in struct raft_program_message */
     int64_t id;                  /* -1 = none */
-    uint64_t delivery;           /* the seq of this copy */
-    uint64_t seq;                /* its place among all messages of the program */
+    uint64_t delivery;           /* its place among all messages of the program */
+    uint64_t seq;                /* the same, but a duplicate has that of the original */
     raft_term term;
     struct raft_last last;      /* of the candidate's log; of the leader's log after this request */
     struct raft_last prev;      /* APPEND */
@@ -37,15 +37,15 @@ struct raft_program_requests {
     int64_t newest;                    /* the highest id */
 };
 
-/* Adds a request, in the place of the oldest one, without entries. A copy of an earlier request has
- * the seq of that one, because an answer may belong to either. */
+/* Adds a request without its entries; it replaces the oldest one in a full list. A duplicate of an
+ * earlier request gets the seq of that one, because an answer may belong to either. */
 struct raft_program_request *raft_program_requests_add(struct raft_program_requests *requests,
                                                        const struct raft_program_message *message,
                                                        uint64_t seq);
 /* Copies the entries of an append. */
 void raft_program_request_keep(struct raft_program_request *request,
                                const struct raft_append *append);
-void raft_program_request_drop(struct raft_program_request *request); /* the entries */
+void raft_program_request_free_entries(struct raft_program_request *request);
 
 /* Finds the request of a reply, NULL if it is not certain which one it is. Without an id, it is the
  * newest one of this kind and term. */

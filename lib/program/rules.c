@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The rules of voters and followers, and of restarts.
+ * The rules for voters, followers and restarts. The functions remember the program's votes and the
+ * newest entry that it certainly had (rules.had). They report a later message that contradicts one
+ * of these. rules_leader.c has the rules for leaders.
  */
 #include "program/rules.h"
 
@@ -100,8 +102,8 @@ void raft_rules_use_own_vote(struct raft_facts *facts, int64_t id)
 
 /* Reports and returns whether this term is lower than one in which a former process has voted,
  * acknowledged or led. `what` says what the program has just done with the message `id`. */
-static bool forgot_term(struct raft_facts *facts, raft_term term, const char *what, raft_id from,
-                        int64_t id)
+static bool report_if_term_forgotten(struct raft_facts *facts, raft_term term, const char *what,
+                                     raft_id from, int64_t id)
 {
     raft_term known = facts->rules.restart_term;
     if (term >= known) {
@@ -113,22 +115,24 @@ static bool forgot_term(struct raft_facts *facts, raft_term term, const char *wh
     return true;
 }
 
-/* Does `last` certainly lack an entry that the program still had when it began this term? A leader
- * of a term between may have removed it. After a restart such a leader may be unknown. */
-static bool lacks_had(const struct raft_program_rules *rules, raft_term term, struct raft_last last,
-                      uint32_t missing)
+/* Returns whether a log that ends with `last` certainly lacks the entry rules->had, which the
+ * program still had when `term` began. Returns false if a leader of a term in between may have
+ * removed the entry. After a restart such a leader may be unknown. */
+static bool lacks_certain_entry(const struct raft_program_rules *rules, raft_term term,
+                                struct raft_last last, uint32_t missing)
 {
     const struct raft_program_had *had = &rules->had;
     bool has_terms = had->last.term != 0 && raft_facts_has_last(missing);
-    return had->term < term && rules->appends_term <= had->term &&
-           (had->process == rules->process || term == had->term + 1) &&
-           !raft_facts_lacks(missing, RAFT_PROGRAM_LAST_LOG_INDEX) &&
-           (has_terms && last.term != had->last.term ? last.term < had->last.term
-                                                     : last.index + 1 < had->last.index);
+    bool still_has_entry = had->term < term && rules->appends_term <= had->term &&
+                           (had->process == rules->process || term == had->term + 1);
+    /* An index may be off by one: some programs count the end of the log differently. */
+    bool is_older = has_terms && last.term != had->last.term ? last.term < had->last.term
+                                                             : last.index + 1 < had->last.index;
+    return still_has_entry && !raft_facts_lacks(missing, RAFT_PROGRAM_LAST_LOG_INDEX) && is_older;
 }
 
-bool raft_rules_vote(struct raft_facts *facts, const struct raft_program_message *message,
-                     const struct raft_program_request *request)
+bool raft_rules_judge_vote(struct raft_facts *facts, const struct raft_program_message *message,
+                           const struct raft_program_request *request)
 {
     const struct raft_program_had *had = &facts->rules.had;
     const struct raft_program_vote vote = {.term = request->term,
@@ -136,13 +140,14 @@ bool raft_rules_vote(struct raft_facts *facts, const struct raft_program_message
                                            .id = request->id,
                                            .may_be_pre = request->unread_hash != 0,
                                            .reply_hash = message->unread_hash};
-    if (!vote.may_be_pre &&
-        forgot_term(facts, request->term, "it gives a vote of an older term to message",
-                    message->meaning.to, request->id)) {
+    if (!vote.may_be_pre && report_if_term_forgotten(facts, request->term,
+                                                     "it gives a vote of an older term to message",
+                                                     message->meaning.to, request->id)) {
         return true;
     }
-    bool has_won = vote.term != 0 && raft_facts_peer(facts, vote.candidate)->led == vote.term;
-    if (has_won) {
+    bool is_leader_already =
+        vote.term != 0 && raft_facts_peer(facts, vote.candidate)->led == vote.term;
+    if (is_leader_already) {
         return facts->term == vote.term && (facts->vote == 0 || facts->vote == vote.candidate);
     }
     if (vote.may_be_pre && facts->rules.campaign == vote.term) {
@@ -153,7 +158,7 @@ bool raft_rules_vote(struct raft_facts *facts, const struct raft_program_message
         return false;
     }
     if (!vote.may_be_pre && had->last.term != 0 && raft_facts_has_last(request->missing) &&
-        lacks_had(&facts->rules, request->term, request->last, request->missing)) {
+        lacks_certain_entry(&facts->rules, request->term, request->last, request->missing)) {
         raft_rules_report(facts,
                           VERDICT(UP_TO_DATE, request->term, {had->leader, had->id},
                                   {message->meaning.to, request->id}),
@@ -168,9 +173,10 @@ bool raft_rules_vote(struct raft_facts *facts, const struct raft_program_message
     return true;
 }
 
-/* Many programs store their leader as their vote. A later process does not know that leader, so a
- * vote for another node must not bind it. */
-void raft_rules_follow(struct raft_facts *facts, struct raft_program_peer *peer, raft_term term)
+/* Many programs store their leader as their vote. So a promised vote for a third node is dropped: a
+ * later process, which does not know the leader, must not be judged by it. */
+void raft_rules_note_leader(struct raft_facts *facts, struct raft_program_peer *peer,
+                            raft_term term)
 {
     struct raft_program_promise *promised = &facts->promised;
     peer->led = term > peer->led ? term : peer->led;
@@ -195,7 +201,8 @@ void raft_rules_note_had(struct raft_facts *facts, const struct raft_program_had
     }
 }
 
-/* The text says only what was read: the program may have the entry, and tell a wrong index. */
+/* Reports that the program has lost the entry rules.had. `proof` describes the message (from, id)
+ * that shows it. The text allows for a program that has the entry but reports a wrong index. */
 static void report_lost(struct raft_facts *facts, const char *proof, raft_id from, int64_t id)
 {
     const struct raft_program_had *had = &facts->rules.had;
@@ -221,7 +228,7 @@ static void report_lost(struct raft_facts *facts, const char *proof, raft_id fro
         is_same_process ? "" : "after a restart ", proof, late);
 }
 
-void raft_rules_campaign(struct raft_facts *facts, const struct raft_program_message *message)
+void raft_rules_judge_campaign(struct raft_facts *facts, const struct raft_program_message *message)
 {
     const struct raft_program_had *had = &facts->rules.had;
     const struct raft_message *meaning = &message->meaning;
@@ -231,9 +238,10 @@ void raft_rules_campaign(struct raft_facts *facts, const struct raft_program_mes
      * pre-vote may have the present term. */
     bool may_be_pre = message->unread_hash != 0;
     bool may_repeat = may_be_pre || facts->promised.vote == facts->options.self;
-    if (meaning->term == 0 || forgot_term(facts, meaning->term - (may_repeat ? 0 : 1),
-                                          "it begins an older term again in its message",
-                                          facts->options.self, message->id)) {
+    if (meaning->term == 0 ||
+        report_if_term_forgotten(facts, meaning->term - (may_repeat ? 0 : 1),
+                                 "it begins an older term again in its message",
+                                 facts->options.self, message->id)) {
         return;
     }
     if (facts->rules.campaign == 0 && facts->rules.process == 1 && facts->rules.restart_term > 0) {
@@ -249,7 +257,7 @@ void raft_rules_campaign(struct raft_facts *facts, const struct raft_program_mes
         facts->rules.campaign_id = message->id;
     }
     if (last.index < had->last.index &&
-        lacks_had(&facts->rules, meaning->term, last, message->missing)) {
+        lacks_certain_entry(&facts->rules, meaning->term, last, message->missing)) {
         (void)snprintf(proof, sizeof proof, "its message %lld says that its log ends at %llu",
                        (long long)message->id, (ull)meaning->vote.last_index);
         report_lost(facts, proof, facts->options.self, message->id);
@@ -268,8 +276,8 @@ static bool refuses_next_entries(struct raft_facts *facts, const struct raft_mes
         had->leader != facts->options.self && request->seq > had->seq && had->last.index > 0 &&
         request->prev.index == had->last.index && request->last.index > had->last.index &&
         (had->leader == 0 || had->last.term == request->prev.term);
-    for (uint32_t i = 0; is_next && i < RAFT_PROGRAM_REQUESTS;
-         i++) { /* The refusal may be that of a similar request. */
+    /* The refusal proves nothing if it may answer another request for these entries. */
+    for (uint32_t i = 0; is_next && i < RAFT_PROGRAM_REQUESTS; i++) {
         const struct raft_program_request *other = &received->list[i];
         is_next = other == request || other->type != RAFT_MESSAGE_APPEND ||
                   other->term != had->term || other->last.index <= had->last.index ||
@@ -278,10 +286,11 @@ static bool refuses_next_entries(struct raft_facts *facts, const struct raft_mes
     return is_next && facts->rules.appends_term <= had->term && facts->term <= had->term;
 }
 
-/* A success is certainly no refusal if all its fields are understood, if the request fits the log
- * that the program has, or if its other fields are the same as in all such replies. */
-static bool is_certain(struct raft_facts *facts, const struct raft_program_message *message,
-                       const struct raft_program_request *request)
+/* Notes a reply with "success", and returns whether it is certainly an acknowledgement. It is if
+ * all its fields are understood, if the request fits the program's log, or if its other fields are
+ * the same as in all such replies. */
+static bool note_success(struct raft_facts *facts, const struct raft_program_message *message,
+                         const struct raft_program_request *request)
 {
     struct raft_program_success *success = &facts->rules.success;
     const struct raft_program_had *had = &facts->rules.had;
@@ -303,8 +312,8 @@ static bool is_certain(struct raft_facts *facts, const struct raft_program_messa
     return true;
 }
 
-void raft_rules_answer(struct raft_facts *facts, const struct raft_program_message *message,
-                       const struct raft_program_request *request)
+void raft_rules_judge_reply(struct raft_facts *facts, const struct raft_program_message *message,
+                            const struct raft_program_request *request)
 {
     const struct raft_append_reply *reply = &message->meaning.append_reply;
     char proof[PHRASE_BYTES];
@@ -321,15 +330,17 @@ void raft_rules_answer(struct raft_facts *facts, const struct raft_program_messa
         return;
     }
     const struct raft_entry *prev = raft_program_log_at(&facts->log, request->prev.index);
+    /* A program may accept a heartbeat without comparing the previous entry. So a heartbeat counts
+     * only if that entry is known to match. */
     bool is_compared = request->last.index > request->prev.index ||
                        (prev != NULL && prev->term == request->prev.term);
     if (request->term == had->term && request->last.index < had->last.index &&
         request->delivery > had->seq) {
         had->late = request->id;
     }
-    bool is_sure = is_certain(facts, message, request);
-    if (forgot_term(facts, request->term, "it accepts an older term in message",
-                    message->meaning.to, request->id) ||
+    bool is_sure = note_success(facts, message, request);
+    if (report_if_term_forgotten(facts, request->term, "it accepts an older term in message",
+                                 message->meaning.to, request->id) ||
         reply->index != request->last.index || !is_compared) {
         return;
     }
@@ -346,7 +357,7 @@ void raft_rules_answer(struct raft_facts *facts, const struct raft_program_messa
     }
 }
 
-void raft_rules_replace(struct raft_facts *facts, raft_index index, raft_term term)
+void raft_rules_judge_replace(struct raft_facts *facts, raft_index index, raft_term term)
 {
     const struct raft_program_message *message = facts->present;
     raft_term former;
@@ -385,8 +396,8 @@ void raft_rules_restart(struct raft_facts *facts)
     bool is_past_unknown = rules->process == 0 && promised->term > 0;
     rules->restart_term = promised->term;
     rules->higher = (struct raft_program_higher){.led = 0};
-    rules->campaign_last =
-        0; /* It may ask again in that term, without entries that it had not stored. */
+    /* The program may ask again in that term, without the entries that it had not stored. */
+    rules->campaign_last = 0;
     if (rules->had.leader == facts->options.self) {
         /* A leader may send an entry before it has stored it. */
         rules->had = (struct raft_program_had){.term = 0};

@@ -39,32 +39,33 @@ struct raft_program_vote {
 struct raft_program_had {
     raft_term term;
     struct raft_last last; /* term 0 = not known, or an empty first entry */
-    raft_id leader;        /* whom it told; itself = it led; 0 = not known, nor is the term */
+    raft_id leader;        /* the leader that it answered; itself if it led; 0 = not known */
     int64_t id;            /* msg_id of the leader's message; -1 = not known */
     uint64_t seq;
     uint32_t process;
     int64_t late; /* msg_id of an older message that came after it and ended earlier; -1 = none */
 };
 
-/* Some programs refuse entries with "success" and a further field. */
+/* The program's replies with "success". Some programs use "success" with a further field to refuse
+ * entries, so such a reply is not always an acknowledgement. */
 struct raft_program_success {
     uint64_t hash;      /* unread_hash of the newest certain acknowledgement */
     raft_index last;    /* the index that it has acknowledged */
-    bool is_constant;   /* one of another index had the same hash */
+    bool is_constant;   /* a reply for another index had the same hash */
     bool is_log_unsure; /* facts->log has entries that the program may have refused */
     raft_index index;   /* the highest one with "success" in the present term, certain or not */
 };
 
-/* A leader heard of a higher term. */
+/* The first message that has told the program, as a leader, of a higher term. */
 struct raft_program_higher {
-    raft_term led;
-    raft_term term;
+    raft_term led;  /* the term that it led */
+    raft_term term; /* the higher term */
     raft_id from;
     bool is_reply;
     int64_t id; /* msg_id of the message that said so, or in_reply_to of the reply; -1 = none */
     uint64_t seq;
     raft_time read;   /* when the program had certainly read it; 0 = not yet */
-    raft_time late;   /* when it led long afterwards; 0 = never */
+    raft_time late;   /* time of the first append that counts in `repeats`; 0 = none */
     uint64_t refused; /* bit i = member i has refused its newest message */
     uint32_t repeats; /* messages to nodes that had refused the one before */
 };
@@ -72,7 +73,7 @@ struct raft_program_higher {
 struct raft_program_rules {
     uint32_t process;       /* the number of the present process; 1 = the first one that was seen */
     raft_term restart_term; /* an earlier process has promised something in this term */
-    struct raft_program_vote votes[RAFT_PROGRAM_VOTES]; /* by term */
+    struct raft_program_vote votes[RAFT_PROGRAM_VOTES]; /* at term % RAFT_PROGRAM_VOTES */
     struct raft_program_had had;
     struct raft_program_success success;
     struct raft_program_higher higher;
@@ -88,11 +89,11 @@ struct raft_program_rules {
     uint64_t asked;           /* bit i = it has asked member i for a vote; others may be learners */
     bool may_inherit; /* it leads, and may not have shown a commit index from its disk yet */
     bool is_exact; /* its protocol is known: all nodes vote, and only a log that differs refuses */
-    bool has_other_messages; /* that may acknowledge entries */
-    bool has_unread_commit;  /* a message that is not understood may have told a commit index */
-    bool has_unread_votes;
-    bool ignores_replies;   /* see raft_facts_ignores_replies() */
-    bool has_acks;          /* an acknowledgement was understood */
+    bool has_unread_replication; /* unread messages may carry or acknowledge entries */
+    bool has_unread_commit;      /* a message that is not understood may have told a commit index */
+    bool has_unread_votes;       /* unread messages may carry votes */
+    bool ignores_replies;        /* see raft_facts_ignores_replies() */
+    bool has_acks;               /* an acknowledgement was understood */
     raft_term unread_term;  /* as candidate of this term it may have got votes that were not read */
     raft_term resumed_term; /* an earlier process may have led it and got acknowledgements */
     raft_term reported[RAFT_PROGRAM_RULE_COUNT]; /* by rule: the last term with a report, + 1 */
@@ -101,39 +102,44 @@ struct raft_program_rules {
 /* A new process begins. facts->promised is still that of the former one. */
 void raft_rules_restart(struct raft_facts *facts);
 
-/* Each message of Raft, before the facts change. `request` is what a reply belongs to; NULL = not
- * known. */
+/* Call these for each message of Raft, before the facts change. `request` is the request of a
+ * reply; NULL = not known. */
 void raft_rules_sent(struct raft_facts *facts, const struct raft_program_message *message,
                      const struct raft_program_request *request);
 void raft_rules_received(struct raft_facts *facts, const struct raft_program_message *message,
                          const struct raft_program_request *request);
 
-/* A message between nodes that is not known to be one of Raft, in any direction; the requests are
- * those that it may answer. */
-void raft_rules_unknown(struct raft_facts *facts, const struct raft_program_message *message,
-                        const struct raft_program_requests *requests);
+/* Notes a sent or received message between nodes that is not known to be one of Raft. `requests`
+ * has those that it may answer. */
+void raft_rules_note_unknown(struct raft_facts *facts, const struct raft_program_message *message,
+                             const struct raft_program_requests *requests);
 
-/* The program asks for votes, gives one, or answers an append. raft_rules_vote() returns false for
- * a second vote in a term if one of the two may be a pre-vote, or if it is for its leader. */
-void raft_rules_campaign(struct raft_facts *facts, const struct raft_program_message *message);
-bool raft_rules_vote(struct raft_facts *facts, const struct raft_program_message *message,
-                     const struct raft_program_request *request);
-void raft_rules_answer(struct raft_facts *facts, const struct raft_program_message *message,
-                       const struct raft_program_request *request);
-/* It leads its term, and has needed its own vote for that. Until then a candidate may give up, and
- * vote for another. id: msg_id of its first append. */
+/* Judges a request for votes that the program sends. */
+void raft_rules_judge_campaign(struct raft_facts *facts,
+                               const struct raft_program_message *message);
+/* Judges a vote that the program gives. Returns false if the vote must not count: it may be a
+ * pre-vote beside another vote, or it goes to a node that already leads and does not fit the
+ * program's known term and vote. */
+bool raft_rules_judge_vote(struct raft_facts *facts, const struct raft_program_message *message,
+                           const struct raft_program_request *request);
+/* Judges the program's reply to an append. */
+void raft_rules_judge_reply(struct raft_facts *facts, const struct raft_program_message *message,
+                            const struct raft_program_request *request);
+/* Notes that the program has needed its own vote to become leader. Until then a candidate may give
+ * up and vote for another node. id: msg_id of its first append. */
 void raft_rules_use_own_vote(struct raft_facts *facts, int64_t id);
-/* It has got an append of this term from the peer. */
-void raft_rules_follow(struct raft_facts *facts, struct raft_program_peer *peer, raft_term term);
-/* It sends an append in its present term. */
-void raft_rules_lead(struct raft_facts *facts, const struct raft_program_message *message,
-                     bool is_new);
-/* A leader has got an acknowledgement, which is noted. */
+/* Notes that the program has received an append of this term from the peer. */
+void raft_rules_note_leader(struct raft_facts *facts, struct raft_program_peer *peer,
+                            raft_term term);
+/* Judges an append that the program sends in its present term. is_new: it is the first one. */
+void raft_rules_judge_append(struct raft_facts *facts, const struct raft_program_message *message,
+                             bool is_new);
+/* Call it after peer->acked has changed: notes up to where the leader may commit. */
 void raft_rules_acknowledged(struct raft_facts *facts);
 /* Remembers the newest entry that the program has certainly had in its newest term. */
 void raft_rules_note_had(struct raft_facts *facts, const struct raft_program_had *had);
-/* The entry at this index is replaced by one of this term. */
-void raft_rules_replace(struct raft_facts *facts, raft_index index, raft_term term);
+/* Reports if an entry of `term` replaces a committed entry at this index. */
+void raft_rules_judge_replace(struct raft_facts *facts, raft_index index, raft_term term);
 
 /* What a program reports with a message of the type "applied". */
 struct raft_program_applied {
@@ -151,7 +157,8 @@ raft_id raft_rules_compare_applied(const struct raft_program_applied *first,
                                    const struct raft_program_applied *second,
                                    struct raft_program_verdict *verdict, char *text, size_t bytes);
 
-/* The arguments after the term are the proofs: {from, msg_id}. */
+/* Makes a verdict for the rule RAFT_PROGRAM_RULE_<name>. The arguments after the term are the
+ * messages that prove it, each as {from, msg_id}. */
 #define VERDICT(name, term, ...)                                                                   \
     (&(struct raft_program_verdict){RAFT_PROGRAM_RULE_##name, term, {__VA_ARGS__}})
 void raft_rules_report(struct raft_facts *facts, const struct raft_program_verdict *verdict,

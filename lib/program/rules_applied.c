@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The rules for the commands that programs apply, if they report them.
+ * The rules for applied commands. A program may report each one in a message of the type "applied",
+ * with "index", with "command" or "digest", and optionally with "after", the index that it applied
+ * before. The reports of two nodes for one index must agree.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,15 +33,16 @@ bool raft_rules_read_applied(struct raft_facts *facts, const struct raft_program
         digest = (int64_t)(raft_hash_bytes(RAFT_HASH_SEED, text, strlen(text)) >> 1);
         free(text);
     }
-    /* A leader has told it of this commit index, but no message that did reached the entry. */
-    bool is_new = (raft_index)index > facts->rules.bound && facts->rules.bound > 0 &&
-                  raft_program_log_at(&facts->log, (raft_index)index) != NULL;
+    /* The entry is "uncompared" if a leader's commit index has covered it (rules.explained), but no
+     * append with such a commit index has reached as far as the entry (rules.bound). */
+    bool is_beyond_bound = (raft_index)index > facts->rules.bound && facts->rules.bound > 0 &&
+                           raft_program_log_at(&facts->log, (raft_index)index) != NULL;
     *applied = (struct raft_program_applied){
         .node = facts->options.self,
         .index = index,
         .digest = digest,
         .term = facts->term,
-        .is_uncompared = is_new && command != NULL && facts->role != RAFT_ROLE_LEADER &&
+        .is_uncompared = is_beyond_bound && command != NULL && facts->role != RAFT_ROLE_LEADER &&
                          (raft_index)index <= facts->rules.explained};
     return true;
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The rules of leaders.
+ * The rules for leaders: a leader steps down when it reads a higher term, needs the votes of a
+ * majority, only appends to its log, and commits only what a majority has. A rule is not judged
+ * while messages that were not understood could explain what the leader does.
  */
 #include <stdio.h>
 #include <string.h>
@@ -10,10 +12,10 @@
 
 typedef unsigned long long ull;
 
-/* A program that leads on after it has read of a higher term sends at least so many messages. */
+/* A leader that ignores a higher term is reported only after so many further appends. */
 enum { REPEATS = 3 };
 
-/* -- steps back ---------------------------------------------------------------------------------*/
+/* -- step down ----------------------------------------------------------------------------------*/
 
 /* Remembers the first message that tells a leader of a higher term. */
 static void note_higher(struct raft_facts *facts, const struct raft_program_message *message)
@@ -32,8 +34,9 @@ static void note_higher(struct raft_facts *facts, const struct raft_program_mess
                                            .seq = facts->seq};
 }
 
-/* A program that has stepped back may go on to repeat an old message, and may print old ones late.
- * So only those count that follow a refusal of the same node, while it shows no higher term. */
+/* Reports a leader that goes on after it has read a higher term. A correct program may repeat old
+ * messages or print them late. So an append counts only if it comes an election timeout after the
+ * read, and its receiver has refused the previous one. */
 static void judge_late_leader(struct raft_facts *facts, const struct raft_program_message *message)
 {
     struct raft_program_higher *higher = &facts->rules.higher;
@@ -65,15 +68,15 @@ static void judge_late_leader(struct raft_facts *facts, const struct raft_progra
 
 /* -- messages that are not known ----------------------------------------------------------------*/
 
-/* Votes and acknowledgements may have names that are not known, or come in other messages. The
- * rules that count them then say nothing. */
-void raft_rules_unknown(struct raft_facts *facts, const struct raft_program_message *message,
-                        const struct raft_program_requests *requests)
+/* Votes and acknowledgements may have unknown names, or come in other messages. Sets the flags that
+ * turn off the rules which count them. */
+void raft_rules_note_unknown(struct raft_facts *facts, const struct raft_program_message *message,
+                             const struct raft_program_requests *requests)
 {
     enum raft_message_type request = raft_program_requests_type(requests, message->reply_to);
     bool is_harmless = (!message->has_term && request != RAFT_MESSAGE_APPEND) ||
                        raft_program_matches("*[Vv]ote* *napshot* *error*", message->type);
-    facts->rules.has_other_messages = facts->rules.has_other_messages || !is_harmless;
+    facts->rules.has_unread_replication = facts->rules.has_unread_replication || !is_harmless;
     facts->rules.has_unread_votes = facts->rules.has_unread_votes || request == RAFT_MESSAGE_VOTE;
     facts->rules.has_unread_commit |=
         message->to == facts->options.self &&
@@ -88,13 +91,13 @@ void raft_rules_unknown(struct raft_facts *facts, const struct raft_program_mess
     }
 }
 
-/* The same for a message of Raft that lacks its result, its entries or their place in the log. */
+/* Sets the same flags for a message of Raft that lacks its result, its entries or their index. */
 static void note_unread(struct raft_program_rules *rules,
                         const struct raft_program_message *message)
 {
-    rules->has_other_messages |= raft_facts_lacks(message->missing, RAFT_PROGRAM_ENTRIES) ||
-                                 raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS);
-    rules->has_other_messages |= message->has_entries && !raft_facts_has_prev(message->missing);
+    rules->has_unread_replication |= raft_facts_lacks(message->missing, RAFT_PROGRAM_ENTRIES) ||
+                                     raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS);
+    rules->has_unread_replication |= message->has_entries && !raft_facts_has_prev(message->missing);
     rules->has_unread_votes |= raft_facts_lacks(message->missing, RAFT_PROGRAM_VOTE_GRANTED);
 }
 
@@ -154,7 +157,8 @@ void raft_rules_received(struct raft_facts *facts, const struct raft_program_mes
 
 /* -- commits ------------------------------------------------------------------------------------*/
 
-/* A node that it has never asked for a vote may be a learner. */
+/* Returns the number of voters. A node that the program has never asked for a vote may be a
+ * learner, and does not count. */
 static uint32_t count_voters(const struct raft_facts *facts)
 {
     uint64_t asked = facts->rules.asked | raft_facts_bit(facts, facts->options.self);
@@ -163,7 +167,7 @@ static uint32_t count_voters(const struct raft_facts *facts)
 }
 
 /* Returns the highest entry that a majority has, the leader included. */
-static raft_index find_quorum(const struct raft_facts *facts)
+static raft_index find_majority_index(const struct raft_facts *facts)
 {
     uint32_t members = facts->options.config.count;
     raft_index last = raft_program_log_last(&facts->log);
@@ -182,11 +186,11 @@ static raft_index find_quorum(const struct raft_facts *facts)
 
 void raft_rules_acknowledged(struct raft_facts *facts)
 {
-    raft_index quorum = find_quorum(facts);
+    raft_index majority_index = find_majority_index(facts);
     raft_term term;
-    if (quorum > facts->rules.explained && raft_program_log_term(&facts->log, quorum, &term) &&
-        term == facts->term) {
-        facts->rules.explained = quorum;
+    if (majority_index > facts->rules.explained &&
+        raft_program_log_term(&facts->log, majority_index, &term) && term == facts->term) {
+        facts->rules.explained = majority_index;
     }
 }
 
@@ -195,7 +199,7 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
 {
     struct raft_program_rules *rules = &facts->rules;
     raft_index commit = message->meaning.append.commit;
-    raft_index quorum = find_quorum(facts);
+    raft_index majority_index = find_majority_index(facts);
     raft_term term;
     uint32_t count = 1;
     uint64_t refusers = 0;
@@ -205,20 +209,24 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
         refusers |= peer->refused >= commit && peer->refused > peer->acked ? UINT64_C(1) << i : 0;
     }
     /* An entry that all nodes have is safe, whatever its term (section 5.4.2). */
-    if (commit <= rules->explained || rules->has_other_messages || !rules->has_acks ||
+    if (commit <= rules->explained || rules->has_unread_replication || !rules->has_acks ||
         rules->resumed_term == facts->term || count == facts->options.config.count ||
         !raft_program_log_term(&facts->log, commit, &term) || term == 0) {
         return;
     }
-    if (refusers != 0 && !rules->is_exact) { /* If it goes on after a refusal, that may be none. */
-        rules->has_other_messages = (refusers & raft_facts_bit(facts, message->to)) != 0;
+    /* The leader commits entries that were refused. What we read as a refusal may not be one. */
+    if (refusers != 0 && !rules->is_exact) {
+        rules->has_unread_replication = (refusers & raft_facts_bit(facts, message->to)) != 0;
         return;
     }
     rules->explained = commit;
-    if (term < facts->term ? rules->has_unread_commit || rules->may_inherit : commit <= quorum) {
+    /* An entry of an older term may have been committed earlier, without our knowledge. */
+    bool may_be_inherited = rules->has_unread_commit || rules->may_inherit;
+    bool is_allowed = term < facts->term ? may_be_inherited : commit <= majority_index;
+    if (is_allowed) {
         return;
     }
-    if (commit <= quorum) {
+    if (commit <= majority_index) {
         raft_rules_report(facts, VERDICT(COMMIT_TERM, facts->term, {message->from, message->id}),
                           "n%u leads term %llu and committed entry %llu of term %llu (its message "
                           "%lld), but no majority has acknowledged an entry of its own term",
@@ -234,7 +242,8 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
     }
 }
 
-/* As a candidate it has said where its log ends. Entries of its own term come after that. */
+/* Reports a leader that sends an entry of its own term at an index which its log had already
+ * reached when it asked for votes. */
 static void judge_length(struct raft_facts *facts, const struct raft_program_message *message,
                          struct raft_last last)
 {
@@ -252,16 +261,17 @@ static void judge_length(struct raft_facts *facts, const struct raft_program_mes
     }
 }
 
-void raft_rules_lead(struct raft_facts *facts, const struct raft_program_message *message,
-                     bool is_new)
+void raft_rules_judge_append(struct raft_facts *facts, const struct raft_program_message *message,
+                             bool is_new)
 {
     const struct raft_append *append = &message->meaning.append;
     struct raft_program_rules *rules = &facts->rules;
     uint32_t votes = (uint32_t)__builtin_popcountll(facts->votes);
     uint32_t members = facts->options.config.count;
-    rules->has_unread_votes |= rules->campaign == 0; /* Its election had other messages. */
+    rules->has_unread_votes |= rules->campaign == 0; /* No request for votes was seen. */
     bool is_counted = is_new && !rules->has_unread_votes && rules->unread_term != facts->term &&
                       rules->campaign == facts->term;
+    /* Without its own vote it would have no majority. */
     if (is_counted && votes - 1 <= count_voters(facts) / 2) {
         raft_rules_use_own_vote(facts, message->id);
     }

@@ -38,6 +38,8 @@ enum { CALL_PIDFD_OPEN = 434, CALL_PIDFD_GETFD = 438, WAIT_KILLABLE = 1 << 5, OF
 #define IF_NOT(value)   BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 1, 0)
 #define NOTIFY_AT(call) IF(call), RETURN(SECCOMP_RET_USER_NOTIF)
 
+/* The work of the thread of raft_sockets_watch(). A filter applies to one thread and its children,
+ * so the other threads of this process stay without it. */
 struct job {
     void (*start)(void *context);
     void *context;
@@ -74,7 +76,7 @@ static int set_filter(void)
     return (int)(fd >= 0 ? fd : syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags, &filter));
 }
 
-/* Closes `process`, which is a pidfd or -1. */
+/* Copies the descriptor `fd` of another process. Closes `process`, which is a pidfd or -1. */
 static int copy_descriptor(int process, int fd)
 {
     int copy = process >= 0 ? (int)syscall(CALL_PIDFD_GETFD, process, fd, 0) : -1;
@@ -90,6 +92,7 @@ static const char *find_refusal(void)
     if (scope[0] == '3' || (scope[0] == '2' && geteuid() != 0)) {
         return "this machine forbids tracing (kernel.yama.ptrace_scope is above 1)";
     }
+    /* Tries the call with an invalid descriptor: EBADF shows that the call itself is allowed. */
     if (copy_descriptor(raft_process_open(getpid()), -1) < 0 && errno == EBADF) {
         return NULL;
     }
@@ -174,6 +177,7 @@ int raft_sockets_copy(const struct raft_sockets_call *call)
     if (thread >= 0) {
         return copy_descriptor(thread, fd);
     }
+    /* An older kernel has pidfds only for processes: finds the process of the thread. */
     snprintf(path, sizeof path, "/proc/%d/status", call->thread);
     const char *process = raft_file_read(path, text, sizeof text) ? strstr(text, "\nTgid:") : NULL;
     pid_t pid = process != NULL ? (pid_t)strtol(process + strlen("\nTgid:"), NULL, 10) : 0;

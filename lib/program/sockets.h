@@ -14,7 +14,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* A call in which a thread of the program waits. */
+/* A system call in which a thread of the program is stopped. */
 struct raft_sockets_call {
     uint64_t id;
     pid_t thread;
@@ -37,7 +37,8 @@ bool raft_sockets_next(int calls, struct raft_sockets_call *call);
 #define RAFT_SOCKETS_PASS INT64_MIN
 void raft_sockets_answer(int calls, const struct raft_sockets_call *call, int64_t result);
 
-/* Returns a copy of the call's descriptor, for the caller to close; -1: see errno. */
+/* Returns a copy of the socket in the call's first argument. The caller closes it. -1: see
+ * errno. */
 int raft_sockets_copy(const struct raft_sockets_call *call);
 
 /* Read and write the memory of the program. False: see errno. */

@@ -60,6 +60,7 @@ static struct itimerspec convert(const struct raft_timer_fd *timer, const struct
 void raft_timers_set(struct raft_timer_fds *timers, const struct raft_timer_fd *timer,
                      const struct raft_inside *clock, struct itimerspec *value)
 {
+    /* Uses the place of the same timer, else the first free one. */
     struct raft_timer_fd *place = &timers->all[0]; /* replaced if the table is full */
     for (int i = RAFT_TIMERS_MAX - 1; i >= 0; i--) {
         place = timers->all[i].pid == 0 ? &timers->all[i] : place;
@@ -148,8 +149,8 @@ void raft_timers_change(struct raft_timer_fds *timers, int number, struct raft_t
 {
     struct raft_timer_fd *timer = &timers->all[number];
     uintptr_t data = thread->page + RAFT_INSIDE_TIMEOUTS + place * RAFT_INSIDE_TIMEOUT_BYTES;
-    const unsigned long long set[6] = {(unsigned long long)timer->fd, 0, data};
-    const unsigned long long put[6] = {(unsigned long long)timer->fd, SET_TICKS, data};
+    const unsigned long long settime_arguments[6] = {(unsigned long long)timer->fd, 0, data};
+    const unsigned long long ioctl_arguments[6] = {(unsigned long long)timer->fd, SET_TICKS, data};
     uint64_t left;
     uint64_t ticks;
     bool is_on = read_timer(timer, &left, &ticks);
@@ -161,10 +162,10 @@ void raft_timers_change(struct raft_timer_fds *timers, int number, struct raft_t
     }
     struct itimerspec value = convert(timer, clock);
     raft_tracee_write(thread, data, &value, sizeof value);
-    raft_tracee_call(thread, thread->page, SYS_timerfd_settime, set);
+    raft_tracee_call(thread, thread->page, SYS_timerfd_settime, settime_arguments);
     if (ticks > 0) { /* timerfd_settime() has cleared the unread expirations: restores them. */
         raft_tracee_write(thread, data, &ticks, sizeof ticks);
-        raft_tracee_call(thread, thread->page, SYS_ioctl, put);
+        raft_tracee_call(thread, thread->page, SYS_ioctl, ioctl_arguments);
     }
 }
 

@@ -37,7 +37,9 @@ void raft_timers_set(struct raft_timer_fds *timers, const struct raft_timer_fd *
 void raft_timers_add(struct timespec *time, uint64_t ns);
 void raft_timers_forget(struct raft_timer_fds *timers, pid_t pid);
 
-/* Sets the timer of this number again. thread is one of its process, stopped and in no call. */
+/* Sets timers->all[number] again after the clock has changed from `former` to `clock`. `thread`
+ * belongs to the timer's process, and is stopped outside a system call. place: the index of its
+ * timeout in inside.h. */
 void raft_timers_change(struct raft_timer_fds *timers, int number, struct raft_tracee *thread,
                         size_t place, const struct raft_inside *former,
                         const struct raft_inside *clock);

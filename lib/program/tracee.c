@@ -12,7 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { CALL_STOP = SIGTRAP | 0x80, ARGUMENTS = 6 };
+enum { CALL_STOP = SIGTRAP | 0x80, ARGUMENTS = 6 }; /* CALL_STOP: see PTRACE_O_TRACESYSGOOD */
 
 bool raft_tracee_read(const struct raft_tracee *thread, uintptr_t from, void *to, size_t bytes)
 {
@@ -85,7 +85,7 @@ bool raft_tracee_step(struct raft_tracee *thread)
         if (WSTOPSIG(status) == CALL_STOP) {
             return true;
         }
-        if (status >> 16 == 0) {
+        if (status >> 16 == 0) { /* a signal, not a ptrace event */
             thread->signals |= UINT64_C(1) << (WSTOPSIG(status) - 1);
         }
     }

@@ -27,9 +27,9 @@ struct raft_tracee_interrupted {
 struct raft_tracee {
     pid_t tid;
     pid_t pid;
-    bool is_known;    /* the stop of the thread that started it was seen */
+    bool is_known;    /* the clone or fork event of its parent was handled */
     bool must_stop;   /* PTRACE_INTERRUPT was sent */
-    bool has_stopped; /* for whatever reason */
+    bool has_stopped; /* it is stopped, or dead */
     bool is_paused;   /* by a signal of the user, not for a change of the clock */
     bool is_forking;  /* it cannot stop before its child runs another program */
     bool is_go;       /* with the light filter of calls.h */
@@ -37,12 +37,12 @@ struct raft_tracee {
     uintptr_t page;   /* our memory in its process, see inside.h; 0: it has real time */
     uintptr_t vdso;
     uint64_t deadline;          /* of its latest wait, by the program's clock */
-    bool is_again;              /* it enters this wait again */
-    raft_tracee_registers wait; /* as it was asked for */
+    bool is_again;              /* the next wait is a restart: it keeps `deadline` */
+    raft_tracee_registers wait; /* the registers at the first entry of this wait */
     struct raft_tracee_interrupted restarted;
-    int changed; /* argument with another timeout than the program has given; -1: none */
-    unsigned long long given; /* what the program has given there */
-    uint64_t signals;         /* came during our own calls: it gets them when it goes on */
+    int changed;              /* index of the argument whose timeout we have replaced; -1: none */
+    unsigned long long given; /* the original value of that argument */
+    uint64_t signals;         /* mask of signals that came during injected calls; sent on resume */
 };
 
 bool raft_tracee_read(const struct raft_tracee *thread, uintptr_t from, void *to, size_t bytes);

@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Keeps a table of the program's threads and handles their ptrace stops. inject.c prepares a
+ * program after execve(), waits.c converts timeouts, and timers.c converts timerfds. A place in the
+ * table with tid 0 is free. The index of a thread is also the index of its timeout (inside.h).
+ */
 #include "program/tracer.h"
 
 #include <errno.h>
@@ -28,7 +33,7 @@ struct raft_tracer {
     struct raft_tracee threads[THREADS_MAX];
 };
 
-static struct raft_tracee *find(struct raft_tracer *tracer, pid_t tid)
+static struct raft_tracee *find_thread(struct raft_tracer *tracer, pid_t tid)
 {
     for (int i = 0; i < tracer->count; i++) {
         if (tracer->threads[i].tid == tid) {
@@ -41,9 +46,9 @@ static struct raft_tracee *find(struct raft_tracer *tracer, pid_t tid)
 /* Returns NULL if there are too many threads. */
 static struct raft_tracee *find_or_add(struct raft_tracer *tracer, pid_t tid)
 {
-    struct raft_tracee *thread = find(tracer, tid);
+    struct raft_tracee *thread = find_thread(tracer, tid);
     if (thread == NULL) {
-        thread = find(tracer, 0);
+        thread = find_thread(tracer, 0);
         if (thread == NULL && tracer->count < THREADS_MAX) {
             thread = &tracer->threads[tracer->count++];
         }
@@ -81,7 +86,8 @@ struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_opt
     return tracer;
 }
 
-/* The waits that the light filter lets pass need the tracer at every speed but the real one. */
+/* Decides whether the thread must stop at each system call. The waits that the light filter lets
+ * pass need the tracer unless the clock has real speed. */
 static void choose_stops(const struct raft_tracer *tracer, struct raft_tracee *thread)
 {
     thread->is_watched = thread->is_go && tracer->clock.rate != UINT64_C(1) << 32;
@@ -108,25 +114,25 @@ static void note_stop(const struct raft_tracer *tracer, struct raft_tracee *thre
     }
 }
 
-static uintptr_t find_used(const struct raft_tracee *thread)
+static uintptr_t cpu_time_address(const struct raft_tracee *thread)
 {
     return thread->page + RAFT_INSIDE_CLOCK + offsetof(struct raft_inside, used);
 }
 
 /* Adds the processor time that the thread's process has used at the former rate. */
-static void count_used(const struct raft_tracee *thread, uint64_t rate)
+static void count_cpu_time(const struct raft_tracee *thread, uint64_t rate)
 {
     struct raft_inside_used used;
     struct timespec now;
     clockid_t id;
     if (clock_getcpuclockid(thread->pid, &id) != 0 || clock_gettime(id, &now) != 0 ||
-        !raft_tracee_read(thread, find_used(thread), &used, sizeof used)) {
+        !raft_tracee_read(thread, cpu_time_address(thread), &used, sizeof used)) {
         return;
     }
     uint64_t real = (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
     if (real > used.real) { /* A child of vfork() has less, and the memory of its parent. */
         used = (struct raft_inside_used){.real = real, .shown = raft_inside_used(used, rate, real)};
-        raft_tracee_write(thread, find_used(thread), &used, sizeof used);
+        raft_tracee_write(thread, cpu_time_address(thread), &used, sizeof used);
     }
 }
 
@@ -147,7 +153,7 @@ static void note_child(struct raft_tracer *tracer, struct raft_tracee *parent, i
     child->pid = event == PTRACE_EVENT_CLONE ? parent->pid : child->tid;
     if (event == PTRACE_EVENT_FORK && child->page != 0) { /* Its processor time begins at 0. */
         const struct raft_inside_used none = {.real = 0};
-        raft_tracee_write(child, find_used(child), &none, sizeof none);
+        raft_tracee_write(child, cpu_time_address(child), &none, sizeof none);
     }
     if (child->has_stopped && !tracer->is_stopping) {
         resume(tracer, child);
@@ -159,7 +165,7 @@ static void note_exec(struct raft_tracer *tracer, struct raft_tracee *thread)
 {
     unsigned long former = 0;
     ptrace(PTRACE_GETEVENTMSG, thread->tid, NULL, &former);
-    struct raft_tracee *old = find(tracer, (pid_t)former);
+    struct raft_tracee *old = find_thread(tracer, (pid_t)former);
     if (old != NULL && old != thread) {
         old->tid = 0;
     }
@@ -176,7 +182,7 @@ void raft_tracer_handle(struct raft_tracer *tracer, pid_t tid, int status)
 {
     int event = status >> EVENT_SHIFT;
     if (!WIFSTOPPED(status)) {
-        struct raft_tracee *dead = find(tracer, tid);
+        struct raft_tracee *dead = find_thread(tracer, tid);
         if (dead != NULL) {
             dead->tid = 0;
         }
@@ -255,7 +261,7 @@ static void change_timers(struct raft_tracer *tracer, const struct raft_inside *
             if (thread->pid == pid && thread->tid != 0 && thread->has_stopped &&
                 !thread->is_paused) {
                 raft_timers_change(&tracer->timers, i, thread, (size_t)k, former, &tracer->clock);
-                pid = 0;
+                break;
             }
         }
     }
@@ -265,6 +271,7 @@ void raft_tracer_set(struct raft_tracer *tracer, const struct raft_program_time 
 {
     struct raft_inside former = tracer->clock;
     struct raft_inside *clock = &tracer->clock;
+    /* The sequence lock of inside.h: a read that this change has interrupted is repeated. */
     clock->begin++;
     clock->end++;
     clock->least = raft_inside_shown(&former, raft_clock_read(CLOCK_BOOTTIME));
@@ -278,7 +285,7 @@ void raft_tracer_set(struct raft_tracer *tracer, const struct raft_program_time 
         struct raft_tracee *thread = &tracer->threads[i];
         if (thread->tid != 0 && thread->page != 0) {
             if (former.rate != time->rate) {
-                count_used(thread, former.rate);
+                count_cpu_time(thread, former.rate);
             }
             raft_tracee_write(thread, thread->page + RAFT_INSIDE_CLOCK, clock,
                               offsetof(struct raft_inside, kernel));

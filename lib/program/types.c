@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Finds the type of a message in three steps: by the names of program_fields, by the usual names in
+ * `kinds`, and last by the keys that the message has.
+ */
 #include "program/types.h"
 
 #include <stdio.h>
@@ -26,20 +30,23 @@ static const struct exchange {
      "appendentries,appendentry,heartbeat", "appendres* appendreply"},
     {RAFT_PROGRAM_INSTALL_SNAPSHOT, RAFT_PROGRAM_INSTALL_SNAPSHOT_REPLY, "installsnapshot", ""}};
 
-/* Some programs give request and reply one type, send a request as the reply to a refusal, or have
- * in_reply_to 0 in all requests. So the fields tell first. */
+/* Decides by the fields whether a message is a reply, and by in_reply_to only if they leave it
+ * open. Some programs give request and reply one type, send a request as the reply to a refusal, or
+ * have in_reply_to 0 in all requests. */
 static bool is_reply(const struct listed_message *listed, const struct exchange *kind)
 {
     bool is_vote = kind->request == RAFT_PROGRAM_REQUEST_VOTE;
     bool has_result = raft_program_keys_has(listed->keys, is_vote ? RAFT_PROGRAM_VOTE_GRANTED
                                                                   : RAFT_PROGRAM_SUCCESS);
-    bool has_place = raft_program_keys_has(listed->keys, is_vote ? RAFT_PROGRAM_LAST_LOG_TERM
-                                                                 : RAFT_PROGRAM_ENTRIES) &&
-                     (is_vote || raft_program_keys_has(listed->keys, RAFT_PROGRAM_PREV_LOG_TERM));
-    return has_result != has_place ? has_result : listed->message->reply_to > 0;
+    bool has_request_fields =
+        raft_program_keys_has(listed->keys,
+                              is_vote ? RAFT_PROGRAM_LAST_LOG_TERM : RAFT_PROGRAM_ENTRIES) &&
+        (is_vote || raft_program_keys_has(listed->keys, RAFT_PROGRAM_PREV_LOG_TERM));
+    return has_result != has_request_fields ? has_result : listed->message->reply_to > 0;
 }
 
-/* Does the type begin with a name of the list, and end like that of a request or a reply? */
+/* Returns the request or the reply of `kind` if the type begins with a name of the list and has a
+ * fitting ending. Otherwise returns RAFT_PROGRAM_FIELD_COUNT. */
 static enum raft_program_field match_type(const struct listed_message *listed,
                                           const struct exchange *kind, const char *list,
                                           const char *type)
@@ -63,7 +70,7 @@ static enum raft_program_field match_type(const struct listed_message *listed,
     return RAFT_PROGRAM_FIELD_COUNT;
 }
 
-static enum raft_program_field find_type(const struct listed_message *listed)
+static enum raft_program_field find_type_by_name(const struct listed_message *listed)
 {
     enum { KINDS = sizeof kinds / sizeof kinds[0] };
     enum raft_program_field found = RAFT_PROGRAM_FIELD_COUNT;
@@ -82,9 +89,9 @@ static enum raft_program_field find_type(const struct listed_message *listed)
     return found;
 }
 
-/* Only a leader's requests have these fields, and none of the other messages. A request for a vote
- * has the shape of a pre-vote, so its shape does not tell. */
-static enum raft_program_field find_shape(const struct listed_message *listed)
+/* Recognizes an append or a snapshot by its keys. A request for a vote is not recognized in this
+ * way, because a pre-vote has the same keys. */
+static enum raft_program_field find_type_by_keys(const struct listed_message *listed)
 {
     static const uint32_t append = BIT(PREV_LOG_INDEX) | BIT(PREV_LOG_TERM) | BIT(ENTRIES);
     uint32_t found = 0;
@@ -93,12 +100,13 @@ static enum raft_program_field find_shape(const struct listed_message *listed)
     }
     found &= append | BIT(SUCCESS) | BIT(VOTE_GRANTED);
     const char *type = listed->message->type;
-    bool is_snapshot =
-        (raft_program_matches("*[Ii]nstall*[Ss]nap*", type) ||
-         (raft_program_matches("!*[Rr]es !*[Rr]esp* !*[Rr]eply !*[Aa]ck !*[Oo]k *[Ss]nap*", type) &&
-          raft_program_keys_name_leader(listed->keys))) &&
-        raft_program_keys_has(listed->keys, RAFT_PROGRAM_LAST_INCLUDED_INDEX) &&
-        raft_program_keys_has(listed->keys, RAFT_PROGRAM_LAST_INCLUDED_TERM);
+    bool is_snapshot_request =
+        raft_program_matches("*[Ii]nstall*[Ss]nap*", type) ||
+        (raft_program_matches("!*[Rr]es !*[Rr]esp* !*[Rr]eply !*[Aa]ck !*[Oo]k *[Ss]nap*", type) &&
+         raft_program_keys_has_leader(listed->keys));
+    bool is_snapshot = is_snapshot_request &&
+                       raft_program_keys_has(listed->keys, RAFT_PROGRAM_LAST_INCLUDED_INDEX) &&
+                       raft_program_keys_has(listed->keys, RAFT_PROGRAM_LAST_INCLUDED_TERM);
     if (listed->message->reply_to >= 0 || found != (is_snapshot ? 0 : append)) {
         return RAFT_PROGRAM_FIELD_COUNT;
     }
@@ -109,8 +117,8 @@ enum raft_program_field raft_program_find_type(const struct raft_program_message
                                                const struct raft_program_keys *keys)
 {
     const struct listed_message listed = {message, keys->names, keys};
-    enum raft_program_field type = find_type(&listed);
-    return type == RAFT_PROGRAM_FIELD_COUNT ? find_shape(&listed) : type;
+    enum raft_program_field type = find_type_by_name(&listed);
+    return type == RAFT_PROGRAM_FIELD_COUNT ? find_type_by_keys(&listed) : type;
 }
 
 void raft_program_list_body(struct raft_program_message *message,
@@ -127,7 +135,7 @@ void raft_program_list_body(struct raft_program_message *message,
                       strlen(key->name) < sizeof message->type &&
                       raft_program_matches(tags, key->simple);
         if (is_tag && (strcmp(key->name, message->type) == 0 ||
-                       find_type(&usual) == RAFT_PROGRAM_FIELD_COUNT)) {
+                       find_type_by_name(&usual) == RAFT_PROGRAM_FIELD_COUNT)) {
             (void)snprintf(message->type, sizeof message->type, "%s", key->name);
             raft_program_keys_list(keys, body, names, DEPTH + 1);
             return;

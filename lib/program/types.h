@@ -8,7 +8,8 @@
 #include "program/keys.h"
 
 /* Lists the keys of the body. Rust writes an enum as {"payload": {"VoteRequest": {..}}}, often with
- * one type for all messages. Such a key replaces a type that is no usual one. */
+ * one type for all messages. If message->type is not a usual one, it is replaced by such a key,
+ * here "VoteRequest". */
 void raft_program_list_body(struct raft_program_message *message,
                             const struct raft_program_names *names, struct raft_program_keys *keys);
 

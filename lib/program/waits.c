@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Converts timeouts from the program's clock to real time. At the entry of a call,
+ * raft_waits_enter() replaces the timeout argument; at its exit, raft_waits_leave() restores it.
+ * Registers on x86-64: orig_rax is the number of the call (-1 = none), rax is its result, and rdi,
+ * rsi, rdx, r10, r8 and r9 are its arguments.
+ */
 #include "program/waits.h"
 
 #ifdef __x86_64__
@@ -80,8 +86,8 @@ static int read_timer_clock(pid_t pid, int timer, bool is_posix)
 }
 
 /* Reads which clock a call uses, and whether its timeout is absolute. */
-static void read_kind(const struct raft_tracee *thread, const struct raft_calls *call,
-                      const raft_tracee_registers *registers, struct wait *wait)
+static void read_clock_and_mode(const struct raft_tracee *thread, const struct raft_calls *call,
+                                const raft_tracee_registers *registers, struct wait *wait)
 {
     int operation = (int)registers->rsi & FUTEX_CMD_MASK;
     wait->clock = CLOCK_MONOTONIC;
@@ -112,7 +118,7 @@ static bool read_wait(const struct raft_tracee *thread, const struct raft_calls 
 {
     unsigned long long timeout = *raft_tracee_argument(registers, call->timeout);
     int64_t times[4] = {0};
-    read_kind(thread, call, registers, wait);
+    read_clock_and_mode(thread, call, registers, wait);
     if (call->kind == RAFT_CALLS_MS) {
         wait->ns = (uint64_t)(uint32_t)timeout * NS_PER_MS;
         return (int)timeout > 0;
@@ -196,7 +202,7 @@ static void emulate_clock_read(struct raft_tracee *thread, const struct raft_ins
                           &none, sizeof none);
         return;
     }
-    if (!raft_inside_ahead(clock, is_gettime ? (int)registers->rdi : CLOCK_REALTIME, &ahead)) {
+    if (!raft_inside_offset(clock, is_gettime ? (int)registers->rdi : CLOCK_REALTIME, &ahead)) {
         return;
     }
     uint64_t now = raft_inside_shown(clock, read_clock(CLOCK_BOOTTIME)) + ahead;
@@ -217,7 +223,7 @@ static void note_deadline(struct raft_tracee *thread, const struct raft_inside *
     thread->deadline = wait->ns;
     if (!wait->is_absolute) {
         thread->deadline += raft_inside_shown(clock, real);
-    } else if (raft_inside_ahead(clock, wait->clock, &ahead)) {
+    } else if (raft_inside_offset(clock, wait->clock, &ahead)) {
         thread->deadline = wait->ns > ahead ? wait->ns - ahead : 0;
     }
 }
@@ -234,6 +240,7 @@ bool raft_waits_is_entry(const struct raft_tracee *thread)
 {
     raft_tracee_registers registers;
     raft_tracee_get(thread, &registers);
+    /* At the entry of a call the kernel has set rax to -ENOSYS. */
     return (long)registers.rax == -ENOSYS && raft_calls_is_light(&registers);
 }
 
@@ -255,9 +262,9 @@ void raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *cloc
         raft_tracee_resume(thread, PTRACE_CONT, 0);
         return;
     }
-    /* With both filters, a watched thread comes here twice. */
+    /* A watched thread with both filters comes here twice; then `changed` is set already. */
     if (thread->changed >= 0 || !read_wait(thread, call, &registers, &wait) ||
-        !raft_inside_ahead(clock, wait.clock, &ahead)) {
+        !raft_inside_offset(clock, wait.clock, &ahead)) {
         raft_tracee_resume(thread, PTRACE_CONT, 0);
         return;
     }
@@ -362,6 +369,7 @@ void raft_waits_restart(struct raft_tracee *thread)
     thread->is_again = call != NULL && read_wait(thread, call, &registers, &wait);
     thread->restarted = (struct raft_tracee_interrupted){
         .where = registers.rip - CALL_BYTES, .number = number, .error = (long)registers.rax};
+    /* Moves the thread back to its syscall instruction. */
     registers.rip -= CALL_BYTES;
     registers.rax = (unsigned long long)number;
     registers.orig_rax = (unsigned long long)-1;
