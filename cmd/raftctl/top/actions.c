@@ -91,7 +91,7 @@ size_t top_actions_parse(const char *line, char *buffer, size_t buffer_bytes, ch
     }
     for (;;) {
         line += strspn(line, " \t");
-        if (line[0] == '\0' || count + 3 > words_max) {
+        if (line[0] == '\0' || count + 3 > words_max) { /* room for a word and two NULLs */
             break;
         }
         if (line[0] == ';' && (line[1] == ' ' || line[1] == '\0')) {
@@ -127,7 +127,7 @@ bool top_actions_is_one_step(const char *line)
     while (first_end < count && words[first_end] != NULL) {
         first_end++;
     }
-    return first_end + 2 == count;
+    return first_end + 2 == count; /* Only the two NULLs follow the first step. */
 }
 
 /* -- running ----------------------------------------------------------------------------------- */
@@ -154,8 +154,10 @@ static void start_step(struct top_actions *actions)
 {
     char *argv[WORDS_MAX + FIXED_WORDS] = {(char[]){"raftctl"}, (char[]){"-c"}, actions->cluster};
     size_t count = 3;
-    bool named = strcmp(actions->words[actions->next_step], "raftctl") == 0;
-    actions->next_step += named && actions->words[actions->next_step + 1] ? 1 : 0;
+    bool has_program_name = strcmp(actions->words[actions->next_step], "raftctl") == 0;
+    if (has_program_name && actions->words[actions->next_step + 1]) {
+        actions->next_step++;
+    }
     while (actions->words[actions->next_step]) {
         argv[count++] = actions->words[actions->next_step++];
     }

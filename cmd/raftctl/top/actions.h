@@ -30,7 +30,7 @@ size_t top_actions_fds(const struct top_actions *actions, struct pollfd fds[TOP_
 /* Reads output and starts the next step or line. True: a line started or ended; call it again. */
 bool top_actions_work(struct top_actions *actions, struct top_outcome *outcome);
 
-/* Does a command run? */
+/* Returns whether a line is running. */
 bool top_actions_runs(const struct top_actions *actions);
 
 /* Sends SIGTERM to the running command; top_actions_work reports its end. */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* top: opens the dashboard (top.h) for a running cluster. */
 #include "command.h"
 #include "top/top.h"
 

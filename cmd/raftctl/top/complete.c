@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Completes the last word in the prompt. */
+/* Tab completion for the dashboard's command line. Each candidate is offered to a struct
+ * completion, and what all matching candidates have in common is then typed. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,7 +8,7 @@
 #include "top/edit.h"
 
 /* The common beginning of all words that start with the typed text. */
-struct guess {
+struct completion {
     const char *typed;
     size_t typed_bytes;
     size_t common_bytes;
@@ -15,41 +16,42 @@ struct guess {
     char common[64];
 };
 
-static void offer_word(struct guess *guess, const char *word, size_t bytes)
+static void offer_word(struct completion *completion, const char *word, size_t bytes)
 {
-    if (bytes < guess->typed_bytes || bytes >= sizeof guess->common ||
-        strncmp(word, guess->typed, guess->typed_bytes) != 0) {
+    if (bytes < completion->typed_bytes || bytes >= sizeof completion->common ||
+        strncmp(word, completion->typed, completion->typed_bytes) != 0) {
         return;
     }
-    if (guess->matches++ == 0) {
-        memcpy(guess->common, word, bytes);
-        guess->common_bytes = bytes;
+    if (completion->matches++ == 0) {
+        memcpy(completion->common, word, bytes);
+        completion->common_bytes = bytes;
     }
     size_t same = 0;
-    while (same < guess->common_bytes && same < bytes && guess->common[same] == word[same]) {
+    while (same < completion->common_bytes && same < bytes &&
+           completion->common[same] == word[same]) {
         same++;
     }
-    guess->common_bytes = same;
+    completion->common_bytes = same;
 }
 
-static void offer_commands(struct guess *guess)
+static void offer_commands(struct completion *completion)
 {
     for (uint32_t i = 0; i < commands_count; i++) {
         if (!(commands[i]->flags & COMMAND_HIDDEN)) {
-            offer_word(guess, commands[i]->name, strlen(commands[i]->name));
+            offer_word(completion, commands[i]->name, strlen(commands[i]->name));
         }
     }
 }
 
-static void offer_targets(struct guess *guess)
+static void offer_targets(struct completion *completion)
 {
     for (uint32_t i = 0; i < target_words_count; i++) {
-        offer_word(guess, target_words[i], strlen(target_words[i]));
+        offer_word(completion, target_words[i], strlen(target_words[i]));
     }
 }
 
 /* Offers kinds of partitions or targets, if the command of the line takes them. */
-static void offer_arguments(struct guess *guess, const char *line, bool is_first)
+static void offer_arguments(struct completion *completion, const char *line, bool is_first)
 {
     char name[64];
     snprintf(name, sizeof name, "%.*s", (int)strcspn(line, " "), line);
@@ -61,11 +63,11 @@ static void offer_arguments(struct guess *guess, const char *line, bool is_first
         return;
     }
     if (strcmp(kind, "targets") == 0 || strcmp(kind, "faults-and-targets") == 0) {
-        offer_targets(guess);
+        offer_targets(completion);
     }
     for (int i = 0; strcmp(kind, "partitions") == 0 && i < RAFT_PARTITION_COUNT; i++) {
         const char *shape = raft_partition_name((enum raft_partition)i);
-        offer_word(guess, shape, strlen(shape));
+        offer_word(completion, shape, strlen(shape));
     }
 }
 
@@ -75,17 +77,17 @@ void top_complete(struct top_edit *edit)
         return;
     }
     const char *space = strrchr(edit->text, ' ');
-    struct guess guess = {.typed = space ? space + 1 : edit->text};
-    guess.typed_bytes = strlen(guess.typed);
+    struct completion completion = {.typed = space ? space + 1 : edit->text};
+    completion.typed_bytes = strlen(completion.typed);
     if (space) {
-        offer_arguments(&guess, edit->text, strchr(edit->text, ' ') == space);
+        offer_arguments(&completion, edit->text, strchr(edit->text, ' ') == space);
     } else {
-        offer_commands(&guess);
+        offer_commands(&completion);
     }
-    for (size_t i = guess.typed_bytes; i < guess.common_bytes; i++) {
-        top_edit_key(edit, (unsigned char)guess.common[i]);
+    for (size_t i = completion.typed_bytes; i < completion.common_bytes; i++) {
+        top_edit_key(edit, (unsigned char)completion.common[i]);
     }
-    if (guess.matches == 1) {
+    if (completion.matches == 1) {
         top_edit_key(edit, ' ');
     }
 }

@@ -16,17 +16,17 @@ raft_term top_log_term(const struct top_log *log, raft_index index)
 bool top_log_find(const struct top_log *known, const struct raft_shm_node *node, uint32_t entries,
                   struct top_log *log)
 {
-    raft_index end = known->first + known->count; /* behind the known part */
-    bool is_longer = known->count > 0 && node->last + 1 >= end;
-    raft_term newest = top_log_term(known, is_longer ? end - 1 : node->last);
+    raft_index end = known->first + known->count; /* the first index after the known part */
+    bool reaches_end = known->count > 0 && node->last + 1 >= end;
+    raft_term newest = top_log_term(known, reaches_end ? end - 1 : node->last);
     bool is_valid = newest != 0 && newest == node->last_term;
     bool is_complete = true;
     log->id = node->id;
     log->count = 0;
     for (uint32_t i = 0; i < entries && i < TOP_LOG_ENTRIES && log->first + i <= node->last; i++) {
         raft_index index = log->first + i;
-        bool follows = index == node->last || (is_valid && index >= end);
-        raft_term term = follows ? node->last_term : top_log_term(known, index);
+        bool has_last_term = index == node->last || (is_valid && index >= end);
+        raft_term term = has_last_term ? node->last_term : top_log_term(known, index);
         is_complete &= index == node->last || index < node->first || (is_valid && term != 0);
         log->terms[log->count++] = index < node->first ? 0 : term;
     }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Details that are not in the status table: the terms of log entries, and the messages that wait at
- * nodes that are parked. A source gets them only while the screen shows them.
+ * Details that are not in the status table: the terms of log entries, and the "held" messages,
+ * which wait at frozen nodes. A source (source.h) gets them only while the screen shows them.
  */
 #ifndef RAFTCTL_TOP_DETAILS_H
 #define RAFTCTL_TOP_DETAILS_H
@@ -34,11 +34,12 @@ raft_term top_log_term(const struct top_log *log, raft_index index);
 /* Returns the highest index of all logs; 0 = they are empty. */
 raft_index top_log_end(const struct raft_view *view);
 
-/* Returns the index of the first entry that is shown, if so many fit. */
+/* Returns the index of the first entry that is shown, if the screen has room for `entries`. */
 raft_index top_log_first(const struct raft_view *view, uint32_t entries);
 
-/* Finds the part of a node's log that begins at `log->first` and has at most `entries`, from a part
- * that is known and the node's present record. Returns false if some terms are unknown. */
+/* Fills `log` with at most `entries` terms, from index log->first on. They are derived from a part
+ * that was fetched earlier (`known`) and from the node's present status. Returns false if some
+ * terms are unknown or may be out of date. */
 bool top_log_find(const struct top_log *known, const struct raft_shm_node *node, uint32_t entries,
                   struct top_log *log);
 

@@ -17,6 +17,7 @@ void top_edit_set(struct top_edit *edit, const char *text)
     edit->cursor = edit->length;
 }
 
+/* True for a byte of UTF-8 that does not begin a character. */
 static bool is_continuation(char byte)
 {
     return ((unsigned char)byte & 0xc0) == 0x80;
@@ -52,7 +53,7 @@ static void cut_range(struct top_edit *edit, size_t from, size_t to)
     edit->cursor = from;
 }
 
-static size_t find_word(const struct top_edit *edit)
+static size_t find_word_start(const struct top_edit *edit)
 {
     size_t at = edit->cursor;
     while (at > 0 && edit->text[at - 1] == ' ') {
@@ -64,10 +65,10 @@ static size_t find_word(const struct top_edit *edit)
     return at;
 }
 
-static void insert_rune(struct top_edit *edit, uint32_t rune)
+static void insert_character(struct top_edit *edit, uint32_t code_point)
 {
     char bytes[4];
-    size_t count = raft_text_encode(rune, bytes);
+    size_t count = raft_text_encode(code_point, bytes);
     if (edit->length + count >= sizeof edit->text) {
         return;
     }
@@ -106,11 +107,11 @@ void top_edit_key(struct top_edit *edit, uint32_t key)
         cut_range(edit, 0, edit->cursor);
         return;
     case KEY_WORD:
-        cut_range(edit, find_word(edit), edit->cursor);
+        cut_range(edit, find_word_start(edit), edit->cursor);
         return;
     default:
-        if (key >= ' ' && key < TOP_KEY_UP) {
-            insert_rune(edit, key);
+        if (key >= ' ' && key < TOP_KEY_UP) { /* a character, not a special key */
+            insert_character(edit, key);
         }
     }
 }

@@ -38,38 +38,38 @@ bool top_event_is_routine(const struct raft_shm_event *event)
 }
 
 /* Adds an id to a set or removes it. Returns true if the set contained it before. */
-static bool change_set(raft_id *set, raft_id id, bool add)
+static bool update_set(raft_id *set, raft_id id, bool add)
 {
-    raft_id *place = NULL;
+    raft_id *free_slot = NULL;
     for (size_t i = 0; i < RAFT_NODES_MAX && id; i++) {
         if (set[i] == id) {
             set[i] = add ? id : 0;
             return true;
         }
-        place = !place && set[i] == 0 ? &set[i] : place;
+        free_slot = !free_slot && set[i] == 0 ? &set[i] : free_slot;
     }
-    if (place && add) {
-        *place = id;
+    if (free_slot && add) {
+        *free_slot = id;
     }
     return false;
 }
 
-/* True for a repeated timeout of a node that has not found a leader since, and for the end of a
- * candidacy. */
+/* Returns true for a repeated timeout of a node that has found no leader since, and for the
+ * step-down of a node that did not lead. Updates the two sets that this needs. */
 static bool is_repetition(struct top_eventlog *log, const struct raft_shm_event *event)
 {
     bool role = event->type == RAFT_SHM_EVENT_ROLE;
     if (event->type == RAFT_SHM_EVENT_TRACE && event->a == RAFT_TRACE_TIMEOUT) {
-        return change_set(log->waiting, event->node, true);
+        return update_set(log->waiting, event->node, true);
     }
     if (event->type == RAFT_SHM_EVENT_TRACE && event->a == RAFT_TRACE_STEPPED_DOWN) {
-        return !change_set(log->leading, event->node, false);
+        return !update_set(log->leading, event->node, false);
     }
     if (event->type == RAFT_SHM_EVENT_PROCESS || (role && event->b != RAFT_ROLE_CANDIDATE)) {
-        (void)change_set(log->waiting, event->node, false);
+        (void)update_set(log->waiting, event->node, false);
     }
     if (role && event->b == RAFT_ROLE_LEADER) {
-        (void)change_set(log->leading, event->node, true);
+        (void)update_set(log->leading, event->node, true);
     }
     return false;
 }
@@ -97,7 +97,7 @@ static uint8_t choose_style(const struct raft_shm_event *event)
     }
 }
 
-static struct top_event *take_place(struct top_eventlog *log, struct top_event_ring *ring)
+static struct top_event *add_to_ring(struct top_eventlog *log, struct top_event_ring *ring)
 {
     struct top_event *event = &ring->events[ring->count % TOP_EVENTS_KEPT];
     ring->count++;
@@ -117,7 +117,7 @@ static const char *skip_cluster_option(const struct raft_shm_event *event, const
 void top_eventlog_add(struct top_eventlog *log, const struct raft_shm_event *event)
 {
     bool routine = is_repetition(log, event) || top_event_is_routine(event);
-    struct top_event *kept = take_place(log, routine ? &log->routine : &log->notable);
+    struct top_event *kept = add_to_ring(log, routine ? &log->routine : &log->notable);
     kept->real = event->real;
     kept->style = choose_style(event);
     if (event->type == RAFT_SHM_EVENT_COMMAND) {
@@ -133,7 +133,7 @@ void top_eventlog_add(struct top_eventlog *log, const struct raft_shm_event *eve
 void top_eventlog_note(struct top_eventlog *log, uint64_t real, uint8_t style, bool is_routine,
                        const char *text)
 {
-    struct top_event *kept = take_place(log, is_routine ? &log->routine : &log->notable);
+    struct top_event *kept = add_to_ring(log, is_routine ? &log->routine : &log->notable);
     kept->real = real;
     kept->style = style;
     snprintf(kept->who, sizeof kept->who, "you");
@@ -168,7 +168,7 @@ uint32_t top_eventlog_list(const struct top_eventlog *log, const char *filter,
                            const struct top_event **events, uint32_t max)
 {
     uint64_t notable_back = 0;
-    uint64_t routine_back = filter[0] ? 0 : TOP_EVENTS_KEPT;
+    uint64_t routine_back = filter[0] ? 0 : TOP_EVENTS_KEPT; /* Without a filter all are skipped. */
     uint32_t count = 0;
     while (count < max) {
         const struct top_event *notable = find_next(&log->notable, filter, &notable_back);

@@ -30,7 +30,7 @@ struct top_event_ring {
 };
 
 struct top_eventlog {
-    uint64_t order;
+    uint64_t order;                  /* of the newest event */
     raft_id waiting[RAFT_NODES_MAX]; /* nodes with no new role since their timeout; 0 = free */
     raft_id leading[RAFT_NODES_MAX]; /* nodes that lead or led; 0 = free */
     struct top_event_ring notable;

@@ -17,7 +17,7 @@
 enum {
     ANSWER_BYTES_MAX = 1024 * 1024,
     READ_BYTES = 16 * 1024,
-    AGAIN_MS = 500 /* between two requests of the same kind, unless something happened */
+    REPEAT_MS = 500 /* between two requests of the same kind, unless something happened */
 };
 
 /* What can be requested from a node. */
@@ -35,7 +35,7 @@ struct remote {
     uint64_t requested_seq[FETCH_COUNT]; /* last event of the cluster at that time */
     struct top_log log;                  /* newest answer */
     uint32_t held_count;
-    uint32_t held_more;
+    uint32_t held_more; /* this and the next: as in struct top_details */
     uint64_t held_others;
     struct top_held held[TOP_HELD_MAX];
 };
@@ -126,14 +126,14 @@ void top_fetcher_read(struct top_fetcher *fetcher, const struct top_needs *needs
     collect_held(fetcher, view, &model->details);
 }
 
-/* One request at a time. A node that does not answer is asked again after its socket was closed. */
+/* Sends a request if it is due. A node has one open request at most, and there is no timeout. */
 static void fetch(struct top_fetcher *fetcher, struct remote *remote, const struct raft_view *view,
                   enum fetch what, const struct top_needs *needs)
 {
     const struct raft_view_node *node = raft_view_find(view, remote->id);
     uint64_t now_ms = raft_clock_ms();
     bool has_news = remote->requested_seq[what] != view->seq && view->frozen;
-    bool is_due = has_news || now_ms >= remote->requested_ms[what] + AGAIN_MS;
+    bool is_due = has_news || now_ms >= remote->requested_ms[what] + REPEAT_MS;
     char path[PATH_MAX];
     if (remote->fd >= 0 || !is_due || node->process != RAFT_SHM_PROCESS_UP) {
         return;
@@ -157,7 +157,7 @@ static void fetch(struct top_fetcher *fetcher, struct remote *remote, const stru
 
 /* -- answers ------------------------------------------------------------------------------------*/
 
-static void take_log(struct remote *remote, const struct raft_json *answer)
+static void store_log(struct remote *remote, const struct raft_json *answer)
 {
     const struct raft_json *entries = raft_json_get(answer, "entries");
     remote->log = (struct top_log){.id = remote->id};
@@ -168,6 +168,7 @@ static void take_log(struct remote *remote, const struct raft_json *answer)
     }
 }
 
+/* Returns the type of message with this name, or 0. */
 static uint32_t find_type(const char *name)
 {
     for (uint32_t type = 1; type < 32; type++) {
@@ -203,7 +204,7 @@ static struct raft_message read_fields(const struct raft_json *row, uint32_t typ
     return raft;
 }
 
-static void take_message(struct remote *remote, const struct raft_json *row)
+static void store_message(struct remote *remote, const struct raft_json *row)
 {
     struct top_held *held = &remote->held[remote->held_count++];
     *held = (struct top_held){.node = remote->id};
@@ -222,8 +223,8 @@ static void take_message(struct remote *remote, const struct raft_json *row)
     held->message.content_at = content_at < strlen(held->message.text) ? (uint32_t)content_at : 0;
 }
 
-/* What clients have sent is only counted: they repeat it while the cluster is frozen. */
-static void take_held(struct remote *remote, const struct raft_json *answer)
+/* Requests of clients are only counted: clients repeat them while the cluster is frozen. */
+static void store_held(struct remote *remote, const struct raft_json *answer)
 {
     const struct raft_json *list = raft_json_get(answer, "held");
     remote->held_count = 0;
@@ -235,14 +236,14 @@ static void take_held(struct remote *remote, const struct raft_json *answer)
         if (strcmp(raft_json_string(row, "type", ""), "request") == 0) {
             remote->held_others++;
         } else if (remote->held_count < TOP_HELD_MAX) {
-            take_message(remote, row);
+            store_message(remote, row);
         } else {
             remote->held_more++;
         }
     }
 }
 
-static void take_answer(struct remote *remote)
+static void store_answer(struct remote *remote)
 {
     struct raft_json *answer = NULL;
     char message[128];
@@ -250,16 +251,16 @@ static void take_answer(struct remote *remote)
             RAFT_OK &&
         raft_json_bool(answer, "ok", false)) {
         if (remote->what == FETCH_LOG) {
-            take_log(remote, answer);
+            store_log(remote, answer);
         } else {
-            take_held(remote, answer);
+            store_held(remote, answer);
         }
     }
     raft_json_free(&answer);
     close_request(remote);
 }
 
-/* Reads what has arrived. True: the answer is complete, and was taken. */
+/* Reads what has arrived. True: the answer is complete, and was processed. */
 static bool receive(struct remote *remote)
 {
     for (;;) {
@@ -279,7 +280,7 @@ static bool receive(struct remote *remote)
         }
         remote->length += (size_t)got;
         if (remote->answer[remote->length - 1] == '\n') {
-            take_answer(remote);
+            store_answer(remote);
             return true;
         }
     }
@@ -287,12 +288,12 @@ static bool receive(struct remote *remote)
 
 bool top_fetcher_work(struct top_fetcher *fetcher)
 {
-    bool is_news = false;
+    bool has_answer = false;
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         struct remote *remote = &fetcher->remotes[i];
-        is_news |= remote->fd >= 0 && receive(remote);
+        has_answer |= remote->fd >= 0 && receive(remote);
     }
-    return is_news;
+    return has_answer;
 }
 
 size_t top_fetcher_fds(const struct top_fetcher *fetcher, struct pollfd *fds)

@@ -24,7 +24,7 @@ void top_fetcher_destroy(struct top_fetcher **fetcher); /* NULL is fine */
 void top_fetcher_read(struct top_fetcher *fetcher, const struct top_needs *needs,
                       struct top_model *model);
 
-/* Takes answers. True: there was one, so read again. */
+/* Receives answers. Returns true if one is complete; then call top_fetcher_read() again. */
 bool top_fetcher_work(struct top_fetcher *fetcher);
 
 /* Fills the descriptors to poll, at most RAFT_NODES_MAX; returns their number. */

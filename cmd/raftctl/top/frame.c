@@ -83,7 +83,7 @@ static bool can_show(const struct top_frame *frame, uint32_t rune)
     return rune < 0x80 ? rune >= 0x20 && rune != 0x7f : frame->utf8 && wcwidth((wchar_t)rune) == 1;
 }
 
-/* Replaces the last characters before the pen's end. */
+/* Replaces the last characters before the pen's end with an ellipsis. */
 static void mark_cut(const struct top_pen *pen)
 {
     enum { ELLIPSIS = 0x2026 };
@@ -103,7 +103,7 @@ void top_pen_text(struct top_pen *pen, uint8_t style, const char *text)
         uint32_t rune = 0;
         size_t length = raft_text_decode((const uint8_t *)text, left, &rune);
         top_pen_rune(pen, style, length > 0 && can_show(pen->frame, rune) ? rune : '?');
-        length += length == 0 ? 1 : 0;
+        length = length > 0 ? length : 1; /* Skips one byte of invalid UTF-8. */
         text += length;
         left -= length;
     }

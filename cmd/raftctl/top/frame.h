@@ -53,7 +53,7 @@ struct top_pen {
     int x;
     int y;
     int end;
-    bool marks; /* text that is cut off ends with ".." */
+    bool marks; /* if true, text that is cut off ends with an ellipsis */
 };
 
 /* Sets the size, within bounds, and blanks all cells. */
@@ -80,7 +80,7 @@ void top_pen_field(struct top_pen *pen, uint8_t style, const char *text, int wid
 /* Blanks a row. */
 void top_frame_blank(struct top_frame *frame, int y);
 
-/* Text that continues in the next row where one is full. */
+/* A pen that wraps words into the next row when a row is full. */
 struct top_flow {
     struct top_pen pen;
     int left; /* the first column */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* Each mode has a function press_*() for its keys. A "row" is a key's entry in the table of keys.h.
+ * A held message is one that waits at a frozen node. */
 #include "top/input.h"
 
 #include <stdio.h>
@@ -41,8 +43,8 @@ void top_input(struct top_model *model, uint32_t key, struct top_request *reques
 }
 
 /* Handles ESC followed by a key. That is Alt with the key, or two keys typed during a slow redraw.
- * On a page, a harmless key is taken as two keys. Elsewhere Escape would discard typed text or end
- * a command. */
+ * On a page they count as two keys if the second one changes nothing. Elsewhere both are ignored,
+ * because Escape would discard typed text or end a command. */
 static void press_alt(struct top_model *model, uint32_t key, struct top_request *request)
 {
     const struct top_key *row = top_key_find(key);
@@ -151,8 +153,8 @@ static bool lacks_node(const struct top_model *model, const struct top_key *key)
     return key->command && strstr(key->command, "%n") && !top_model_selected(model);
 }
 
-static void act(struct top_model *model, const struct top_key *key, uint32_t pressed,
-                struct top_request *request)
+static void run_action(struct top_model *model, const struct top_key *key, uint32_t pressed,
+                       struct top_request *request)
 {
     switch (key->act) {
     case TOP_ACT_MOVE_DOWN:
@@ -226,7 +228,7 @@ static void press_escape(struct top_model *model, struct top_request *request)
 /* Says that a key has no effect here. Keys without a character are ignored. */
 static void note_unused_key(struct top_model *model, uint32_t key, const char *what)
 {
-    if (key > ' ' && key < TOP_KEY_BACKSPACE) {
+    if (key > ' ' && key < TOP_KEY_BACKSPACE) { /* printable ASCII */
         snprintf(model->notice, sizeof model->notice, "%c %s", (char)key, what);
     }
 }
@@ -245,21 +247,22 @@ static void press_nodes(struct top_model *model, uint32_t key, struct top_reques
                            sizeof request->text);
         top_request_refuse(model, request->text, "not run: --readonly disables this key");
     } else if (row && !lacks_node(model, row)) {
-        act(model, row, key, request);
+        run_action(model, row, key, request);
     } else if (!row) {
         note_unused_key(model, key, "has no function here (? lists the keys)");
     }
 }
 
-/* Keys that act on the selected message. Those of the normal screen that need no node work too. */
+/* Handles the keys for the selected message, and the normal keys that need no selected node. */
 static void press_held(struct top_model *model, uint32_t key, struct top_request *request)
 {
     const struct top_key *row = top_held_key_find(key);
-    const struct top_key *other = top_key_find(key);
+    const struct top_key *normal_row = top_key_find(key);
     if (key == TOP_KEY_ESCAPE || key == TOP_KEY_TAB || key == 'q' || !top_model_can_choose(model)) {
         model->mode = TOP_MODE_NODES;
-    } else if (other && (other->act == TOP_ACT_MOVE_DOWN || other->act == TOP_ACT_MOVE_UP)) {
-        int step = other->act == TOP_ACT_MOVE_DOWN ? 1 : -1;
+    } else if (normal_row &&
+               (normal_row->act == TOP_ACT_MOVE_DOWN || normal_row->act == TOP_ACT_MOVE_UP)) {
+        int step = normal_row->act == TOP_ACT_MOVE_DOWN ? 1 : -1;
         top_model_choose_held(model, (int64_t)model->held_place + step);
     } else if (row && model->readonly) {
         top_request_refuse(model, row->command, "not run: --readonly disables this key");
@@ -267,14 +270,14 @@ static void press_held(struct top_model *model, uint32_t key, struct top_request
         open_command(model, row);
     } else if (row) {
         top_request_command(model, row->command, request);
-    } else if (other && (!other->command || !strstr(other->command, "%n"))) {
+    } else if (normal_row && (!normal_row->command || !strstr(normal_row->command, "%n"))) {
         press_nodes(model, key, request);
     } else {
         note_unused_key(model, key, "has no effect on a message (Esc: back to the nodes)");
     }
 }
 
-static int step_page(uint32_t key)
+static int scroll_lines_of_key(uint32_t key)
 {
     switch (key) {
     case 'j':
@@ -314,8 +317,8 @@ static void press_page(struct top_model *model, uint32_t key, struct top_request
         move_selection(model, &model->selected, key == TOP_KEY_RIGHT ? 1 : -1);
     } else if (key == 'y') {
         request->want = TOP_WANT_COPY;
-    } else if (step_page(key) != 0) {
-        int scroll = model->text.scroll + step_page(key);
+    } else if (scroll_lines_of_key(key) != 0) {
+        int scroll = model->text.scroll + scroll_lines_of_key(key);
         model->text.scroll = scroll < 0 ? 0 : scroll;
     } else {
         note_unused_key(model, key, "has no function on this page (Esc: back)");
@@ -394,7 +397,7 @@ static void press_dialog(struct top_model *model, uint32_t key, struct top_reque
         request->want = TOP_WANT_RUN;
         snprintf(request->text, sizeof request->text, "%s", model->dialog.command);
     }
-    if (key < TOP_KEY_UP || key == TOP_KEY_DELETE) {
+    if (key < TOP_KEY_UP || key == TOP_KEY_DELETE) { /* Keys that move leave the dialog open. */
         model->mode = TOP_MODE_NODES;
     }
 }

@@ -15,13 +15,13 @@ enum top_want {
     TOP_WANT_NOTHING, /* only draw again */
     TOP_WANT_RUN,     /* the command in text */
     TOP_WANT_CANCEL,  /* end the command that runs */
-    TOP_WANT_LOAD,    /* start or end the command in text, beside others */
+    TOP_WANT_LOAD,    /* start or end the background command in text */
     TOP_WANT_LOGS,    /* show the log of the selected node */
     TOP_WANT_REPAINT, /* redraw the whole screen */
-    TOP_WANT_MOUSE,   /* turn its reports on or off, as model->has_mouse says */
+    TOP_WANT_MOUSE,   /* turn the mouse on or off, as model->has_mouse says */
     TOP_WANT_COPY,    /* copy the marked line, or the page */
     TOP_WANT_SUSPEND, /* Ctrl-Z */
-    TOP_WANT_DETACH
+    TOP_WANT_DETACH   /* leave the dashboard */
 };
 
 struct top_request {
@@ -38,8 +38,8 @@ bool top_input_has_line(const struct top_model *model);
  * notice explains if text was left out. */
 void top_input_paste(struct top_model *model, const struct top_paste *paste);
 
-/* Selects the node or held message under the mouse. Returns the wheel's key; 0 = none. The mouse is
- * off until o is pressed, because the terminal's own selection of text needs it. */
+/* Selects the node or held message under a click. For the wheel, returns the Up or Down key; else
+ * 0. The mouse is off until the key o is pressed, because the terminal needs it to select text. */
 uint32_t top_pointer_press(struct top_model *model, const struct top_layout *layout,
                            const struct top_mouse *mouse);
 

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT */
+/* A state machine: parse_byte() gives each byte to the function of the present state. Such a
+ * function returns true if the byte completes a key, which is then in *key. */
 #include "top/keyboard.h"
 
 #include <string.h>
 
 #include "base/text.h"
 
-enum { CANCEL = 3, BELL = 7, CAN = 0x18, SUB = 0x1a, ESC = 0x1b };
+enum { CTRL_C = 3, BELL = 7, CAN = 0x18, SUB = 0x1a, ESC = 0x1b };
 
 enum {
     ESCAPE_MS = 25,       /* longest pause within a sequence */
@@ -18,13 +20,13 @@ enum { TYPED_AHEAD = 8 }; /* keys that a person can press during a slow redraw *
 
 static const char paste_end[] = "\033[201~";
 
-static bool take_byte(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key);
-static bool take_typed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key);
-static bool take_escape(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key);
-static bool take_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key);
-static bool take_string(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key);
-static bool take_skipped(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key);
-static bool take_bracketed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key);
+static bool parse_byte(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key);
+static bool parse_typed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key);
+static bool parse_escape(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key);
+static bool parse_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key);
+static bool parse_string(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key);
+static bool parse_skipped(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key);
+static bool parse_bracketed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key);
 static bool looks_pasted(const struct top_keyboard *keyboard, bool is_line);
 static void begin_paste(struct top_keyboard *keyboard, enum top_keyboard_state state);
 static void add_pasted(struct top_paste *paste, uint8_t byte);
@@ -53,7 +55,7 @@ bool top_keyboard_next(struct top_keyboard *keyboard, bool is_line, uint32_t *ke
             begin_paste(keyboard, TOP_KEYBOARD_BURST);
         }
         keyboard->left--;
-        found = take_byte(keyboard, *keyboard->next++, key);
+        found = parse_byte(keyboard, *keyboard->next++, key);
     }
     return found;
 }
@@ -96,24 +98,24 @@ bool top_keyboard_quiet(struct top_keyboard *keyboard, uint32_t *key)
     return state == TOP_KEYBOARD_BRACKETED || state == TOP_KEYBOARD_BURST;
 }
 
-static bool take_byte(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
+static bool parse_byte(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
 {
     switch (keyboard->state) {
     case TOP_KEYBOARD_TYPED:
-        return take_typed(keyboard, byte, key);
+        return parse_typed(keyboard, byte, key);
     case TOP_KEYBOARD_ESCAPE:
-        return take_escape(keyboard, byte, key);
+        return parse_escape(keyboard, byte, key);
     case TOP_KEYBOARD_AFTER_ESCAPE:
-        return may_continue_escape(byte) ? take_escape(keyboard, byte, key)
-                                         : take_typed(keyboard, byte, key);
+        return may_continue_escape(byte) ? parse_escape(keyboard, byte, key)
+                                         : parse_typed(keyboard, byte, key);
     case TOP_KEYBOARD_CONTROL:
-        return take_control(keyboard, byte, key);
+        return parse_control(keyboard, byte, key);
     case TOP_KEYBOARD_STRING:
-        return take_string(keyboard, byte, key);
+        return parse_string(keyboard, byte, key);
     case TOP_KEYBOARD_SKIPPED:
-        return take_skipped(keyboard, byte, key);
+        return parse_skipped(keyboard, byte, key);
     case TOP_KEYBOARD_BRACKETED:
-        return take_bracketed(keyboard, byte, key);
+        return parse_bracketed(keyboard, byte, key);
     case TOP_KEYBOARD_BURST:
         add_pasted(&keyboard->paste, byte);
         return false;
@@ -131,29 +133,29 @@ static void begin_escape(struct top_keyboard *keyboard, bool in_string)
     keyboard->character_bytes = 0;
 }
 
-/* A C1 control character stands for ESC and the character 0x40 lower (ECMA-48, 5.3). */
-static void take_c1(struct top_keyboard *keyboard, uint32_t code)
+/* A C1 control character (0x80-0x9f) means ESC and the character 0x40 lower (ECMA-48, 5.3). */
+static void parse_c1(struct top_keyboard *keyboard, uint32_t code)
 {
     uint32_t key = 0;
     begin_escape(keyboard, false);
-    (void)take_escape(keyboard, (uint8_t)(code - 0x40), &key); /* It is never a key with Alt. */
+    (void)parse_escape(keyboard, (uint8_t)(code - 0x40), &key); /* It is never a key with Alt. */
 }
 
-static bool take_typed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
+static bool parse_typed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
 {
-    bool continues = (byte & 0xc0) == 0x80;
+    bool is_continuation = (byte & 0xc0) == 0x80;
     uint32_t code = 0;
     keyboard->state = TOP_KEYBOARD_TYPED;
     if (byte == ESC) {
         begin_escape(keyboard, false);
         return false;
     }
-    if (!continues) {
+    if (!is_continuation) {
         keyboard->with_alt &= keyboard->character_bytes == 0;
         keyboard->character_bytes = 0;
     } else if (keyboard->character_bytes == 0) {
         if (byte < 0xa0) {
-            take_c1(keyboard, byte);
+            parse_c1(keyboard, byte);
         }
         return false;
     }
@@ -164,7 +166,7 @@ static bool take_typed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *ke
     }
     keyboard->character_bytes = 0;
     if (code >= 0x80 && code < 0xa0) {
-        take_c1(keyboard, code);
+        parse_c1(keyboard, code);
         return false;
     }
     *key = code;
@@ -175,9 +177,9 @@ static bool take_typed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *ke
 
 /* -- sequences --------------------------------------------------------------------------------- */
 
-static bool take_escape(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
+static bool parse_escape(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
 {
-    bool is_string = byte != 0 && strchr("]P_^X", byte);
+    bool is_string = byte != 0 && strchr("]P_^X", byte); /* OSC, DCS, APC, PM, SOS */
     if (byte == ESC) {
         return false;
     }
@@ -192,7 +194,7 @@ static bool take_escape(struct top_keyboard *keyboard, uint8_t byte, uint32_t *k
         keyboard->last = 0;
         return false;
     }
-    /* A key with Alt. The rest of its character may follow. */
+    /* A key with Alt. A byte from 0xc0 begins a UTF-8 character, whose rest follows. */
     keyboard->state = TOP_KEYBOARD_TYPED;
     keyboard->with_alt = byte >= 0xc0;
     keyboard->character[0] = byte;
@@ -204,11 +206,11 @@ static bool take_escape(struct top_keyboard *keyboard, uint8_t byte, uint32_t *k
 /* Ctrl-C, CAN, SUB and ESC end every sequence, so that an incomplete one cannot block the keys. */
 static bool is_cancel(uint8_t byte)
 {
-    return byte == CANCEL || byte == CAN || byte == SUB;
+    return byte == CTRL_C || byte == CAN || byte == SUB;
 }
 
 /* Returns the key with this last byte, also if it is pressed with Shift, Alt or Ctrl. */
-static uint32_t find_final(uint8_t byte)
+static uint32_t key_of_final_byte(uint8_t byte)
 {
     static const uint32_t keys[] = {
         ['A'] = TOP_KEY_UP,   ['B'] = TOP_KEY_DOWN, ['C'] = TOP_KEY_RIGHT,
@@ -218,7 +220,7 @@ static uint32_t find_final(uint8_t byte)
 }
 
 /* Returns the key of a sequence that ends in a number and '~'. */
-static uint32_t find_number(uint32_t number)
+static uint32_t key_of_number(uint32_t number)
 {
     static const uint32_t keys[] = {
         [1] = TOP_KEY_HOME,      [3] = TOP_KEY_DELETE, [4] = TOP_KEY_END, [5] = TOP_KEY_PAGE_UP,
@@ -228,7 +230,7 @@ static uint32_t find_number(uint32_t number)
 }
 
 /* Returns the key of a sequence without parameters. */
-static uint32_t find_bare(const struct top_keyboard *keyboard, uint8_t byte)
+static uint32_t key_without_parameters(const struct top_keyboard *keyboard, uint8_t byte)
 {
     if (!keyboard->is_ss3) {
         return byte == 'I' ? TOP_KEY_FOCUS_IN : byte == 'O' ? TOP_KEY_FOCUS_OUT : 0;
@@ -262,13 +264,13 @@ static bool finish_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t
         begin_paste(keyboard, TOP_KEYBOARD_BRACKETED);
         return false;
     }
-    *key = is_csi && byte == '~' ? find_number(keyboard->number) : find_final(byte);
-    *key = *key == 0 && is_bare ? find_bare(keyboard, byte) : *key;
+    *key = is_csi && byte == '~' ? key_of_number(keyboard->number) : key_of_final_byte(byte);
+    *key = *key == 0 && is_bare ? key_without_parameters(keyboard, byte) : *key;
     return *key != 0;
 }
 
 /* Reads a byte of the three numbers of a mouse report. */
-static void take_report(struct top_keyboard *keyboard, uint8_t byte)
+static void parse_mouse_report(struct top_keyboard *keyboard, uint8_t byte)
 {
     uint32_t *number = &keyboard->report[keyboard->place];
     if (byte >= '0' && byte <= '9' && *number < 10000) {
@@ -280,16 +282,16 @@ static void take_report(struct top_keyboard *keyboard, uint8_t byte)
     }
 }
 
-static bool take_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
+static bool parse_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
 {
     if (byte == ESC || is_cancel(byte)) {
-        return take_typed(keyboard, byte, key);
+        return parse_typed(keyboard, byte, key);
     }
-    if (byte >= 0x40 && byte < 0x7f) {
+    if (byte >= 0x40 && byte < 0x7f) { /* the final byte */
         return finish_control(keyboard, byte, key);
     }
     if (keyboard->is_mouse && byte != '<') {
-        take_report(keyboard, byte);
+        parse_mouse_report(keyboard, byte);
     } else if (byte == '<' && keyboard->is_bare && !keyboard->is_ss3) {
         keyboard->is_mouse = true;
         keyboard->place = 0;
@@ -302,19 +304,20 @@ static bool take_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t *
     } else if (byte >= ' ' && byte < 0x40) {
         keyboard->is_unknown = true;
     }
-    /* rxvt ends a key with Shift by '$'; in other sequences more bytes follow. */
+    /* rxvt ends a key with Shift by '$', but other sequences go on after it. With is_bare set, a
+     * pause ends the sequence. */
     keyboard->is_bare = byte == '$' && keyboard->number > 0;
     return false;
 }
 
-static bool take_string(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
+static bool parse_string(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
 {
     if (is_cancel(byte)) {
-        return take_typed(keyboard, byte, key);
+        return parse_typed(keyboard, byte, key);
     }
     if (byte == ESC) {
         begin_escape(keyboard, true);
-    } else if (byte == BELL || (byte == 0x9c && keyboard->last == 0xc2)) {
+    } else if (byte == BELL || (byte == 0x9c && keyboard->last == 0xc2)) { /* ends it: BEL or ST */
         keyboard->state = TOP_KEYBOARD_TYPED;
     }
     keyboard->is_bare = false;
@@ -322,14 +325,14 @@ static bool take_string(struct top_keyboard *keyboard, uint8_t byte, uint32_t *k
     return false;
 }
 
-/* A character is one byte, or UTF-8 in mouse mode 1005. */
-static bool take_skipped(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
+/* Skips keyboard->skip characters. A character is one byte, or UTF-8 in mouse mode 1005. */
+static bool parse_skipped(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
 {
-    bool continues = keyboard->last >= 0xc2 && (byte & 0xc0) == 0x80;
-    if (byte == ESC || (keyboard->skip == 0 && !continues)) {
-        return take_typed(keyboard, byte, key);
+    bool is_continuation = keyboard->last >= 0xc2 && (byte & 0xc0) == 0x80;
+    if (byte == ESC || (keyboard->skip == 0 && !is_continuation)) {
+        return parse_typed(keyboard, byte, key);
     }
-    keyboard->skip -= continues ? 0 : 1;
+    keyboard->skip -= is_continuation ? 0 : 1;
     keyboard->last = byte;
     return false;
 }
@@ -344,7 +347,7 @@ static bool opens_line(uint8_t byte)
            (row->act == TOP_ACT_PROMPT || row->act == TOP_ACT_FILTER || row->act == TOP_ACT_EDIT);
 }
 
-/* Returns the number of bytes before the next escape sequence. */
+/* Returns the number of bytes before the next ESC or C1 control character. */
 static size_t measure_text(const uint8_t *text, size_t left)
 {
     size_t length = 0;
@@ -364,7 +367,7 @@ static bool looks_pasted(const struct top_keyboard *keyboard, bool is_line)
         bool repeats = length > 0 && memcmp(text, text + 1, length - 1) == 0; /* a key held down */
         return length > TYPED_AHEAD && !repeats && !opens_line(text[0]);
     }
-    size_t at = 0;
+    size_t at = 0; /* Looks for text after the first line. */
     while (at < length && text[at] != '\r' && text[at] != '\n') {
         at++;
     }
@@ -416,7 +419,7 @@ static bool is_closed_again(const struct top_keyboard *keyboard)
     return end && !memmem(text, (size_t)(end - text), "\033[200~", 6);
 }
 
-static bool take_bracketed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
+static bool parse_bracketed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
 {
     if (byte == (uint8_t)paste_end[keyboard->matched]) {
         keyboard->matched++;

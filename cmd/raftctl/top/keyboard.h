@@ -40,7 +40,7 @@ enum top_keyboard_state {
     TOP_KEYBOARD_AFTER_ESCAPE, /* after ESC and a pause: it was the Escape key */
     TOP_KEYBOARD_CONTROL,      /* after CSI (ESC [) or SS3 (ESC O) */
     TOP_KEYBOARD_STRING,       /* in an OSC, DCS, APC, PM or SOS string */
-    TOP_KEYBOARD_SKIPPED,      /* in characters that end a sequence */
+    TOP_KEYBOARD_SKIPPED,      /* in the characters after a sequence that belong to it */
     TOP_KEYBOARD_BRACKETED,    /* in pasted text with brackets */
     TOP_KEYBOARD_BURST         /* in pasted text without brackets: a pause ends it */
 };
@@ -56,15 +56,15 @@ struct top_keyboard {
     bool in_string; /* the ESC is part of a string */
     uint8_t last;   /* the previous byte, in a string or in skipped characters */
 
-    bool is_ss3;
-    bool is_bare;        /* no parameter so far */
-    bool is_unknown;     /* it has private or intermediate bytes: not a key */
-    uint32_t number;     /* the first parameter */
-    uint32_t parameters; /* number of separators */
-    uint32_t skip;       /* number of characters to skip */
-    bool is_mouse;       /* a report of mode 1006: CSI < BUTTON ; X ; Y M */
-    uint32_t place;      /* of the present parameter of it */
-    uint32_t report[3];
+    bool is_ss3;            /* the sequence began with ESC O */
+    bool is_bare;           /* no parameter so far */
+    bool is_unknown;        /* it has private or intermediate bytes: not a key */
+    uint32_t number;        /* the first parameter */
+    uint32_t parameters;    /* 1 after a separator, else 0 */
+    uint32_t skip;          /* number of characters to skip */
+    bool is_mouse;          /* a report of mode 1006: CSI < BUTTON ; X ; Y M */
+    uint32_t place;         /* index in report of the number that is being read */
+    uint32_t report[3];     /* BUTTON, X, Y */
     struct top_mouse mouse; /* of TOP_KEY_MOUSE */
     size_t matched;         /* bytes of the closing bracket so far */
     struct top_paste paste;
@@ -74,8 +74,8 @@ struct top_keyboard {
 void top_keyboard_feed(struct top_keyboard *keyboard, const uint8_t *bytes, size_t count);
 
 /* Returns the next key; false if all bytes are used. For TOP_KEY_PASTE the text is in
- * keyboard->paste. is_line: an input line is open, so fast text is typed unless it has several
- * lines. */
+ * keyboard->paste. is_line: an input line is open. Then fast text counts as pasted only if it has
+ * several lines. */
 bool top_keyboard_next(struct top_keyboard *keyboard, bool is_line, uint32_t *key);
 
 /* Returns how long to wait for a byte before calling top_keyboard_quiet; 0 = without limit. */

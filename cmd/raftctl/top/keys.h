@@ -66,12 +66,12 @@ enum top_act {
 struct top_key {
     uint32_t key;
     const char *help;    /* on the help page; at most 34 characters */
-    const char *command; /* that it stands for, NULL = none */
+    const char *command; /* the raftctl command that it stands for; NULL = none */
     enum top_act act;
-    bool changes;        /* the cluster; disabled by --readonly */
+    bool changes;        /* it may change the cluster, so --readonly disables it */
     bool confirm;        /* asks first */
     bool simulated;      /* only for a simulated cluster */
-    const char *section; /* of the help page that begins with this key; NULL = none */
+    const char *section; /* a heading before this key on the help page; NULL = none */
 };
 
 const struct top_key *top_keys(size_t *count);

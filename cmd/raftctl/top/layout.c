@@ -2,28 +2,29 @@
 #include "top/layout.h"
 
 enum { TINY_WIDTH = 40, TINY_HEIGHT = 12, NORMAL_WIDTH = 80, NORMAL_HEIGHT = 24, WIDE = 120 };
-enum { LIST_ROWS_MIN = 3, LIST_ROWS_GOOD = 8, SIDE_WIDTH = 46, SIDE_NODES_MAX = 9 };
+enum { LIST_ROWS_MIN = 3, LIST_ROWS_GOOD = 8 }; /* of the events or messages, with the border */
+enum { SIDE_WIDTH = 46, SIDE_NODES_MAX = 9 };   /* for links and votes beside another pane */
 
 static int at_most(int value, int max)
 {
     return value < max ? value : max;
 }
 
-/* Can the user act on messages? */
-static bool has_messages(const struct top_model *model)
+static bool shows_held_messages(const struct top_model *model)
 {
     return top_model_is_frozen(model) || model->simulated;
 }
 
 /* Adds a pane below the others, as wide as the screen. */
-static void add(struct top_layout *layout, enum top_pane pane, int width, int rows)
+static void add_pane(struct top_layout *layout, enum top_pane pane, int width, int rows)
 {
     layout->boxes[pane] = (struct top_box){.y = layout->end, .width = width, .rows = rows};
     layout->end += rows;
 }
 
 /* Gives the right part of a pane to another one. */
-static void split(struct top_layout *layout, enum top_pane left, enum top_pane right, int width)
+static void split_pane(struct top_layout *layout, enum top_pane left, enum top_pane right,
+                       int width)
 {
     struct top_box *box = &layout->boxes[left];
     box->width -= width;
@@ -31,62 +32,67 @@ static void split(struct top_layout *layout, enum top_pane left, enum top_pane r
 }
 
 /* Adds the panes that have a line for each node. */
-static void add_nodes(const struct top_model *model, int width, int room, struct top_layout *layout)
+static void add_nodes(const struct top_model *model, int width, int free_rows,
+                      struct top_layout *layout)
 {
     int rows = (int)model->view.nodes_count + TOP_BORDER_ROWS;
-    add(layout, TOP_PANE_NODES, width, at_most(rows, room - LIST_ROWS_MIN));
-    if (3 * rows + LIST_ROWS_GOOD <= room) {
-        add(layout, TOP_PANE_ROLES, width, rows);
-        add(layout, TOP_PANE_LOGS, width, rows);
+    add_pane(layout, TOP_PANE_NODES, width, at_most(rows, free_rows - LIST_ROWS_MIN));
+    if (3 * rows + LIST_ROWS_GOOD <= free_rows) {
+        add_pane(layout, TOP_PANE_ROLES, width, rows);
+        add_pane(layout, TOP_PANE_LOGS, width, rows);
         if (width >= WIDE && model->view.nodes_count <= SIDE_NODES_MAX) {
-            split(layout, TOP_PANE_ROLES, TOP_PANE_LINKS, SIDE_WIDTH);
-            split(layout, TOP_PANE_LOGS, TOP_PANE_VOTES, SIDE_WIDTH);
+            split_pane(layout, TOP_PANE_ROLES, TOP_PANE_LINKS, SIDE_WIDTH);
+            split_pane(layout, TOP_PANE_LOGS, TOP_PANE_VOTES, SIDE_WIDTH);
         }
-    } else if (2 * rows + LIST_ROWS_MIN <= room) {
-        add(layout, TOP_PANE_ROLES, width, rows);
-        split(layout, TOP_PANE_ROLES, TOP_PANE_LOGS, width / 2 + 1);
+    } else if (2 * rows + LIST_ROWS_MIN <= free_rows) {
+        add_pane(layout, TOP_PANE_ROLES, width, rows);
+        split_pane(layout, TOP_PANE_ROLES, TOP_PANE_LOGS, width / 2 + 1);
     } else if (width >= WIDE) {
-        split(layout, TOP_PANE_NODES, TOP_PANE_LOGS, width * 3 / 10);
-        split(layout, TOP_PANE_NODES, TOP_PANE_ROLES, width / 4);
-    } else if (width >= NORMAL_WIDTH && has_messages(model)) {
-        split(layout, TOP_PANE_NODES, TOP_PANE_LOGS, width / 2 + 6);
+        split_pane(layout, TOP_PANE_NODES, TOP_PANE_LOGS, width * 3 / 10);
+        split_pane(layout, TOP_PANE_NODES, TOP_PANE_ROLES, width / 4);
+    } else if (width >= NORMAL_WIDTH && shows_held_messages(model)) {
+        split_pane(layout, TOP_PANE_NODES, TOP_PANE_LOGS, width / 2 + 6);
     } else if (width >= NORMAL_WIDTH) {
-        split(layout, TOP_PANE_NODES, TOP_PANE_ROLES, width / 3);
+        split_pane(layout, TOP_PANE_NODES, TOP_PANE_ROLES, width / 3);
     }
 }
 
 /* Adds the events. The messages come first, if they are shown. */
-static void add_lists(const struct top_model *model, int width, int room, struct top_layout *layout)
+static void add_lists(const struct top_model *model, int width, int free_rows,
+                      struct top_layout *layout)
 {
-    if (!has_messages(model)) {
-        bool logs_fit = width >= NORMAL_WIDTH && room >= layout->boxes[TOP_PANE_NODES].rows;
-        add(layout, TOP_PANE_EVENTS, width, room);
+    if (!shows_held_messages(model)) {
+        bool logs_fit = width >= NORMAL_WIDTH && free_rows >= layout->boxes[TOP_PANE_NODES].rows;
+        add_pane(layout, TOP_PANE_EVENTS, width, free_rows);
         if (logs_fit && layout->boxes[TOP_PANE_LOGS].rows == 0) {
-            split(layout, TOP_PANE_EVENTS, TOP_PANE_LOGS, width / 3);
+            split_pane(layout, TOP_PANE_EVENTS, TOP_PANE_LOGS, width / 3);
         }
     } else if (width >= WIDE) {
-        add(layout, TOP_PANE_EVENTS, width, room);
-        split(layout, TOP_PANE_EVENTS, TOP_PANE_MESSAGES, width / 2);
+        add_pane(layout, TOP_PANE_EVENTS, width, free_rows);
+        split_pane(layout, TOP_PANE_EVENTS, TOP_PANE_MESSAGES, width / 2);
     } else {
-        int events = room >= LIST_ROWS_GOOD ? room / 2 : 0;
-        add(layout, TOP_PANE_MESSAGES, width, room - events);
-        add(layout, TOP_PANE_EVENTS, width, events);
+        int events = free_rows >= LIST_ROWS_GOOD ? free_rows / 2 : 0;
+        add_pane(layout, TOP_PANE_MESSAGES, width, free_rows - events);
+        add_pane(layout, TOP_PANE_EVENTS, width, events);
     }
 }
 
+/* Adds the panes of the page TOP_MODE_MORE. */
 static void add_more(const struct top_model *model, int width, int height,
                      struct top_layout *layout)
 {
     int rows = (int)model->view.nodes_count + TOP_BORDER_ROWS;
-    add(layout, TOP_PANE_LINKS, width, rows);
+    add_pane(layout, TOP_PANE_LINKS, width, rows);
     if (width >= NORMAL_WIDTH && model->view.nodes_count <= SIDE_NODES_MAX) {
-        split(layout, TOP_PANE_LINKS, TOP_PANE_VOTES, width / 2);
+        split_pane(layout, TOP_PANE_LINKS, TOP_PANE_VOTES, width / 2);
     } else {
-        add(layout, TOP_PANE_VOTES, width, LIST_ROWS_GOOD);
+        add_pane(layout, TOP_PANE_VOTES, width, LIST_ROWS_GOOD);
     }
-    add(layout, TOP_PANE_CHECKS, width, model->has_checks ? RAFT_LIVE_COUNT + TOP_BORDER_ROWS : 0);
-    int room = height - layout->end;
-    add(layout, TOP_PANE_MESSAGES, width, room > LIST_ROWS_MIN ? room : LIST_ROWS_GOOD);
+    add_pane(layout, TOP_PANE_CHECKS, width,
+             model->has_checks ? RAFT_LIVE_COUNT + TOP_BORDER_ROWS : 0);
+    int free_rows = height - layout->end;
+    add_pane(layout, TOP_PANE_MESSAGES, width,
+             free_rows > LIST_ROWS_MIN ? free_rows : LIST_ROWS_GOOD);
 }
 
 void top_layout_make(const struct top_model *model, int width, int height,
@@ -103,7 +109,7 @@ void top_layout_make(const struct top_model *model, int width, int height,
         add_nodes(model, width, bottom - layout->end, layout);
         add_lists(model, width, bottom - layout->end, layout);
     } else if (model->mode == TOP_MODE_HELD) {
-        add(layout, TOP_PANE_MESSAGES, width, height);
+        add_pane(layout, TOP_PANE_MESSAGES, width, height);
     }
 }
 

@@ -4,7 +4,7 @@
  *
  * From top to bottom: the summary, the explanation, the panes, the prompt and the keys. The nodes
  * and one list are always there. Roles and logs get a row each if there is room, else they share
- * one, else they stand beside the nodes. A tiny screen has one line for each node and no panes.
+ * one, else they are beside the nodes. A tiny screen has one line for each node and no panes.
  */
 #ifndef RAFTCTL_TOP_LAYOUT_H
 #define RAFTCTL_TOP_LAYOUT_H
@@ -40,7 +40,7 @@ struct top_layout {
     struct top_box boxes[TOP_PANE_COUNT];
 };
 
-/* In TOP_MODE_MORE it makes that page, which may be higher than the screen. */
+/* In TOP_MODE_MORE it lays out that page, which may be higher than the screen. */
 void top_layout_make(const struct top_model *model, int width, int height,
                      struct top_layout *layout);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The lines above the panes (summary, explanation) and below them (prompt, keys).
+ * Draws the dashboard's lines above the panes (summary, explanation) and below them (prompt, keys).
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -13,9 +13,9 @@
 #include "top/words.h"
 #include "view/fields.h"
 
-enum { PPM = 1000000 }; /* the rate of real time */
+enum { REAL_RATE_PPM = 1000000 }; /* view->rate if the cluster's clock runs at normal speed */
 
-/* Adds a piece to the summary if it fits. The most important pieces come first. */
+/* Adds a piece to the summary if it fits and is not empty. The most important pieces come first. */
 __attribute__((format(printf, 3, 4))) static void add_piece(struct top_pen *pen, uint8_t style,
                                                             const char *format, ...)
 {
@@ -64,8 +64,8 @@ static void add_modes(const struct top_model *model, struct top_pen *pen)
     }
     add_piece(pen, TOP_CYAN, "%s", model->readonly ? "readonly" : "");
     add_piece(pen, TOP_CYAN, "%s", model->has_load ? "load on" : "");
-    if (view->rate != 0 && view->rate != PPM) {
-        add_piece(pen, TOP_CYAN, "speed %gx", (double)view->rate / PPM);
+    if (view->rate != 0 && view->rate != REAL_RATE_PPM) {
+        add_piece(pen, TOP_CYAN, "speed %gx", (double)view->rate / REAL_RATE_PPM);
     }
     if (breaks > 0) {
         add_piece(pen, TOP_CYAN, "%u breakpoint%s", breaks, breaks == 1 ? "" : "s");
@@ -214,7 +214,8 @@ void top_line_keys(const struct top_model *model, struct top_frame *frame, int y
     pen.end = last.x - 2;
     for (const struct hint *hint = choose_hints(model); hint->key != 0; hint++) {
         const struct top_key *key = is_held ? top_held_key_find(hint->key) : NULL;
-        if (!model->readonly || !(key != NULL ? key : top_key_find(hint->key))->changes) {
+        key = key != NULL ? key : top_key_find(hint->key);
+        if (!model->readonly || !key->changes) {
             draw_hint(&pen, hint->key, hint->name);
         }
     }

@@ -18,25 +18,26 @@ enum { GAP_MS = 250 }; /* between two reads of a busy cluster */
 
 struct top_live {
     struct top_table table;
-    struct top_actions *actions;
-    struct top_actions *clients; /* their commands wait while the cluster is frozen */
-    struct top_actions *load;    /* runs beside the others; NULL = off */
+    /* Three queues of commands, which run at the same time. */
+    struct top_actions *actions; /* all other commands */
+    struct top_actions *clients; /* put, get, .. in a frozen cluster; they must not block a step */
+    struct top_actions *load;    /* `raftctl load`; NULL = off */
     char load_error[TOP_TITLE_BYTES];
     struct top_fetcher *fetcher;
-    bool has_details; /* answers of nodes or news of the load, since the last read */
+    bool has_news;    /* since the last read, a node has answered or the load has changed */
     uint64_t read_ms; /* time of the last read */
     bool is_frozen;   /* at the last read */
     struct top_tap tap;
     struct raft_view_checks checks;
-    ino_t checked; /* file of the table that they judge */
+    ino_t checked_inode; /* of the status table that the checks have read */
 };
 
 static void read_checks(struct top_live *live, struct top_model *model)
 {
-    if (live->checked != live->table.file.st_ino) { /* Perhaps another cluster. */
+    if (live->checked_inode != live->table.file.st_ino) { /* Perhaps another cluster. */
         raft_view_checks_finish(&live->checks);
         raft_view_checks_init(&live->checks);
-        live->checked = live->table.file.st_ino;
+        live->checked_inode = live->table.file.st_ino;
         top_tap_close(&live->tap);
     }
     raft_view_checks_read(&live->checks, live->table.shm);
@@ -50,7 +51,7 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
 {
     struct top_live *live = context;
     top_table_check(&live->table);
-    live->has_details = false;
+    live->has_news = false;
     model->has_load = live->load != NULL;
     if (live->load_error[0] != '\0') {
         memcpy(model->notice, live->load_error, sizeof model->notice);
@@ -79,12 +80,12 @@ static bool has_changed(void *context)
 {
     const struct top_live *live = context;
     uint64_t gap_ms = live->is_frozen ? 0 : GAP_MS; /* Each step is shown at once. */
-    return live->has_details ||
+    return live->has_news ||
            (raft_clock_ms() >= live->read_ms + gap_ms && top_table_has_changed(&live->table));
 }
 
 /* Is it the command of a client? A frozen cluster answers those only after a step or a thaw. */
-static bool is_client(const char *line)
+static bool is_client_command(const char *line)
 {
     static const char *const verbs[] = {"put", "get", "del", "cas", "bank", "queue"};
     line += strspn(line, " \t");
@@ -102,7 +103,7 @@ static bool run_line(void *context, const char *line, char *message, size_t mess
 {
     struct top_live *live = context;
     struct top_actions *actions =
-        live->is_frozen && is_client(line) ? live->clients : live->actions;
+        live->is_frozen && is_client_command(line) ? live->clients : live->actions;
     return top_actions_add(actions, line, message, message_bytes);
 }
 
@@ -115,7 +116,7 @@ static void work_load(struct top_live *live)
             snprintf(live->load_error, sizeof live->load_error, "load ended: %.100s",
                      outcome.output);
             top_actions_destroy(&live->load);
-            live->has_details = true;
+            live->has_news = true;
         }
     }
 }
@@ -123,7 +124,7 @@ static void work_load(struct top_live *live)
 static void toggle_load(void *context, const char *line)
 {
     struct top_live *live = context;
-    live->has_details = true;
+    live->has_news = true;
     if (live->load != NULL) {
         top_actions_destroy(&live->load);
         return;
@@ -138,7 +139,7 @@ static bool work(void *context, struct top_outcome *outcome)
 {
     struct top_live *live = context;
     work_load(live);
-    live->has_details |= top_fetcher_work(live->fetcher);
+    live->has_news |= top_fetcher_work(live->fetcher);
     if (top_actions_work(live->clients, outcome)) {
         outcome->is_beside = true;
         return true;

@@ -15,7 +15,7 @@ void top_model_init(struct top_model *model, const char *name, bool readonly)
     model->readonly = readonly;
 }
 
-/* Keeps the seq of the event that stopped or paused a node, for undo. */
+/* Keeps the seq of the event that stopped or paused a node, for undo. event->a is the state. */
 static void note_stopped(struct top_model *model, uint32_t slot, const struct raft_shm_event *event)
 {
     if (event->a == RAFT_SHM_PROCESS_DOWN || event->a == RAFT_SHM_PROCESS_PAUSED) {
@@ -26,7 +26,7 @@ static void note_stopped(struct top_model *model, uint32_t slot, const struct ra
 }
 
 /* Returns the time for the timeline and the commit rate, in ns. It stops during a freeze. */
-static uint64_t read_clock(const struct top_model *model, uint64_t real)
+static uint64_t unfrozen_time(const struct top_model *model, uint64_t real)
 {
     uint64_t at =
         model->frozen_since != 0 && real > model->frozen_since ? model->frozen_since : real;
@@ -51,10 +51,10 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
         note_freeze(model, false, event->real);
         model->timeline.term = 0;
     }
-    if (event->type == RAFT_SHM_EVENT_FREEZE && event->b == 0) {
+    if (event->type == RAFT_SHM_EVENT_FREEZE && event->b == 0) { /* of the whole cluster */
         note_freeze(model, event->a != 0, event->real);
     }
-    uint64_t time = read_clock(model, event->real);
+    uint64_t time = unfrozen_time(model, event->real);
     raft_timeline_note_lost(&model->timeline, model->lost);
     raft_timeline_event(&model->timeline, event, time);
     raft_elections_event(&model->elections, event, raft_timeline_order(&model->timeline, time));
@@ -86,9 +86,9 @@ void top_model_update(struct top_model *model, uint64_t real)
     select_held(model);
     (void)raft_sides_of_network(&model->view.faults, model->view.now, &model->sides);
     top_model_tick(model, real);
-    raft_timeline_sample(&model->timeline, &model->view, read_clock(model, real));
+    raft_timeline_sample(&model->timeline, &model->view, unfrozen_time(model, real));
     if (model->view.commit > 0 || model->rates.column > 0) {
-        top_rates_add(&model->rates, read_clock(model, real) / 1000000, model->view.commit);
+        top_rates_add(&model->rates, unfrozen_time(model, real) / 1000000, model->view.commit);
     }
     if (!raft_view_find(&model->view, model->selected) && model->view.nodes_count > 0) {
         model->selected = model->view.leader ? model->view.leader : model->view.nodes[0].id;
@@ -123,7 +123,7 @@ void top_model_forget(struct top_model *model)
 void top_model_tick(struct top_model *model, uint64_t real)
 {
     model->real = real;
-    model->timeline.end = raft_timeline_order(&model->timeline, read_clock(model, real));
+    model->timeline.end = raft_timeline_order(&model->timeline, unfrozen_time(model, real));
     bool ended = model->prompt.state == TOP_RUN_DONE || model->prompt.state == TOP_RUN_FAILED;
     uint64_t age = real > model->prompt.since ? real - model->prompt.since : 0;
     if (ended && age > (uint64_t)TOP_RESULT_SECONDS * 1000000000) {
@@ -174,8 +174,8 @@ bool top_model_can_choose(const struct top_model *model)
 void top_model_choose_held(struct top_model *model, int64_t place)
 {
     int64_t last = (int64_t)model->details.held_count - 1;
-    model->held_place = (uint32_t)(place > last ? last : place);
-    model->held_place = place < 0 || last < 0 ? 0 : model->held_place;
+    int64_t bounded = place > last ? last : place;
+    model->held_place = bounded < 0 ? 0 : (uint32_t)bounded;
     const struct top_held *held = top_model_held(model);
     model->held_id = held != NULL ? held->message.id : 0;
     model->held_node = held != NULL ? held->node : 0;
@@ -278,14 +278,15 @@ bool top_model_is_step(const char *command)
     static const char *const verbs[] = {"step", "held deliver", "held drop", "held copy"};
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         size_t length = strlen(verbs[i]);
-        if (strncmp(command, verbs[i], length) == 0 && strchr(" ", command[length])) {
+        if (strncmp(command, verbs[i], length) == 0 &&
+            (command[length] == ' ' || command[length] == '\0')) {
             return true;
         }
     }
     return false;
 }
 
-/* Adds each line to the events, where the indented ones are routine. */
+/* Adds each line of the output to the events. Indented lines count as routine (eventlog.h). */
 static void note_steps(struct top_model *model, uint64_t real, const char *output)
 {
     while (*output != '\0') {

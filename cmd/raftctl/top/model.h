@@ -2,8 +2,11 @@
  *
  * The model: the state of the cluster and of the dashboard.
  *
- * Its sources are the status table, the events in order of their seq, and keys (input.h). view.h
- * draws it. It has no I/O and reads no clock: each update brings the time.
+ * Its inputs are the status table, the cluster's events in order, and keys (input.h). view.h draws
+ * it. It has no I/O and reads no clock: the caller passes the time as `real`, in nanoseconds.
+ *
+ * A held message is one that waits at a frozen node. A node's slot is its position in the status
+ * table; a "place" is an index into view.nodes or details.held.
  */
 #ifndef RAFTCTL_TOP_MODEL_H
 #define RAFTCTL_TOP_MODEL_H
@@ -79,24 +82,24 @@ struct top_model {
     uint64_t frozen_total;                /* ns of earlier freezes; left out of the timeline */
     uint64_t frozen_since; /* when it was frozen, raft_shm_wall(); 0 = time goes on */
     struct raft_view view;
-    struct raft_timeline timeline; /* while it is frozen, no time passes there */
+    struct raft_timeline timeline; /* its time stops while the cluster is frozen */
     struct raft_elections elections;
     struct top_rates rates;
     struct top_eventlog log;
     uint64_t stopped_seq[RAFT_NODES_MAX]; /* by slot: the event that stopped or paused the node */
-    struct raft_sides sides;
-    bool has_load;   /* W: entries are written all the time */
-    bool has_steps;  /* a step was taken, or a breakpoint was set */
-    bool has_checks; /* the source judges the cluster */
+    struct raft_sides sides;              /* of the present partition */
+    bool has_load;                        /* the key W has started `raftctl load` */
+    bool has_steps;                       /* a step was taken, or a breakpoint was set */
+    bool has_checks;                      /* the source fills `checks` */
     struct raft_live_result checks[RAFT_LIVE_COUNT];
-    char caption[TOP_CAPTION_BYTES]; /* what the picture shows; "" = nothing was said */
+    char caption[TOP_CAPTION_BYTES]; /* a comment on the present state; "" = none */
     char failure[TOP_CAPTION_BYTES]; /* what a checker of the simulator has found; "" = nothing */
     struct top_details details;      /* of logs and held messages, as far as they are shown */
 
     /* The dashboard. */
     bool readonly;
-    bool has_mouse; /* the terminal reports it */
-    bool simulated; /* the cluster is; its time can go back */
+    bool has_mouse; /* the mouse is turned on */
+    bool simulated; /* the cluster is simulated, so its time can go back */
     enum top_mode mode;
     raft_id selected;
     raft_id cut_to;                 /* TOP_MODE_CUT: the second node */
@@ -104,12 +107,12 @@ struct top_model {
     uint32_t held_place;            /* of the selected message in details.held */
     uint64_t held_id;               /* its id, and the node at which it waits */
     raft_id held_node;
-    uint32_t writes; /* entries written by w */
+    uint32_t writes; /* entries written by the key w */
     struct top_edit edit;
     struct top_edit last_command; /* Up brings it back */
     char filter[TOP_EDIT_BYTES];
     struct top_prompt prompt;
-    char waiting[TOP_COMMAND_BYTES]; /* a client's command that runs beside the others; "" = none */
+    char waiting[TOP_COMMAND_BYTES]; /* a put, get, .. that waits in a frozen cluster; "" = none */
     char notice[TOP_TITLE_BYTES];    /* a message that the next key removes */
     struct top_dialog dialog;
     struct top_text text;
@@ -127,8 +130,8 @@ void top_model_update(struct top_model *model, uint64_t real);
 /* The status table is gone: marks every node as down. */
 void top_model_vanish(struct top_model *model, uint64_t real);
 
-/* Forgets what happened so far, because the cluster went back in time, whose events come again.
- * Also frees the memory. */
+/* Forgets the history and frees its memory. Call it when the cluster has gone back in time: the
+ * events are then read again. */
 void top_model_forget(struct top_model *model);
 
 /* Advances the time. */
@@ -140,7 +143,7 @@ const struct raft_view_node *top_model_selected(const struct top_model *model);
 /* Returns the selected held message; NULL if none is held. */
 const struct top_held *top_model_held(const struct top_model *model);
 
-/* Does the whole cluster stand still, or a node of it? Only then messages wait. */
+/* Returns whether the cluster or any node is frozen. */
 bool top_model_is_frozen(const struct top_model *model);
 
 /* Returns the first check that has failed; RAFT_LIVE_COUNT = none. */
@@ -171,16 +174,15 @@ bool top_model_is_cut_off(const struct raft_view *view, raft_id id, bool both_wa
 /* Writes the command that undoes the newest fault or stop ("heal f7", "start n5"); "" if none. */
 void top_model_undo(const struct top_model *model, char *command, size_t bytes);
 
-/* A command has started; a command has ended. */
+/* Note the start and the end of a command. has_event: the cluster's events show it already. */
 void top_model_ran(struct top_model *model, uint64_t real, const char *command);
 void top_model_result(struct top_model *model, uint64_t real, int exit_code, bool has_event,
                       const char *output);
 
-/* True for `step` and for `held deliver` and the like: each line of their output becomes an event.
- */
+/* True for `step`, `held deliver` and the like. Each line of their output becomes an event. */
 bool top_model_is_step(const char *command);
 
-/* Asks whether to run a command with --force that was refused for safety. */
+/* After a command was refused for safety, asks whether to run it again with --force. */
 void top_model_ask_force(struct top_model *model, const char *command, const char *refusal);
 
 /* Opens a page with this text. */

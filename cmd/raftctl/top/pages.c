@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The pages that replace the panes (help, a node, the output of a command), and the dialog.
+ * Draws the dashboard's full-screen pages (help, a node, the output of a command) and its dialog.
  */
 #include <inttypes.h>
 #include <stdarg.h>
@@ -89,12 +89,12 @@ static void add_traffic(const struct raft_shm_node *record, struct top_pen *pen)
     }
     bool has_peers = (record->unknown & RAFT_KNOWN_MATCH) == 0;
     for (uint32_t i = 0; has_peers && i < record->peers_count && i < RAFT_NODES_MAX; i++) {
-        char trip[24];
+        char round_trip[24];
         uint32_t us = record->peers[i].rtt_us;
-        snprintf(trip, sizeof trip, us > 0 ? "%.2f ms" : "-", us / 1e3);
+        snprintf(round_trip, sizeof round_trip, us > 0 ? "%.2f ms" : "-", us / 1e3);
         add_line(pen, i == 0 ? "peers" : "",
                  "n%u: match index %" PRIu64 ", next %" PRIu64 ", round trip %s, %s",
-                 record->peers[i].id, record->peers[i].match, record->peers[i].next, trip,
+                 record->peers[i].id, record->peers[i].match, record->peers[i].next, round_trip,
                  raft_progress_state_name((enum raft_progress_state)record->peers[i].state));
     }
 }

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* What all panes of the dashboard share: border, notes in the border, rows and node names.
+ * panes.h describes these functions. A pen is a position for writing (frame.h). */
 #include <stdio.h>
 #include <string.h>
 
@@ -15,7 +17,8 @@ void top_pane_border(struct top_frame *frame, const struct top_box *box, const c
         {0x256d, 0x2500, 0x256e}, {0x2502, ' ', 0x2502}, {0x2570, 0x2500, 0x256f}};
     uint8_t style = has_focus ? TOP_CYAN | TOP_BOLD : TOP_DIM;
     for (int row = 0; row < box->rows; row++) {
-        const uint32_t *runes = (frame->utf8 ? round : ascii)[(row > 0) + (row == box->rows - 1)];
+        int part = (row > 0) + (row == box->rows - 1); /* 0 upper, 1 inner, 2 lower */
+        const uint32_t *runes = frame->utf8 ? round[part] : ascii[part];
         struct top_pen pen = top_pen_at(frame, box->x, box->y + row);
         top_pen_rune(&pen, style, runes[0]);
         top_pen_repeat(&pen, runes[1] == ' ' ? TOP_PLAIN : style, runes[1], box->width - 2);
@@ -30,12 +33,13 @@ void top_pane_note(struct top_frame *frame, const struct top_box *box, bool is_b
                    const char *text)
 {
     struct top_pen pen = top_pane_row(frame, box, is_below ? box->rows - TOP_BORDER_ROWS : -1);
-    const struct top_cell *line = top_frame_at(frame, pen.end, pen.y);
+    const struct top_cell *border_cell = top_frame_at(frame, pen.end, pen.y);
     pen.end++;
     pen.x = pen.end - (int)strlen(text) - 2;
-    bool is_free = text[0] != '\0' && line != NULL && pen.x > box->x;
+    /* The note may cover only the line of the border, not a title or another note. */
+    bool is_free = text[0] != '\0' && border_cell != NULL && pen.x > box->x;
     for (int x = pen.x; is_free && x < pen.end; x++) {
-        is_free = top_frame_at(frame, x, pen.y)->rune == line->rune;
+        is_free = top_frame_at(frame, x, pen.y)->rune == border_cell->rune;
     }
     if (is_free) {
         top_pen_format(&pen, TOP_DIM, " %s ", text);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The events, and the messages that wait or were sent last.
+ * Draws two panes of the dashboard: the events, and the messages. The messages are those that wait
+ * in a frozen or simulated cluster, else the newest ones that were sent.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,7 +10,7 @@
 #include "top/panes.h"
 #include "top/words.h"
 
-enum { MILLISECONDS_FROM = 100 }; /* the width of a pane whose events show them */
+enum { MILLISECONDS_FROM = 100 }; /* From this pane width on, times show milliseconds. */
 
 void top_pane_events(const struct top_model *model, struct top_frame *frame,
                      const struct top_box *box)
@@ -58,9 +59,9 @@ static void write_timer(const struct raft_view *view, char *text, size_t bytes)
     const struct raft_view_node *first = NULL;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        bool is_up = node->process == RAFT_SHM_PROCESS_UP && node->has_record &&
-                     node->node.timer != 0 && node->node.timer != UINT64_MAX;
-        first = is_up && (!first || node->node.timer < first->node.timer) ? node : first;
+        bool has_timer = node->process == RAFT_SHM_PROCESS_UP && node->has_record &&
+                         node->node.timer != 0 && node->node.timer != UINT64_MAX;
+        first = has_timer && (!first || node->node.timer < first->node.timer) ? node : first;
     }
     if (first != NULL) {
         uint64_t left = first->node.timer > view->now ? first->node.timer - view->now : 0;
@@ -68,15 +69,14 @@ static void write_timer(const struct raft_view *view, char *text, size_t bytes)
     }
 }
 
-/* Without a selection the list shows the oldest messages that wait, or the newest that were sent.
- */
 uint32_t top_pane_messages_first(const struct top_model *model, const struct top_box *box)
 {
     uint32_t count = model->details.held_count;
-    return top_layout_first(box, count,
-                            model->mode == TOP_MODE_HELD  ? model->held_place
-                            : top_model_can_choose(model) ? 0
-                                                          : count);
+    if (model->mode == TOP_MODE_HELD) {
+        return top_layout_first(box, count, model->held_place);
+    }
+    /* Without a selection, shows the oldest messages that wait, or the newest that were sent. */
+    return top_layout_first(box, count, top_model_can_choose(model) ? 0 : count);
 }
 
 void top_pane_messages(const struct top_model *model, struct top_frame *frame,

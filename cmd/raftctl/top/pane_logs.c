@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The newest entries of all logs. An entry shows its term, "t4". Its index is in the lower border.
+ * Draws the dashboard's pane with the newest entries of all logs, one row for each node. An entry
+ * is shown as its term, such as "t4". The indexes are in the lower border.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -8,7 +9,7 @@
 #include "top/panes.h"
 #include "top/why.h"
 
-enum { LEFT = 6, ARROW = 0x2191 }; /* LEFT: the names of the nodes, or the word "index" */
+enum { LABEL_WIDTH = 6, UP_ARROW = 0x2191 }; /* The label is a node's name, or "index". */
 
 /* Returns the width of an entry with the blank after it. */
 static int measure_entry(const struct raft_view *view)
@@ -18,13 +19,13 @@ static int measure_entry(const struct raft_view *view)
 
 uint32_t top_pane_logs_entries(const struct top_model *model, const struct top_box *box)
 {
-    int fits = (box->width - LEFT - 4) / measure_entry(&model->view);
+    int fits = (box->width - LABEL_WIDTH - 4) / measure_entry(&model->view);
     return box->rows == 0 || fits < 1 ? 0
            : fits < TOP_LOG_ENTRIES   ? (uint32_t)fits
                                       : TOP_LOG_ENTRIES;
 }
 
-/* Returns true if an entry differs from the log of the leader. */
+/* Draws the log of one node. Returns true if an entry differs from the log of the leader. */
 static bool draw_entries(const struct top_model *model, const struct raft_view_node *node,
                          struct top_pen *pen)
 {
@@ -51,14 +52,14 @@ static bool draw_entries(const struct top_model *model, const struct raft_view_n
     return has_different;
 }
 
-/* Writes each index below its entry. If they are too long, an arrow points to some entries. */
+/* Writes each index below its entry. If they are too wide, writes some of them, with arrows. */
 static void draw_indexes(const struct top_model *model, uint32_t entries, struct top_pen *pen)
 {
     raft_index first = top_log_first(&model->view, entries);
     raft_index last = top_log_end(&model->view);
     int width = measure_entry(&model->view);
     int digits = snprintf(NULL, 0, "%" PRIu64, last);
-    int left = pen->x + LEFT;
+    int left = pen->x + LABEL_WIDTH;
     pen->x--;
     top_pen_text(pen, TOP_DIM, last > 0 ? " index " : "");
     for (uint32_t i = 0; i < entries && i <= last - first && last > 0; i++) {
@@ -67,7 +68,7 @@ static void draw_indexes(const struct top_model *model, uint32_t entries, struct
             top_pen_format(pen, TOP_DIM, "%-*" PRIu64, width, first + i);
         } else if (i % 5 == 0 && x >= pen->x && x + digits + 2 <= pen->end) {
             pen->x = x;
-            top_pen_rune(pen, TOP_DIM, pen->frame->utf8 ? ARROW : '^');
+            top_pen_rune(pen, TOP_DIM, pen->frame->utf8 ? UP_ARROW : '^');
             top_pen_format(pen, TOP_DIM, "%" PRIu64 " ", first + i);
         }
     }
@@ -86,7 +87,7 @@ void top_pane_logs(const struct top_model *model, struct top_frame *frame,
     top_pane_border(frame, box, is_inferred ? "Logs (inferred)" : "Logs", false);
     for (const struct raft_view_node *node; (node = top_pane_node(model, box, row)); row++) {
         struct top_pen pen = top_pane_row(frame, box, row);
-        int left = pen.x + LEFT;
+        int left = pen.x + LABEL_WIDTH;
         top_pane_name(model, node->id, &pen);
         pen.x = left;
         if (!raft_view_knows(node, RAFT_KNOWN_LOG)) {

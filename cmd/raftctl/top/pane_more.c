@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The links between the nodes, the votes of the last election, and the checks.
+ * Draws three panes of the dashboard: the links between the nodes, the votes of the last election,
+ * and the safety checks.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -48,27 +49,28 @@ void top_pane_links(const struct top_model *model, struct top_frame *frame,
 }
 
 /* Draws a candidate, and the nodes that are for it and those that are not. */
-static void draw_candidacy(const struct top_model *model, const struct raft_candidacy *one,
+static void draw_candidacy(const struct top_model *model, const struct raft_candidacy *candidacy,
                            struct top_flow *flow)
 {
     char voters[2][RAFT_SIDES_TEXT] = {"", ""}; /* yes, no */
     char text[2 * RAFT_SIDES_TEXT + 64];
     for (uint32_t i = 0; i < model->view.nodes_count; i++) {
-        enum raft_answer answer = raft_elections_vote(one, &model->view.nodes[i]);
+        enum raft_answer answer = raft_elections_vote(candidacy, &model->view.nodes[i]);
         if (answer != RAFT_ANSWER_NONE) {
             raft_text_append(voters[answer == RAFT_ANSWER_REFUSED], sizeof voters[0], " n%u",
                              model->view.nodes[i].id);
         }
     }
-    snprintf(text, sizeof text, "n%u %s.", one->id,
-             one->is_elected            ? "won"
-             : one->end == 0            ? "asks"
-             : one->has_requested_votes ? "lost"
-                                        : "asked");
-    top_flow_text(flow, one->is_elected ? TOP_GREEN | TOP_BOLD : TOP_YELLOW, text);
+    snprintf(text, sizeof text, "n%u %s.", candidacy->id,
+             candidacy->is_elected            ? "won"
+             : candidacy->end == 0            ? "asks"
+             : candidacy->has_requested_votes ? "lost"
+                                              : "asked");
+    top_flow_text(flow, candidacy->is_elected ? TOP_GREEN | TOP_BOLD : TOP_YELLOW, text);
+    /* The labels for pre-votes, then for votes. */
     static const char *const labels[2][2] = {{"Would vote:", "Would not:"}, {"Yes:", "No:"}};
     for (size_t i = 0; i < 2; i++) {
-        snprintf(text, sizeof text, "%s%s.", labels[one->has_requested_votes][i], voters[i]);
+        snprintf(text, sizeof text, "%s%s.", labels[candidacy->has_requested_votes][i], voters[i]);
         top_flow_text(flow, TOP_PLAIN, voters[i][0] != '\0' ? text : "");
     }
     top_flow_break(flow);
@@ -115,9 +117,9 @@ void top_pane_checks(const struct top_model *model, struct top_frame *frame,
         const struct raft_live_result *result = &model->checks[i];
         struct top_pen pen = top_pane_row(frame, box, i);
         top_pen_format(&pen, states[result->state].style, "%s  ", states[result->state].word);
-        bool has_own = result->state == RAFT_LIVE_OK && result->text[0] != 0;
+        bool has_own_text = result->state == RAFT_LIVE_OK && result->text[0] != 0;
         top_pen_text(&pen, TOP_PLAIN,
-                     has_own ? result->text : raft_live_meaning((enum raft_live_check)i));
+                     has_own_text ? result->text : raft_live_meaning((enum raft_live_check)i));
         if (result->state != RAFT_LIVE_OK) {
             top_pen_format(&pen, TOP_DIM, ": %s", result->text);
         }

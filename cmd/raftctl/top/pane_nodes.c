@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The table of nodes. The titles of its columns are in the upper border, the commit rate is in the
- * lower one.
+ * Draws the dashboard's table of nodes. The titles of its columns are in the upper border, the
+ * commit rate is in the lower one. A wider pane shows more columns.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,7 +12,7 @@
 #include "top/words.h"
 #include "view/fields.h"
 
-enum { ROLE_WIDTH = 13, TITLE_WIDTH = 7, NAMES_FROM = 100, GRAPH_WIDTH = 24, GAP = 2 };
+enum { ROLE_WIDTH = 13, TITLE_WIDTH = 7, NAMES_PANE_WIDTH_MIN = 100, GRAPH_WIDTH = 24, GAP = 2 };
 
 /* Writes a value, or leaves "-" if it is unknown. */
 typedef void write_function(const struct raft_view *view, const struct raft_view_node *node,
@@ -50,7 +50,7 @@ static void write_timer(const struct raft_view *view, const struct raft_view_nod
 /* The columns between the role and the note. */
 static const struct column {
     const char *title;
-    int from;           /* the width of the pane from which it is shown */
+    int pane_width_min; /* a narrower pane leaves the column out */
     const char *format; /* of view/fields.h; NULL: see write */
     write_function *write;
 } columns[] = {
@@ -70,13 +70,14 @@ enum { COLUMNS_COUNT = sizeof columns / sizeof columns[0] };
 static int measure_names(const struct raft_view *view, const struct top_box *box)
 {
     int width = 0;
-    for (uint32_t i = 0; i < view->nodes_count && box->width >= NAMES_FROM; i++) {
+    for (uint32_t i = 0; i < view->nodes_count && box->width >= NAMES_PANE_WIDTH_MIN; i++) {
         int length = (int)strlen(view->nodes[i].service.name);
         width = length > 0 && length + GAP > width ? length + GAP : width;
     }
     return width;
 }
 
+/* Draws the marks and the name: > selected, X the other end of a link to cut, * tagged. */
 static void draw_marks(const struct top_model *model, const struct raft_view_node *node,
                        struct top_pen *pen)
 {
@@ -101,7 +102,7 @@ static void draw_values(const struct top_model *model, const struct raft_view_no
     for (const struct column *column = columns; column < columns + COLUMNS_COUNT; column++) {
         char text[RAFT_FIELD_TEXT_BYTES] = "-";
         int width = (int)strlen(column->title);
-        if (box->width < column->from) {
+        if (box->width < column->pane_width_min) {
             continue;
         }
         if (column->format != NULL) {
@@ -122,7 +123,7 @@ static void draw_values(const struct top_model *model, const struct raft_view_no
 static void draw_rate(const struct top_model *model, struct top_pen *pen)
 {
     static const char ascii[] = "_.:-=+*#";
-    enum { LOWEST_BLOCK = 0x2581, LEVELS = 8, GRAPH_FROM = 10 };
+    enum { LOWEST_BLOCK = 0x2581, LEVELS = 8, GRAPH_RATE_MIN = 10 };
     uint64_t highest = 0;
     for (uint32_t age = 0; age < GRAPH_WIDTH; age++) {
         uint64_t rate = top_rates_at(&model->rates, age);
@@ -133,8 +134,8 @@ static void draw_rate(const struct top_model *model, struct top_pen *pen)
     }
     top_pen_format(pen, TOP_DIM, " commits/s: %" PRIu64 ", peak %" PRIu64 "%s",
                    top_rates_now(&model->rates), top_rates_peak(&model->rates),
-                   highest >= GRAPH_FROM ? " " : "");
-    for (uint32_t age = GRAPH_WIDTH; highest >= GRAPH_FROM && age-- > 0;) {
+                   highest >= GRAPH_RATE_MIN ? " " : "");
+    for (uint32_t age = GRAPH_WIDTH; highest >= GRAPH_RATE_MIN && age-- > 0;) {
         uint64_t rate = top_rates_at(&model->rates, age);
         uint32_t level = rate == 0 ? 0 : 1 + (uint32_t)(rate * (LEVELS - 2) / highest);
         top_pen_rune(pen, rate > 0 ? TOP_GREEN : TOP_DIM,
@@ -146,16 +147,16 @@ static void draw_rate(const struct top_model *model, struct top_pen *pen)
 void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
                     const struct top_box *box)
 {
-    int names = measure_names(&model->view, box);
+    int names_width = measure_names(&model->view, box);
     int left = top_pane_name_width(model) + 2; /* with the marks */
     left = box->x + 2 + (left > TITLE_WIDTH ? left : TITLE_WIDTH);
     top_pane_border(frame, box, "Nodes", model->mode != TOP_MODE_HELD);
     struct top_pen pen = top_pane_row(frame, box, -1);
-    pen.x = left + names - 1;
+    pen.x = left + names_width - 1;
     top_pen_text(&pen, TOP_DIM, " role ");
-    pen.x = left + names + ROLE_WIDTH + 1;
+    pen.x = left + names_width + ROLE_WIDTH + 1;
     for (size_t i = 0; i < COLUMNS_COUNT; i++) {
-        if (box->width >= columns[i].from) {
+        if (box->width >= columns[i].pane_width_min) {
             top_pen_format(&pen, TOP_DIM, " %s ", columns[i].title);
         }
     }
@@ -165,7 +166,7 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
         pen = top_pane_row(frame, box, row);
         draw_marks(model, node, &pen);
         pen.x = left;
-        top_pen_field(&pen, TOP_PLAIN, names > 0 ? node->service.name : "", names);
+        top_pen_field(&pen, TOP_PLAIN, names_width > 0 ? node->service.name : "", names_width);
         top_pen_field(&pen, top_roles[raft_timeline_state(node)].style, top_words_role(node),
                       ROLE_WIDTH);
         draw_values(model, node, box, &pen);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * The roles over time, one line for each node. A long stretch shows the name of its role, a short
- * one a letter, which the legend explains. A column with several roles shows the one that matters
- * most (recorder/timeline.h). The last column shows the present role: while time stands still,
- * all changes fall into it.
+ * Draws the dashboard's pane of roles over time: a row for each node, a column for each interval.
+ * A stretch is a run of columns with the same role. A long stretch shows the name of its role, a
+ * short one a letter, which the legend explains. A column with several roles shows the most
+ * important one (recorder/timeline.h). The last column shows the present role.
  */
 #include <stdio.h>
 #include <string.h>
@@ -13,7 +13,7 @@
 
 enum { NS_PER_MS = 1000000, DOT = 0xb7, THIN_LINE = 0x2500, THICK_LINE = 0x2501 };
 
-/* Returns the time of a column. A simulated cluster is watched step by step. */
+/* Returns the interval of a column. It is short for a simulated cluster, which runs in steps. */
 static uint64_t column_ms(const struct top_model *model)
 {
     return model->simulated ? 5 : 500;
@@ -92,7 +92,7 @@ void top_pane_roles(const struct top_model *model, struct top_frame *frame,
         top_pane_name(model, node->id, &pen);
         letters |= draw_line(model, node->id, &pen);
     }
-    pen = top_pane_row(frame, box, row);
+    pen = top_pane_row(frame, box, row); /* The legend of the drawn letters follows. */
     pen.x--;
     pen.end++;
     int needed = 0;

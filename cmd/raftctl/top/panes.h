@@ -3,8 +3,8 @@
  * The parts of the screen: panes, the lines above and below them, and the pages that replace them.
  *
  * A pane has a border, which carries its title and its legend. The pane that gets the keys has a
- * coloured border. Red is for trouble, yellow for what passes, such as an election. Nothing is told
- * by colour alone.
+ * coloured border. Red is for trouble, yellow for a temporary state such as an election. No
+ * information is shown by colour alone.
  */
 #ifndef RAFTCTL_TOP_PANES_H
 #define RAFTCTL_TOP_PANES_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Handles pasted text in the dashboard.
+ * Inserts pasted text into the dashboard's open input line, as if it were typed (input.h).
  */
 #include <stdio.h>
 
@@ -18,7 +18,7 @@ void top_input_paste(struct top_model *model, const struct top_paste *paste)
 {
     char *notice = model->notice;
     size_t bytes = sizeof model->notice;
-    const char *enter = model->mode == TOP_MODE_PROMPT ? "; Enter runs it" : "";
+    const char *enter_hint = model->mode == TOP_MODE_PROMPT ? "; Enter runs it" : "";
     if (!top_input_has_line(model)) {
         snprintf(notice, bytes, "pasted text was ignored%s",
                  model->readonly ? "" : ": press : first to paste a command");
@@ -31,7 +31,7 @@ void top_input_paste(struct top_model *model, const struct top_paste *paste)
     } else if (is_cut) {
         snprintf(notice, bytes, "pasted text was cut: the line had room for %zu bytes", room);
     } else if (paste->lines > 1) {
-        snprintf(notice, bytes, "pasted only the first of %u lines%s", paste->lines, enter);
+        snprintf(notice, bytes, "pasted only the first of %u lines%s", paste->lines, enter_hint);
     } else {
         notice[0] = '\0';
     }

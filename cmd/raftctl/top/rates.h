@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The commit rate: counts committed entries for each half second.
+ * The commit rate: counts the committed entries in intervals of half a second, called columns.
  */
 #ifndef RAFTCTL_TOP_RATES_H
 #define RAFTCTL_TOP_RATES_H
@@ -11,9 +11,9 @@
 enum { TOP_RATES_COLUMNS = 256, TOP_RATES_MS = 500 };
 
 struct top_rates {
-    uint64_t column; /* number of the newest; 0 = none */
+    uint64_t column; /* the newest one: its time divided by TOP_RATES_MS; 0 = none */
     uint64_t commit; /* newest commit index */
-    uint64_t counts[TOP_RATES_COLUMNS];
+    uint64_t counts[TOP_RATES_COLUMNS]; /* a ring, indexed by column */
 };
 
 /* Adds the highest known commit index. It may be lower than before: in a new cluster, or when the

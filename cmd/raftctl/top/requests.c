@@ -32,10 +32,11 @@ void top_request_expand(const struct top_model *model, const char *command, char
     name_message(model, message, sizeof message);
     text[0] = '\0';
     while (*command) {
-        bool place = command[0] == '%' && (command[1] == 'n' || command[1] == 'm');
+        bool is_placeholder = command[0] == '%' && (command[1] == 'n' || command[1] == 'm');
         const char *value = command[1] == 'n' ? targets : message;
-        raft_text_append(text, bytes, "%.*s", place ? 255 : 1, place ? value : command);
-        command += place ? 2 : 1;
+        raft_text_append(text, bytes, "%.*s", is_placeholder ? 255 : 1,
+                         is_placeholder ? value : command);
+        command += is_placeholder ? 2 : 1;
     }
 }
 
@@ -86,20 +87,21 @@ static void request_time(struct top_model *model, const struct top_key *key,
     char targets[TOP_COMMAND_BYTES / 2];
     bool has_tags = top_model_targets(model, targets, sizeof targets);
     bool thaws = key->act == TOP_ACT_FREEZE && is_true_of_all(model, is_frozen);
-    bool is_to_message =
-        key->act == TOP_ACT_STEP && !model->simulated; /* passes the inputs of clients */
+    /* With --message a step does not stop at the inputs of clients. */
+    bool is_to_message = key->act == TOP_ACT_STEP && !model->simulated;
     snprintf(command, sizeof command, "%s%s%s", thaws ? "thaw" : key->command,
              is_to_message ? " --message" : "", has_tags ? " %n" : "");
     top_request_command(model, command, request);
 }
 
-/* Pauses or isolates the nodes, or undoes that if it is true of all of them. */
+/* Pauses or isolates the nodes. If all of them are in this state already, ends it instead. */
 static void request_toggle(struct top_model *model, const struct top_key *key,
                            struct top_request *request)
 {
     bool pauses = key->act == TOP_ACT_PAUSE;
     bool undoes = is_true_of_all(model, pauses ? is_paused : is_isolated);
-    top_request_command(model, !undoes ? key->command : pauses ? "resume %n" : "heal %n", request);
+    const char *undo = pauses ? "resume %n" : "heal %n";
+    top_request_command(model, undoes ? undo : key->command, request);
 }
 
 static void request_undo(struct top_model *model, struct top_request *request)

@@ -37,19 +37,19 @@ struct top_screen {
     SCREEN *terminal;
     FILE *input; /* stdin, or /dev/tty when stdin is something else */
     bool colour;
-    bool has_grey;        /* for dim text; else the terminal makes it dim */
-    bool whole;           /* draw all cells of the next frame */
-    bool focus;           /* the terminal reports its focus (terminfo XT) */
-    bool mouse;           /* .. and its mouse */
-    const char *sync;     /* synchronised output, NULL = not supported */
-    struct top_frame old; /* the last frame */
+    bool has_grey;             /* dim text is grey; else it has the attribute A_DIM */
+    bool redraws_all;          /* draw all cells of the next frame */
+    bool focus;                /* the terminal reports its focus (terminfo XT) */
+    bool mouse;                /* the reports of the mouse are on */
+    const char *sync;          /* synchronised output, NULL = not supported */
+    struct top_frame previous; /* the last frame */
 };
 
 static const int fatal_signals[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGQUIT, SIGSYS};
 
 enum { FATAL_SIGNALS = sizeof fatal_signals / sizeof fatal_signals[0] };
 
-/* Restores the terminal after a fatal signal; used by async-signal-safe functions only. */
+/* What a signal handler needs to restore the terminal with async-signal-safe functions. */
 static struct {
     volatile sig_atomic_t active;
     struct termios modes;
@@ -131,6 +131,7 @@ static void set_modes(struct top_screen *screen)
     if (screen->colour) {
         start_color();
         use_default_colors();
+        /* Indexed by the colours of frame.h, then GREY_PAIR. -1 is the terminal's default. */
         static const short few[] = {-1,         COLOR_RED,     COLOR_GREEN, COLOR_YELLOW,
                                     COLOR_BLUE, COLOR_MAGENTA, COLOR_CYAN,  -1};
         /* Of xterm's 256 colours, these have a contrast of at least 4 to black and to white. */
@@ -196,7 +197,7 @@ struct top_screen *top_screen_open(bool no_colour, char *message, size_t message
     }
     arm_restore();
     screen->colour = !no_colour && has_colors();
-    screen->whole = true;
+    screen->redraws_all = true;
     set_modes(screen);
     screen->sync = find_capability("Sync");
     screen->focus = tigetflag("XT") > 0;
@@ -220,7 +221,7 @@ void top_screen_close(struct top_screen **screen)
     if (closed->input != stdin) {
         fclose(closed->input);
     }
-    top_frame_finish(&closed->old);
+    top_frame_finish(&closed->previous);
     free(closed);
 }
 
@@ -239,7 +240,7 @@ void top_screen_size(int *width, int *height)
 
 void top_screen_resize(struct top_screen *screen)
 {
-    screen->whole = true;
+    screen->redraws_all = true;
 }
 
 static attr_t choose_attributes(const struct top_screen *screen, uint8_t style)
@@ -265,9 +266,9 @@ static bool is_same(const struct top_cell *one, const struct top_cell *other)
 
 static void keep_frame(struct top_screen *screen, const struct top_frame *frame)
 {
-    screen->whole = false;
-    top_frame_reset(&screen->old, frame->width, frame->height);
-    memcpy(screen->old.cells, frame->cells,
+    screen->redraws_all = false;
+    top_frame_reset(&screen->previous, frame->width, frame->height);
+    memcpy(screen->previous.cells, frame->cells,
            (size_t)frame->width * (size_t)frame->height * sizeof *frame->cells);
 }
 
@@ -285,17 +286,17 @@ void top_screen_draw(struct top_screen *screen, const struct top_frame *frame)
     top_screen_size(&width, &height);
     if (width != COLS || height != LINES) {
         resizeterm(height, width);
-        screen->whole = true;
+        screen->redraws_all = true;
     }
-    bool whole =
-        screen->whole || screen->old.width != frame->width || screen->old.height != frame->height;
-    if (whole) {
+    bool redraws_all = screen->redraws_all || screen->previous.width != frame->width ||
+                       screen->previous.height != frame->height;
+    if (redraws_all) {
         erase();
     }
     for (int y = 0; y < frame->height; y++) {
         for (int x = 0; x < frame->width; x++) {
             const struct top_cell *cell = top_frame_at(frame, x, y);
-            if (whole || !is_same(cell, top_frame_at(&screen->old, x, y))) {
+            if (redraws_all || !is_same(cell, top_frame_at(&screen->previous, x, y))) {
                 put_cell(screen, x, y, cell);
             }
         }
@@ -303,7 +304,7 @@ void top_screen_draw(struct top_screen *screen, const struct top_frame *frame)
     bool cursor = frame->cursor_x >= 0;
     curs_set(cursor ? 1 : 0);
     move(cursor ? frame->cursor_y : 0, cursor ? frame->cursor_x : 0);
-    if (whole) {
+    if (redraws_all) {
         clearok(curscr, TRUE);
     }
     put_sync(screen, 1);
@@ -363,7 +364,7 @@ bool top_screen_suspend(struct top_screen *screen)
     fflush(stdout);
     bool stopped = stop_group();
     set_reports(screen, true);
-    screen->whole = true;
+    screen->redraws_all = true;
     refresh();
     return stopped;
 }

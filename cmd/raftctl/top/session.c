@@ -41,8 +41,8 @@ static void add_steps(struct top_session *session, const char *line, bool has_fa
     raft_text_append(session->text, sizeof session->text, "\n");
 }
 
-/* A fault gets another id when the script runs. So the newest fault, which u undoes, is written
- * with a stable name. */
+/* Returns "heal --newest" for a line that heals the newest fault by its id, as the key u does. The
+ * fault will have another id when the script runs. Returns other lines unchanged. */
 static const char *rename_fault(const char *line, const struct raft_view *view)
 {
     static const char verb[] = "heal f";
@@ -59,7 +59,8 @@ static const char *rename_fault(const char *line, const struct raft_view *view)
     return "heal --newest";
 }
 
-/* The key w creates a new topic each time, so the script must do so too. */
+/* In the queue app the key w creates a new topic each time. For such a line, adds one whose topic
+ * ends in $run, so that each run of the script creates a topic too. False: it is another line. */
 static bool add_topic(struct top_session *session, const char *line)
 {
     static const char verb[] = "queue create top";

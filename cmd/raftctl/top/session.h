@@ -21,8 +21,8 @@ struct top_session {
 void top_session_add(struct top_session *session, const char *line, int exit_code,
                      const struct raft_view *view);
 
-/* Adds a client's command that has waited in a frozen cluster, as a comment: a script would wait
- * for it before the next step. */
+/* Adds a client's command that has waited in a frozen cluster. It becomes a comment, because a
+ * script would wait for its answer and never reach the next step. */
 void top_session_remark(struct top_session *session, const char *line);
 
 /* Writes a new file. Returns an exit code, and what happened in message. */

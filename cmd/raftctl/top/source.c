@@ -27,8 +27,8 @@ static bool has_several_lines(const char *output)
     return end != NULL && end[strspn(end, " \t\r\n")] != '\0';
 }
 
-/* A simulator's command that goes to a comment of the story: the caption shows that comment. */
-static bool is_told_by_caption(const struct top_model *model, const struct top_outcome *outcome)
+/* True after a command like "next comment" of the simulator. The caption shows its result. */
+static bool is_shown_by_caption(const struct top_model *model, const struct top_outcome *outcome)
 {
     static const char end[] = " comment";
     size_t length = strlen(outcome->command);
@@ -36,29 +36,30 @@ static bool is_told_by_caption(const struct top_model *model, const struct top_o
            strcmp(outcome->command + length - (sizeof end - 1), end) == 0;
 }
 
+/* Shows the result of a command. One that ran beside another leaves the prompt to that other. */
 static void show_end(struct top_model *model, uint64_t real, const struct top_outcome *outcome)
 {
     const char *output = outcome->output;
-    struct top_prompt running = model->prompt;
+    struct top_prompt prompt_before = model->prompt;
     top_model_ran(model, real, outcome->command);
     /* A write that waited beside other commands is noted in the events even if it has a seq. */
     bool has_event = outcome->result.has_seq && !outcome->is_beside;
     top_model_result(model, real, outcome->exit_code, has_event,
                      outcome->was_killed ? "ended by Esc" : output);
     if (outcome->is_beside) {
-        model->prompt = running.state == TOP_RUN_RUNNING ? running : model->prompt;
+        model->prompt = prompt_before.state == TOP_RUN_RUNNING ? prompt_before : model->prompt;
     }
-    if (is_told_by_caption(model, outcome)) {
+    if (is_shown_by_caption(model, outcome)) {
         model->prompt.state = TOP_RUN_NONE;
         return;
     }
-    bool free_to_show = model->mode == TOP_MODE_NODES;
+    bool is_normal_screen = model->mode == TOP_MODE_NODES;
     if (top_model_is_step(outcome->command) && outcome->exit_code == 0) {
         return; /* The events show it. */
     }
-    if (free_to_show && outcome->result.can_force && !strchr(outcome->command, ';')) {
+    if (is_normal_screen && outcome->result.can_force && !strchr(outcome->command, ';')) {
         top_model_ask_force(model, outcome->command, outcome->output);
-    } else if (free_to_show && outcome->exit_code == EXIT_DONE && has_several_lines(output)) {
+    } else if (is_normal_screen && outcome->exit_code == EXIT_DONE && has_several_lines(output)) {
         char title[TOP_TITLE_BYTES];
         snprintf(title, sizeof title, "%.150s", outcome->command);
         top_model_show(model, title, output, strlen(output));

@@ -32,7 +32,7 @@ enum { TOP_SOURCE_FDS = 6 + RAFT_NODES_MAX };
 struct top_outcome {
     const char *command; /* the line; valid until the next call */
     bool has_ended;
-    bool is_beside;     /* the line runs beside the others */
+    bool is_beside;     /* a client's command that waits in a frozen cluster while others run */
     const char *output; /* stdout and stderr, NUL-terminated; valid until the next call */
     size_t output_bytes;
     int exit_code; /* exits.h; 128 + n after signal n */
@@ -58,7 +58,7 @@ struct top_source {
      * Called until false, at least ten times a second. */
     bool (*work)(void *context, struct top_outcome *outcome);
 
-    /* Starts a command that runs beside the others, or ends it. NULL: there is none. */
+    /* Starts a command in the background, or ends it. NULL: not supported. */
     void (*toggle_load)(void *context, const char *line);
 
     /* Ends the command that runs. NULL: commands end at once. */

@@ -13,7 +13,7 @@ struct top_table {
     const struct raft_paths *paths;
     struct raft_shm *shm; /* NULL = not there */
     struct stat file;     /* that is mapped */
-    uint64_t ahead;       /* raft_shm_wall() minus raft_clock_ns(), when there was a table last */
+    uint64_t ahead;       /* raft_shm_wall() minus raft_clock_ns() when the table was closed */
     struct raft_shm_cursor cursor;
     uint32_t bell; /* counter of changes when the table was read */
 };
@@ -30,7 +30,7 @@ void top_table_check(struct top_table *table);
 /* Returns raft_shm_wall(), which goes on when the table is gone. */
 uint64_t top_table_time(const struct top_table *table);
 
-/* Reads the nodes' records and the new events into the model. */
+/* Reads the nodes' records and the new events into the model. False: there is no table. */
 bool top_table_read(struct top_table *table, struct top_model *model);
 
 /* True if the table contains something new. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Shows the end of a node's log file. */
+/* Shows the end of a node's log file as a page of the dashboard (declared in live.h). */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -33,6 +33,6 @@ void top_tail_show(const struct raft_paths *paths, raft_id id, struct top_model 
         got = snprintf(bytes, LOG_TAIL_BYTES, "(empty: %s)\n", path);
     }
     top_model_show(model, title, bytes, (size_t)got);
-    model->text.scroll = TOP_TEXT_BYTES; /* draw() bounds it to the last page */
+    model->text.scroll = TOP_TEXT_BYTES; /* draw() in top.c limits it to the last page */
     free(bytes);
 }

@@ -6,7 +6,7 @@
 
 #include "shm/messages.h"
 
-enum { NEWEST = 16 }; /* of each node */
+enum { NEWEST_PER_NODE = 16 };
 
 static int compare_times(const void *a, const void *b)
 {
@@ -23,10 +23,11 @@ static uint32_t read_newest(const struct raft_shm *shm, const struct raft_view *
     uint32_t count = 0;
     raft_shm_messages_skip(shm, &cursor);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        struct raft_shm_message newest[NEWEST];
+        struct raft_shm_message newest[NEWEST_PER_NODE];
         uint64_t *next = &cursor.next[view->nodes[i].slot];
-        *next = *next > NEWEST ? *next - NEWEST : 1;
-        uint32_t got = raft_shm_messages_read(shm, view->nodes[i].slot, &cursor, newest, NEWEST);
+        *next = *next > NEWEST_PER_NODE ? *next - NEWEST_PER_NODE : 1;
+        uint32_t got =
+            raft_shm_messages_read(shm, view->nodes[i].slot, &cursor, newest, NEWEST_PER_NODE);
         for (uint32_t m = 0; m < got; m++) {
             if (newest[m].kind == RAFT_SHM_SENT) {
                 list[count++] = newest[m];
@@ -37,7 +38,7 @@ static uint32_t read_newest(const struct raft_shm *shm, const struct raft_view *
     return count;
 }
 
-static void show(const struct raft_shm_message *from, struct top_held *to)
+static void convert_message(const struct raft_shm_message *from, struct top_held *to)
 {
     const struct raft_message *message = &from->message;
     bool is_heartbeat = message->type == RAFT_MESSAGE_APPEND && message->append.count == 0;
@@ -50,7 +51,7 @@ static void show(const struct raft_shm_message *from, struct top_held *to)
 
 void top_tap_read(struct top_tap *tap, const struct raft_paths *paths, struct top_model *model)
 {
-    static struct raft_shm_message list[RAFT_NODES_MAX * NEWEST];
+    static struct raft_shm_message list[RAFT_NODES_MAX * NEWEST_PER_NODE];
     struct top_details *details = &model->details;
     char path[PATH_MAX];
     char message[256];
@@ -66,7 +67,7 @@ void top_tap_read(struct top_tap *tap, const struct raft_paths *paths, struct to
     uint32_t count = read_newest(tap->shm, &model->view, list);
     uint32_t first = count > TOP_HELD_MAX ? count - TOP_HELD_MAX : 0;
     for (uint32_t i = first; i < count; i++) {
-        show(&list[i], &details->held[details->held_count++]);
+        convert_message(&list[i], &details->held[details->held_count++]);
     }
 }
 

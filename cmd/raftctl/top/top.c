@@ -38,7 +38,7 @@ enum {
 struct top {
     const struct raft_top_options *options;
     struct top_source source;
-    struct top_live *live; /* NULL = the cluster is not a running one */
+    struct top_live *live; /* NULL = the source is options->source */
     struct top_needs needs;
     struct top_model model;
     struct top_frame frame;
@@ -49,7 +49,7 @@ struct top {
     int signals;                /* signalfd */
     uint64_t update_ms;         /* when the next regular update is due */
     uint64_t drawn_ms;          /* when the last frame was drawn */
-    bool touched;               /* the user did something: draw at once */
+    bool needs_redraw;          /* draw at once, such as after a key or a result */
     bool unfocused;             /* another window has the focus */
     bool done;
     uint32_t frames;
@@ -175,7 +175,7 @@ static void suspend(struct top *top)
         snprintf(top->model.notice, sizeof top->model.notice,
                  "cannot be suspended: no shell with job control started this; q leaves");
     }
-    top->touched = true;
+    top->needs_redraw = true;
 }
 
 /* Clicks select; the wheel moves like the arrow keys. */
@@ -200,7 +200,7 @@ static void copy_marked(struct top *top)
 static void press_key(struct top *top, uint32_t key)
 {
     struct top_request request;
-    top->touched = true;
+    top->needs_redraw = true;
     if (key == TOP_KEY_FOCUS_IN || key == TOP_KEY_FOCUS_OUT) {
         top->unfocused = key == TOP_KEY_FOCUS_OUT;
         top->update_ms = 0;
@@ -275,7 +275,7 @@ static void read_keys(struct top *top)
 }
 
 /* Returns when an unfinished escape sequence ends for lack of input; UINT64_MAX = never. */
-static uint64_t find_quiet_ms(const struct top *top)
+static uint64_t escape_deadline_ms(const struct top *top)
 {
     uint32_t patience = top_keyboard_patience_ms(&top->keyboard);
     return patience > 0 ? top->input_ms + patience : UINT64_MAX;
@@ -290,7 +290,7 @@ static void work_source(struct top *top)
     while (top->source.work(top->source.context, &outcome)) {
         top_results_take(&top->model, read_clock(top), &outcome);
         if (outcome.has_ended) {
-            top->update_ms = 0; /* The next frame shows what it has changed; u can undo that. */
+            top->update_ms = 0; /* Reads its changes at once, so that the key u can undo them. */
             if (outcome.is_beside) {
                 top_session_remark(&top->session, outcome.command);
             } else if (top->live) {
@@ -298,17 +298,17 @@ static void work_source(struct top *top)
                                 &top->model.view);
             }
         }
-        top->touched = true;
+        top->needs_redraw = true;
     }
 }
 
-static void take_signals(struct top *top)
+static void handle_signals(struct top *top)
 {
     struct signalfd_siginfo info;
     while (read(top->signals, &info, sizeof info) == (ssize_t)sizeof info) {
         if (info.ssi_signo == SIGWINCH || info.ssi_signo == SIGCONT) {
             top_screen_resize(top->screen);
-            top->touched = true;
+            top->needs_redraw = true;
         } else if (info.ssi_signo == SIGTSTP) {
             suspend(top);
         } else {
@@ -331,7 +331,7 @@ static void draw(struct top *top, uint64_t now_ms)
     }
     top_screen_draw(top->screen, &top->frame);
     top->drawn_ms = now_ms;
-    top->touched = false;
+    top->needs_redraw = false;
     top->frames++;
     if (top->options->frames && top->frames >= top->options->frames) {
         top->done = true;
@@ -351,10 +351,10 @@ static void refresh_screen(struct top *top)
     if (is_due) {
         top->source.read(top->source.context, &top->needs, &top->model);
     }
-    if ((is_due || top->touched) && update_needs(top)) {
+    if ((is_due || top->needs_redraw) && update_needs(top)) {
         top->source.read(top->source.context, &top->needs, &top->model);
     }
-    if (is_due || top->touched) {
+    if (is_due || top->needs_redraw) {
         draw(top, now_ms);
     }
 }
@@ -363,9 +363,9 @@ static int choose_timeout(const struct top *top)
 {
     uint64_t now_ms = raft_clock_ms();
     uint64_t until = now_ms + DRAW_GAP_MS;
-    uint64_t quiet = find_quiet_ms(top);
+    uint64_t escape_ms = escape_deadline_ms(top);
     until = top->update_ms < until ? top->update_ms : until;
-    until = quiet < until ? quiet : until;
+    until = escape_ms < until ? escape_ms : until;
     return until > now_ms ? (int)(until - now_ms) : 0;
 }
 
@@ -384,11 +384,12 @@ static void wait_for_input(struct top *top)
         return;
     }
     if (fds[SIGNALS].revents) {
-        take_signals(top);
+        handle_signals(top);
     }
     if (fds[TERMINAL].revents) {
         read_keys(top);
-    } else if (raft_clock_ms() >= find_quiet_ms(top) && top_keyboard_quiet(&top->keyboard, &key)) {
+    } else if (raft_clock_ms() >= escape_deadline_ms(top) &&
+               top_keyboard_quiet(&top->keyboard, &key)) {
         press_key(top, key);
     }
 }

@@ -7,8 +7,8 @@
 #include "base/text.h"
 #include "top/panes.h"
 
-enum { EXPLAINED_ENTRIES = 16 }; /* of each log, for why.h on a screen without logs */
-enum { NOTATION_FROM = 80 };     /* the width of a screen */
+enum { EXPLAINED_ENTRIES = 16 };  /* of each log, for why.h on a screen without logs */
+enum { NOTATION_WIDTH_MIN = 80 }; /* A narrower screen does not explain the notation. */
 
 /* Draws the panes, moved down by some rows. */
 static void draw_panes(const struct top_model *model, struct top_frame *frame,
@@ -40,21 +40,20 @@ static void draw_tiny(const struct top_model *model, struct top_frame *frame)
     }
     top_pane_node_lines(model, frame, &box);
     top_line_why(model, frame, y + nodes, frame->height - y - nodes);
-    if (top_line_prompt(model, frame, -1)) { /* Outside of the frame nothing is drawn. */
+    if (top_line_prompt(model, frame, -1)) { /* Row -1 only tests whether there is a prompt. */
         top_frame_blank(frame, frame->height - 1);
         (void)top_line_prompt(model, frame, frame->height - 1);
     }
 }
 
-/* The output of steps and breakpoints has the notation of traces. Explains it in the lowest pane.
- */
+/* Explains the notation that steps and breakpoints print, in the lower border of a pane. */
 static void draw_notation(struct top_frame *frame, const struct top_layout *layout)
 {
     static const char text[] = " N after I^T: N entries after index I, term T ";
     const struct top_box *box = &layout->boxes[TOP_PANE_EVENTS];
     box = box->rows > 0 ? box : &layout->boxes[TOP_PANE_MESSAGES];
     struct top_pen pen = top_pane_row(frame, box, box->rows - TOP_BORDER_ROWS);
-    top_pen_text(&pen, TOP_DIM, box->rows > 0 && frame->width >= NOTATION_FROM ? text : "");
+    top_pen_text(&pen, TOP_DIM, box->rows > 0 && frame->width >= NOTATION_WIDTH_MIN ? text : "");
 }
 
 static void draw_main(const struct top_model *model, struct top_frame *frame)
@@ -88,22 +87,22 @@ static int draw_more(const struct top_model *model, struct top_frame *frame, int
     return layout.end + y - 1;
 }
 
-/* Draws a page that scrolls below its title. */
+/* Draws a page that scrolls below its title. `draw` works like the top_page_*() functions. */
 static void draw_page(const struct top_model *model, struct top_frame *frame, const char *title,
                       int (*draw)(const struct top_model *, struct top_frame *, int))
 {
-    int first = model->text.scroll;
-    int count = draw(model, frame, 1 - first) - 1 + first;
+    int first = model->text.scroll; /* the first visible line, which goes to row 1 */
+    int count = draw(model, frame, 1 - first) - 1 + first; /* all lines of the page */
     int rows = frame->height - 1;
-    int last = count > rows ? count - rows : 0;
-    if (first > last) {
-        first = last;
+    int scroll_max = count > rows ? count - rows : 0;
+    if (first > scroll_max) {
+        first = scroll_max;
         top_frame_reset(frame, frame->width, frame->height);
         (void)draw(model, frame, 1 - first); /* Its height is the same. */
     }
-    frame->scroll_max = last;
+    frame->scroll_max = scroll_max;
     char keys[96] = "";
-    if (last > 0) {
+    if (scroll_max > 0) {
         snprintf(keys, sizeof keys, "  %d-%d of %d  j/k scroll", first + 1, first + rows, count);
     }
     raft_text_append(keys, sizeof keys, "  Esc back ");

@@ -12,8 +12,7 @@
 /* Draws a whole frame of this size. The caller has set frame->utf8. */
 void top_view_draw(const struct top_model *model, struct top_frame *frame, int width, int height);
 
-/* Copies the text that is marked: the page, the selected message or the row of the selected node.
- */
+/* Copies the page, the selected message or the row of the selected node, depending on the mode. */
 void top_view_copy(const struct top_model *model, struct top_frame *frame, char *text,
                    size_t bytes);
 

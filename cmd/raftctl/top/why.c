@@ -21,26 +21,26 @@ static bool add_node(const struct top_model *model, const struct raft_view_node 
                      struct raft_scene *scene)
 {
     const struct top_log *log = &model->details.logs[node->slot];
-    struct raft_scene_node *one = raft_scene_take(scene, node->id);
+    struct raft_scene_node *scene_node = raft_scene_take(scene, node->id);
     bool is_known = node->node.last == 0 || log->count > 0;
-    one->votes = (node->member & RAFT_MEMBER_VOTER) != 0 && !raft_view_lacks_vote(node);
-    one->learns = !one->votes && node->member != 0;
-    one->is_frozen = node->frozen;
-    one->side = raft_sides_side(&model->sides, node->id);
-    one->unknown = node->node.unknown;
-    one->term = node->node.term;
-    one->commit = node->node.commit;
-    one->role = node->process == RAFT_SHM_PROCESS_PAUSED ? RAFT_SCENE_PAUSED
-                : node->process != RAFT_SHM_PROCESS_UP   ? RAFT_SCENE_DOWN
-                : node->id == model->view.leader         ? RAFT_SCENE_LEADER
-                                                         : RAFT_SCENE_FOLLOWER;
+    scene_node->votes = (node->member & RAFT_MEMBER_VOTER) != 0 && !raft_view_lacks_vote(node);
+    scene_node->learns = !scene_node->votes && node->member != 0;
+    scene_node->is_frozen = node->frozen;
+    scene_node->side = raft_sides_side(&model->sides, node->id);
+    scene_node->unknown = node->node.unknown;
+    scene_node->term = node->node.term;
+    scene_node->commit = node->node.commit;
+    scene_node->role = node->process == RAFT_SHM_PROCESS_PAUSED ? RAFT_SCENE_PAUSED
+                       : node->process != RAFT_SHM_PROCESS_UP   ? RAFT_SCENE_DOWN
+                       : node->id == model->view.leader         ? RAFT_SCENE_LEADER
+                                                                : RAFT_SCENE_FOLLOWER;
     for (uint32_t i = 0; i < log->count && model->view.frozen; i++) {
         if (log->terms[i] != 0) {
-            raft_scene_append(one, log->first + i, log->terms[i], 1);
+            raft_scene_append(scene_node, log->first + i, log->terms[i], 1);
         }
         is_known &= log->terms[i] != 0 || log->first + i <= model->view.commit;
     }
-    raft_scene_forget_terms(one);
+    raft_scene_forget_terms(scene_node);
     return is_known;
 }
 
@@ -64,8 +64,9 @@ static void explain_leader(const struct top_model *model, struct top_why *why)
     struct raft_sides sides;
     char term[RAFT_FIELD_TEXT_BYTES];
     /* A scene knows the sides of a partition, but no single links. */
-    bool has_links = raft_sides_of_network(&view->faults, view->now, &sides) && sides.count == 0;
-    bool is_known = !has_links;
+    bool has_cut_links =
+        raft_sides_of_network(&view->faults, view->now, &sides) && sides.count == 0;
+    bool is_known = !has_cut_links;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         is_known &= add_node(model, &view->nodes[i], &scene);
     }
@@ -78,7 +79,7 @@ static void explain_leader(const struct top_model *model, struct top_why *why)
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     bool has_term = raft_view_knows(leader, RAFT_KNOWN_TERM);
     raft_fields_format(has_term ? "{id} leads term {term}." : "{id} leads.", view, leader, term);
-    set_text(why, TOP_PLAIN, term, has_links ? "Some links are cut. " : "");
+    set_text(why, TOP_PLAIN, term, has_cut_links ? "Some links are cut. " : "");
     name_stale(view, why);
     raft_text_append(why->more, sizeof why->more, "%s", sentence.text);
 }
@@ -156,8 +157,8 @@ void top_why_find(const struct top_model *model, struct top_why *why)
     }
 }
 
-/* The leader can append only entries of its own term. The log of a program is not known well
- * enough. */
+/* An entry beyond the leader's log differs if its term is older, because the leader appends only
+ * entries of its own term. Returns false for a user's program, whose log is only inferred. */
 bool top_why_differs(const struct top_model *model, raft_index index, raft_term term)
 {
     const struct raft_view_node *leader = raft_view_find(&model->view, model->view.leader);
@@ -165,6 +166,9 @@ bool top_why_differs(const struct top_model *model, raft_index index, raft_term 
         !raft_view_knows(leader, RAFT_KNOWN_INVARIANTS)) {
         return false;
     }
-    raft_term own = top_log_term(&model->details.logs[leader->slot], index);
-    return index > leader->node.last ? term < leader->node.term : own != 0 && own != term;
+    if (index > leader->node.last) {
+        return term < leader->node.term;
+    }
+    raft_term term_at_leader = top_log_term(&model->details.logs[leader->slot], index);
+    return term_at_leader != 0 && term_at_leader != term;
 }

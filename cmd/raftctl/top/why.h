@@ -2,8 +2,9 @@
  *
  * Says what goes on in the cluster and why, and which key helps.
  *
- * The sentences are those of `status` (recorder/reasons.h) and of the page (recorder/scene.h). Logs
- * are explained only while time stands still: otherwise they were read at different moments.
+ * The sentences are those of `status` (recorder/reasons.h) and of the web page (recorder/scene.h,
+ * where a scene is the state of all nodes at one moment). Logs are explained only in a frozen
+ * cluster: otherwise they were read at different moments.
  */
 #ifndef RAFTCTL_TOP_WHY_H
 #define RAFTCTL_TOP_WHY_H

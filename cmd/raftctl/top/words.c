@@ -40,25 +40,25 @@ const char *top_words_role(const struct raft_view_node *node)
 /* -- notes ------------------------------------------------------------------------------------- */
 
 /* Each part of a note begins with this; top_words_note() removes the first one. */
-#define NEXT ", "
+#define COMMA ", "
 
 static void add_exit(const struct raft_view_node *node, char *text, size_t bytes)
 {
     const struct raft_shm_service *service = &node->service;
     if (service->exit_asked) {
-        raft_text_append(text, bytes, NEXT "%s",
+        raft_text_append(text, bytes, COMMA "%s",
                          service->exit_signal == SIGKILL ? "killed" : "stopped");
     } else if (service->exit_signal != 0) {
-        raft_text_append(text, bytes, NEXT "died of signal %d", service->exit_signal);
+        raft_text_append(text, bytes, COMMA "died of signal %d", service->exit_signal);
     } else if (service->exit_code == RAFT_SHM_EXIT_PROGRAM) { /* That is not the program's code. */
-        raft_text_append(text, bytes, NEXT "program ended");
+        raft_text_append(text, bytes, COMMA "program ended");
     } else if (service->exit_code > 0) {
         const char *reason = raft_shm_exit_text(service->exit_code);
-        raft_text_append(text, bytes, NEXT "exit code %d%s%s", service->exit_code,
+        raft_text_append(text, bytes, COMMA "exit code %d%s%s", service->exit_code,
                          reason != NULL ? ": " : "", reason != NULL ? reason : "");
     }
     if (node->process == RAFT_SHM_PROCESS_BACKOFF) {
-        raft_text_append(text, bytes, NEXT "restarts soon");
+        raft_text_append(text, bytes, COMMA "restarts soon");
     }
 }
 
@@ -66,7 +66,9 @@ static void add_exit(const struct raft_view_node *node, char *text, size_t bytes
 static void add_peers(const struct raft_view *view, raft_id id, bool out, bool in, char *text,
                       size_t bytes)
 {
-    const char *words = !in ? NEXT "cannot send to" : !out ? NEXT "cannot hear" : NEXT "cut from";
+    const char *words = !in    ? COMMA "cannot send to"
+                        : !out ? COMMA "cannot hear"
+                               : COMMA "cut from";
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         raft_id other = view->nodes[i].id;
         if (other != id && raft_faults_is_cut(&view->faults, view->now, id, other) == out &&
@@ -77,21 +79,22 @@ static void add_peers(const struct raft_view *view, raft_id id, bool out, bool i
     }
 }
 
-/* A partition is told at the nodes that reach no majority. */
+/* Adds the cut links of a node. A partition into sides is noted only at nodes without a majority.
+ */
 static void add_cuts(const struct top_model *model, const struct raft_view_node *node, char *text,
                      size_t bytes)
 {
     const struct raft_view *view = &model->view;
     uint32_t reached = raft_reasons_reached(view, node, RAFT_MEMBER_VOTER);
     if (top_model_is_cut_off(view, node->id, true)) {
-        raft_text_append(text, bytes, NEXT "isolated");
+        raft_text_append(text, bytes, COMMA "isolated");
     } else if (model->sides.count == 0) {
         add_peers(view, node->id, true, true, text, bytes);
         add_peers(view, node->id, true, false, text, bytes);
         add_peers(view, node->id, false, true, text, bytes);
     } else if (node->process == RAFT_SHM_PROCESS_UP && reached < view->quorum &&
                raft_view_knows_voters(view)) {
-        raft_text_append(text, bytes, NEXT "reaches %u of %u", reached, view->voters);
+        raft_text_append(text, bytes, COMMA "reaches %u of %u", reached, view->voters);
     }
 }
 
@@ -104,8 +107,7 @@ static int count_links(const struct raft_fault *fault, uint32_t slot)
     return count;
 }
 
-/* Delay and loss are told as by `raftctl faults`, at the nodes that have the most of these links.
- */
+/* Adds faults such as delay and loss. Each is noted at the nodes that have most of its links. */
 static void add_bad_links(const struct raft_view *view, uint32_t slot, char *text, size_t bytes)
 {
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
@@ -117,7 +119,7 @@ static void add_bad_links(const struct raft_view *view, uint32_t slot, char *tex
         if (own > 0) {
             char line[RAFT_FAULT_LINE];
             raft_fault_text(fault, line, sizeof line);
-            raft_text_append(text, bytes, NEXT "link %s", line);
+            raft_text_append(text, bytes, COMMA "link %s", line);
         }
     }
 }
@@ -129,18 +131,18 @@ uint8_t top_words_note(const struct top_model *model, const struct raft_view_nod
     if (node->process == RAFT_SHM_PROCESS_DOWN || node->process == RAFT_SHM_PROCESS_BACKOFF) {
         add_exit(node, note, sizeof note);
     } else if (node->cause.kind != RAFT_SHM_CAUSE_NONE) {
-        raft_text_append(note, sizeof note, NEXT "%s", node->cause.text);
+        raft_text_append(note, sizeof note, COMMA "%s", node->cause.text);
     }
     add_cuts(model, node, note, sizeof note);
     uint8_t style = note[0] != '\0' ? TOP_RED : TOP_YELLOW;
     add_bad_links(&model->view, node->slot, note, sizeof note);
     if (node->frozen && !model->view.frozen && !raft_view_is_down(node)) {
-        raft_text_append(note, sizeof note, NEXT "frozen");
+        raft_text_append(note, sizeof note, COMMA "frozen");
     }
     if (node->overdue && note[0] == '\0') {
-        raft_text_append(note, sizeof note, NEXT "hears no leader");
+        raft_text_append(note, sizeof note, COMMA "hears no leader");
     }
-    snprintf(text, bytes, "%s", note[0] != '\0' ? note + strlen(NEXT) : "");
+    snprintf(text, bytes, "%s", note[0] != '\0' ? note + strlen(COMMA) : "");
     return style;
 }
 
@@ -149,7 +151,7 @@ uint8_t top_words_note(const struct top_model *model, const struct raft_view_nod
 static void add_append(const struct raft_append *append, char *text, size_t bytes)
 {
     raft_text_append(text, bytes, ", %u entr%s", append->count, append->count == 1 ? "y" : "ies");
-    if (append->prev_index > 0) { /* Of a program, 0 may mean that it was not read. */
+    if (append->prev_index > 0) { /* For a user's program, 0 may mean unknown. */
         raft_text_append(text, bytes, " after index %" PRIu64, append->prev_index);
     }
 }
@@ -157,7 +159,8 @@ static void add_append(const struct raft_append *append, char *text, size_t byte
 const char *top_words_message(const struct raft_gate_message *message, char *text, size_t bytes)
 {
     const struct raft_message *raft = &message->raft;
-    bool is_read = raft->append_reply.hint_term != RAFT_UNREAD; /* of both replies */
+    /* For both kinds of reply, RAFT_UNREAD in this field means that the result is unknown. */
+    bool is_read = raft->append_reply.hint_term != RAFT_UNREAD;
     snprintf(text, bytes, raft->term > 0 ? "term %" PRIu64 : "term -", raft->term);
     if (raft->type == RAFT_MESSAGE_VOTE) {
         snprintf(text, bytes, "for term %" PRIu64, raft->term);

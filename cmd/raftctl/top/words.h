@@ -16,7 +16,7 @@ struct top_role {
 
 extern const struct top_role top_roles[RAFT_TIMELINE_STATES_COUNT];
 
-/* Returns the role of a node, or the state of its process if it is not up: 13 characters. */
+/* Returns the role of a node, or the state of its process if it is not up; at most 13 bytes. */
 const char *top_words_role(const struct raft_view_node *node);
 
 /* Writes what is unusual about a node: "killed", "cut from n3 n5"; "" = nothing. Returns the style
