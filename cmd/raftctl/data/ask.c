@@ -37,7 +37,7 @@ const struct option_row ask_value_options[] = {
 };
 
 /* The highest commit index that a node has published since its last start. */
-static raft_index find_known(const struct raft_view *view)
+static raft_index highest_commit(const struct raft_view *view)
 {
     raft_index known = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -74,7 +74,7 @@ int ask_open_client(struct call *call, const struct client_id *id, struct raft_c
     options.is_once = !raft_view_can(call->view, RAFT_CAN_DEDUPLICATE);
     memcpy(options.client, id->client, sizeof options.client);
     options.seq = id->seq;
-    options.known = find_known(call->view);
+    options.known = highest_commit(call->view);
     error = raft_client_open(&options, client, message, sizeof message);
     return error == RAFT_OK ? EXIT_DONE : complain(call, EXIT_FALSE, "%s", message);
 }
@@ -159,7 +159,8 @@ void ask_close(struct asking *asking)
     client_id_release(&asking->id);
 }
 
-/* A server may lead although its majority is not known. A node that is down gives no answer, which
+/* Returns the node to ask first. If neither the leader nor the voters are known, this is a node
+ * that says it leads, else the first node that is up. A node that is down gives no answer, which
  * would make the outcome of a write unknown. */
 static raft_id guess_leader(const struct raft_view *view)
 {
@@ -179,7 +180,7 @@ static void explain_no_leader(const struct call *call, raft_id only)
     const struct raft_view *view = call->view;
     const struct raft_view_node *node = raft_view_find(view, only);
     uint32_t reached = node != NULL ? raft_reasons_reached(view, node, RAFT_MEMBER_VOTER) : 0;
-    raft_id told = 0;
+    raft_id explained_node = 0;
     if (view->frozen && view->up > 0) {
         struct raft_reason reason;
         fprintf(stderr, "  the cluster is FROZEN: raftctl thaw lets time go on\n");
@@ -198,11 +199,11 @@ static void explain_no_leader(const struct call *call, raft_id only)
                     : "  n%u leads, and n%u was asked\n",
                 view->leader, only);
     } else {
-        told = explain_cause(call);
+        explained_node = explain_cause(call);
     }
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         node = &view->nodes[i];
-        if (node->node.exit_reason == RAFT_SHM_EXIT_PROGRAM && node->id != told) {
+        if (node->node.exit_reason == RAFT_SHM_EXIT_PROGRAM && node->id != explained_node) {
             fprintf(stderr, "  n%u: %s (raftctl logs n%u)\n", node->id, node->node.exit_text,
                     node->id);
         }
@@ -263,7 +264,8 @@ void ask(struct call *call, struct asking *asking, struct raft_span command,
     history_end(call, &record, answer);
     if (answer->outcome != RAFT_CLIENT_OK) {
         int code = ask_explain(call, asking->only, answer);
-        /* A busy node was asked until the timeout. For get and cas, 1 tells the key's state. */
+        /* A busy node was asked until the timeout. A read, and any request to a server such as
+         * etcd, ends with EXIT_TIMEOUT: for get and cas, EXIT_FALSE is about the key's value. */
         bool is_late = answer->status == RAFT_REPLY_BUSY &&
                        (asking->kind != ASKING_CHANGE || !raft_view_can(call->view, RAFT_CAN_CUT));
         end_program(code == EXIT_FALSE && is_late ? EXIT_TIMEOUT : code);

@@ -5,8 +5,7 @@
  * ask_open() finds the running cluster, checks its app, and reads --at and --via. ask() sends one
  * command and waits for its outcome. A change has an id, so that it is applied once (client_id.h);
  * a read leaves no entry in the log. Without a result, ask() prints the reason and ends the
- * program: 6 no leader, 1 refused, 7 outcome unknown. Errors of the other functions are fatal too,
- * unless they return an exit code.
+ * program. Errors of the other functions are fatal too, unless they return an exit code.
  */
 #ifndef RAFTCTL_ASK_H
 #define RAFTCTL_ASK_H
@@ -22,6 +21,7 @@ extern const struct option_row ask_value_options[]; /* with --raw */
 
 enum asking_kind { ASKING_CHANGE, ASKING_READ, ASKING_STALE_READ };
 
+/* An open client, and how it sends its requests. */
 struct asking {
     struct raft_client *client;
     struct client_id id;
@@ -32,10 +32,10 @@ struct asking {
 
 /* A verb of `bank` or `queue`. */
 struct ask_verb {
-    const char *name; /* NULL ends a table */
-    int op;           /* of the app */
-    int args;
-    const char *takes; /* these arguments, for a message */
+    const char *name;  /* NULL ends a table */
+    int op;            /* of the app */
+    int args;          /* number of arguments */
+    const char *takes; /* describes them for an error message: "a topic" */
     bool reads;
 };
 
@@ -45,7 +45,7 @@ const struct ask_verb *ask_find_verb(const struct call *call, const struct ask_v
 /* Prepares a change or a read (--stale: a stale one). */
 void ask_open(struct call *call, bool changes, struct asking *asking);
 
-/* The result of the answer has at least one byte, and is valid until the next request. */
+/* Sends a command. answer->result has at least one byte, and is valid until the next request. */
 void ask(struct call *call, struct asking *asking, struct raft_span command,
          struct raft_client_answer *answer);
 
@@ -54,7 +54,7 @@ void ask_close(struct asking *asking);
 /* Opens one more client to the nodes of the view. Complains when it fails. */
 int ask_open_client(struct call *call, const struct client_id *id, struct raft_client **client);
 
-/* Prints why a request has no result, and returns the exit code. `only` is that of its asking. */
+/* Prints why a request has no result, and returns the exit code. `only` is the node of --at. */
 int ask_explain(struct call *call, raft_id only, const struct raft_client_answer *answer);
 
 /* Returns the bytes of a text, without its zero. */
@@ -72,13 +72,13 @@ struct raft_span ask_input(const struct call *call, const char *argument, char *
 /* Prints the line of an applied change: "what  n5 index 2 term 1  seq 78"; the bare seq with -q. */
 void ask_done(const struct call *call, const struct raft_client_answer *answer, const char *what);
 
-/* Adds bytes as a string. JSON has no strings but Unicode: where they are no UTF-8 the string has
- * U+FFFD, and KEY_base64 beside it has the bytes themselves. */
+/* Adds bytes as a JSON string. Invalid UTF-8 becomes U+FFFD there, and KEY_base64 is then added
+ * with the exact bytes. */
 void ask_add_bytes(struct raft_json *json, const char *key, struct raft_span bytes);
 /* Adds only KEY_base64. */
 void ask_add_base64(struct raft_json *json, const char *key, struct raft_span bytes);
 
-/* The same for a result, which is null if its data is NULL. */
+/* Like ask_add_bytes(), but adds null if bytes.data is NULL. */
 void ask_add_result(struct raft_json *json, const char *key, struct raft_span bytes);
 
 /* Are the bytes UTF-8, so that a JSON string holds all of them? */

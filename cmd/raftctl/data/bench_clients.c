@@ -28,7 +28,7 @@ struct bench_worker {
     struct workload workload;
     char name[NAME_BYTES];
     uint64_t requests;
-    uint64_t changes;                /* the first one was made before the start */
+    uint64_t changes;                /* counts them, with the one that is made before the start */
     struct raft_client_answer first; /* the answer to the first change */
     uint8_t command[RAFT_COMMAND_BYTES_MAX];
 };
@@ -50,7 +50,7 @@ struct bench {
     char value[RAFT_KV_VALUE_BYTES_MAX];
 };
 
-static uint64_t read_us(void)
+static uint64_t now_us(void)
 {
     return raft_clock_ns() / 1000;
 }
@@ -60,7 +60,7 @@ static void sleep_until(const struct bench *bench, uint64_t due_us)
 {
     struct pollfd stop = {.fd = bench->stop, .events = POLLIN};
     int ready = 0;
-    for (uint64_t now = read_us(); now < due_us && ready <= 0; now = read_us()) {
+    for (uint64_t now = now_us(); now < due_us && ready <= 0; now = now_us()) {
         uint64_t left_us = due_us - now;
         struct timespec left = {.tv_sec = (time_t)(left_us / SECOND_US),
                                 .tv_nsec = (long)(left_us % SECOND_US) * 1000};
@@ -69,9 +69,9 @@ static void sleep_until(const struct bench *bench, uint64_t due_us)
 }
 
 /* Waits until the next request is due. False: there is none. */
-static bool await_turn(struct bench *bench, uint64_t *due_us)
+static bool wait_until_due(struct bench *bench, uint64_t *due_us)
 {
-    *due_us = read_us();
+    *due_us = now_us();
     if (*due_us >= atomic_load(&bench->end_us)) {
         return false; /* also if requests are due that no thread had time for */
     }
@@ -92,8 +92,8 @@ static enum bench_kind choose_kind(struct bench_worker *worker)
 }
 
 /* Returns whether the request succeeded. */
-static bool record(struct bench *bench, enum bench_kind kind, uint64_t us,
-                   const struct raft_client_answer *answer)
+static bool record_outcome(struct bench *bench, enum bench_kind kind, uint64_t us,
+                           const struct raft_client_answer *answer)
 {
     pthread_mutex_lock(&bench->lock);
     bool is_done = answer->outcome == RAFT_CLIENT_OK;
@@ -124,26 +124,27 @@ static bool send_request(struct bench_worker *worker, uint64_t due_us)
         raft_client_call(worker->client, command, target.hint, target.only, target.timeout_ms,
                          &answer);
     }
-    return record(bench, kind, read_us() - due_us, &answer);
+    return record_outcome(bench, kind, now_us() - due_us, &answer);
 }
 
 static void *run_worker(void *context)
 {
     struct bench_worker *worker = context;
     uint64_t due_us = 0;
-    pthread_mutex_lock(&worker->bench->lock); /* until all threads are there */
+    pthread_mutex_lock(
+        &worker->bench->lock); /* waits until start_requests() has started all threads */
     pthread_mutex_unlock(&worker->bench->lock);
-    while (await_turn(worker->bench, &due_us)) {
+    while (wait_until_due(worker->bench, &due_us)) {
         if (!send_request(worker, due_us) && worker->bench->plan.rate == 0) {
             /* Limits the rate after an error. */
-            sleep_until(worker->bench, read_us() + PAUSE_US);
+            sleep_until(worker->bench, now_us() + PAUSE_US);
         }
     }
     return NULL;
 }
 
 /* Each session has a socket for each node. Raises the limit of open files if it is too low. */
-static void allow_files(const struct call *call, uint32_t sessions)
+static void raise_file_limit(const struct call *call, uint32_t sessions)
 {
     struct rlimit limit;
     rlim_t needed = (rlim_t)sessions * call->view->nodes_count + OTHER_FILES;
@@ -162,7 +163,7 @@ static void allow_files(const struct call *call, uint32_t sessions)
 static void open_workers(struct call *call, struct bench *bench)
 {
     bool has_text = raft_view_can(call->view, RAFT_CAN_STORE_TEXT);
-    allow_files(call, bench->count);
+    raise_file_limit(call, bench->count);
     for (uint32_t i = 0; i < bench->count; i++) {
         struct bench_worker *worker = &bench->workers[i];
         struct client_id id;
@@ -178,7 +179,7 @@ static void open_workers(struct call *call, struct bench *bench)
     }
 }
 
-/* Starts a thread for each of the first workers. They leave all signals to the caller. */
+/* Starts a thread for each of the first `count` workers. These threads receive no signals. */
 static void start_threads(const struct call *call, struct bench *bench, uint32_t count,
                           void *(*run)(void *))
 {
@@ -228,7 +229,7 @@ static void start_requests(const struct call *call, struct bench *bench)
     (void)prctl(PR_SET_TIMERSLACK, 1UL); /* Without it a thread wakes up to 50 us late. */
     pthread_mutex_lock(&bench->lock);
     start_threads(call, bench, bench->count, run_worker);
-    bench->begin_us = read_us();
+    bench->begin_us = now_us();
     atomic_store(&bench->end_us, bench->begin_us + bench->plan.for_ms * 1000);
     pthread_mutex_unlock(&bench->lock);
 }
@@ -271,7 +272,7 @@ void bench_take(struct bench *bench, struct bench_stats *stats)
 
 uint64_t bench_stop(struct bench *bench)
 {
-    uint64_t now = read_us();
+    uint64_t now = now_us();
     uint64_t end_us = atomic_load(&bench->end_us);
     end_us = now < end_us ? now : end_us;
     atomic_store(&bench->end_us, end_us);

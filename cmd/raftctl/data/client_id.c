@@ -15,7 +15,7 @@
 enum { SLOTS = 64 };
 
 /* Sequence numbers reserved for each raftctl: `load` and `bench` use one for each request. */
-#define NUMBERS (UINT64_C(1) << 40)
+#define SEQS_PER_COMMAND (UINT64_C(1) << 40)
 
 /* A slot of the file; an unused one is all zeros. */
 struct slot {
@@ -70,7 +70,7 @@ static bool read_slot(const struct call *call, int fd, const char *path, unsigne
 /* Reserves the next sequence numbers of a slot for this command. */
 static bool advance_slot(int fd, unsigned number, struct slot *slot)
 {
-    slot->seq += NUMBERS;
+    slot->seq += SEQS_PER_COMMAND;
     slot->hash = hash_slot(slot);
     off_t at = (off_t)(number * sizeof *slot);
     return pwrite(fd, slot, sizeof *slot, at) == (ssize_t)sizeof *slot && fdatasync(fd) == 0;
@@ -80,9 +80,9 @@ static bool advance_slot(int fd, unsigned number, struct slot *slot)
 static void give_to_owner(int fd, const char *folder)
 {
     struct stat owner;
-    struct stat about;
-    if (geteuid() == 0 && stat(folder, &owner) == 0 && fstat(fd, &about) == 0 &&
-        about.st_uid != owner.st_uid) {
+    struct stat file_status;
+    if (geteuid() == 0 && stat(folder, &owner) == 0 && fstat(fd, &file_status) == 0 &&
+        file_status.st_uid != owner.st_uid) {
         (void)!fchown(fd, owner.st_uid, owner.st_gid); /* without it the owner gets a warning */
     }
 }
@@ -100,13 +100,13 @@ void client_id_take(const struct call *call, struct client_id *id)
     unsigned number = id->fd >= 0 ? lock_slot(id->fd) : 0;
     bool has_slot = id->fd >= 0 && number < SLOTS;
     if (has_slot && (!read_slot(call, id->fd, path, number, &slot) ||
-                     slot.seq > INT64_MAX - NUMBERS)) { /* or it has no more numbers */
+                     slot.seq > INT64_MAX - SEQS_PER_COMMAND)) { /* or it has no more numbers */
         slot.seq = 0;
         memcpy(slot.client, id->client, sizeof slot.client);
     }
     if (has_slot && advance_slot(id->fd, number, &slot)) {
         memcpy(id->client, slot.client, sizeof id->client);
-        id->seq = slot.seq - NUMBERS + 1;
+        id->seq = slot.seq - SEQS_PER_COMMAND + 1;
         return;
     }
     if (number < SLOTS) {
@@ -114,7 +114,7 @@ void client_id_take(const struct call *call, struct client_id *id)
                        strerror(errno));
     }
     client_id_release(id);
-    client_id_make(id); /* The file may have the first one after all. */
+    client_id_make(id); /* The failed write may have stored the first identity. */
 }
 
 void client_id_release(struct client_id *id)

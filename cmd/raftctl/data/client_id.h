@@ -6,10 +6,11 @@
  * The cluster remembers the newest command of each client, and a client sends one command at a
  * time. So the file `clients` in the data folder has slots for several clients. Each raftctl locks
  * the first free slot while its command runs. It writes the numbers that it takes to disk before
- * it uses them, so none is used twice after a power failure. The file lasts until the cluster is
- * started again: of data that was copied or put back it may be older than the cluster's sessions.
- * If a slot is damaged or cannot be written, a warning is printed and the command runs with a new
- * identity.
+ * it uses them, so none is used twice after a power failure.
+ *
+ * The file is not kept across a restart of the cluster: in data that was copied or restored, it may
+ * be older than the cluster's sessions. If a slot is damaged or cannot be written, a warning is
+ * printed and the command runs with a new identity.
  */
 #ifndef RAFTCTL_CLIENT_ID_H
 #define RAFTCTL_CLIENT_ID_H

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * bench: measures how many requests the cluster answers, and how fast.
+ * bench: measures how many requests the cluster answers, and how fast. The threads of
+ * bench_clients.h send the requests; this file reads the options and prints the statistics.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -20,7 +21,7 @@ enum {
     CLIENTS = 8,
     OUTSTANDING = 1,
     VALUE_BYTES = 128,
-    DIGITS = 8, /* size of a value if the nodes may accept only numbers */
+    NUMERIC_VALUE_BYTES = 8, /* size of a value if the nodes may accept only numbers */
     FOR_MS = 10000,
     TIMEOUT_MS = 2000,
     RATE_MAX = 1000000,
@@ -74,7 +75,7 @@ struct result {
     const struct bench_plan *plan;
     struct bench_stats stats;
     double seconds;
-    uint64_t unsent;
+    uint64_t unsent; /* requests that were due, but found no free client */
 };
 
 static void read_plan(const struct call *call, struct bench_plan *plan)
@@ -114,7 +115,7 @@ static void add_stats(struct bench_stats *sum, const struct bench_stats *stats)
     }
 }
 
-static double ms_at(const struct latency *latency, uint32_t thousandths)
+static double percentile_ms(const struct latency *latency, uint32_t thousandths)
 {
     return (double)latency_at(latency, thousandths) / 1000;
 }
@@ -132,13 +133,14 @@ static void print_second(const struct call *call, const struct bench_stats *stat
         raft_json_add_count(json, "requests", all.count);
         raft_json_add_count(json, "failed", stats->failed);
         raft_json_add_number(json, "rate", rate);
-        raft_json_add_number(json, "p50_ms", ms_at(&all, 500));
-        raft_json_add_number(json, "p99_ms", ms_at(&all, 990));
+        raft_json_add_number(json, "p50_ms", percentile_ms(&all, 500));
+        raft_json_add_number(json, "p99_ms", percentile_ms(&all, 990));
         raft_json_add_number(json, "max_ms", (double)all.max_us / 1000);
         print_object(json);
     } else {
         printf("%.0f/s  p50 %.2f ms  p99 %.2f ms  slowest %.1f ms  %" PRIu64 " failed\n", rate,
-               ms_at(&all, 500), ms_at(&all, 990), (double)all.max_us / 1000, stats->failed);
+               percentile_ms(&all, 500), percentile_ms(&all, 990), (double)all.max_us / 1000,
+               stats->failed);
     }
     (void)fflush(stdout); /* A closed output ends the loop. */
 }
@@ -180,7 +182,7 @@ static void print_json(const struct call *call, const struct result *result)
         raft_json_add_number(kind, "rate", (double)latency->count / result->seconds);
         for (uint32_t j = 0; j < PERCENTILES; j++) {
             raft_json_add_number(kind, percentiles[j].key,
-                                 ms_at(latency, percentiles[j].thousandths));
+                                 percentile_ms(latency, percentiles[j].thousandths));
         }
         raft_json_add_number(kind, "max_ms", (double)latency->max_us / 1000);
     }
@@ -190,8 +192,8 @@ static void print_json(const struct call *call, const struct result *result)
 static void print_table(const struct call *call, const struct result *result)
 {
     struct table table;
-    table_init(&table, PERCENTILES + 4);
-    table.right = ~UINT64_C(1); /* all but the first column */
+    table_init(&table, PERCENTILES + 4); /* with the kind, requests, rate and maximum */
+    table.right = ~UINT64_C(1);          /* all but the first column */
     table_add(&table, BOLD, "%s", "");
     table_add(&table, BOLD, "REQUESTS");
     table_add(&table, BOLD, "PER SECOND");
@@ -208,7 +210,7 @@ static void print_table(const struct call *call, const struct result *result)
         table_add(&table, PLAIN, "%" PRIu64, latency->count);
         table_add(&table, PLAIN, "%.0f", (double)latency->count / result->seconds);
         for (uint32_t j = 0; j < PERCENTILES; j++) {
-            table_add(&table, PLAIN, "%.2f", ms_at(latency, percentiles[j].thousandths));
+            table_add(&table, PLAIN, "%.2f", percentile_ms(latency, percentiles[j].thousandths));
         }
         table_add(&table, PLAIN, "%.2f", (double)latency->max_us / 1000);
     }
@@ -330,7 +332,7 @@ static int run_bench(struct call *call)
               call->paths.name);
     }
     if (!has_size && !raft_view_can(call->view, RAFT_CAN_STORE_TEXT)) {
-        plan.value_bytes = DIGITS;
+        plan.value_bytes = NUMERIC_VALUE_BYTES;
     }
     bench_start(call, &asking, &plan, &bench);
     int code = measure(call, bench, &plan);

@@ -10,6 +10,8 @@
 #include "print.h"
 #include "spec/recipe.h"
 
+enum { ENCODING_BYTES = 64 }; /* reserved in a command for all but its key and values */
+
 static int run_kv(struct call *call);
 
 const struct command command_put = {
@@ -88,9 +90,9 @@ static void check_command(const struct call *call, const struct raft_kv_command 
     ask_check(call, "expected value", command->expected, 0, RAFT_KV_VALUE_BYTES_MAX);
     ask_check(call, "value", command->value, 0, RAFT_KV_VALUE_BYTES_MAX);
     size_t bytes = command->key.bytes + command->expected.bytes + command->value.bytes;
-    if (bytes + 64 > RAFT_COMMAND_BYTES_MAX) {
+    if (bytes + ENCODING_BYTES > RAFT_COMMAND_BYTES_MAX) {
         fatal(call, EXIT_USAGE, "key and values together are over %d bytes",
-              RAFT_COMMAND_BYTES_MAX - 64);
+              RAFT_COMMAND_BYTES_MAX - ENCODING_BYTES);
     }
 }
 
@@ -135,7 +137,7 @@ static int explain_refusal(const struct call *call, int code,
                         : complain(call, code, "n%u called the command malformed", answer->node);
 }
 
-/* Prints the result of an applied command. */
+/* Prints the result of an applied command. Its first byte is the status; a value may follow. */
 static int print_result(const struct call *call, enum raft_kv_op op,
                         const struct raft_client_answer *answer)
 {
@@ -155,8 +157,9 @@ static int print_result(const struct call *call, enum raft_kv_op op,
     } else if (bytes[0] == RAFT_KV_OK) {
         ask_done(call, answer, "ok");
     }
-    /* For these, the exit code 1 tells the state of the key. */
-    bool is_test =
+    /* For get, and for cas at a server such as etcd, EXIT_FALSE means only that the key is missing
+     * or has another value. So a refusal needs another exit code. */
+    bool tests_key =
         op == RAFT_KV_GET || (op == RAFT_KV_CAS && !raft_view_can(call->view, RAFT_CAN_CUT));
     switch (bytes[0]) {
     case RAFT_KV_OK:
@@ -165,10 +168,11 @@ static int print_result(const struct call *call, enum raft_kv_op op,
     case RAFT_KV_MISMATCH:
         return call->json ? EXIT_FALSE : explain_state(call, bytes[0] == RAFT_KV_MISMATCH, value);
     default:
-        return explain_refusal(call, is_test ? EXIT_REFUSED : EXIT_FALSE, answer);
+        return explain_refusal(call, tests_key ? EXIT_REFUSED : EXIT_FALSE, answer);
     }
 }
 
+/* If the cluster runs a server such as etcd, refuses an operation that its recipe lacks. */
 static void check_recipe(struct call *call, enum raft_kv_op op)
 {
     static struct raft_recipe recipe;

@@ -34,7 +34,7 @@ const struct command command_load = {
     .run = run_load,
 };
 
-static uint64_t read_us(void)
+static uint64_t now_us(void)
 {
     return raft_clock_ns() / 1000;
 }
@@ -55,14 +55,15 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
     char value[24];
     struct raft_client_answer answer;
     snprintf(value, sizeof value, "%" PRIu64, number);
+    /* Some programs accept only numbers as keys. */
     const char *name = raft_view_can(call->view, RAFT_CAN_STORE_TEXT) ? "load" : "1";
     const struct workload workload = {
         .app = call->view->cluster.app, .name = name, .value = ask_span(value)};
     struct raft_span command = workload_encode(&workload, number, buffer, sizeof buffer);
-    uint64_t begun = read_us();
+    uint64_t begun = now_us();
     raft_id first = asking->first == 0 && number == 1 ? call->view->leader : asking->first;
     raft_client_call(asking->client, command, first, asking->only, ANSWER_MS, &answer);
-    uint64_t taken = read_us() - begun;
+    uint64_t taken = now_us() - begun;
     bool is_done = answer.outcome == RAFT_CLIENT_OK;
     tally->written += is_done ? 1 : 0;
     tally->failed += is_done ? 0 : 1;
@@ -72,7 +73,7 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
 
 static void print_tally(const struct call *call, const struct load_tally *tally)
 {
-    double seconds = (double)(read_us() - tally->begun_us) / SECOND_US;
+    double seconds = (double)(now_us() - tally->begun_us) / SECOND_US;
     double rate = seconds > 0 ? (double)tally->written / seconds : 0;
     if (call->json) {
         struct raft_json *json = new_object("raftctl.load/1", NULL);
@@ -99,28 +100,29 @@ static void end_tally(const struct call *call, struct load_tally *tally, struct 
     print_tally(call, tally);
     sum->written += tally->written;
     sum->unknown += tally->unknown;
-    *tally = (struct load_tally){.begun_us = read_us()};
+    *tally = (struct load_tally){.begun_us = now_us()};
 }
 
 /* Writes until the time is over or the reader of the output has left. Returns the sum. */
 static struct load_tally write_entries(const struct call *call, const struct asking *asking)
 {
-    uint64_t period = SECOND_US / options_number(&call->options, "rate", RATE);
+    uint64_t period_us = SECOND_US / options_number(&call->options, "rate", RATE);
     uint64_t for_ms = options_number(&call->options, "for", 0);
-    uint64_t next = read_us();
-    uint64_t end = for_ms > 0 ? next + for_ms * 1000 : UINT64_MAX;
-    struct load_tally tally = {.begun_us = next};
+    uint64_t next_us = now_us();
+    uint64_t end_us = for_ms > 0 ? next_us + for_ms * 1000 : UINT64_MAX;
+    struct load_tally tally = {.begun_us = next_us};
     struct pollfd reader = output_reader();
     uint64_t number = 0;
     struct load_tally sum = {.written = 0};
-    for (uint64_t now = next; now < end; now = read_us()) {
-        uint64_t left_ms = next > now ? (next - now) / 1000 : 0;
+    for (uint64_t now = next_us; now < end_us; now = now_us()) {
+        uint64_t left_ms = next_us > now ? (next_us - now) / 1000 : 0;
         if (poll(&reader, 1, (int)left_ms) > 0) {
             break;
         }
         write_entry(call, asking, ++number, &tally);
-        next = next + SECOND_US < now ? now : next + period; /* no burst after a stall */
-        if (read_us() >= tally.begun_us + SECOND_US) {
+        next_us =
+            next_us + SECOND_US < now ? now : next_us + period_us; /* no burst after a stall */
+        if (now_us() >= tally.begun_us + SECOND_US) {
             end_tally(call, &tally, &sum);
         }
     }

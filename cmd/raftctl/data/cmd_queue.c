@@ -40,7 +40,7 @@ static const struct ask_verb verbs[] = {
 
 struct queue_listing {
     bool has_topic;             /* one was listed */
-    bool has_messages;          /* a view; else the topics alone */
+    bool has_messages;          /* true for `view`, false for `topics` */
     uint32_t inexact_count;     /* --json: strings whose bytes are no UTF-8 */
     struct raft_json *json;     /* the answer so far; NULL without --json */
     struct raft_json *topics;   /* in it; not owned */
@@ -86,9 +86,9 @@ static int explain(const struct call *call, enum raft_queue_status status, raft_
     return complain(call, EXIT_FALSE, "n%u called the command malformed", node);
 }
 
-/* The result of create, put or get; returns the exit code. */
-static int queue_print(const struct call *call, enum raft_queue_op op,
-                       const struct raft_client_answer *answer)
+/* Prints the result of create, put or get: a status byte, then a message. Returns the exit code. */
+static int print_result(const struct call *call, enum raft_queue_op op,
+                        const struct raft_client_answer *answer)
 {
     static const char *const names[] = {"ok", "exists", "no_topic", "empty", "bad"};
     const uint8_t *bytes = answer->result.data;
@@ -131,14 +131,14 @@ static void print_record(const struct raft_queue_record *record)
     char *text = raft_malloc(room);
     raft_text_escape(record->bytes, text, room);
     /* A message is indented: a topic whose name begins with a blank must not look like one. */
-    bool is_indented = record->is_topic && text[0] == ' ';
-    printf(record->is_topic ? "%s%s\n" : "%s  \"%s\"\n", is_indented ? "\\x20" : "",
-           text + (is_indented ? 1 : 0));
+    bool escapes_blank = record->is_topic && text[0] == ' ';
+    printf(record->is_topic ? "%s%s\n" : "%s  \"%s\"\n", escapes_blank ? "\\x20" : "",
+           text + (escapes_blank ? 1 : 0));
     free(text);
 }
 
-/* False if the page is damaged. */
-static bool queue_listing_add(struct queue_listing *listing, struct raft_queue_page *page)
+/* Prints the records of a page, or adds them to the JSON. False if the page is damaged. */
+static bool add_page(struct queue_listing *listing, struct raft_queue_page *page)
 {
     struct raft_queue_record record;
     bool is_good = true;
@@ -201,7 +201,7 @@ static void read_pages(struct call *call, struct asking *asking, struct raft_que
     }
     do {
         ask_queue(call, asking, command, &answer);
-        if (!raft_queue_page_open(answer.result, &page) || !queue_listing_add(&listing, &page)) {
+        if (!raft_queue_page_open(answer.result, &page) || !add_page(&listing, &page)) {
             fatal(call, EXIT_FALSE, "n%u sent an invalid answer", answer.node);
         }
         command->from = page.next;
@@ -229,7 +229,7 @@ static int run_queue(struct call *call)
         read_pages(call, &asking, &command);
     } else {
         ask_queue(call, &asking, &command, &answer);
-        code = queue_print(call, command.op, &answer);
+        code = print_result(call, command.op, &answer);
     }
     ask_close(&asking);
     return code;

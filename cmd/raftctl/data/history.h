@@ -28,7 +28,8 @@ struct history_record {
     struct raft_span command;
 };
 
-/* Writes the line of the call, if there is a record and the app has a model. An error is fatal. */
+/* Writes the line of the call, if RAFTCTL_HISTORY is set and the request is of a kind that can be
+ * checked. An error is fatal. */
 void history_begin(const struct call *call, const struct asking *asking, struct raft_span command,
                    struct history_record *record);
 

@@ -5,7 +5,7 @@
  *
  * A record may begin when the cluster has data. So a value that was read but that no recorded
  * client wrote may have been there at the beginning. If this does not explain the answers, another
- * client may have written it: then the result is unknown, not an error.
+ * client may have written it: then the result is unknown, not an error. Such data is "foreign".
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -31,19 +31,19 @@ struct totals {
     uint32_t objects[RAFT_HISTORY_UNDECIDED + 1];
     uint32_t foreign;           /* undecided objects with data that no recorded client wrote */
     const char *cause;          /* why the last search that gave up did so */
-    uint32_t accounts;          /* of the objects */
+    uint32_t accounts;          /* how many of the objects are bank accounts */
     struct raft_json *conflict; /* texts of operations */
-    uint32_t unlisted;          /* operations in conflict that it lacks */
+    uint32_t unlisted;          /* operations in conflict that are not in that list */
 };
 
 static struct totals judge_objects(const struct history *record);
-static int conclude(const struct call *call, struct totals totals);
+static int print_verdict(const struct call *call, struct totals totals);
 
 int history_judge(const struct call *call, const char *path)
 {
     struct history record = {0};
     history_read(call, path, &record);
-    int code = conclude(call, judge_objects(&record));
+    int code = print_verdict(call, judge_objects(&record));
     free(record.operations);
     return code;
 }
@@ -130,8 +130,10 @@ static const struct raft_history_model *find_model(const struct history_part *pa
     return is_queue ? &raft_history_queue : &raft_history_register;
 }
 
-/* is_whole: also with each failed cas that hides the present value. */
-static void check_part(struct history_part *part, bool is_whole, struct raft_history_report *report)
+/* Checks one object. Without with_hiding_cas, it leaves out each failed cas whose answer does not
+ * show the present value. */
+static void check_part(struct history_part *part, bool with_hiding_cas,
+                       struct raft_history_report *report)
 {
     const struct raft_history_model *model = find_model(part);
     struct raft_history *history = raft_history_create(model);
@@ -141,7 +143,8 @@ static void check_part(struct history_part *part, bool is_whole, struct raft_his
     }
     for (uint32_t i = 0; i < part->count; i++) {
         struct raft_history_operation facts = part->operations[i]->facts;
-        if (!is_whole && raft_history_hides_value(&facts)) { /* The others keep their numbers. */
+        if (!with_hiding_cas && raft_history_hides_value(&facts)) {
+            /* A read without an answer proves nothing, but the others keep their indexes. */
             facts.action = RAFT_HISTORY_GET;
             facts.done = RAFT_HISTORY_NEVER;
         }
@@ -151,15 +154,15 @@ static void check_part(struct history_part *part, bool is_whole, struct raft_his
     raft_history_destroy(&history);
 }
 
-/* Could a value that a failed cas hides be from a client that is not recorded? If not, the report
- * has a conflict without such a cas. */
+/* Returns true if the conflict may be due to a foreign value that a failed cas does not show. If
+ * not, the report has a conflict without such a cas. */
 static bool may_hide_foreign(struct history_part *part, struct raft_history_report *report)
 {
-    bool has_one = false;
+    bool has_hiding_cas = false;
     for (uint32_t i = 0; i < part->count; i++) {
-        has_one |= raft_history_hides_value(&part->operations[i]->facts);
+        has_hiding_cas |= raft_history_hides_value(&part->operations[i]->facts);
     }
-    if (has_one) {
+    if (has_hiding_cas) {
         check_part(part, false, report);
     }
     return report->verdict != RAFT_HISTORY_ILLEGAL;
@@ -193,7 +196,7 @@ static int compare_objects(const void *a, const void *b)
     return x->facts.call < y->facts.call ? -1 : x->facts.call > y->facts.call;
 }
 
-static void print_limit(const struct call *call, const struct totals *totals)
+static void print_caveat(const struct call *call, const struct totals *totals)
 {
     bool is_illegal = totals->objects[RAFT_HISTORY_ILLEGAL] > 0;
     (void)fflush(stdout); /* The result comes first. The end of the program reports an error. */
@@ -207,7 +210,7 @@ static void print_limit(const struct call *call, const struct totals *totals)
 }
 
 /* Prints the result and frees the conflict. */
-static int conclude(const struct call *call, struct totals totals)
+static int print_verdict(const struct call *call, struct totals totals)
 {
     uint32_t illegal = totals.objects[RAFT_HISTORY_ILLEGAL];
     uint32_t undecided = totals.objects[RAFT_HISTORY_UNDECIDED];
@@ -250,7 +253,7 @@ static int conclude(const struct call *call, struct totals totals)
             raft_text_append_more(more, sizeof more, "  ", totals.unlisted);
             puts(more);
         }
-        print_limit(call, &totals);
+        print_caveat(call, &totals);
         raft_json_free(&totals.conflict);
     }
     return illegal > 0 ? EXIT_VIOLATED : undecided > 0 ? EXIT_INCONCLUSIVE : EXIT_DONE;

@@ -10,8 +10,8 @@
 #include "base/hash.h"
 #include "base/text.h"
 
-/* Returns a number that stands for the bytes of a field; 0 if there is no such field. */
-static uint64_t read_bytes(const struct raft_json *json, const char *field)
+/* Returns a hash of the bytes of a field; 0 if there is no such field. */
+static uint64_t hash_field(const struct raft_json *json, const char *field)
 {
     char name[32];
     snprintf(name, sizeof name, "%s_base64", field);
@@ -31,9 +31,9 @@ static uint64_t hash_text(const char *text)
     return raft_hash_bytes(RAFT_HASH_SEED, text, strlen(text));
 }
 
-/* Adds " green" to the text of an operation. */
-static void describe(struct history_operation *operation, const struct raft_json *json,
-                     const char *field)
+/* Adds the value of a field, if it has one, to the text of an operation. */
+static void append_field(struct history_operation *operation, const struct raft_json *json,
+                         const char *field)
 {
     char name[32];
     (void)snprintf(name, sizeof name, "%s_base64", field);
@@ -76,12 +76,12 @@ static bool read_number(struct history_operation *operation, const struct raft_j
 }
 
 /* Returns NULL or what is wrong. */
-static const char *take_call(struct history *record, const struct raft_json *json, const char *name)
+static const char *read_call(struct history *record, const struct raft_json *json, const char *name)
 {
     const char *verb = raft_json_string(json, "verb", "");
     struct history_operation operation = {.name = hash_text(name)};
     struct raft_history_operation *facts = &operation.facts;
-    uint64_t key = read_bytes(json, "key");
+    uint64_t key = hash_field(json, "key");
     if (!find_action(verb, &facts->action)) {
         return "verb must be put, get, del, cas, push, pop, query, credit or debit";
     }
@@ -91,17 +91,17 @@ static const char *take_call(struct history *record, const struct raft_json *jso
     facts->call = record->line;
     facts->done = RAFT_HISTORY_NEVER;
     facts->object = raft_hash_u64(hash_text(raft_json_string(json, "cluster", "")), key);
-    facts->argument = read_bytes(json, "value");
-    facts->expected = read_bytes(json, "expected");
+    facts->argument = hash_field(json, "value");
+    facts->expected = hash_field(json, "expected");
     bool needs_value = facts->action == RAFT_HISTORY_PUT || facts->action == RAFT_HISTORY_CAS ||
                        facts->action == RAFT_HISTORY_PUSH;
     if (needs_value && facts->argument == 0) {
         return "this verb needs a value";
     }
     append(operation.text, sizeof operation.text, "%s", verb);
-    describe(&operation, json, "key");
-    describe(&operation, json, "expected");
-    describe(&operation, json, "value");
+    append_field(&operation, json, "key");
+    append_field(&operation, json, "expected");
+    append_field(&operation, json, "value");
     if (history_is_of_bank(facts->action) && facts->action != RAFT_HISTORY_QUERY &&
         !read_number(&operation, json, "amount", &facts->argument)) {
         return "this verb needs an amount, a whole number";
@@ -117,7 +117,7 @@ static bool has_result(enum raft_history_action action)
     return action == RAFT_HISTORY_GET || action == RAFT_HISTORY_POP || action == RAFT_HISTORY_CAS;
 }
 
-static const char *take_answer(struct history *record, const struct raft_json *json,
+static const char *read_answer(struct history *record, const struct raft_json *json,
                                const char *name)
 {
     const char *status = raft_json_string(json, "status", "");
@@ -132,14 +132,14 @@ static const char *take_answer(struct history *record, const struct raft_json *j
     struct raft_history_operation *facts = &operation->facts;
     operation->answered = record->line;
     append(operation->text, sizeof operation->text, " -> %s", status);
-    describe(operation, json, "value");
+    append_field(operation, json, "value");
     if (strcmp(status, "unknown") == 0) {
         return NULL;
     }
     operation->is_dropped = strcmp(status, "failed") == 0;
     bool is_banking = history_is_of_bank(facts->action) && !operation->is_dropped;
     facts->done = record->line;
-    facts->result = has_result(facts->action) ? read_bytes(json, "value") : 0;
+    facts->result = has_result(facts->action) ? hash_field(json, "value") : 0;
     facts->order = (uint64_t)raft_json_integer(json, "index", 0);
     facts->reads = facts->action == RAFT_HISTORY_GET || facts->action == RAFT_HISTORY_QUERY;
     facts->status = strcmp(status, "not_found") == 0  ? RAFT_HISTORY_ABSENT
@@ -155,7 +155,7 @@ static const char *take_answer(struct history *record, const struct raft_json *j
 }
 
 /* Returns NULL or what is wrong. */
-static const char *take_line(struct history *record, const char *text, size_t bytes, char *message,
+static const char *read_line(struct history *record, const char *text, size_t bytes, char *message,
                              size_t message_bytes)
 {
     struct raft_json *json = NULL;
@@ -170,8 +170,8 @@ static const char *take_line(struct history *record, const char *text, size_t by
     }
     const char *call = raft_json_string(json, "call", NULL);
     const char *answer = raft_json_string(json, "answer", NULL);
-    const char *wrong = call != NULL     ? take_call(record, json, call)
-                        : answer != NULL ? take_answer(record, json, answer)
+    const char *wrong = call != NULL     ? read_call(record, json, call)
+                        : answer != NULL ? read_answer(record, json, answer)
                                          : "neither \"call\" nor \"answer\" is a text here";
     raft_json_free(&json);
     return wrong;
@@ -187,7 +187,7 @@ void history_read(const struct call *call, const char *path, struct history *rec
         fatal(call, exit_of_errno(errno), "cannot read %s: %s", path, strerror(errno));
     }
     for (ssize_t bytes; (bytes = getline(&text, &capacity, file)) >= 0;) {
-        const char *wrong = take_line(record, text, (size_t)bytes, message, sizeof message);
+        const char *wrong = read_line(record, text, (size_t)bytes, message, sizeof message);
         if (wrong != NULL) {
             fatal(call, EXIT_USAGE, "%s, line %" PRIu64 ": %s", path, record->line, wrong);
         }

@@ -10,17 +10,17 @@
 
 enum { LINE_TEXT = 160 };
 
-/* A line of the file, as far as messages need it. */
+/* A call and its answer. */
 struct history_operation {
-    uint64_t name; /* hash of the call's name */
-    uint64_t answered;
+    uint64_t name;        /* hash of the call's name */
+    uint64_t answered;    /* line of the answer; 0 = none yet */
     char text[LINE_TEXT]; /* "put colour green -> ok" */
     bool is_dropped;      /* certainly not executed */
     struct raft_history_operation facts;
 };
 
 struct history {
-    uint64_t line; /* the number of the last one */
+    uint64_t line; /* the number of the last line that was read */
     uint32_t count;
     size_t capacity;
     struct history_operation *operations;

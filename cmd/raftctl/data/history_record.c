@@ -12,7 +12,7 @@
 #include "data/history.h"
 #include "spec/recipe.h"
 
-/* The reader of the file takes no NUL byte in a text. */
+/* Uses only base64 for bytes with a NUL: the reader of the file accepts no NUL in a text. */
 static void add_bytes(struct raft_json *json, const char *key, struct raft_span bytes)
 {
     if (bytes.bytes > 0 && memchr(bytes.data, 0, bytes.bytes) != NULL) {
@@ -27,7 +27,7 @@ static const char *bank_verb(enum raft_bank_op op)
     return op == RAFT_BANK_QUERY ? "query" : op == RAFT_BANK_CREDIT ? "credit" : "debit";
 }
 
-/* Adds the fields of a command; returns false if no model judges it. */
+/* Adds the fields of a command; returns false if such commands cannot be checked. */
 static bool add_command(struct raft_json *json, struct raft_span command)
 {
     static const char *const verbs[] = {
@@ -84,11 +84,12 @@ static bool may_be_stale(const struct call *call, const struct asking *asking)
     static struct raft_spec spec;
     static struct raft_recipe recipe;
     char why[256];
-    return asking->kind == ASKING_STALE_READ ||
-           (asking->kind != ASKING_CHANGE && call_spec(call, &spec) == EXIT_DONE &&
-            spec.recipe[0] != 0 &&
-            raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why) == RAFT_OK &&
-            !recipe.is_linearizable && !recipe.has_rest);
+    if (asking->kind != ASKING_READ) {
+        return asking->kind == ASKING_STALE_READ;
+    }
+    bool has_recipe = call_spec(call, &spec) == EXIT_DONE && spec.recipe[0] != 0 &&
+                      raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why) == RAFT_OK;
+    return has_recipe && !recipe.is_linearizable && !recipe.has_rest;
 }
 
 void history_begin(const struct call *call, const struct asking *asking, struct raft_span command,
@@ -128,6 +129,7 @@ static void add_bank_result(struct raft_json *json, struct raft_span result)
 /* Adds what an applied command returned. */
 static void add_result(struct raft_json *json, struct raft_span command, struct raft_span result)
 {
+    /* Indexed by the status of the app, which is the first byte of the result. */
     static const char *const kv_words[] = {"ok", "not_found", "mismatch", "failed"};
     static const char *const queue_words[] = {"ok", "failed", "failed", "not_found", "failed"};
     struct raft_kv_command kv;

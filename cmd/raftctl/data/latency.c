@@ -2,7 +2,8 @@
 /* Counts latencies in a histogram and computes percentiles. */
 #include "data/latency.h"
 
-/* A value below 2^(LATENCY_BITS + 1) has its own bucket; larger ones share theirs. */
+/* A value below 2^(LATENCY_BITS + 1) has its own bucket. A larger value is shifted right until it
+ * is below that limit; each shift moves it 2^LATENCY_BITS buckets further. */
 static uint32_t find_bucket(uint64_t us)
 {
     uint32_t shift = 0;
