@@ -42,7 +42,7 @@ void check_print(const struct call *call, const struct raft_view_checks *checks)
                                           [RAFT_LIVE_BROKEN] = RED};
     struct table table;
     table_begin(&table, (const char *const[]){"CHECK", "STATE", "COMPARED", "MEANING", NULL});
-    table.right = 1 << 2;
+    table.right = 1 << 2; /* COMPARED */
     for (uint32_t i = 0; i < RAFT_LIVE_COUNT; i++) {
         struct raft_live_result result;
         enum raft_live_check check = (enum raft_live_check)i;
@@ -57,7 +57,7 @@ void check_print(const struct call *call, const struct raft_view_checks *checks)
     table_print(&table, stdout, call->colour);
 }
 
-/* The text may have several lines. */
+/* Prints the label and the text. Further lines of the text are indented. */
 static void print_part(const char *label, const char *text)
 {
     while (text != NULL && *text != 0) {

@@ -15,7 +15,7 @@ uint32_t check_count_failed(const struct raft_view_checks *checks);
 /* Prints a table. */
 void check_print(const struct call *call, const struct raft_view_checks *checks);
 
-/* Prints the verdicts whole: what happened, the rule, the messages and the usual causes. */
+/* Prints each failed check in full: what happened, the rule, the messages and the usual causes. */
 void check_print_broken(const struct raft_view_checks *checks);
 
 /* Prints a line for each check that could not be made. */

@@ -8,7 +8,7 @@
 #include "status/check_results.h"
 #include "status/status_json.h"
 
-/* Between two looks at a busy cluster: long enough to cost less than 1 % of a core. */
+/* POLL_MS is between two reads of the cluster: long enough to cost less than 1 % of a core. */
 enum { POLL_MS = 50, FREEZE_MS = 10000 };
 
 static int run_check(struct call *call);
@@ -42,23 +42,23 @@ const struct command command_check = {
     .run = run_check,
 };
 
-/* Looks until a check fails, the time is over, the cluster stops or the output is closed. */
+/* Checks until a check fails, the time is over, the cluster stops or the output is closed. */
 static void follow(struct call *call, struct raft_view_checks *checks)
 {
     uint64_t for_ms = options_number(&call->options, "for", 0);
     uint64_t end = raft_clock_ms() + for_ms;
     struct pollfd reader = output_reader();
-    int left = 0;
+    int ready = 0; /* not 0: the output is closed, or poll() failed */
     do {
         raft_view_checks_read(checks, call->shm);
         call_refresh(call);
-        left = poll(&reader, 1, POLL_MS);
-    } while (left == 0 && check_worst(checks) != RAFT_LIVE_BROKEN && view_runs(call->view) &&
+        ready = poll(&reader, 1, POLL_MS);
+    } while (ready == 0 && check_worst(checks) != RAFT_LIVE_BROKEN && view_runs(call->view) &&
              (for_ms == 0 || raft_clock_ms() < end));
 }
 
-/* A node that is down shows nothing new, whatever the checks say. */
-static void tell_down(const struct call *call, struct raft_json *list)
+/* Names the nodes that are down: only their past was checked. list NULL = print them instead. */
+static void report_down_nodes(const struct call *call, struct raft_json *list)
 {
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
@@ -83,7 +83,7 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
         struct raft_json *json = new_object("raftctl.check/1", call->view->name);
         raft_json_add_bool(json, "ok", worst == RAFT_LIVE_OK);
         raft_json_add(json, "checks", status_json_checks(checks));
-        tell_down(call, raft_json_add_array(json, "down"));
+        report_down_nodes(call, raft_json_add_array(json, "down"));
         print_object(json);
     } else {
         check_print(call, checks);
@@ -92,7 +92,7 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
             check_print_broken(checks);
         }
         (void)fflush(stdout); /* The table comes first. The end of the program reports an error. */
-        tell_down(call, NULL);
+        report_down_nodes(call, NULL);
     }
     if (worst != RAFT_LIVE_BROKEN) {
         return worst == RAFT_LIVE_OK ? EXIT_DONE : EXIT_INCONCLUSIVE;

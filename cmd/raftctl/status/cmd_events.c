@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* events: prints the events in the cluster's status table, and with -f waits for more. */
 #include <string.h>
 
 #include "base/text.h"
@@ -38,7 +39,9 @@ static uint64_t read_types(const struct call *call)
         uint64_t bit = 0;
         for (uint32_t i = 0; i < RAFT_SHM_EVENT_COUNT; i++) {
             const char *name = raft_shm_event_type_name(i);
-            bit |= (uint64_t)(strlen(name) == bytes && strncmp(types, name, bytes) == 0) << i;
+            if (strlen(name) == bytes && strncmp(types, name, bytes) == 0) {
+                bit |= UINT64_C(1) << i;
+            }
             append(names, sizeof names, "%s%s", i == 0 ? "" : ", ", name);
         }
         if (bit == 0) {

@@ -67,7 +67,7 @@ struct json_level {
 enum { LEVELS_MAX = 8, NAME_BYTES = 128 };
 
 /* Returns the next member, or NULL at the end. Appends its name to the parent's: peers.n2.match. */
-static const struct raft_json *take_member(struct json_level *level, char name[NAME_BYTES])
+static const struct raft_json *next_member(struct json_level *level, char name[NAME_BYTES])
 {
     size_t i = level->next++;
     const char *key = raft_json_key(level->value, i);
@@ -86,15 +86,16 @@ static const struct raft_json *take_member(struct json_level *level, char name[N
 static void add_line(struct table *table, const char *name, const struct raft_json *value)
 {
     enum raft_json_kind kind = raft_json_kind(value);
-    bool nothing = kind == RAFT_JSON_NULL || kind == RAFT_JSON_OBJECT || kind == RAFT_JSON_ARRAY;
     char *text = raft_json_text(value);
     size_t bytes = strlen(text);
-    bool quoted = kind == RAFT_JSON_STRING && bytes >= 2;
     table_add(table, PLAIN, "%s", name);
-    table_add(table, PLAIN, "%.*s", nothing ? 1 : (int)(bytes - (quoted ? 2 : 0)),
-              nothing  ? "-"
-              : quoted ? text + 1
-                       : text);
+    if (kind == RAFT_JSON_NULL || kind == RAFT_JSON_OBJECT || kind == RAFT_JSON_ARRAY) {
+        table_add(table, PLAIN, "-");
+    } else if (kind == RAFT_JSON_STRING && bytes >= 2) {
+        table_add(table, PLAIN, "%.*s", (int)bytes - 2, text + 1); /* without the quotes */
+    } else {
+        table_add(table, PLAIN, "%s", text);
+    }
     free(text);
 }
 
@@ -106,11 +107,11 @@ static void print_lines(const struct raft_json *json, bool colour)
     char name[NAME_BYTES] = "";
     table_init(&table, 2);
     for (uint32_t depth = 1; depth > 0;) {
-        const struct raft_json *member = take_member(&levels[depth - 1], name);
-        bool deeper = raft_json_key(member, 0) != NULL || raft_json_count(member) > 0;
+        const struct raft_json *member = next_member(&levels[depth - 1], name);
+        bool has_members = raft_json_key(member, 0) != NULL || raft_json_count(member) > 0;
         if (member == NULL) {
             depth--;
-        } else if (deeper && depth < LEVELS_MAX) {
+        } else if (has_members && depth < LEVELS_MAX) {
             levels[depth++] = (struct json_level){.value = member, .name_bytes = strlen(name)};
         } else if (strcmp(name, "schema") != 0) {
             add_line(&table, name, member);

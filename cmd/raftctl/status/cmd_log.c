@@ -66,7 +66,7 @@ static bool parse_range(const char *text, struct log_range *range)
            range->last != 0;
 }
 
-/* A command as it can be typed again. */
+/* Returns the entry's command as a user would type it, or else its payload. */
 static const char *show_payload(const struct raft_json *entry)
 {
     return raft_json_string(entry, "command", raft_json_string(entry, "payload", ""));
@@ -88,7 +88,7 @@ static void print_table(const struct call *call, const struct raft_json *entries
     table_print(&table, stdout, call->colour);
 }
 
-/* Only the node knows where an index that counts from the end is, so both must have one sign. */
+/* Returns whether first is after last. With different signs only the node could tell. */
 static bool is_backward(const struct log_range *range)
 {
     return (range->first < 0) == (range->last < 0) && range->first > range->last;
@@ -140,17 +140,21 @@ static int show(struct call *call, raft_id id, const struct log_range *range)
     return EXIT_DONE;
 }
 
-/* Returns the first or the last index of a list; 0 if it is empty. */
-static int64_t edge_of(const struct raft_json *entries, bool last)
+/* These two return 0 for an empty list. */
+static int64_t first_index(const struct raft_json *entries)
 {
-    return raft_json_integer(raft_json_at(entries, last ? raft_json_count(entries) - 1 : 0),
-                             "index", 0);
+    return raft_json_integer(raft_json_at(entries, 0), "index", 0);
+}
+
+static int64_t last_index(const struct raft_json *entries)
+{
+    return raft_json_integer(raft_json_at(entries, raft_json_count(entries) - 1), "index", 0);
 }
 
 /* Returns NULL if the list does not have this index. */
 static const struct raft_json *entry_at(const struct raft_json *entries, int64_t index)
 {
-    int64_t place = index - edge_of(entries, false);
+    int64_t place = index - first_index(entries);
     return place >= 0 ? raft_json_at(entries, (size_t)place) : NULL;
 }
 
@@ -171,17 +175,17 @@ static void print_side(const char *name, const struct raft_json *entry, int64_t 
     }
 }
 
-/* Returns 0 if one log is the beginning of the other, 1 if they differ. */
+/* Compares the indexes that both logs have, and prints the result. EXIT_FALSE: an entry differs. */
 static int compare(const struct call *call, const raft_id ids[2], struct raft_json *logs[2])
 {
     char names[2][16];
     int64_t lasts[2];
     for (int i = 0; i < 2; i++) {
         snprintf(names[i], sizeof names[i], "n%u", ids[i]);
-        lasts[i] = edge_of(logs[i], true);
+        lasts[i] = last_index(logs[i]);
     }
-    int64_t first_a = edge_of(logs[0], false);
-    int64_t first_b = edge_of(logs[1], false);
+    int64_t first_a = first_index(logs[0]);
+    int64_t first_b = first_index(logs[1]);
     int64_t common = lasts[0] < lasts[1] ? lasts[0] : lasts[1];
     int64_t index = first_a > first_b ? first_a : first_b;
     while (index <= common && index > 0 &&
@@ -211,7 +215,7 @@ static int compare(const struct call *call, const raft_id ids[2], struct raft_js
     return has_conflict ? EXIT_FALSE : EXIT_DONE;
 }
 
-/* Without a table all nodes are down, and only names like n1 mean something. */
+/* Without a status table all nodes are down, and only names like n1 mean something. */
 static raft_id find_node(const struct call *call, const char *text)
 {
     struct raft_spec spec;

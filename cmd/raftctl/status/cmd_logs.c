@@ -157,16 +157,16 @@ static bool is_replaced(const struct log_file *source)
            !is_same_file(&mine, &newest);
 }
 
-/* Opens the file after the open one: the former one, then the newest. */
+/* Opens the next file to read. The rotated (older) file comes first, then the newest one. */
 static bool open_next(struct log_file *source)
 {
-    char former[PATH_MAX + sizeof RAFT_PROCESS_LOG_FORMER];
+    char rotated[PATH_MAX + sizeof RAFT_PROCESS_LOG_FORMER];
     struct stat mine = {0};
     struct stat other;
-    snprintf(former, sizeof former, "%s" RAFT_PROCESS_LOG_FORMER, source->path);
+    snprintf(rotated, sizeof rotated, "%s" RAFT_PROCESS_LOG_FORMER, source->path);
     bool is_open = source->file != NULL && fstat(fileno(source->file), &mine) == 0;
-    bool is_newest_next = stat(former, &other) != 0 || (is_open && is_same_file(&mine, &other));
-    FILE *next = fopen(is_newest_next ? source->path : former, "re");
+    bool is_newest_next = stat(rotated, &other) != 0 || (is_open && is_same_file(&mine, &other));
+    FILE *next = fopen(is_newest_next ? source->path : rotated, "re");
     if (next == NULL) {
         return false;
     }
@@ -206,7 +206,7 @@ static void read_lines(const struct call *call, struct log_file *source, uint64_
     }
     read_file(call, source, first);
     while (is_replaced(source)) {
-        read_file(call, source, first); /* what was written before the new file */
+        read_file(call, source, first); /* lines that were added just before the rotation */
         if (!open_next(source)) {
             break;
         }
@@ -243,7 +243,7 @@ static bool wait_for_change(int fd)
 
 /* Watches the cluster's folder for new and longer files, and its parent for the removal of the
  * folder: inotify does not report that while the log files are open here. */
-static int open_notices(const char *data)
+static int open_inotify(const char *data)
 {
     char parent[PATH_MAX];
     snprintf(parent, sizeof parent, "%s/..", data);
@@ -261,7 +261,7 @@ static int follow(const struct call *call, struct sources *sources)
     const char *data = call->paths.data;
     struct stat first;
     struct stat now;
-    int fd = stat(data, &first) == 0 ? open_notices(data) : -1;
+    int fd = stat(data, &first) == 0 ? open_inotify(data) : -1;
     if (fd < 0) {
         return complain(call, exit_of_errno(errno), "cannot follow %s: %s", data, strerror(errno));
     }

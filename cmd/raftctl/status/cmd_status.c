@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* status: shows the nodes as a table (status_table.h), as JSON (status_json.h) or as single fields;
+ * with -w again after each event. */
 #include <string.h>
 
 #include "command.h"
@@ -74,7 +76,7 @@ static void choose_format(const struct call *call, struct status_request *reques
     }
 }
 
-/* Bare values, one line a node, for scripts. */
+/* Prints only the values of these fields, one line for each node, for scripts. */
 static void print_fields(const struct call *call, const char *fields,
                          const struct raft_target *only)
 {
@@ -108,7 +110,7 @@ static bool read_checks(const struct call *call, struct status_request *request)
     return true;
 }
 
-/* For a user's program it adds a line for each check that has failed. */
+/* Prints the table. For a user's program it adds a line for each check that has failed. */
 static void print_status(const struct call *call, struct status_request *request,
                          const struct raft_target *only)
 {
@@ -190,7 +192,7 @@ static int watch(struct call *call, struct status_request *request)
 }
 
 /* Explains what cannot be shown of a cluster that another version started, and what to do. */
-static void explain_probed(const struct call *call)
+static void explain_unreadable_table(const struct call *call)
 {
     const char *name = call->paths.name;
     if (options_given(&call->options, "watch")) {
@@ -212,7 +214,7 @@ static int run_status(struct call *call)
         return call_stopped(call);
     }
     if (call->view->is_probed) {
-        explain_probed(call);
+        explain_unreadable_table(call);
     }
     int code =
         options_given(&call->options, "watch") ? watch(call, &request) : show(call, &request);

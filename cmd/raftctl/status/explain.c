@@ -34,20 +34,20 @@ raft_id explain_cause(const struct call *call)
     if (reason.more[0] != 0) {
         fprintf(stderr, "  %s\n", reason.more);
     }
-    const char *told = "";
+    const char *explained = "";
     for (uint32_t i = 0; i < call->view->nodes_count && reason.kind == RAFT_REASON_STARTING; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
-        if (node->cause.kind != RAFT_SHM_CAUSE_NONE && strcmp(node->cause.text, told) != 0) {
-            told = node->cause.text;
-            fprintf(stderr, "  n%u: %s\n", node->id, told);
+        if (node->cause.kind != RAFT_SHM_CAUSE_NONE && strcmp(node->cause.text, explained) != 0) {
+            explained = node->cause.text;
+            fprintf(stderr, "  n%u: %s\n", node->id, explained);
         }
     }
     return reason.kind == RAFT_REASON_DOWN ? reason.node : 0;
 }
 
-/* Tells why a node is down, unless the same was told of the node `told`, which may be NULL. */
+/* Prints why a node is down, unless the node `explained` (may be NULL) has the same failure. */
 static void explain_down(const struct call *call, const struct raft_view_node *node,
-                         const struct raft_view_node *told)
+                         const struct raft_view_node *explained)
 {
     const char *failure = node->service.failure;
     if (raft_view_is_voter(node) && node->service.exit_code == RAFT_SHM_EXIT_CORRUPT &&
@@ -57,7 +57,8 @@ static void explain_down(const struct call *call, const struct raft_view_node *n
             "n%u cannot use its data, and must not vote without it. A new node gets the data from "
             "the leader and takes its place: raftctl member replace n%u",
             node->id, node->id);
-    } else if (failure[0] != 0 && (told == NULL || strcmp(told->service.failure, failure) != 0)) {
+    } else if (failure[0] != 0 &&
+               (explained == NULL || strcmp(explained->service.failure, failure) != 0)) {
         say(call, "n%u: %s", node->id, failure);
     }
 }
@@ -67,23 +68,23 @@ void explain_status(const struct call *call, const struct raft_target *only)
     struct raft_reason reason;
     (void)fflush(stdout); /* The table comes first. The end of the program reports an error. */
     if (explain_find(call, &reason) &&
-        reason.kind != RAFT_REASON_FROZEN) { /* The first line tells that. */
+        reason.kind != RAFT_REASON_FROZEN) { /* The headline of `status` shows that. */
         say(call, "%s", reason.text);
         if (reason.more[0] != 0) {
             say(call, "  %s", reason.more);
         }
     }
-    const struct raft_view_node *told = raft_view_find(call->view, reason.node);
+    const struct raft_view_node *explained = raft_view_find(call->view, reason.node);
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
         if (!status_is_wanted(only, node->id)) {
             continue;
         }
         if (raft_view_is_down(node)) {
-            explain_down(call, node, told);
+            explain_down(call, node, explained);
         } else if (node->cause.kind != RAFT_SHM_CAUSE_NONE &&
-                   (told == NULL || reason.kind == RAFT_REASON_DOWN ||
-                    strcmp(told->cause.text, node->cause.text) != 0)) {
+                   (explained == NULL || reason.kind == RAFT_REASON_DOWN ||
+                    strcmp(explained->cause.text, node->cause.text) != 0)) {
             say(call, "n%u: %s", node->id, node->cause.text);
         }
     }

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Tells on stderr why there is no leader, why writes wait, or which node has trouble: the sentences
- * of recorder/reasons.h, after the message of a command that failed, and below the table of
- * `status`.
+ * Prints on stderr why there is no leader, why writes wait, or which node has trouble. The
+ * sentences come from recorder/reasons.h. They follow the error of a command, or `status`.
  */
 #ifndef RAFTCTL_EXPLAIN_H
 #define RAFTCTL_EXPLAIN_H
@@ -17,8 +16,7 @@ bool explain_find(const struct call *call, struct raft_reason *reason);
  * node whose failure it has printed, or 0. */
 raft_id explain_cause(const struct call *call);
 
-/* Prints the reason, and every other node of `only` that has trouble or did not start (NULL = all).
- */
+/* Prints the reason, then each other node of `only` (NULL = all) that has trouble. */
 void explain_status(const struct call *call, const struct raft_target *only);
 
 #endif

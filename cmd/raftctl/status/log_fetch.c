@@ -17,7 +17,7 @@ struct raft_json *log_fetch(struct call *call, raft_id id, const struct log_rang
 }
 
 /* Adds an entry in the form of --json. */
-static void take_entry(struct raft_json *entries, raft_id id, const struct raft_json *from)
+static void add_entry(struct raft_json *entries, raft_id id, const struct raft_json *from)
 {
     struct raft_json *entry = raft_json_add_object(entries, NULL);
     raft_json_add_string(entry, "schema", "raftctl.log/1");
@@ -45,7 +45,7 @@ static struct raft_json *fetch_from(struct call *call, raft_id id, const struct 
         const struct raft_json *part = raft_json_get(answer, "entries");
         size_t count = raft_json_count(part);
         for (size_t i = 0; i < count; i++) {
-            take_entry(all, id, raft_json_at(part, i));
+            add_entry(all, id, raft_json_at(part, i));
         }
         int64_t end = raft_json_integer(answer, "last", 0);
         int64_t reached =
@@ -79,7 +79,7 @@ static struct raft_json *dump_directory(const struct call *call, raft_id id,
     must(run_raftnode(call, argv, what, &lines));
     struct raft_json *entries = raft_json_array();
     for (size_t i = 0; i < raft_json_count(lines); i++) {
-        take_entry(entries, id, raft_json_at(lines, i));
+        add_entry(entries, id, raft_json_at(lines, i));
     }
     raft_json_free(&lines);
     return entries;

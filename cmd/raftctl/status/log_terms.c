@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The logs of all nodes side by side, as the Raft paper draws them: one line a node with the terms
- * of its last entries.
+ * The logs of all nodes side by side, as the Raft paper draws them: one line per node, with the
+ * terms of its last entries.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 #include "print.h"
 #include "status/log_fetch.h"
 
-enum { ENTRIES = 20, TEXT_BYTES = ENTRIES * 21 + 1 };
+enum { ENTRIES = 20, TEXT_BYTES = ENTRIES * 21 + 1 }; /* 20 digits and a blank for each */
 
 /* The last entries of each node. */
 struct logs {
@@ -20,7 +20,8 @@ struct logs {
     int width;                                 /* of a term */
 };
 
-/* A paused node has no answer, and its files are in use. Files of other formats are not read. */
+/* A node that is up answers itself. The files of a node that is down are read if it is one of
+ * raftctl's own. A paused node cannot answer, and its files are in use. */
 static bool can_answer(const struct call *call, raft_id id)
 {
     const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
@@ -50,7 +51,7 @@ static void fetch(struct call *call, struct logs *logs)
     logs->width = snprintf(NULL, 0, "%" PRId64, highest);
 }
 
-/* "1 1 2", with a place for each index. A dash is an entry that a snapshot has replaced. */
+/* Writes the terms of node i: "1 1 2". A dash is an entry that a snapshot has replaced. */
 static void write_terms(const struct logs *logs, uint32_t i, char text[TEXT_BYTES])
 {
     size_t count = raft_json_count(logs->entries[i]);
@@ -89,7 +90,7 @@ static void print_table(const struct call *call, const struct logs *logs)
 {
     struct table table;
     table_init(&table, 3);
-    table.right = 2;
+    table.right = 1 << 1; /* COMMIT */
     table_add(&table, BOLD, "ID");
     table_add(&table, BOLD, "COMMIT");
     table_add(&table, BOLD, "TERMS FROM INDEX %" PRId64, logs->first);

@@ -9,7 +9,8 @@
 
 enum { FRESH_MS = 3000 };
 
-/* Returns the node's note when all its readings are newer than `began`, or after FRESH_MS. */
+/* Returns the node's probe results, a JSON note in the status table. Waits up to FRESH_MS until all
+ * of them are newer than `began`. */
 static struct raft_json *await_note(struct call *call, const struct raft_view_node *node,
                                     uint64_t began)
 {
@@ -69,7 +70,7 @@ struct raft_json *probes_fetch(struct call *call, const struct raft_spec *spec,
     return list;
 }
 
-static void print_quoted(const char *before, const char *text)
+static void print_escaped(const char *before, const char *text)
 {
     char escaped[4096];
     raft_text_escape((struct raft_span){text, strlen(text)}, escaped, sizeof escaped);
@@ -82,24 +83,24 @@ void probes_print(const struct call *call, struct raft_json *list)
         const struct raft_json *probe = raft_json_at(list, i);
         const struct raft_json *read = raft_json_get(probe, "read");
         const char *failure = raft_json_string(probe, "failure", NULL);
-        bool is_whole = true;
+        bool has_all_values = true;
         printf("%s, probe of line %lld:", raft_json_string(probe, "node", ""),
                (long long)raft_json_integer(probe, "line", 0));
         for (size_t k = 0; failure == NULL && raft_json_key(read, k) != NULL; k++) {
             const char *value = raft_json_string(read, raft_json_key(read, k), NULL);
             printf("%s %s", k > 0 ? "," : "", raft_json_key(read, k));
-            print_quoted(value != NULL ? "=" : " ", value != NULL ? value : "not found");
-            is_whole &= value != NULL;
+            print_escaped(value != NULL ? "=" : " ", value != NULL ? value : "not found");
+            has_all_values &= value != NULL;
         }
         if (failure != NULL) {
-            print_quoted(" it fails: ", failure);
+            print_escaped(" it fails: ", failure);
         }
         if (raft_json_integer(probe, "http_status", 0) >= 300) {
             printf(" (HTTP %lld)", (long long)raft_json_integer(probe, "http_status", 0));
         }
         const char *answer = raft_json_string(probe, "answer", "");
-        if (answer[0] != 0 && (!is_whole || call->verbose)) {
-            print_quoted("\n  in: ", answer);
+        if (answer[0] != 0 && (!has_all_values || call->verbose)) {
+            print_escaped("\n  in: ", answer);
         }
         printf("\n");
     }

@@ -10,13 +10,13 @@
 #include "status/status_table.h"
 #include "view/fields.h"
 
-enum { PPM = 1000000 }; /* the rate of real time */
+enum { REAL_RATE_PPM = 1000000 }; /* view->rate if the cluster's clock runs at normal speed */
 
 void status_json_add_link(struct raft_json *to, const struct raft_link *shape)
 {
     static const struct {
         const char *key;
-        double one;
+        double unit; /* the stored value of one percent or millisecond */
     } qualities[RAFT_LINK_QUALITY_COUNT] = {
         [RAFT_LINK_LOSS] = {"loss_percent", RAFT_LINK_SHARE_MAX / 100.0},
         [RAFT_LINK_DUP] = {"dup_percent", RAFT_LINK_SHARE_MAX / 100.0},
@@ -27,7 +27,7 @@ void status_json_add_link(struct raft_json *to, const struct raft_link *shape)
     };
     for (uint32_t i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
         if (shape->quality[i] != 0) {
-            raft_json_add_number(to, qualities[i].key, shape->quality[i] / qualities[i].one);
+            raft_json_add_number(to, qualities[i].key, shape->quality[i] / qualities[i].unit);
         }
     }
 }
@@ -84,7 +84,7 @@ struct raft_json *status_json_links(const struct raft_view *view)
     return links;
 }
 
-/* The members that have one of these flags, and none of those. */
+/* Lists the members that have one of `flags`, and none of `without`. */
 static struct raft_json *list_members(const struct raft_config *config, uint32_t flags,
                                       uint32_t without)
 {
@@ -116,20 +116,20 @@ struct raft_json *status_json_breaks(const struct raft_view *view)
 {
     struct raft_json *list = raft_json_array();
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
-        const struct raft_break *one = &view->breaks.list[i];
-        if (one->id == 0) {
+        const struct raft_break *breakpoint = &view->breaks.list[i];
+        if (breakpoint->id == 0) {
             continue;
         }
         struct raft_json *json = raft_json_add_object(list, NULL);
-        raft_json_add_id(json, "id", 'b', one->id);
-        raft_json_add_string(json, "point", raft_point_name(one->point));
-        raft_json_add_string(json, "then", raft_break_action_name(one->action));
-        raft_json_add_string(json, "text", one->text);
-        raft_json_add_count(json, "since", one->since);
+        raft_json_add_id(json, "id", 'b', breakpoint->id);
+        raft_json_add_string(json, "point", raft_point_name(breakpoint->point));
+        raft_json_add_string(json, "then", raft_break_action_name(breakpoint->action));
+        raft_json_add_string(json, "text", breakpoint->text);
+        raft_json_add_count(json, "since", breakpoint->since);
         raft_json_add_count(json, "hits", view->hits[i]);
-        raft_json_add_count(json, "skip", one->skip);
-        raft_json_add_count(json, "count", one->count);
-        raft_json_add_bool(json, "once", one->is_once != 0);
+        raft_json_add_count(json, "skip", breakpoint->skip);
+        raft_json_add_count(json, "count", breakpoint->count);
+        raft_json_add_bool(json, "once", breakpoint->is_once != 0);
     }
     return list;
 }
@@ -169,7 +169,7 @@ struct raft_json *status_json(const struct raft_view *view, const struct raft_ta
     }
     raft_json_add(json, "links", status_json_links(view));
     raft_json_add(json, "faults", status_json_faults(view));
-    raft_json_add_number(json, "rate", (double)view->rate / PPM);
+    raft_json_add_number(json, "rate", (double)view->rate / REAL_RATE_PPM);
     raft_json_add(json, "breakpoints", status_json_breaks(view));
     return json;
 }
@@ -186,6 +186,7 @@ static void add_side(struct raft_json *to, const char *key, const struct raft_si
     }
 }
 
+/* Adds the keys that only some events have. shm/event.h explains the fields a to d. */
 static void add_event_data(struct raft_json *json, const struct raft_shm_event *event)
 {
     const struct raft_shm_event_data *data = &event->data;

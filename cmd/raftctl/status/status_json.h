@@ -11,7 +11,7 @@
 #include "view/target.h"
 #include "json/json.h"
 
-/* only: the nodes to tell about; NULL = all. */
+/* only: the nodes to list; NULL = all. */
 struct raft_json *status_json(const struct raft_view *view, const struct raft_target *only);
 
 struct raft_json *status_json_faults(const struct raft_view *view);
@@ -22,12 +22,11 @@ struct raft_json *status_json_links(const struct raft_view *view);
 /* An event as "raftctl.event/1". */
 struct raft_json *status_json_event(const struct raft_shm_event *event);
 
-/* The results of the checks: [{"name", "state": "held", "unknown" or "broken", "compared",
- * "text"}].
- */
+/* The results of the checks: [{"name", "state", "compared", "text"}]. The state is "not_checked",
+ * "held", "unknown" or "broken". A broken check has more keys. */
 struct raft_json *status_json_checks(const struct raft_view_checks *checks);
 
-/* How bad a link is: a share in percent, a time in milliseconds; what is 0 is left out. */
+/* Adds the qualities of a bad link that are not 0: shares in percent, times in milliseconds. */
 void status_json_add_link(struct raft_json *to, const struct raft_link *shape);
 
 #endif

@@ -4,7 +4,7 @@
 #include "print.h"
 #include "view/fields.h"
 
-enum { PPM = 1000000 }; /* the rate of real time */
+enum { REAL_RATE_PPM = 1000000 }; /* view->rate if the cluster's clock runs at normal speed */
 
 int status_exit(const struct raft_view *view)
 {
@@ -23,7 +23,7 @@ static enum colour colour_of(const struct raft_view *view, const struct raft_vie
 }
 
 /* Prints unusual states: ", FROZEN, rate 0.1, 2 breakpoints, edited". */
-static void print_time(const struct call *call)
+static void print_modes(const struct call *call)
 {
     const struct raft_view *view = call->view;
     if (view->frozen) {
@@ -34,8 +34,8 @@ static void print_time(const struct call *call)
             printf(", n%u FROZEN", view->nodes[i].id);
         }
     }
-    if (view->rate != PPM) {
-        printf(", rate %g", (double)view->rate / PPM);
+    if (view->rate != REAL_RATE_PPM) {
+        printf(", rate %g", (double)view->rate / REAL_RATE_PPM);
     }
     uint32_t breaks = 0;
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
@@ -57,7 +57,7 @@ static void print_headline(const struct call *call, bool is_unsafe)
     printf("%s: %s%s%s", view->name, print_colour(call->colour, colour),
            is_unsafe ? "UNSAFE" : raft_health_text(view->health),
            print_colour(call->colour, PLAIN));
-    print_time(call);
+    print_modes(call);
     printf(", ");
     if (view->leader != 0) {
         printf("leader n%u, ", view->leader);
@@ -96,7 +96,7 @@ static bool is_shown(const struct raft_field *field, const struct raft_view *vie
     return shown[field->shown];
 }
 
-static void print_headings(struct table *table, const struct raft_view *view, bool is_wide)
+static void add_headings(struct table *table, const struct raft_view *view, bool is_wide)
 {
     const struct raft_field *field;
     for (uint32_t i = 1; (field = raft_field_column(i)) != NULL; i++) {
@@ -109,8 +109,8 @@ static void print_headings(struct table *table, const struct raft_view *view, bo
     }
 }
 
-static void print_node(struct table *table, const struct raft_view *view,
-                       const struct raft_view_node *node, bool is_wide)
+static void add_node(struct table *table, const struct raft_view *view,
+                     const struct raft_view_node *node, bool is_wide)
 {
     const struct raft_field *field;
     for (uint32_t i = 1; (field = raft_field_column(i)) != NULL; i++) {
@@ -141,10 +141,10 @@ void status_print(const struct call *call, const struct raft_target *only, bool 
     struct table table;
     table_init(&table, 0);
     print_headline(call, is_unsafe);
-    print_headings(&table, view, wide);
+    add_headings(&table, view, wide);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (status_is_wanted(only, view->nodes[i].id)) {
-            print_node(&table, view, &view->nodes[i], wide);
+            add_node(&table, view, &view->nodes[i], wide);
         }
     }
     table_print(&table, stdout, call->colour);
