@@ -50,9 +50,9 @@ enum { TIMEOUT_MS = 30000 };
 
 /* Checks the arguments before the cluster is opened, so that a usage error is reported first.
  * Returns the point. */
-static uint32_t check_texts(const struct call *call)
+static uint32_t check_add_arguments(const struct call *call)
 {
-    struct raft_break one = {.id = 0};
+    struct raft_break breakpoint = {.id = 0};
     char message[512] = "";
     const char *type = options_text(&call->options, "type", NULL);
     const char *terms = options_text(&call->options, "if", NULL);
@@ -62,32 +62,36 @@ static uint32_t check_texts(const struct call *call)
     }
     if (call->argc > 2) {
         const char *more = call->argv[2];
-        bool is_action = raft_break_read_action(&one, more, message, sizeof message) == RAFT_OK;
+        bool is_action =
+            raft_break_read_action(&breakpoint, more, message, sizeof message) == RAFT_OK;
         fatal(call, EXIT_USAGE, "add takes one point; \"%s\" %s%s", more,
               is_action ? "is an action: --then "
                         : "is too much (--type, --node and --if narrow a breakpoint)",
               is_action ? more : "");
     }
-    must_succeed(call, raft_break_read_point(&one, call->argv[1], message, sizeof message),
+    must_succeed(call, raft_break_read_point(&breakpoint, call->argv[1], message, sizeof message),
                  message);
     if (type != NULL) {
-        must_succeed(call, raft_break_read_types(&one, type, message, sizeof message), message);
+        must_succeed(call, raft_break_read_types(&breakpoint, type, message, sizeof message),
+                     message);
     }
     if (terms != NULL) {
-        must_succeed(call, raft_break_read_terms(&one, terms, message, sizeof message), message);
+        must_succeed(call, raft_break_read_terms(&breakpoint, terms, message, sizeof message),
+                     message);
     }
-    must_succeed(call, raft_break_read_action(&one, action, message, sizeof message), message);
-    return one.point;
+    must_succeed(call, raft_break_read_action(&breakpoint, action, message, sizeof message),
+                 message);
+    return breakpoint.point;
 }
 
 /* Refuses a breakpoint at which these nodes cannot stop. */
 static void check_point(const struct call *call, uint32_t point)
 {
-    static const uint64_t inside =
+    static const uint64_t inner_points =
         UINT64_C(1) << RAFT_POINT_BEFORE_PERSIST | UINT64_C(1) << RAFT_POINT_AFTER_PERSIST |
         UINT64_C(1) << RAFT_POINT_BEFORE_APPLY | UINT64_C(1) << RAFT_POINT_TIMER |
         UINT64_C(1) << RAFT_POINT_SNAPSHOT;
-    if (!raft_view_can(call->view, RAFT_CAN_BREAK_INSIDE) && (inside >> point & 1) != 0) {
+    if (!raft_view_can(call->view, RAFT_CAN_BREAK_INSIDE) && (inner_points >> point & 1) != 0) {
         fatal(call, EXIT_USAGE,
               "%s is inside of a node, and this cluster runs another program: use "
               "before-send, before-process, role=leader or the like",
@@ -120,10 +124,10 @@ static int add_break(struct call *call)
 {
     static const char *const texts[] = {"type", "if", "then"};
     static const char verb[] = "break add ";
-    uint32_t point = check_texts(call);
+    uint32_t point = check_add_arguments(call);
     must(call_open(call, false));
     check_point(call, point);
-    static struct raft_json *request; /* no leak if a target is wrong */
+    static struct raft_json *request; /* static, so that it is no leak if add_nodes() exits */
     request = request_new(call, "break");
     raft_json_add_string(request, "op", "add");
     raft_json_add_string(request, "point", call->argv[1]);
@@ -144,7 +148,7 @@ static int add_break(struct call *call)
     return EXIT_DONE;
 }
 
-/* "b3", "3" or "all", which is 0. */
+/* Parses "b3" or "3". Returns 0 for "all". */
 static uint64_t read_id(const struct call *call, const char *text)
 {
     uint64_t id = 0;
@@ -197,7 +201,8 @@ static int remove_breaks(struct call *call)
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX && !is_all; i++) {
         removed += ids[i] != 0 ? send_removal(call, ids[i]) : 0;
     }
-    raft_json_add_integer(call->answer, "removed", removed); /* The last answer has one part. */
+    raft_json_add_integer(call->answer, "removed",
+                          removed); /* Replaces the last count by the sum. */
     print_change(call, call->answer, NULL, "removed %" PRId64 " breakpoint%s", removed,
                  removed == 1 ? "" : "s");
     return EXIT_DONE;
@@ -208,14 +213,14 @@ static void print_breaks(const struct call *call)
     struct table table;
     uint32_t count = 0;
     table_begin(&table, (const char *[]){"ID", "HITS", "BREAKPOINT", NULL});
-    table.right = 2;
+    table.right = 1 << 1; /* HITS */
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
-        const struct raft_break *one = &call->view->breaks.list[i];
-        if (one->id != 0) {
+        const struct raft_break *breakpoint = &call->view->breaks.list[i];
+        if (breakpoint->id != 0) {
             count++;
-            table_add(&table, PLAIN, "b%" PRIu64, one->id);
+            table_add(&table, PLAIN, "b%" PRIu64, breakpoint->id);
             table_add(&table, PLAIN, "%" PRIu64, call->view->hits[i]);
-            table_add(&table, PLAIN, "%s", one->text);
+            table_add(&table, PLAIN, "%s", breakpoint->text);
         }
     }
     if (count > 0) {
@@ -251,14 +256,14 @@ static int run_break(struct call *call)
     } verbs[] = {
         {"ls", "list", list_breaks}, {"add", "set", add_break}, {"rm", "remove", remove_breaks}};
     const char *verb = call->argv[0];
-    struct raft_break one;
+    struct raft_break breakpoint;
     char message[512];
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strcmp(verb, verbs[i].name) == 0 || strcmp(verb, verbs[i].also) == 0) {
             return verbs[i].run(call);
         }
     }
-    bool is_point = raft_break_read_point(&one, verb, message, sizeof message) == RAFT_OK;
+    bool is_point = raft_break_read_point(&breakpoint, verb, message, sizeof message) == RAFT_OK;
     return complain(call, EXIT_USAGE, "there is no break %s%s%s", verb,
                     is_point ? "; did you mean break add " : " (there is: ls, add, rm)",
                     is_point ? verb : "");

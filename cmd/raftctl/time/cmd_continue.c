@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * continue: thaw, and with --wait until the next breakpoint stops the cluster.
+ * continue: thaws the cluster. With --wait it then waits until a breakpoint freezes it again.
  */
 
 #include "shm/event_text.h"
@@ -32,11 +32,12 @@ static bool has_stop(const struct call *call)
 {
     bool is_found = false;
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
-        const struct raft_break *one = &call->view->breaks.list[i];
+        const struct raft_break *breakpoint = &call->view->breaks.list[i];
         uint64_t hits = call->view->hits[i];
-        bool is_used_up = (one->count != 0 && hits >= one->skip + one->count) ||
-                          (one->is_once != 0 && call->view->frozen && hits > one->skip);
-        is_found |= one->id != 0 && one->action == RAFT_BREAK_FREEZE && !is_used_up;
+        bool is_used_up =
+            (breakpoint->count != 0 && hits >= breakpoint->skip + breakpoint->count) ||
+            (breakpoint->is_once != 0 && call->view->frozen && hits > breakpoint->skip);
+        is_found |= breakpoint->id != 0 && breakpoint->action == RAFT_BREAK_FREEZE && !is_used_up;
     }
     return is_found;
 }
@@ -49,7 +50,7 @@ static bool is_stop(const struct raft_shm_event *event, const struct waiting *wa
            event->data.action == RAFT_BREAK_FREEZE;
 }
 
-/* Prints the first hit after an event. */
+/* Prints the first such hit whose seq is higher than `after`. */
 static void print_hit(const struct call *call, uint64_t after)
 {
     struct raft_shm_cursor cursor = {.next = after + 1};

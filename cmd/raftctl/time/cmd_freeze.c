@@ -59,15 +59,15 @@ static int run_freeze_or_thaw(struct call *call)
         request_add_nodes(request, &nodes);
     }
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
-    bool is_old = raft_json_bool(answer, "already", false);
+    bool is_unchanged = raft_json_bool(answer, "already", false);
     names_of(&nodes, names, sizeof names);
     if (freezes) {
         long long parked = (long long)raft_json_integer(answer, "parked", 0);
         print_change(call, answer, &nodes, "frozen%s%s%s: %lld node%s parked in %.1f ms",
-                     is_old ? " already" : "", nodes.count > 0 ? " " : "", names, parked,
+                     is_unchanged ? " already" : "", nodes.count > 0 ? " " : "", names, parked,
                      parked == 1 ? "" : "s", (double)raft_json_integer(answer, "us", 0) / 1000);
     } else {
-        print_change(call, answer, &nodes, "%s%s%s", is_old ? "not frozen" : "thawed",
+        print_change(call, answer, &nodes, "%s%s%s", is_unchanged ? "not frozen" : "thawed",
                      nodes.count > 0 ? ": " : "", names);
     }
     return EXIT_DONE;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * held: lists what waits at frozen nodes, and delivers, drops or copies one message.
+ * held: lists what waits at frozen nodes, and delivers, drops or copies one message. To "pass"
+ * a message is to do one of these three. A node's answer to the request `held` has its inputs.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -36,8 +37,8 @@ struct message_name {
     uint64_t id;
 };
 
-static void list(struct call *call);
-static void pass(struct call *call);
+static void list_held(struct call *call);
+static void pass_messages(struct call *call);
 
 static int run_held(struct call *call)
 {
@@ -45,11 +46,15 @@ static int run_held(struct call *call)
     for (size_t i = 0; i < sizeof fates / sizeof fates[0]; i++) {
         passes |= call->argc > 0 && strcmp(call->argv[0], fates[i]) == 0;
     }
-    (passes ? pass : list)(call);
+    if (passes) {
+        pass_messages(call);
+    } else {
+        list_held(call);
+    }
     return EXIT_DONE;
 }
 
-/* "n2.7" or "2.7" */
+/* Parses "n2.7" or "2.7". */
 static struct message_name read_message(const struct call *call, const char *text)
 {
     char node[24];
@@ -72,8 +77,7 @@ static void pass_one(struct call *call, struct message_name message)
                  must_send_to_node(call, message.node, request, PARKED_TIMEOUT_MS));
 }
 
-/* Passes what these nodes hold now, in order. Writes and committed entries have no type and stay.
- */
+/* Passes all messages that these nodes hold, in order. Other inputs have no "type" and stay. */
 static void pass_all(struct call *call, const char *target)
 {
     struct raft_target nodes;
@@ -97,7 +101,7 @@ static void pass_all(struct call *call, const char *target)
 }
 
 /* An argument with a dot names a message, any other one a target. */
-static void pass(struct call *call)
+static void pass_messages(struct call *call)
 {
     if (call->argc == 1) {
         fatal(call, EXIT_USAGE, "%s which message? raftctl held lists them: n2.7", call->argv[0]);
@@ -185,8 +189,8 @@ static void add_node(struct table *table, raft_id id, const struct raft_json *he
     add_timer(table, id, "election timer", election != timer ? election : -1, now);
 }
 
-/* Each message gets its name, such as "n2.7", which `held deliver` takes. */
-static struct raft_json *render_node(raft_id id, struct raft_json *held)
+/* Returns a node's answer for --json. Each message gets its name, such as "n2.7". */
+static struct raft_json *node_json(raft_id id, struct raft_json *held)
 {
     static const char *const keys[] = {"now",  "timer", "writes",     "requests",      "http",
                                        "lost", "held",  "timer_name", "election_timer"};
@@ -201,12 +205,13 @@ static struct raft_json *render_node(raft_id id, struct raft_json *held)
     raft_json_add_id(node, "node", 'n', id);
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         struct raft_json *value = raft_json_take(held, keys[i]);
-        raft_json_add(node, keys[i], value != NULL ? value : raft_json_array()); /* older node */
+        raft_json_add(node, keys[i],
+                      value != NULL ? value : raft_json_array()); /* an older node may lack it */
     }
     return node;
 }
 
-static void list(struct call *call)
+static void list_held(struct call *call)
 {
     struct raft_target nodes;
     struct table table;
@@ -222,10 +227,10 @@ static void list(struct call *call)
     for (uint32_t i = 0; i < nodes.count; i++) {
         struct raft_json *answer = parked_ask(call, nodes.ids[i], "held");
         if (!raft_view_knows(raft_view_find(call->view, nodes.ids[i]), RAFT_KNOWN_TIMER)) {
-            raft_json_add_null(answer, "timer"); /* It is the next step of a program's clock. */
+            raft_json_add_null(answer, "timer"); /* It is only a tick of a user's program. */
         }
         add_node(&table, nodes.ids[i], answer);
-        raft_json_add(all, NULL, render_node(nodes.ids[i], answer));
+        raft_json_add(all, NULL, node_json(nodes.ids[i], answer));
     }
     if (call->json) {
         raft_json_print(json, stdout, false);

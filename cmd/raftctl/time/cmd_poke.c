@@ -109,7 +109,7 @@ static void read_field(const struct call *call, const char *text, struct edit *e
     }
 }
 
-/* Reads an index or a term: so many bytes at a place in the text of log=. */
+/* Parses the index or term in at[0..bytes). `text` is the whole value of log=, for the error. */
 static int64_t read_number(const struct call *call, const char *text, const char *at, size_t bytes,
                            const char *what)
 {
@@ -122,7 +122,7 @@ static int64_t read_number(const struct call *call, const char *text, const char
     return (int64_t)number;
 }
 
-/* "1,1,2", "4:2,2" or "4:"; an empty text is an empty log. */
+/* Parses "1,1,2", "4:2,2" or "4:"; an empty text is an empty log. */
 static void read_log(const struct call *call, const char *text, struct edit *edit)
 {
     const char *colon = strchr(text, ':');
@@ -152,7 +152,7 @@ static struct raft_json *request_log(struct call *call, raft_id id, struct edit 
     int64_t first = count > 0 ? raft_json_integer(raft_json_at(entries, 0), "index", 1)
                               : (int64_t)node->node.last + 1;
     int64_t last = first + (int64_t)count - 1;
-    uint32_t same = 0;
+    uint32_t same = 0; /* how many of the wanted terms the log has already */
     if (edit->first < first || edit->first > last + 1) {
         fatal(call, EXIT_USAGE,
               "log: n%u has the entries %" PRId64 " to %" PRId64

@@ -23,7 +23,7 @@ const struct command command_rate = {
 
 enum { TIMEOUT_MS = 30000, PPM = 1000000 };
 
-/* "0.1", "5", "5x" */
+/* Parses "0.1", "5" or "5x". Returns the rate in parts per million of real time. */
 static int64_t read_ppm(const struct call *call)
 {
     const char *text = call->argv[0];

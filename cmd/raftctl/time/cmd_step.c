@@ -2,8 +2,9 @@
  *
  * step: lets one frozen node process one input.
  *
- * Without a node it takes the one whose next input comes first in the order of the gate
- * (gate/gate.h).
+ * Inputs wait at each node's gate. Without a target, the node whose next input comes first in the
+ * order of gate/gate.h takes the step. The kinds of input before RAFT_GATE_TIMER are those that
+ * wait; a timer fires only if none of them does.
  */
 
 #include "gate/gate.h"
@@ -46,11 +47,11 @@ enum { MANY_STEPS = 500 };
 /* The node that goes next, and its input. */
 struct next_step {
     raft_id id;
-    struct raft_gate_message next; /* RAFT_GATE_KINDS: it has none */
+    struct raft_gate_message next; /* its kind is RAFT_GATE_KINDS if there is no input */
     bool is_client;                /* the input came from a client */
 };
 
-/* What clients have sent and `step --message` has passed. */
+/* The inputs of clients that `step --message` has processed; one line reports them all. */
 struct passed {
     uint64_t count;
     char text[160]; /* those that have changed something: "put a b at n1" */
@@ -115,15 +116,15 @@ static void step_message(struct call *call, const struct raft_target *nodes)
 /* Steps until only timers are left. */
 static int step_all(struct call *call, const struct raft_target *nodes)
 {
-    uint64_t most = options_number(&call->options, "count", MANY_STEPS);
+    uint64_t steps_max = options_number(&call->options, "count", MANY_STEPS);
     for (uint64_t i = 0;; i++) {
         struct next_step choice = find_next(call, nodes);
         if (choice.next.kind >= RAFT_GATE_TIMER) {
             return EXIT_DONE;
         }
-        if (i == most) {
+        if (i == steps_max) {
             return complain(call, EXIT_FALSE, "inputs still wait after %llu steps",
-                            (unsigned long long)most);
+                            (unsigned long long)steps_max);
         }
         step_node(call, choice.id);
     }
@@ -139,28 +140,28 @@ static void print_silent(uint64_t *count)
     *count = 0;
 }
 
-/* Heartbeats never end, so steps that change nothing are limited. The limit allows for an election
- * timeout, which is ten or twenty heartbeats. Requests of clients do not count, nor timers that
- * send nothing. */
+/* Steps until the condition is true. Heartbeats never end, so it gives up after idle_max steps in a
+ * row that change nothing. This limit allows for an election timeout, which is ten or twenty
+ * heartbeats. Inputs of clients do not count, nor "silent" steps: timers that send nothing. */
 static int step_until(struct call *call, const struct raft_target *nodes, const char *text)
 {
     struct raft_condition *condition = NULL;
     struct raft_shm_cursor cursor = {.next = 1};
-    uint64_t most = options_number(&call->options, "count", MANY_STEPS);
-    uint64_t idle_most = options_given(&call->options, "count")
-                             ? UINT64_MAX
-                             : 20 * ((uint64_t)call->view->nodes_count + 1);
+    uint64_t steps_max = options_number(&call->options, "count", MANY_STEPS);
+    uint64_t idle_max = options_given(&call->options, "count")
+                            ? UINT64_MAX
+                            : 20 * ((uint64_t)call->view->nodes_count + 1);
     uint64_t idle = 0;
     uint64_t silent = 0;
     waiting_parse(call, 1, &text, call->view->seq, "--until: ", &condition);
     for (uint64_t steps = 0; !waiting_test(call, condition, &cursor); steps++) {
-        if (steps == most || idle == idle_most) {
+        if (steps == steps_max || idle == idle_max) {
             print_silent(&silent);
             (void)complain(call, EXIT_FALSE, "not true after %llu steps%s",
                            (unsigned long long)steps,
-                           idle == idle_most ? ", of which the last ones changed nothing (--count "
-                                               "allows more)"
-                                             : "");
+                           idle == idle_max ? ", of which the last ones changed nothing (--count "
+                                              "allows more)"
+                                            : "");
             raft_condition_explain(condition, call->view, stderr);
             end_program(EXIT_FALSE);
         }

@@ -18,7 +18,7 @@ static _Noreturn void refuse(const struct call *call, const struct raft_target *
 
 void parked_find(struct call *call, const char *target, bool or_holding, struct raft_target *nodes)
 {
-    char wanted[1024] = "frozen ";
+    char condition[1024] = "frozen ";
     struct raft_target named;
     uint32_t frozen = 0;
     must(call_target(call, target != NULL ? target : "all", &named));
@@ -28,7 +28,7 @@ void parked_find(struct call *call, const char *target, bool or_holding, struct 
         const struct raft_view_node *node = raft_view_find(call->view, id);
         bool is_up = node != NULL && node->process == RAFT_SHM_PROCESS_UP;
         if (is_up && raft_shm_is_gated(call->shm, node->slot)) {
-            append(wanted, sizeof wanted, "%sn%u", frozen++ > 0 ? "," : "", id);
+            append(condition, sizeof condition, "%sn%u", frozen++ > 0 ? "," : "", id);
             nodes->ids[nodes->count++] = id;
         } else if (is_up && or_holding && node->node.held_in + node->node.held_out > 0) {
             nodes->ids[nodes->count++] = id;
@@ -39,7 +39,7 @@ void parked_find(struct call *call, const char *target, bool or_holding, struct 
     }
     if (frozen > 0) {
         struct waiting waiting = {.after = call->view->seq, .timeout_ms = PARKED_TIMEOUT_MS};
-        must(waiting_for(call, &waiting, wanted));
+        must(waiting_for(call, &waiting, condition));
     }
 }
 
@@ -48,7 +48,7 @@ struct raft_json *parked_ask(struct call *call, raft_id id, const char *verb)
     return must_send_to_node(call, id, request_new(call, verb), PARKED_TIMEOUT_MS);
 }
 
-/* Prints a value of a change as it is. */
+/* Prints the string or number under this key, or "none". */
 static void print_value_of(const struct raft_json *change, const char *key)
 {
     const struct raft_json *value = raft_json_get(change, key);

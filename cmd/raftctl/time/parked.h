@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Requests to frozen nodes, for `step`, `held` and `poke`. All errors are fatal.
+ * Requests to frozen nodes, for `step`, `held` and `poke`. All errors are fatal. A frozen node has
+ * "parked" when it has completed its present input and stopped.
  */
 #ifndef RAFTCTL_PARKED_H
 #define RAFTCTL_PARKED_H
