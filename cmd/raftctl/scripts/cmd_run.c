@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * run: runs a script line by line, until its end or the first line that fails.
+ * run: runs a script line by line, until its end or the first line that fails. script.h describes
+ * the language. Each command runs as a child process (script_child.h).
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -73,7 +74,7 @@ static void report_json(const struct script_run *run, const struct script_line *
     fflush(stdout);
 }
 
-/* Returns the start of the last lines of a text. */
+/* Returns the start of the last SHOWN_LINES lines of a text. */
 static const char *find_tail(const char *text, const char *end)
 {
     int lines = 0;
@@ -118,7 +119,8 @@ static _Noreturn void fail(const struct script_run *run, const struct script_lin
 }
 
 /* Ends a line: prints its JSON, and fails unless why is NULL. */
-static void conclude(const struct script_run *run, const struct script_line *line, const char *why)
+static void finish_line(const struct script_run *run, const struct script_line *line,
+                        const char *why)
 {
     if (run->call->json) {
         report_json(run, line, why);
@@ -128,7 +130,7 @@ static void conclude(const struct script_run *run, const struct script_line *lin
     }
 }
 
-static void take_output(struct script_run *run, const char *name)
+static void store_output(struct script_run *run, const char *name)
 {
     size_t bytes = run->child.bytes;
     bool has_newline = bytes > 0 && run->child.output[bytes - 1] == '\n';
@@ -138,8 +140,8 @@ static void take_output(struct script_run *run, const char *name)
     free(value);
 }
 
-static int start_command(struct script_run *run, const struct script_line *line, char *message,
-                         size_t message_bytes)
+static int run_child(struct script_run *run, const struct script_line *line, char *message,
+                     size_t message_bytes)
 {
     const char *cluster = options_text(&run->call->options, "cluster", NULL);
     static char program[] = "raftctl";
@@ -166,7 +168,7 @@ static void play_command(struct script_run *run, const struct script_line *line)
         fputc('\n', run->child.shown);
         fflush(run->child.shown);
     }
-    run->exit = start_command(run, line, why, sizeof why);
+    run->exit = run_child(run, line, why, sizeof why);
     struct raft_spawn_result result = raft_spawn_result_take(run->child.result);
     run->last = line;
     run->commands++;
@@ -181,12 +183,12 @@ static void play_command(struct script_run *run, const struct script_line *line)
             script_set_number(&run->variables, "seq", result.seq);
         }
         if (line->name[0] != 0) {
-            take_output(run, line->name);
+            store_output(run, line->name);
         }
     } else if (run->exit >= 0) {
         snprintf(why, sizeof why, ended && line->shall_fail ? "it was to fail" : "it failed");
     }
-    conclude(run, line, is_good ? NULL : why);
+    finish_line(run, line, is_good ? NULL : why);
 }
 
 static void play_expect(struct script_run *run, const struct script_line *line)
@@ -195,14 +197,14 @@ static void play_expect(struct script_run *run, const struct script_line *line)
     struct script_seen seen = {
         .output = run->child.output, .bytes = run->child.bytes, .exit = run->exit};
     if (!script_expect(&run->words, NULL, why, sizeof why)) {
-        conclude(run, line, why);
+        finish_line(run, line, why);
     }
     run->expectations++;
-    conclude(run, line, script_expect(&run->words, &seen, why, sizeof why) ? NULL : why);
+    finish_line(run, line, script_expect(&run->words, &seen, why, sizeof why) ? NULL : why);
 }
 
-/* Starts the next round, or else gives $round back to the repeat around this one. Returns the index
- * of the next line. */
+/* Starts the next round of a repeat. After the last round, $round gets the value of the enclosing
+ * repeat again. Returns the index of the next line. */
 static size_t play_end(struct script_run *run, size_t at)
 {
     struct script_line *lines = run->script.lines;
@@ -212,7 +214,7 @@ static size_t play_end(struct script_run *run, size_t at)
         return first + 1;
     }
     lines[first].round = 0;
-    while (first > 0 && lines[first].round == 0) {
+    while (first > 0 && lines[first].round == 0) { /* Only a running repeat has a round. */
         first--;
     }
     if (lines[first].round != 0) {
@@ -230,14 +232,16 @@ static size_t play_line(struct script_run *run, size_t at)
         return play_end(run, at);
     }
     if (!script_split(line->text, &run->variables, &run->words, why, sizeof why)) {
-        conclude(run, line, why);
+        finish_line(run, line, why);
     }
-    if (line->kind != SCRIPT_REPEAT) {
-        (line->kind == SCRIPT_COMMAND ? play_command : play_expect)(run, line);
+    if (line->kind == SCRIPT_COMMAND) {
+        play_command(run, line);
+    } else if (line->kind == SCRIPT_EXPECT) {
+        play_expect(run, line);
     } else if (script_read_rounds(&run->words, &line->rounds, why, sizeof why)) {
         script_set_number(&run->variables, "round", ++line->round);
     } else {
-        conclude(run, line, why);
+        finish_line(run, line, why);
     }
     raft_words_finish(&run->words);
     return at + 1;

@@ -15,10 +15,10 @@
 /* The state of the parser. */
 struct parsing {
     struct script *script;
-    struct script_variables variables; /* those defined so far; each has the dummy value "0" */
-    struct raft_words words;           /* of the present line */
-    struct script_line line;           /* likewise */
-    size_t open[SCRIPT_DEPTH_MAX];     /* repeats without their end */
+    struct script_variables variables;     /* those defined so far; each has the dummy value "0" */
+    struct raft_words words;               /* of the present line */
+    struct script_line line;               /* likewise */
+    size_t open_repeats[SCRIPT_DEPTH_MAX]; /* indexes of the repeat lines that have no end yet */
     size_t depth;
     bool has_command; /* a command came before, so `expect` is allowed */
     char *message;
@@ -70,7 +70,7 @@ static size_t find_command_word(const struct parsing *parsing, size_t from)
     return at;
 }
 
-/* Does a story for the simulator begin with this command? */
+/* Returns true for the commands with which a story, a script of `raftctl sim`, begins. */
 static bool begins_story(const char *name)
 {
     return strcmp(name, "nodes") == 0 || strcmp(name, "stepwise") == 0 ||
@@ -105,13 +105,13 @@ static bool check_command(struct parsing *parsing)
 static bool parse_command(struct parsing *parsing)
 {
     size_t at = 0;
-    bool lets = is_word(parsing, 0, "let");
+    bool is_let = is_word(parsing, 0, "let");
     parsing->line.kind = SCRIPT_COMMAND;
-    if (lets && (parsing->words.count < 4 || !is_word(parsing, 2, "=") ||
-                 !is_name(parsing->words.words[1]))) {
+    if (is_let && (parsing->words.count < 4 || !is_word(parsing, 2, "=") ||
+                   !is_name(parsing->words.words[1]))) {
         return fail(parsing, "let is written: let NAME = COMMAND ..");
     }
-    at += lets ? 3 : 0;
+    at += is_let ? 3 : 0;
     parsing->line.shall_fail = is_word(parsing, at, "!");
     at += parsing->line.shall_fail ? 1 : 0;
     at += is_word(parsing, at, "raftctl") ? 1 : 0;
@@ -119,7 +119,7 @@ static bool parse_command(struct parsing *parsing)
     if (!check_command(parsing)) {
         return false;
     }
-    if (lets) {
+    if (is_let) {
         snprintf(parsing->line.name, sizeof parsing->line.name, "%s", parsing->words.words[1]);
         script_set(&parsing->variables, parsing->line.name, "0");
     }
@@ -171,7 +171,7 @@ static bool parse_repeat(struct parsing *parsing)
     if (parsing->depth == SCRIPT_DEPTH_MAX) {
         return fail(parsing, "more than %d nested repeats", SCRIPT_DEPTH_MAX);
     }
-    parsing->open[parsing->depth++] = parsing->script->count;
+    parsing->open_repeats[parsing->depth++] = parsing->script->count;
     return true;
 }
 
@@ -182,12 +182,12 @@ static bool parse_end(struct parsing *parsing)
         return fail(parsing,
                     parsing->depth == 0 ? "end without a repeat" : "end takes no arguments");
     }
-    parsing->line.matching_line = parsing->open[--parsing->depth];
+    parsing->line.matching_line = parsing->open_repeats[--parsing->depth];
     parsing->script->lines[parsing->line.matching_line].matching_line = parsing->script->count;
     return true;
 }
 
-/* The present line, split into at least one word. */
+/* Parses the present line, which has at least one word. */
 static bool parse_words(struct parsing *parsing)
 {
     if (is_word(parsing, 0, "expect")) {
@@ -259,7 +259,8 @@ static bool parse_all(struct parsing *parsing, const char *text, size_t bytes)
         text += length + 1;
     }
     if (parsing->depth > 0) {
-        parsing->line.number = parsing->script->lines[parsing->open[parsing->depth - 1]].number;
+        parsing->line.number =
+            parsing->script->lines[parsing->open_repeats[parsing->depth - 1]].number;
         return fail(parsing, "the end of this repeat is missing");
     }
     if (!parsing->has_command) { /* It must not pass: it may be a wrong file or a broken pipe. */

@@ -4,19 +4,19 @@
  *
  *   COMMAND ..          runs it; it must end with exit code 0
  *   ! COMMAND ..        it must not
- *   let NAME = COMMAND  the same, and its output is $NAME from here on
+ *   let NAME = COMMAND  runs it, and stores its output in $NAME
  *   expect TEXT         the output of the last command contains TEXT
  *   expect ~REGEX       .. has a line that matches
  *   expect =TEXT        .. is TEXT
  *   expect N times ..   .. in so many of its lines
  *   expect exit N ..    the last command ended with one of these codes
- *   repeat N, end       what stands between them, N times; $round counts from 1
+ *   repeat N, end       runs the lines between them N times; $round counts from 1
  *
  * base/words.h has the rules for words; a # where a word would begin starts a comment.
  *
- * The whole text is read before anything runs. So an unknown word or command, an open quote, a
- * variable that no line above has set are found at once. A line is split a second time when it
- * runs, then with the values. What depends on them is checked only then.
+ * The whole text is parsed before anything runs. So an unknown command, an open quote or an unset
+ * variable is found at once. A line is split again when it runs, this time with the values of its
+ * variables. What depends on these values is checked only then.
  */
 #ifndef RAFTCTL_SCRIPT_H
 #define RAFTCTL_SCRIPT_H
@@ -74,13 +74,13 @@ struct script_line {
 };
 
 struct script {
-    const char *file; /* as messages call it */
+    const char *file; /* its name in messages */
     size_t count;
     size_t room;
     struct script_line *lines; /* without the empty ones */
 };
 
-/* Reads a text. False: message is "FILE:LINE: what is wrong". Finish it in any case. */
+/* Reads a text. False: message is "FILE:LINE: what is wrong". Always call script_finish(). */
 bool script_parse(const char *file, const char *text, size_t bytes, struct script *script,
                   char *message, size_t message_bytes);
 void script_finish(struct script *script);
@@ -91,15 +91,15 @@ bool script_read_rounds(const struct raft_words *words, uint64_t *rounds, char *
 
 /* -- what is expected (script_expect.c) -- */
 
-/* What the last command left. */
+/* The output and exit code of the last command. */
 struct script_seen {
     const char *output;
     size_t bytes;
     int exit;
 };
 
-/* Judges the words of an expect line. False: message says what is wrong with what was seen, or with
- * the words; a check with seen NULL looks at the words alone. */
+/* Tests an expect line against `seen`. With seen NULL it checks only the syntax of the line. False:
+ * message says what is wrong. */
 bool script_expect(const struct raft_words *words, const struct script_seen *seen, char *message,
                    size_t message_bytes);
 

@@ -40,8 +40,9 @@ bool child_collect(struct raft_process *process, FILE *shown, char *output, size
                    size_t *bytes, int *code)
 {
     char piece[READ_BYTES];
-    int number = 0;
-    bool has_ended = raft_spawn_reap(process->pidfd, code, &number); /* first: no output is lost */
+    int signal_number = 0;
+    /* Reaps before it reads, so that all output of an ended child is read. */
+    bool has_ended = raft_spawn_reap(process->pidfd, code, &signal_number);
     ssize_t got = 0;
     while (process->ready >= 0 && (got = read(process->ready, piece, sizeof piece)) > 0) {
         size_t taken = (size_t)got < room - 1 - *bytes ? (size_t)got : room - 1 - *bytes;
@@ -58,17 +59,18 @@ bool child_collect(struct raft_process *process, FILE *shown, char *output, size
     }
     if (has_ended) {
         raft_file_close(&process->pidfd);
-        *code = number != 0 ? EXIT_SIGNAL + number : *code;
+        *code = signal_number != 0 ? EXIT_SIGNAL + signal_number : *code;
     }
     return has_ended;
 }
 
 /* The first signal interrupts the command, unless it has a guard; a second one kills it. */
-static void hand_on_signals(struct script_child *child, int pidfd)
+static void forward_signals(struct script_child *child, int pidfd)
 {
     struct signalfd_siginfo info;
     while (read(child->signals, &info, sizeof info) == (ssize_t)sizeof info) {
-        if (child->guard == NULL || child->signal != 0) { /* It may have ended. */
+        if (child->guard == NULL || child->signal != 0) {
+            /* The command may have ended already. */
             (void)raft_process_signal(pidfd, child->signal == 0 ? SIGINT : SIGKILL);
         }
         child->signal = (int)info.ssi_signo;
@@ -93,7 +95,7 @@ int script_child_run(struct script_child *child, char *const *argv, char *messag
             {.fd = process.ready, .events = POLLIN},
         };
         (void)poll(watched, sizeof watched / sizeof watched[0], -1); /* The loop retries. */
-        hand_on_signals(child, process.pidfd);
+        forward_signals(child, process.pidfd);
     } while (!child_collect(&process, child->shown, child->output, OUTPUT_BYTES_MAX + 1,
                             &child->bytes, &code));
     return code;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * One command of a script: raftctl itself once more, in a process of its own, watched to its end.
+ * Runs one command of a script, or of `chaos`, as a child raftctl process, and waits for its end.
  *
  * INT, TERM and HUP are passed to the command as INT, a second one as KILL, and noted in `signal`.
  * The output is kept, up to a limit, and also printed at once if `shown` is set.
@@ -13,13 +13,14 @@
 
 struct script_child {
     int signals;  /* a signalfd */
-    int signal;   /* that asked us to end; 0 = none */
+    int signal;   /* the last signal that this process has caught; 0 = none */
     FILE *shown;  /* where output goes as it comes; NULL = nowhere */
     char *output; /* of the last command, terminated; what is beyond the bound is left out */
     size_t bytes;
     int result; /* for raft_spawn_result_take() */
-    /* The process that undoes the faults of `chaos`; NULL = none. With it, the command does not get
-     * the first signal, and keeps the guard's output open. So it ends before anything is undone. */
+    /* The process that undoes the faults of `chaos`; NULL = none. If it is set, the command does
+     * not get the first signal. The command also inherits the pipe whose closing the guard waits
+     * for, so nothing is undone before the command has ended. */
     const struct raft_process *guard;
 };
 
@@ -33,8 +34,8 @@ int script_child_run(struct script_child *child, char *const *argv, char *messag
 
 void script_child_close(struct script_child *child);
 
-/* Adds the new output of a child of raft_spawn_self() to a terminated text, as far as it has room,
- * and prints all of it to `shown` unless that is NULL. It does not wait. True: the child has ended
+/* Reads the new output of a child of raft_spawn_self(), without waiting. Appends what fits to the
+ * string `output`, and prints all of it to `shown` unless that is NULL. True: the child has ended
  * with *code (128 + n after signal n), and its descriptors are closed and -1. */
 bool child_collect(struct raft_process *process, FILE *shown, char *output, size_t room,
                    size_t *bytes, int *code);

@@ -19,9 +19,9 @@ struct pattern {
     regex_t regex; /* of ~ */
 };
 
-/* The expect line in pieces. */
+/* A parsed expect line. */
 struct script_expectation {
-    bool counts;
+    bool counts; /* it begins with "N times" */
     uint64_t times;
     struct pattern pattern;
 };
@@ -81,7 +81,7 @@ static bool matches(const struct pattern *pattern, const char *text)
     }
 }
 
-/* A copy without the last newline, whose zero bytes became blanks: patterns are texts. */
+/* Copies the output as a C string: zero bytes become blanks, and a final newline is removed. */
 static char *copy_output(const struct script_seen *seen)
 {
     char *text = raft_malloc(seen->bytes + 1);
