@@ -20,7 +20,7 @@
 /* Lines read of /proc/net/tcp, 150 bytes each: the kernel writes some 10,000 in 10 ms. */
 enum { LINES_MAX = 10000 };
 
-enum { SHARED_UID = 65534 }; /* the kernel's default for users without a number */
+enum { SHARED_UID = 65534 }; /* the kernel's default uid for users that a namespace does not map */
 
 /* A connection as seen from its client. IPv4 addresses are written as IPv6 (::ffff:127.0.0.1),
  * because a client may use an IPv6 socket for either. Ports are in network order. */
@@ -31,7 +31,7 @@ struct connection {
     in_port_t server_port;
 };
 
-static void to_ipv6(const union raft_socket_address *address, struct in6_addr *wide,
+static void to_ipv6(const union raft_socket_address *address, struct in6_addr *ipv6,
                     in_port_t *port);
 static bool query_kernel(int diag, const struct connection *connection,
                          struct inet_diag_msg *answer);
@@ -77,7 +77,7 @@ bool raft_account_find(int diag, int fd, uid_t *uid)
                search_table("/proc/net/tcp6", &connection, uid);
     }
     struct inet_diag_msg answer;
-    /* Without such a socket the kernel reports one that listens on the client's port. */
+    /* If the client's socket is gone, the kernel may report a listener on its port instead. */
     if (!query_kernel(diag, &connection, &answer) ||
         answer.id.idiag_sport != connection.client_port ||
         answer.id.idiag_dport != connection.server_port) {
@@ -103,22 +103,23 @@ static unsigned long read_number(const char *path, int column, unsigned long oth
     return end != at ? number : otherwise;
 }
 
+/* The third column of uid_map is the number of mapped ids; UINT32_MAX means all of them. */
 bool raft_account_is_shared(uid_t uid)
 {
     return uid == read_number("/proc/sys/kernel/overflowuid", 0, SHARED_UID) &&
            read_number("/proc/self/uid_map", 2, UINT32_MAX) < UINT32_MAX;
 }
 
-static void to_ipv6(const union raft_socket_address *address, struct in6_addr *wide,
+static void to_ipv6(const union raft_socket_address *address, struct in6_addr *ipv6,
                     in_port_t *port)
 {
     if (address->any.sa_family == AF_INET6) {
-        *wide = address->v6.sin6_addr;
+        *ipv6 = address->v6.sin6_addr;
         *port = address->v6.sin6_port;
         return;
     }
-    *wide = (struct in6_addr){.s6_addr = {[10] = 0xff, [11] = 0xff}};
-    memcpy(&wide->s6_addr[12], &address->v4.sin_addr, sizeof address->v4.sin_addr);
+    *ipv6 = (struct in6_addr){.s6_addr = {[10] = 0xff, [11] = 0xff}};
+    memcpy(&ipv6->s6_addr[12], &address->v4.sin_addr, sizeof address->v4.sin_addr);
     *port = address->v4.sin_port;
 }
 
@@ -177,7 +178,8 @@ static bool query_kernel(int diag, const struct connection *connection,
 /* -- /proc --------------------------------------------------------------------------------------*/
 
 /* Writes the address as 32-bit words in the machine's byte order, and the port as a number. */
-static void print_end(char text[48], const struct in6_addr *address, in_port_t port, bool is_v6)
+static void format_endpoint(char text[48], const struct in6_addr *address, in_port_t port,
+                            bool is_v6)
 {
     uint32_t words[4];
     memcpy(words, address, sizeof words);
@@ -206,8 +208,8 @@ static bool search_table(const char *path, const struct connection *connection, 
     char line[512];
     bool is_found = false;
     bool is_known = false;
-    print_end(client, &connection->client, connection->client_port, is_v6);
-    print_end(server, &connection->server, connection->server_port, is_v6);
+    format_endpoint(client, &connection->client, connection->client_port, is_v6);
+    format_endpoint(server, &connection->server, connection->server_port, is_v6);
     for (int i = 0; !is_found && i < LINES_MAX && fgets(line, sizeof line, file) != NULL; i++) {
         char local[48];
         char remote[48];

@@ -24,8 +24,8 @@ int raft_account_open(int listener);
  * namespace. diag is from raft_account_open, fd is our end. False if the user is unknown. */
 bool raft_account_find(int diag, int fd, uid_t *uid);
 
-/* Returns whether this user id can stand for several accounts: in a user namespace all users
- * without a number there share one, usually 65534. */
+/* Returns whether this user id can stand for several accounts: in a user namespace all users that
+ * are not mapped share one id, usually 65534. */
 bool raft_account_is_shared(uid_t uid);
 
 #endif

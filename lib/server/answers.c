@@ -29,7 +29,7 @@ static void add_errors(struct raft_json *self, struct raft_server *server)
     }
 }
 
-static void add_flag(struct raft_json *to, const char *key, bool is_known, bool value)
+static void add_bool_or_null(struct raft_json *to, const char *key, bool is_known, bool value)
 {
     if (is_known) {
         raft_json_add_bool(to, key, value);
@@ -38,7 +38,8 @@ static void add_flag(struct raft_json *to, const char *key, bool is_known, bool 
     }
 }
 
-/* A server with ports is not told the timing of the cluster. All other nodes are. */
+/* Returns false for a third-party server such as etcd, which ignores the cluster's timeouts. Its
+ * cluster is recognized by the lack of RAFT_CAN_CUT (shm/abilities.h). */
 static bool has_cluster_timing(const struct raft_server *server)
 {
     struct raft_shm_cluster cluster;
@@ -67,32 +68,34 @@ static void add_self(struct raft_json *answer, struct raft_server *server,
                      const struct raft_node_status *status)
 {
     struct raft_comms_counters counters;
-    bool is_own = (status->unknown & RAFT_KNOWN_INVARIANTS) == 0; /* Others do not tell these. */
+    /* Only our own Raft reports all fields; for a user's program or a server they are null. */
+    bool is_native = (status->unknown & RAFT_KNOWN_INVARIANTS) == 0;
     struct raft_json *self = raft_json_add_object(answer, "self");
     raft_json_add_id(self, "transferee", 'n', status->core.transferee);
     raft_json_add_known(self, "applied_term", (status->unknown & RAFT_KNOWN_APPLIED) == 0,
                         (int64_t)status->applied_term);
-    raft_json_add_known(self, "uncommitted_bytes", is_own, (int64_t)status->core.uncommitted_bytes);
-    raft_json_add_known(self, "clients", is_own, (int64_t)status->clients);
+    raft_json_add_known(self, "uncommitted_bytes", is_native,
+                        (int64_t)status->core.uncommitted_bytes);
+    raft_json_add_known(self, "clients", is_native, (int64_t)status->clients);
     raft_json_add_count(self, "accepts_failed",
                         raft_server_control_accepts_failed(server->control));
     add_errors(self, server);
     add_timers(self, server, status);
     struct raft_json *reads = raft_json_add_object(self, "reads");
-    add_flag(reads, "by_lease", is_own, server->options.node.core.lease_reads);
-    add_flag(reads, "lease", is_own, status->core.lease);
+    add_bool_or_null(reads, "by_lease", is_native, server->options.node.core.lease_reads);
+    add_bool_or_null(reads, "lease", is_native, status->core.lease);
     if ((status->unknown & RAFT_SHM_POLLED) == 0) {
         raft_json_add(self, "config", raft_server_render_config(server, &status->core));
     } else {
         raft_json_add_null(self, "config");
     }
     struct raft_json *log = raft_json_add_object(self, "log");
-    raft_json_add_known(log, "persists_pending", is_own, (int64_t)status->persists_pending);
-    raft_json_add_known(log, "tail_bytes", is_own, (int64_t)status->tail_bytes);
+    raft_json_add_known(log, "persists_pending", is_native, (int64_t)status->persists_pending);
+    raft_json_add_known(log, "tail_bytes", is_native, (int64_t)status->tail_bytes);
     struct raft_json *snapshot = raft_json_add_object(self, "snapshot");
-    raft_json_add_known(snapshot, "bytes", is_own, (int64_t)status->core.snapshot.bytes);
-    add_flag(snapshot, "taking", is_own, status->taking_snapshot);
-    raft_json_add_known(snapshot, "fetched_bytes", is_own, (int64_t)status->fetched_bytes);
+    raft_json_add_known(snapshot, "bytes", is_native, (int64_t)status->core.snapshot.bytes);
+    add_bool_or_null(snapshot, "taking", is_native, status->taking_snapshot);
+    raft_json_add_known(snapshot, "fetched_bytes", is_native, (int64_t)status->fetched_bytes);
     struct raft_json *messages = raft_json_add_object(self, "messages");
     raft_comms_counters(server->comms, &counters);
     raft_json_add_count(messages, "bytes_sent", counters.bytes_sent);
@@ -235,8 +238,8 @@ static void add_members(struct raft_json *row, const struct raft_entry *entry)
 }
 
 /* The command of another app is shown if it is text, such as JSON. */
-static void add_unknown(struct raft_json *row, const struct raft_entry *entry,
-                        struct raft_span command)
+static void add_other_command(struct raft_json *row, const struct raft_entry *entry,
+                              struct raft_span command)
 {
     char text[TEXT_BYTES_MAX];
     bool is_text = command.bytes > 0 && command.bytes < sizeof text;
@@ -258,7 +261,7 @@ struct raft_json *raft_server_render_entry(const struct raft_entry *entry, struc
     struct raft_app_words words;
     raft_json_add_count(row, "index", entry->index);
     raft_json_add_count(row, "term", entry->term);
-    /* Entry 1 lists the founders but changes no members, so it is shown as a noop. */
+    /* Entry 1 lists the first members and changes none, so it is shown as a noop. */
     bool is_founding = entry->index == 1 && entry->type == RAFT_ENTRY_CONFIG;
     raft_json_add_string(row, "type",
                          raft_entry_type_name(is_founding ? RAFT_ENTRY_NOOP : entry->type));
@@ -273,7 +276,7 @@ struct raft_json *raft_server_render_entry(const struct raft_entry *entry, struc
     if (entry->type == RAFT_ENTRY_CONFIG) {
         add_members(row, entry);
     } else {
-        add_unknown(row, entry, command);
+        add_other_command(row, entry, command);
     }
     return row;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
- *
- * Other threads that wait for the loop: raft_server_call and raft_server_ask send a command and
- * wait for its answer. A server is not freed while a thread is counted as its user.
+ * The blocking calls for other threads: raft_server_call and raft_server_ask send a command to the
+ * event loop and wait for its answer. Also counts the threads that use a server (acquire, release),
+ * so that raft_server_free can wait for them.
  */
 #include <pthread.h>
 #include <stdlib.h>
@@ -18,7 +18,7 @@ struct caller {
     pthread_mutex_t lock;
     pthread_cond_t answered;
     bool is_answered;
-    bool is_abandoned; /* the thread no longer waits */
+    bool is_abandoned; /* the wait has timed out; the loop frees the caller */
     enum raft_error error;
     struct raft_server_reply reply;
     void *buffer;

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
  * Writes the node's messages and the changes of its log into the status table (shm/messages.h).
- *
- * A quota limits them: a burst, then some each second. Entries that are appended while the quota is
- * used up are written later, as one change. The last change before that says so (is_late), until
- * CALM of the quota is back. An election resets the quota, so that all its messages are recorded.
+ * A rate limit (the quota) allows BURST records at once, then one each REFILL_US. While the quota
+ * is used up, appended entries are collected and written later as one change. A change with is_late
+ * warns the readers of this delay, and one without it ends the warning once RESUME_QUOTA records
+ * are allowed again. Vote messages refill the quota, so that an election is recorded completely.
  */
 #include "raft/known.h"
 #include "server/internal.h"
 #include "shm/messages.h"
 
-enum { KEPT_ENTRIES = 64, BURST = 400, CALM = 20, REFILL_US = 1000000 / 40 };
+enum { KEPT_ENTRIES = 64, BURST = 400, RESUME_QUOTA = 20, REFILL_US = 1000000 / 40 };
 
 bool raft_server_take_quota(raft_time *used_until, raft_time now, raft_time burst,
                             raft_time interval)
@@ -35,19 +35,20 @@ static void write_change(struct raft_server *server, enum raft_shm_message_kind 
     raft_shm_log_change_write(server->options.shm, server->options.slot,
                               server->options.node.core.id, kind, &changes->log);
     changes->log.first = changes->log.last + 1;
-    changes->is_open = false;
+    changes->has_unwritten = false;
 }
 
+/* Writes the collected change if the quota allows it, or if is_late changes. */
 static void write_if_allowed(struct raft_server *server)
 {
     struct raft_server_changes *changes = &server->changes;
     if (changes->log.is_late &&
-        changes->used_until < server->now + (uint64_t)(BURST - CALM) * REFILL_US) {
+        changes->used_until < server->now + (uint64_t)(BURST - RESUME_QUOTA) * REFILL_US) {
         changes->log.is_late = false;
         write_change(server, RAFT_SHM_LOG);
-    } else if (changes->is_open && take_quota(server)) {
+    } else if (changes->has_unwritten && take_quota(server)) {
         write_change(server, RAFT_SHM_LOG);
-    } else if (changes->is_open && !changes->log.is_late) {
+    } else if (changes->has_unwritten && !changes->log.is_late) {
         changes->log.is_late = true;
         write_change(server, RAFT_SHM_LOG);
     }
@@ -57,22 +58,23 @@ static void note_appended(void *context, const struct raft_entry *entry)
 {
     struct raft_server *server = context;
     struct raft_shm_log_change *log = &server->changes.log;
-    if (log->last + 1 != entry->index || (log->term != entry->term && log->first <= log->last)) {
-        if (server->changes.is_open) {
+    bool is_new_term = log->term != entry->term && log->first <= log->last;
+    if (log->last + 1 != entry->index || is_new_term) { /* A change is one run of one term. */
+        if (server->changes.has_unwritten) {
             write_change(server, RAFT_SHM_LOG);
         }
         log->first = entry->index;
     }
     log->last = entry->index;
     log->term = entry->term;
-    server->changes.is_open = true;
+    server->changes.has_unwritten = true;
     write_if_allowed(server);
 }
 
 static void note_truncated(void *context, raft_index first)
 {
     struct raft_server *server = context;
-    if (server->changes.is_open) {
+    if (server->changes.has_unwritten) {
         write_change(server, RAFT_SHM_LOG);
     }
     server->changes.log.first = first;
@@ -101,33 +103,33 @@ static void note_commit(void *context, raft_index commit, raft_index applied)
     (void)applied;
     if (server->changes.log.commit != commit) {
         server->changes.log.commit = commit;
-        server->changes.is_open = true;
+        server->changes.has_unwritten = true;
         write_if_allowed(server);
     }
 }
 
 /* -- messages -----------------------------------------------------------------------------------*/
 
-/* False for a heartbeat, and its reply, that only repeats the last one. */
+/* Returns false for the messages of reads, and for a heartbeat or reply that repeats the last. */
 static bool is_new_information(struct raft_server_changes *changes, bool outgoing,
                                const struct raft_message *message)
 {
     raft_id peer = outgoing ? message->to : message->from;
-    raft_index *known = &changes->known[outgoing ? 1 : 0][peer % RAFT_NODES_MAX];
-    raft_index former = *known;
+    raft_index *last = &changes->last_index[outgoing ? 1 : 0][peer % RAFT_NODES_MAX];
+    raft_index previous = *last;
     if (message->type == RAFT_MESSAGE_APPEND) {
-        *known = message->append.commit;
-        return message->append.count > 0 || *known != former;
+        *last = message->append.commit;
+        return message->append.count > 0 || *last != previous;
     }
     if (message->type == RAFT_MESSAGE_APPEND_REPLY) {
-        *known = message->append_reply.index;
-        return !message->append_reply.ok || *known != former;
+        *last = message->append_reply.index;
+        return !message->append_reply.ok || *last != previous;
     }
     return message->type != RAFT_MESSAGE_READ && message->type != RAFT_MESSAGE_READ_REPLY;
 }
 
-/* True for entries or a request for a pre-vote that a peer was sent before, if it has been silent
- * since. During a cut, they would overwrite all other records. */
+/* Returns true if the message repeats entries or a pre-vote request to a peer that has not
+ * answered. During a partition, such retries would overwrite all other records. */
 static bool is_retry(struct raft_server_changes *changes, bool outgoing,
                      const struct raft_message *message)
 {
@@ -135,13 +137,13 @@ static bool is_retry(struct raft_server_changes *changes, bool outgoing,
     bool is_pre = message->type == RAFT_MESSAGE_VOTE && message->vote.pre;
     struct raft_last *sent =
         &changes->unanswered[(outgoing ? message->to : message->from) % RAFT_NODES_MAX];
-    const struct raft_last former = *sent;
+    const struct raft_last previous = *sent;
     if (!outgoing) {
         *sent = (struct raft_last){0, 0};
     } else if (has_entries || is_pre) {
         *sent = (struct raft_last){is_pre ? 0 : message->append.prev_index + message->append.count,
                                    message->term};
-        return sent->index == former.index && sent->term == former.term;
+        return sent->index == previous.index && sent->term == previous.term;
     }
     return false;
 }

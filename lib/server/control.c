@@ -19,11 +19,11 @@
 
 enum { LOG_ENTRIES_DEFAULT = 20, LOG_ENTRIES_MAX = 1000, LOG_READ_BYTES = RAFT_RECORD_BYTES_MAX };
 
-/* The request of one client that is not answered yet. */
+/* The unanswered request of one client. Each group of fields belongs to the verbs above it. */
 struct pending {
     /* log */
     uint64_t token;            /* of the read that it waits for; 0 = none */
-    raft_index next;           /* the first entry that is missing */
+    raft_index next;           /* the next entry to add to the answer */
     raft_index last;           /* the last one that was requested */
     struct raft_json *answer;  /* so far */
     struct raft_json *entries; /* its list */
@@ -38,7 +38,7 @@ struct raft_server_control {
     struct raft_server *server;
     struct raft_control_server *clients; /* NULL: no socket */
     char *path;
-    uint64_t tokens; /* the last one that was used */
+    uint64_t last_token; /* a token matches a read of the log with its result */
     struct pending pending[RAFT_CONTROL_CLIENTS_MAX];
 };
 
@@ -118,7 +118,7 @@ uint64_t raft_server_publish_command(struct raft_server *server, const struct ra
     return raft_server_publish_event(&server->publisher, &event);
 }
 
-/* The supervisor has written the command event. */
+/* Changes the members. It writes no command event, because the supervisor has written one. */
 static struct raft_json *answer_change(struct raft_server *server, const struct raft_json *request)
 {
     int64_t ms = raft_json_integer(request, "heard_within_ms", 0); /* node/change.h */
@@ -183,7 +183,7 @@ static struct raft_json *collect_entries(struct raft_server_control *control,
         uint32_t count = raft_node_tail(control->server->node, pending->next, pending->last,
                                         entries, LOG_ENTRIES_MAX);
         if (count == 0) {
-            pending->token = ++control->tokens;
+            pending->token = ++control->last_token;
             raft_server_log_read(control->server->log_thread, pending->token, pending->next,
                                  pending->last, LOG_READ_BYTES);
             return NULL;
@@ -207,43 +207,44 @@ static struct raft_json *start_log(struct raft_server *server, const struct raft
         raft_json_integer(request, "first", -LOG_ENTRIES_DEFAULT), start, end);
     raft_index last = raft_server_find_index(raft_json_integer(request, "last", -1), 0, end);
     last = last < end ? last : end;
-    bool is_more = last >= first && last - first >= LOG_ENTRIES_MAX;
+    bool has_more = last >= first && last - first >= LOG_ENTRIES_MAX;
     pending->next = first;
-    pending->last = is_more ? first + LOG_ENTRIES_MAX - 1 : last;
+    pending->last = has_more ? first + LOG_ENTRIES_MAX - 1 : last;
     pending->answer = raft_control_ok(raft_shm_seq(server->options.shm));
     pending->entries = raft_json_array();
     raft_json_add_count(pending->answer, "first", status.first);
     raft_json_add_count(pending->answer, "last", end);
     raft_json_add_count(pending->answer, "commit", status.core.commit);
     raft_json_add_count(pending->answer, "durable", status.core.durable);
-    raft_json_add_bool(pending->answer, "more", is_more);
+    raft_json_add_bool(pending->answer, "more", has_more);
     raft_json_add(pending->answer, "entries", pending->entries);
     return collect_entries(server->control, pending);
 }
 
-/* A verb has one of the two functions. start() returns NULL if the answer comes later. */
+/* A verb has either answer() or start(). start() returns NULL if the answer comes later. */
 static const struct node_verb {
     const char *name;
     raft_server_verb *answer;
     struct raft_json *(*start)(struct raft_server *server, const struct raft_json *request,
                                struct pending *pending);
     bool needs_running; /* a frozen node refuses it */
-    bool is_step;       /* a frozen node answers when the disk has what the input wrote */
+    bool is_step;       /* a frozen node delays the answer until its writes are on disk */
 } verbs[] = {
     {"ping", .answer = answer_ping},
     {"inspect", .answer = raft_server_answer_inspect},
     {"log", .start = start_log},
-    {"campaign", raft_server_answer_campaign, .is_step = true},
+    {"campaign", .answer = raft_server_answer_campaign, .is_step = true},
     {"transfer", .start = start_transfer, .needs_running = true},
-    {"snapshot", raft_server_answer_snapshot, .needs_running = true},
-    {"change", answer_change, .needs_running = true},
+    {"snapshot", .answer = raft_server_answer_snapshot, .needs_running = true},
+    {"change", .answer = answer_change, .needs_running = true},
     {"held", .answer = raft_server_answer_held},
-    {"step", raft_server_answer_step, .is_step = true},
-    {"pass", raft_server_answer_pass, .is_step = true},
-    {"poke", raft_server_answer_poke, .is_step = true},
+    {"step", .answer = raft_server_answer_step, .is_step = true},
+    {"pass", .answer = raft_server_answer_pass, .is_step = true},
+    {"poke", .answer = raft_server_answer_poke, .is_step = true},
 };
 
-/* A running node answers a step at once: with other clients, there is always something to write. */
+/* Returns NULL if the answer comes later. A running node does not wait for the disk, because other
+ * clients may keep the disk busy for ever. */
 static struct raft_json *run_verb(const struct node_verb *verb, struct raft_server *server,
                                   const struct raft_json *request, struct pending *pending)
 {

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: MIT
+ * Observes the node, and reports problems that an operator must fix:
+ * - A node's state differs from that of the others, or its data was lost (node/compare.c).
+ * - This node was removed, has another key, belongs to another cluster, or waits for the cluster's
+ *   bootstrap (node/wait.h).
+ * - The app never finishes a snapshot, or the stored snapshot is damaged.
  *
- * Reports problems that an operator must fix: a node's state differs from that of the others or was
- * lost (node/compare.c); or this node was removed, has another key, belongs to another cluster or
- * waits for the cluster's founding (node/wait.h); or its app never ends a snapshot. Three files
- * keep problems across restarts: data_lost (the last lost entry), state_differs (the entry after
- * which it differed) and commit_lost (the id of the data folder, and why the node has ended).
+ * Three files beside the error file keep problems across restarts. Each begins with a number:
+ * data_lost (the last lost entry), state_differs (the entry after which the state differed) and
+ * commit_lost (the id of the data folder; the reason why the node has ended follows).
  *
- * After `poke` nothing is reported: a state that was changed by hand may differ, and so may those
- * of the nodes that it has led.
+ * After `raftctl poke` has edited a node, differences are expected and are not reported.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -24,13 +26,13 @@
 #include "server/internal.h"
 #include "shm/event_text.h"
 
-enum { KEY_DROPS = 3 }; /* dropped messages that show another key */
+enum { KEY_DROPS = 3 }; /* so many dropped messages show that the others have another key */
 
 static const char lost_file[] = "data_lost";
 static const char differs_file[] = "state_differs";
 
-/* False: this node keeps no files. */
-static bool find_file(const struct raft_server *server, const char *name, char path[PATH_MAX])
+/* Writes the path of a file beside the error file. Returns false if there is no such folder. */
+static bool make_path(const struct raft_server *server, const char *name, char path[PATH_MAX])
 {
     const char *errors = raft_errors_path(server->errors);
     const char *end = errors != NULL ? strrchr(errors, '/') : NULL;
@@ -39,22 +41,22 @@ static bool find_file(const struct raft_server *server, const char *name, char p
 }
 
 /* Returns the number that the file begins with; 0 = there is no such file. */
-static uint64_t read_file(const struct raft_server *server, const char *name)
+static uint64_t read_number_file(const struct raft_server *server, const char *name)
 {
     char path[PATH_MAX];
     char text[32];
-    bool is_read = find_file(server, name, path) && raft_file_read(path, text, sizeof text) > 0;
+    bool is_read = make_path(server, name, path) && raft_file_read(path, text, sizeof text) > 0;
     return is_read ? strtoull(text, NULL, 10) : 0;
 }
 
 /* Writes a line with the number, and then a comment for people. */
-static void write_file(const struct raft_server *server, const char *name, uint64_t number,
-                       const char *comment)
+static void write_number_file(const struct raft_server *server, const char *name, uint64_t number,
+                              const char *comment)
 {
     char path[PATH_MAX];
     char text[32 + RAFT_NODE_WAIT_TEXT];
     (void)snprintf(text, sizeof text, "%" PRIu64 "\n%s", number, comment);
-    if (find_file(server, name, path) &&
+    if (make_path(server, name, path) &&
         !raft_file_replace(path, (struct raft_span){text, strlen(text)}, RAFT_FILE_DURABLE)) {
         raft_errors_say(server->errors, RAFT_LINE_ERROR,
                         "cannot write %s: %s; after a restart the node does not know what is wrong "
@@ -66,11 +68,12 @@ static void write_file(const struct raft_server *server, const char *name, uint6
 static void remove_file(const struct raft_server *server, const char *name)
 {
     char path[PATH_MAX];
-    if (find_file(server, name, path)) {
+    if (make_path(server, name, path)) {
         (void)unlink(path); /* It may not be there. */
     }
 }
 
+/* Returns whether `raftctl poke` has edited this node or another one. */
 static bool is_edited(const struct raft_server *server)
 {
     struct raft_shm_cluster cluster;
@@ -91,7 +94,7 @@ static void note_differs(void *context, const struct raft_node_difference *diffe
     struct raft_server *server = context;
     char text[RAFT_NODE_DIFFERENCE_TEXT];
     bool is_self = difference->node == server->options.node.core.id;
-    bool is_self_lost = is_self && difference->lost != 0;
+    bool is_own_loss = is_self && difference->lost != 0;
     raft_node_difference_text(difference, text, sizeof text);
     if (difference->is_over && difference->lost != 0) {
         server->loss.last = 0;
@@ -105,19 +108,19 @@ static void note_differs(void *context, const struct raft_node_difference *diffe
         }
         return;
     }
-    if (is_self_lost && difference->lost != server->loss.last) {
+    if (is_own_loss && difference->lost != server->loss.last) {
         server->loss.last = difference->lost;
-        write_file(server, lost_file, difference->lost, "");
+        write_number_file(server, lost_file, difference->lost, "");
     }
     if (is_edited(server)) {
         raft_node_ignore_differences(server->node);
-    } else if (is_self && !is_self_lost && difference->other != 0) { /* 0: read from the file */
-        write_file(server, differs_file, difference->differs, "");
+    } else if (is_self && !is_own_loss && difference->other != 0) { /* 0: recalled at start */
+        write_number_file(server, differs_file, difference->differs, "");
     }
-    if (is_edited(server) || (is_self_lost && server->loss.is_reported)) {
+    if (is_edited(server) || (is_own_loss && server->loss.is_reported)) {
         return;
     }
-    server->loss.is_reported = server->loss.is_reported || is_self_lost;
+    server->loss.is_reported = server->loss.is_reported || is_own_loss;
     raft_errors_handled(server->errors,
                         difference->lost != 0 ? RAFT_TROUBLE_DATA_LOST : RAFT_TROUBLE_STATE_DIFFERS,
                         text);
@@ -138,7 +141,7 @@ static void note_waits(void *context, const struct raft_node_wait *wait)
 }
 
 /* Returns the id of the data folder; 0 = the log has none. */
-static uint64_t read_folder(const struct raft_server *server)
+static uint64_t read_folder_id(const struct raft_server *server)
 {
     struct raft_log_label label = {.folder = 0};
     return raft_log_label(server->options.log, &label) == RAFT_OK ? label.folder : 0;
@@ -152,7 +155,7 @@ static void note_failed(void *context, enum raft_error error, const char *why)
         return;
     }
     if (is_commit_lost) {
-        write_file(server, RAFT_SERVER_COMMIT_LOST_FILE, read_folder(server), why);
+        write_number_file(server, RAFT_SERVER_COMMIT_LOST_FILE, read_folder_id(server), why);
     }
     raft_server_fail(server, is_commit_lost ? RAFT_TROUBLE_COMMIT_LOST : RAFT_TROUBLE_LOG_FAILED,
                      error, why);
@@ -208,11 +211,11 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
 
 void raft_server_differences_init(struct raft_server *server)
 {
-    raft_index differs = read_file(server, differs_file);
+    raft_index differs = read_number_file(server, differs_file);
     if (differs != 0) {
         raft_node_recall_difference(server->node, differs);
     }
-    server->loss.last = read_file(server, lost_file);
+    server->loss.last = read_number_file(server, lost_file);
     if (server->loss.last != 0) {
         raft_node_recall_loss(server->node, server->loss.last);
     }
@@ -225,9 +228,9 @@ void raft_server_differences_init(struct raft_server *server)
     raft_node_observe(server->node, &server->differences);
 }
 
-/* Compares the given members with the founders in the first entry. If the members never changed, a
- * longer list is a mistake: with a single founder, the other nodes would be a majority of the list
- * and found a second cluster. */
+/* If the members have never changed, compares them with the configured list. A longer list is an
+ * error for a cluster of one node: the other nodes would be a majority of that list and would
+ * bootstrap a second cluster. Any other mismatch gets only a notice. */
 static enum raft_error check_founders(struct raft_server *server, char *message,
                                       size_t message_bytes)
 {
@@ -251,15 +254,16 @@ static enum raft_error check_founders(struct raft_server *server, char *message,
     return RAFT_OK;
 }
 
-/* After a restart the node may not see the proof again. It could then lead beside another leader,
- * or let a leader overwrite the only copy of a write. A new or recovered log has another id. */
+/* Refuses to start if this log once had a committed entry that a leader lacked. After a restart the
+ * node might not detect that again. It could then lead beside another leader, or let a leader
+ * overwrite the only copy of a write. A new or recovered log has another id, and may start. */
 static enum raft_error check_commit_lost(struct raft_server *server, char *message,
                                          size_t message_bytes)
 {
     char path[PATH_MAX];
-    if (!raft_folder_is_related(read_file(server, RAFT_SERVER_COMMIT_LOST_FILE),
-                                read_folder(server)) ||
-        !find_file(server, RAFT_SERVER_COMMIT_LOST_FILE, path)) {
+    if (!raft_folder_is_related(read_number_file(server, RAFT_SERVER_COMMIT_LOST_FILE),
+                                read_folder_id(server)) ||
+        !make_path(server, RAFT_SERVER_COMMIT_LOST_FILE, path)) {
         remove_file(server, RAFT_SERVER_COMMIT_LOST_FILE);
         return RAFT_OK;
     }

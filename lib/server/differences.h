@@ -13,11 +13,11 @@
 
 /* Begins to observe the node. */
 void raft_server_differences_init(struct raft_server *server);
-/* Once the node has loaded its log. Returns an error if the stored members contradict the given
- * ones, or if the node has ended earlier because a leader contradicted its log. */
+/* Call it after the node has loaded its log. Returns an error if the stored members contradict the
+ * given ones, or if the node has ended earlier because a leader contradicted its log. */
 enum raft_error raft_server_differences_start(struct raft_server *server, char *message,
                                               size_t message_bytes) RAFT_MUST_USE;
-/* As raft_node_differences(), which is only right if nobody has edited a node by hand. */
+/* As raft_node_differences(), but returns 0 if a user has edited a node with `raftctl poke`. */
 uint32_t raft_server_differences(const struct raft_server *server,
                                  struct raft_node_difference list[RAFT_NODES_MAX]);
 

@@ -17,12 +17,11 @@
 #include "server/mailbox.h"
 #include "server/tried.h"
 
-/* A node that was not heard for so many election timeouts, or up to twice as long, is tried at its
- * next address. The time is random, so that two nodes that both search do not keep missing each
- * other. */
+/* A peer that is silent for so many election timeouts, or up to twice as long, is tried at its next
+ * address. The time is random, so that two searching nodes do not keep missing each other. */
 enum { SILENT_TIMEOUTS = 4, NS_PER_US = 1000 };
-#define ALONE_NS_MAX     UINT64_C(10000000000)
-#define FIRST_TRY_NS_MAX UINT64_C(3000000000) /* A founding may wait for the first tries. */
+#define ALONE_NS_MAX     UINT64_C(10000000000) /* the longest wait of a node without peers */
+#define FIRST_TRY_NS_MAX UINT64_C(3000000000)  /* retry time while a bootstrap may be waiting */
 
 struct peer {
     raft_id id;                      /* 0 = free */
@@ -30,15 +29,15 @@ struct peer {
     struct raft_endpoint given;      /* from the file or the program; port 0 = none */
     struct raft_endpoint used;       /* numeric, known to comms; port 0 = none */
     char unresolved[64];             /* its name that had no address at the last look-up */
-    bool uses_given;                 /* tries this one, not the one in the log */
+    bool uses_given;                 /* tries `given`, not `logged` */
     bool was_heard;                  /* by this process */
-    bool is_checked;                 /* its name was looked up because it seemed to have moved */
+    bool is_move_checked;            /* its name was looked up because it seemed to have moved */
     uint32_t attempt;                /* counts through the addresses of its name */
-    uint32_t answered;               /* the attempt at which it last answered */
+    uint32_t heard_attempt;          /* the attempt at which it last answered */
     uint64_t silent_since;           /* when it was last heard, or another endpoint was tried */
     uint64_t retry_ns;               /* of silence, before the next endpoint is tried */
-    bool is_untried; /* it was never heard, and its given name may have an untried address */
-    struct raft_tried tried; /* meanwhile */
+    bool is_untried;         /* never heard, and its given name may have an untried address */
+    struct raft_tried tried; /* the addresses at which it was silent */
 };
 
 struct raft_discovery {
@@ -46,12 +45,12 @@ struct raft_discovery {
     struct raft_node_observer observer;
     struct raft_resolver *resolver; /* NULL: there was no name yet */
     struct raft_random random;
-    int family;                 /* of all addresses; AF_UNSPEC (0) = any */
-    uint64_t since;             /* when the search began; 0 = there is none */
-    uint64_t alone_until;       /* others may look for this node until then; 0 = not any more */
-    struct raft_peers *peers;   /* of comms; NULL = the program supplies comms */
-    struct raft_peers *keyless; /* peers, if comms has no key and binds all addresses; else NULL */
-    uint32_t nodes_end;         /* no later place of `nodes` was ever used */
+    int family;                       /* of all addresses; AF_UNSPEC (0) = any */
+    uint64_t search_start;            /* raft_clock_ns(); 0 = this node does not search */
+    uint64_t alone_until;             /* end of the wait of a node without peers; 0 = none */
+    struct raft_peers *peers;         /* of comms; NULL = the program supplies comms */
+    struct raft_peers *keyless_peers; /* `peers` if comms has no key and binds all addresses */
+    uint32_t nodes_end;               /* nodes[nodes_end] and later were never used */
     struct peer nodes[RAFT_NODES_MAX];
     char cause[128];
 };
@@ -99,17 +98,18 @@ static const struct raft_endpoint *choose_endpoint(const struct peer *node)
 
 static void choose_retry_time(struct raft_discovery *discovery, struct peer *node)
 {
-    uint64_t least =
+    uint64_t min_ns =
         SILENT_TIMEOUTS * discovery->server->options.node.core.election_timeout * NS_PER_US;
-    node->retry_ns = least + raft_random_below(&discovery->random, least);
+    node->retry_ns = min_ns + raft_random_below(&discovery->random, min_ns);
 }
 
-static uint64_t find_retry_time(const struct peer *node)
+static uint64_t retry_time_of(const struct peer *node)
 {
     return node->is_untried && node->retry_ns > FIRST_TRY_NS_MAX ? FIRST_TRY_NS_MAX
                                                                  : node->retry_ns;
 }
 
+/* Sets the flag, and gives the Raft node the new set of peers that are not fully tried. */
 static void set_untried(struct raft_discovery *discovery, struct peer *node, bool is_untried)
 {
     struct raft_config nodes = {.count = 0};
@@ -154,7 +154,7 @@ static void resolve_and_introduce(struct raft_discovery *discovery, struct peer 
     union raft_socket_address address;
     bool is_numeric = raft_endpoint_parse(endpoint, &address) == RAFT_OK;
     if (endpoint->port == 0 ||
-        (is_self(discovery, node) && (is_numeric || discovery->keyless == NULL))) {
+        (is_self(discovery, node) && (is_numeric || discovery->keyless_peers == NULL))) {
         return;
     }
     if (is_numeric) {
@@ -176,18 +176,19 @@ static void handle_resolved(struct raft_discovery *discovery, const struct raft_
         struct peer *node = &discovery->nodes[i];
         struct raft_endpoint endpoint = *choose_endpoint(node);
         if (node->id == 0 || strcmp(endpoint.host, answer->name) != 0 ||
-            (is_self(discovery, node) && discovery->keyless == NULL)) {
+            (is_self(discovery, node) && discovery->keyless_peers == NULL)) {
             continue;
         }
         if (node->is_untried && !is_self(discovery, node) &&
             strcmp(node->given.host, answer->name) == 0 &&
             !raft_tried_skip(&node->tried, answer, &node->attempt)) {
-            set_untried(discovery, node, !answer->is_whole);
+            set_untried(discovery, node, !answer->is_complete);
         }
         bool was_unresolved = strcmp(node->unresolved, answer->name) == 0;
         if (answer->count > 0 && is_self(discovery, node)) {
-            raft_peers_set_source(discovery->keyless, AF_INET, raft_resolver_own(answer, AF_INET));
-            raft_peers_set_source(discovery->keyless, AF_INET6,
+            raft_peers_set_source(discovery->keyless_peers, AF_INET,
+                                  raft_resolver_own(answer, AF_INET));
+            raft_peers_set_source(discovery->keyless_peers, AF_INET6,
                                   raft_resolver_own(answer, AF_INET6));
         } else if (answer->count > 0) {
             raft_endpoint_write(&answer->addresses[node->attempt % answer->count], &endpoint);
@@ -213,7 +214,7 @@ static bool may_be_member(const struct raft_discovery *discovery, const struct p
     return config->count == 0 || raft_config_flags(config, node->id) != 0;
 }
 
-/* Whether a node may be somewhere else. */
+/* Returns whether a node may have another address: it has two endpoints, or a host name. */
 static bool can_move(const struct peer *node)
 {
     union raft_socket_address address;
@@ -222,24 +223,24 @@ static bool can_move(const struct peer *node)
            (has_two_endpoints(node) || raft_endpoint_parse(endpoint, &address) != RAFT_OK);
 }
 
-/* A follower needs no other node. But it must know its own address, or its answers are dropped. */
+/* A follower searches no peer. But it must know its own address, or its answers are dropped. */
 static bool needs_search(const struct raft_discovery *discovery, const struct peer *node)
 {
     const struct raft_shm_node *record = &discovery->server->publisher.record;
     if (is_self(discovery, node)) {
-        return discovery->keyless != NULL && (record->leader == 0 || node->unresolved[0] != '\0');
+        return discovery->keyless_peers != NULL &&
+               (record->leader == 0 || node->unresolved[0] != '\0');
     }
-    return discovery->since != 0 && can_move(node) &&
+    return discovery->search_start != 0 && can_move(node) &&
            (record->leader == 0 || may_be_member(discovery, node));
 }
 
-/* Whether a silent node has sent something from another host. Comms drops that, or cannot answer.
- */
+/* Returns whether a silent peer has sent a message from an unexpected host. */
 static bool has_moved(const struct raft_discovery *discovery, const struct peer *node, uint64_t now)
 {
     struct raft_comms_counters counters;
     uint64_t timeout = discovery->server->options.node.core.election_timeout * NS_PER_US;
-    if (node->is_checked || (node->was_heard && now - node->silent_since < timeout)) {
+    if (node->is_move_checked || (node->was_heard && now - node->silent_since < timeout)) {
         return false;
     }
     raft_comms_counters(discovery->server->comms, &counters);
@@ -249,29 +250,31 @@ static bool has_moved(const struct raft_discovery *discovery, const struct peer 
 /* Tries the next endpoint or address of a silent node; returns when to try again. At the start of a
  * search, and when the node has moved, its name is only looked up again. */
 static uint64_t search(struct raft_discovery *discovery, struct peer *node, uint64_t now,
-                       bool begins)
+                       bool is_search_start)
 {
     uint64_t silent_since =
-        node->silent_since > discovery->since ? node->silent_since : discovery->since;
-    if (now - silent_since >= find_retry_time(node)) {
+        node->silent_since > discovery->search_start ? node->silent_since : discovery->search_start;
+    if (now - silent_since >= retry_time_of(node)) {
         if (discovery->peers != NULL) {
             raft_peers_seek(discovery->peers, node->id);
         }
         raft_tried_add(&node->tried, &node->used);
         node->uses_given = !node->uses_given;
-        node->attempt += !has_two_endpoints(node) || node->uses_given;
+        if (!has_two_endpoints(node) || node->uses_given) {
+            node->attempt++; /* With two endpoints, both are tried with each attempt. */
+        }
         node->silent_since = silent_since = now;
         choose_retry_time(discovery, node);
         resolve_and_introduce(discovery, node);
-    } else if (begins) {
-        node->attempt = node->answered;
+    } else if (is_search_start) {
+        node->attempt = node->heard_attempt;
         resolve_and_introduce(discovery, node);
     } else if (has_moved(discovery, node, now)) {
-        node->is_checked = true;
+        node->is_move_checked = true;
         node->attempt = 0;
         resolve_and_introduce(discovery, node);
     }
-    return silent_since + find_retry_time(node);
+    return silent_since + retry_time_of(node);
 }
 
 uint64_t raft_discovery_turn(struct raft_discovery *discovery, uint64_t sleep)
@@ -282,23 +285,25 @@ uint64_t raft_discovery_turn(struct raft_discovery *discovery, uint64_t sleep)
         handle_resolved(discovery, &answer);
     }
     if (discovery->alone_until != 0 && raft_clock_ns() >= discovery->alone_until) {
-        discovery->alone_until = 0; /* An empty founder wakes with its queries. */
+        discovery->alone_until = 0; /* No timer is set: the node's own queries cause turns. */
         set_untried(discovery, &discovery->nodes[0], false);
     }
     if (discovery->peers != NULL) {
         discovery->peers->is_searching = record->leader == 0;
     }
     bool is_following = record->role != RAFT_ROLE_LEADER && record->leader != 0;
-    if (is_following && discovery->keyless == NULL) {
-        discovery->since = 0;
+    if (is_following && discovery->keyless_peers == NULL) {
+        discovery->search_start = 0;
         return sleep;
     }
     uint64_t now = raft_clock_ns();
-    bool begins = discovery->since == 0 && !is_following;
-    discovery->since = is_following ? 0 : begins ? now : discovery->since;
+    bool is_search_start = discovery->search_start == 0 && !is_following;
+    if (is_following || is_search_start) {
+        discovery->search_start = is_search_start ? now : 0;
+    }
     for (uint32_t i = 0; i < discovery->nodes_end; i++) {
         if (needs_search(discovery, &discovery->nodes[i])) {
-            uint64_t left = search(discovery, &discovery->nodes[i], now, begins) - now;
+            uint64_t left = search(discovery, &discovery->nodes[i], now, is_search_start) - now;
             sleep = sleep < left ? sleep : left;
         }
     }
@@ -314,7 +319,7 @@ void raft_discovery_begin(struct raft_server *server, const struct raft_known_en
         bool is_keyless = peers != NULL && peers->seal == NULL;
         discovery->peers = peers;
         discovery->family = raft_family_is_both(&address) ? AF_UNSPEC : address.any.sa_family;
-        discovery->keyless = is_keyless && raft_family_is_any(&address) ? peers : NULL;
+        discovery->keyless_peers = is_keyless && raft_family_is_any(&address) ? peers : NULL;
     }
     for (uint32_t i = 0; i < known->count; i++) {
         struct peer *node = find_or_add_node(discovery, known->list[i].id);
@@ -328,7 +333,7 @@ void raft_discovery_begin(struct raft_server *server, const struct raft_known_en
             set_untried(discovery, node, is_alone || !is_self(discovery, node));
         }
     }
-    if (known->count == 1 && discovery->nodes[0].is_untried) { /* two retries of the others */
+    if (known->count == 1 && discovery->nodes[0].is_untried) { /* Others can retry twice. */
         uint64_t ns =
             2 * 2 * SILENT_TIMEOUTS * server->options.node.core.election_timeout * NS_PER_US;
         discovery->alone_until = raft_clock_ns() + (ns < ALONE_NS_MAX ? ns : ALONE_NS_MAX);
@@ -351,7 +356,7 @@ void raft_discovery_offer(struct raft_discovery *discovery, const struct raft_en
     resolve_and_introduce(discovery, node);
 }
 
-/* Forgets a node that was removed, and that only the log has known. */
+/* Forgets a removed member, unless its endpoint was given by the file or the program. */
 static void forget_if_removed(struct raft_discovery *discovery, struct peer *node)
 {
     const struct raft_shm_node *record = &discovery->server->publisher.record;
@@ -406,7 +411,8 @@ const char *raft_discovery_cause(struct raft_discovery *discovery)
     return NULL;
 }
 
-/* For a node without an HTTP address in the log. The file counts unless the node has moved. */
+/* For a node without an HTTP endpoint in the log: the port from the cluster file, unless the node
+ * has moved. Otherwise it is assumed to use the same port as this node. */
 static uint16_t find_http_port(const struct raft_server *server, const struct peer *node)
 {
     const struct raft_http *http = server->http;
@@ -438,8 +444,8 @@ struct raft_member_place raft_discovery_endpoints(const struct raft_discovery *d
     return endpoints;
 }
 
-/* A message of a node shows that its endpoint is right. A vote request does not: a node that has
- * moved hears no leader, so it sends them too. */
+/* A message from a peer shows that this node reaches it. A vote request does not show that: a peer
+ * that has moved hears no leader, and then sends vote requests. */
 static void note_message(void *context, bool outgoing, const struct raft_message *message)
 {
     struct raft_discovery *discovery = context;
@@ -448,13 +454,15 @@ static void note_message(void *context, bool outgoing, const struct raft_message
     if (node != NULL) {
         node->silent_since = raft_clock_ns();
         node->was_heard = true;
-        node->is_checked = false;
+        node->is_move_checked = false;
         set_untried(discovery, node, false);
-        node->answered = message->type != RAFT_MESSAGE_APPEND ? node->attempt : node->answered;
+        node->heard_attempt =
+            message->type != RAFT_MESSAGE_APPEND ? node->attempt : node->heard_attempt;
     }
 }
 
-/* An empty founder listens anew. A name may have changed since it was tried. */
+/* Tries all addresses again when this node, which has no data, begins to listen for an existing
+ * cluster. The addresses of a name may have changed. */
 static void note_wait(void *context, const struct raft_node_wait *wait)
 {
     struct raft_discovery *discovery = context;

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: MIT
+ * Finds the addresses of the other nodes. A node has up to two endpoints: the one in the log, which
+ * is tried first, and the given one, from this node's cluster file or from the embedding program.
+ * The host of an endpoint may be a name, and a name may have several addresses.
  *
- * Finds the other nodes. A node has up to two endpoints: the one in the log, which counts first,
- * and the one that this node's file or program has given. Their hosts may be names.
+ * While a peer is silent, this node searches for it: it looks the name up again, and tries the
+ * endpoints and addresses in turn. So it finds a peer that has a new address, and a cluster that
+ * was restored on other hosts. A follower hears only its leader, so it searches only while it has
+ * no leader.
  *
- * While a node is not heard, its name is looked up again, at once if it sends from another host,
- * and its endpoints are tried in turn. So a node with a new address is found, and so is a cluster
- * that was restored on other hosts, whose log has the old ones. A follower hears only its leader,
- * so it searches only without a leader. The addresses of one name are tried in turn too.
- *
- * Silence of a node with a name shows nothing until all addresses of that name were tried. Until
- * then this node does not found a cluster: see raft_node_await_search(). A node with a name that
- * knows no other one gives them the time to look that name up again.
+ * A silent peer may be running at an address that was not tried yet. So this node does not
+ * bootstrap a cluster until it has tried them all: see raft_node_await_search(). A node that has a
+ * name and knows no peers also waits, so that the members of an existing cluster can find it.
  *
  * A node without a key also looks up its own name, because it must send from that address.
  *
@@ -30,12 +30,12 @@ void raft_discovery_free(struct raft_discovery **discovery);
 struct raft_known_endpoints {
     struct raft_endpoint list[RAFT_NODES_MAX];
     uint32_t count;
-    /* For comms: that of this node, ready to bind, then those with numeric hosts. */
+    /* For the transport: [0] is this node's address to bind, then the peers with numeric hosts. */
     struct raft_endpoint numeric[RAFT_NODES_MAX];
     uint32_t numeric_count;
 };
 
-/* Before the start of the server. Comms has the numeric ones already. */
+/* Call it before the server starts. The transport has the numeric endpoints already. */
 void raft_discovery_begin(struct raft_server *server, const struct raft_known_endpoints *known);
 
 /* A new endpoint that the program has given; port 0 = forget the node. */
@@ -51,8 +51,9 @@ uint64_t raft_discovery_turn(struct raft_discovery *discovery, uint64_t sleep);
  * there is none. */
 const char *raft_discovery_cause(struct raft_discovery *discovery);
 
-/* Returns the endpoints that count for a node; port 0 = not known. HTTP: only with one in the log;
- * without an own one it has that host, and the port of the file, or else that of this node. */
+/* Returns a node's endpoints; port 0 = not known. The log has priority over the given endpoint. The
+ * HTTP endpoint is known only for a node in the log. If the log has none for it, it is the node's
+ * host with the HTTP port from the cluster file, or else with this node's HTTP port. */
 struct raft_member_place raft_discovery_endpoints(const struct raft_discovery *discovery,
                                                   raft_id id);
 

@@ -43,7 +43,7 @@ struct raft_server_config raft_server_defaults(void)
 
 /* -- checks -------------------------------------------------------------------------------------*/
 
-/* Returns the node itself for 0, then the others. */
+/* Returns this node for i = 0, and the other nodes for i = 1 to others_count. */
 static const struct raft_server_place *find_node(const struct raft_server_config *config,
                                                  uint32_t i)
 {
@@ -72,12 +72,12 @@ static const char *check_node(const struct raft_server_place *place)
 }
 
 /* Returns what two nodes wrongly have in common, or NULL. */
-static const char *check_pair(const struct raft_server_place *one,
-                              const struct raft_server_place *other)
+static const char *check_pair(const struct raft_server_place *first,
+                              const struct raft_server_place *second)
 {
-    const struct raft_server_place *pair[2] = {one, other};
+    const struct raft_server_place *pair[2] = {first, second};
     char names[2][NAME_MAX_BYTES + 1];
-    struct raft_endpoint endpoints[2] = {{.id = one->id}, {.id = other->id}};
+    struct raft_endpoint endpoints[2] = {{.id = first->id}, {.id = second->id}};
     union raft_socket_address addresses[2];
     bool are_numeric = true;
     for (int i = 0; i < 2; i++) {
@@ -89,7 +89,7 @@ static const char *check_pair(const struct raft_server_place *one,
         ASSERT(error == RAFT_OK); /* It was checked. */
         are_numeric = raft_endpoint_parse(&endpoints[i], &addresses[i]) == RAFT_OK && are_numeric;
     }
-    if (one->id == other->id) {
+    if (first->id == second->id) {
         return "id: expected each one once";
     }
     if (strcmp(names[0], names[1]) == 0) {
@@ -227,7 +227,7 @@ static enum raft_error make_directory(const char *path, const char *field, char 
         (void)snprintf(parent, sizeof parent, "%.*s", (int)(at - path), path);
         (void)mkdir(parent, 0700);
     }
-    (void)snprintf(parent, sizeof parent, "%s/.", path); /* fits: errors.txt did */
+    (void)snprintf(parent, sizeof parent, "%s/.", path); /* open_server() checked the length. */
     if ((mkdir(path, 0700) == 0 || errno == EEXIST) && access(parent, W_OK | X_OK) == 0) {
         return RAFT_OK;
     }
@@ -246,7 +246,8 @@ static enum raft_error open_log(const struct raft_server_config *config,
         return error;
     }
     char path[PATH_MAX];
-    (void)snprintf(path, sizeof path, "%s/log", config->working_dir); /* fits: errors.txt did */
+    (void)snprintf(path, sizeof path, "%s/log",
+                   config->working_dir); /* length: see open_server() */
     error = make_directory(path, parts->names->directory, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
@@ -265,9 +266,11 @@ static enum raft_error open_log(const struct raft_server_config *config,
     return error;
 }
 
+/* Translates the configuration into the options of the node and of the server. */
 static void fill_parts(const struct raft_server_config *config, struct raft_server_parts *parts)
 {
     struct raft_server_options *options = &parts->options;
+    bool is_durable = config->log == NULL || !raft_log_is_memory(config->log);
     options->node = (struct raft_node_options){
         .core = {.id = config->self.id,
                  .election_timeout = config->election_timeout,
@@ -280,8 +283,7 @@ static void fill_parts(const struct raft_server_config *config, struct raft_serv
         .snapshot_every = config->snapshot_every,
         .check = true,
         .forwards = config->forward,
-        .folder =
-            config->log == NULL || !raft_log_is_memory(config->log) ? raft_random_system() | 1 : 0,
+        .folder = is_durable ? raft_random_system() | 1 : 0, /* id for a new data folder */
         .founding = config->founding,
         .copies = config->copies};
     for (uint32_t i = 0; i <= config->others_count; i++) {
@@ -401,7 +403,7 @@ enum raft_error raft_server_open_named(const struct raft_server_config *config,
     return error;
 }
 
-/* -- new members --------------------------------------------------------------------------------*/
+/* -- new endpoints of peers ---------------------------------------------------------------------*/
 
 struct introduction {
     struct raft_server *server;

@@ -21,8 +21,8 @@
  * After raft_server_free the pointer is NULL, and the functions return RAFT_CLOSED.
  *
  * The server changes nothing of the process: it handles no signals and stays in the directory. It
- * writes to stderr only its own errors, and events if trace is set; with `lines` nothing but
- * misuse.
+ * writes to stderr only its own errors, and events if trace is set; if `lines` is set, stderr gets
+ * only reports of wrong calls.
  */
 #ifndef RAFT_SERVER_EMBED_H
 #define RAFT_SERVER_EMBED_H
@@ -66,9 +66,9 @@ struct raft_server_config {
     const uint8_t *key;
     const char *key_file;
     struct raft_server_lines lines; /* for the program's own log; gets the events without `trace` */
-    bool forward; /* a follower brings commands to the leader, and the results back */
+    bool forward; /* a follower forwards commands to the leader, and returns the results */
     enum raft_founding founding; /* when empty nodes begin a new cluster; 0 = by a majority */
-    enum raft_copies copies; /* when the data counts as a copy; 0 = if its files are other ones */
+    enum raft_copies copies;     /* when the data counts as a restored copy; 0 = detect it */
 };
 
 /* The defaults suit a cluster in a local network: LMDB, UDP, msgpack, elections after 500 ms,
@@ -176,7 +176,7 @@ struct raft_server_monitor {
     bool (*new_state)(void *context, enum raft_role from, enum raft_role to, raft_term term);
     bool (*new_substate)(void *context, enum raft_role state, enum raft_substate substate);
     bool (*finish_state_change)(void *context, enum raft_role state);
-    struct raft_server_monitor *next; /* the list's */
+    struct raft_server_monitor *next; /* used by the server */
 };
 
 /* The monitor is borrowed until it is removed. Adding one twice and removing an unknown one have no

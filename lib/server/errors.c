@@ -20,8 +20,8 @@ struct raft_server_errors {
     char *path;
     raft_id self;
     struct raft_server_lines lines;
-    pthread_mutex_t lock; /* guards the fields below */
-    struct raft_server_error kept[RAFT_ERRORS_KEPT];
+    pthread_mutex_t lock;                            /* guards the fields below */
+    struct raft_server_error kept[RAFT_ERRORS_KEPT]; /* a ring */
     uint64_t count; /* since the list was cleared, also those no longer kept */
 };
 
@@ -39,15 +39,15 @@ struct raft_server_errors *raft_errors_create(const char *path, raft_id self,
 
 void raft_errors_free(struct raft_server_errors **errors)
 {
-    struct raft_server_errors *ended = *errors;
+    struct raft_server_errors *old = *errors;
     *errors = NULL;
-    if (ended == NULL) {
+    if (old == NULL) {
         return;
     }
-    int failed = pthread_mutex_destroy(&ended->lock);
+    int failed = pthread_mutex_destroy(&old->lock);
     ASSERT(failed == 0);
-    free(ended->path);
-    free(ended);
+    free(old->path);
+    free(old);
 }
 
 const char *raft_errors_path(const struct raft_server_errors *errors)
@@ -176,8 +176,8 @@ enum raft_shm_exit raft_server_exit_code(enum raft_error error)
 void raft_server_end_unhandled(struct raft_server *server, enum raft_server_trouble trouble,
                                enum raft_error error, const char *text)
 {
-    if (!server->is_lost) {
-        server->is_lost = true;
+    if (!server->has_failed) {
+        server->has_failed = true;
         raft_errors_unhandled(server->errors, trouble, text);
         raft_text_format(server->publisher.record.exit_text,
                          sizeof server->publisher.record.exit_text, "%s", text);
@@ -190,7 +190,10 @@ void raft_server_fail(struct raft_server *server, enum raft_server_trouble troub
 {
     raft_errors_say(server->errors, RAFT_LINE_ERROR, "%s", text);
     raft_server_end_unhandled(server, trouble, error, text);
-    raft_server_stop(server, error == RAFT_CORRUPT   ? RAFT_SHM_EXIT_CORRUPT
-                             : error == RAFT_INVALID ? RAFT_SHM_EXIT_INVARIANT
-                                                     : RAFT_SHM_EXIT_IO);
+    if (error == RAFT_CORRUPT) {
+        raft_server_stop(server, RAFT_SHM_EXIT_CORRUPT);
+    } else {
+        raft_server_stop(server,
+                         error == RAFT_INVALID ? RAFT_SHM_EXIT_INVARIANT : RAFT_SHM_EXIT_IO);
+    }
 }

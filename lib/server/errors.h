@@ -11,19 +11,19 @@
 
 struct raft_server_errors;
 
-/* What a person must know of a removed node, after its name. */
+/* The message about a removed node; it follows the node's name. */
 #define RAFT_SERVER_REMOVED                                                                        \
     "was removed from the cluster: stop it, and give a later node on its host a new id. If "       \
     "raftnode --recover has removed it, add it again as it is"
 
-/* path of the error file, copied; NULL = none. */
+/* path is that of the error file, copied; NULL = none. */
 struct raft_server_errors *raft_errors_create(const char *path, raft_id self,
                                               const struct raft_server_lines *lines);
 
 /* Returns NULL if there is no error file. */
 const char *raft_errors_path(const struct raft_server_errors *errors);
 
-/* Writes a line for people: to lines, or to stderr with the node's name. */
+/* Logs a line: to the callback `lines` if there is one, else to stderr with the node's name. */
 void raft_errors_say(const struct raft_server_errors *errors, enum raft_line_level level,
                      const char *format, ...) __attribute__((format(printf, 3, 4)));
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * A leader that is asked to end hands over leadership first, so that clients can write on at once.
+ * A leader that is asked to end hands over leadership first, so that clients can keep writing.
  * After RAFT_HANDOVER_MS of real time it ends even if no other node leads.
  */
 #include "base/clock.h"
@@ -21,8 +21,9 @@ static bool is_staying(const struct raft_server *server, raft_id id)
     return true;
 }
 
-/* Returns the staying voter with the newest log, 0 = there is none. One that was heard recently and
- * has space comes first. One whose state differs from that of the majority is never chosen. */
+/* Returns the voter with the newest log among those that keep running; 0 = none. Prefers voters
+ * that were heard recently and have disk space. Skips those whose state differs from the
+ * majority's. */
 static raft_id choose_next(const struct raft_server *server)
 {
     struct raft_node_status status;
@@ -59,6 +60,7 @@ bool raft_handover_on_signal(struct raft_server *server)
         return false;
     }
     raft_server_turn_begin(server); /* may find that the node is frozen */
+    /* Another kind of node may need time to end, and then repeats the signal (node/kind.h). */
     bool ends_later = server->node->kind->terminate != NULL && !raft_gate_is_closed(server->gate) &&
                       server->node->kind->terminate(server->node);
     hand_over(server);

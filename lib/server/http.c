@@ -40,8 +40,7 @@ static char *copy_text(const char *text)
     return text != NULL ? raft_strdup(text) : NULL;
 }
 
-/* No client can send these characters at the end of a header. A token that was read from a file may
- * have them. */
+/* Removes trailing white space, which a token from a file may have and no client can send. */
 static void trim_end(char *text)
 {
     size_t bytes = text != NULL ? strlen(text) : 0;
@@ -81,7 +80,7 @@ enum raft_error raft_http_open(struct raft_http *http, char *message, size_t mes
     if (endpoint->port == 0) {
         return RAFT_OK;
     }
-    raft_resolver_bind(endpoint);
+    raft_resolver_prepare_bind(endpoint);
     if (raft_endpoint_parse(endpoint, &address) != RAFT_OK) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "http: \"%s\" is not a numeric address (127.0.0.1 is one)",
@@ -198,7 +197,8 @@ static void print_url(const struct raft_http_call *call, const char *host, uint1
     (void)snprintf(text, bytes, is_v6 ? "http://[%s]:%u" : "http://%s:%u", host, port);
 }
 
-/* The log and the status table have the nodes that were added after the start of this one. */
+/* Looks in the log, then in the options, then in the status table. The options lack the nodes that
+ * were added after this one started. */
 bool raft_http_find_peer(const struct raft_http_call *call, raft_id id, char *text, size_t bytes)
 {
     const struct raft_http *http = call->http;

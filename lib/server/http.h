@@ -13,9 +13,9 @@
  * client disconnects, its call is dropped too.
  *
  * While the node is frozen, calls that would give it an input wait at its gate (http_held.c), and
- * their time does not pass.
+ * their time limits are suspended.
  *
- * A connection has one deadline for a whole request, one for taking the whole answer and one for
+ * A connection has one deadline for a whole request, one for sending the whole answer and one for
  * being idle. At the limit of connections, the one that has been silent longest is closed.
  *
  * All HTTP events have a lower priority than Raft's.
@@ -44,7 +44,7 @@ typedef void raft_http_callback(int fd, short what, void *context);
 /* -- routes -------------------------------------------------------------------------------------*/
 
 /* The body of an error: {"error": "why"}, or exactly {"success": false}. */
-enum raft_http_error_style { RAFT_HTTP_ERROR, RAFT_HTTP_SUCCESS };
+enum raft_http_error_style { RAFT_HTTP_STYLE_ERROR, RAFT_HTTP_STYLE_SUCCESS };
 
 enum raft_http_method {
     RAFT_HTTP_GET = 1,
@@ -95,11 +95,11 @@ struct raft_http_call {
     struct raft_http_text headers; /* of the answer so far */
     struct evbuffer *out;          /* its body so far */
     bool is_last;                  /* the connection is closed after the answer */
-    void (*then)(struct raft_http_call *call, struct raft_span result);
-    void (*probed)(struct raft_http_call *call, bool can_read); /* NULL = it is no probe */
-    bool (*pull)(struct raft_http_call *call, void *context);
-    void *context;                    /* of pull; freed with the call */
-    struct raft_session_name name;    /* of the client, for its command; seq 0 = none */
+    void (*on_result)(struct raft_http_call *call, struct raft_span result);
+    void (*probed)(struct raft_http_call *call, bool can_read); /* of a probe or pause; or NULL */
+    bool (*write_piece)(struct raft_http_call *call, void *context);
+    void *context;                    /* the handler's data; freed with the call */
+    struct raft_session_name name;    /* the client's session; seq 0 = none */
     bool is_read;                     /* the command changes nothing */
     bool is_pending;                  /* the node will call back */
     uint64_t deadline;                /* for the answer; 0 = the call does not wait */
@@ -110,8 +110,7 @@ struct raft_http_call {
 };
 
 /* Parses the body as JSON; the caller frees it. NULL: it is not JSON, and the call was answered.
- * Integers of more than 64 bits are allowed unless wants_integers, which is for bodies whose
- * numbers are used. */
+ * With wants_integers, an integer of more than 64 bits is an error too. */
 struct raft_json *raft_http_body(struct raft_http_call *call, bool wants_integers);
 
 /* Appends to the answer's body. */
@@ -119,7 +118,7 @@ void raft_http_write(struct raft_http_call *call, const void *data, size_t bytes
 void raft_http_print(struct raft_http_call *call, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* The value has no line end. */
+/* Adds a header to the answer. The value must not contain a line end. */
 void raft_http_header(struct raft_http_call *call, const char *name, const char *value);
 
 /* Each of the following functions answers the call, which must not be used afterwards.
@@ -137,24 +136,24 @@ void raft_http_refuse_for(struct raft_http_call *call, int code, const char *rea
 void raft_http_refuse_status(struct raft_http_call *call, enum raft_reply_status status);
 /* Returns whether another node has redirected the client here. */
 bool raft_http_is_redirected(const struct raft_http_call *call);
-/* Sends the body piece by piece: pull writes the next piece and returns whether more follow. It is
- * called when the former piece has been sent. context is freed with the call. */
+/* Sends the body piece by piece: write_piece writes the next one and returns whether more follow.
+ * It is called when the former piece has been sent. context is freed with the call. */
 void raft_http_answer_pieces(struct raft_http_call *call, const char *type,
-                             bool (*pull)(struct raft_http_call *call, void *context),
+                             bool (*write_piece)(struct raft_http_call *call, void *context),
                              void *context);
 
-/* Runs a command through the log, or as a linearizable read; then() gets the app's result and
+/* Runs a command through the log, or as a linearizable read; on_result gets the app's result and
  * answers the call. Errors are answered without it. */
 void raft_http_submit(struct raft_http_call *call, struct raft_span command,
-                      void (*then)(struct raft_http_call *call, struct raft_span result));
+                      void (*on_result)(struct raft_http_call *call, struct raft_span result));
 void raft_http_query(struct raft_http_call *call, struct raft_span command,
-                     void (*then)(struct raft_http_call *call, struct raft_span result));
-/* Tries whether a linearizable read completes in time; probed() answers the call. A frozen node is
- * not tried. */
+                     void (*on_result)(struct raft_http_call *call, struct raft_span result));
+/* Tests whether a linearizable read completes in time; probed() answers the call. For a frozen
+ * node, probed() gets true without a test. */
 void raft_http_probe(struct raft_http_call *call,
                      void (*probed)(struct raft_http_call *call, bool can_read));
-/* Calls again(call, false) after a time that is shorter than answer_ms. The call has had no effect
- * so far. */
+/* Calls again(call, false) after ms, which must be less than answer_ms. Use it only for a call that
+ * has had no effect yet. */
 void raft_http_pause(struct raft_http_call *call, uint32_t ms,
                      void (*again)(struct raft_http_call *call, bool can_read));
 
@@ -174,7 +173,7 @@ void raft_http_outcome(void *context, enum raft_reply_status status, raft_index 
                        struct raft_span result);
 /* Ends the time limit of a call, if it has one. */
 void raft_http_end_waiting(struct raft_http_call *call);
-/* Stops the time of all waiting calls, or lets it go on. */
+/* Suspends or resumes the time limits of all waiting calls. */
 void raft_http_freeze(struct raft_http *http, bool is_frozen);
 /* Answers the waiting calls whose deadline has passed. */
 raft_http_callback raft_http_call_expire;
@@ -193,7 +192,7 @@ void raft_http_unhold(struct raft_http_call *call);
 /* -- http_answer.c ------------------------------------------------------------------------------*/
 
 /* Answers a malformed request, and ends its connection. */
-void raft_http_answer_fault(struct raft_http_connection *connection);
+void raft_http_answer_malformed(struct raft_http_connection *connection);
 /* Sends the next piece of an answer, after the former one has been sent. */
 void raft_http_answer_more(struct raft_http_call *call);
 
@@ -227,7 +226,7 @@ struct raft_http_connection {
     LIST_ENTRY(raft_http_connection) link;
 };
 
-/* Takes the clients that wait for a connection. */
+/* Accepts the waiting connections. */
 raft_http_callback raft_http_connections_accept;
 void raft_http_connection_enter(struct raft_http_connection *connection,
                                 enum raft_http_phase phase);
@@ -252,15 +251,15 @@ struct raft_http {
     int diag;               /* for raft_account_find */
     bool has_shared_user;   /* our user id may stand for other users too */
     bool is_paused;         /* the listener is off */
-    struct event *sweep;
+    struct event *sweep;    /* timer that closes late connections */
     bool is_sweeping;
-    struct event *expire;
+    struct event *expire; /* timer for the deadline of the first waiting call */
     LIST_HEAD(, raft_http_connection) connections; /* newest first */
     uint32_t connections_count;
-    uint32_t large_count;
+    uint32_t large_count;                 /* connections with is_large */
     TAILQ_HEAD(, raft_http_call) waiting; /* sorted by deadline */
     uint64_t frozen_since;                /* monotonic milliseconds; 0 = the node is not frozen */
-    uint32_t held_count;
+    uint32_t held_count;                  /* calls with is_held, and the size of their commands */
     size_t held_bytes;
     uint64_t requests;   /* since start */
     uint64_t answers[6]; /* by the first digit of the code */

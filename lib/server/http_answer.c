@@ -112,7 +112,8 @@ static void begin_head(struct raft_http_connection *connection, int code, const 
 {
     char date[32];
     (void)evutil_date_rfc1123(date, sizeof date, NULL); /* it fits */
-    /* A cache could repeat a message that was taken from the queue. */
+    /* no-store: a GET can remove a message from the queue, and a cache would repeat that message.
+     */
     int bytes = evbuffer_add_printf(
         connection->out, "HTTP/1.%d %d %s\r\nDate: %s\r\nCache-Control: no-store\r\n",
         connection->reader.is_http_1_0 ? 0 : 1, code, phrase_of(code), date);
@@ -127,14 +128,15 @@ static void begin_head(struct raft_http_connection *connection, int code, const 
 /* HTTP/1.0 keeps a connection only if both sides say so. */
 static void end_head(const struct raft_http_connection *connection, bool is_last)
 {
-    const char *ending = is_last                          ? "Connection: close\r\n\r\n"
-                         : connection->reader.is_http_1_0 ? "Connection: keep-alive\r\n\r\n"
-                                                          : "\r\n";
+    const char *ending = connection->reader.is_http_1_0 ? "Connection: keep-alive\r\n\r\n" : "\r\n";
+    if (is_last) {
+        ending = "Connection: close\r\n\r\n";
+    }
     int failed = evbuffer_add(connection->out, ending, strlen(ending));
     ASSERT(failed == 0);
 }
 
-/* The answer to HEAD has the headers that GET would get. */
+/* Drops the body for HEAD, whose answer has only the headers that GET would get. */
 static void add_body(struct raft_http_connection *connection, struct evbuffer *body)
 {
     int failed = is_head(&connection->reader) ? evbuffer_drain(body, evbuffer_get_length(body))
@@ -142,7 +144,8 @@ static void add_body(struct raft_http_connection *connection, struct evbuffer *b
     ASSERT(failed == 0);
 }
 
-/* Writes the head of a call's answer. framing says where its body ends. */
+/* Writes the head of a call's answer. framing is the Content-Length or Transfer-Encoding header, or
+ * "". */
 static void write_head(struct raft_http_call *call, int code, const char *type, const char *framing)
 {
     struct raft_http_connection *connection = call->connection;
@@ -182,7 +185,7 @@ static void print_error(struct raft_http_call *call, const char *reason, const c
         raft_http_header(call, "X-Raft-Leader", leader);
     }
     raft_http_header(call, "X-Raft-Reason", reason);
-    if (call->route != NULL && call->route->error_style == RAFT_HTTP_SUCCESS) {
+    if (call->route != NULL && call->route->error_style == RAFT_HTTP_STYLE_SUCCESS) {
         raft_http_print(call, "{\"success\": false}"); /* as the queue's REST contract demands */
         return;
     }
@@ -194,8 +197,8 @@ static void print_error(struct raft_http_call *call, const char *reason, const c
     print_json(call, json);
 }
 
-/* Conditions count only if the request would succeed without them (RFC 9110, 13.2.1). An update
- * with a false condition was refused before it ran. */
+/* Applies If-Match and If-None-Match, which count only if the request would succeed without them
+ * (RFC 9110, 13.2.1). An update with such a condition was refused before it ran. */
 void raft_http_answer(struct raft_http_call *call, int code, const char *type)
 {
     char length[48] = "";
@@ -251,7 +254,7 @@ static void add_piece(struct raft_http_call *call)
 void raft_http_answer_more(struct raft_http_call *call)
 {
     struct raft_http_connection *connection = call->connection;
-    bool has_more = call->pull(call, call->context);
+    bool has_more = call->write_piece(call, call->context);
     add_piece(call);
     if (has_more) {
         raft_http_connection_send(connection);
@@ -265,16 +268,16 @@ void raft_http_answer_more(struct raft_http_call *call)
 }
 
 void raft_http_answer_pieces(struct raft_http_call *call, const char *type,
-                             bool (*pull)(struct raft_http_call *call, void *context),
+                             bool (*write_piece)(struct raft_http_call *call, void *context),
                              void *context)
 {
     struct raft_http_connection *connection = call->connection;
     call->context = context;
-    if (!pull(call, context) || raft_http_evaluate_conditions(&connection->reader) != 200) {
+    if (!write_piece(call, context) || raft_http_evaluate_conditions(&connection->reader) != 200) {
         raft_http_answer(call, 200, type);
         return;
     }
-    call->pull = pull;
+    call->write_piece = write_piece;
     call->is_last |= connection->reader.is_http_1_0;
     write_head(call, 200, type,
                connection->reader.is_http_1_0 ? "" : "Transfer-Encoding: chunked\r\n");
@@ -288,13 +291,13 @@ void raft_http_answer_pieces(struct raft_http_call *call, const char *type,
 
 /* The client may still be sending. If its connection ended at once, it would lose the answer. So
  * further input is discarded until the client closes its side, or until its time is over. */
-void raft_http_answer_fault(struct raft_http_connection *connection)
+void raft_http_answer_malformed(struct raft_http_connection *connection)
 {
     struct raft_http *http = connection->http;
     const struct raft_http_refusal *refusal = &connection->reader.refusal;
     struct evbuffer *body = evbuffer_new();
     ASSERT(body != NULL);
-    int bytes = raft_http_default_error_style(http) == RAFT_HTTP_ERROR
+    int bytes = raft_http_default_error_style(http) == RAFT_HTTP_STYLE_ERROR
                     ? evbuffer_add_printf(body, "{\"error\":\"%s\"}\n", refusal->reason)
                     : evbuffer_add_printf(body, "{\"success\": false}");
     ASSERT(bytes > 0);

@@ -13,10 +13,10 @@ static void update(struct raft_http_call *call);
 static void show_log(struct raft_http_call *call);
 
 const struct raft_http_route raft_http_bank_routes[] = {
-    {RAFT_HTTP_GET_OR_HEAD, "/bank", "bank", RAFT_HTTP_ERROR, query_balance, 0},
-    {RAFT_HTTP_POST, "/bank/credit", "bank", RAFT_HTTP_ERROR, update, RAFT_BANK_CREDIT},
-    {RAFT_HTTP_POST, "/bank/debit", "bank", RAFT_HTTP_ERROR, update, RAFT_BANK_DEBIT},
-    {RAFT_HTTP_GET_OR_HEAD, "/bank/log_stats", "bank", RAFT_HTTP_ERROR, show_log, 0},
+    {RAFT_HTTP_GET_OR_HEAD, "/bank", "bank", RAFT_HTTP_STYLE_ERROR, query_balance, 0},
+    {RAFT_HTTP_POST, "/bank/credit", "bank", RAFT_HTTP_STYLE_ERROR, update, RAFT_BANK_CREDIT},
+    {RAFT_HTTP_POST, "/bank/debit", "bank", RAFT_HTTP_STYLE_ERROR, update, RAFT_BANK_DEBIT},
+    {RAFT_HTTP_GET_OR_HEAD, "/bank/log_stats", "bank", RAFT_HTTP_STYLE_ERROR, show_log, 0},
     {0},
 };
 
@@ -43,7 +43,7 @@ static void answer(struct raft_http_call *call, struct raft_span bytes)
     raft_http_answer_json(call, codes[result.status], json);
 }
 
-/* Keeps the command, which the text of the answer names. */
+/* Submits the command. A copy stays in call->context, because answer() needs it for its text. */
 static void run(struct raft_http_call *call, enum raft_bank_op op, int64_t amount)
 {
     const struct raft_bank_command command = {.op = op, .amount = amount};

@@ -26,7 +26,7 @@ static bool find_single_header(const struct raft_http_reader *reader, const char
     return *value == NULL || raft_http_find_header(reader, name, *value) == NULL;
 }
 
-static bool read_client(const char *text, uint8_t client[16])
+static bool read_client_id(const char *text, uint8_t client[16])
 {
     if (strlen(text) != CLIENT_DIGITS || strspn(text, "0123456789abcdefABCDEF") != CLIENT_DIGITS) {
         return false;
@@ -61,38 +61,39 @@ static bool read_session_name(const struct raft_http_call *call, struct raft_ses
     if (client == NULL && seq == NULL) {
         return true;
     }
-    return client != NULL && seq != NULL && read_client(client, name->client) &&
+    return client != NULL && seq != NULL && read_client_id(client, name->client) &&
            read_number(seq, &name->seq) && name->seq != 0 &&
            (known == NULL || read_number(known, &name->known));
 }
 
 void raft_http_query(struct raft_http_call *call, struct raft_span command,
-                     void (*then)(struct raft_http_call *call, struct raft_span result))
+                     void (*on_result)(struct raft_http_call *call, struct raft_span result))
 {
     call->is_read = true;
-    raft_http_submit(call, command, then);
+    raft_http_submit(call, command, on_result);
 }
 
 void raft_http_submit(struct raft_http_call *call, struct raft_span command,
-                      void (*then)(struct raft_http_call *call, struct raft_span result))
+                      void (*on_result)(struct raft_http_call *call, struct raft_span result))
 {
     struct raft_server *server = call->http->server;
     if (!read_session_name(call, &call->name)) {
         raft_http_refuse(call, 400, "X-Raft-Client, X-Raft-Seq or X-Raft-Known is malformed");
         return;
     }
-    call->then = then;
+    call->on_result = on_result;
     call->command = command;
     begin_waiting(call);
     raft_server_turn_begin(server);
     call->input = raft_http_input();
+    /* If the gate passes the command to the node, the call may be freed at once. */
     if (!raft_gate_give(server->gate, &call->input)) {
         raft_http_hold(call);
-    } /* If the node has taken it, the call may be freed already. */
+    }
     raft_server_turn_end(server);
 }
 
-/* A probe does not pass the gate: a monitor must not hit a breakpoint for requests. */
+/* A probe bypasses the gate, so that a health check does not hit a breakpoint for requests. */
 void raft_http_probe(struct raft_http_call *call,
                      void (*probed)(struct raft_http_call *call, bool can_read))
 {
@@ -133,7 +134,7 @@ void raft_http_outcome(void *context, enum raft_reply_status status, raft_index 
     if (index != 0) {
         raft_http_header(call, "X-Raft-Index", text);
     }
-    call->then(call, result);
+    call->on_result(call, result);
 }
 
 static const char redirect_mark[] = "redirected=1";
@@ -156,8 +157,9 @@ bool raft_http_is_redirected(const struct raft_http_call *call)
     return false;
 }
 
-/* Adds the call's path in a form that clients do not change. They remove the segments . and .. (RFC
- * 3986, 5.2.4), and browsers read a backslash as a slash: the update would go to another key. */
+/* Adds the call's path, percent-encoded so that clients do not change it. Clients remove the
+ * segments . and .. (RFC 3986, 5.2.4), and browsers read a backslash as a slash. The update would
+ * then go to another key. */
 static void add_path(struct raft_http_text *to, const struct raft_http_call *call)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
@@ -222,9 +224,10 @@ void raft_http_refuse_status(struct raft_http_call *call, enum raft_reply_status
     };
     ASSERT((size_t)status < sizeof table / sizeof table[0]);
     bool is_follower = status == RAFT_REPLY_NOT_LEADER;
-    if (call->route->error_style == RAFT_HTTP_SUCCESS) {
-        /* The message queue of the course answers 400 on a follower, and 503 on a leader without a
-         * majority. With check-quorum that leader has stepped down, and knows no leader. */
+    if (call->route->error_style == RAFT_HTTP_STYLE_SUCCESS) {
+        /* The queue's contract (raftctl-rest(7)) demands 400 from a follower, and 503 from a leader
+         * without a majority. With check-quorum that leader has stepped down and knows no leader.
+         */
         bool has_check_quorum = call->http->server->options.node.core.check_quorum;
         is_follower |= status == RAFT_REPLY_NO_LEADER && !has_check_quorum;
         raft_http_refuse(call, is_follower ? 400 : table[status].code, table[status].reason);
@@ -235,7 +238,7 @@ void raft_http_refuse_status(struct raft_http_call *call, enum raft_reply_status
 
 /* -- deadlines ----------------------------------------------------------------------------------*/
 
-static struct raft_http_call *take_first(struct raft_http *http)
+static struct raft_http_call *pop_first_waiting(struct raft_http *http)
 {
     struct raft_http_call *first = TAILQ_FIRST(&http->waiting);
     TAILQ_REMOVE(&http->waiting, first, link);
@@ -306,13 +309,13 @@ static void answer_unknown(struct raft_http *http, uint64_t until, const char *r
 {
     char text[64];
     while (!TAILQ_EMPTY(&http->waiting) && TAILQ_FIRST(&http->waiting)->deadline <= until) {
-        struct raft_http_call *call = take_first(http);
+        struct raft_http_call *call = pop_first_waiting(http);
         if (call->probed != NULL && until != UINT64_MAX) { /* UINT64_MAX: the node stops */
             call->probed(call, false);
             continue;
         }
-        bool is_known = call->is_read || call->is_held; /* A held command has no effect. */
-        (void)snprintf(text, sizeof text, "%s%s", is_known ? "" : "outcome unknown: ", reason);
+        bool has_no_effect = call->is_read || call->is_held; /* A held command has no effect. */
+        (void)snprintf(text, sizeof text, "%s%s", has_no_effect ? "" : "outcome unknown: ", reason);
         raft_http_refuse(call, 503, text);
     }
     arm_timer(http);

@@ -22,11 +22,11 @@
 #include "server/http.h"
 
 enum {
-    SWEEP_USEC = 250000,
-    ACCEPTED_MAX = 64, /* at once; then other events get their turn */
+    SWEEP_USEC = 250000, /* between two sweeps, which check the time limits */
+    ACCEPTED_MAX = 64,   /* in one callback; then other events can run */
     LARGE_BYTES = 64 * 1024,
-    LARGE_MAX = 64, /* requests with a larger body at a time, which limits their memory */
-    EXTENTS_MAX = 16
+    LARGE_MAX = 64,  /* requests with a larger body at a time, which limits their memory */
+    EXTENTS_MAX = 16 /* buffers in one sendmsg() */
 };
 
 static bool close_oldest(struct raft_http *http);
@@ -119,11 +119,12 @@ void raft_http_connection_close(struct raft_http_connection *connection)
 static bool close_oldest(struct raft_http *http)
 {
     struct raft_http_connection *oldest = NULL;
-    for (struct raft_http_connection *at = LIST_FIRST(&http->connections); at != NULL;
-         at = LIST_NEXT(at, link)) {
-        bool has_call = at->phase == RAFT_HTTP_WAITING || at->phase == RAFT_HTTP_ANSWERING;
-        if (!has_call && (oldest == NULL || at->since <= oldest->since)) {
-            oldest = at;
+    for (struct raft_http_connection *connection = LIST_FIRST(&http->connections);
+         connection != NULL; connection = LIST_NEXT(connection, link)) {
+        bool has_call =
+            connection->phase == RAFT_HTTP_WAITING || connection->phase == RAFT_HTTP_ANSWERING;
+        if (!has_call && (oldest == NULL || connection->since <= oldest->since)) {
+            oldest = connection;
         }
     }
     if (oldest != NULL) {
@@ -140,7 +141,7 @@ void raft_http_connection_enter(struct raft_http_connection *connection, enum ra
     connection->since = raft_clock_ms();
 }
 
-static void limit_large(struct raft_http_connection *connection)
+static void limit_large_requests(struct raft_http_connection *connection)
 {
     struct raft_http_reader *reader = &connection->reader;
     if (connection->is_large || reader->body.bytes + reader->left <= LARGE_BYTES) {
@@ -159,15 +160,15 @@ static void read_request(struct raft_http_connection *connection, const char *da
 {
     struct raft_http_reader *reader = &connection->reader;
     size_t taken = raft_http_reader_take(reader, data, bytes);
-    limit_large(connection);
+    limit_large_requests(connection);
     if (reader->part == RAFT_HTTP_WHOLE) {
         if (taken < bytes) {
             raft_http_text_add(&connection->later, data + taken, bytes - taken);
         }
         raft_http_call_begin(connection);
     } else if (reader->part == RAFT_HTTP_REFUSED) {
-        raft_http_answer_fault(connection);
-    } else if (raft_http_reader_is_awaited(reader)) {
+        raft_http_answer_malformed(connection);
+    } else if (raft_http_reader_is_awaited(reader)) { /* Expect: 100-continue */
         static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
         /* All earlier answers have been sent. A client that misses this line continues after a
          * while. */
@@ -177,8 +178,9 @@ static void read_request(struct raft_http_connection *connection, const char *da
     }
 }
 
-/* Reads no further input while a request waits for its answer. So a client that has closed its
- * sending half still gets it. The first byte starts the deadline of a request. */
+/* Reads from a readable socket, except while a request waits for its answer. So a client that has
+ * shut down its sending side still gets the answer. A request's deadline begins at its first byte.
+ */
 static void note_input(evutil_socket_t fd, short what, void *context)
 {
     struct raft_http_connection *connection = context;
@@ -243,15 +245,16 @@ static void begin_idle(struct raft_http_connection *connection)
 void raft_http_connection_send(struct raft_http_connection *connection)
 {
     connection->has_left = !write_out(connection);
+    bool is_answered = connection->phase == RAFT_HTTP_ANSWERING && connection->call == NULL;
+    bool has_more_work = connection->has_left || connection->is_ending || connection->is_paused ||
+                         connection->later.bytes > 0;
     if (!connection->has_left && evbuffer_get_length(connection->out) > 0) {
         int failed = event_add(connection->writable, NULL);
         ASSERT(failed == 0);
-    } else if (connection->phase == RAFT_HTTP_ANSWERING && connection->call == NULL &&
-               !connection->has_left && !connection->is_ending && !connection->is_paused &&
-               connection->later.bytes == 0) {
+    } else if (is_answered && !has_more_work) {
         begin_idle(connection);
     } else {
-        event_active(connection->writable, EV_WRITE, 0);
+        event_active(connection->writable, EV_WRITE, 0); /* handle_writable() does the rest. */
     }
 }
 
@@ -273,6 +276,7 @@ static void begin_next(struct raft_http_connection *connection)
     free(later.data);
 }
 
+/* Does the next step after a send: sends more, closes, or begins the next request. */
 static void handle_writable(evutil_socket_t fd, short what, void *context)
 {
     struct raft_http_connection *connection = context;
@@ -294,7 +298,7 @@ static void handle_writable(evutil_socket_t fd, short what, void *context)
 
 /* -- time limits --------------------------------------------------------------------------------*/
 
-static bool is_late(const struct raft_http_connection *connection, uint64_t now)
+static bool has_timed_out(const struct raft_http_connection *connection, uint64_t now)
 {
     const struct raft_http_options *options = &connection->http->options;
     uint64_t passed = now - connection->since;
@@ -312,13 +316,13 @@ static bool is_late(const struct raft_http_connection *connection, uint64_t now)
     return false;
 }
 
-/* A client that has sent a part of a request gets an answer. Without one it would take the end of
- * the connection for a failure of the node. */
-static void end_late(struct raft_http_connection *connection)
+/* A client that has sent a part of a request gets an answer. Otherwise the closed connection would
+ * look like a failure of the node. */
+static void end_timed_out(struct raft_http_connection *connection)
 {
     if (connection->phase == RAFT_HTTP_READING) {
         raft_http_reader_refuse(&connection->reader, 408, "the request took too long to arrive");
-        raft_http_answer_fault(connection);
+        raft_http_answer_malformed(connection);
     } else {
         raft_http_connection_close(connection);
     }
@@ -330,13 +334,13 @@ void raft_http_connections_sweep(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
     uint64_t now = raft_clock_ms();
-    struct raft_http_connection *at = LIST_FIRST(&http->connections);
-    while (at != NULL) {
-        struct raft_http_connection *next = LIST_NEXT(at, link);
-        if (is_late(at, now)) {
-            end_late(at);
+    struct raft_http_connection *connection = LIST_FIRST(&http->connections);
+    while (connection != NULL) {
+        struct raft_http_connection *next = LIST_NEXT(connection, link);
+        if (has_timed_out(connection, now)) {
+            end_timed_out(connection);
         }
-        at = next;
+        connection = next;
     }
     raft_http_resume_listening(http);
     if (LIST_EMPTY(&http->connections) && !http->is_paused) {

@@ -9,10 +9,10 @@
  * send a request here. Two things reveal such a request:
  *
  * - Origin and Sec-Fetch-Site, which only browsers send, and which name the page's site.
- * - Host, where browsers omit these headers: in a GET to an address that they take for another
- *   machine, such as a name that the page's owner has pointed to 127.0.0.1 (DNS rebinding).
+ * - Host, where browsers omit these headers: in a GET to a host that they believe to be another
+ * machine, such as a name that the page's owner has pointed to 127.0.0.1 (DNS rebinding).
  *
- * A client can name its cluster in X-Raft-Cluster, because another one may take over an address.
+ * A client can name its cluster in X-Raft-Cluster, because another cluster may reuse a port.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -107,7 +107,7 @@ static void refuse_user(struct raft_http_call *call)
     raft_http_header(call, "X-Raft-Reason", reason);
     call->is_last = true; /* frees the connection for other clients */
     struct raft_json *json = raft_json_object();
-    if (style == RAFT_HTTP_SUCCESS) {
+    if (style == RAFT_HTTP_STYLE_SUCCESS) {
         raft_json_add_bool(json, "success", false);
     }
     raft_json_add_string(json, "error", reason);

@@ -15,7 +15,7 @@
 #include "server/account.h"
 #include "server/http.h"
 
-/* After the thaw, the node accepts so many commands at once. */
+/* At most so many commands wait: the node must be able to accept them all when it continues. */
 enum { HELD_MAX = RAFT_CLIENTS_DEFAULT, HELD_BYTES_MAX = 8 << 20 };
 
 /* Bytes of a path in raft_http_render_held(). */
@@ -96,7 +96,7 @@ static void drop(struct raft_gate_input *input)
     free(end_holding(call_of(input)));
 }
 
-/* Returns the copy of the command; NULL = it has not waited. */
+/* Returns the copy of the command, which the caller frees; NULL = the call was not held. */
 static void *end_holding(struct raft_http_call *call)
 {
     if (!call->is_held) {
@@ -117,8 +117,9 @@ static void describe(const struct raft_gate_input *input, struct raft_gate_messa
 
 /* -- what waits ---------------------------------------------------------------------------------*/
 
-/* A client that has closed only its sending half still waits for its answer. The kernel knows the
- * difference if the client is on this machine. */
+/* Returns whether the client has closed its socket. A client that has shut down only its sending
+ * side still waits. raft_account_find() tells the two apart for a client on this machine: it fails
+ * if the socket is closed. */
 static bool has_left(const struct raft_http_call *call)
 {
     const struct raft_http_connection *connection = call->connection;

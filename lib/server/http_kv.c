@@ -13,9 +13,9 @@ enum { COMMAND_HEAD_BYTES_MAX = 64 }; /* of an encoded command, without its key 
 static void run(struct raft_http_call *call);
 
 const struct raft_http_route raft_http_kv_routes[] = {
-    {RAFT_HTTP_GET_OR_HEAD, "/kv/", "kv", RAFT_HTTP_ERROR, run, RAFT_KV_GET},
-    {RAFT_HTTP_PUT, "/kv/", "kv", RAFT_HTTP_ERROR, run, RAFT_KV_PUT},
-    {RAFT_HTTP_DELETE, "/kv/", "kv", RAFT_HTTP_ERROR, run, RAFT_KV_DEL},
+    {RAFT_HTTP_GET_OR_HEAD, "/kv/", "kv", RAFT_HTTP_STYLE_ERROR, run, RAFT_KV_GET},
+    {RAFT_HTTP_PUT, "/kv/", "kv", RAFT_HTTP_STYLE_ERROR, run, RAFT_KV_PUT},
+    {RAFT_HTTP_DELETE, "/kv/", "kv", RAFT_HTTP_STYLE_ERROR, run, RAFT_KV_DEL},
     {0},
 };
 

@@ -17,9 +17,9 @@ static void change_members(struct raft_http_call *call);
 static void change_leader(struct raft_http_call *call);
 
 const struct raft_http_route raft_http_members_routes[] = {
-    {RAFT_HTTP_GET_OR_HEAD, "/members", NULL, RAFT_HTTP_ERROR, list_members, 0},
-    {RAFT_HTTP_PUT, "/members", NULL, RAFT_HTTP_ERROR, change_members, 0},
-    {RAFT_HTTP_PUT, "/leader", NULL, RAFT_HTTP_ERROR, change_leader, 0},
+    {RAFT_HTTP_GET_OR_HEAD, "/members", NULL, RAFT_HTTP_STYLE_ERROR, list_members, 0},
+    {RAFT_HTTP_PUT, "/members", NULL, RAFT_HTTP_STYLE_ERROR, change_members, 0},
+    {RAFT_HTTP_PUT, "/leader", NULL, RAFT_HTTP_STYLE_ERROR, change_leader, 0},
     {0},
 };
 
@@ -31,8 +31,8 @@ static void list_members(struct raft_http_call *call)
     raft_http_answer_json(call, 200, raft_server_render_config(server, &status.core));
 }
 
-/* A supervisor writes a record into the status table for each of its nodes. It also has to start
- * and stop them. */
+/* A supervisor writes a record into the status table for each of its nodes. It must start and stop
+ * them, so changes must go through it. */
 static bool has_supervisor(const struct raft_server *server)
 {
     struct raft_shm_service service;
@@ -45,7 +45,9 @@ static bool is_refusal(const char *name, enum raft_refusal refusal)
     return strcmp(name, raft_refusal_name(refusal)) == 0;
 }
 
-/* Only answers since the request count: a voter may have crashed or lost its disk just before. */
+/* Requests the change, and repeats it until the leader has heard from enough voters. Only their
+ * answers since the HTTP request count: a voter may have crashed or lost its disk just before.
+ * call->context holds the time of the request. raft_http_pause() needs the second parameter. */
 static void try_change(struct raft_http_call *call, bool unused)
 {
     struct raft_server *server = call->http->server;
@@ -61,9 +63,10 @@ static void try_change(struct raft_http_call *call, bool unused)
         raft_http_refuse(call, 400, "change: force: expected true or false");
         return;
     }
+    /* With 0, the leader does not check when it has heard from the voters. */
+    uint32_t heard_within_ms = raft_json_bool(body, "force", false) ? 0 : waited_ms + 1;
     raft_server_turn_begin(server);
-    struct raft_json *answer = raft_server_answer_change(
-        server, body, raft_json_bool(body, "force", false) ? 0 : waited_ms + 1);
+    struct raft_json *answer = raft_server_answer_change(server, body, heard_within_ms);
     raft_server_turn_end(server);
     const char *refusal = raft_json_string(answer, "refusal", "");
     raft_json_free(&body);

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
  * GET /status, /health and /metrics: the routes that every node serves.
+ *
+ * Two kinds of text explain a problem. A "cause" is derived from the node's record in the status
+ * table (shm/cause.h). A "warning" comes from the node itself: what it waits for, or what an
+ * operator must do. /health answers 503 with a "reason" if the node cannot serve clients.
  */
 #include "raft/known.h"
 #include "server/discovery.h"
@@ -10,9 +14,9 @@ static void answer_status(struct raft_http_call *call);
 static void answer_health(struct raft_http_call *call);
 
 const struct raft_http_route raft_http_node_routes[] = {
-    {RAFT_HTTP_GET_OR_HEAD, "/status", NULL, RAFT_HTTP_ERROR, answer_status, 0},
-    {RAFT_HTTP_GET_OR_HEAD, "/health", NULL, RAFT_HTTP_ERROR, answer_health, 0},
-    {RAFT_HTTP_GET_OR_HEAD, "/metrics", NULL, RAFT_HTTP_ERROR, raft_http_metrics, 0},
+    {RAFT_HTTP_GET_OR_HEAD, "/status", NULL, RAFT_HTTP_STYLE_ERROR, answer_status, 0},
+    {RAFT_HTTP_GET_OR_HEAD, "/health", NULL, RAFT_HTTP_STYLE_ERROR, answer_health, 0},
+    {RAFT_HTTP_GET_OR_HEAD, "/metrics", NULL, RAFT_HTTP_STYLE_ERROR, raft_http_metrics, 0},
     {0},
 };
 
@@ -33,7 +37,8 @@ static void add_differences(struct raft_http_call *call, struct raft_json *json)
     }
 }
 
-/* Returns what a running node waits for, or what an operator must do; NULL = nothing. */
+/* Returns what a running node waits for, or what an operator must do; NULL = nothing. Only the
+ * sentence about a wait is written into `text`. */
 static const char *find_warning(const struct raft_server *server, raft_id leader,
                                 char text[RAFT_NODE_WAIT_TEXT])
 {
@@ -48,13 +53,13 @@ static const char *find_warning(const struct raft_server *server, raft_id leader
     if (leader == 0 && raft_discovery_cause(server->discovery) != NULL) {
         return raft_discovery_cause(server->discovery);
     }
-    bool is_self =
+    bool has_own_difference =
         raft_server_differences(server, list) > 0 && list[0].node == server->options.node.core.id;
-    if (wait.kind != RAFT_WAIT_NOTHING && (!is_self || list[0].heals)) {
+    if (wait.kind != RAFT_WAIT_NOTHING && (!has_own_difference || list[0].heals)) {
         raft_node_wait_text(&wait, text, RAFT_NODE_WAIT_TEXT);
         return text;
     }
-    if (!is_self) {
+    if (!has_own_difference) {
         return NULL;
     }
     return list[0].lost != 0 ? "its data was lost: let a new node take its place"
@@ -67,10 +72,10 @@ static const char *find_cause(const struct raft_server *server, struct raft_shm_
 {
     raft_shm_cause(server->options.shm, server->options.slot, &server->publisher.record, cause);
     /* find_warning() explains these causes in more detail. */
-    char words[RAFT_NODE_WAIT_TEXT];
+    char wait_text[RAFT_NODE_WAIT_TEXT];
     bool is_warning =
         cause->kind == RAFT_SHM_CAUSE_NO_VOTE || cause->kind == RAFT_SHM_CAUSE_FOREIGN ||
-        (cause->kind == RAFT_SHM_CAUSE_JOINS && find_warning(server, 0, words) != NULL);
+        (cause->kind == RAFT_SHM_CAUSE_JOINS && find_warning(server, 0, wait_text) != NULL);
     return cause->kind != RAFT_SHM_CAUSE_NONE && !is_warning ? cause->text : NULL;
 }
 
@@ -96,7 +101,7 @@ static void answer_status(struct raft_http_call *call)
     char leader[96];
     struct raft_node_status status;
     struct raft_shm_cause cause;
-    char words[RAFT_NODE_WAIT_TEXT];
+    char wait_text[RAFT_NODE_WAIT_TEXT];
     const char *text = find_cause(server, &cause);
     raft_node_status(server->node, &status);
     bool is_known = raft_http_find_peer(call, status.core.leader, leader, sizeof leader);
@@ -122,7 +127,7 @@ static void answer_status(struct raft_http_call *call)
     raft_json_add_bool(json, "lacks_vote", raft_shm_lacks_vote(&server->publisher.record));
     add_founding(json, raft_node_founding(server->node));
     raft_json_add_string(json, "cause",
-                         text != NULL ? text : find_warning(server, status.core.leader, words));
+                         text != NULL ? text : find_warning(server, status.core.leader, wait_text));
     raft_http_answer_json(call, 200, json);
 }
 
@@ -131,7 +136,7 @@ struct health {
     const char *reason; /* why it cannot serve clients; NULL = none is known */
     const char *text;   /* the cause, which a healthy node can have too; NULL = none */
     struct raft_shm_cause cause;
-    char words[RAFT_NODE_WAIT_TEXT];
+    char wait_text[RAFT_NODE_WAIT_TEXT];
 };
 
 /* The reason is the first of: no leader, a full disk, a cause other than a slow disk, a warning. */
@@ -139,14 +144,18 @@ static void find_health(const struct raft_server *server, struct health *health)
 {
     struct raft_node_status status;
     raft_node_status(server->node, &status);
-    const char *warning = find_warning(server, status.core.leader, health->words);
+    const char *warning = find_warning(server, status.core.leader, health->wait_text);
     const char *text = find_cause(server, &health->cause);
-    const char *reason = status.core.leader == 0                          ? "there is no leader"
-                         : status.core.disk_full                          ? "no room on the disk"
-                         : health->cause.kind == RAFT_SHM_CAUSE_DISK_SLOW ? NULL
-                                                                          : text;
-    text = text == NULL && status.core.leader == 0 ? warning : text;
-    bool is_about_wait = warning == health->words; /* Only such a warning is written there. */
+    const char *reason = NULL;
+    if (status.core.leader == 0) {
+        reason = "there is no leader";
+        text = text != NULL ? text : warning;
+    } else if (status.core.disk_full) {
+        reason = "no room on the disk";
+    } else if (health->cause.kind != RAFT_SHM_CAUSE_DISK_SLOW) {
+        reason = text;
+    }
+    bool is_about_wait = warning == health->wait_text; /* see find_warning() */
     enum raft_wait_kind kind = raft_node_wait(server->node).kind;
     if (status.core.leader != 0 && is_about_wait &&
         (kind == RAFT_WAIT_FOREIGN || kind == RAFT_WAIT_UPGRADE)) {
@@ -181,7 +190,8 @@ static void finish_health(struct raft_http_call *call, bool can_read)
     raft_http_answer_json(call, 200, json);
 }
 
-/* A node that hears the leader may still be far behind, or not be heard. Only a read shows that. */
+/* A node that hears the leader may be far behind, or the leader may not hear it. So a node without
+ * a known problem is tested with a linearizable read. */
 static void answer_health(struct raft_http_call *call)
 {
     struct health health;

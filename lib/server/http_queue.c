@@ -3,10 +3,10 @@
  * The REST interface of the course message queue (raftctl-rest(7)). The bodies are exactly those of
  * its specification, without further keys, also for errors.
  *
- * Only the leader serves the queue. To create a topic and to put or take a message are commands in
- * the log, the list of topics is a linearizable read, and any node shows its own copy of the
- * queues. Long lists are read from the app and sent one page at a time. Messages may come and go in
- * between, so that each page shows the moment at which it was read.
+ * Only the leader serves the queue. Creating a topic and putting or taking a message are commands
+ * in the log. The list of topics is a linearizable read. For debugging, any node shows its own copy
+ * of the queues. Long lists are read from the app and sent one page at a time. Messages may come
+ * and go in between, so that each page shows the moment at which it was read.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -23,17 +23,18 @@ static void get_message(struct raft_http_call *call);
 static void view_queues(struct raft_http_call *call);
 
 const struct raft_http_route raft_http_queue_routes[] = {
-    {RAFT_HTTP_PUT, "/topic", "queue", RAFT_HTTP_SUCCESS, run_body, RAFT_QUEUE_CREATE},
-    {RAFT_HTTP_GET, "/topic", "queue", RAFT_HTTP_SUCCESS, list_topics, 0},
-    {RAFT_HTTP_PUT, "/message", "queue", RAFT_HTTP_SUCCESS, run_body, RAFT_QUEUE_PUT},
-    {RAFT_HTTP_GET, "/message/", "queue", RAFT_HTTP_SUCCESS, get_message, 0},
-    {RAFT_HTTP_GET, "/force-view-state-machine", "queue", RAFT_HTTP_ERROR, view_queues, 0},
+    {RAFT_HTTP_PUT, "/topic", "queue", RAFT_HTTP_STYLE_SUCCESS, run_body, RAFT_QUEUE_CREATE},
+    {RAFT_HTTP_GET, "/topic", "queue", RAFT_HTTP_STYLE_SUCCESS, list_topics, 0},
+    {RAFT_HTTP_PUT, "/message", "queue", RAFT_HTTP_STYLE_SUCCESS, run_body, RAFT_QUEUE_PUT},
+    {RAFT_HTTP_GET, "/message/", "queue", RAFT_HTTP_STYLE_SUCCESS, get_message, 0},
+    {RAFT_HTTP_GET, "/force-view-state-machine", "queue", RAFT_HTTP_STYLE_ERROR, view_queues, 0},
     {0},
 };
 
 /* Returns whether the app has run the command; if not, answers the call. */
 static bool check_status(struct raft_http_call *call, struct raft_span result)
 {
+    /* The first byte of a result is its status. */
     int status = result.bytes > 0 ? *(const uint8_t *)result.data : RAFT_QUEUE_BAD;
     if (status == RAFT_QUEUE_EXISTS) {
         raft_http_refuse(call, 400, "the topic exists already");
@@ -55,7 +56,7 @@ static void answer_command(struct raft_http_call *call, struct raft_span result)
     }
 }
 
-static void put_text(struct raft_http_call *call, struct raft_span bytes)
+static void put_json_string(struct raft_http_call *call, struct raft_span bytes)
 {
     char *quoted = raft_json_quote(bytes.data, bytes.bytes);
     raft_http_write(call, quoted, strlen(quoted));
@@ -66,7 +67,8 @@ static void answer_message(struct raft_http_call *call, struct raft_span result)
 {
     if (check_status(call, result)) {
         raft_http_print(call, "{\"success\": true, \"message\": ");
-        put_text(call, (struct raft_span){(const uint8_t *)result.data + 1, result.bytes - 1});
+        put_json_string(call,
+                        (struct raft_span){(const uint8_t *)result.data + 1, result.bytes - 1});
         raft_http_print(call, "}");
         raft_http_answer(call, 200, "application/json");
     }
@@ -160,7 +162,7 @@ static bool put_topics(struct raft_http_call *call, void *context)
     struct raft_queue_record record;
     while (raft_queue_page_next(&page, &record)) {
         raft_http_print(call, "%s", list->topics_count++ > 0 ? ", " : "");
-        put_text(call, record.bytes);
+        put_json_string(call, record.bytes);
     }
     if (!has_more) {
         raft_http_print(call, "]}");
@@ -181,7 +183,7 @@ static bool put_queues(struct raft_http_call *call, void *context)
         } else {
             raft_http_print(call, "%s", list->messages_count++ > 0 ? ", " : "");
         }
-        put_text(call, record.bytes);
+        put_json_string(call, record.bytes);
         raft_http_print(call, "%s", record.is_topic ? ": [" : "");
     }
     if (!has_more) {
@@ -198,8 +200,8 @@ static void answer_list(struct raft_http_call *call, enum raft_queue_op op)
                             op == RAFT_QUEUE_TOPICS ? put_topics : put_queues, list);
 }
 
-/* The read is complete: the app's state is new enough for the list. The result has its first page,
- * which is read again with the others. */
+/* The linearizable read is complete, so the app's state is new enough. The result has only the
+ * first page and is ignored: answer_list() reads all pages. */
 static void answer_topics(struct raft_http_call *call, struct raft_span result)
 {
     (void)result;

@@ -15,7 +15,7 @@
 
 enum { METHODS_BYTES = 64 };
 
-static const struct raft_http_route *const groups[] = {
+static const struct raft_http_route *const route_tables[] = {
     raft_http_node_routes, raft_http_members_routes, raft_http_queue_routes,
     raft_http_kv_routes,   raft_http_bank_routes,
 };
@@ -37,7 +37,7 @@ static size_t read_character(const char *path, char *character)
     }
     const char digits[] = {path[1], path[2], '\0'};
     *character = (char)strtoul(digits, NULL, 16);
-    return sizeof digits;
+    return 3; /* the % and two digits */
 }
 
 /* Returns what follows the prefix in the path, or NULL. %6B is the same as k, because k is not
@@ -80,7 +80,7 @@ static void refuse_method(struct raft_http_call *call, unsigned allowed)
 }
 
 /* Decodes the part of the path below the route's. */
-static void take_rest(struct raft_http_call *call, const char *path)
+static void decode_rest(struct raft_http_call *call, const char *path)
 {
     const char *at = skip_prefix(path, call->route->path);
     if (call->route->path[strlen(call->route->path) - 1] != '/') {
@@ -93,10 +93,9 @@ static void take_rest(struct raft_http_call *call, const char *path)
     call->rest[call->rest_bytes] = '\0';
 }
 
-/* Refuses an update with a header that changes its meaning: without the header it would do
- * something else than the client wants, for example replace a whole value by a part of it (curl
- * -C). */
-static bool check_meaning(struct raft_http_call *call)
+/* Refuses an update with an unsupported header, and then returns false. Ignoring the header would
+ * do harm: for example, a part of a value would replace the whole value (curl -C). */
+static bool check_update_headers(struct raft_http_call *call)
 {
     static const struct {
         const char *name;
@@ -131,9 +130,9 @@ static void route_call(struct raft_http_call *call)
     }
     char *path = strndup(call->target, strcspn(call->target, "?#"));
     ASSERT(path != NULL);
-    unsigned allowed = 0;
-    for (size_t i = 0; i < sizeof groups / sizeof groups[0]; i++) {
-        const struct raft_http_route *route = groups[i];
+    unsigned allowed = 0; /* the methods of the routes that match the path */
+    for (size_t i = 0; i < sizeof route_tables / sizeof route_tables[0]; i++) {
+        const struct raft_http_route *route = route_tables[i];
         for (; route->path != NULL && (allowed & method) == 0; route++) {
             if (is_match(route, call, path)) {
                 call->route = route;
@@ -142,14 +141,14 @@ static void route_call(struct raft_http_call *call)
         }
     }
     if ((allowed & method) != 0) {
-        take_rest(call, path);
+        decode_rest(call, path);
     }
     free(path);
     if (!raft_http_guard(call)) { /* after the search, so that the error has the route's style */
         return;
     }
     if ((allowed & method) != 0) {
-        if ((method & RAFT_HTTP_GET_OR_HEAD) != 0 || check_meaning(call)) {
+        if ((method & RAFT_HTTP_GET_OR_HEAD) != 0 || check_update_headers(call)) {
             call->route->handle(call);
         }
     } else if (allowed != 0) {
@@ -161,13 +160,13 @@ static void route_call(struct raft_http_call *call)
 
 enum raft_http_error_style raft_http_default_error_style(const struct raft_http *http)
 {
-    for (size_t i = 0; i < sizeof groups / sizeof groups[0]; i++) {
-        const char *app = groups[i]->app;
+    for (size_t i = 0; i < sizeof route_tables / sizeof route_tables[0]; i++) {
+        const char *app = route_tables[i]->app;
         if (app != NULL && http->options.app != NULL && strcmp(app, http->options.app) == 0) {
-            return groups[i]->error_style;
+            return route_tables[i]->error_style;
         }
     }
-    return RAFT_HTTP_ERROR;
+    return RAFT_HTTP_STYLE_ERROR;
 }
 
 /* -- the state of a request until its answer ----------------------------------------------------*/

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
  * The interfaces between the files of lib/server.
+ * server.c connects the parts and runs the turns. A turn is one iteration of the event loop: it
+ * gives the waiting inputs to the node, then sends, writes and publishes the results. All inputs
+ * pass the node's gate (gate/gate.h), which holds them while a user has frozen the node. "The
+ * table" is the status table in shared memory (shm/shm.h); the node's "record" is its row there.
  *
- * loop.c wraps libevent: a watch calls back when its descriptor is ready, and one timer wakes the
- * server. log_thread.c implements the writer port, with a thread for all that takes long. publish.c
- * observes the node and writes the status table. control.c serves the Unix socket, http.c TCP.
- * mailbox.c brings in the requests of other threads. discovery.c finds the other nodes. All inputs
- * of the node pass its gate: parking.c makes, closes and opens it, step_requests.c
- * passes single inputs by hand. server.c connects them and runs the turns. open.c opens a server,
- * and embed.c that of a program, from names and defaults.
+ * Each section below names the file that implements it. log_thread.h, mailbox.h, discovery.h,
+ * http.h and open.h describe the other parts.
  */
 #ifndef RAFT_SERVER_INTERNAL_H
 #define RAFT_SERVER_INTERNAL_H
@@ -46,7 +45,7 @@ void raft_server_loop_watch(struct raft_server_loop *loop, int fd,
                             void *context);
 /* Ends all watches. Call it before their descriptors are closed. */
 void raft_server_loop_unwatch(struct raft_server_loop *loop);
-/* Calls wake once, after this time or earlier; replaces the former call. UINT64_MAX = never. */
+/* Calls wake once, after this time or earlier; replaces the last request. UINT64_MAX = never. */
 void raft_server_loop_wake_in(struct raft_server_loop *loop, uint64_t ns);
 /* Calls wake after the callbacks that wait now. */
 void raft_server_loop_wake_soon(struct raft_server_loop *loop);
@@ -68,25 +67,25 @@ struct raft_server_publisher {
     struct raft_comms *comms;
     struct raft_node_observer observer;
     struct raft_shm_node record; /* as last written */
-    bool is_dirty;               /* something changed that a reader may wait for */
-    bool is_late;                /* the record has an old timer, and must be written soon */
-    bool has_lost_role;          /* an event has said that its role is not known */
-    bool has_led;                /* the last leader that it knew was itself */
-    bool is_commanded;           /* the command campaign runs */
+    bool is_dirty;               /* the record has a change that a reader may wait for */
+    bool is_late;                /* the record's timer is outdated: write it soon */
+    bool has_lost_role;          /* an event has reported that the node's role is unknown */
+    bool has_led;                /* the last leader that the node knew was the node itself */
+    bool is_commanded;           /* `raftctl campaign` is starting an election */
     bool silent;                 /* no events on stderr */
     struct raft_server_lines lines;
-    bool has_no_readers;  /* nobody can wait for a change of the table */
+    bool has_no_readers;  /* the table is private to this process */
     bool wake_pending;    /* readers were woken too recently, and must be woken later */
     bool members_changed; /* there may be nodes whose endpoints are not known */
-    /* Of each substate that comes with every write: until when its quota of events is used up, and
-     * the events skipped since the last one. */
+    /* For each substate: the rate limit of its events, and the number of events that were skipped
+     * since the last written one. */
     raft_time quota_used_until[RAFT_SUBSTATE_COUNT];
     uint64_t skipped[RAFT_SUBSTATE_COUNT];
     const struct raft_faults *faults; /* NULL = none */
     uint64_t refused;                 /* datagrams that the kernel had refused at the last check */
     raft_index waiting;               /* commit index when record.waiting was set */
-    enum raft_shm_cause_kind cause;   /* of the last event; it is not over */
-    raft_time cause_seen;             /* when it was last there */
+    enum raft_shm_cause_kind cause;   /* the problem that was reported last and is not over */
+    raft_time cause_seen;             /* when this problem was last observed */
     struct {
         raft_id sender; /* 0 = clients */
         uint32_t version;
@@ -96,9 +95,8 @@ struct raft_server_publisher {
 
 void raft_server_publish_init(struct raft_server_publisher *publisher, struct raft_shm *shm,
                               uint32_t slot, const struct raft_node_options *options);
-/* Right after raft_node_start: checks that the recovered state keeps what the former process of
- * this node promised, by the table. RAFT_CORRUPT: its data was lost or replaced, and it must not
- * vote. */
+/* promises.c, right after raft_node_start: checks that the log has the term, vote and entries that
+ * the table shows for this node's last process. RAFT_CORRUPT: the data was lost or replaced. */
 enum raft_error raft_server_publish_check(struct raft_server_publisher *publisher, char *message,
                                           size_t message_bytes) RAFT_MUST_USE;
 /* At the end of each turn: writes the record if something changed or the record is old. */
@@ -124,16 +122,18 @@ void raft_server_fail(struct raft_server *server, enum raft_server_trouble troub
 /* changes.c: observes the node, and publishes its messages and the changes of its log. */
 struct raft_server_changes {
     struct raft_node_observer observer;
-    struct raft_shm_log_change log;      /* the next one; empty: first is last + 1 */
-    bool is_open;                        /* it is not written yet */
-    raft_time used_until;                /* of the quota */
-    raft_index known[2][RAFT_NODES_MAX]; /* last index in the messages from and to each peer */
+    struct raft_shm_log_change log; /* the next change to write; no entries: first = last + 1 */
+    bool has_unwritten;             /* `log` has something that is not in the table yet */
+    raft_time used_until;           /* state of the rate limit */
+    /* [0 = from, 1 = to][peer]: the commit index of the last append, or the index of a reply. */
+    raft_index last_index[2][RAFT_NODES_MAX];
     struct raft_last unanswered[RAFT_NODES_MAX]; /* the last entry sent; index 0: a pre-vote */
 };
-/* A rate limit of `burst` events at once, then one each `interval`. Is one more allowed now? */
+/* A rate limit: `burst` events at once, then one each `interval`. Returns whether one more is
+ * allowed, and counts it. *used_until is the time at which the whole burst is available again. */
 bool raft_server_take_quota(raft_time *used_until, raft_time now, raft_time burst,
                             raft_time interval);
-/* When the node has loaded its log, before it does anything else. Embedded nodes publish none. */
+/* Call it right after the node has loaded its log. It does nothing for an embedded node. */
 void raft_server_changes_start(struct raft_server *server);
 
 /* -- control.c, answers.c: the Unix socket ------------------------------------------------------*/
@@ -151,7 +151,7 @@ void raft_server_control_entries(struct raft_server_control *control, uint64_t t
                                  uint32_t count);
 void raft_server_control_free(struct raft_server_control **control);
 
-/* Counts failures to accept a client, for want of descriptors or memory, since start. */
+/* Counts failures to accept a client, for lack of descriptors or memory, since start. */
 uint64_t raft_server_control_accepts_failed(const struct raft_server_control *control);
 
 /* Reads the key file again, and logs an error if it is invalid. */
@@ -174,8 +174,8 @@ raft_server_verb raft_server_answer_snapshot;
 
 /* -- step_requests.c ----------------------------------------------------------------------------*/
 
-/* The answers to step, pass, poke and campaign must not be sent while raft_server_log_work() says
- * that it works: the input's writes are not on disk yet. */
+/* Do not send the answers to step, pass, poke and campaign while raft_server_log_work() returns
+ * RAFT_SERVER_WORKS: the input's writes are not on disk yet. */
 raft_server_verb raft_server_answer_held;
 raft_server_verb raft_server_answer_step;
 raft_server_verb raft_server_answer_pass;
@@ -208,7 +208,7 @@ const char *raft_server_member_kind(uint32_t flags);
 struct raft_json *raft_server_render_config(const struct raft_server *server,
                                             const struct raft_status *status);
 
-/* -- parking.c ----------------------------------------------------------------------------------*/
+/* -- parking.c: a node is "parked" when it has stopped for a freeze -----------------------------*/
 
 struct raft_server_parking {
     struct raft_breaks breaks;
@@ -220,11 +220,11 @@ struct raft_server_parking {
 /* Puts a gate in front of the ports of the node that will be made. */
 void raft_server_gate_create(struct raft_server *server, struct raft_node_ports *ports);
 
-/* At the begin of each turn: closes or opens the gate, as the table says. */
+/* At the start of each turn: closes or opens the gate, as the table says. */
 void raft_parking_begin(struct raft_server *server);
 bool raft_parking_may_hold(struct raft_server *server); /* for a freeze or a breakpoint */
 void raft_parking_run_timers(struct raft_server *server);
-/* At the end of each turn: publishes whether the node is parked. Returns the ns until the next. */
+/* At the end of each turn: publishes whether the node is parked. Returns the ns to sleep. */
 uint64_t raft_parking_end(struct raft_server *server);
 
 /* -- server.c -----------------------------------------------------------------------------------*/
@@ -236,7 +236,7 @@ struct raft_server {
     raft_time now; /* cluster time, as the node sees it */
     struct raft_server_loop *loop;
     struct raft_server_log_thread *log_thread;
-    struct raft_comms *comms; /* the interceptor around udp */
+    struct raft_comms *comms; /* options.udp, wrapped to inject the network faults */
     struct raft_node *node;
     struct raft_gate *gate; /* closed: the node is parked, or stops after its present input */
     struct raft_server_publisher publisher;
@@ -244,13 +244,13 @@ struct raft_server {
     struct raft_node_observer marks;
     struct raft_node_observer differences;
     struct {
-        raft_index last; /* of the data that this node has lost, as the file says; 0 = none */
+        raft_index last; /* the last lost entry, as in the file data_lost; 0 = none */
         bool is_reported;
     } loss;
     struct {
-        uint64_t received; /* messages until the last election timeout that had any */
-        uint64_t dropped;  /* those with another key until then */
-        bool differ;       /* none but those came since */
+        uint64_t received; /* count of valid messages at the last election timeout */
+        uint64_t dropped;  /* count of messages with another key, when `received` last changed */
+        bool differ;       /* since then, only messages with another key have arrived */
     } keys;
     struct raft_server_changes changes;
     struct raft_server_errors *errors;
@@ -270,26 +270,25 @@ struct raft_server {
     struct raft_shm *table; /* owned; NULL: options.shm is borrowed */
     int signal_fd;
     bool has_requests; /* of HTTP or the control socket, since the last round */
-    uint32_t backlog;  /* turns in a row that left datagrams unread */
+    uint32_t backlog;  /* rounds in a row that left datagrams unread */
     struct {
         raft_id to;        /* the next leader, before this process ends; 0 = none */
         uint64_t deadline; /* raft_clock_ns() */
     } handover;
     bool started;
     bool stopping;
-    bool is_lost; /* it cannot go on, and this was reported */
+    bool has_failed; /* an unhandled error was reported */
     int exit_code;
 };
 
-/* Around a call on the node from outside a turn: begin sets the present. What the node sends and
- * writes waits for the next turn, together with that of other calls. */
+/* Call these around a use of the node outside a turn. begin updates the node's time; end requests a
+ * turn. That turn sends and writes the results of all such uses together. */
 void raft_server_turn_begin(struct raft_server *server);
 void raft_server_turn_end(struct raft_server *server);
 
 /* handover.c */
-
-/* Starts to hand over to the most up-to-date node. False: this node does not lead, is frozen, no
- * other node stays, or this is the second signal. */
+/* Starts to transfer leadership before the process ends. False: stop at once, because this node
+ * does not lead, is frozen, has no successor, or this is the second signal. */
 bool raft_handover_on_signal(struct raft_server *server);
 /* Within a turn: the embedding program ends the server, now or after a handover. */
 void raft_handover_on_quit(struct raft_server *server);

@@ -23,16 +23,17 @@ static void free_change(struct key_change *change)
     free(change);
 }
 
+/* Runs on the loop's thread. */
 static void change_keys(void *context, struct raft_node *node)
 {
     struct key_change *change = context;
     struct raft_server *server = change->server;
     if (node != NULL) { /* else the server is being freed */
         enum raft_error error = raft_comms_change_keys(server->options.udp, &change->keys);
+        const char *done =
+            change->keys.count > 1 ? "accepts the new key and the former one" : "accepts one key";
         raft_errors_say(server->errors, error == RAFT_OK ? RAFT_LINE_NOTICE : RAFT_LINE_ERROR, "%s",
-                        error != RAFT_OK         ? "was started without a key, and so it stays"
-                        : change->keys.count > 1 ? "accepts the new key and the former one"
-                                                 : "accepts one key");
+                        error == RAFT_OK ? done : "was started without a key, and so it stays");
     }
     free_change(change);
 }

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Writes and reads the log on a thread, and passes the results to the event loop. */
+/* Writes and reads the log on a thread, and passes the results to the event loop. An operation
+ * moves through the queues gathered, requested and finished; if the loop writes it, from gathered
+ * to written. A second thread, the worker, stores the bytes of snapshots (their images). */
 #include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -14,32 +16,32 @@
 #include "log/worker.h"
 #include "server/internal.h"
 
-/* The loop does small writes itself, which saves a switch of threads. If they often take more than
- * SLOW_NS, it leaves up to PAUSE_MAX writes to the log's thread after each slow one. */
-enum { BATCH_MAX = 256, RETRY_MS = 100, SLOW_NS = 2000000, PAUSE_MAX = 32 };
+/* After a write of its own that took more than SLOW_NS, the loop leaves the next writes to the
+ * log's thread. Their number grows with each slow write, up to BACKOFF_MAX. */
+enum { BATCH_MAX = 256, FULL_RETRY_MS = 100, SLOW_NS = 2000000, BACKOFF_MAX = 32 };
 
 /* Between two checks of the data folder. */
 enum { FOLDER_MS = 1000 };
 
 struct raft_server_log_thread {
-    struct raft_operation_writer port; /* first */
+    struct raft_operation_writer port; /* first, for the cast in request() */
     struct raft_log *log;              /* the loop writes to it only while is_loop_writing */
     struct raft_server_log_sink sink;
     pthread_t thread;
     pthread_mutex_t mutex; /* guards the fields from requested to is_stopping */
-    pthread_cond_t wanted;
+    pthread_cond_t has_work;
     struct raft_operations requested;
     struct raft_operations finished;
-    uint64_t open;                 /* operations that were requested and have not finished */
-    uint64_t preparing;            /* of these, snapshots whose images are being stored */
-    bool is_loop_writing;          /* the thread must wait meanwhile */
-    bool waits_for_space;          /* the disk is full, and it tries again */
-    bool is_slow;                  /* its last write took more than SLOW_NS */
-    struct raft_operations images; /* snapshots whose images the worker stores, one by one */
-    struct raft_worker *worker;    /* so that no write waits for an image */
-    raft_index installed;          /* newest snapshot of a leader */
-    uint64_t check_ms;        /* when the thread next checks the data folder, by raft_clock_ms() */
-    struct timespec check_at; /* the same time, for pthread_cond_timedwait() */
+    uint64_t open;                   /* operations that were requested and have not finished */
+    uint64_t preparing;              /* of these, snapshots whose images are being stored */
+    bool is_loop_writing;            /* the thread must wait meanwhile */
+    bool waits_for_space;            /* the disk is full, and it tries again */
+    bool is_slow;                    /* its last write took more than SLOW_NS */
+    struct raft_operations images;   /* snapshots whose images the worker stores, one by one */
+    struct raft_worker *worker;      /* so that no write waits for an image */
+    raft_index installed;            /* index of the newest snapshot from a leader */
+    uint64_t folder_check_ms;        /* next check of the data folder, by raft_clock_ms() */
+    struct timespec folder_check_at; /* the same time, for pthread_cond_timedwait() */
     int finished_fd;
     bool is_signalled; /* finished_fd is readable, or will be at once */
     bool is_running;
@@ -47,8 +49,8 @@ struct raft_server_log_thread {
     /* Only the loop's thread uses the rest. */
     bool is_gathering; /* requests wait for the end of the turn */
     struct raft_operations gathered;
-    uint32_t writes_left;           /* writes to leave to the thread, because the disk was slow */
-    uint32_t pause;                 /* writes_left after the next slow write */
+    uint32_t writes_to_skip;        /* left to the thread, because the disk was slow */
+    uint32_t backoff;               /* writes_to_skip after the next slow write */
     struct raft_operations written; /* by the loop itself, and not yet given to the node */
 };
 
@@ -83,7 +85,7 @@ void raft_server_log_release(struct raft_server_log_thread *thread)
         thread->open++;
     }
     raft_unlock(&thread->mutex);
-    raft_wake(&thread->wanted);
+    raft_wake(&thread->has_work);
 }
 
 static void request(struct raft_operation_writer *port, struct raft_operation *operation)
@@ -116,7 +118,7 @@ static void finish(struct raft_server_log_thread *thread, struct raft_operation 
 
 static enum raft_error write_log(struct raft_server_log_thread *thread,
                                  const struct raft_log_write *writes, uint32_t count,
-                                 uint64_t *took)
+                                 uint64_t *took_ns)
 {
     uint64_t begin = raft_clock_ns();
     if (thread->sink.writing != NULL) {
@@ -126,7 +128,7 @@ static enum raft_error write_log(struct raft_server_log_thread *thread,
     if (thread->sink.writing != NULL) {
         thread->sink.writing(thread->sink.outcomes.context, false);
     }
-    *took = raft_clock_ns() - begin;
+    *took_ns = raft_clock_ns() - begin;
     return error;
 }
 
@@ -140,12 +142,12 @@ static void report_failure(struct raft_server_log_thread *thread, enum raft_erro
 /* Checks the data folder if that is due. The mutex is held, but not during the check. */
 static void watch_folder(struct raft_server_log_thread *thread)
 {
-    if (thread->is_stopping || raft_clock_ms() < thread->check_ms) {
+    if (thread->is_stopping || raft_clock_ms() < thread->folder_check_ms) {
         return;
     }
     raft_unlock(&thread->mutex);
-    thread->check_ms = raft_clock_ms() + FOLDER_MS;
-    thread->check_at = raft_clock_after(FOLDER_MS);
+    thread->folder_check_ms = raft_clock_ms() + FOLDER_MS;
+    thread->folder_check_at = raft_clock_after(FOLDER_MS);
     bool is_lost = raft_folder_check(raft_log_folder(thread->log)) != NULL;
     if (is_lost) {
         report_failure(thread, RAFT_IO);
@@ -162,7 +164,8 @@ static uint32_t take_batch(struct raft_server_log_thread *thread, struct raft_op
     raft_lock(&thread->mutex);
     watch_folder(thread);
     while ((thread->requested.head == NULL || thread->is_loop_writing) && !thread->is_stopping) {
-        int failed = pthread_cond_timedwait(&thread->wanted, &thread->mutex, &thread->check_at);
+        int failed =
+            pthread_cond_timedwait(&thread->has_work, &thread->mutex, &thread->folder_check_at);
         ASSERT(failed == 0 || failed == ETIMEDOUT);
         watch_folder(thread);
     }
@@ -181,11 +184,11 @@ static uint32_t take_batch(struct raft_server_log_thread *thread, struct raft_op
 /* Waits before the next attempt. Returns false if the thread must stop. */
 static bool wait_for_space(struct raft_server_log_thread *thread)
 {
-    const struct timespec until = raft_clock_after(RETRY_MS);
+    const struct timespec until = raft_clock_after(FULL_RETRY_MS);
     int timed_out = 0;
     raft_lock(&thread->mutex);
     while (!thread->is_stopping && timed_out == 0) {
-        timed_out = pthread_cond_timedwait(&thread->wanted, &thread->mutex, &until);
+        timed_out = pthread_cond_timedwait(&thread->has_work, &thread->mutex, &until);
     }
     watch_folder(thread);
     bool is_stopping = thread->is_stopping;
@@ -204,15 +207,15 @@ static bool write_batch(struct raft_server_log_thread *thread, struct raft_opera
         thread->installed =
             writes[i].install != NULL ? writes[i].install->index : thread->installed;
     }
-    uint64_t took;
-    enum raft_error error = write_log(thread, writes, count, &took);
+    uint64_t took_ns;
+    enum raft_error error = write_log(thread, writes, count, &took_ns);
     raft_lock(&thread->mutex);
-    thread->is_slow = took > SLOW_NS;
+    thread->is_slow = took_ns > SLOW_NS;
     raft_unlock(&thread->mutex);
     if (error == RAFT_FULL) {
         finish(thread, raft_operation_make(RAFT_OPERATION_SPACE_GONE, 0), 0);
         while (error == RAFT_FULL && wait_for_space(thread)) {
-            error = write_log(thread, writes, count, &took);
+            error = write_log(thread, writes, count, &took_ns);
         }
         if (error == RAFT_OK) {
             finish(thread, raft_operation_make(RAFT_OPERATION_SPACE_BACK, 0), 0);
@@ -224,7 +227,8 @@ static bool write_batch(struct raft_server_log_thread *thread, struct raft_opera
     return error == RAFT_OK;
 }
 
-/* The worker's task: stores the waiting images part by part, and requests their snapshots again. */
+/* The worker's task: stores the waiting images part by part. Then it puts each operation back into
+ * `requested`, so that the log's thread completes the snapshot. */
 static void prepare_images(void *context)
 {
     struct raft_server_log_thread *thread = context;
@@ -240,7 +244,7 @@ static void prepare_images(void *context)
         store->is_prepared = true;
         thread->preparing--;
         raft_operation_push(&thread->requested, store);
-        raft_wake(&thread->wanted);
+        raft_wake(&thread->has_work);
     }
     raft_unlock(&thread->mutex);
 }
@@ -264,7 +268,8 @@ static bool prepare_snapshot(struct raft_server_log_thread *thread,
     return true;
 }
 
-/* Gives up a snapshot for which there is no space: the log that it would shorten is complete. */
+/* Stores a snapshot and compacts the log. Returns false if the thread must stop. A full disk is no
+ * failure: the snapshot is dropped, and the log keeps its entries. */
 static bool store_snapshot(struct raft_server_log_thread *thread, struct raft_operation *operation)
 {
     enum raft_error *error = &operation->error;
@@ -281,9 +286,10 @@ static bool store_snapshot(struct raft_server_log_thread *thread, struct raft_op
     return false;
 }
 
-/* Reports only the last persist of a batch, which implies the earlier ones. */
-static bool work(struct raft_server_log_thread *thread, struct raft_operation **batch,
-                 uint32_t count)
+/* Runs the operations and reports the last one, which implies the earlier ones. Returns false if
+ * the thread must stop. */
+static bool run_batch(struct raft_server_log_thread *thread, struct raft_operation **batch,
+                      uint32_t count)
 {
     bool is_store = batch[0]->kind == RAFT_OPERATION_STORE;
     if (is_store && prepare_snapshot(thread, batch[0])) {
@@ -312,7 +318,7 @@ static void end_thread(struct raft_server_log_thread *thread)
 {
     raft_lock(&thread->mutex);
     thread->is_stopping = true;
-    raft_wake(&thread->wanted);
+    raft_wake(&thread->has_work);
     raft_unlock(&thread->mutex);
 }
 
@@ -324,8 +330,8 @@ static bool acquire_log(struct raft_server_log_thread *thread)
         !raft_operation_are_small(&thread->gathered)) {
         return false;
     }
-    if (thread->writes_left > 0) {
-        thread->writes_left--;
+    if (thread->writes_to_skip > 0) {
+        thread->writes_to_skip--;
         return false;
     }
     raft_lock(&thread->mutex);
@@ -338,14 +344,14 @@ static bool acquire_log(struct raft_server_log_thread *thread)
 
 /* One slow write does not move the writing to the thread: the next one is likely to be quick, and
  * the switch takes time. */
-static void note_write_time(struct raft_server_log_thread *thread, uint64_t took)
+static void note_write_time(struct raft_server_log_thread *thread, uint64_t took_ns)
 {
-    if (took <= SLOW_NS) {
-        thread->pause -= thread->pause > 0 ? 1 : 0;
+    if (took_ns <= SLOW_NS) {
+        thread->backoff -= thread->backoff > 0 ? 1 : 0;
         return;
     }
-    thread->writes_left = thread->pause;
-    thread->pause = thread->pause < PAUSE_MAX / 2 ? 2 * thread->pause + 1 : PAUSE_MAX;
+    thread->writes_to_skip = thread->backoff;
+    thread->backoff = thread->backoff < BACKOFF_MAX / 2 ? 2 * thread->backoff + 1 : BACKOFF_MAX;
 }
 
 static void release_log(struct raft_server_log_thread *thread)
@@ -353,7 +359,7 @@ static void release_log(struct raft_server_log_thread *thread)
     raft_lock(&thread->mutex);
     thread->is_loop_writing = false;
     if (thread->requested.head != NULL) {
-        raft_wake(&thread->wanted);
+        raft_wake(&thread->has_work);
     }
     raft_unlock(&thread->mutex);
 }
@@ -371,9 +377,9 @@ bool raft_server_log_write(struct raft_server_log_thread *thread)
         last = last->next;
         writes[count++] = last->write;
     }
-    uint64_t took;
-    enum raft_error error = write_log(thread, writes, count, &took);
-    note_write_time(thread, took);
+    uint64_t took_ns;
+    enum raft_error error = write_log(thread, writes, count, &took_ns);
+    note_write_time(thread, took_ns);
     if (error != RAFT_OK && error != RAFT_FULL) {
         end_thread(thread); /* Nothing may be written after a failed write. */
         report_failure(thread, error);
@@ -397,7 +403,7 @@ static void *run_thread(void *context)
     uint32_t count = 0;
     do {
         count = take_batch(context, batch);
-    } while (count > 0 && work(context, batch, count));
+    } while (count > 0 && run_batch(context, batch, count));
     return NULL;
 }
 
@@ -410,7 +416,7 @@ struct raft_server_log_thread *raft_server_log_create(struct raft_log *log,
     thread->log = log;
     thread->sink = *sink;
     int failed = pthread_mutex_init(&thread->mutex, NULL);
-    raft_clock_condition(&thread->wanted);
+    raft_clock_condition(&thread->has_work);
     thread->worker = raft_worker_create();
     thread->finished_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     ASSERT(failed == 0 && thread->finished_fd >= 0);
@@ -420,9 +426,9 @@ struct raft_server_log_thread *raft_server_log_create(struct raft_log *log,
 bool raft_server_log_start(struct raft_server_log_thread *thread)
 {
     ASSERT(!thread->is_running);
-    int lack = raft_start_thread(&thread->thread, run_thread, thread);
-    thread->is_running = lack == 0;
-    errno = lack;
+    int code = raft_start_thread(&thread->thread, run_thread, thread);
+    thread->is_running = code == 0;
+    errno = code;
     return thread->is_running;
 }
 
@@ -445,7 +451,7 @@ void raft_server_log_free(struct raft_server_log_thread **thread)
     end_thread(ended);
     int failed = ended->is_running ? pthread_join(ended->thread, NULL) : 0;
     raft_worker_free(&ended->worker);
-    failed |= pthread_cond_destroy(&ended->wanted);
+    failed |= pthread_cond_destroy(&ended->has_work);
     failed |= pthread_mutex_destroy(&ended->mutex);
     ASSERT(failed == 0);
     raft_operation_free_all(&ended->images);
@@ -469,7 +475,7 @@ void raft_server_log_deliver(struct raft_server_log_thread *thread, struct raft_
     raft_lock(&thread->mutex);
     struct raft_operations finished = thread->finished;
     thread->finished = (struct raft_operations){.head = NULL};
-    if (thread->is_signalled) { /* The signal itself may come later. */
+    if (thread->is_signalled) { /* The read fails if the thread has not written to the fd yet. */
         thread->is_signalled = read(thread->finished_fd, &ignored, sizeof ignored) < 0;
     }
     raft_unlock(&thread->mutex);
@@ -485,5 +491,8 @@ enum raft_server_work raft_server_log_work(struct raft_server_log_thread *thread
     bool is_full = thread->waits_for_space;
     bool is_busy = thread->gathered.head != NULL || (thread->open > 0 && !is_full);
     raft_unlock(&thread->mutex);
-    return is_busy ? RAFT_SERVER_WORKS : is_full ? RAFT_SERVER_LACKS_SPACE : RAFT_SERVER_RESTS;
+    if (is_busy) {
+        return RAFT_SERVER_WORKS;
+    }
+    return is_full ? RAFT_SERVER_LACKS_SPACE : RAFT_SERVER_RESTS;
 }

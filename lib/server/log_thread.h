@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
- *
- * The writer port. A thread does all that may take long; the loop's thread writes small batches
- * itself while the disk is quick, which saves two switches between threads.
+ * Implements the writer port (log/writer.h): writes and reads the log for the node, and reports
+ * each result later. A thread does all that may take long. While the disk is quick, the loop's
+ * thread writes small batches itself, which saves two switches between threads.
+ * A "persist" is one atomic write to the log.
  */
 #ifndef RAFT_SERVER_LOG_THREAD_H
 #define RAFT_SERVER_LOG_THREAD_H
@@ -12,10 +13,10 @@ struct raft_server_log_thread;
 
 struct raft_server_log_sink {
     struct raft_operation_sink outcomes; /* called on the loop's thread */
-    /* May the loop's thread write to this log, because it waits for one disk sync at most? NULL =
-     * never. */
+    /* Returns whether a write needs at most one disk sync, so that the loop's thread may do it.
+     * NULL = never. */
     bool (*is_quick)(const struct raft_log *log);
-    /* Around each write, on the thread that writes. NULL = nobody measures the disk. */
+    /* Called before and after each write, on the thread that writes. May be NULL. */
     void (*writing)(void *context, bool begins);
 };
 
@@ -25,10 +26,8 @@ struct raft_writer *raft_server_log_writer(struct raft_server_log_thread *thread
 /* From gather to release, requests wait, so that one disk sync serves all of a turn. */
 void raft_server_log_gather(struct raft_server_log_thread *thread);
 void raft_server_log_release(struct raft_server_log_thread *thread);
-/* Writes the gathered persists at once, on the loop's thread, which saves two switches between
- * threads. Returns false if it did not: the thread has work, or the disk was slow lately. Then call
- * release.
- */
+/* Writes the gathered persists at once, on the loop's thread. Returns false if it did not, for
+ * example because the log's thread is busy or the disk is slow. Then call release. */
 bool raft_server_log_write(struct raft_server_log_thread *thread);
 /* Readable when an operation has finished; then call deliver. */
 int raft_server_log_fd(const struct raft_server_log_thread *thread);
@@ -37,7 +36,7 @@ void raft_server_log_deliver(struct raft_server_log_thread *thread, struct raft_
 /* Returns whether anything is under way, or only a write that waits for space on the disk. */
 enum raft_server_work { RAFT_SERVER_RESTS, RAFT_SERVER_WORKS, RAFT_SERVER_LACKS_SPACE };
 enum raft_server_work raft_server_log_work(struct raft_server_log_thread *thread);
-/* Reads entries for the host. */
+/* Reads entries for the server itself, not for the node: `raftctl log` shows them. */
 void raft_server_log_read(struct raft_server_log_thread *thread, uint64_t token, raft_index first,
                           raft_index last, size_t bytes_max);
 /* Starts the thread (after raft_node_start, which loads the log itself). False: the system gives no

@@ -17,16 +17,17 @@ enum { LATER_USEC_MAX = 2000, LATER_CALLBACKS_MAX = 8 };
 /* Longer sleeps are shortened; one more wake-up costs nothing. */
 #define SLEEP_NS_MAX UINT64_C(3600000000000)
 
-/* A timer that is set too early is left, which saves a system call, unless it expires this soon. */
+/* A timer that is set earlier than needed is not moved, which saves a system call. It is moved if
+ * it would expire within this time. */
 enum { EARLY_NS_MIN = 400000 };
 
-/* The timer is not one of libevent, whose precise timers cost a system call in each iteration. */
+/* The timer is a timerfd, because libevent's precise timers cost a system call per iteration. */
 struct raft_server_loop {
     struct event_base *base;
     struct raft_server_watch *watches; /* a list */
     int timer_fd;
-    uint64_t timer_at; /* on the monotonic clock; 0 = it is not set */
-    struct event *soon;
+    uint64_t timer_at;  /* on the monotonic clock; 0 = it is not set */
+    struct event *soon; /* for raft_server_loop_wake_soon() */
     raft_server_callback wake;
     void *context;
 };
@@ -64,6 +65,7 @@ static void read_timer(void *context)
     }
 }
 
+/* at is a time of the monotonic clock in ns; 0 stops the timer. */
 static void set_timer(struct raft_server_loop *loop, uint64_t at)
 {
     const struct itimerspec time = {
@@ -129,7 +131,7 @@ void raft_server_loop_wake_in(struct raft_server_loop *loop, uint64_t ns)
         set_timer(loop, 0);
         return;
     }
-    if (ns == 0) { /* Other callbacks have their turn, too. */
+    if (ns == 0) { /* The callbacks that wait run first. */
         raft_server_loop_wake_soon(loop);
         return;
     }

@@ -17,19 +17,19 @@
 #include "comms/endpoint.h"
 #include "server/internal.h"
 
-/* Messages handled in one turn; then the node's own work has its turn. */
-enum { MESSAGES_PER_TURN = 256 };
+/* The limit for one raft_mailbox_deliver(), so that the node's other work is not starved. */
+enum { MESSAGES_PER_DELIVERY = 256 };
 
 enum kind { SUBMIT, QUERY, TASK, QUIT };
 
 struct message {
-    struct raft_gate_input input; /* first */
+    struct raft_gate_input input; /* first, for the casts in deliver() and drop() */
     struct message *next;
     struct raft_server_mailbox *mailbox;
     enum kind kind;
     uint64_t number; /* in the order in which they came */
     uint32_t slot;   /* of the thread that sent it */
-    bool is_refused;
+    bool is_refused; /* its thread was blocked when it was posted */
     raft_server_done done;
     raft_server_task task;
     void *context;
@@ -40,28 +40,28 @@ struct message {
 /* The commands of one thread must run in order. So when one is refused, the later ones are refused
  * too, until the program has been told. Two threads may share a slot. */
 struct thread_slot {
-    uint64_t refused; /* commands up to this number. Only the loop's thread uses it */
-    uint32_t blocks;  /* new commands are refused if above 0. Guarded by the lock */
+    uint64_t refused_up_to; /* number of a message; only the loop's thread uses it */
+    uint32_t blocks;        /* new commands are refused if above 0. Guarded by the lock */
 };
 
 struct raft_server_mailbox {
     struct raft_server *server;
     struct raft_node_observer observer;
     int fd;
-    pthread_mutex_t lock; /* guards the fields below */
-    pthread_cond_t led;   /* the leader has changed, or the mailbox was closed */
+    pthread_mutex_t lock;          /* guards the fields below */
+    pthread_cond_t leader_changed; /* the leader has changed, or the mailbox was closed */
     raft_id leader;
     char leader_endpoint[80];                       /* Only the loop's thread changes it. */
     struct raft_endpoint endpoints[RAFT_NODES_MAX]; /* of the known nodes; id 0 = free */
     struct message *first;
     struct message **last;
-    uint64_t newest; /* the number of the newest message */
+    uint64_t newest_number; /* of a message */
     struct thread_slot slots[RAFT_MAILBOX_THREAD_SLOTS];
-    bool is_awake;   /* fd is readable */
-    bool is_polling; /* the loop reads the queue without a wake-up */
+    bool is_signalled; /* fd is readable */
+    bool is_polling;   /* the loop reads the queue without a wake-up */
     bool is_closed;
-    bool is_owned; /* owner is the loop's thread */
-    pthread_t owner;
+    bool has_loop; /* a thread runs the loop: loop_thread */
+    pthread_t loop_thread;
 };
 
 /* Writes the endpoint of a node, "" if it is not known. Under the lock. */
@@ -100,7 +100,7 @@ static void note_leader(void *context, raft_id leader, raft_term term)
     raft_lock(&mailbox->lock);
     mailbox->leader = leader;
     find_endpoint(mailbox, leader, mailbox->leader_endpoint);
-    raft_wake(&mailbox->led);
+    raft_wake(&mailbox->leader_changed);
     raft_unlock(&mailbox->lock);
 }
 
@@ -112,7 +112,7 @@ struct raft_server_mailbox *raft_mailbox_create(struct raft_server *server)
     mailbox->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     int failed = pthread_mutex_init(&mailbox->lock, NULL);
     ASSERT(failed == 0 && mailbox->fd >= 0);
-    raft_clock_condition(&mailbox->led);
+    raft_clock_condition(&mailbox->leader_changed);
     mailbox->observer = (struct raft_node_observer){.context = mailbox, .leader = note_leader};
     raft_node_observe(server->node, &mailbox->observer);
     server->users =
@@ -128,17 +128,17 @@ int raft_mailbox_fd(const struct raft_server_mailbox *mailbox)
 /* Returns whether this is the loop's thread, which would wait for itself. Under the lock. */
 static bool is_loop(const struct raft_server_mailbox *mailbox)
 {
-    return mailbox->is_owned && pthread_equal(mailbox->owner, pthread_self()) != 0;
+    return mailbox->has_loop && pthread_equal(mailbox->loop_thread, pthread_self()) != 0;
 }
 
 bool raft_mailbox_claim_loop(struct raft_server_mailbox *mailbox)
 {
     raft_lock(&mailbox->lock);
-    bool was_owned = mailbox->is_owned;
-    mailbox->owner = was_owned ? mailbox->owner : pthread_self();
-    mailbox->is_owned = true;
+    bool had_loop = mailbox->has_loop;
+    mailbox->loop_thread = had_loop ? mailbox->loop_thread : pthread_self();
+    mailbox->has_loop = true;
     raft_unlock(&mailbox->lock);
-    return !was_owned;
+    return !had_loop;
 }
 
 bool raft_mailbox_is_loop_thread(struct raft_server_mailbox *mailbox)
@@ -152,17 +152,17 @@ bool raft_mailbox_is_loop_thread(struct raft_server_mailbox *mailbox)
 bool raft_mailbox_has_loop(struct raft_server_mailbox *mailbox)
 {
     raft_lock(&mailbox->lock);
-    bool is_owned = mailbox->is_owned;
+    bool has_loop = mailbox->has_loop;
     raft_unlock(&mailbox->lock);
-    return is_owned;
+    return has_loop;
 }
 
 void raft_mailbox_close(struct raft_server_mailbox *mailbox)
 {
     raft_lock(&mailbox->lock);
     mailbox->is_closed = true;
-    mailbox->is_owned = false;
-    raft_wake(&mailbox->led);
+    mailbox->has_loop = false;
+    raft_wake(&mailbox->leader_changed);
     raft_unlock(&mailbox->lock);
 }
 
@@ -188,7 +188,7 @@ void raft_mailbox_block_thread(struct raft_server *server, uint32_t slot)
     if (server != NULL) {
         raft_lock(&server->mailbox->lock);
         server->mailbox->slots[slot].blocks++;
-        server->mailbox->slots[slot].refused = server->mailbox->newest;
+        server->mailbox->slots[slot].refused_up_to = server->mailbox->newest_number;
         raft_unlock(&server->mailbox->lock);
     }
 }
@@ -202,9 +202,9 @@ void raft_mailbox_unblock_thread(struct raft_server *server, uint32_t slot)
     }
 }
 
-/* Whether later commands of the thread must be refused too. Not for a missing leader without
- * forwarding: the program then looks for the leader and sends its commands there. */
-static bool is_refusal(const struct message *message, enum raft_reply_status status)
+/* Returns whether later commands of the thread must be refused too. A missing leader counts only
+ * with forwarding: without it, the program looks for the leader and sends its commands there. */
+static bool blocks_later_commands(const struct message *message, enum raft_reply_status status)
 {
     bool forwards = message->mailbox->server->options.node.forwards;
     return message->kind == SUBMIT &&
@@ -219,7 +219,7 @@ static void answer_message(void *context, enum raft_reply_status status, raft_in
     struct message *message = context;
     struct raft_server *server = message->mailbox->server;
     uint32_t slot = message->slot;
-    bool is_refused = is_refusal(message, status);
+    bool is_refused = blocks_later_commands(message, status);
     if (is_refused) {
         raft_mailbox_block_thread(server, slot);
     }
@@ -239,7 +239,7 @@ static void handle_message(struct message *message, struct raft_node *node)
     case QUERY:
         if (node == NULL || message->is_refused ||
             (message->kind == SUBMIT &&
-             message->number <= message->mailbox->slots[message->slot].refused)) {
+             message->number <= message->mailbox->slots[message->slot].refused_up_to)) {
             reply_to(message, RAFT_REPLY_BUSY, 0, (struct raft_span){0});
         } else if (message->kind == SUBMIT) {
             raft_node_submit(node, command, answer_message, message);
@@ -278,12 +278,12 @@ static struct message *take_message(struct raft_server_mailbox *mailbox)
 static void wake_loop(struct raft_server_mailbox *mailbox)
 {
     const uint64_t one = 1;
-    if (mailbox->is_awake || mailbox->is_polling) {
+    if (mailbox->is_signalled || mailbox->is_polling) {
         return;
     }
-    mailbox->is_awake = true;
+    mailbox->is_signalled = true;
     ssize_t written = write(mailbox->fd, &one, sizeof one);
-    ASSERT(written == (ssize_t)sizeof one || errno == EAGAIN); /* A full one is readable too. */
+    ASSERT(written == (ssize_t)sizeof one || errno == EAGAIN); /* EAGAIN: it is readable. */
 }
 
 static void deliver(struct raft_gate_input *input)
@@ -309,7 +309,7 @@ bool raft_mailbox_deliver(struct raft_server_mailbox *mailbox)
         .deliver = deliver, .drop = drop, .describe = describe};
     struct message *message = NULL;
     uint32_t count = 0;
-    while (count < MESSAGES_PER_TURN && (message = take_message(mailbox)) != NULL) {
+    while (count < MESSAGES_PER_DELIVERY && (message = take_message(mailbox)) != NULL) {
         count++;
         message->input = (struct raft_gate_input){
             .ops = &ops, .kind = RAFT_GATE_REQUEST, .has_point = message->kind != TASK};
@@ -326,10 +326,10 @@ void raft_mailbox_begin_polling(struct raft_server_mailbox *mailbox)
 {
     uint64_t ignored;
     raft_lock(&mailbox->lock);
-    if (mailbox->is_awake) {
+    if (mailbox->is_signalled) {
         (void)!read(mailbox->fd, &ignored, sizeof ignored); /* The queue has the messages. */
     }
-    mailbox->is_awake = false;
+    mailbox->is_signalled = false;
     mailbox->is_polling = true;
     raft_unlock(&mailbox->lock);
 }
@@ -350,7 +350,7 @@ void raft_mailbox_drop(struct raft_server *server)
     while ((left = take_message(server->mailbox)) != NULL) {
         handle_message(left, NULL);
     }
-    if (server->node != NULL && server->exit_code != 0) { /* The program may free it much later. */
+    if (server->node != NULL && server->exit_code != 0) { /* It failed; free may come much later. */
         raft_node_abandon(server->node);
     }
 }
@@ -366,7 +366,7 @@ void raft_mailbox_free(struct raft_server_mailbox **mailbox)
     raft_server_wait_for_users(ended->server);
     *mailbox = NULL; /* not earlier: the callbacks may send commands, which are refused */
     int failed = close(ended->fd) | pthread_mutex_destroy(&ended->lock);
-    failed |= pthread_cond_destroy(&ended->led);
+    failed |= pthread_cond_destroy(&ended->leader_changed);
     ASSERT(failed == 0);
     free(ended);
 }
@@ -385,7 +385,7 @@ uint32_t raft_mailbox_thread_slot(void)
     return raft_hash_word(RAFT_HASH_SEED, (uintptr_t)pthread_self()) % RAFT_MAILBOX_THREAD_SLOTS;
 }
 
-static enum raft_error post_message(struct raft_server *server, const struct message *what,
+static enum raft_error post_message(struct raft_server *server, const struct message *fields,
                                     struct raft_span command)
 {
     if (server == NULL) {
@@ -402,7 +402,7 @@ static enum raft_error post_message(struct raft_server *server, const struct mes
     if (message == NULL) {
         return RAFT_MEMORY;
     }
-    *message = *what;
+    *message = *fields;
     message->mailbox = mailbox;
     message->slot = raft_mailbox_thread_slot();
     message->bytes = command.bytes;
@@ -410,12 +410,12 @@ static enum raft_error post_message(struct raft_server *server, const struct mes
     raft_lock(&mailbox->lock);
     bool is_closed = mailbox->is_closed;
     if (!is_closed) {
-        message->number = ++mailbox->newest;
-        message->is_refused = what->kind == SUBMIT && mailbox->slots[message->slot].blocks > 0 &&
-                              !is_loop(mailbox); /* A callback knows of the refusal. */
+        message->number = ++mailbox->newest_number;
+        message->is_refused = fields->kind == SUBMIT && mailbox->slots[message->slot].blocks > 0 &&
+                              !is_loop(mailbox); /* A callback has seen the refusal. */
         *mailbox->last = message;
         mailbox->last = &message->next;
-        mailbox->is_closed = what->kind == QUIT;
+        mailbox->is_closed = fields->kind == QUIT;
         wake_loop(mailbox);
     }
     raft_unlock(&mailbox->lock);
@@ -471,7 +471,7 @@ enum raft_error raft_server_wait_leader(struct raft_server *server, uint32_t tim
     raft_lock(&mailbox->lock);
     bool waits_for_itself = is_loop(mailbox);
     while (failed == 0 && mailbox->leader == 0 && !mailbox->is_closed && !waits_for_itself) {
-        failed = pthread_cond_timedwait(&mailbox->led, &mailbox->lock, &until);
+        failed = pthread_cond_timedwait(&mailbox->leader_changed, &mailbox->lock, &until);
     }
     const raft_id found = mailbox->leader;
     bool is_closed = mailbox->is_closed;
@@ -483,8 +483,11 @@ enum raft_error raft_server_wait_leader(struct raft_server *server, uint32_t tim
     if (leader != NULL) {
         *leader = found;
     }
-    return found != 0         ? RAFT_OK
-           : is_closed        ? RAFT_CLOSED
-           : waits_for_itself ? RAFT_INVALID
-                              : RAFT_TIMEOUT;
+    if (found != 0) {
+        return RAFT_OK;
+    }
+    if (is_closed) {
+        return RAFT_CLOSED;
+    }
+    return waits_for_itself ? RAFT_INVALID : RAFT_TIMEOUT;
 }

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT
- *
- * Brings the requests of other threads to the loop: a queue under a lock, and an eventfd that wakes
- * the loop. There they pass the node's gate within a turn, in the order in which they were posted.
- * Those that are left when the server is freed are answered then.
+ * Brings the requests of other threads to the event loop: a queue of messages under a lock, and an
+ * eventfd that wakes the loop. The loop gives them to the node's gate (gate/gate.h) in their order.
+ * Messages that are left when the server is freed are answered then.
  */
 #ifndef RAFT_SERVER_MAILBOX_H
 #define RAFT_SERVER_MAILBOX_H
@@ -59,8 +58,9 @@ void raft_mailbox_free(struct raft_server_mailbox **mailbox);
 
 /* -- calls.c ------------------------------------------------------------------------------------*/
 
-/* Count the threads that use a server. Call them around a use that continues after an answer:
- * raft_server_free answers the open commands, and then waits for these threads. NULL is allowed. */
+/* acquire and release count the threads that use a server. Call them around a use that continues
+ * after an answer: raft_server_free answers the open commands, then waits for these threads. Both
+ * accept NULL. */
 void raft_server_acquire(struct raft_server *server);
 void raft_server_release(struct raft_server *server);
 void raft_server_wait_for_users(struct raft_server *server);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
- *
- * Publishes marks: hashes of entries and of the app's state, and votes, which `raftctl check`
- * compares between nodes.
+ * Observes the node, and writes marks into the status table: the hash of each entry, the hash of
+ * the app's state after it, and each vote. `raftctl check` compares the marks of all nodes.
  */
 #include "shm/marks.h"
 #include "base/hash.h"
@@ -54,8 +53,8 @@ static void note_promise(void *context, raft_term term, raft_id vote, raft_index
     }
 }
 
-/* The digest of an embedded app may be expensive, and its table is private. Votes of a former
- * process of this node still count. */
+/* An embedded node writes no marks: its app's digest may be expensive, and its table is private.
+ * The vote marks of this node's former process are kept, because these votes still count. */
 void raft_server_marks_init(struct raft_server *server)
 {
     if (server->options.embedded) {

@@ -75,11 +75,11 @@ void raft_server_update_peers(struct raft_server *server)
 /* The members that a request asks for. */
 struct wanted_members {
     struct raft_config target;
-    struct raft_member_place places[RAFT_NODES_MAX]; /* the new ones only */
+    struct raft_member_place places[RAFT_NODES_MAX]; /* endpoints that the log does not have */
     uint32_t places_count;
 };
 
-/* Reads 3, or "n3" as GET /members shows it; 0 = it is neither. */
+/* Reads the "id" of a change, a number such as 3 or a name such as "n3". Returns 0 if invalid. */
 static raft_id read_id(const struct raft_json *change)
 {
     const char *name = raft_json_string(change, "id", "");
@@ -98,14 +98,17 @@ static const char *read_endpoint(const struct raft_json *change, const char *key
         raft_json_get(change, key) == NULL
             ? RAFT_OK
             : raft_endpoint_read_name(raft_json_string(change, key, ""), endpoint);
-    return error == RAFT_OK ? NULL
-           : error == RAFT_TOO_LARGE
+    if (error == RAFT_OK) {
+        return NULL;
+    }
+    return error == RAFT_TOO_LARGE
                ? "endpoint, http: expected a host name of at most 63 bytes"
                : "endpoint, http: expected an address or a host name, and a port, like "
                  "db4.example.org:9100";
 }
 
-/* Adds the member's endpoints to the change, unless the log has them already. */
+/* Adds the member's endpoints to the change, unless the log has them already. Returns NULL, or what
+ * is wrong. */
 static const char *read_endpoints(const struct raft_server *server, const struct raft_json *change,
                                   struct wanted_members *wanted)
 {
@@ -119,9 +122,10 @@ static const char *read_endpoints(const struct raft_server *server, const struct
     bool is_new = endpoints->endpoint.port != 0 || endpoints->http.port != 0;
     for (uint32_t i = 0; i < count; i++) {
         if (known[i].id == id) {
-            if (endpoints->http.port == 0 && endpoints->endpoint.port != 0 &&
-                known[i].http.port != 0 &&
-                strcmp(known[i].http.host, known[i].endpoint.host) == 0) {
+            bool lacks_only_http = endpoints->http.port == 0 && endpoints->endpoint.port != 0;
+            bool shared_host =
+                known[i].http.port != 0 && strcmp(known[i].http.host, known[i].endpoint.host) == 0;
+            if (lacks_only_http && shared_host) {
                 endpoints->http = endpoints->endpoint; /* Its HTTP port moves with the host. */
                 endpoints->http.port = known[i].http.port;
             }
@@ -148,13 +152,13 @@ static const char *read_change(const struct raft_json *change, bool is_leader,
     bool has_endpoint =
         raft_json_get(change, "endpoint") != NULL || raft_json_get(change, "http") != NULL;
     if (raft_json_get(change, "as") == NULL && has_endpoint) {
-        /* Only its address changes. Other nodes than the leader may not know all members. */
+        /* Only its address changes. Only the leader is sure to know all members. */
         return flags != 0 || !is_leader
                    ? NULL
                    : "id: this node is no member: check the id, or add the node first";
     }
     if (strcmp(as, "leaving") == 0 && (flags & RAFT_MEMBER_VOTER) == 0) {
-        return NULL; /* GET shows this during a joint change; that change goes on. */
+        return NULL; /* GET /members shows "leaving" during a joint change: nothing to do. */
     }
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         if (strcmp(kinds[i].name, as) == 0) {

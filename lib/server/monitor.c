@@ -7,7 +7,7 @@
 #include "server/internal.h"
 #include "server/mailbox.h"
 
-enum step { NEW_STATE, NEW_SUBSTATE, FINISH_STATE_CHANGE };
+enum callback { NEW_STATE, NEW_SUBSTATE, FINISH_STATE_CHANGE };
 
 struct role_change {
     enum raft_role from;
@@ -16,11 +16,11 @@ struct role_change {
     enum raft_substate substate;
 };
 
-static bool call_monitor(const struct raft_server_monitor *monitor, enum step step,
+static bool call_monitor(const struct raft_server_monitor *monitor, enum callback callback,
                          const struct role_change *change)
 {
     void *context = monitor->context;
-    switch (step) {
+    switch (callback) {
     case NEW_STATE:
         return monitor->new_state == NULL ||
                monitor->new_state(context, change->from, change->to, change->term);
@@ -35,19 +35,21 @@ static bool call_monitor(const struct raft_server_monitor *monitor, enum step st
 }
 
 /* A monitor may add and remove monitors, and may be freed once it has removed itself. */
-static void call_all(struct raft_server_monitors *monitors, enum step step,
+static void call_all(struct raft_server_monitors *monitors, enum callback callback,
                      const struct role_change *change)
 {
-    static const char *const steps[] = {"new_state", "new_substate", "finish_state_change"};
+    static const char *const callback_names[] = {"new_state", "new_substate",
+                                                 "finish_state_change"};
     monitors->next = monitors->first;
     while (monitors->next != NULL) {
         const struct raft_server_monitor *monitor = monitors->next;
         char name[RAFT_ERROR_TEXT];
         (void)snprintf(name, sizeof name, "monitor %.60s %s",
-                       monitor->name != NULL ? monitor->name : "without a name", steps[step]);
+                       monitor->name != NULL ? monitor->name : "without a name",
+                       callback_names[callback]);
         monitors->next = monitor->next;
         uint64_t begin = raft_watchdog_begin(monitors->watchdog);
-        bool is_ok = call_monitor(monitor, step, change);
+        bool is_ok = call_monitor(monitor, callback, change);
         raft_watchdog_end(monitors->watchdog, begin, name);
         if (!is_ok) {
             raft_errors_handled(monitors->watchdog->errors, RAFT_TROUBLE_MONITOR_FAILED, name);

@@ -19,7 +19,7 @@ static void find_numeric(struct raft_known_endpoints *known, raft_id self)
         const struct raft_endpoint *endpoint = &known->list[i];
         if (endpoint->id == self) {
             known->numeric[0] = *endpoint;
-            raft_resolver_bind(&known->numeric[0]);
+            raft_resolver_prepare_bind(&known->numeric[0]);
         } else if (raft_endpoint_parse(endpoint, &address) == RAFT_OK) {
             known->numeric[known->numeric_count++] = *endpoint;
         }

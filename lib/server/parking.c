@@ -21,7 +21,7 @@
  * it sends SIGUSR1. */
 #define PARKED_SLEEP_NS UINT64_C(1000000000)
 
-static void publish_state(struct raft_server *server, bool is_closed);
+static void publish_parked(struct raft_server *server, bool is_closed);
 static void report_lost(struct raft_server *server, uint32_t held, uint64_t lost);
 
 static bool must_stop(const struct raft_server *server)
@@ -63,7 +63,7 @@ uint64_t raft_parking_end(struct raft_server *server)
     raft_time delayed = raft_gate_run(server->gate);
     raft_time deadline = raft_node_deadline(server->node);
     bool is_closed = raft_gate_is_closed(server->gate);
-    publish_state(server, is_closed);
+    publish_parked(server, is_closed);
     if (!is_closed) {
         return raft_shm_real_until(server->options.shm, delayed < deadline ? delayed : deadline);
     }
@@ -72,7 +72,7 @@ uint64_t raft_parking_end(struct raft_server *server)
 
 /* Publishes for which freeze (its epoch) the node is parked, and how many inputs are held. Reads
  * the epoch first, so that it never confirms a later freeze than the one that it has seen. */
-static void publish_state(struct raft_server *server, bool is_closed)
+static void publish_parked(struct raft_server *server, bool is_closed)
 {
     struct raft_server_parking *parking = &server->parking;
     struct raft_shm_node *record = &server->publisher.record;
@@ -103,7 +103,7 @@ static void publish_state(struct raft_server *server, bool is_closed)
     }
 }
 
-/* One event for all messages that are lost until none is held any more. */
+/* Reports that the gate has lost messages. Reports it again only after the gate has been empty. */
 static void report_lost(struct raft_server *server, uint32_t held, uint64_t lost)
 {
     struct raft_server_parking *parking = &server->parking;

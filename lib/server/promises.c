@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
- *
- * Checks at the start that the log has all that an earlier process of this node has promised. The
- * status table keeps these promises.
+ * Checks at the start that the node has not lost data. A vote or an acknowledgement is a promise to
+ * another node. The status table keeps the newest promise (term, vote, entry) when a process ends,
+ * and the log that the next process loads must contain it.
  */
 #include <stdio.h>
 
@@ -31,7 +31,7 @@ enum raft_error raft_server_publish_check(struct raft_server_publisher *publishe
         return RAFT_CORRUPT;
     }
     if (status.core.term == 0 && raft_node_is_unregistered(publisher->node)) {
-        promised->promised_term = 0; /* They belonged to a former data folder. */
+        promised->promised_term = 0; /* The data folder is new; it has promised nothing. */
         promised->promised_vote = 0;
         promised->promised_index = 0;
     }
@@ -40,7 +40,8 @@ enum raft_error raft_server_publish_check(struct raft_server_publisher *publishe
     /* Entries that the disk has lost will come from the leader. */
     bool is_log_kept = status.core.last >= promised->promised_index ||
                        status.core.lost.index >= promised->promised_index;
-    if (status.core.term > promised->promised_term || (status.unknown & RAFT_SHM_POLLED) != 0 ||
+    bool is_probed = (status.unknown & RAFT_SHM_POLLED) != 0; /* a third-party server */
+    if (status.core.term > promised->promised_term || is_probed ||
         (is_same_term && is_vote_kept && is_log_kept)) {
         return RAFT_OK;
     }

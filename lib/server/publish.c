@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Observes the node, and writes its state and its events to the status table. */
+/* Observes the node, and writes its state (the record) and its events to the status table.
+ *
+ * shm/event.h explains the numbers a to d of each event. record.unknown is a mask of the fields
+ * that are not known (raft/known.h). It is 0 for our own Raft, but not for a user's program, nor
+ * for a third-party server, whose state is read by probes (RAFT_SHM_POLLED). */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -19,9 +23,9 @@ enum { REFRESH_US = 10000 };
 /* A cause must be absent this long before an event reports its end: the speed of a disk varies. */
 enum { CAUSE_OVER_US = 2000000 };
 
-/* The quota of events of a substate that comes with every write: a burst, then one event per
- * interval. A busy node has three such substates; their events then fill its ring in a minute or
- * more. */
+/* The rate limit for the events of each substate that comes with every write: a burst, then one per
+ * interval. A busy node has three such substates, and needs a minute or more to fill its ring of
+ * events with them. */
 enum { ROUTINE_BURST = 64, ROUTINE_US = 1000000 / 4 };
 
 /* Writes the event to stderr, the process's own log, which remains when the table is gone. Skips
@@ -55,21 +59,21 @@ static void copy_log(struct raft_shm_node *record, const struct raft_node_status
 uint64_t raft_server_publish_event(struct raft_server_publisher *publisher,
                                    const struct raft_shm_event *event)
 {
-    struct raft_shm_event mine = *event;
-    mine.node = publisher->record.id;
-    if (publisher->record.unknown == 0) { /* Others get its entries before its turn ends. */
+    struct raft_shm_event own_event = *event;
+    own_event.node = publisher->record.id;
+    if (publisher->record.unknown == 0) { /* Peers may get new entries before this turn ends. */
         struct raft_node_status status;
         raft_node_status(publisher->node, &status);
         copy_log(&publisher->record, &status);
     }
     raft_shm_node_write(publisher->shm, publisher->slot, &publisher->record);
     publisher->is_dirty = true;
-    log_event(publisher, &mine);
-    return raft_shm_event_write(publisher->shm, publisher->slot, &mine);
+    log_event(publisher, &own_event);
+    return raft_shm_event_write(publisher->shm, publisher->slot, &own_event);
 }
 
-/* A server's probe may show a role or a leader without its term. It then gives the term 0, which
- * d = 1 marks as unknown in the event. */
+/* Publishes an event whose c is the term. A probe may show a role or a leader without a term. Then
+ * c is 0, and d = 1 marks the term as unknown. */
 static void publish_with_term(struct raft_server_publisher *publisher, struct raft_shm_event *event)
 {
     struct raft_shm_node *record = &publisher->record;
@@ -164,11 +168,13 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
         code == RAFT_TRACE_MALFORMED_DROPPED) {
         return; /* These happen with every message or commit. */
     }
-    a = code == RAFT_TRACE_TIMEOUT && publisher->has_led ? 0 : a; /* It counts from its election. */
+    if (code == RAFT_TRACE_TIMEOUT && publisher->has_led) {
+        a = 0; /* the ms since a leader was heard, which mean nothing for a former leader */
+    }
     struct raft_shm_event event = {
         .type = RAFT_SHM_EVENT_TRACE, .a = code, .b = peer, .c = a, .d = b};
     if (code == RAFT_TRACE_TIMEOUT &&
-        publisher->record.election_deadline <= raft_shm_now(publisher->shm)) { /* not by command */
+        publisher->record.election_deadline <= raft_shm_now(publisher->shm)) { /* a real timeout */
         raft_shm_add_next_timer(publisher->shm, publisher->slot, &event);
     } else if (code == RAFT_TRACE_VOTE_REFUSED && a == RAFT_VOTE_REASON_LEADER) {
         raft_node_status(publisher->node, &status);
@@ -181,7 +187,7 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
             event.data.nodes.sides[i] = (uint8_t)config->members[i].flags;
         }
     }
-    b = code == RAFT_TRACE_TIMEOUT ? publisher->is_commanded : b;
+    b = code == RAFT_TRACE_TIMEOUT ? publisher->is_commanded : b; /* 1 = by a command */
     raft_node_trace_text(code, peer, a, b, event.text, sizeof event.text);
     (void)raft_server_publish_event(publisher, &event);
 }
@@ -246,7 +252,8 @@ static void copy_peers(struct raft_shm_node *record, const struct raft_node_stat
 
 /* Returns whether the fault plan damages datagrams of this sender. Their version may then be a
  * flipped bit. */
-static bool is_damaged(const struct raft_server_publisher *publisher, raft_id sender, raft_time now)
+static bool has_corrupting_link(const struct raft_server_publisher *publisher, raft_id sender,
+                                raft_time now)
 {
     struct raft_link link;
     return publisher->faults != NULL &&
@@ -266,7 +273,7 @@ static void report_other_version(struct raft_server_publisher *publisher,
             return;
         }
     }
-    if (count == RAFT_VERSIONS_REPORTED_MAX || is_damaged(publisher, sender->id, now)) {
+    if (count == RAFT_VERSIONS_REPORTED_MAX || has_corrupting_link(publisher, sender->id, now)) {
         return;
     }
     publisher->versions_reported[count].sender = sender->id;
@@ -290,9 +297,9 @@ static void report_other_version(struct raft_server_publisher *publisher,
     (void)raft_server_publish_event(publisher, &event);
 }
 
-/* Notes whether the kernel refuses to send. One datagram that leaves ends this state. */
-static void note_refusals(struct raft_server_publisher *publisher,
-                          const struct raft_comms_counters *counters, raft_time now)
+/* Records whether the kernel refuses to send. A successful send clears the error. */
+static void update_send_error(struct raft_server_publisher *publisher,
+                              const struct raft_comms_counters *counters, raft_time now)
 {
     struct raft_shm_node *record = &publisher->record;
     if (counters->sent != record->sent) {
@@ -304,7 +311,8 @@ static void note_refusals(struct raft_server_publisher *publisher,
     publisher->refused = counters->refused;
 }
 
-/* Returns the record's field `waiting` for a node that is kept out by its data folder, else 0. */
+/* Returns a RAFT_SHM_WAITS_ value if the node cannot take part because its data folder is new, a
+ * copy, or from another cluster. Otherwise returns 0. */
 static uint64_t find_folder_wait(struct raft_node *node, raft_id leader)
 {
     bool is_unregistered = raft_node_is_unregistered(node);
@@ -322,24 +330,27 @@ static uint64_t find_folder_wait(struct raft_node *node, raft_id leader)
                                                               : RAFT_SHM_WAITS_FOR_VOTE;
 }
 
-/* Notes since when the oldest uncommitted entry of a leader waits for the others, or that an
- * emptied node waits for its vote. */
-static void note_waiting(struct raft_server_publisher *publisher, const struct raft_status *core,
-                         raft_time now)
+/* Sets record.waiting. For a leader with uncommitted entries it is the time since which the commit
+ * index has not moved. For other nodes it is the result of find_folder_wait(). */
+static void update_waiting(struct raft_server_publisher *publisher, const struct raft_status *core,
+                           raft_time now)
 {
     uint64_t *waiting = &publisher->record.waiting;
-    bool has_open = core->role == RAFT_ROLE_LEADER && core->last > core->commit;
+    bool has_uncommitted = core->role == RAFT_ROLE_LEADER && core->last > core->commit;
     bool has_moved = *waiting == 0 || *waiting > now || publisher->waiting != core->commit;
-    *waiting =
-        has_open ? (has_moved ? now : *waiting) : find_folder_wait(publisher->node, core->leader);
+    if (!has_uncommitted) {
+        *waiting = find_folder_wait(publisher->node, core->leader);
+    } else if (has_moved) {
+        *waiting = now;
+    }
     publisher->waiting = core->commit;
 }
 
-/* Writes an event when one of these causes begins, and when it was absent for a while. The other
- * causes have their own events. */
+/* A cause is a reason why the node cannot work (shm/cause.h). Writes an event when a cause in
+ * end_texts begins, and when it has ended. The other causes have their own events. */
 static void report_cause(struct raft_server_publisher *publisher, raft_time now)
 {
-    static const char *const over[RAFT_SHM_CAUSE_COUNT] = {
+    static const char *const end_texts[RAFT_SHM_CAUSE_COUNT] = {
         [RAFT_SHM_CAUSE_DISK_HANGS] = "the disk answers again",
         [RAFT_SHM_CAUSE_NETWORK] = "messages leave again",
         [RAFT_SHM_CAUSE_SILENT] = "it answers its probe again",
@@ -348,17 +359,18 @@ static void report_cause(struct raft_server_publisher *publisher, raft_time now)
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CAUSE};
     struct raft_shm_cause cause;
     raft_shm_cause(publisher->shm, publisher->slot, &publisher->record, &cause);
-    bool has_cause = over[cause.kind] != NULL;
+    bool has_cause = end_texts[cause.kind] != NULL;
     if (has_cause && cause.kind == publisher->cause) {
         publisher->cause_seen = now;
         return;
     }
-    if (!has_cause && publisher->cause != RAFT_SHM_CAUSE_SILENT &&
-        (publisher->cause == RAFT_SHM_CAUSE_NONE || now - publisher->cause_seen < CAUSE_OVER_US)) {
+    bool may_return =
+        publisher->cause != RAFT_SHM_CAUSE_SILENT && now - publisher->cause_seen < CAUSE_OVER_US;
+    if (!has_cause && (publisher->cause == RAFT_SHM_CAUSE_NONE || may_return)) {
         return;
     }
     event.a = has_cause ? cause.kind : 0;
-    raft_shm_event_set_text(&event, has_cause ? cause.text : over[publisher->cause]);
+    raft_shm_event_set_text(&event, has_cause ? cause.text : end_texts[publisher->cause]);
     publisher->cause = has_cause ? cause.kind : RAFT_SHM_CAUSE_NONE;
     publisher->cause_seen = now;
     (void)raft_server_publish_event(publisher, &event);
@@ -369,8 +381,10 @@ static void report_role_known(struct raft_server_publisher *publisher)
 {
     const struct raft_shm_node *record = &publisher->record;
     bool is_known = (record->unknown & RAFT_KNOWN_ROLE) == 0;
-    if (is_known ? publisher->has_lost_role
-                 : !publisher->has_lost_role && (record->unknown & RAFT_SHM_POLLED) != 0) {
+    bool is_probed = (record->unknown & RAFT_SHM_POLLED) != 0;
+    bool becomes_known = is_known && publisher->has_lost_role;
+    bool becomes_unknown = !is_known && !publisher->has_lost_role && is_probed;
+    if (becomes_known || becomes_unknown) {
         raft_term term = (record->unknown & RAFT_SHM_LOOSE_TERM) == 0 ? record->term : 0;
         const struct raft_shm_event event = {
             .type = RAFT_SHM_EVENT_LEADER, .b = is_known ? 2 + record->role : 1, .c = term};
@@ -389,8 +403,8 @@ static void fill_record(struct raft_server_publisher *publisher, raft_time now)
     bool is_version_dropped =
         counters.dropped[RAFT_DROP_VERSION] != record->dropped[RAFT_DROP_VERSION] ||
         counters.dropped[RAFT_DROP_KEY] != record->dropped[RAFT_DROP_KEY];
-    note_refusals(publisher, &counters, now);
-    note_waiting(publisher, &status.core, now);
+    update_send_error(publisher, &counters, now);
+    update_waiting(publisher, &status.core, now);
     record->unknown = status.unknown;
     record->role = status.core.role;
     record->substate = status.core.substate;

@@ -34,27 +34,27 @@ struct raft_resolver {
     pthread_mutex_t lock;
     int family;
     int answered;   /* an eventfd */
-    bool is_closed; /* the owner has left */
+    bool is_closed; /* the owner has called raft_resolver_free() */
     struct lookup lookups[LOOKUPS_MAX];
 };
 
-/* Whether a UDP socket can send to an address, or else be bound to it. */
-static bool try_address(union raft_socket_address address, bool is_target)
+/* Returns whether a UDP socket can send to the address (to_send), or can be bound to it. */
+static bool try_address(union raft_socket_address address, bool to_send)
 {
     int fd = socket(address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (fd < 0) {
         return false;
     }
     *(address.any.sa_family == AF_INET6 ? &address.v6.sin6_port : &address.v4.sin_port) =
-        htons(is_target ? ANY_PORT : 0);
-    bool is_fine = is_target ? connect(fd, &address.any, raft_endpoint_bytes(&address)) == 0
+        htons(to_send ? ANY_PORT : 0);
+    bool is_usable = to_send ? connect(fd, &address.any, raft_endpoint_bytes(&address)) == 0
                              : raft_family_bind(fd, &address);
     (void)close(fd); /* nothing was written */
-    return is_fine;
+    return is_usable;
 }
 
-/* Adds the addresses of one family that have a route. *first becomes the first one of all. Returns
- * the result of getaddrinfo(). */
+/* Adds the addresses of one family that have a route. Sets *first, if it is unset, to the first
+ * address with or without a route. Returns the result of getaddrinfo(). */
 static int add_addresses(int family, struct raft_resolved *answer, union raft_socket_address *first)
 {
     const struct addrinfo hints = {.ai_family = family, .ai_socktype = SOCK_DGRAM};
@@ -80,8 +80,8 @@ static void resolve(int family, bool wants_all, struct raft_resolved *answer)
 {
     union raft_socket_address first = {.any.sa_family = AF_UNSPEC};
     int code = add_addresses(family == AF_UNSPEC ? AF_INET : family, answer, &first);
-    answer->is_whole = family != AF_UNSPEC || wants_all || answer->count == 0;
-    if (family == AF_UNSPEC && answer->is_whole) {
+    answer->is_complete = family != AF_UNSPEC || wants_all || answer->count == 0;
+    if (family == AF_UNSPEC && answer->is_complete) {
         (void)add_addresses(AF_INET6, answer, &first); /* The first error is reported. */
     }
     if (answer->count == 0 && first.any.sa_family != AF_UNSPEC) {
@@ -102,7 +102,7 @@ static struct lookup *find_lookup(struct raft_resolver *resolver, enum state sta
     return NULL;
 }
 
-/* Frees the resolver if the owner and all threads have left. */
+/* Unlocks the resolver, and frees it if it is closed and no lookup is running. */
 static void unlock_and_release(struct raft_resolver *resolver)
 {
     bool is_last = resolver->is_closed && find_lookup(resolver, RUNNING) == NULL;
@@ -129,7 +129,7 @@ static void *run_thread(void *context)
     return NULL;
 }
 
-/* If there can be no thread now, the next lookup tries again. */
+/* Returns false if the system gives no thread; a later raft_resolver_ask() tries again. */
 static bool start_thread(struct lookup *lookup)
 {
     pthread_t thread;
@@ -218,16 +218,17 @@ const union raft_socket_address *raft_resolver_own(const struct raft_resolved *a
     return count == 1 ? own : NULL;
 }
 
-void raft_resolver_bind(struct raft_endpoint *endpoint)
+void raft_resolver_prepare_bind(struct raft_endpoint *endpoint)
 {
     union raft_socket_address address;
     if (raft_endpoint_parse(endpoint, &address) == RAFT_OK ||
         !raft_endpoint_is_name(endpoint->host)) {
-        return; /* bind() will report the error. */
+        return; /* It is numeric already, or invalid: then bind() reports the error. */
     }
-    const union raft_socket_address both = {.v6.sin6_family = AF_INET6};
-    const char *host = strcmp(endpoint->host, "localhost") == 0 ? "127.0.0.1"
-                       : raft_resolver_is_local(&both)          ? "::"
-                                                                : "0.0.0.0";
+    const union raft_socket_address any_ipv6 = {.v6.sin6_family = AF_INET6};
+    const char *host = "127.0.0.1";
+    if (strcmp(endpoint->host, "localhost") != 0) {
+        host = raft_resolver_is_local(&any_ipv6) ? "::" : "0.0.0.0";
+    }
     (void)snprintf(endpoint->host, sizeof endpoint->host, "%s", host);
 }

@@ -14,11 +14,11 @@ enum { RAFT_RESOLVED_MAX = 8 };
 
 struct raft_resolved {
     char name[64];
-    /* Those to which this host has a route, IPv4 first. If it has none, the first address. */
+    /* The addresses to which this host has a route, IPv4 first. Without any, the first address. */
     union raft_socket_address addresses[RAFT_RESOLVED_MAX];
-    uint32_t count; /* 0 = not found */
-    bool is_whole;  /* no family was left out */
-    char why[96];   /* it was not found */
+    uint32_t count;   /* 0 = not found */
+    bool is_complete; /* false: the lookup of IPv6 addresses was skipped */
+    char why[96];     /* the error, if count is 0 */
 };
 
 /* Finds addresses of this family: AF_INET, AF_INET6, or AF_UNSPEC for both. */
@@ -44,8 +44,8 @@ bool raft_resolver_is_local(const union raft_socket_address *address);
  * NULL: then the kernel chooses the right source for each peer. */
 const union raft_socket_address *raft_resolver_own(const struct raft_resolved *answer, int family);
 
-/* Prepares an endpoint that this node will bind. A name becomes all addresses of this host, IPv4
- * and IPv6: in a container it may have no address yet, or that of a former one. */
-void raft_resolver_bind(struct raft_endpoint *endpoint);
+/* Replaces a host name with the wildcard address ("localhost": with 127.0.0.1), for bind(). The
+ * name is not resolved: in a container it may have no address yet, or an outdated one. */
+void raft_resolver_prepare_bind(struct raft_endpoint *endpoint);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Creates a server, and runs its turns: read the inputs, write, publish, sleep. */
+/* Creates a server and runs its turns. A turn is one wake-up of the event loop: up to ROUNDS_MAX
+ * rounds, then it publishes the node's state. A round reads the inputs, then sends and writes. */
 #include "server/server.h"
 
 #include <errno.h>
@@ -21,12 +22,10 @@
 #include "server/mailbox.h"
 #include "server/open.h"
 
-/* BACKLOG_MAX: after so many rounds in a row that left datagrams unread, the timers are checked
- * anyway. */
-enum { DATAGRAMS_PER_ROUND = 64, BACKLOG_MAX = 16, WAKE_RETRY_NS = 1000000 };
-enum { LATE_NS = 10000000 }; /* after a record that was written too recently to be written again */
-
-enum { ROUNDS_MAX = 8 }; /* in a row; then other callbacks of the loop have their turn */
+enum { DATAGRAMS_PER_ROUND = 64, ROUNDS_MAX = 8 };
+enum { BACKLOG_MAX = 16 }; /* rounds in a row with unread datagrams; then the timers run anyway */
+enum { WAKE_RETRY_NS = 1000000 }; /* the longest sleep while readers of the table must be woken */
+enum { LATE_NS = 10000000 };      /* the longest sleep while the table shows an outdated timer */
 
 /* -- the turn -----------------------------------------------------------------------------------*/
 
@@ -56,7 +55,7 @@ void raft_server_turn_end(struct raft_server *server)
     raft_server_loop_wake_soon(server->loop);
 }
 
-/* Publishes the new state, and sleeps until the next timer. */
+/* Publishes the new state and sets the next wake-up. Without is_done, the wake-up is at once. */
 static void finish_turn(struct raft_server *server, bool is_done)
 {
     raft_monitor_turn(&server->monitors);
@@ -80,21 +79,21 @@ static void finish_turn(struct raft_server *server, bool is_done)
     raft_server_loop_wake_in(server->loop, is_done ? sleep : 0);
 }
 
-/* Takes all inputs that wait. Then it sends and writes what came of them: one datagram to each node
- * and one disk sync serve all of them. Returns whether there may be new inputs.
+/* Gives all waiting inputs to the node, then sends and writes the results together: one datagram to
+ * each node and one disk sync. Returns whether there may be new inputs.
  *
- * It reads datagrams before it checks the timers: they arrived before the deadline. is_quiet: the
- * loop has just seen that none waits.
+ * Datagrams are read before the timers run, because they arrived before the deadline. With
+ * is_quiet, the loop has just seen that no datagram waits; the socket is read only for a due timer.
  */
 static bool run_round(struct raft_server *server, bool is_quiet)
 {
     raft_server_turn_begin(server);
-    bool more = (!is_quiet || server->now >= raft_node_timer(server->node)) &&
-                raft_comms_read(server->options.udp, DATAGRAMS_PER_ROUND);
+    bool has_unread = (!is_quiet || server->now >= raft_node_timer(server->node)) &&
+                      raft_comms_read(server->options.udp, DATAGRAMS_PER_ROUND);
     raft_node_poll(server->node);
     raft_server_log_deliver(server->log_thread, server->gate);
-    bool has_mail = raft_mailbox_deliver(server->mailbox);
-    server->backlog = more ? server->backlog + 1 : 0;
+    bool had_mailbox_requests = raft_mailbox_deliver(server->mailbox);
+    server->backlog = has_unread ? server->backlog + 1 : 0;
     if (server->backlog == 0 || server->backlog >= BACKLOG_MAX) {
         raft_parking_run_timers(server);
     }
@@ -104,10 +103,10 @@ static bool run_round(struct raft_server *server, bool is_quiet)
     bool has_requests = server->has_requests;
     server->has_requests = false;
     if (has_requests || !raft_server_log_write(server->log_thread)) {
-        return has_mail;
+        return had_mailbox_requests;
     }
     raft_node_gather(server->node);
-    raft_server_log_deliver(server->log_thread, server->gate); /* Another node may wait for it. */
+    raft_server_log_deliver(server->log_thread, server->gate); /* reports this write at once */
     return true;
 }
 
@@ -127,8 +126,9 @@ static void turn(void *context)
     run_turn(context, false);
 }
 
-/* For the node's own descriptor, which has a lower priority than that of the datagrams. */
-static void turn_later(void *context)
+/* The node's own descriptor is readable. Its priority is below that of the datagrams, so none
+ * waits. No turn is needed if raft_node_pass() has handled all input. */
+static void turn_for_node_fd(void *context)
 {
     struct raft_server *server = context;
     if (raft_parking_may_hold(server) || !raft_node_pass(server->node)) {
@@ -318,7 +318,7 @@ static void watch(struct raft_server *server, int fd, enum raft_server_priority 
 {
     if (fd >= 0) {
         raft_server_loop_watch(server->loop, fd, priority,
-                               priority == RAFT_SERVER_FIRST ? turn : turn_later, server);
+                               priority == RAFT_SERVER_FIRST ? turn : turn_for_node_fd, server);
     }
 }
 
@@ -339,7 +339,7 @@ static enum raft_error start_server(struct raft_server *server, char *message, s
     if (!server->options.embedded) {
         catch_signals(server);
     }
-    read_faults(server); /* They hold for the first message too. */
+    read_faults(server); /* Faults apply to the first message too. */
     error = raft_node_start(server->node, server->now);
     if (error != RAFT_OK) {
         char why[256];
@@ -364,7 +364,7 @@ static enum raft_error start_server(struct raft_server *server, char *message, s
     watch(server, raft_comms_fd(server->options.udp), RAFT_SERVER_FIRST);
     watch(server, raft_mailbox_fd(server->mailbox), RAFT_SERVER_FIRST);
     watch(server, raft_server_log_fd(server->log_thread), RAFT_SERVER_FIRST);
-    /* This one can be readable for ever, and clients must get their turn. */
+    /* The node's descriptor may always be readable; a high priority would starve the clients. */
     watch(server, raft_node_fd(server->node), RAFT_SERVER_LATER);
     raft_server_turn_begin(server);
     server->publisher.is_dirty = true;
@@ -399,8 +399,8 @@ enum raft_error raft_server_start(struct raft_server *server, char *message, siz
     return error;
 }
 
-/* A message to a closed stderr raises SIGPIPE. While the loop runs the signal is blocked and stays
- * pending; it must not end the host program afterwards. */
+/* A write to a closed stderr raises SIGPIPE, which must not end the embedding program. So it is
+ * blocked while the loop runs. Returns whether the signal was pending already. */
 static bool block_sigpipe(sigset_t *former)
 {
     sigset_t set, waiting;
@@ -410,7 +410,7 @@ static bool block_sigpipe(sigset_t *former)
     return sigismember(&waiting, SIGPIPE) == 1;
 }
 
-/* A signal that was pending before belongs to the host program, and stays. */
+/* Discards a pending SIGPIPE, unless it was pending before: then it belongs to the program. */
 static void unblock_sigpipe(const sigset_t *former, bool was_pending)
 {
     const struct timespec at_once = {0};
@@ -422,8 +422,8 @@ static void unblock_sigpipe(const sigset_t *former, bool was_pending)
     ASSERT(failed == 0);
 }
 
-/* Returns why the loop cannot run, or NULL. */
-static const char *refuse_run(struct raft_server *server)
+/* Reserves the loop for the calling thread and returns NULL, or returns why it cannot run. */
+static const char *claim_loop(struct raft_server *server)
 {
     if (server == NULL) {
         return "there is no server: it was not opened, or it was freed";
@@ -437,9 +437,9 @@ static const char *refuse_run(struct raft_server *server)
 int raft_server_run(struct raft_server *server)
 {
     sigset_t former;
-    const char *wrong = refuse_run(server);
-    if (wrong != NULL) {
-        (void)fprintf(stderr, "raft_server_run: %s\n", wrong);
+    const char *problem = claim_loop(server);
+    if (problem != NULL) {
+        (void)fprintf(stderr, "raft_server_run: %s\n", problem);
         return RAFT_SHM_EXIT_CONFIG;
     }
     bool was_pending = block_sigpipe(&former);

@@ -53,15 +53,14 @@ struct raft_server_patience {
     struct raft_server_clock clock;
 };
 
-/* Gets the lines that a server would write to stderr: text without the node's name. It is called on
- * the thread of the loop, or the one that starts the server, and must neither block nor call the
- * server. */
 enum raft_line_level {
     RAFT_LINE_ERROR = 1,  /* something has failed */
     RAFT_LINE_NOTICE = 2, /* the server goes on, but someone should know */
     RAFT_LINE_EVENT = 3   /* what the node does */
 };
 
+/* Gets the lines that a server would write to stderr, without the node's name. write is called on
+ * the loop's thread or on the one that starts the server. It must not block or call the server. */
 struct raft_server_lines {
     void (*write)(void *context, enum raft_line_level level, raft_id node, const char *text);
     void *context;
@@ -79,12 +78,10 @@ struct raft_server_options {
     struct raft_http_options http;
     struct raft_server_patience patience;
     const char *error_file; /* the file for reports of unhandled errors; NULL = none */
-    bool embedded; /* leave signals to the host program; raft_server_quit (embed.h) ends the server
-                    */
-    bool silent;   /* print no events to stderr */
+    bool embedded;          /* signals are left to the program, which calls raft_server_quit() */
+    bool silent;            /* print no events to stderr */
     struct raft_server_lines lines; /* write NULL = stderr */
-    const char
-        *key_file; /* SIGHUP reads the keys of `udp` again from there; NULL = it ends the node */
+    const char *key_file; /* SIGHUP reloads the keys of `udp` from it; NULL = SIGHUP stops */
 };
 
 /* Makes a server. Takes log, udp and app. */

@@ -108,7 +108,7 @@ struct raft_json *raft_step_end(struct raft_step *step, uint64_t seq)
     raft_json_add(answer, "changes", render_changes(step));
     raft_json_add(answer, "notes", step->notes);
     step->notes = NULL;
-    /* A breakpoint may have kept the last ones from leaving. */
+    /* A breakpoint may hold the last messages at the gate; they are not listed as sent. */
     uint32_t unsent = raft_gate_unsent(server->gate, step->newest);
     struct raft_json *sent = raft_json_add_array(answer, "sent");
     for (uint32_t i = 0; i + unsent < step->sent_count; i++) {

@@ -15,11 +15,11 @@ struct raft_step {
     const char *kind;               /* "message", "write", "request", "timer", "command" */
     char text[RAFT_GATE_TEXT + 32]; /* "processed append from n1: .." */
     char content[RAFT_GATE_TEXT];   /* of the input: "put a b" */
-    struct raft_node_status before; /* the state */
+    struct raft_node_status before; /* the node's state before the input */
     struct raft_node_observer observer;
     bool has_campaigned;     /* an election began */
-    struct raft_json *notes; /* what changes do not show: why a vote was refused, removed entries */
-    uint64_t newest;         /* what has a higher id began to wait during the step */
+    struct raft_json *notes; /* sentences about a refused vote or removed entries */
+    uint64_t newest;         /* the gate's newest id when the step began */
     uint32_t sent_count;
     char sent[RAFT_STEP_SENT_MAX][RAFT_GATE_TEXT];
 };

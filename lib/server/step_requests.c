@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: MIT
+ * Handles the control requests for a frozen node, whose inputs wait at its gate (gate/gate.h):
  *
- * Handles the control requests for a frozen node: held, step, pass and poke. Also handles campaign,
- * which works on a running node too.
+ *     held      lists the waiting inputs
+ *     step      passes the next input to the node
+ *     pass      delivers, drops or copies one chosen message
+ *     poke      edits the node's term, vote or log
+ *     campaign  starts an election; it works on a running node too
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -38,17 +42,18 @@ static struct raft_json *refuse_running(const struct raft_server *server, const 
 
 /* -- held ---------------------------------------------------------------------------------------*/
 
-/* Only these have a name for `raftctl held`, such as n2.7. */
+/* Only messages are listed one by one, with a name such as n2.7. Other inputs are counted. */
 static bool is_message(const struct raft_gate_message *message)
 {
     return message->kind == RAFT_GATE_OUTGOING || message->kind == RAFT_GATE_MESSAGE;
 }
 
-/* Adds what a picture of the message shows. */
+/* Adds the fields that a diagram shows for the message. */
 static void add_fields(struct raft_json *row, const struct raft_message *message)
 {
     raft_json_add_known(row, "term", message->type != 0, (int64_t)message->term);
-    bool has_result = message->append_reply.hint_term != RAFT_UNREAD; /* both replies: known.h */
+    /* For both kinds of reply, this value means that the result is not known (raft/known.h). */
+    bool has_result = message->append_reply.hint_term != RAFT_UNREAD;
     if (message->type == RAFT_MESSAGE_VOTE) {
         raft_json_add_bool(row, "pre", message->vote.pre);
     } else if (message->type == RAFT_MESSAGE_VOTE_REPLY && has_result) {
@@ -140,7 +145,7 @@ struct raft_json *raft_server_answer_held(struct raft_server *server,
 
 /* -- step ---------------------------------------------------------------------------------------*/
 
-/* By kind: the names in requests and answers, and what the node has done afterwards. */
+/* For each kind of input: its name in requests and answers, and the verb that reports its step. */
 static const struct {
     const char *name;
     const char *done;
@@ -181,25 +186,25 @@ static bool advance_to_timer(struct raft_server *server, raft_time due)
 /* Returns a mask of the kinds with this name; 0 = there are none. */
 static uint32_t find_kinds(const char *name)
 {
-    uint32_t found = 0;
+    uint32_t kinds_mask = 0;
     for (int kind = 0; kind < RAFT_GATE_KINDS; kind++) {
         bool is_wanted = strcmp(name, "any") == 0 || strcmp(name, kinds[kind].name) == 0;
-        found |= (uint32_t)is_wanted << kind;
+        kinds_mask |= (uint32_t)is_wanted << kind;
     }
-    return found;
+    return kinds_mask;
 }
 
 struct raft_json *raft_server_answer_step(struct raft_server *server,
                                           const struct raft_json *request)
 {
     const char *wanted = raft_json_string(request, "input", "any");
-    uint32_t found = find_kinds(wanted);
+    uint32_t kinds_mask = find_kinds(wanted);
     struct raft_gate *gate = server->gate;
     struct raft_gate_message next;
     if (!raft_gate_is_closed(server->gate)) {
         return refuse_running(server, "step");
     }
-    if (found == 0) {
+    if (kinds_mask == 0) {
         return raft_control_error(EXIT_USAGE,
                                   "step: expected any, message, write, request or timer, not "
                                   "\"%s\"",
@@ -207,7 +212,7 @@ struct raft_json *raft_server_answer_step(struct raft_server *server,
     }
     collect_inputs(server);
     struct raft_step *step = raft_step_begin(server);
-    if (raft_gate_next(gate, found, &next) &&
+    if (raft_gate_next(gate, kinds_mask, &next) &&
         (next.kind != RAFT_GATE_TIMER || advance_to_timer(server, next.due))) {
         if (next.kind == RAFT_GATE_TIMER) {
             (void)snprintf(next.text, sizeof next.text, "%s",
@@ -228,7 +233,7 @@ struct raft_json *raft_server_answer_step(struct raft_server *server,
 
 /* -- pass ---------------------------------------------------------------------------------------*/
 
-/* Returns RAFT_GATE_COPY + 1 for another word. */
+/* Returns an enum raft_gate_action, or RAFT_GATE_COPY + 1 for an unknown word. */
 static uint32_t read_action(const char *word)
 {
     static const char *const names[] = {
@@ -324,21 +329,22 @@ struct raft_json *raft_server_answer_campaign(struct raft_server *server,
     raft_node_campaign(server->node);
     server->publisher.is_commanded = false;
     raft_node_status(server->node, &now);
-    bool leads = !step->has_campaigned && now.core.role == RAFT_ROLE_LEADER;
+    bool was_leader = !step->has_campaigned && now.core.role == RAFT_ROLE_LEADER;
     bool is_voting = now.core.role == RAFT_ROLE_CANDIDATE && now.core.vote == now.core.id;
-    if (!step->has_campaigned && !leads && (!is_voting || now.core.disk_full)) {
+    if (!step->has_campaigned && !was_leader && (!is_voting || now.core.disk_full)) {
         raft_step_cancel(step);
         return refuse_campaign(server->node, &now.core);
     }
     if (!is_parked) {
         raft_step_cancel(step);
         struct raft_json *answer = raft_control_ok(seq);
-        raft_json_add_bool(answer, "already", leads);
+        raft_json_add_bool(answer, "already", was_leader);
         return answer;
     }
     step->kind = "command";
-    (void)snprintf(step->text, sizeof step->text, leads ? "leads already" : "began an election");
-    if (!step->has_campaigned && !leads) {
+    (void)snprintf(step->text, sizeof step->text,
+                   was_leader ? "leads already" : "began an election");
+    if (!step->has_campaigned && !was_leader) {
         (void)snprintf(step->text, sizeof step->text,
                        "is in an election already: the write of its vote for term %llu waits",
                        (unsigned long long)now.core.term);
@@ -364,11 +370,11 @@ static const char *read_edit(const struct raft_json *request, raft_term terms[TE
         return "at most 1000 entries can be appended at once";
     }
     for (size_t i = 0; i < count; i++) {
-        int64_t one = raft_json_integer_at(append, i, 0);
-        if (one <= 0) {
+        int64_t entry_term = raft_json_integer_at(append, i, 0);
+        if (entry_term <= 0) {
             return "the term of an entry is a number from 1";
         }
-        terms[i] = (raft_term)one;
+        terms[i] = (raft_term)entry_term;
     }
     *edit = (struct raft_edit){.term = (raft_term)term,
                                .has_vote = raft_json_get(request, "vote") != NULL,
@@ -432,18 +438,19 @@ struct raft_json *raft_server_answer_poke(struct raft_server *server,
     if (raft_server_log_work(server->log_thread) == RAFT_SERVER_WORKS) {
         return raft_control_error(EXIT_FALSE, "poke: n%u still writes to its log; try again", self);
     }
-    const char *wrong = read_edit(request, terms, &edit);
-    if (wrong != NULL) {
-        return raft_control_error(EXIT_USAGE, "poke: %s", wrong);
+    const char *problem = read_edit(request, terms, &edit);
+    if (problem != NULL) {
+        return raft_control_error(EXIT_USAGE, "poke: %s", problem);
     }
     struct raft_step *step = raft_step_begin(server);
     raft_gate_allow(server->gate);
     step->kind = "command";
     (void)snprintf(step->text, sizeof step->text, "was edited by hand");
-    wrong = edit_node(server, &edit);
-    if (wrong != NULL) {
+    problem = edit_node(server, &edit);
+    if (problem != NULL) {
         raft_step_cancel(step);
-        return raft_control_error(EXIT_FALSE, "poke: n%u cannot have this state: %s", self, wrong);
+        return raft_control_error(EXIT_FALSE, "poke: n%u cannot have this state: %s", self,
+                                  problem);
     }
     publish_edit(server);
     return raft_step_end(step, raft_shm_seq(server->options.shm));

@@ -16,8 +16,8 @@ struct raft_tried {
 /* Ignores an endpoint that is not numeric. */
 void raft_tried_add(struct raft_tried *tried, const struct raft_endpoint *endpoint);
 
-/* Raises *attempt until it chooses an address of the answer that was not tried, modulo their
- * number. Returns false if there is none, or if the list is full. */
+/* *attempt modulo answer->count is the index of an address. Increases *attempt until this address
+ * is an untried one. Returns false if all were tried, or if the list is full. */
 bool raft_tried_skip(const struct raft_tried *tried, const struct raft_resolved *answer,
                      uint32_t *attempt);
 

@@ -80,18 +80,18 @@ struct raft_watched_app raft_watchdog_app(const struct raft_server_watchdog *wat
     return raft_watched_app(inner, &watch, watchdog);
 }
 
-void raft_watchdog_explain(const struct raft_watched_app *self, enum raft_error error, char *text,
+void raft_watchdog_explain(const struct raft_watched_app *app, enum raft_error error, char *text,
                            size_t bytes)
 {
-    if (self->has_refused) {
+    if (app->has_refused) {
         (void)snprintf(text, bytes,
                        "the app has refused its stored snapshot (app.restore returned false)");
-    } else if (error == RAFT_NOT_FOUND && self->applied > 0) {
+    } else if (error == RAFT_NOT_FOUND && app->applied > 0) {
         (void)snprintf(text, bytes,
                        "the app's state on disk contains entry %llu, but the log ends before it. "
                        "If the directory was lost, move that state away too (see RAFT_NOT_FOUND in "
                        "raftctl(3))",
-                       (unsigned long long)self->applied);
+                       (unsigned long long)app->applied);
     } else {
         (void)snprintf(text, bytes, "%s", raft_error_text(error));
     }

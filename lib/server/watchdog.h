@@ -21,7 +21,8 @@ void raft_watchdog_init(struct raft_server_watchdog *watchdog,
                         const struct raft_server_patience *patience,
                         struct raft_server_errors *errors);
 
-/* Called before and after a callback; begin is what the first call returned. */
+/* Call these before and after a callback; begin is the result of the first one. watchdog is a
+ * struct raft_server_watchdog: the type is void to fit struct raft_app_watch. */
 uint64_t raft_watchdog_begin(const void *watchdog);
 void raft_watchdog_end(const void *watchdog, uint64_t begin, const char *name);
 
