@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Tells a damaged journal from one whose last write was interrupted. */
+/* Distinguishes a damaged journal from a journal whose last write was interrupted. */
 #include "log/damage.h"
 
 #include "log/frame.h"
@@ -28,9 +28,11 @@ static enum raft_error read_later_frames(struct raft_journal_reader *reader,
     enum raft_error error = raft_journal_find_later(reader);
     while (error == RAFT_OK) {
         error = raft_journal_next(reader, &body, &position);
-        error = error == RAFT_OK          ? read_state_after(body, end)
-                : error == RAFT_NOT_FOUND ? raft_journal_find_later(reader)
-                                          : error;
+        if (error == RAFT_OK) {
+            error = read_state_after(body, end);
+        } else if (error == RAFT_NOT_FOUND) {
+            error = raft_journal_find_later(reader);
+        }
     }
     return error == RAFT_NOT_FOUND ? RAFT_OK : error;
 }
@@ -38,18 +40,20 @@ static enum raft_error read_later_frames(struct raft_journal_reader *reader,
 enum raft_error raft_damage_find(const struct raft_store *store, struct raft_journal_reader *reader,
                                  struct raft_log_summary *summary, enum raft_damage *damage)
 {
-    const struct raft_last_write_record *noted = &store->last_write.record;
-    const uint64_t missing = reader->next.seq;
+    const struct raft_last_write_record *last_write = &store->last_write.record;
+    const uint64_t missing_seq = reader->next.seq;
     struct raft_frame_end end = {.term = 0};
     enum raft_error error = read_later_frames(reader, &end);
-    *damage = reader->next.seq != missing ? RAFT_DAMAGE_KNOWN : RAFT_DAMAGE_NONE;
-    if (error == RAFT_OK && noted->salt == reader->journal->salt &&
-        noted->seq >= reader->next.seq) {
+    *damage = reader->next.seq != missing_seq ? RAFT_DAMAGE_KNOWN : RAFT_DAMAGE_NONE;
+    if (error == RAFT_OK && last_write->salt == reader->journal->salt &&
+        last_write->seq >= reader->next.seq) {
+        /* last_write names a frame that is missing. After a reboot, even later ones may be lost. */
         *damage = store->last_write.is_same_boot ? RAFT_DAMAGE_KNOWN : RAFT_DAMAGE_UNKNOWN;
-        end = noted->end;
+        end = last_write->end;
     }
-    if (error == RAFT_OK && *damage == RAFT_DAMAGE_NONE && missing > 1) {
-        error = raft_journal_find_any(reader); /* The ring keeps frames that the store has. */
+    if (error == RAFT_OK && *damage == RAFT_DAMAGE_NONE && missing_seq > 1) {
+        /* Frames stay in the ring after they were copied to the store, so some must be there. */
+        error = raft_journal_find_any(reader);
         *damage = error == RAFT_NOT_FOUND ? RAFT_DAMAGE_UNKNOWN : RAFT_DAMAGE_NONE;
         return error == RAFT_NOT_FOUND ? RAFT_OK : error;
     }

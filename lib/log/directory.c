@@ -13,7 +13,7 @@
 
 #include "base/file.h"
 
-enum { SPACE_STEP_BYTES = 1024 * 1024 }; /* allocated at once */
+enum { SPACE_STEP_BYTES = 1024 * 1024 }; /* allocated in advance, if there is room */
 
 enum raft_error raft_directory_lock(const char *directory, int *fd, char *message,
                                     size_t message_bytes)
@@ -29,14 +29,14 @@ enum raft_error raft_directory_lock(const char *directory, int *fd, char *messag
     if (*fd >= 0 && flock(*fd, LOCK_EX | LOCK_NB) == 0) {
         return RAFT_OK;
     }
-    int number = errno;
+    int code = errno;
     raft_file_close(fd);
-    if (number == EWOULDBLOCK) {
+    if (code == EWOULDBLOCK) {
         snprintf(message, message_bytes, "log: %s is in use by another node or process", directory);
         return RAFT_BUSY;
     }
-    snprintf(message, message_bytes, "log: cannot lock %s: %s", path, strerror(number));
-    return raft_error_of_errno(number);
+    snprintf(message, message_bytes, "log: cannot lock %s: %s", path, strerror(code));
+    return raft_error_of_errno(code);
 }
 
 enum raft_error raft_directory_sync(const char *directory)
@@ -61,7 +61,7 @@ static int allocate_blocks(int fd, uint64_t from, uint64_t to)
 }
 
 /* Returns the maximum size of a file (ulimit -f). A write beyond it raises SIGXFSZ. */
-static uint64_t read_limit(void)
+static uint64_t file_size_limit(void)
 {
     struct rlimit limit;
     bool is_known = getrlimit(RLIMIT_FSIZE, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
@@ -73,7 +73,7 @@ enum raft_error raft_directory_reserve(struct raft_directory_space *space, int f
     if (bytes > space->bytes_max) {
         bytes = space->bytes_max;
     }
-    const uint64_t limit = read_limit();
+    const uint64_t limit = file_size_limit();
     if (bytes > limit) {
         return RAFT_FULL;
     }
@@ -83,26 +83,26 @@ enum raft_error raft_directory_reserve(struct raft_directory_space *space, int f
     uint64_t wanted = bytes + SPACE_STEP_BYTES;
     wanted = wanted > space->bytes_max ? space->bytes_max : wanted;
     wanted = wanted > limit ? limit : wanted;
-    int number = allocate_blocks(fd, space->bytes, wanted);
-    if ((number == ENOSPC || number == EDQUOT) && wanted > bytes) {
+    int code = allocate_blocks(fd, space->bytes, wanted);
+    if ((code == ENOSPC || code == EDQUOT) && wanted > bytes) {
         wanted = bytes;
-        number = allocate_blocks(fd, space->bytes, wanted);
+        code = allocate_blocks(fd, space->bytes, wanted);
     }
-    if (number == EOPNOTSUPP || number == ENOSYS) {
+    if (code == EOPNOTSUPP || code == ENOSYS) {
         space->is_unsupported = true;
         return RAFT_OK;
     }
-    if (number != 0) {
-        return raft_error_of_errno(number) == RAFT_FULL ? RAFT_FULL : RAFT_IO;
+    if (code != 0) {
+        return raft_error_of_errno(code) == RAFT_FULL ? RAFT_FULL : RAFT_IO;
     }
     space->bytes = wanted;
     return RAFT_OK;
 }
 
-bool raft_directory_own_space(struct raft_directory_space *space, int fd, uint64_t *bytes)
+bool raft_directory_fill_holes(struct raft_directory_space *space, int fd, uint64_t *bytes)
 {
     struct stat file;
-    if (fstat(fd, &file) != 0 || (uint64_t)file.st_size > read_limit()) {
+    if (fstat(fd, &file) != 0 || (uint64_t)file.st_size > file_size_limit()) {
         return false;
     }
     /* This needs no space, unless the file has holes. */

@@ -28,8 +28,8 @@ struct raft_directory_space {
 enum raft_error raft_directory_reserve(struct raft_directory_space *space, int fd,
                                        uint64_t bytes) RAFT_MUST_USE;
 
-/* Allocates blocks for any holes in the file, and gives the allocated size. Returns false if that
- * fails, or the file exceeds the limit of its size. */
-bool raft_directory_own_space(struct raft_directory_space *space, int fd, uint64_t *bytes);
+/* Allocates blocks for any holes in the file, and sets *bytes to the allocated size. Returns false
+ * if that fails, or if the file is larger than ulimit -f allows. */
+bool raft_directory_fill_holes(struct raft_directory_space *space, int fd, uint64_t *bytes);
 
 #endif

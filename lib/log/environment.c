@@ -18,14 +18,14 @@
 #include "base/lock.h"
 
 #define MAP_BYTES_DEFAULT (64ULL << 30)
-#define MAP_BYTES_LEAST   (16ULL << 20)
+#define MAP_BYTES_MIN     (16ULL << 20)
 
 enum { LOCK_FILE_BYTES = 8192 }; /* as LMDB makes it for its default number of readers */
 
 static struct raft_environment *environments; /* all that are open */
 static bool has_warned;                       /* of a network file system */
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
-static _Thread_local volatile sig_atomic_t uses; /* open transactions of this thread */
+static _Thread_local volatile sig_atomic_t open_transactions; /* of this thread */
 
 static struct raft_environment *find_open(const char *directory);
 static int open_largest(struct raft_environment *self, const struct raft_table_options *options);
@@ -146,12 +146,12 @@ void raft_environment_close(struct raft_environment **environment)
 
 void raft_environment_count_use(int change)
 {
-    uses += change;
+    open_transactions += change;
 }
 
 bool raft_table_is_in_use(void)
 {
-    return uses > 0;
+    return open_transactions > 0;
 }
 
 void raft_environment_enter(struct raft_environment *environment)
@@ -231,7 +231,7 @@ static int open_env(struct raft_environment *self, const struct raft_table_optio
         self->env = NULL;
     }
     if (code != 0 && is_new && !options->read_only) {
-        (void)!truncate(path, 0); /* A part of the first pages would count as damage. */
+        (void)!truncate(path, 0); /* The next start would see a partial file as damaged. */
     }
     return code;
 }
@@ -243,20 +243,20 @@ static int open_largest(struct raft_environment *self, const struct raft_table_o
     size_t map_bytes = options->map_bytes != 0 ? options->map_bytes : (size_t)MAP_BYTES_DEFAULT;
     bool is_limited = options->map_bytes == 0 && getrlimit(RLIMIT_AS, &limit) == 0 &&
                       limit.rlim_cur != RLIM_INFINITY;
-    while (is_limited && map_bytes > limit.rlim_cur / 4 && map_bytes > MAP_BYTES_LEAST) {
+    while (is_limited && map_bytes > limit.rlim_cur / 4 && map_bytes > MAP_BYTES_MIN) {
         map_bytes /= 2;
     }
     int code = open_env(self, options, map_bytes);
     bool may_shrink = options->map_bytes == 0;
     /* A map that exceeds the address space fails with ENOMEM or EINVAL. */
-    while ((code == ENOMEM || code == EINVAL) && may_shrink && map_bytes > MAP_BYTES_LEAST) {
+    while ((code == ENOMEM || code == EINVAL) && may_shrink && map_bytes > MAP_BYTES_MIN) {
         map_bytes /= 4;
         code = open_env(self, options, map_bytes);
     }
     return code;
 }
 
-/* Reading after the end of a truncated file would raise SIGBUS. */
+/* Reads the file's properties. Rejects a truncated file, because reading it would raise SIGBUS. */
 static enum raft_error check_file(struct raft_environment *self)
 {
     MDB_envinfo info;

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT
+ * The open LMDB environments (database files) of this process. LMDB loses its locks if a process
+ * opens a file twice, so all tables (table.h) of one directory share one environment.
  *
- * The LMDB environments of this process. LMDB loses its locks if a process opens a file twice, so
- * that all tables of a directory share one environment.
- *
- * The memory map bounds the file. While the disk is full, it ends where the file's own disk space
- * ends: a transaction that needs more fails with MDB_MAP_FULL before it writes anything. Each
- * reader holds map_lock, because a new map has another address.
+ * The size of the memory map limits the size of the file. While the disk is full, the map is
+ * reduced to the space that the file already has. A transaction that needs more then fails with
+ * MDB_MAP_FULL before it writes anything. A resized map moves, so each reader holds map_lock.
  */
 #ifndef RAFT_LOG_ENVIRONMENT_H
 #define RAFT_LOG_ENVIRONMENT_H
@@ -48,7 +47,7 @@ void raft_environment_close(struct raft_environment **environment);
 enum raft_error raft_environment_bound(struct raft_environment *environment,
                                        uint64_t bytes) RAFT_MUST_USE;
 
-/* Begin and end a use of the map by readers. */
+/* Take and release map_lock for a reader. */
 void raft_environment_enter(struct raft_environment *environment);
 void raft_environment_leave(struct raft_environment *environment);
 

@@ -25,8 +25,8 @@ struct raft_folder {
     int fd;
     int base_fd;         /* where a relative path begins: the program may change its directory */
     char path[PATH_MAX]; /* as it was given */
-    char sibling[NAME_MAX + 4]; /* "../NAME" replaces the path; "" = it does not */
-    bool had_root;              /* it was below the root directory */
+    char path_via_parent[NAME_MAX + 4]; /* "../NAME", used instead of path; "" = none */
+    bool had_root;                      /* at the open, ".." led to the root directory */
     struct identity data;
     struct identity journal;
     atomic_bool has_journal;
@@ -37,15 +37,16 @@ enum comparison { SAME, OTHER, MISSING, BROKEN, UNKNOWN };
 
 static const char unmounted[] = "its data folder was unmounted while the node ran";
 
-/* Returns 0 or errno; "" is fd itself. It does not ask for times, as stat() does: since Linux 6.13
- * that makes the next write change the inode. */
+/* Returns 0 or errno. The name "" means fd itself. Unlike stat(), it does not ask for the file's
+ * times: since Linux 6.13, that makes the next write change the inode. */
 static int identify(int fd, const char *name, struct identity *identity)
 {
-    struct statx about;
-    if (statx(fd, name, AT_EMPTY_PATH, STATX_INO, &about) != 0) {
+    struct statx status;
+    if (statx(fd, name, AT_EMPTY_PATH, STATX_INO, &status) != 0) {
         return errno;
     }
-    *identity = (struct identity){makedev(about.stx_dev_major, about.stx_dev_minor), about.stx_ino};
+    *identity =
+        (struct identity){makedev(status.stx_dev_major, status.stx_dev_minor), status.stx_ino};
     return 0;
 }
 
@@ -67,7 +68,8 @@ static enum comparison compare(int fd, const char *name, const struct identity *
     }
 }
 
-/* Follows ".." to its end, which is not the root directory after a lazy unmount. */
+/* Follows ".." to the top directory and compares that with "/". After a lazy unmount they differ.
+ */
 static enum comparison compare_top_with_root(int fd)
 {
     char path[PATH_MAX] = "..";
@@ -91,10 +93,10 @@ enum raft_error raft_folder_open(const char *path, struct raft_folder **folder)
     (void)snprintf(self->path, sizeof self->path, "%s", path);
     self->base_fd = path[0] == '/' ? AT_FDCWD : open(".", O_PATH | O_CLOEXEC);
     self->fd = self->base_fd == -1 ? -1 : open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
-    int number = self->fd < 0 ? errno : identify(self->fd, "data.mdb", &self->data);
-    if (number != 0) {
+    int code = self->fd < 0 ? errno : identify(self->fd, "data.mdb", &self->data);
+    if (code != 0) {
         raft_folder_close(folder);
-        return raft_error_of_errno(number);
+        return raft_error_of_errno(code);
     }
     self->had_root = compare_top_with_root(self->fd) == SAME;
     return RAFT_OK;
@@ -119,8 +121,8 @@ void raft_folder_follow_parent(struct raft_folder *folder)
 {
     char real[PATH_MAX]; /* The path may end in a link. */
     if (realpath(folder->path, real) != NULL) {
-        (void)snprintf(folder->sibling, sizeof folder->sibling, "..%.*s", NAME_MAX + 1,
-                       strrchr(real, '/'));
+        (void)snprintf(folder->path_via_parent, sizeof folder->path_via_parent, "..%.*s",
+                       NAME_MAX + 1, strrchr(real, '/'));
     }
 }
 
@@ -149,17 +151,18 @@ static bool is_unmounted(const struct raft_folder *folder)
 
 /* Looks for a file as the next start would. Returns why it is not there; NULL = it is. */
 static const char *check_file(const struct raft_folder *folder, const char *name,
-                              const struct identity *file, const char *deleted)
+                              const struct identity *file, const char *deleted_text)
 {
     char path[PATH_MAX + NAME_MAX];
-    bool is_sibling = folder->sibling[0] != '\0';
-    (void)snprintf(path, sizeof path, "%s/%s", is_sibling ? folder->sibling : folder->path, name);
-    enum comparison comparison = compare(is_sibling ? folder->fd : folder->base_fd, path, file);
+    bool is_via_parent = folder->path_via_parent[0] != '\0';
+    (void)snprintf(path, sizeof path, "%s/%s",
+                   is_via_parent ? folder->path_via_parent : folder->path, name);
+    enum comparison comparison = compare(is_via_parent ? folder->fd : folder->base_fd, path, file);
     if (comparison == SAME) {
         return NULL;
     }
     if (is_gone(folder->fd, name, file)) {
-        return deleted;
+        return deleted_text;
     }
     if (comparison == UNKNOWN) {
         return NULL;

@@ -2,9 +2,9 @@
  *
  * Checks that the open files of a store are still the ones that the next start will find.
  *
- * A write to a deleted file succeeds, and so does its sync. So the log compares its files with
- * their paths with each write, before it is acknowledged; a busy journal does so each 10 ms. The
- * host also checks while nothing is written.
+ * A write to a deleted file succeeds, and so does its sync. So before it acknowledges a write, the
+ * log checks that the paths still lead to its open files. A busy journal checks only each 10 ms.
+ * The server also checks while nothing is written.
  *
  * The first fault stays: all later checks fail too. Any thread may check.
  */
@@ -22,12 +22,12 @@ void raft_folder_close(struct raft_folder **folder); /* NULL is allowed */
 /* Notes the open journal. Call it once. */
 void raft_folder_add_journal(struct raft_folder *folder, int fd);
 
-/* For a host that finds the folder again after a folder above it was renamed: then only its name in
- * its parent counts, not the whole path. Call it right after the store is opened. */
+/* Allows the directories above the folder to be renamed: only its name in its parent is checked.
+ * For a host that can find the folder after such a rename. Call it right after the open. */
 void raft_folder_follow_parent(struct raft_folder *folder);
 
-/* Both return NULL, or a sentence that says what has happened. The first one checks only the files,
- * with one system call each. A folder of NULL has no fault. */
+/* Both return NULL, or a sentence that says what has happened. The first checks only the files,
+ * with one system call each; the second also detects an unmount. folder may be NULL. */
 const char *raft_folder_check_files(struct raft_folder *folder);
 const char *raft_folder_check(struct raft_folder *folder);
 

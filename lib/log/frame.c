@@ -8,7 +8,7 @@
 #include "base/array.h"
 #include "base/bytes.h"
 
-const char raft_frame_image[1];
+const char raft_frame_image_in_store[1];
 
 static size_t snapshot_bytes(const struct raft_snapshot *snapshot, const void *image)
 {
@@ -142,16 +142,16 @@ static void read_entry(struct raft_reader *reader, struct raft_entry *entry)
 }
 
 /* Only a write that installs may keep the suffix or have an image. */
-static bool are_flags_fine(const struct raft_frame_write *head)
+static bool has_valid_flags(const struct raft_frame_write *head)
 {
-    uint32_t others = RAFT_FRAME_KEEPS_SUFFIX | RAFT_FRAME_HAS_IMAGE;
-    uint32_t all = RAFT_FRAME_EDITED | RAFT_FRAME_INSTALLS | others;
+    uint32_t install_flags = RAFT_FRAME_KEEPS_SUFFIX | RAFT_FRAME_HAS_IMAGE;
+    uint32_t all = RAFT_FRAME_EDITED | RAFT_FRAME_INSTALLS | install_flags;
     bool installs = (head->flags & RAFT_FRAME_INSTALLS) != 0;
     return (head->flags & ~all) == 0 && head->zero == 0 &&
-           (installs || (head->flags & others) == 0);
+           (installs || (head->flags & install_flags) == 0);
 }
 
-/* A compaction changes nothing else. */
+/* Reads a snapshot. That of a compaction (first != 0) needs a write header with nothing else. */
 static void read_snapshot(struct raft_frame_reader *reader, const struct raft_frame_write *head)
 {
     struct raft_frame_snapshot record = {.first = 0};
@@ -173,7 +173,7 @@ static void read_snapshot(struct raft_frame_reader *reader, const struct raft_fr
 static const void *read_image(struct raft_frame_reader *reader, const struct raft_frame_write *head)
 {
     if ((head->flags & RAFT_FRAME_HAS_IMAGE) == 0) {
-        return raft_frame_image;
+        return raft_frame_image_in_store;
     }
     raft_reader_require(&reader->reader, reader->snapshot.bytes <= RAFT_FRAME_IMAGE_MAX);
     return raft_reader_span(&reader->reader, reader->snapshot.bytes).data;
@@ -183,6 +183,7 @@ enum raft_error raft_frame_next(struct raft_frame_reader *reader, struct raft_lo
 {
     struct raft_reader *bytes = &reader->reader;
     struct raft_frame_write head;
+    /* Any write is longer than a raft_frame_end, so the size of the rest identifies it. */
     if (bytes->left == sizeof reader->end && !bytes->bad) {
         memcpy(&reader->end, raft_reader_take(bytes, sizeof reader->end), sizeof reader->end);
     }
@@ -194,7 +195,7 @@ enum raft_error raft_frame_next(struct raft_frame_reader *reader, struct raft_lo
         return RAFT_CORRUPT;
     }
     memcpy(&head, from, sizeof head);
-    if (!are_flags_fine(&head) || head.count > bytes->left / sizeof(struct raft_frame_entry)) {
+    if (!has_valid_flags(&head) || head.count > bytes->left / sizeof(struct raft_frame_entry)) {
         return RAFT_CORRUPT;
     }
     bool installs = (head.flags & RAFT_FRAME_INSTALLS) != 0;

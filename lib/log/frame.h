@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: MIT
+ * Encodes a batch of writes as the body of a frame of the journal (journal.h). The layout is:
  *
- * The writes of one batch as bytes, for the journal.
+ *     for each write:  raft_frame_write
+ *                      raft_frame_snapshot, if it installs one
+ *                      raft_frame_entry and payload, for each entry
+ *                      the snapshot's bytes (its image), if they are few
+ *     at the end:      raft_frame_end
  *
  * Numbers are in the machine's own byte order, as in record.h. Payloads are borrowed in both
  * directions.
@@ -22,7 +27,7 @@ enum raft_frame_flag {
 /* Larger images are in the store. */
 enum { RAFT_FRAME_IMAGE_MAX = 64 * 1024 };
 
-/* Stands before the entries of a write. */
+/* The header of a write. */
 struct raft_frame_write {
     uint64_t term;
     uint64_t commit;
@@ -42,15 +47,15 @@ struct raft_frame_snapshot {
     uint64_t first; /* of a compaction: where the log begins; else 0 */
 };
 
-/* Stands before each entry's payload. */
+/* The header of an entry's payload. */
 struct raft_frame_entry {
     uint64_t term;
     uint32_t type;
     uint32_t bytes; /* of the payload */
 };
 
-/* Stands at the end of a frame: the node's state after it. Should an earlier frame be damaged, this
- * says what the node has promised. */
+/* The node's state after the frame. If an earlier frame is damaged, this still says what the node
+ * has promised. */
 struct raft_frame_end {
     uint64_t term;
     uint64_t last; /* index of the log's last entry */
@@ -67,7 +72,7 @@ _Static_assert(sizeof(struct raft_frame_entry) == 16, "no padding");
 /* Returns the bytes that raft_frame_put() writes. */
 size_t raft_frame_bytes(const struct raft_log_write *writes, uint32_t count);
 
-/* The store must already have the images of their snapshots, if they are not small. */
+/* Encodes the writes. Images above RAFT_FRAME_IMAGE_MAX must be in the store already. */
 void raft_frame_put(void *to, const struct raft_log_write *writes, uint32_t count);
 
 /* A compaction is a frame of its own. */
@@ -75,7 +80,7 @@ size_t raft_frame_compaction_bytes(const struct raft_snapshot *snapshot, const v
 void raft_frame_put_compaction(void *to, const struct raft_snapshot *snapshot, const void *image,
                                raft_index first);
 
-/* Writes the state after a frame, whose size includes it, to the end of the frame. */
+/* Writes a raft_frame_end into the last bytes of a frame; `bytes` includes it. */
 void raft_frame_put_end(void *frame, size_t bytes, const struct raft_log_summary *summary);
 
 struct raft_frame_reader {
@@ -87,13 +92,13 @@ struct raft_frame_reader {
     struct raft_frame_end end; /* after the last write; term 0 = none: an older program wrote it */
 };
 
-/* Is write->image of a write that was read if the store has the image. */
-extern const char raft_frame_image[1];
+/* A sentinel: write->image of a decoded write points here if the image is in the store. */
+extern const char raft_frame_image_in_store[1];
 
 /* Whether a frame contains this image. */
 static inline bool raft_frame_has_image(const struct raft_snapshot *snapshot, const void *image)
 {
-    return snapshot->bytes <= RAFT_FRAME_IMAGE_MAX && image != raft_frame_image;
+    return snapshot->bytes <= RAFT_FRAME_IMAGE_MAX && image != raft_frame_image_in_store;
 }
 
 void raft_frame_reader_init(struct raft_frame_reader *reader, struct raft_span body);

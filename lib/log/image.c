@@ -42,6 +42,8 @@ static bool read_name(const char *name, raft_index *index)
     return is_new || strncmp(name, OLD_PREFIX, strlen(OLD_PREFIX)) == 0;
 }
 
+/* Finds out whether the image at index has the old format: it has no first piece with a new name.
+ */
 static enum raft_error has_old_names(struct raft_table *table, raft_index index, bool *old)
 {
     char name[RAFT_TABLE_NAME_BYTES];
@@ -57,7 +59,7 @@ enum raft_error raft_log_image_prune(struct raft_table *table, const raft_index 
                                      uint32_t keep_count, uint32_t *pieces)
 {
     char name[RAFT_TABLE_NAME_BYTES] = OLD_PREFIX;
-    uint32_t most = *pieces;
+    uint32_t pieces_max = *pieces;
     raft_index index;
     bool has_old = false;
     *pieces = 0;
@@ -66,7 +68,7 @@ enum raft_error raft_log_image_prune(struct raft_table *table, const raft_index 
         return error;
     }
     error = raft_table_find(table, name);
-    while (error == RAFT_OK && *pieces < most && read_name(name, &index)) {
+    while (error == RAFT_OK && *pieces < pieces_max && read_name(name, &index)) {
         /* The journal may need an image that is newer than the stored snapshot. */
         bool is_kept = index == 0 ? has_old : index > keep[0];
         for (uint32_t i = 0; i < keep_count; i++) {
@@ -94,7 +96,7 @@ static enum raft_error get_piece(struct raft_table_view *view, raft_index index,
     size_t skip = offset % RAFT_IMAGE_PIECE_BYTES;
     name_piece(name, index, offset / RAFT_IMAGE_PIECE_BYTES);
     enum raft_error error = raft_table_view_named(view, name, &piece);
-    if (error == RAFT_CORRUPT) {
+    if (error == RAFT_CORRUPT) { /* The record is missing: tries the old format. */
         name_old_piece(name, offset / RAFT_IMAGE_PIECE_BYTES);
         error = raft_table_view_named(view, name, &piece);
     }

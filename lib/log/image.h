@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT
- *
- * The images of snapshots in a table, split into named records of equal size.
+ * Stores the bytes of a snapshot (its image) in a table, as named records (pieces) of equal size.
  *
  * The names contain the snapshot's index, so that a new image is written beside the old one, in as
  * many transactions as it takes. The caller checks the checksum.
@@ -17,8 +16,9 @@ enum { RAFT_IMAGE_PIECE_BYTES = 256 * 1024 };
 enum raft_error raft_log_image_put(struct raft_table *table, const struct raft_snapshot *snapshot,
                                    const void *image, uint64_t *offset) RAFT_MUST_USE;
 
-/* Removes images within a write transaction, at most *pieces records, except those of the snapshots
- * at `keep`, of which the first one is the stored one. *pieces becomes how many were removed. */
+/* Removes at most *pieces records of unneeded images, within a write transaction; *pieces becomes
+ * their number. keep lists the snapshot indexes whose images stay. keep[0] is the stored snapshot;
+ * all newer images stay too. */
 enum raft_error raft_log_image_prune(struct raft_table *table, const raft_index *keep,
                                      uint32_t keep_count, uint32_t *pieces) RAFT_MUST_USE;
 

@@ -22,8 +22,9 @@
 
 enum { BLOCK = RAFT_JOURNAL_BLOCK_BYTES, SYNC_BYTES = 256 * 1024 };
 
-/* The kernel may cache the file in pieces as large as these writes. It looks at all blocks of a
- * piece for each frame, so large pieces slow down every sync. */
+/* The size of the writes that fill a new file. The kernel may cache the file in units of this size,
+ * and it visits all blocks of a unit for each frame. So larger writes would slow down every sync.
+ */
 enum { ZEROS_BYTES = 32 * 1024 };
 
 /* A frame takes at most a quarter of the ring: a larger one leaves too much unused at the end. */
@@ -32,10 +33,10 @@ enum { SHARE_MAX = 4 };
 /* Free space that a new file leaves, as a multiple of its size. */
 enum { SPARE_FILES = 4 };
 
-/* After so many writes in quick succession, the files are checked once in this time. */
+/* The rate limit for checking the files (folder.h): a burst, then one check each CHECK_MS. */
 enum { CHECKS_AT_ONCE = 50, CHECK_MS = 10 };
 
-/* Stands before the body of a frame. */
+/* The header of a frame; its body follows. */
 struct frame_head {
     uint64_t hash; /* over salt, the rest and the body */
     uint64_t seq;
@@ -52,7 +53,7 @@ static uint64_t hash_frame(uint64_t salt, const struct frame_head *head, const v
 }
 
 /* The bytes that a frame takes in the file. */
-static uint64_t measure_frame(size_t body_bytes)
+static uint64_t frame_size(size_t body_bytes)
 {
     uint64_t blocks = (sizeof(struct frame_head) + body_bytes + BLOCK - 1) / BLOCK;
     return blocks * BLOCK;
@@ -99,14 +100,14 @@ static enum raft_error read_all(int fd, void *to, size_t bytes, uint64_t offset)
     return RAFT_OK;
 }
 
-static bool name_file(const char *directory, const char *name, char path[PATH_MAX])
+static bool make_path(const char *directory, const char *name, char path[PATH_MAX])
 {
     int length = snprintf(path, PATH_MAX, "%s/%s", directory, name);
     return length > 0 && length < PATH_MAX;
 }
 
-/* Writes zeros, unless they would take the space that the log itself may need meanwhile. They are
- * synced in parts, so that no other sync has to wait for all of them. */
+/* Fills the file with zeros. Returns RAFT_FULL if too little space would remain for the store.
+ * Syncs after each SYNC_BYTES, so that no other sync has to wait for the whole file. */
 static enum raft_error fill_file(int fd, uint64_t bytes)
 {
     struct statvfs space;
@@ -118,8 +119,8 @@ static enum raft_error fill_file(int fd, uint64_t bytes)
     for (uint64_t done = 0; done < bytes && error == RAFT_OK; done += ZEROS_BYTES) {
         uint64_t rest = bytes - done;
         error = write_all(fd, zeros, rest < ZEROS_BYTES ? rest : ZEROS_BYTES, done);
-        bool is_due = rest <= ZEROS_BYTES || (done + ZEROS_BYTES) % SYNC_BYTES == 0;
-        error = error == RAFT_OK && is_due && fsync(fd) != 0 ? RAFT_IO : error;
+        bool must_sync = rest <= ZEROS_BYTES || (done + ZEROS_BYTES) % SYNC_BYTES == 0;
+        error = error == RAFT_OK && must_sync && fsync(fd) != 0 ? RAFT_IO : error;
     }
     free(zeros);
     return error;
@@ -129,8 +130,8 @@ enum raft_error raft_journal_create(const char *directory, uint64_t bytes)
 {
     char path[PATH_MAX];
     char unfinished[PATH_MAX];
-    if (!name_file(directory, "journal", path) ||
-        !name_file(directory, "journal.new", unfinished)) {
+    if (!make_path(directory, "journal", path) ||
+        !make_path(directory, "journal.new", unfinished)) {
         return RAFT_INVALID;
     }
     int fd = open(unfinished, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
@@ -150,8 +151,8 @@ enum raft_error raft_journal_set_aside(const char *directory)
 {
     char path[PATH_MAX];
     char damaged[PATH_MAX];
-    if (!name_file(directory, "journal", path) ||
-        !name_file(directory, "journal.damaged", damaged)) {
+    if (!make_path(directory, "journal", path) ||
+        !make_path(directory, "journal.damaged", damaged)) {
         return RAFT_INVALID;
     }
     return rename(path, damaged) == 0 ? raft_directory_sync(directory) : translate_errno(errno);
@@ -161,8 +162,8 @@ enum raft_error raft_journal_open(const char *directory, bool read_only,
                                   struct raft_journal **journal)
 {
     char path[PATH_MAX];
-    struct stat about;
-    bool has_name = name_file(directory, "journal", path);
+    struct stat status;
+    bool has_name = make_path(directory, "journal", path);
     struct raft_journal *self = has_name ? calloc(1, sizeof *self) : NULL;
     enum raft_error error = RAFT_OK;
     *journal = self;
@@ -170,12 +171,12 @@ enum raft_error raft_journal_open(const char *directory, bool read_only,
         return has_name ? RAFT_MEMORY : RAFT_INVALID;
     }
     self->fd = open(path, (read_only ? O_RDONLY : O_RDWR) | O_CLOEXEC | O_NOFOLLOW);
-    if (self->fd < 0 || fstat(self->fd, &about) != 0) {
+    if (self->fd < 0 || fstat(self->fd, &status) != 0) {
         error = errno == ENOENT ? RAFT_NOT_FOUND : RAFT_IO;
-    } else if (!S_ISREG(about.st_mode) || about.st_size < BLOCK || about.st_size % BLOCK != 0) {
+    } else if (!S_ISREG(status.st_mode) || status.st_size < BLOCK || status.st_size % BLOCK != 0) {
         error = RAFT_CORRUPT;
     } else {
-        self->bytes = (uint64_t)about.st_size;
+        self->bytes = (uint64_t)status.st_size;
     }
     if (error == RAFT_OK && read_only) {
         self->copy = malloc(self->bytes);
@@ -235,24 +236,25 @@ static uint64_t place_frame(const struct raft_journal *journal, uint64_t frame_b
 
 bool raft_journal_has_room(const struct raft_journal *journal, size_t bytes)
 {
-    uint64_t frame_bytes = measure_frame(bytes);
+    uint64_t frame_bytes = frame_size(bytes);
     return place_frame(journal, frame_bytes) + frame_bytes - journal->tail.position <=
            journal->bytes;
 }
 
-bool raft_journal_is_enough(const struct raft_journal *journal, size_t bytes)
+bool raft_journal_is_large_enough(const struct raft_journal *journal, size_t bytes)
 {
-    return measure_frame(bytes) <= journal->bytes / SHARE_MAX;
+    return frame_size(bytes) <= journal->bytes / SHARE_MAX;
 }
 
 void *raft_journal_prepare(struct raft_journal *journal, size_t bytes)
 {
     journal->buffer =
-        raft_array_reserve(journal->buffer, &journal->buffer_bytes, measure_frame(bytes), 1);
+        raft_array_reserve(journal->buffer, &journal->buffer_bytes, frame_size(bytes), 1);
     return journal->buffer + sizeof(struct frame_head);
 }
 
-/* A check of the files takes 6 % of the time of a write, so a busy journal skips most of them. */
+/* A check of the files takes 6 % of the time of a write, so a busy journal skips most of them. Each
+ * check moves checked_ms ahead by CHECK_MS. While it is too far ahead, checks are skipped. */
 static bool are_files_in_place(struct raft_journal *journal)
 {
     uint64_t now = raft_clock_ms();
@@ -269,7 +271,7 @@ static bool are_files_in_place(struct raft_journal *journal)
 
 enum raft_error raft_journal_append(struct raft_journal *journal, size_t bytes, uint64_t *body)
 {
-    uint64_t frame_bytes = measure_frame(bytes);
+    uint64_t frame_bytes = frame_size(bytes);
     uint64_t position = place_frame(journal, frame_bytes);
     struct frame_head head = {.seq = journal->head.seq, .position = position, .bytes = bytes};
     ASSERT(frame_bytes <= journal->buffer_bytes && raft_journal_has_room(journal, bytes));
@@ -296,10 +298,9 @@ void raft_journal_reader_finish(struct raft_journal_reader *reader)
     *reader = (struct raft_journal_reader){.journal = NULL};
 }
 
-/* Reads the frame at a position. RAFT_NOT_FOUND: there is none with a number from `first` to
- * `last`. */
+/* Reads the frame at a position. RAFT_NOT_FOUND: there is no valid one with seq in this range. */
 static enum raft_error read_frame(struct raft_journal_reader *reader, uint64_t position,
-                                  uint64_t first, uint64_t last, struct frame_head *head)
+                                  uint64_t seq_min, uint64_t seq_max, struct frame_head *head)
 {
     const struct raft_journal *journal = reader->journal;
     uint64_t left = journal->bytes - position % journal->bytes;
@@ -309,11 +310,11 @@ static enum raft_error read_frame(struct raft_journal_reader *reader, uint64_t p
         return error;
     }
     memcpy(head, reader->buffer, sizeof *head);
-    if (head->seq < first || head->seq > last || head->position != position ||
+    if (head->seq < seq_min || head->seq > seq_max || head->position != position ||
         head->bytes > left - sizeof *head) {
         return RAFT_NOT_FOUND;
     }
-    uint64_t frame_bytes = measure_frame(head->bytes);
+    uint64_t frame_bytes = frame_size(head->bytes);
     if (frame_bytes > BLOCK) {
         reader->buffer = raft_array_reserve(reader->buffer, &reader->room, frame_bytes, 1);
         error = raft_journal_copy(journal, position + BLOCK, frame_bytes - BLOCK,
@@ -340,7 +341,7 @@ enum raft_error raft_journal_next(struct raft_journal_reader *reader, struct raf
     if (error == RAFT_OK) {
         *body = (struct raft_span){reader->buffer + sizeof head, head.bytes};
         *position = at + sizeof head;
-        reader->next = (struct raft_journal_place){seq + 1, at + measure_frame(head.bytes)};
+        reader->next = (struct raft_journal_place){seq + 1, at + frame_size(head.bytes)};
     }
     return error;
 }

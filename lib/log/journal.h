@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT
- *
- * The journal: frames in a file that is used as a ring.
+ * The journal: a write-ahead file that is used as a ring. Each append adds one checksummed frame.
  *
  * The file is allocated and filled with zeros before its first use, so that one fdatasync() makes a
  * frame durable: no block and no size changes. A frame begins at a block and never shares one with
@@ -9,8 +8,8 @@
  * one can have been interrupted; see damage.h.
  *
  * A position counts all bytes since the ring was started; position % bytes is the offset in the
- * file. The checksum covers the salt, which is random for each start: neither old frames nor bytes
- * that a client sent are taken for a frame.
+ * file. The checksum covers the salt, which is random for each start: so neither an old frame nor a
+ * client's data can be mistaken for a valid frame.
  */
 #ifndef RAFT_LOG_JOURNAL_H
 #define RAFT_LOG_JOURNAL_H
@@ -38,7 +37,7 @@ struct raft_journal {
     size_t buffer_bytes;
     uint8_t *copy;              /* read only: the content of the file */
     struct raft_folder *folder; /* borrowed: checked with the frames (folder.h); NULL = none */
-    uint64_t checked_ms;        /* each check adds a fixed time, from now at the earliest */
+    uint64_t checked_ms;        /* rate limit of these checks: see are_files_in_place() */
 };
 
 /* Makes a new file for a journal, or replaces it. Its size is rounded up to whole blocks. */
@@ -57,9 +56,10 @@ void raft_journal_close(struct raft_journal **journal);
 /* Begins an empty ring. */
 void raft_journal_start(struct raft_journal *journal, uint64_t salt);
 
-/* Whether a frame with a body of this size fits into the ring now, or into an empty one. */
+/* Whether a frame with a body of this size fits into the free part of the ring. */
 bool raft_journal_has_room(const struct raft_journal *journal, size_t bytes);
-bool raft_journal_is_enough(const struct raft_journal *journal, size_t bytes);
+/* Whether such a frame is small enough for this journal at all. */
+bool raft_journal_is_large_enough(const struct raft_journal *journal, size_t bytes);
 
 /* Returns the memory for the body of the next frame. */
 void *raft_journal_prepare(struct raft_journal *journal, size_t bytes);
@@ -69,7 +69,7 @@ void *raft_journal_prepare(struct raft_journal *journal, size_t bytes);
 enum raft_error raft_journal_append(struct raft_journal *journal, size_t bytes,
                                     uint64_t *body) RAFT_MUST_USE;
 
-/* Copies bytes of the file, which may since have been damaged. */
+/* Copies bytes of the file, without checking a checksum. */
 enum raft_error raft_journal_copy(const struct raft_journal *journal, uint64_t position,
                                   size_t bytes, void *to) RAFT_MUST_USE;
 
@@ -93,8 +93,8 @@ enum raft_error raft_journal_next(struct raft_journal_reader *reader, struct raf
 enum raft_error raft_journal_read(struct raft_journal_reader *reader, uint64_t position,
                                   struct raft_span *body) RAFT_MUST_USE;
 
-/* The next frame is missing: makes the first valid one after it the next one. RAFT_NOT_FOUND: there
- * is none. */
+/* Moves the reader from a missing frame to the first valid one after it. RAFT_NOT_FOUND: there is
+ * none. */
 enum raft_error raft_journal_find_later(struct raft_journal_reader *reader) RAFT_MUST_USE;
 
 /* RAFT_NOT_FOUND: the file has no valid frame at all, not even an old one. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
- *
- * Checks what goes into the journal against the rules of the log (rules.h). The terms that the
- * rules need are in the same batch, in the journal or in the store.
+ * Checks writes against the rules of the log (rules.h) before they go into the journal. The rules
+ * need the terms of earlier entries, which are in the same batch, in the journal or in the store.
  */
 #include "log/log_journal.h"
 
@@ -39,12 +38,15 @@ enum raft_error raft_log_journal_check(struct raft_log_journal *self,
     return error;
 }
 
-enum raft_error raft_log_journal_compact(struct raft_log_journal *self,
-                                         const struct raft_snapshot *snapshot, raft_index first,
-                                         struct raft_log_summary *summary)
+enum raft_error raft_log_journal_check_compaction(struct raft_log_journal *self,
+                                                  const struct raft_snapshot *snapshot,
+                                                  raft_index first,
+                                                  struct raft_log_summary *summary)
 {
-    raft_term stored = 0;
-    bool holds = snapshot->index > summary->base && snapshot->index <= summary->last;
-    enum raft_error error = holds ? find_term(self, NULL, 0, snapshot->index, &stored) : RAFT_OK;
-    return error == RAFT_OK ? raft_log_summary_compact(summary, snapshot, first, stored) : error;
+    raft_term stored_term = 0;
+    bool has_entry = snapshot->index > summary->base && snapshot->index <= summary->last;
+    enum raft_error error =
+        has_entry ? find_term(self, NULL, 0, snapshot->index, &stored_term) : RAFT_OK;
+    return error == RAFT_OK ? raft_log_summary_compact(summary, snapshot, first, stored_term)
+                            : error;
 }

@@ -8,31 +8,32 @@ enum raft_error raft_log_journal_read(struct raft_log *log, raft_index first, ra
                                       void *buffer)
 {
     struct raft_log_journal *self = (struct raft_log_journal *)log;
-    uint32_t room = *count;
+    uint32_t count_max = *count;
     size_t used = 0;
     *count = 0;
     enum raft_error error = raft_log_summary_check_range(&self->summary, first, &last);
-    if (error != RAFT_OK || room == 0) {
+    if (error != RAFT_OK || count_max == 0) {
         return error != RAFT_OK ? error : RAFT_INVALID;
     }
-    uint32_t stored = 0;
+    /* The store has the entries before recent.first. The journal's follow if all of these fit. */
+    uint32_t from_store = 0;
     if (first < self->recent.first) {
         raft_index end = last < self->recent.first ? last : self->recent.first - 1;
-        stored = room;
-        error = raft_store_read(self->store, first, end, bytes_max, entries, &stored, buffer);
+        from_store = count_max;
+        error = raft_store_read(self->store, first, end, bytes_max, entries, &from_store, buffer);
     }
-    for (uint32_t i = 0; error == RAFT_OK && i < stored; i++) {
+    for (uint32_t i = 0; error == RAFT_OK && i < from_store; i++) {
         used += entries[i].bytes;
     }
-    uint32_t recent = room - stored;
-    if (error == RAFT_OK && first + stored >= self->recent.first) {
-        error =
-            raft_recent_read(&self->recent, first + stored, last, bytes_max - used,
-                             entries + stored, &recent, used == 0 ? buffer : (char *)buffer + used);
+    uint32_t from_journal = count_max - from_store;
+    if (error == RAFT_OK && first + from_store >= self->recent.first) {
+        error = raft_recent_read(&self->recent, first + from_store, last, bytes_max - used,
+                                 entries + from_store, &from_journal,
+                                 used == 0 ? buffer : (char *)buffer + used);
     } else {
-        recent = 0;
+        from_journal = 0;
     }
-    *count = error == RAFT_OK ? stored + recent : 0;
+    *count = error == RAFT_OK ? from_store + from_journal : 0;
     return error == RAFT_OK && *count == 0 ? RAFT_TOO_LARGE : error;
 }
 

@@ -14,7 +14,7 @@
 #include "base/process.h"
 #include "log/record.h"
 
-static const char name[] = "last_write";
+static const char file_name[] = "last_write";
 
 /* Returns a hash of the kernel's boot id. It is odd, because 0 means that the id is not known. */
 static uint64_t read_boot(void)
@@ -31,12 +31,12 @@ static uint64_t to_nanoseconds(struct timespec time)
 
 void raft_last_write_read(const char *directory, struct raft_last_write_found *found)
 {
-    char path[PATH_MAX + sizeof name];
+    char path[PATH_MAX + sizeof file_name];
     struct raft_last_write_record raw;
     struct raft_last_write_record record;
     struct stat status;
     *found = (struct raft_last_write_found){.is_same_boot = false};
-    (void)snprintf(path, sizeof path, "%s/%s", directory, name);
+    (void)snprintf(path, sizeof path, "%s/%s", directory, file_name);
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (fd >= 0 && read(fd, &raw, sizeof raw) == sizeof raw && fstat(fd, &status) == 0 &&
         raft_record_open((struct raft_span){&raw, sizeof raw}, &record, sizeof record) == RAFT_OK) {
@@ -55,13 +55,13 @@ void raft_last_write_read(const char *directory, struct raft_last_write_found *f
 static void remove_file(struct raft_last_write *file)
 {
     raft_file_close(&file->fd);
-    (void)unlinkat(file->directory_fd, name, 0); /* if there is one */
+    (void)unlinkat(file->directory_fd, file_name, 0); /* if there is one */
 }
 
 void raft_last_write_open(struct raft_last_write *file, int directory_fd)
 {
     *file = (struct raft_last_write){.directory_fd = directory_fd, .record.boot = read_boot()};
-    file->fd = openat(directory_fd, name, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    file->fd = openat(directory_fd, file_name, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (file->fd < 0) {
         remove_file(file);
     }
@@ -77,8 +77,9 @@ static void write_with_time(struct raft_last_write *file, uint64_t time)
     }
 }
 
-/* After a slow write, mtime is much later than record.time, and a reader would take the file for a
- * restored copy. So it is written again, with the time at which an equally slow write will end. */
+/* After a slow write, mtime is much later than record.time, and a reader would mistake the file for
+ * a restored copy. So it is written again, with the time at which an equally slow write will end.
+ */
 static void write_record(struct raft_last_write *file)
 {
     uint64_t begin = raft_clock_read(CLOCK_REALTIME);

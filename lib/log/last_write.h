@@ -5,9 +5,8 @@
  *
  * The file is not synced with each write. It is exact after the process was killed, and may be
  * older after a power failure. It never describes more than was durable.
- *
- * An older version of the file itself is noticed by its times: a write of the log sets mtime and
- * ctime to the same value, which the content has too. A tool that copies cannot set both.
+ * The file itself may be replaced by an older copy. Its timestamps show that: a real write sets
+ * mtime and ctime to the same value, which is also in the record. No copying tool can set both.
  */
 #ifndef RAFT_LOG_LAST_WRITE_H
 #define RAFT_LOG_LAST_WRITE_H
@@ -17,7 +16,7 @@
 /* The largest allowed difference between the time in the record and the file's mtime. */
 #define RAFT_LAST_WRITE_NS_MAX UINT64_C(1000000000)
 
-/* Other versions ignore this file. */
+/* The content of the file. Versions of raftctl that do not know it ignore it. */
 struct raft_last_write_record {
     uint64_t hash;             /* over the rest */
     uint64_t boot;             /* a hash of the kernel's boot id */
@@ -54,8 +53,8 @@ void raft_last_write_open(struct raft_last_write *file, int directory_fd);
 void raft_last_write_note_transaction(struct raft_last_write *file, uint64_t files,
                                       uint64_t transaction);
 
-/* Notes a durable frame. The first one of a journal is synced: nothing else would show after a
- * power failure that a journal without any frame once had one. */
+/* Notes a durable frame. For the first frame of a journal the file is synced: after a power
+ * failure, nothing else would show that an empty journal once had a frame. */
 enum raft_error raft_last_write_note_frame(struct raft_last_write *file, uint64_t salt,
                                            uint64_t seq,
                                            const struct raft_log_summary *summary) RAFT_MUST_USE;

@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "base/port.h"
 
-enum { VERSION_MIN = 2 };
+enum { VERSION_MIN = 2 }; /* of an adapter; version 3 added prepare, version 4 label */
 
 enum raft_error raft_log_load(struct raft_log *log, struct raft_log_state *state)
 {

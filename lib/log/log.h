@@ -43,10 +43,10 @@ struct raft_log_identity {
     uint32_t records; /* raft_log_codec_mark() of the serializer; 0 = none */
 };
 
-/* What tells a store from every other one of the same node. */
+/* Distinguishes a store from all other stores of the same node. */
 struct raft_log_label {
     uint64_t folder;   /* random; a copy of the store gets another one (origin.h); 0 = none yet */
-    uint64_t founding; /* of the cluster that its entries are from; 0 = not known */
+    uint64_t founding; /* random id from the bootstrap of its cluster; 0 = not known */
 };
 
 /* What a node finds when it starts. */
@@ -59,15 +59,15 @@ struct raft_log_state {
     struct raft_snapshot snapshot;
     uint64_t boots;        /* number of load() calls, this one included */
     bool fresh;            /* this open made the store */
-    struct raft_last lost; /* where the log ended before the disk lost a part of it, until the log
-                              is again as up-to-date; index 0 = it is */
+    struct raft_last lost; /* where the log ended before the disk lost a part of it; index 0 =
+                              nothing is missing any more */
 };
 
 /* raft_log_state.lost.index of a read-only log if it is not known where the log had ended. Such a
  * store can be written only after raft_log_accept_loss(). */
 #define RAFT_LOG_LOST_UNKNOWN RAFT_INDEX_MAX
 
-/* Makes count writes durable, in order, as one atomic step. */
+/* One write: the term and vote, and a change of the entries. */
 struct raft_log_write {
     raft_term term;
     raft_id vote;
@@ -78,7 +78,7 @@ struct raft_log_write {
     const struct raft_snapshot *install; /* a leader's snapshot; NULL = none */
     const void *image;                   /* install->bytes bytes */
     bool keep_suffix; /* install: keep the entries after it; the log must have its entry */
-    bool edited;      /* by hand: the term may be lower, and the vote another one */
+    bool edited;      /* by `raftctl poke`: the term may decrease, and the vote may change */
 };
 
 struct raft_log;
@@ -145,18 +145,19 @@ enum raft_error raft_log_configs(struct raft_log *log, raft_index after, raft_in
 enum raft_error raft_log_compact(struct raft_log *log, const struct raft_snapshot *snapshot,
                                  const void *image, raft_index first) RAFT_MUST_USE;
 
-/* Stores the next part of an image ahead of raft_log_compact(), or of the write that installs it,
- * which then take little time. *done begins with 0; the image is complete when it is
- * snapshot->bytes. One image at a time. Another thread may call it
- * while the log is used. A log without this function changes only *done. */
+/* Stores the next part of an image in advance, so that raft_log_compact() or the write that
+ * installs it takes little time. *done begins with 0; the image is complete when *done is
+ * snapshot->bytes. Prepare one image at a time. Another thread may call it while the log is used. A
+ * log without this function changes only *done. */
 enum raft_error raft_log_prepare(struct raft_log *log, const struct raft_snapshot *snapshot,
                                  const void *image, uint64_t *done) RAFT_MUST_USE;
 
 /* Stores label->folder if the log has none, and label->founding unless it is 0. Then copies the
- * stored label to *label. Before raft_log_load() it becomes durable with that call, later at once;
- * then another thread may call it while the log is used, and a log may also store a folder with the
- * same upper half (origin.h). A log without this function sets both to 0: the cluster cannot notice
- * that such a log was lost. */
+ * stored label to *label.
+ * - Before raft_log_load(): the label becomes durable with that call.
+ * - After it: the label is durable at once, and another thread may call this while the log is used.
+ *   A log may then also accept a folder id with the same upper half as its own (origin.h).
+ * A log without this function sets both to 0: the cluster cannot notice that it was lost. */
 enum raft_error raft_log_label(struct raft_log *log, struct raft_log_label *label) RAFT_MUST_USE;
 
 /* Copies a part of the stored image. RAFT_NOT_FOUND if the stored snapshot has another index,

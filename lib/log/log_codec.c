@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* A log wrapper that encodes each entry with a user's serializer. */
+/* A log that wraps another log and encodes each entry with a user's serializer. The encoded entry
+ * is called a record. The inner log stores it as the payload of an entry with the same index, term
+ * and type. All calls except write and read go to the inner log unchanged. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,7 +11,7 @@
 #include "log/log.h"
 #include "serializer/serializer.h"
 
-/* More than a record needs besides an entry of an append. */
+/* A record is at most this much larger than the same entry in an append message (entry_bytes). */
 enum { RECORD_EXTRA_BYTES = 64 };
 
 struct codec_log {
@@ -30,7 +32,7 @@ static struct codec_log *cast_log(struct raft_log *log)
     return (struct codec_log *)log;
 }
 
-static size_t bound_record(const struct codec_log *self, size_t payload_bytes)
+static size_t record_bytes_max(const struct codec_log *self, size_t payload_bytes)
 {
     return RECORD_EXTRA_BYTES +
            self->serializer->ops->entry_bytes(self->serializer, (uint32_t)payload_bytes);
@@ -41,25 +43,25 @@ static enum raft_error load_log(struct raft_log *log, struct raft_log_state *sta
     return raft_log_load(cast_log(log)->inner, state);
 }
 
-static struct records make_records(const struct codec_log *self,
-                                   const struct raft_log_write *writes, uint32_t count)
+static struct records allocate_records(const struct codec_log *self,
+                                       const struct raft_log_write *writes, uint32_t count)
 {
-    size_t entries = 1;
+    size_t entries = 1; /* Both start at 1, so that no allocation has 0 bytes. */
     size_t bytes = 1;
     for (uint32_t w = 0; w < count; w++) {
         entries += writes[w].count;
         for (uint32_t i = 0; i < writes[w].count; i++) {
-            bytes += bound_record(self, writes[w].entries[i].bytes);
+            bytes += record_bytes_max(self, writes[w].entries[i].bytes);
         }
     }
     return (struct records){.entries = raft_calloc(entries, sizeof(struct raft_entry)),
                             .bytes = raft_malloc(bytes)};
 }
 
-static void add_record(const struct codec_log *self, struct records *records,
-                       const struct raft_entry *entry, struct raft_entry *stored)
+static void encode_record(const struct codec_log *self, struct records *records,
+                          const struct raft_entry *entry, struct raft_entry *stored)
 {
-    size_t room = bound_record(self, entry->bytes);
+    size_t room = record_bytes_max(self, entry->bytes);
     uint8_t *to = records->bytes + records->used;
     size_t bytes = self->serializer->ops->encode_record(self->serializer, entry, to, room);
     ASSERT(bytes > 0); /* entry_bytes is a bound */
@@ -73,14 +75,14 @@ static enum raft_error write_log(struct raft_log *log, const struct raft_log_wri
                                  uint32_t count)
 {
     const struct codec_log *self = cast_log(log);
-    struct records records = make_records(self, writes, count);
+    struct records records = allocate_records(self, writes, count);
     struct raft_log_write *stored = raft_calloc(count + 1U, sizeof *stored);
     struct raft_entry *next = records.entries;
     for (uint32_t w = 0; w < count; w++) {
         stored[w] = writes[w];
         stored[w].entries = next;
         for (uint32_t i = 0; i < writes[w].count; i++) {
-            add_record(self, &records, &writes[w].entries[i], next++);
+            encode_record(self, &records, &writes[w].entries[i], next++);
         }
     }
     enum raft_error error = raft_log_write(self->inner, stored, count);
@@ -90,7 +92,7 @@ static enum raft_error write_log(struct raft_log *log, const struct raft_log_wri
     return error;
 }
 
-/* Returns the entry that a record contains. */
+/* Decodes a record, and checks it against the inner entry. */
 static enum raft_error open_record(const struct codec_log *self, const struct raft_entry *stored,
                                    struct raft_entry *entry)
 {
@@ -128,7 +130,7 @@ static enum raft_error read_log(struct raft_log *log, raft_index first, raft_ind
                                 void *buffer)
 {
     const struct codec_log *self = cast_log(log);
-    size_t room = bound_record(self, bytes_max) + *count * bound_record(self, 0);
+    size_t room = record_bytes_max(self, bytes_max) + *count * record_bytes_max(self, 0);
     void *stored = raft_malloc(room);
     enum raft_error error = raft_log_read(self->inner, first, last, room, entries, count, stored);
     if (error == RAFT_OK) {

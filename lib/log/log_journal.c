@@ -6,14 +6,13 @@
  *
  * The newest entries are read from the journal (recent.h), all others from LMDB, also during a
  * transaction. Everything else that uses the store waits for the thread.
+ * A snapshot's bytes (its image) go into the journal if they are few. Another thread writes a large
+ * image to LMDB in advance (raft_log_prepare), so that the snapshot is as quick as any other write.
  *
- * The journal gets a snapshot with a small image whole. A large image goes to LMDB directly, from
- * another thread (raft_log_prepare), so that the snapshot takes no longer than another write.
- *
- * Very large writes, and snapshots whose image was not prepared, go to LMDB after everything that
- * is in the journal. So does all of a store that has no journal file yet: the thread makes one
- * after some writes, so that a node starts quickly and an idle one needs no space. If there is no
- * space for it, the log works without it.
+ * Very large writes, and snapshots whose image was not prepared, go directly to LMDB, after the
+ * journal was copied there. All writes do so while there is no journal file. The thread makes the
+ * file only after some writes, so that a node starts quickly and an idle node needs no space. If
+ * there is no space for the file, the log works without it.
  */
 #include "log/log_journal.h"
 
@@ -28,9 +27,9 @@
 
 enum {
     JOURNAL_BYTES_DEFAULT = 16 * 1024 * 1024,
-    WRITES_BEFORE = 32,    /* before the file is made */
-    WRITES_BETWEEN = 4096, /* before the next attempt to make it */
-    ROOM_SHARE = 8         /* of the journal that stays free for quick writes */
+    WRITES_BEFORE_JOURNAL = 32, /* before the file is made */
+    WRITES_BEFORE_RETRY = 4096, /* before the next attempt to make it */
+    ROOM_SHARE = 8              /* a log is quick while 1/8 of its journal is free */
 };
 
 static const struct raft_log_ops journal_ops;
@@ -47,7 +46,7 @@ static void note_error(struct raft_log_journal *self, enum raft_error error)
                                           error != RAFT_INVALID && error != RAFT_PERMISSION);
 }
 
-/* Ends a write to the store. It has failed if the next start would not find it. */
+/* Returns the result of a write to the store, or RAFT_IO if its files were deleted (folder.h). */
 static enum raft_error check_files(struct raft_log_journal *self, enum raft_error error)
 {
     if (error == RAFT_OK && raft_folder_check_files(self->folder) != NULL) {
@@ -79,7 +78,7 @@ static enum raft_error finish_task(struct raft_log_journal *self)
         self->is_making = false;
         if (self->task_error != RAFT_OK ||
             raft_journal_open(self->directory, false, &self->journal) != RAFT_OK) {
-            self->writes_left = WRITES_BETWEEN;
+            self->writes_left = WRITES_BEFORE_RETRY;
         } else {
             raft_folder_add_journal(self->folder, self->journal->fd);
             self->journal->folder = self->folder;
@@ -118,7 +117,7 @@ static enum raft_error wait_for_store(struct raft_log_journal *self)
 }
 
 /* Copies all frames, so that the store has the whole log. */
-static enum raft_error empty_journal(struct raft_log_journal *self)
+static enum raft_error flush_journal(struct raft_log_journal *self)
 {
     enum raft_error error = wait_for_store(self);
     bool has_frames = self->is_active && self->journal->tail.seq != self->journal->head.seq;
@@ -129,14 +128,14 @@ static enum raft_error empty_journal(struct raft_log_journal *self)
     return error;
 }
 
-/* Copies early after a compaction, when there are few entries to copy, and else when the journal is
- * almost full. Also copies if obsolete images take space. */
+/* A copy is due when the journal is 3/4 full, or 5/8 right after a compaction, which leaves few
+ * entries to copy. It is also due when obsolete images take space in the store. */
 static bool is_copy_due(const struct raft_log_journal *self)
 {
     const struct raft_journal *journal = self->journal;
     uint64_t used = journal->head.position - journal->tail.position;
-    uint64_t most = self->is_compacted ? journal->bytes / 8 * 5 : journal->bytes / 4 * 3;
-    return self->images > 1 || used > most;
+    uint64_t used_max = self->is_compacted ? journal->bytes / 8 * 5 : journal->bytes / 4 * 3;
+    return self->images > 1 || used > used_max;
 }
 
 /* Lets the worker copy when that is due, or make the file after some writes. */
@@ -159,8 +158,8 @@ static void start_due_task(struct raft_log_journal *self)
 
 /* -- writing ------------------------------------------------------------------------------------*/
 
-/* Gives the next transaction of the store the mark (store.h) of an empty journal. */
-static void prepare_start(struct raft_log_journal *self)
+/* Starts an unused journal, and lets the store's next transaction write its mark (store.h). */
+static void prepare_journal_start(struct raft_log_journal *self)
 {
     if (self->journal == NULL || self->is_active) {
         return;
@@ -214,35 +213,37 @@ static enum raft_error adopt_store_state(struct raft_log_journal *self, enum raf
 static enum raft_error write_directly(struct raft_log_journal *self,
                                       const struct raft_log_write *writes, uint32_t count)
 {
-    enum raft_error error = empty_journal(self);
+    enum raft_error error = flush_journal(self);
     if (error == RAFT_OK && self->journal != NULL && !self->is_active) {
-        /* A copy of the present data.mdb would ignore the journal, so it must be noticed. */
+        /* A backup of data.mdb from before this point would ignore the journal. A new origin
+         * (origin.h) makes such a backup detectable. */
         error = raft_origin_renew_and_sync(&self->store->origin);
         note_error(self, error);
     }
     if (error == RAFT_OK) {
-        prepare_start(self);
+        prepare_journal_start(self);
         error = adopt_store_state(self, raft_log_write(&self->store->base, writes, count));
     }
     return error;
 }
 
-/* Returns whether the journal can have the snapshot, with its image or because the store has it. */
-static bool has_image(const struct raft_log_journal *self, const struct raft_snapshot *snapshot,
-                      const void *image)
+/* Returns whether the snapshot can go into the journal: its image is small, or was prepared in the
+ * store, which then keeps it. */
+static bool claim_image(const struct raft_log_journal *self, const struct raft_snapshot *snapshot,
+                        const void *image)
 {
     return raft_frame_has_image(snapshot, image) || raft_store_claim(self->store, snapshot);
 }
 
 /* Returns the bytes of the frame; 0 if the writes must go to the store. */
-static size_t measure_writes(const struct raft_log_journal *self,
-                             const struct raft_log_write *writes, uint32_t count)
+static size_t frame_bytes_for(const struct raft_log_journal *self,
+                              const struct raft_log_write *writes, uint32_t count)
 {
     size_t bytes = raft_frame_bytes(writes, count) + sizeof(struct raft_frame_end);
-    bool fits = self->is_active && raft_journal_is_enough(self->journal, bytes);
+    bool fits = self->is_active && raft_journal_is_large_enough(self->journal, bytes);
     for (uint32_t i = 0; i < count && fits; i++) {
         fits = writes[i].install == NULL ||
-               (!self->stores_snapshots && has_image(self, writes[i].install, writes[i].image));
+               (!self->stores_snapshots && claim_image(self, writes[i].install, writes[i].image));
     }
     return fits ? bytes : 0;
 }
@@ -257,13 +258,13 @@ static enum raft_error write_log(struct raft_log *log, const struct raft_log_wri
     if (self->is_broken) {
         return RAFT_IO;
     }
-    size_t bytes = measure_writes(self, writes, count);
+    size_t bytes = frame_bytes_for(self, writes, count);
     if (bytes == 0) {
         return check_files(self, write_directly(self, writes, count));
     }
     enum raft_error error = raft_log_journal_check(self, writes, count, &summary);
     if (error == RAFT_OK && !raft_journal_has_room(self->journal, bytes)) {
-        error = empty_journal(self);
+        error = flush_journal(self);
     }
     if (error != RAFT_OK) {
         return error;
@@ -288,9 +289,9 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
     size_t bytes = used + sizeof(struct raft_frame_end);
     struct raft_log_summary summary = self->summary;
     uint64_t position;
-    enum raft_error error = raft_log_journal_compact(self, snapshot, first, &summary);
+    enum raft_error error = raft_log_journal_check_compaction(self, snapshot, first, &summary);
     if (error == RAFT_OK && !raft_journal_has_room(self->journal, bytes)) {
-        error = empty_journal(self);
+        error = flush_journal(self);
     }
     if (error != RAFT_OK) {
         return error;
@@ -306,7 +307,7 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
         self->images += !raft_frame_has_image(snapshot, image);
     }
     if (error == RAFT_OK && self->stores_snapshots) {
-        error = empty_journal(self);
+        error = flush_journal(self);
         error = error == RAFT_FULL ? RAFT_OK : error; /* It is written; a later copy takes it. */
     }
     note_error(self, error);
@@ -339,13 +340,13 @@ static enum raft_error compact_log(struct raft_log *log, const struct raft_snaps
 {
     struct raft_log_journal *self = cast_log(log);
     size_t bytes = raft_frame_compaction_bytes(snapshot, image);
-    if (!self->is_broken && self->is_active && raft_journal_is_enough(self->journal, bytes) &&
-        has_image(self, snapshot, image)) {
+    if (!self->is_broken && self->is_active && raft_journal_is_large_enough(self->journal, bytes) &&
+        claim_image(self, snapshot, image)) {
         return append_compaction(self, snapshot, image, first);
     }
-    enum raft_error error = self->is_broken ? RAFT_IO : empty_journal(self);
+    enum raft_error error = self->is_broken ? RAFT_IO : flush_journal(self);
     if (error == RAFT_OK) {
-        prepare_start(self);
+        prepare_journal_start(self);
         error = raft_log_compact(&self->store->base, snapshot, image, first);
     }
     return check_files(self, adopt_store_state(self, error));
@@ -367,9 +368,9 @@ static enum raft_error load_log(struct raft_log *log, struct raft_log_state *sta
 {
     struct raft_log_journal *self = cast_log(log);
     bool is_writable = self->store->lock_fd >= 0;
-    enum raft_error error = empty_journal(self);
+    enum raft_error error = flush_journal(self);
     if (error == RAFT_OK && is_writable) {
-        prepare_start(self);
+        prepare_journal_start(self);
     }
     if (error == RAFT_OK) {
         error = raft_log_load(&self->store->base, state);
@@ -386,7 +387,7 @@ static enum raft_error read_runs(struct raft_log *log, raft_index from, struct r
 {
     struct raft_log_journal *self = cast_log(log);
     *count = 0;
-    enum raft_error error = empty_journal(self);
+    enum raft_error error = flush_journal(self);
     if (error != RAFT_OK) {
         return error;
     }
@@ -399,7 +400,7 @@ static enum raft_error list_configs(struct raft_log *log, raft_index after, raft
 {
     struct raft_log_journal *self = cast_log(log);
     *count = 0;
-    enum raft_error error = empty_journal(self);
+    enum raft_error error = flush_journal(self);
     if (error == RAFT_OK) {
         error = raft_log_configs(&self->store->base, after, indexes, indexes_max, count);
         raft_recent_configs(&self->recent, after, indexes, indexes_max, count);
@@ -414,7 +415,7 @@ static enum raft_error label_log(struct raft_log *log, struct raft_log_label *la
 
 /* -- opening and closing ------------------------------------------------------------------------*/
 
-/* A closed store is complete, and older programs can open it. */
+/* Copies the journal to the store and removes the mark, so that older programs can open it. */
 static void close_log(struct raft_log *log)
 {
     struct raft_log_journal *self = cast_log(log);
@@ -469,7 +470,7 @@ struct raft_log_journal *raft_log_journal_make(struct raft_store *store,
     (void)snprintf(self->directory, sizeof self->directory, "%s", options->directory);
     self->journal_bytes =
         options->journal_bytes != 0 ? options->journal_bytes : JOURNAL_BYTES_DEFAULT;
-    self->writes_left = WRITES_BEFORE;
+    self->writes_left = WRITES_BEFORE_JOURNAL;
     self->worker = raft_worker_create();
     return self;
 }

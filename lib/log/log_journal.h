@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
- *
- * The state of a log with a journal, for log_journal.c, journal_*.c and log_open.c.
+ * The state of a log with a journal, for log_journal.c, journal_*.c and log_open.c. Writes go to
+ * the journal (journal.h) first; a worker thread later copies them to the LMDB store (store.h).
  */
 #ifndef RAFT_LOG_LOG_JOURNAL_H
 #define RAFT_LOG_LOG_JOURNAL_H
@@ -19,7 +19,7 @@ struct raft_log_journal {
     struct raft_journal *journal; /* NULL = no file */
     struct raft_folder *folder;   /* NULL = read only */
     struct raft_last_write last_write;
-    bool is_active; /* the store has the mark of the journal */
+    bool is_active; /* the journal is in use: the store has its mark (store.h) */
     bool is_broken; /* the outcome of a write is unknown: refuse all others */
     struct raft_log_summary summary;
     struct raft_recent recent;
@@ -30,8 +30,8 @@ struct raft_log_journal {
     bool is_making;  /* the worker's task is to make the file */
     bool is_copying; /* the worker's task is to copy up to copy_end */
     struct raft_journal_place copy_end;
-    raft_index copy_base;  /* of the log at copy_end */
-    uint32_t images;       /* that a copy would make obsolete */
+    raft_index copy_base;  /* summary.base at copy_end */
+    uint32_t images;       /* large images that were compacted since the last copy */
     bool is_compacted;     /* by the last write */
     bool stores_snapshots; /* at once: see raft_log_store_snapshots() */
     enum raft_error task_error;
@@ -42,9 +42,10 @@ struct raft_log_journal *raft_log_journal_make(struct raft_store *store,
                                                struct raft_journal *journal,
                                                const struct raft_log_lmdb_options *options);
 
-/* Opens any node's log for reading. It stays as it is now, also while the node truncates and
- * compacts it; until it is closed, the node cannot reuse that room. Gives the owner. *is_checked
- * is false if a loss of the newest writes would not be noticed (last_write.h). */
+/* Opens any node's log for reading, and sets *identity to its owner. The content stays fixed even
+ * if the node truncates or compacts its log; the node cannot reuse that space until this log is
+ * closed. *is_checked is false if a loss of the newest writes would not be noticed (last_write.h).
+ */
 enum raft_error raft_log_open_fixed(const char *directory, struct raft_log **log,
                                     struct raft_log_identity *identity, bool *is_checked,
                                     char *message, size_t message_bytes) RAFT_MUST_USE;
@@ -55,9 +56,10 @@ enum raft_error raft_log_journal_check(struct raft_log_journal *self,
                                        struct raft_log_summary *summary) RAFT_MUST_USE;
 
 /* Checks a compaction against the rules and updates the summary. */
-enum raft_error raft_log_journal_compact(struct raft_log_journal *self,
-                                         const struct raft_snapshot *snapshot, raft_index first,
-                                         struct raft_log_summary *summary) RAFT_MUST_USE;
+enum raft_error raft_log_journal_check_compaction(struct raft_log_journal *self,
+                                                  const struct raft_snapshot *snapshot,
+                                                  raft_index first,
+                                                  struct raft_log_summary *summary) RAFT_MUST_USE;
 
 /* raft_log_read() and raft_log_read_image() of this log. */
 enum raft_error raft_log_journal_read(struct raft_log *log, raft_index first, raft_index last,
@@ -67,7 +69,7 @@ enum raft_error raft_log_journal_read_image(struct raft_log *log, raft_index ind
                                             size_t bytes, void *buffer) RAFT_MUST_USE;
 
 /* With at_once, a snapshot is in the store when its write returns, so that a damaged journal cannot
- * lose it. An app on disk needs this (node/durable_app.c). Any other log stays as it is. */
+ * lose it. An app on disk needs this (node/durable_app.c). It has no effect on other logs. */
 void raft_log_store_snapshots(struct raft_log *log, bool at_once);
 
 /* Whether the next writes of a log need only one disk sync: it has a journal with room. False for

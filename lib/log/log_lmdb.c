@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
- *
- * The table on LMDB, with LMDB's default durability: a commit writes and syncs the pages, then
- * writes one meta page.
+ * Implements table.h on LMDB, with LMDB's default durability: a commit writes and syncs the pages,
+ * then writes one meta page.
  *
  * After a failed commit it is unknown whether the meta page was written, so the error is RAFT_IO.
  * Two cases are known to write nothing and return RAFT_FULL: MDB_MAP_FULL, and a full disk, which
@@ -23,9 +22,9 @@ enum {
 
 struct raft_table {
     struct raft_environment *environment;
-    MDB_txn *txn;   /* the open write transaction, or NULL */
-    MDB_txn *fixed; /* the read transaction of all views, or NULL */
-    size_t opened;  /* the id of the last transaction before the table was opened */
+    MDB_txn *txn;          /* the open write transaction, or NULL */
+    MDB_txn *fixed;        /* the read transaction of all views, or NULL */
+    size_t txn_id_at_open; /* of the newest committed transaction */
     struct raft_directory_space space;
     uint64_t new_bytes; /* disk space that the transaction needs at most */
     uint32_t commits;
@@ -42,7 +41,7 @@ struct raft_table_view {
 };
 
 /* For a write transaction: any error but full and corrupt becomes RAFT_IO, which stops the node. */
-static enum raft_error translate_change(int code)
+static enum raft_error translate_write_error(int code)
 {
     enum raft_error error = raft_environment_error(code);
     return error == RAFT_OK || error == RAFT_FULL || error == RAFT_CORRUPT ? error : RAFT_IO;
@@ -92,10 +91,10 @@ enum raft_error raft_table_begin(struct raft_table *table)
     }
     int code = mdb_txn_begin(table->environment->env, NULL, 0, &table->txn);
     raft_environment_count_use(code == 0 ? 1 : 0);
-    return translate_change(code);
+    return translate_write_error(code);
 }
 
-void raft_table_change_space(struct raft_table *table)
+void raft_table_toggle_growth(struct raft_table *table)
 {
     ASSERT(table->txn == NULL);
     if (table->is_broken) {
@@ -104,7 +103,7 @@ void raft_table_change_space(struct raft_table *table)
     struct raft_environment *environment = table->environment;
     uint64_t bytes = 0;
     if (!table->is_bounded &&
-        !raft_directory_own_space(&table->space, environment->file_fd, &bytes)) {
+        !raft_directory_fill_holes(&table->space, environment->file_fd, &bytes)) {
         return;
     }
     table->is_bounded = !table->is_bounded;
@@ -126,13 +125,13 @@ enum raft_error raft_table_put(struct raft_table *table, const char *name, struc
     MDB_val key = make_name(name);
     MDB_val value = {.mv_size = record.bytes, .mv_data = (void *)(uintptr_t)record.data};
     raft_table_reserve(table, record.bytes);
-    return translate_change(mdb_put(table->txn, table->environment->named, &key, &value, 0));
+    return translate_write_error(mdb_put(table->txn, table->environment->named, &key, &value, 0));
 }
 
 enum raft_error raft_table_remove(struct raft_table *table, const char *name)
 {
     MDB_val key = make_name(name);
-    return translate_change(mdb_del(table->txn, table->environment->named, &key, NULL));
+    return translate_write_error(mdb_del(table->txn, table->environment->named, &key, NULL));
 }
 
 enum raft_error raft_table_append(struct raft_table *table, uint64_t index, size_t bytes, void **to)
@@ -144,7 +143,7 @@ enum raft_error raft_table_append(struct raft_table *table, uint64_t index, size
         mdb_put(table->txn, table->environment->numbered, &key, &value, MDB_APPEND | MDB_RESERVE);
     raft_table_reserve(table, bytes);
     *to = value.mv_data;
-    return translate_change(code);
+    return translate_write_error(code);
 }
 
 enum raft_error raft_table_get(struct raft_table *table, uint64_t index, struct raft_span *record)
@@ -153,7 +152,7 @@ enum raft_error raft_table_get(struct raft_table *table, uint64_t index, struct 
     MDB_val key = make_key(&number);
     MDB_val value = {.mv_size = 0};
     enum raft_error error =
-        translate_change(mdb_get(table->txn, table->environment->numbered, &key, &value));
+        translate_write_error(mdb_get(table->txn, table->environment->numbered, &key, &value));
     *record = make_span(&value);
     return error;
 }
@@ -165,7 +164,7 @@ enum raft_error raft_table_find(struct raft_table *table, char name[RAFT_TABLE_N
     MDB_val value;
     int code = mdb_cursor_open(table->txn, table->environment->named, &cursor);
     if (code != 0) {
-        return translate_change(code);
+        return translate_write_error(code);
     }
     code = mdb_cursor_get(cursor, &key, &value, MDB_SET_RANGE);
     bool fits = code == 0 && key.mv_size < RAFT_TABLE_NAME_BYTES;
@@ -175,7 +174,7 @@ enum raft_error raft_table_find(struct raft_table *table, char name[RAFT_TABLE_N
     }
     name[bytes] = '\0';
     mdb_cursor_close(cursor);
-    return code == MDB_NOTFOUND ? RAFT_OK : translate_change(code);
+    return code == MDB_NOTFOUND ? RAFT_OK : translate_write_error(code);
 }
 
 enum raft_error raft_table_drop(struct raft_table *table, uint64_t count)
@@ -183,7 +182,7 @@ enum raft_error raft_table_drop(struct raft_table *table, uint64_t count)
     MDB_cursor *cursor;
     int code = mdb_cursor_open(table->txn, table->environment->numbered, &cursor);
     if (code != 0) {
-        return translate_change(code);
+        return translate_write_error(code);
     }
     for (; count > 0 && code == 0; count--) {
         MDB_val key;
@@ -192,9 +191,10 @@ enum raft_error raft_table_drop(struct raft_table *table, uint64_t count)
         code = code == 0 ? mdb_cursor_del(cursor, 0) : code;
     }
     mdb_cursor_close(cursor);
-    return translate_change(code);
+    return translate_write_error(code);
 }
 
+/* Returns UINT64_MAX for a key of the wrong size. */
 static uint64_t read_key(const MDB_val *key)
 {
     uint64_t index = UINT64_MAX;
@@ -207,13 +207,13 @@ static uint64_t read_key(const MDB_val *key)
 enum raft_error raft_table_drop_until(struct raft_table *table, uint64_t index, uint64_t *count)
 {
     MDB_cursor *cursor;
-    uint64_t most = *count;
+    uint64_t count_max = *count;
     *count = 0;
     int code = mdb_cursor_open(table->txn, table->environment->numbered, &cursor);
     if (code != 0) {
-        return translate_change(code);
+        return translate_write_error(code);
     }
-    while (*count < most && code == 0) {
+    while (*count < count_max && code == 0) {
         MDB_val key;
         MDB_val value;
         code = mdb_cursor_get(cursor, &key, &value, MDB_FIRST);
@@ -224,7 +224,7 @@ enum raft_error raft_table_drop_until(struct raft_table *table, uint64_t index, 
         ++*count;
     }
     mdb_cursor_close(cursor);
-    return code == MDB_NOTFOUND ? RAFT_OK : translate_change(code);
+    return code == MDB_NOTFOUND ? RAFT_OK : translate_write_error(code);
 }
 
 /* Reserves space for the worst case, in which no page is reused. */
@@ -249,7 +249,9 @@ enum raft_error raft_table_commit(struct raft_table *table)
         raft_table_abort(table);
     } else {
         int code = mdb_txn_commit(table->txn);
-        error = code == 0 ? RAFT_OK : code == MDB_MAP_FULL ? RAFT_FULL : RAFT_IO;
+        if (code != 0) {
+            error = code == MDB_MAP_FULL ? RAFT_FULL : RAFT_IO;
+        }
         table->txn = NULL;
         raft_environment_count_use(-1);
         table->environment->has_databases |= error == RAFT_OK; /* Others may use them. */
@@ -267,15 +269,16 @@ void raft_table_abort(struct raft_table *table)
     mdb_txn_abort(table->txn);
     raft_environment_count_use(table->txn != NULL ? -1 : 0);
     table->txn = NULL;
-    /* A reader that died may still hold the missing pages. */
+    /* The cause may be a lack of pages, and a killed reader may still hold some. */
     (void)mdb_reader_check(table->environment->env, NULL);
 }
 
-enum raft_error raft_table_fix(struct raft_table *table)
+enum raft_error raft_table_pin(struct raft_table *table)
 {
     int code = mdb_txn_begin(table->environment->env, NULL, MDB_RDONLY, &table->fixed);
-    return code == 0 && mdb_txn_id(table->fixed) != table->opened ? RAFT_BUSY
-                                                                  : raft_environment_error(code);
+    return code == 0 && mdb_txn_id(table->fixed) != table->txn_id_at_open
+               ? RAFT_BUSY
+               : raft_environment_error(code);
 }
 
 enum raft_error raft_table_view_open(struct raft_table *table, struct raft_table_view **view)
@@ -327,8 +330,9 @@ enum raft_error raft_table_view_get(struct raft_table_view *view, uint64_t index
         return raft_environment_error(code);
     }
     *record = make_span(&value);
-    bool is_right = key.mv_size == sizeof number && memcmp(key.mv_data, &index, key.mv_size) == 0;
-    return is_right ? RAFT_OK : RAFT_CORRUPT;
+    bool is_wanted_key =
+        key.mv_size == sizeof number && memcmp(key.mv_data, &index, key.mv_size) == 0;
+    return is_wanted_key ? RAFT_OK : RAFT_CORRUPT;
 }
 
 enum raft_error raft_table_view_named(struct raft_table_view *view, const char *name,
@@ -391,7 +395,7 @@ static enum raft_error create_databases(struct raft_table *table)
         code = mdb_dbi_open(table->txn, "numbered", MDB_CREATE | MDB_INTEGERKEY,
                             &table->environment->numbered);
     }
-    return translate_change(code);
+    return translate_write_error(code);
 }
 
 enum raft_error raft_table_open(const struct raft_table_options *options, struct raft_table **table,
@@ -402,7 +406,8 @@ enum raft_error raft_table_open(const struct raft_table_options *options, struct
         raft_environment_open(options, &self->environment, message, message_bytes);
     if (error == RAFT_OK) {
         MDB_envinfo info;
-        self->opened = mdb_env_info(self->environment->env, &info) == 0 ? info.me_last_txnid : 0;
+        self->txn_id_at_open =
+            mdb_env_info(self->environment->env, &info) == 0 ? info.me_last_txnid : 0;
         self->space.bytes_max = self->environment->map_bytes;
         if (!self->environment->has_databases) {
             error = options->read_only ? RAFT_NOT_FOUND : create_databases(self);

@@ -165,6 +165,7 @@ static enum raft_error write_log(struct raft_log *log, const struct raft_log_wri
     if (self->failure != RAFT_OK) {
         return self->failure;
     }
+    /* Checks the whole batch first, so that a refused batch changes nothing. */
     struct raft_log_summary summary = self->summary;
     for (uint32_t i = 0; i < count; i++) {
         raft_term needed_term =
@@ -250,13 +251,13 @@ static enum raft_error compact_log(struct raft_log *log, const struct raft_snaps
                                    const void *image, raft_index first)
 {
     struct memory_log *self = cast_log(log);
-    bool holds = snapshot->index > self->summary.base && snapshot->index <= self->summary.last;
+    bool has_entry = snapshot->index > self->summary.base && snapshot->index <= self->summary.last;
     if (self->failure != RAFT_OK) {
         return self->failure;
     }
     struct raft_log_summary summary = self->summary;
-    raft_term stored = holds ? find_stored_term(self, snapshot->index) : 0;
-    enum raft_error error = raft_log_summary_compact(&summary, snapshot, first, stored);
+    raft_term stored_term = has_entry ? find_stored_term(self, snapshot->index) : 0;
+    enum raft_error error = raft_log_summary_compact(&summary, snapshot, first, stored_term);
     if (error == RAFT_OK) {
         error = put_image(self, image, snapshot->bytes);
     }
@@ -283,7 +284,7 @@ static enum raft_error label_log(struct raft_log *log, struct raft_log_label *la
     struct memory_log *self = cast_log(log);
     bool is_new = raft_log_label_merge(&self->label, label);
     if (is_new && self->label.folder != 0 && self->failure != RAFT_OK) {
-        return self->failure; /* not for the first label: the load never fails here */
+        return self->failure; /* The first label never fails: it belongs to the load. */
     }
     self->label = *label;
     return RAFT_OK;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
- *
- * Opens a log on disk, with or without a journal. If the last process was killed, the journal is
- * first copied to the store. Readers see both.
+ * Opens a log on disk, with or without a journal. A store with a mark (store.h) has its newest
+ * writes in the journal, because its process was killed or still runs. An open for writing first
+ * copies them to the store. A read-only open changes no file: it indexes them in memory (recent.h).
  */
 #include <stdio.h>
 
@@ -11,10 +11,11 @@
 #include "log/log_journal.h"
 #include "log/replay.h"
 
-enum { VIEWS_MAX = 100 }; /* attempts to read a store that a node is writing */
+enum { READ_ATTEMPTS_MAX = 100 }; /* for a store that a node is writing */
 
 /* -- for readers --------------------------------------------------------------------------------*/
 
+/* Adds the writes of one frame to the log's summary and to its index of recent entries. */
 static enum raft_error add_frame(struct raft_log_journal *log, struct raft_span body,
                                  uint64_t position)
 {
@@ -25,9 +26,9 @@ static enum raft_error add_frame(struct raft_log_journal *log, struct raft_span 
     enum raft_error error = raft_frame_next(&reader, &write);
     while (error == RAFT_OK) {
         bool is_compaction = reader.first != 0;
-        error = is_compaction
-                    ? raft_log_journal_compact(log, &reader.snapshot, reader.first, &log->summary)
-                    : raft_log_journal_check(log, &write, 1, &log->summary);
+        error = is_compaction ? raft_log_journal_check_compaction(log, &reader.snapshot,
+                                                                  reader.first, &log->summary)
+                              : raft_log_journal_check(log, &write, 1, &log->summary);
         if (error == RAFT_OK) {
             size_t bytes = raft_frame_bytes(&write, 1);
             if (is_compaction) {
@@ -70,8 +71,8 @@ static enum raft_error add_frames(struct raft_log_journal *log)
 }
 
 /* Opens the store and a copy of its journal. RAFT_BUSY: a node has meanwhile overwritten frames. */
-static enum raft_error open_view(const struct raft_log_lmdb_options *options, struct raft_log **log,
-                                 char *message, size_t message_bytes)
+static enum raft_error open_read_only(const struct raft_log_lmdb_options *options,
+                                      struct raft_log **log, char *message, size_t message_bytes)
 {
     struct raft_store *store;
     struct raft_journal *journal = NULL;
@@ -88,10 +89,10 @@ static enum raft_error open_view(const struct raft_log_lmdb_options *options, st
         journal->salt = store->mark.salt;
         struct raft_log_journal *self = raft_log_journal_make(store, journal, options);
         *log = &self->base;
-        error = raft_store_has_mark(store) ? add_frames(self) : RAFT_BUSY;
+        error = raft_store_is_mark_current(store) ? add_frames(self) : RAFT_BUSY;
     } else if (options->repairable && (error == RAFT_NOT_FOUND || error == RAFT_CORRUPT)) {
         store->summary.lost.index = RAFT_LOG_LOST_UNKNOWN;
-        error = raft_store_has_mark(store) ? RAFT_OK : RAFT_BUSY;
+        error = raft_store_is_mark_current(store) ? RAFT_OK : RAFT_BUSY;
     }
     (void)snprintf(message, message_bytes, "log: cannot read %s/journal: %s", options->directory,
                    error == RAFT_NOT_FOUND ? "it is missing" : raft_error_text(error));
@@ -100,7 +101,7 @@ static enum raft_error open_view(const struct raft_log_lmdb_options *options, st
 
 /* -- for all ------------------------------------------------------------------------------------*/
 
-/* Puts a journal before the store in *log. */
+/* Replaces the store in *log with a log that has a journal in front of this store. */
 static enum raft_error add_journal(const struct raft_log_lmdb_options *options,
                                    struct raft_log **log, char *message, size_t message_bytes)
 {
@@ -112,10 +113,11 @@ static enum raft_error add_journal(const struct raft_log_lmdb_options *options,
                        raft_error_text(error));
         return error;
     }
+    /* Without a usable file, the log makes a new one later. */
     if (raft_journal_open(options->directory, false, &journal) == RAFT_OK) {
         raft_folder_add_journal(folder, journal->fd);
         journal->folder = folder;
-    } /* Else the log makes a new file. */
+    }
     struct raft_log_journal *self =
         raft_log_journal_make((struct raft_store *)*log, journal, options);
     self->folder = folder;
@@ -129,9 +131,9 @@ static enum raft_error open_log(const struct raft_log_lmdb_options *options, boo
 {
     struct raft_store *store;
     enum raft_error error = RAFT_BUSY;
-    for (int i = 0; i < VIEWS_MAX && options->read_only && error == RAFT_BUSY; i++) {
+    for (int i = 0; i < READ_ATTEMPTS_MAX && options->read_only && error == RAFT_BUSY; i++) {
         raft_log_close(log);
-        error = open_view(options, log, message, message_bytes);
+        error = open_read_only(options, log, message, message_bytes);
     }
     if (options->read_only) {
         return error;
@@ -174,7 +176,8 @@ enum raft_error raft_log_journal_open(const struct raft_log_lmdb_options *option
     return open_or_explain(options, true, log, message, message_bytes);
 }
 
-/* A file that is written while it is read can seem damaged, so damage must show twice. */
+/* A file that is written while it is read can seem damaged. So a loss of entries, or a missing
+ * last_write, counts only if two attempts in a row find it. */
 enum raft_error raft_log_open_fixed(const char *directory, struct raft_log **log,
                                     struct raft_log_identity *identity, bool *is_checked,
                                     char *message, size_t message_bytes)
@@ -183,7 +186,7 @@ enum raft_error raft_log_open_fixed(const char *directory, struct raft_log **log
         .directory = directory, .read_only = true, .repairable = true};
     raft_index lost = 0;
     *is_checked = true;
-    for (int i = 0; i < VIEWS_MAX; i++) {
+    for (int i = 0; i < READ_ATTEMPTS_MAX; i++) {
         enum raft_error error = raft_log_lmdb_open(&options, log, message, message_bytes);
         if (error != RAFT_OK) {
             return error;
@@ -191,14 +194,14 @@ enum raft_error raft_log_open_fixed(const char *directory, struct raft_log **log
         struct raft_log_journal *journal =
             (*log)->ops != &raft_store_ops ? (struct raft_log_journal *)*log : NULL;
         struct raft_store *store = journal != NULL ? journal->store : (struct raft_store *)*log;
-        raft_index former = lost;
+        raft_index previous_lost = lost;
         lost = (journal != NULL ? &journal->summary : &store->summary)->lost.index;
         *identity = store->identity;
         bool was_checked = *is_checked;
         *is_checked =
             !raft_origin_lacks_last_write(&store->origin, &store->last_write, store->is_marked);
-        if (raft_table_fix(store->table) == RAFT_OK && (lost == 0 || lost == former) &&
-            (*is_checked || !was_checked)) {
+        bool is_confirmed = (lost == 0 || lost == previous_lost) && (*is_checked || !was_checked);
+        if (raft_table_pin(store->table) == RAFT_OK && is_confirmed) {
             return RAFT_OK;
         }
         raft_log_close(log);

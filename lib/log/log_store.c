@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
- *
- * The LMDB log: checks the rules and stores identity, state, snapshot and entries as records of a
- * table.
+ * The log on LMDB (store.h), without the journal. It checks each write against rules.h and stores
+ * it in one transaction of a table (table.h): raft_store_begin, raft_store_apply, raft_store_end.
+ * Entries are numbered records; the term and vote, the snapshot and the rest are named records.
  */
 #include "log/store.h"
 
@@ -52,9 +52,9 @@ enum raft_error raft_store_put_snapshot(struct raft_store *self,
     return put_record(self, "snapshot", &record, sizeof record);
 }
 
-static bool has_images(const struct raft_store *self)
+static bool has_images_format(const struct raft_store *self)
 {
-    return self->has_images || self->is_upgrading;
+    return self->has_images_format || self->is_upgrading;
 }
 
 /* The identity has the lowest format (record.h) that describes the store. */
@@ -63,26 +63,25 @@ enum raft_error raft_store_put_identity(struct raft_store *self)
     struct raft_record_identity record;
     raft_record_make_identity(&record, &self->identity);
     record.format = self->mark.salt != 0 ? RAFT_LOG_FORMAT_JOURNAL : RAFT_LOG_FORMAT;
-    record.format = has_images(self) ? RAFT_LOG_FORMAT_IMAGES : record.format;
+    record.format = has_images_format(self) ? RAFT_LOG_FORMAT_IMAGES : record.format;
     record.format = self->has_lost ? RAFT_LOG_FORMAT_LOST : record.format;
-    if (self->label.founding != 0 && has_images(self)) {
+    if (self->label.founding != 0 && has_images_format(self)) {
         record.format = self->has_lost ? RAFT_LOG_FORMAT_FOUNDED_LOST : RAFT_LOG_FORMAT_FOUNDED;
     }
     return put_record(self, "identity", &record, sizeof record);
 }
 
-/* Stores or removes the journal's mark (store.h). Before the upgrade, the format changes with it.
- */
+/* Stores or removes the mark (store.h). Below RAFT_LOG_FORMAT_IMAGES, that changes the format. */
 static enum raft_error put_mark(struct raft_store *self)
 {
     bool is_marked = self->mark.salt != 0;
     enum raft_error error = RAFT_OK;
-    if (is_marked || has_images(self)) {
+    if (is_marked || has_images_format(self)) {
         error = put_record(self, "journal", &self->mark, sizeof self->mark);
     } else if (self->is_marked) {
         error = raft_table_remove(self->table, "journal");
     }
-    bool is_format_new = is_marked != self->is_marked && !has_images(self);
+    bool is_format_new = is_marked != self->is_marked && !has_images_format(self);
     return error == RAFT_OK && is_format_new ? raft_store_put_identity(self) : error;
 }
 
@@ -114,7 +113,7 @@ void raft_store_set_mark(struct raft_store *self, const struct raft_record_journ
 enum raft_error raft_store_upgrade(struct raft_store *self)
 {
     struct raft_record_journal none = {.version = RAFT_JOURNAL_VERSION};
-    if (has_images(self)) {
+    if (has_images_format(self)) {
         return RAFT_OK;
     }
     self->is_upgrading = true;
@@ -139,13 +138,13 @@ enum raft_error raft_store_begin(struct raft_store *self, struct raft_log_summar
 static enum raft_error remove_old_entries(struct raft_store *self,
                                           const struct raft_log_summary *summary)
 {
-    uint64_t most = OLD_ENTRIES_MAX + 2 * self->appended;
-    uint64_t count = most;
+    uint64_t count_max = OLD_ENTRIES_MAX + 2 * self->appended;
+    uint64_t count = count_max;
     if (!self->has_old_entries) {
         return RAFT_OK;
     }
     enum raft_error error = raft_table_drop_until(self->table, summary->base, &count);
-    self->has_old_entries = error != RAFT_OK || count == most;
+    self->has_old_entries = error != RAFT_OK || count == count_max;
     return error;
 }
 
@@ -156,7 +155,7 @@ enum raft_error raft_store_commit(struct raft_store *self, enum raft_error error
     } else {
         raft_table_abort(self->table);
     }
-    self->has_images = self->has_images || (error == RAFT_OK && self->is_upgrading);
+    self->has_images_format = self->has_images_format || (error == RAFT_OK && self->is_upgrading);
     self->has_old_entries =
         self->has_old_entries || error != RAFT_OK; /* An error undoes the removal. */
     self->is_upgrading = false;
@@ -202,10 +201,10 @@ enum raft_error raft_store_end(struct raft_store *self, const struct raft_log_su
     return error;
 }
 
-/* Returns the term of an entry in [base, last]; 0 for index 0, and `checked` for an entry that is
- * not stored, because its write was checked before. */
+/* Finds the term of an entry in [base, last]; 0 for index 0. An entry up to self->obsolete was
+ * never stored and gets obsolete_term: its write was checked when it went into the journal. */
 static enum raft_error find_term(struct raft_store *self, const struct raft_log_summary *summary,
-                                 raft_index index, raft_term checked, raft_term *term)
+                                 raft_index index, raft_term obsolete_term, raft_term *term)
 {
     struct raft_span record = {0};
     struct raft_entry entry;
@@ -214,7 +213,7 @@ static enum raft_error find_term(struct raft_store *self, const struct raft_log_
         return RAFT_OK;
     }
     if (index <= self->obsolete) {
-        *term = checked;
+        *term = obsolete_term;
         return RAFT_OK;
     }
     enum raft_error error = raft_table_get(self->table, index, &record);
@@ -228,7 +227,8 @@ static enum raft_error find_term(struct raft_store *self, const struct raft_log_
     return error;
 }
 
-/* Removes the entries that a checked write truncates. Those up to a snapshot stay for now. */
+/* Removes the entries that a checked write truncates. remove_old_entries() removes those that a
+ * snapshot replaces. */
 static enum raft_error remove_entries(struct raft_store *self,
                                       const struct raft_log_summary *summary,
                                       const struct raft_log_write *write)
@@ -243,13 +243,14 @@ static enum raft_error remove_entries(struct raft_store *self,
     return last < summary->last ? raft_table_drop(self->table, summary->last - last) : RAFT_OK;
 }
 
-/* The image is stored too, unless the write says that the store has it (raft_frame_image). */
+/* The image is stored too, unless the write says that the store has it (raft_frame_image_in_store).
+ */
 static enum raft_error put_snapshot(struct raft_store *self, const struct raft_log_summary *summary,
                                     const struct raft_log_write *write)
 {
     self->has_old_entries = true;
     enum raft_error error = raft_store_put_snapshot(self, summary);
-    return error == RAFT_OK && write->image != raft_frame_image
+    return error == RAFT_OK && write->image != raft_frame_image_in_store
                ? raft_store_put_image(self, write->install, write->image)
                : error;
 }
@@ -259,9 +260,9 @@ enum raft_error raft_store_apply(struct raft_store *self, struct raft_log_summar
 {
     struct raft_log_summary former = *summary;
     raft_term needed_term = 0;
-    raft_term checked = write->install != NULL ? write->install->term : 0;
+    raft_term obsolete_term = write->install != NULL ? write->install->term : 0;
     enum raft_error error = find_term(self, summary, raft_log_summary_needed_index(summary, write),
-                                      checked, &needed_term);
+                                      obsolete_term, &needed_term);
     if (error == RAFT_OK) {
         error = raft_log_summary_advance(summary, write, needed_term);
     }
@@ -291,18 +292,19 @@ enum raft_error raft_store_compact(struct raft_store *self, struct raft_log_summ
                                    const struct raft_log_write *write, raft_index first)
 {
     const struct raft_snapshot *snapshot = write->install;
-    raft_term stored = 0;
-    bool holds = snapshot->index > summary->base && snapshot->index <= summary->last;
+    raft_term stored_term = 0;
+    bool has_entry = snapshot->index > summary->base && snapshot->index <= summary->last;
     enum raft_error error =
-        holds ? find_term(self, summary, snapshot->index, snapshot->term, &stored) : RAFT_OK;
+        has_entry ? find_term(self, summary, snapshot->index, snapshot->term, &stored_term)
+                  : RAFT_OK;
     if (error != RAFT_OK) {
         return error;
     }
-    error = raft_log_summary_compact(summary, snapshot, first, stored);
+    error = raft_log_summary_compact(summary, snapshot, first, stored_term);
     return error == RAFT_OK ? put_snapshot(self, summary, write) : error;
 }
 
-/* One transaction. With `first` it is a compaction, and the one write has its snapshot. */
+/* Runs one transaction. If first is not NULL, it is a compaction: writes[0] has the snapshot. */
 static enum raft_error write_once(struct raft_store *self, const struct raft_log_write *writes,
                                   uint32_t count, const raft_index *first)
 {
@@ -357,10 +359,11 @@ static enum raft_error read_image(struct raft_log *log, raft_index index, uint64
  * sure that the state is durable and the store writable before the node answers anyone. */
 static enum raft_error count_boot(struct raft_store *self)
 {
-    const struct raft_log_write nothing = {.term = self->summary.term, .vote = self->summary.vote};
+    const struct raft_log_write empty_write = {.term = self->summary.term,
+                                               .vote = self->summary.vote};
     enum raft_error error = raft_table_sync(self->table);
     self->boots++;
-    return error == RAFT_OK ? write_log(&self->base, &nothing, 1) : error;
+    return error == RAFT_OK ? write_log(&self->base, &empty_write, 1) : error;
 }
 
 static enum raft_error load_log(struct raft_log *log, struct raft_log_state *state)

@@ -17,32 +17,34 @@ static uint64_t to_nanoseconds(struct statx_timestamp time)
     return (uint64_t)time.tv_sec * 1000000000 + time.tv_nsec;
 }
 
-/* The field `files` is 0 if a file is missing or cannot be examined. */
-static struct raft_record_origin examine(const struct raft_origin *origin, uint64_t turn)
+/* Describes data.mdb and the empty file of this turn. The result's `files` is 0 if a file is
+ * missing or cannot be examined. */
+static struct raft_record_origin make_record(const struct raft_origin *origin, uint64_t turn)
 {
     const char *const files[2] = {"data.mdb", names[turn % 2]};
     struct raft_record_origin found = {.turn = turn};
-    struct statx about;
+    struct statx status;
     uint64_t hash = RAFT_HASH_SEED;
     for (int i = 0; i < 2; i++) {
-        if (statx(origin->directory_fd, files[i], 0, STATX_BASIC_STATS | STATX_BTIME, &about) !=
+        if (statx(origin->directory_fd, files[i], 0, STATX_BASIC_STATS | STATX_BTIME, &status) !=
             0) {
             return found;
         }
-        hash = raft_hash_u64(hash, about.stx_ino);
-        if ((about.stx_mask & STATX_BTIME) != 0) {
-            hash = raft_hash_u64(hash, to_nanoseconds(about.stx_btime));
+        hash = raft_hash_u64(hash, status.stx_ino);
+        if ((status.stx_mask & STATX_BTIME) != 0) {
+            hash = raft_hash_u64(hash, to_nanoseconds(status.stx_btime));
         }
     }
     found.files = hash | 1;
-    found.access = raft_hash_u64(raft_hash_u64(about.stx_mode, about.stx_nlink),
-                                 (uint64_t)about.stx_uid << 32 | about.stx_gid);
-    found.changed = to_nanoseconds(about.stx_ctime);
+    found.access = raft_hash_u64(raft_hash_u64(status.stx_mode, status.stx_nlink),
+                                 (uint64_t)status.stx_uid << 32 | status.stx_gid);
+    found.changed = to_nanoseconds(status.stx_ctime);
     return found;
 }
 
-/* Writing over the empty file changes its ctime. So do chown and chmod, as Kubernetes does them at
- * each start; then the ctime shows nothing. Nor does a change after which the log was written. */
+/* Restoring a backup in place changes the ctime of the empty file. The ctime proves nothing if the
+ * mode or owner has changed too (Kubernetes runs chown and chmod at each start), or if the log was
+ * written after the change. */
 bool raft_origin_is_copy(const struct raft_origin *origin,
                          const struct raft_last_write_found *last_write, bool is_marked,
                          uint64_t transaction)
@@ -51,23 +53,25 @@ bool raft_origin_is_copy(const struct raft_origin *origin,
     if (origin->directory_fd < 0 || stored->files == 0) {
         return false;
     }
-    const struct raft_record_origin found = examine(origin, stored->turn);
+    const struct raft_record_origin found = make_record(origin, stored->turn);
     const struct raft_last_write_record *noted = &last_write->record;
-    bool is_noted = noted->files == stored->files;
-    if (found.files != stored->files || (is_noted && noted->transaction > transaction)) {
-        return true;
+    bool has_last_write = noted->files == stored->files;
+    if (found.files != stored->files || (has_last_write && noted->transaction > transaction)) {
+        return true; /* other files, or data.mdb is older than the last write */
     }
     if (raft_origin_lacks_last_write(origin, last_write, is_marked)) {
         return true;
     }
     bool is_ctime_usable = found.access == stored->access;
-    if (is_noted && !noted->is_closed &&
+    if (has_last_write && !noted->is_closed &&
         (last_write->is_overwritten || (is_ctime_usable && last_write->is_touched))) {
-        return true;
+        return true; /* last_write itself was overwritten */
     }
-    bool was_open = is_marked || (is_noted && !noted->is_closed);
-    bool ran_on = is_noted && noted->time > found.changed + RAFT_LAST_WRITE_NS_MAX;
-    return was_open && is_ctime_usable && found.changed != stored->changed && !ran_on;
+    bool was_open = is_marked || (has_last_write && !noted->is_closed);
+    bool was_written_after_change =
+        has_last_write && noted->time > found.changed + RAFT_LAST_WRITE_NS_MAX;
+    return was_open && is_ctime_usable && found.changed != stored->changed &&
+           !was_written_after_change;
 }
 
 void raft_origin_renew(struct raft_origin *origin)
@@ -83,7 +87,7 @@ void raft_origin_renew(struct raft_origin *origin)
                     0600);
     if (fd >= 0) {
         (void)close(fd); /* Nothing was written. */
-        origin->next = examine(origin, turn);
+        origin->next = make_record(origin, turn);
     }
 }
 

@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: MIT
+ * Detects that a store is a copy, such as a restored backup. A copy may lack votes and entries that
+ * its node has acknowledged, so it gets another folder id (node/folders.h).
  *
- * Notices that a store is a copy. A copy may be older than what its node has promised, so it gets
- * another folder id (node/folders.h).
+ * No tool can copy the inode number and the birth time of a file. The store's origin record has a
+ * hash of both, for data.mdb and for an empty file beside it. The empty file is replaced at each
+ * start, at each clean stop and when the journal comes into use. So an older data.mdb is detected
+ * even if it was written into the present file. The empty file alternates between two names, so
+ * that the file in the record still exists after a crash.
  *
- * No tool can copy the inode number and the birth time of a file. The store has a hash of both, for
- * data.mdb and for an empty file beside it. That file is made anew at each start, at each clean
- * stop and with the journal, so that an older data.mdb is noticed also if it was written into the
- * present file. Two names take turns: after a crash, the file that the record names is still there.
- *
- * Within one run, last_write.h shows that a file has gone back in time.
- *
- * A snapshot of the whole disk has the same inodes, and is not noticed.
+ * An older state from the same run of the node is detected with last_write.h. A snapshot of the
+ * whole disk has the same inodes, and is not detected.
  */
 #ifndef RAFT_LOG_ORIGIN_H
 #define RAFT_LOG_ORIGIN_H
@@ -35,14 +34,14 @@ static inline bool raft_origin_lacks_last_write(const struct raft_origin *origin
     return is_marked && origin->stored.files != 0 && last_write->record.transaction == 0;
 }
 
-/* Whether the files are other ones than the stored record names, or an older state of the last run
- * was written into them. is_marked and transaction are those of data.mdb. */
+/* Whether the files are not those of the stored record, or were overwritten with an older state of
+ * the last run. is_marked (store.h) and transaction are those of data.mdb. */
 bool raft_origin_is_copy(const struct raft_origin *origin,
                          const struct raft_last_write_found *last_write, bool is_marked,
                          uint64_t transaction);
 
-/* Makes the next file. The caller syncs the directory before it stores origin->next. If no file can
- * be made, the former one stays in use. */
+/* Makes the next empty file. The caller syncs the directory before it stores origin->next. If no
+ * file can be made, the former one stays in use. */
 void raft_origin_renew(struct raft_origin *origin);
 enum raft_error raft_origin_renew_and_sync(struct raft_origin *origin) RAFT_MUST_USE;
 

@@ -9,7 +9,7 @@
 #include "log/frame.h"
 #include "log/rules.h"
 
-enum { ROOM_AT_FIRST = 256 };
+enum { ROOM_INITIAL = 256 };
 
 void raft_recent_clear(struct raft_recent *recent, raft_index last)
 {
@@ -35,7 +35,7 @@ static struct raft_recent_entry *slot_of(const struct raft_recent *recent, raft_
 static void grow_ring(struct raft_recent *recent)
 {
     const struct raft_recent former = *recent;
-    recent->room = former.room == 0 ? ROOM_AT_FIRST : 2 * former.room;
+    recent->room = former.room == 0 ? ROOM_INITIAL : 2 * former.room;
     recent->ring = raft_calloc(recent->room, sizeof *recent->ring);
     for (raft_index index = former.first; index <= former.last; index++) {
         *slot_of(recent, index) = *slot_of(&former, index);
@@ -119,7 +119,8 @@ static enum raft_error read_frame(struct raft_recent *recent, uint64_t frame)
         recent->frame = frame;
     }
     if (error == RAFT_NOT_FOUND) {
-        return recent->journal->copy != NULL ? RAFT_CORRUPT : RAFT_IO; /* as raft_replay() */
+        /* The frame is damaged. A read-only log reports that; a node gets RAFT_IO (raft_replay). */
+        return recent->journal->copy != NULL ? RAFT_CORRUPT : RAFT_IO;
     }
     return error;
 }
@@ -161,7 +162,7 @@ enum raft_error raft_recent_runs(const struct raft_recent *recent, raft_index fr
                                  struct raft_run *runs, uint32_t runs_max, uint32_t *count)
 {
     while (*count > 0 && runs[*count - 1].first >= recent->first) {
-        (*count)--; /* The journal truncates it. */
+        (*count)--; /* A write in the journal has truncated these entries of the store. */
     }
     raft_index index = from > recent->first ? from : recent->first;
     enum raft_error error = RAFT_OK;
@@ -176,7 +177,7 @@ void raft_recent_configs(const struct raft_recent *recent, raft_index after, raf
                          uint32_t indexes_max, uint32_t *count)
 {
     while (*count > 0 && indexes[*count - 1] >= recent->first) {
-        (*count)--; /* The journal truncates it. */
+        (*count)--; /* A write in the journal has truncated this entry of the store. */
     }
     raft_index index = after >= recent->first ? after + 1 : recent->first;
     for (; index <= recent->last; index++) {

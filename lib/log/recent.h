@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
- *
- * The newest entries of a log, which are in the journal and not yet in the store: [first, last].
- * Their payloads stay in the file.
+ * An index in memory of the newest entries of a log, [first, last], which are in the journal
+ * (journal.h) and not yet in the LMDB store. Their payloads are read from the journal's file.
  */
 #ifndef RAFT_LOG_RECENT_H
 #define RAFT_LOG_RECENT_H
@@ -40,7 +39,7 @@ void raft_recent_finish(struct raft_recent *recent);
 void raft_recent_add(struct raft_recent *recent, const struct raft_log_write *writes,
                      uint32_t count, uint64_t position, uint64_t frame);
 
-/* Notes the image of a snapshot, which ends at a position, if the frame has it. */
+/* Notes where a snapshot's image is, if the journal has it. end is the position after the image. */
 void raft_recent_add_image(struct raft_recent *recent, const struct raft_snapshot *snapshot,
                            const void *image, uint64_t end);
 
@@ -57,7 +56,8 @@ enum raft_error raft_recent_read(struct raft_recent *recent, raft_index first, r
                                  size_t bytes_max, struct raft_entry *entries, uint32_t *count,
                                  void *buffer) RAFT_MUST_USE;
 
-/* Continue the results of raft_log_runs() and raft_log_configs() for the entries before first. */
+/* These append the recent entries to the store's result of raft_log_runs() or raft_log_configs().
+ */
 enum raft_error raft_recent_runs(const struct raft_recent *recent, raft_index from,
                                  struct raft_run *runs, uint32_t runs_max,
                                  uint32_t *count) RAFT_MUST_USE;

@@ -104,15 +104,16 @@ enum raft_error raft_record_check_identity(struct raft_span bytes,
                  record.format, RAFT_LOG_FORMAT);
         return RAFT_VERSION;
     }
-    bool is_anyones = identity->node == 0; /* --dump reads any store */
-    if (!is_anyones && (record.cluster != identity->cluster || record.node != identity->node)) {
+    bool accepts_any_owner = identity->node == 0; /* --dump reads any store */
+    if (!accepts_any_owner &&
+        (record.cluster != identity->cluster || record.node != identity->node)) {
         snprintf(message, message_bytes,
                  "log: the store belongs to node n%" PRIu32 " of cluster %016" PRIx64
                  ", not to node n%" PRIu32 " of cluster %016" PRIx64,
                  record.node, record.cluster, identity->node, identity->cluster);
         return RAFT_FOREIGN;
     }
-    if (!is_anyones && record.records != identity->records) {
+    if (!accepts_any_owner && record.records != identity->records) {
         snprintf(message, message_bytes,
                  "log: another serializer wrote the store's records (%08" PRIx32 ", not %08" PRIx32
                  "; 0 is none): open it with that one",

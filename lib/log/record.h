@@ -18,20 +18,21 @@
 /* The same, but the newest writes are in the journal. */
 #define RAFT_LOG_FORMAT_JOURNAL 0x7261667400000003ULL
 
-/* From the first snapshot on: images have names of their own (image.h), entries before the first
- * one may still be there, and there is always a record about the journal. */
+/* Used from the first snapshot on. The names of images contain their index (image.h), compacted
+ * entries may still be in the table, and there is always a journal record. */
 #define RAFT_LOG_FORMAT_IMAGES 0x7261667400000004ULL
 
-/* The same, but the disk has lost entries: there is a record about them, and a program that does
- * not know it would vote. */
+/* The same, with a record of entries that the disk has lost. An older program must refuse this
+ * store, because it would vote. */
 #define RAFT_LOG_FORMAT_LOST 0x7261667400000005ULL
 
-/* Formats 4 and 5 with a founding in the label: a program that does not know it would count the
- * votes of any folder. The other formats may have a label without a founding. */
+/* Formats 4 and 5 with a founding (the id of the cluster's bootstrap) in the label. An older
+ * program must refuse them, because it would count the votes of any data folder. The other formats
+ * may have a label without a founding. */
 #define RAFT_LOG_FORMAT_FOUNDED      0x7261667400000006ULL
 #define RAFT_LOG_FORMAT_FOUNDED_LOST 0x7261667400000007ULL
 
-/* Stands before each entry's payload. */
+/* The header of an entry's payload. */
 struct raft_record_head {
     uint64_t hash; /* over index, term, type, bytes and the payload */
     uint64_t term;
@@ -117,7 +118,7 @@ void raft_record_put_entry(void *to, const struct raft_entry *entry);
 enum raft_error raft_record_get_entry(struct raft_span record, raft_index index,
                                       struct raft_entry *entry) RAFT_MUST_USE;
 
-/* Sets the hash of a state, snapshot or identity, which is its first field. */
+/* Sets the hash, which is the first field of each record. Not for entries. */
 void raft_record_set_hash(void *record, size_t bytes);
 
 /* Copies such a record out of a table, or returns RAFT_CORRUPT. */

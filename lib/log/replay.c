@@ -11,14 +11,15 @@
 
 enum { PART_BYTES = 512 * 1024 }; /* of frames, copied at once if the disk is full */
 
-struct frame_copy {
+struct copy_job {
     uint64_t end;       /* number of the first frame that is not copied; UINT64_MAX = copy all */
     uint64_t bytes_max; /* in one transaction */
     bool keeps_mark;    /* the journal stays in use */
-    bool is_part;       /* more frames follow */
+    bool has_more;      /* more frames follow */
 };
 
-/* The node may have lost a vote, so the folder loses its id, like a copy. */
+/* Returns RAFT_CORRUPT unless the user accepts the loss. The node may have lost a vote, so its
+ * folder gets another id, like a restored backup (origin.h). */
 static enum raft_error accept_unknown_loss(struct raft_store *store)
 {
     store->has_unknown_loss = true;
@@ -61,7 +62,7 @@ static enum raft_error apply_frame(struct raft_store *store, struct raft_log_sum
 /* Copies frames in one transaction, up to copy->end or the first one that is not valid, and at most
  * copy->bytes_max bytes. */
 static enum raft_error copy_part(struct raft_store *store, struct raft_journal_reader *reader,
-                                 struct frame_copy *copy)
+                                 struct copy_job *copy)
 {
     const struct raft_journal_place begin = reader->next;
     struct raft_record_journal mark = {.salt = 0};
@@ -72,25 +73,25 @@ static enum raft_error copy_part(struct raft_store *store, struct raft_journal_r
     if (error != RAFT_OK) {
         return error;
     }
-    copy->is_part = false;
-    while (error == RAFT_OK && reader->next.seq < copy->end && !copy->is_part) {
+    copy->has_more = false;
+    while (error == RAFT_OK && reader->next.seq < copy->end && !copy->has_more) {
         error = raft_journal_next(reader, &body, &position);
         if (error == RAFT_OK) {
             error = apply_frame(store, &summary, body);
         }
-        copy->is_part = reader->next.position - begin.position >= copy->bytes_max;
+        copy->has_more = reader->next.position - begin.position >= copy->bytes_max;
     }
     if (error == RAFT_NOT_FOUND && copy->end == UINT64_MAX) {
         error = check_damage(store, reader, &summary);
     }
-    if (copy->keeps_mark || copy->is_part) {
+    if (copy->keeps_mark || copy->has_more) {
         mark = (struct raft_record_journal){.version = RAFT_JOURNAL_VERSION,
                                             .salt = reader->journal->salt,
                                             .seq = reader->next.seq,
                                             .position = reader->next.position};
     }
     raft_store_set_mark(store, &mark);
-    /* These writes were checked before they were written. */
+    /* The writes passed the rules when they went into the journal, so RAFT_INVALID means damage. */
     bool is_damaged = error == RAFT_NOT_FOUND || error == RAFT_INVALID;
     error = raft_store_end(store, &summary, is_damaged ? RAFT_CORRUPT : error);
     reader->next = error == RAFT_OK ? reader->next : begin;
@@ -100,14 +101,14 @@ static enum raft_error copy_part(struct raft_store *store, struct raft_journal_r
 /* Copies all frames in one transaction or, if there is no space for it, in parts: the first one
  * may free space for the others. */
 static enum raft_error copy_frames(struct raft_store *store, struct raft_journal_reader *reader,
-                                   struct frame_copy *copy)
+                                   struct copy_job *copy)
 {
     copy->bytes_max = UINT64_MAX;
     enum raft_error error = copy_part(store, reader, copy);
     int attempts = RAFT_STORE_ATTEMPTS;
     store->obsolete = 0;
     copy->bytes_max = PART_BYTES;
-    while ((error == RAFT_FULL && attempts > 0) || (error == RAFT_OK && copy->is_part)) {
+    while ((error == RAFT_FULL && attempts > 0) || (error == RAFT_OK && copy->has_more)) {
         attempts = error == RAFT_OK ? RAFT_STORE_ATTEMPTS : attempts - 1;
         error = copy_part(store, reader, copy);
     }
@@ -118,16 +119,16 @@ enum raft_error raft_replay(struct raft_store *store, const struct raft_journal 
                             struct raft_journal_place *end, raft_index obsolete, bool keeps_mark)
 {
     struct raft_journal_reader reader = {.journal = journal, .next = journal->tail};
-    struct frame_copy copy = {.end = end->seq, .keeps_mark = keeps_mark};
+    struct copy_job copy = {.end = end->seq, .keeps_mark = keeps_mark};
     store->obsolete = obsolete;
     enum raft_error error = copy_frames(store, &reader, &copy);
     *end = reader.next;
     raft_journal_reader_finish(&reader);
-    /* The supervisor then starts the node again, which finds out what is lost. */
+    /* After RAFT_IO the supervisor starts the node again, which then finds out what is lost. */
     return error == RAFT_CORRUPT ? RAFT_IO : error;
 }
 
-/* Removes the mark of a journal that is missing, or has no size that a journal can have. */
+/* Removes the mark of a journal that is missing, or whose file has an impossible size. */
 static enum raft_error drop_journal(struct raft_store *store)
 {
     struct raft_log_summary summary;
@@ -155,7 +156,7 @@ enum raft_error raft_replay_all(struct raft_store *store, const char *directory,
         journal->salt = store->mark.salt;
         struct raft_journal_reader reader = {.journal = journal,
                                              .next = {store->mark.seq, store->mark.position}};
-        struct frame_copy copy = {.end = UINT64_MAX};
+        struct copy_job copy = {.end = UINT64_MAX};
         error = copy_frames(store, &reader, &copy);
         raft_journal_reader_finish(&reader);
     }
@@ -169,7 +170,7 @@ enum raft_error raft_replay_all(struct raft_store *store, const char *directory,
                  is_missing ? "missing" : "damaged", is_missing ? "has" : "had");
         return error;
     }
-    if (error == RAFT_FULL) { /* Entries may need twice the space that they have there. */
+    if (error == RAFT_FULL) { /* In the store, entries may need twice the journal's space. */
         snprintf(message, message_bytes,
                  "log: no space left in %s: a node needs up to %" PRIu64 " MB to start", directory,
                  2 * bytes / 1000000);

@@ -9,18 +9,18 @@
 #include "log/journal.h"
 #include "log/store.h"
 
-/* Copies the frames from the journal's tail to *end. The store then has the mark of that position,
- * or none without keeps_mark. After RAFT_FULL, *end is where the copy ended. The caller moves the
- * tail. The last frame leaves no entry up to `obsolete` in the log; they are not copied. Damage is
- * RAFT_IO. */
+/* Copies the frames from the journal's tail to *end; the caller then moves the tail.
+ * - With keeps_mark the store's mark (store.h) becomes this position, else the mark is removed.
+ * - Entries up to `obsolete` are skipped, because a snapshot in these frames replaces them.
+ * - After RAFT_FULL, *end is where the copy ended. A damaged frame gives RAFT_IO. */
 enum raft_error raft_replay(struct raft_store *store, const struct raft_journal *journal,
                             struct raft_journal_place *end, raft_index obsolete,
                             bool keeps_mark) RAFT_MUST_USE;
 
-/* After a crash: opens the journal of a store with a mark, copies all its frames to the store and
- * removes the mark. If the disk has lost frames that were on it, a repairable store gets those
- * before them and a note of what is missing; any other one is RAFT_CORRUPT. So is a loss of
- * unknown size (damage.h), unless the store accepts it. */
+/* After a crash: opens the journal of a store with a mark, copies all frames and removes the mark.
+ * If the disk has lost frames, a repairable store gets the frames before them and a record of the
+ * loss; other stores give RAFT_CORRUPT. A loss of unknown size (damage.h) gives RAFT_CORRUPT unless
+ * store->accepts_loss is set. */
 enum raft_error raft_replay_all(struct raft_store *store, const char *directory, char *message,
                                 size_t message_bytes) RAFT_MUST_USE;
 

@@ -5,8 +5,8 @@
 #include <string.h>
 
 /* Raft paper 5.2: a term never decreases, and a node votes once in a term. */
-static bool is_hard_state_fine(const struct raft_log_summary *summary,
-                               const struct raft_log_write *write)
+static bool is_term_and_vote_valid(const struct raft_log_summary *summary,
+                                   const struct raft_log_write *write)
 {
     if (write->edited) {
         return true;
@@ -39,7 +39,7 @@ static void clear_lost_if_repaired(struct raft_log_summary *summary)
 
 void raft_log_summary_note_loss(struct raft_log_summary *summary, struct raft_last last)
 {
-    /* It may lose entries again before it has got all former ones. */
+    /* An earlier loss may not be repaired yet: keeps the more up-to-date end. */
     summary->lost = raft_last_is_older(summary->lost, last) ? last : summary->lost;
     clear_lost_if_repaired(summary);
 }
@@ -75,7 +75,7 @@ static bool is_well_formed(const struct raft_snapshot *snapshot)
     return snapshot->index > 0 && snapshot->term > 0 && snapshot->bytes > 0;
 }
 
-/* A snapshot is committed. */
+/* Also raises the commit index, because a snapshot contains only committed entries. */
 static void note_snapshot(struct raft_log_summary *summary, const struct raft_snapshot *snapshot)
 {
     summary->snapshot = *snapshot;
@@ -109,8 +109,9 @@ raft_index raft_log_summary_needed_index(const struct raft_log_summary *summary,
         raft_index index = write->install->index;
         return write->keep_suffix && index >= summary->base && index <= summary->last ? index : 0;
     }
-    bool is_fine = raft_log_truncates(summary->last, write) && write->truncate > summary->commit;
-    return is_fine ? write->truncate - 1 : 0;
+    bool is_valid_truncation =
+        raft_log_truncates(summary->last, write) && write->truncate > summary->commit;
+    return is_valid_truncation ? write->truncate - 1 : 0;
 }
 
 static enum raft_error truncate_summary(struct raft_log_summary *summary,
@@ -151,7 +152,7 @@ enum raft_error raft_log_summary_advance(struct raft_log_summary *summary,
                                          const struct raft_log_write *write, raft_term needed_term)
 {
     struct raft_log_summary next = *summary;
-    if (!is_hard_state_fine(summary, write)) {
+    if (!is_term_and_vote_valid(summary, write)) {
         return RAFT_INVALID;
     }
     next.term = write->term;

@@ -26,10 +26,10 @@ struct raft_log_summary {
 void raft_log_summary_to_state(const struct raft_log_summary *summary,
                                struct raft_log_state *state);
 
-/* The log had ended with `last`, and the summary is what the disk has kept of it. */
+/* Records that the disk has lost the entries after summary->last, up to `last`. */
 void raft_log_summary_note_loss(struct raft_log_summary *summary, struct raft_last last);
 
-/* Makes *wanted the label that raft_log_label() stores. Returns whether it is another one. */
+/* Merges the stored label into *wanted, as raft_log_label() says. Returns whether they differ. */
 bool raft_log_label_merge(const struct raft_log_label *stored, struct raft_log_label *wanted);
 
 /* log_memory.c: whether this log ends with its process. */

@@ -5,10 +5,9 @@
  *
  * The mark changes the store's format number, so that a program that does not know the journal
  * refuses the store. A store that was closed has no mark.
- *
- * A snapshot can be of any size, so that its work is split. store_image.c writes the image beside
- * the old one in many transactions, also from another thread. The entries that a snapshot replaces
- * are removed little by little by the transactions that follow.
+ * A snapshot can be large, so the work is split. store_image.c writes its bytes (the image) beside
+ * the old image in many transactions, also from another thread. Later transactions remove the
+ * entries that the snapshot replaces, some at a time.
  */
 #ifndef RAFT_LOG_STORE_H
 #define RAFT_LOG_STORE_H
@@ -35,10 +34,10 @@ struct raft_store {
     bool is_fresh;
     bool is_loaded;
     struct raft_record_journal mark; /* salt 0 = none */
-    bool is_marked;                  /* in the table */
-    bool is_mark_new;                /* the next commit writes it */
+    bool is_marked;                  /* the table has a mark */
+    bool is_mark_new;                /* the next commit writes `mark` */
     pthread_mutex_t mutex;           /* held during a transaction; guards all but `mark` */
-    bool has_images;                 /* RAFT_LOG_FORMAT_IMAGES is in the table */
+    bool has_images_format;          /* RAFT_LOG_FORMAT_IMAGES is in the table */
     bool is_upgrading;               /* the open transaction writes this format */
     bool has_lost;                   /* RAFT_LOG_FORMAT_LOST is in the table, or being written */
     struct raft_snapshot image;      /* of raft_store_prepare(); index 0 = none */
@@ -46,7 +45,7 @@ struct raft_store {
     bool repairable;       /* as in the options */
     bool has_damage;       /* the journal has lost frames, which was accepted */
     bool has_unknown_loss; /* RAFT_DAMAGE_UNKNOWN, or the journal cannot be opened */
-    bool accepts_loss;     /* even such a one: raft_log_accept_loss() */
+    bool accepts_loss;     /* also a loss of unknown size: raft_log_accept_loss() */
     raft_index claimed;    /* the journal has this snapshot, the table may not; 0 = none */
     uint64_t appended;     /* entries in the open transaction */
     raft_index obsolete;   /* in this transaction: a later write removes the entries up to here */
@@ -61,8 +60,8 @@ enum raft_error raft_store_open(const struct raft_log_lmdb_options *options,
 /* The next transaction stores this mark; salt 0 removes it. */
 void raft_store_set_mark(struct raft_store *store, const struct raft_record_journal *mark);
 
-/* Reads the mark again: whether it is still the same. */
-bool raft_store_has_mark(struct raft_store *store);
+/* Returns whether the table still has the mark that was read at the open. */
+bool raft_store_is_mark_current(struct raft_store *store);
 
 /* Begins a transaction. summary becomes what is durable. */
 enum raft_error raft_store_begin(struct raft_store *store,
@@ -109,18 +108,18 @@ bool raft_store_claim(struct raft_store *store, const struct raft_snapshot *snap
 enum raft_error raft_store_put_image(struct raft_store *store, const struct raft_snapshot *snapshot,
                                      const void *image) RAFT_MUST_USE;
 
-/* The label: the function of the port, and its part of an open transaction. */
+/* The first implements raft_log_label(). The second stores the label in an open transaction. */
 enum raft_error raft_store_label(struct raft_log *log, struct raft_log_label *label) RAFT_MUST_USE;
 enum raft_error raft_store_put_label(struct raft_store *store) RAFT_MUST_USE;
 
-/* After RAFT_FULL: frees space that is no longer needed, and makes the next transactions take
- * theirs from another place (raft_table_change_space). */
+/* After RAFT_FULL: removes data that is no longer needed, and switches between growing the file and
+ * using only its present space (raft_table_toggle_growth). */
 void raft_store_free_space(struct raft_store *store);
 
-/* After this many attempts there is no space, neither new nor freed. */
+/* A write fails with RAFT_FULL only after so many attempts, each with raft_store_free_space(). */
 enum { RAFT_STORE_ATTEMPTS = 3 };
 
-/* For the files of the store. */
+/* Shared by log_store.c, store_image.c and store_open.c. */
 enum raft_error raft_store_upgrade(struct raft_store *store) RAFT_MUST_USE;
 enum raft_error raft_store_commit(struct raft_store *store, enum raft_error error) RAFT_MUST_USE;
 enum raft_error raft_store_put_identity(struct raft_store *store) RAFT_MUST_USE;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
- *
- * The parts of an LMDB log that another thread may write: images and the label. An image is written
- * beside the stored one, in transactions that are short enough for other writers to wait.
+ * The parts of an LMDB log (store.h) that another thread may write: the bytes of a snapshot (its
+ * image) and the label (log.h). A new image is written beside the stored one, in short
+ * transactions, so that other writers never wait long. Also frees space when the disk is full.
  */
 #include "base/lock.h"
 #include "log/image.h"
@@ -12,7 +12,7 @@ enum {
     REMOVED_PIECES = 8                       /* removed in one transaction */
 };
 
-static bool is_same(const struct raft_snapshot *one, const struct raft_snapshot *other)
+static bool is_same_snapshot(const struct raft_snapshot *one, const struct raft_snapshot *other)
 {
     return one->index == other->index && one->term == other->term && one->bytes == other->bytes &&
            one->checksum == other->checksum;
@@ -25,11 +25,12 @@ static enum raft_error remove_old_images(struct raft_store *self, raft_index sto
     return raft_log_image_prune(self->table, keep, sizeof keep / sizeof keep[0], pieces);
 }
 
+/* Stores the next PART_BYTES of the image, and removes some pieces of old images. */
 static enum raft_error put_part(struct raft_store *self, const struct raft_snapshot *snapshot,
                                 const void *image, uint64_t *done)
 {
     uint32_t pieces = REMOVED_PIECES;
-    if (*done == 0 || !is_same(&self->image, snapshot)) { /* Others may have removed it. */
+    if (*done == 0 || !is_same_snapshot(&self->image, snapshot)) { /* Its pieces may be gone. */
         *done = 0;
         self->image = *snapshot;
         self->is_image_whole = false;
@@ -66,7 +67,7 @@ enum raft_error raft_store_prepare(struct raft_store *self, const struct raft_sn
 
 static bool is_prepared(const struct raft_store *self, const struct raft_snapshot *snapshot)
 {
-    return self->is_image_whole && is_same(&self->image, snapshot);
+    return self->is_image_whole && is_same_snapshot(&self->image, snapshot);
 }
 
 bool raft_store_claim(struct raft_store *self, const struct raft_snapshot *snapshot)
@@ -111,7 +112,7 @@ void raft_store_free_space(struct raft_store *self)
 {
     enum raft_error error = RAFT_OK;
     raft_lock(&self->mutex);
-    raft_table_change_space(self->table);
+    raft_table_toggle_growth(self->table);
     for (int i = 0; i < 2 && error == RAFT_OK; i++) {
         error = raft_table_begin(self->table);
         if (error == RAFT_OK) {
@@ -127,7 +128,8 @@ void raft_store_free_space(struct raft_store *self)
 
 /* -- the label ----------------------------------------------------------------------------------*/
 
-/* The label has the ids of the data folder and of the founding. It bypasses the journal. */
+/* The label has the ids of the data folder and of the cluster's bootstrap (founding). It bypasses
+ * the journal. */
 enum raft_error raft_store_put_label(struct raft_store *self)
 {
     struct raft_record_label record = {.label = self->label};

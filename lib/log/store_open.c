@@ -58,8 +58,8 @@ enum raft_error raft_store_read_entry(struct raft_table_view *view, raft_index i
     return error == RAFT_OK ? raft_record_get_entry(record, index, entry) : error;
 }
 
-/* The entries must be [base + 1, last] without a gap and include the commit index. */
-static enum raft_error measure_entries(struct raft_store *self, struct raft_table_view *view)
+/* Finds the last entry. The entries must be [base + 1, last] without a gap, and commit <= last. */
+static enum raft_error read_log_end(struct raft_store *self, struct raft_table_view *view)
 {
     struct raft_log_summary *summary = &self->summary;
     uint64_t count = 0;
@@ -114,7 +114,7 @@ static enum raft_error read_lost(struct raft_store *self, struct raft_table_view
     return error;
 }
 
-/* Without a founding the label may be missing. Then the store gets a new one. */
+/* In formats without a founding (record.h) the label may be missing; the store gets a new one. */
 static enum raft_error read_label(struct raft_store *self, struct raft_table_view *view,
                                   uint64_t format)
 {
@@ -126,8 +126,8 @@ static enum raft_error read_label(struct raft_store *self, struct raft_table_vie
     return format >= RAFT_LOG_FORMAT_FOUNDED ? error : RAFT_OK;
 }
 
-/* Gives a copy another folder id. It becomes durable together with the new origin. Stores of
- * earlier versions have no origin. */
+/* If the store is a copy (origin.h), gives it another folder id, which becomes durable together
+ * with the new origin. Stores of earlier versions have no origin. */
 static enum raft_error read_origin(struct raft_store *self, struct raft_table_view *view)
 {
     struct raft_span bytes = {0};
@@ -144,7 +144,8 @@ static enum raft_error read_origin(struct raft_store *self, struct raft_table_vi
     return error;
 }
 
-/* Takes the owner from the store, because a reader need not name one. */
+/* Checks the owner, and reads the format, the label and the journal's mark. Takes the owner from
+ * the store, because a read-only open need not name one. */
 static enum raft_error read_identity(struct raft_store *self, struct raft_table_view *view,
                                      char *message, size_t message_bytes)
 {
@@ -168,7 +169,7 @@ static enum raft_error read_identity(struct raft_store *self, struct raft_table_
     if (record.format == RAFT_LOG_FORMAT) {
         return RAFT_OK;
     }
-    self->has_images = record.format >= RAFT_LOG_FORMAT_IMAGES;
+    self->has_images_format = record.format >= RAFT_LOG_FORMAT_IMAGES;
     self->has_lost =
         record.format == RAFT_LOG_FORMAT_LOST || record.format == RAFT_LOG_FORMAT_FOUNDED_LOST;
     error = read_record(view, "journal", &self->mark, sizeof self->mark);
@@ -181,7 +182,7 @@ static enum raft_error read_identity(struct raft_store *self, struct raft_table_
     return error;
 }
 
-bool raft_store_has_mark(struct raft_store *self)
+bool raft_store_is_mark_current(struct raft_store *self)
 {
     struct raft_table_view *view;
     struct raft_span bytes = {0};
@@ -219,7 +220,7 @@ static enum raft_error read_store(struct raft_store *self, struct raft_table_vie
         error = read_lost(self, view);
     }
     if (error == RAFT_OK) {
-        error = measure_entries(self, view);
+        error = read_log_end(self, view);
     }
     snprintf(message, message_bytes, "log: cannot read the store in %s: %s", options->directory,
              raft_error_text(error));
@@ -228,8 +229,8 @@ static enum raft_error read_store(struct raft_store *self, struct raft_table_vie
 
 /* The last process may have been killed after it made the store or its journal, and before it
  * synced the directory. */
-static enum raft_error sync_names(struct raft_store *self, const char *directory, char *message,
-                                  size_t message_bytes)
+static enum raft_error renew_origin_and_sync(struct raft_store *self, const char *directory,
+                                             char *message, size_t message_bytes)
 {
     raft_origin_renew(&self->origin);
     enum raft_error error = raft_directory_sync(directory);
@@ -238,19 +239,19 @@ static enum raft_error sync_names(struct raft_store *self, const char *directory
     return error;
 }
 
-/* last_write is written after data.mdb. If both files of the log are gone, the folder was emptied.
- */
+/* Refuses a folder whose file last_write shows that data.mdb had data, if data.mdb is empty or
+ * missing. If the journal is missing too, someone has emptied the folder, which is allowed. */
 static enum raft_error check_not_lost(const struct raft_store *self, const char *directory,
                                       char *message, size_t message_bytes)
 {
-    struct stat about;
+    struct stat status;
     int fd = self->origin.directory_fd;
     if (fd < 0 || self->last_write.record.transaction == 0) {
         return RAFT_OK;
     }
-    bool is_missing = fstatat(fd, "data.mdb", &about, 0) != 0;
+    bool is_missing = fstatat(fd, "data.mdb", &status, 0) != 0;
     if (is_missing ? errno != ENOENT || faccessat(fd, "journal", F_OK, 0) != 0
-                   : about.st_size > 0) {
+                   : status.st_size > 0) {
         return RAFT_OK;
     }
     snprintf(message, message_bytes,
@@ -303,7 +304,7 @@ static enum raft_error open_store(struct raft_store *self,
     }
     raft_table_view_close(&view);
     return error == RAFT_OK && !options->read_only
-               ? sync_names(self, options->directory, message, message_bytes)
+               ? renew_origin_and_sync(self, options->directory, message, message_bytes)
                : error;
 }
 

@@ -38,10 +38,9 @@ void raft_table_close(struct raft_table **table);
 /* Whether this open made the table. */
 bool raft_table_is_new(const struct raft_table *table);
 
-/* After RAFT_FULL, between two transactions: the next ones use only the disk space that the file
- * already has, among it that of removed records. If they do so already, they may need more again.
- */
-void raft_table_change_space(struct raft_table *table);
+/* Call it after RAFT_FULL, between two transactions. It switches between two modes: the file may
+ * grow, or transactions use only the space that the file has, including that of removed records. */
+void raft_table_toggle_growth(struct raft_table *table);
 
 /* Makes everything that can be read durable. */
 enum raft_error raft_table_sync(struct raft_table *table) RAFT_MUST_USE;
@@ -90,7 +89,7 @@ void raft_table_abort(struct raft_table *table);
 
 /* From here on, all views show the table as it was when it was opened. RAFT_BUSY: another process
  * has written since then. For a table that is only read, by one thread. */
-enum raft_error raft_table_fix(struct raft_table *table) RAFT_MUST_USE;
+enum raft_error raft_table_pin(struct raft_table *table) RAFT_MUST_USE;
 
 enum raft_error raft_table_view_open(struct raft_table *table,
                                      struct raft_table_view **view) RAFT_MUST_USE;
