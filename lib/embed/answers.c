@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * Queues results for a program that has its own event loop (raftctl_fd, raftctl_dispatch).
- *
- * A thread's commands must run in order. While the refusal of one waits here, the thread does not
- * know of it, so its later commands are refused too until the refusal is dispatched.
+ * The commands of one thread must run in order. While a refusal waits in the queue, the thread does
+ * not know of it. So its later commands are refused too, until the refusal is dispatched. A thread
+ * is identified by its slot, a hash of its id (server/mailbox.h).
  */
 #include <errno.h>
 #include <stdlib.h>

@@ -77,9 +77,9 @@ void raftctl_config_free(struct raftctl_config *config)
 static bool set_number(uint32_t *number, const char *text)
 {
     uint64_t value = 0;
-    bool is_fine = text != NULL && raft_text_number(text, &value) && value <= UINT32_MAX;
-    *number = is_fine ? (uint32_t)value : *number;
-    return is_fine;
+    bool is_valid = text != NULL && raft_text_number(text, &value) && value <= UINT32_MAX;
+    *number = is_valid ? (uint32_t)value : *number;
+    return is_valid;
 }
 
 enum raftctl_error raftctl_config_set(struct raftctl_config *config, const char *field,
@@ -105,8 +105,8 @@ enum raftctl_error raftctl_config_set(struct raftctl_config *config, const char 
     return RAFTCTL_INVALID;
 }
 
-/* A field that this library does not know must not be ignored. */
-static bool has_later_fields(const struct raftctl_config *given)
+/* Returns whether a program built with a newer header sets a field that this library lacks. */
+static bool has_unknown_fields(const struct raftctl_config *given)
 {
     const char *bytes = (const char *)given;
     for (size_t i = sizeof *given; i < given->size; i++) {
@@ -120,29 +120,30 @@ static bool has_later_fields(const struct raftctl_config *given)
 bool raft_embed_take(const struct raftctl_config *given, struct raftctl_config *config, char *why,
                      size_t why_bytes)
 {
-    const char *wrong = NULL;
+    const char *problem = NULL;
     memset(config, 0, sizeof *config);
     if (given == NULL || given->size < offsetof(struct raftctl_config, context)) {
-        wrong = "size: expected sizeof(struct raftctl_config)";
-    } else if (has_later_fields(given)) {
-        wrong = "size: the program sets a field that this version of the library does not have: "
-                "install a newer libraftctl-node";
+        problem = "size: expected sizeof(struct raftctl_config)";
+    } else if (has_unknown_fields(given)) {
+        problem = "size: the program sets a field that this version of the library does not have: "
+                  "install a newer libraftctl-node";
     } else {
         memcpy(config, given, KNOWN_BYTES(given));
-        bool writes = config->snapshot != NULL || config->snapshot_piece != NULL;
-        wrong = config->apply == NULL || config->query == NULL || !writes || config->restore == NULL
-                    ? "apply: expected functions for apply, query, snapshot and restore"
-                    : NULL;
+        bool has_snapshot = config->snapshot != NULL || config->snapshot_piece != NULL;
+        if (config->apply == NULL || config->query == NULL || !has_snapshot ||
+            config->restore == NULL) {
+            problem = "apply: expected functions for apply, query, snapshot and restore";
+        }
     }
-    if (wrong == NULL &&
+    if (problem == NULL &&
         (config->applied == NULL) != (config->recall == NULL || config->stored == NULL)) {
-        wrong = "applied: expected applied, recall and stored, or none of them";
+        problem = "applied: expected applied, recall and stored, or none of them";
     }
-    if (wrong == NULL && config->freeze != NULL && config->snapshot_piece == NULL) {
-        wrong = "freeze: expected snapshot_piece too";
+    if (problem == NULL && config->freeze != NULL && config->snapshot_piece == NULL) {
+        problem = "freeze: expected snapshot_piece too";
     }
-    if (wrong != NULL) {
-        (void)snprintf(why, why_bytes, "%s", wrong);
+    if (problem != NULL) {
+        (void)snprintf(why, why_bytes, "%s", problem);
     }
-    return wrong == NULL;
+    return problem == NULL;
 }

@@ -24,7 +24,7 @@ struct raft_embed_answers {
 };
 
 struct raftctl_node {
-    struct raftctl_config config; /* its texts were borrowed until the node was open */
+    struct raftctl_config config; /* its strings are valid only during raftctl_open() */
     struct raft_server *server;
     struct raft_embed_answers answers;
     pthread_t thread;
@@ -49,14 +49,14 @@ enum raftctl_error raft_embed_call(struct raft_server *server, raft_embed_caller
 
 /* -- config.c -----------------------------------------------------------------------------------*/
 
-/* Copies what this library knows of a configuration; the rest is 0. False: why says what is wrong.
+/* Validates a configuration and copies its known fields; the rest is 0. False: why has the error.
  */
 bool raft_embed_take(const struct raftctl_config *given, struct raftctl_config *config, char *why,
                      size_t why_bytes);
 
 /* -- machine.c ----------------------------------------------------------------------------------*/
 
-/* Makes an app; its result is freed by its own function destroy. */
+/* Makes an app (app/app.h) that calls the program's functions. raft_app_destroy() frees it. */
 struct raft_app *raft_embed_machine(const struct raftctl_config *config);
 
 /* -- answers.c: results that wait for the program's loop ----------------------------------------*/

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
  * Adapts the callbacks of struct raftctl_config to the app port (app/app.h).
+ * Nodes compare their states by a digest. Here it is a hash of all results so far. An app with its
+ * state on disk has no digest. The bytes of a snapshot (its image) are the digest, followed by the
+ * program's state.
  *
- * The digest is a hash of all results so far, which are the same on every node. It is stored at the
- * start of each snapshot. An app with its state on disk has no digest.
- *
- * A callback writes or reads one small piece of a snapshot. This file repeats the call until
- * bytes_max is reached. Pieces have no separators, so the image is the same without pieces.
+ * snapshot_piece and load_piece handle one small piece per call. This file repeats the call until
+ * bytes_max is reached. Pieces have no separators, so the image is the same as without pieces.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -17,16 +17,16 @@
 #include "embed/internal.h"
 
 enum { DIGEST_BYTES = 8 };
-enum { CALL_BYTES = 64 }; /* what one call counts for in bytes_max */
+enum { CALL_COST_BYTES = 64 }; /* added for each call, so that tiny pieces reach bytes_max too */
 
 struct machine {
     struct raft_app app;  /* first */
-    struct machine *self; /* for functions that get a const app */
+    struct machine *self; /* not const, for write_snapshot() */
     struct raftctl_config config;
     uint64_t digest;
-    uint64_t frozen;     /* the digest when the snapshot began */
-    bool is_first_piece; /* the snapshot has no piece yet */
-    bool is_malformed;   /* load_piece has refused the last image */
+    uint64_t snapshot_digest; /* the digest when the snapshot began */
+    bool is_first_piece;      /* the snapshot has no piece yet */
+    bool is_malformed;        /* load_piece has refused the last image */
 };
 
 /* The target of raftctl_write: a result buffer or a snapshot. */
@@ -77,11 +77,11 @@ static uint64_t read_digest(const struct raft_app *app)
     return ((const struct machine *)app)->digest;
 }
 
-/* The node calls this before each snapshot. */
+/* Called before each snapshot. Returns whether commands may run while it is written. */
 static bool freeze(struct raft_app *app)
 {
     struct machine *machine = (struct machine *)app;
-    machine->frozen = machine->digest;
+    machine->snapshot_digest = machine->digest;
     machine->is_first_piece = true;
     if (machine->config.freeze != NULL) {
         machine->config.freeze(machine->config.context);
@@ -97,13 +97,13 @@ static bool write_snapshot(const struct raft_app *app, uint64_t *cursor, size_t 
     struct raftctl_output output = {.sink = sink};
     if (machine->is_first_piece) {
         machine->is_first_piece = false;
-        raft_app_put_number(sink, machine->frozen, DIGEST_BYTES);
+        raft_app_put_number(sink, machine->snapshot_digest, DIGEST_BYTES);
     }
     if (config->snapshot_piece == NULL) {
         config->snapshot(config->context, &output);
         return false;
     }
-    for (size_t calls = 0; output.bytes + calls * CALL_BYTES < bytes_max; calls++) {
+    for (size_t calls = 0; output.bytes + calls * CALL_COST_BYTES < bytes_max; calls++) {
         if (config->snapshot_piece(config->context, cursor, &output) == 0) {
             return false;
         }
@@ -111,7 +111,8 @@ static bool write_snapshot(const struct raft_app *app, uint64_t *cursor, size_t 
     return true;
 }
 
-/* *cursor is the offset in the program's part of the image. */
+/* Gives the next pieces to load_piece, and returns whether more follow. *cursor is the offset in
+ * the program's state. An empty state still gets one call. restore() reports a malformed piece. */
 static bool load(struct raft_app *app, struct raft_span image, uint64_t *cursor, size_t bytes_max)
 {
     struct machine *machine = (struct machine *)app;
@@ -119,19 +120,19 @@ static bool load(struct raft_app *app, struct raft_span image, uint64_t *cursor,
     if (config->load_piece == NULL) {
         return false;
     }
-    bool has_part = image.bytes > DIGEST_BYTES;
-    const char *part = has_part ? (const char *)image.data + DIGEST_BYTES : "";
-    size_t bytes = has_part ? image.bytes - DIGEST_BYTES : 0;
+    bool has_state = image.bytes > DIGEST_BYTES;
+    const char *state = has_state ? (const char *)image.data + DIGEST_BYTES : "";
+    size_t bytes = has_state ? image.bytes - DIGEST_BYTES : 0;
     size_t work = 0;
     do {
         size_t rest = bytes - *cursor;
-        size_t read = config->load_piece(config->context, part + *cursor, rest, *cursor);
-        machine->is_malformed = has_part && (read == 0 || read > rest);
-        if (!has_part || machine->is_malformed) {
+        size_t read = config->load_piece(config->context, state + *cursor, rest, *cursor);
+        machine->is_malformed = has_state && (read == 0 || read > rest);
+        if (!has_state || machine->is_malformed) {
             return false;
         }
         *cursor += read;
-        work += read + CALL_BYTES;
+        work += read + CALL_COST_BYTES;
     } while (*cursor < bytes && work < bytes_max);
     return *cursor < bytes;
 }

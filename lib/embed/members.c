@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * The status of an embedded node, its list of members, and raftctl_add and raftctl_remove.
+ *
+ * Only the node's thread may use the node. So the thread that changes the members posts
+ * step_change() to it again and again: first to append the change, then to see it committed.
  */
 #include <stdio.h>
 #include <string.h>
@@ -76,7 +79,7 @@ size_t raftctl_members(struct raftctl_node *node, char *text, size_t bytes)
 }
 
 /* A change waits for its commit for ELECTIONS election timeouts, and at least WAIT_MS_MIN. */
-enum { ELECTIONS = 10, WAIT_MS_MIN = 5000, PAUSE_MS = 5 };
+enum { ELECTIONS = 10, WAIT_MS_MIN = 5000, POLL_MS = 5 };
 
 /* A change of the members. The calling thread posts one step at a time to the node's loop. */
 struct change {
@@ -92,7 +95,7 @@ struct change {
     bool is_appended; /* the change is in the log */
     raft_index index; /* of its entry; 0 = an earlier call appended it */
     raft_term term;
-    bool is_open;             /* another step is needed */
+    bool needs_step;
     enum raftctl_error error; /* the answer, if no other step follows */
 };
 
@@ -130,15 +133,15 @@ static bool has_logged_endpoint(const struct raft_node *node,
 }
 
 /* Whether the current configuration already contains the change. */
-static bool is_reached(const struct raft_node *node, const struct raft_status *status,
-                       const struct raft_member_place *member)
+static bool is_in_config(const struct raft_node *node, const struct raft_status *status,
+                         const struct raft_member_place *member)
 {
     bool is_member = raft_config_flags(&status->config, member->id) != 0;
     return member->endpoint.port == 0 ? !is_member : is_member && has_logged_endpoint(node, member);
 }
 
 /* Returns another member with the address of the change; 0 = none. */
-static raft_id find_owner(const struct change *change, const struct raft_config *config)
+static raft_id find_address_owner(const struct change *change, const struct raft_config *config)
 {
     char wanted[80], address[80];
     raft_endpoint_text(&change->member.endpoint, wanted, sizeof wanted);
@@ -152,12 +155,14 @@ static raft_id find_owner(const struct change *change, const struct raft_config 
     return 0;
 }
 
-/* A member's address is free after an election timeout of silence. Sets is_open to wait. */
+/* Returns whether the new member may use its address. If another member has it, that member must be
+ * silent for an election timeout; until then this sets needs_step. A reply makes the change fail.
+ */
 static bool is_address_free(struct change *change, const struct raft_node *node,
                             const struct raft_status *status)
 {
     struct raft_peer_status peers[RAFT_NODES_MAX];
-    raft_id owner = find_owner(change, &status->config);
+    raft_id owner = find_address_owner(change, &status->config);
     if (owner == 0) {
         return true;
     }
@@ -171,8 +176,8 @@ static bool is_address_free(struct change *change, const struct raft_node *node,
         }
     }
     change->error = is_alive ? RAFTCTL_INVALID : RAFTCTL_BUSY;
-    change->is_open = !is_alive && raft_clock_ms() - change->began < change->election_ms;
-    return !is_alive && !change->is_open;
+    change->needs_step = !is_alive && raft_clock_ms() - change->began < change->election_ms;
+    return !is_alive && !change->needs_step;
 }
 
 /* Adds a member, changes its address in the log, or removes it. */
@@ -193,7 +198,7 @@ static void request_change(struct change *change, struct raft_node *node,
         change->error = RAFTCTL_NO_LEADER;
         return;
     }
-    if (adds && is_reached(node, status, member)) {
+    if (adds && is_in_config(node, status, member)) {
         change->is_appended = true;
         return;
     }
@@ -207,26 +212,26 @@ static void request_change(struct change *change, struct raft_node *node,
     enum raft_refusal refusal = raft_node_request_change(node, &request, &change->index);
     change->term = status->term;
     change->is_appended = refusal == RAFT_REFUSAL_NONE;
-    change->is_open = refusal == RAFT_REFUSAL_NOT_HEARD_YET;
+    change->needs_step = refusal == RAFT_REFUSAL_NOT_HEARD_YET;
     /* The last voter can be removed later, when a joining node has caught up. */
-    bool is_early = refusal == RAFT_REFUSAL_NO_VOTER && target.count > 0;
-    change->error = is_early ? RAFTCTL_BUSY : translate_refusal(refusal);
+    bool is_too_early = refusal == RAFT_REFUSAL_NO_VOTER && target.count > 0;
+    change->error = is_too_early ? RAFTCTL_BUSY : translate_refusal(refusal);
 }
 
-/* In a later term another entry may have the index of the change. */
+/* The index proves the commit only in the same term: later another entry may have this index. */
 static bool is_committed(const struct change *change, const struct raft_node *node,
                          const struct raft_status *status)
 {
     return (change->index != 0 && status->term == change->term &&
             status->commit >= change->index) ||
-           (status->config_committed && is_reached(node, status, &change->member));
+           (status->config_committed && is_in_config(node, status, &change->member));
 }
 
 static void step_change(void *context, struct raft_node *node)
 {
     struct change *change = context;
     struct raft_node_status status;
-    change->is_open = false;
+    change->needs_step = false;
     if (node == NULL) { /* The loop has ended. */
         change->error = change->is_appended ? RAFTCTL_UNKNOWN : RAFTCTL_CLOSED;
     } else {
@@ -236,8 +241,8 @@ static void step_change(void *context, struct raft_node *node)
         }
         if (change->is_appended) {
             raft_node_status(node, &status); /* The request has changed it. */
-            change->is_open = !is_committed(change, node, &status.core);
-            change->error = change->is_open ? RAFTCTL_UNKNOWN : RAFTCTL_OK;
+            change->needs_step = !is_committed(change, node, &status.core);
+            change->error = change->needs_step ? RAFTCTL_UNKNOWN : RAFTCTL_OK;
         }
     }
     raft_lock(&change->lock);
@@ -252,7 +257,7 @@ static void await_step(struct raft_server *server, struct change *change)
     change->has_stepped = false;
     enum raft_error error = raft_server_post(server, step_change, change);
     if (error != RAFT_OK) {
-        change->is_open = false;
+        change->needs_step = false;
         change->error = change->is_appended ? RAFTCTL_UNKNOWN : raft_embed_translate(error);
         return;
     }
@@ -260,8 +265,8 @@ static void await_step(struct raft_server *server, struct change *change)
     while (!change->has_stepped) {
         raft_wait(&change->stepped, &change->lock);
     }
-    const struct timespec until = raft_clock_after(PAUSE_MS);
-    while (change->is_open &&
+    const struct timespec until = raft_clock_after(POLL_MS);
+    while (change->needs_step &&
            pthread_cond_timedwait(&change->stepped, &change->lock, &until) == 0) {
     }
     raft_unlock(&change->lock);
@@ -289,7 +294,7 @@ static enum raftctl_error change_and_wait(struct raftctl_node *node,
     raft_server_acquire(server);
     do {
         await_step(server, &change);
-    } while (change.is_open && raft_clock_ms() - change.began < limit_ms);
+    } while (change.needs_step && raft_clock_ms() - change.began < limit_ms);
     raft_server_release(server);
     int failed = pthread_cond_destroy(&change.stepped);
     ASSERT(failed == 0);

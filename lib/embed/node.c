@@ -25,7 +25,7 @@ const char *raftctl_error_text(enum raftctl_error error)
     return (size_t)error < sizeof texts / sizeof texts[0] ? texts[error] : "unknown error";
 }
 
-/* -- commands and questions ---------------------------------------------------------------------*/
+/* -- commands and queries -----------------------------------------------------------------------*/
 
 static enum raftctl_error translate_status(enum raft_reply_status status)
 {
@@ -95,7 +95,7 @@ enum raftctl_error raft_embed_call(struct raft_server *server, raft_embed_caller
                                    struct raft_span command, uint32_t timeout_ms, void *result,
                                    size_t *bytes)
 {
-    size_t none = 0;
+    size_t none = 0; /* A caller without `bytes` has no room for a result. */
     bytes = bytes != NULL ? bytes : &none;
     struct raft_server_wait wait = {timeout_ms, result, *bytes};
     raft_server_acquire(server);
@@ -130,7 +130,7 @@ static void give_answer(void *context, const struct raft_server_reply *reply)
 typedef enum raft_error (*send_function)(struct raft_server *server, struct raft_span command,
                                          raft_server_done done, void *context);
 
-static enum raftctl_error send(struct raftctl_node *node, send_function send_it,
+static enum raftctl_error send(struct raftctl_node *node, send_function send_to_server,
                                struct raft_span command, raftctl_done done, void *context)
 {
     struct raft_embed_request *request = NULL;
@@ -139,11 +139,11 @@ static enum raftctl_error send(struct raftctl_node *node, send_function send_it,
         *request = (struct raft_embed_request){.node = node,
                                                .done = done,
                                                .context = context,
-                                               .is_command = send_it == raft_server_submit,
+                                               .is_command = send_to_server == raft_server_submit,
                                                .thread_slot = raft_mailbox_thread_slot()};
     }
     enum raft_error error =
-        send_it(node->server, command, request != NULL ? give_answer : NULL, request);
+        send_to_server(node->server, command, request != NULL ? give_answer : NULL, request);
     if (error != RAFT_OK) {
         free(request);
     }

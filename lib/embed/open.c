@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
- *
- * raftctl_open and raftctl_close.
+ * raftctl_open translates a struct raftctl_config for the server (server/embed.h), and runs that
+ * server on a new thread. raftctl_close stops the thread and frees the node.
  */
 #include <pthread.h>
 #include <stdio.h>
@@ -69,7 +69,7 @@ static const char *const foundings[] = {RAFT_FOUNDINGS(X) NULL};
 static const char *const copies[] = {RAFT_COPIES(X) NULL};
 #undef X
 
-/* Returns the index of a word in a list, or the list's length. A missing word gives 0. */
+/* Returns the index of the word in the list, or the list's length. NULL gives 0, the default. */
 static unsigned find_word(const char *const *words, const char *word)
 {
     unsigned index = 0;
@@ -79,7 +79,7 @@ static unsigned find_word(const char *const *words, const char *word)
     return index;
 }
 
-/* Sets the fields that have other names here. */
+/* Translates the program's configuration into that of the server. */
 static bool fill_options(const struct raftctl_config *config, const struct member_list *member_list,
                          struct raft_server_config *options, char *why, size_t why_bytes)
 {
@@ -120,8 +120,8 @@ static bool fill_options(const struct raftctl_config *config, const struct membe
                 config->http);
 }
 
-/* Answers the calls that still wait when the loop has ended. */
-static void *run(void *context)
+/* Runs the server's loop, then answers the calls that still wait. */
+static void *run_node_thread(void *context)
 {
     (void)raft_server_run(context);
     raft_mailbox_drop(context);
@@ -150,7 +150,7 @@ static bool start_node(struct raftctl_node *node, const struct member_list *memb
         raft_server_start(node->server, why, why_bytes) != RAFT_OK) {
         return false;
     }
-    int error = raft_start_thread(&node->thread, run, node->server);
+    int error = raft_start_thread(&node->thread, run_node_thread, node->server);
     return error == 0 || fail(why, why_bytes, "cannot start a thread: %s", strerror(error));
 }
 

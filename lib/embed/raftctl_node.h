@@ -75,7 +75,7 @@ struct raftctl_config {
 
     /* For a state on disk; else leave out all three. applied returns the index of the newest
      * command in it: store it together with the state. recall writes the result of that command
-     * once more. Up to the index that stored gets, no result is needed. */
+     * once more. stored gets an index up to which the results are no longer needed. */
     uint64_t (*applied)(void *context);
     void (*recall)(void *context, uint64_t index, struct raftctl_output *result);
     void (*stored)(void *context, uint64_t index);
@@ -105,8 +105,9 @@ struct raftctl_config {
      * the last piece restore is called, and only has to put the second state in place. */
     size_t (*load_piece)(void *context, const void *rest, size_t bytes, uint64_t offset);
 
-    /* A copy of the directory may be old, so it gets its vote from the other members. "detect"
-     * (default) notices copied files, "assume" treats each start so, "trust" none. */
+    /* A copy of the directory may be outdated, so it votes only when the other members allow it.
+     * "detect" (default): detects copied files. "assume": treats the data as a copy at each start.
+     * "trust": never does. */
     const char *copies;
 };
 
@@ -114,7 +115,7 @@ struct raftctl_config {
  * most 1028 KiB. */
 enum raftctl_error raftctl_write(struct raftctl_output *to, const void *data, size_t bytes);
 
-/* Starts a node. NULL: it cannot start, and why says what is wrong, where, and the way out. */
+/* Starts a node. NULL: it cannot start, and why says what is wrong, where, and what to do. */
 struct raftctl_node *raftctl_open(const struct raftctl_config *config, char *why, size_t why_bytes);
 
 /* Ends the node, and frees it. A leader hands over first, for at most a second. Open commands get
@@ -126,7 +127,7 @@ void raftctl_close(struct raftctl_node *node);
 enum raftctl_error raftctl_call(struct raftctl_node *node, const void *command,
                                 size_t command_bytes, uint32_t timeout_ms, void *result,
                                 size_t *bytes);
-/* The same for a question. The answer contains all commands that ended before. */
+/* The same for a question. The answer reflects all commands that ended before. */
 enum raftctl_error raftctl_ask(struct raftctl_node *node, const void *question,
                                size_t question_bytes, uint32_t timeout_ms, void *answer,
                                size_t *bytes);
