@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Takes over the nodes of a former supervisor.
+ * Takes over ("adopts") the nodes that still run after their supervisor was killed. The status
+ * table names their processes. A node process that it does not name is a "stray", and is killed.
  */
 #include <inttypes.h>
 #include <poll.h>
@@ -17,7 +18,7 @@
 #include "supervisor/ports.h"
 #include "supervisor/supervisor_setup.h"
 
-enum { STRAY_MS = 5000 };
+enum { STRAY_MS = 5000 }; /* how long to wait for the exit of a killed stray */
 
 /* Opens a pidfd for the process in the table; false if it has ended. The table is not trusted: pid
  * and start time must be those of a process with the recorded incarnation. A supervisor that was
@@ -55,7 +56,7 @@ static bool open_process(struct raft_supervisor *supervisor, struct raft_child *
     return true;
 }
 
-/* Takes over what the table has of one node. */
+/* Copies the state of one node from the table, and adopts its process if that still runs. */
 static void adopt_child(struct raft_supervisor *supervisor, struct raft_child *child)
 {
     struct raft_shm_service record;
@@ -73,11 +74,11 @@ static void adopt_child(struct raft_supervisor *supervisor, struct raft_child *c
     if (open_process(supervisor, child, &record)) {
         char state = 0;
         uint64_t ticks;
-        raft_process_read_state(child->process.pid, &state, &ticks);
+        raft_process_read_state(child->process.pid, &state, &ticks); /* 'T' = stopped */
         child->state = state == 'T' ? RAFT_SHM_PROCESS_PAUSED : RAFT_SHM_PROCESS_UP;
         child->ready_since = raft_clock_ms();
         child->end_asked = !child->desired_up;
-        raft_child_settled(supervisor, child->id);
+        raft_child_unmark_new(supervisor, child->id);
         raft_child_report(supervisor, child, "adopted");
         if (!child->desired_up) { /* It was asked to end when its supervisor was killed. */
             raft_child_deliver(supervisor, child, RAFT_SERVICE_ASK_STOP);
@@ -141,8 +142,8 @@ void raft_supervisor_adopt(struct raft_supervisor *supervisor)
     }
     raft_ports_inherit(supervisor);
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-        if (supervisor->faults.ids[slot] ==
-            0) { /* Its node may have left while no supervisor ran. */
+        /* Clears each free slot: its node may have left while no supervisor ran. */
+        if (supervisor->faults.ids[slot] == 0) {
             raft_shm_slot_clear(supervisor->shm, slot);
         }
     }

@@ -13,26 +13,28 @@
 
 enum { MESSAGE_BYTES = 512 };
 
-/* The field is_once of a breakpoint. One that is added while the cluster is frozen must survive the
- * thaw that follows. */
+/* Values of is_once; 0 = the breakpoint stays. A thaw removes the ARMED breakpoints. One that is
+ * added during a freeze must survive the first thaw, which only changes ADDED to ARMED. */
 enum { ONCE_ADDED = 1, ONCE_ARMED = 2 };
 
-/* Writes an event, "b1 added: before-process --type append". Unless the breakpoint was added,
- * removes it. */
-static void change_break(struct raft_supervisor *supervisor, const struct raft_break *one,
+/* Writes an event such as "b1 added: before-process --type append". For each change but ADDED, also
+ * removes the breakpoint from the list. */
+static void change_break(struct raft_supervisor *supervisor, const struct raft_break *breakpoint,
                          enum raft_shm_change change)
 {
-    struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_BREAK, .a = one->id, .b = one->point, .data.change = change};
-    snprintf(event.data.detail, sizeof event.data.detail, "%s", one->text);
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_BREAK,
+                                   .a = breakpoint->id,
+                                   .b = breakpoint->point,
+                                   .data.change = change};
+    snprintf(event.data.detail, sizeof event.data.detail, "%s", breakpoint->text);
     raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);
     if (change != RAFT_SHM_CHANGE_ADDED) {
-        (void)raft_breaks_remove(&supervisor->breaks, one->id); /* It is there. */
+        (void)raft_breaks_remove(&supervisor->breaks, breakpoint->id); /* It is there. */
     }
 }
 
-/* Removes a slot from a set of nodes, or adds it if nodes that are added later belong to the set.
- */
+/* Returns the mask `nodes` after the node `id` has taken the slot; id 0: the slot is free. The slot
+ * is in the result only if it has a node and the mask includes nodes that are added later. */
 static uint64_t update_set(uint64_t nodes, uint32_t slot, raft_id id)
 {
     bool is_in = id != 0 && (nodes & RAFT_FAULT_LATER_BIT) != 0;
@@ -44,28 +46,28 @@ void raft_supervisor_break_slot(struct raft_supervisor *supervisor, uint32_t slo
     struct raft_breaks *breaks = &supervisor->breaks;
     uint64_t others = ~(UINT64_C(1) << slot);
     for (uint32_t i = RAFT_BREAKS_MAX; i-- > 0;) {
-        struct raft_break *one = &breaks->list[i];
-        /* An empty set means all nodes, so a breakpoint of this node alone goes with it. */
-        bool is_alone = (one->nodes != 0 && (one->nodes & others) == 0) ||
-                        (one->peers != 0 && (one->peers & others) == 0);
-        one->nodes = update_set(one->nodes, slot, id);
-        one->peers = update_set(one->peers, slot, id);
-        if (one->id != 0 && is_alone) {
-            change_break(supervisor, one, RAFT_SHM_CHANGE_NODE_LEFT);
+        struct raft_break *breakpoint = &breaks->list[i];
+        /* Removes a breakpoint that names only this node: an empty mask would mean all nodes. */
+        bool is_only_node = (breakpoint->nodes != 0 && (breakpoint->nodes & others) == 0) ||
+                            (breakpoint->peers != 0 && (breakpoint->peers & others) == 0);
+        breakpoint->nodes = update_set(breakpoint->nodes, slot, id);
+        breakpoint->peers = update_set(breakpoint->peers, slot, id);
+        if (breakpoint->id != 0 && is_only_node) {
+            change_break(supervisor, breakpoint, RAFT_SHM_CHANGE_NODE_LEFT);
         }
     }
     breaks->ids[slot] = id;
     raft_shm_breaks_write(supervisor->shm, breaks);
 }
 
-void raft_supervisor_end_once(struct raft_supervisor *supervisor)
+void raft_supervisor_end_once_breaks(struct raft_supervisor *supervisor)
 {
     for (uint32_t i = RAFT_BREAKS_MAX; i-- > 0;) {
-        struct raft_break *one = &supervisor->breaks.list[i];
-        if (one->is_once == ONCE_ADDED) {
-            one->is_once = ONCE_ARMED;
-        } else if (one->id != 0 && one->is_once != 0) {
-            change_break(supervisor, one, RAFT_SHM_CHANGE_REMOVED_BY_THAW);
+        struct raft_break *breakpoint = &supervisor->breaks.list[i];
+        if (breakpoint->is_once == ONCE_ADDED) {
+            breakpoint->is_once = ONCE_ARMED;
+        } else if (breakpoint->id != 0 && breakpoint->is_once != 0) {
+            change_break(supervisor, breakpoint, RAFT_SHM_CHANGE_REMOVED_BY_THAW);
         }
     }
     raft_shm_breaks_write(supervisor->shm, &supervisor->breaks);
@@ -73,16 +75,16 @@ void raft_supervisor_end_once(struct raft_supervisor *supervisor)
 
 /* -- requests -----------------------------------------------------------------------------------*/
 
-/* Reads one text of a request, if it is there, with a function of faults/breakpoint.h. */
-typedef enum raft_error read_text(struct raft_break *one, const char *text, char *message,
+/* A function of faults/breakpoint.h that parses one text field of a request. */
+typedef enum raft_error read_text(struct raft_break *breakpoint, const char *text, char *message,
                                   size_t message_bytes);
 
-static bool read_texts(const struct raft_json *json, struct raft_break *one, char *message)
+static bool read_texts(const struct raft_json *json, struct raft_break *breakpoint, char *message)
 {
     static const struct {
         const char *field;
         read_text *read;
-        const char *otherwise; /* NULL: the field may be missing */
+        const char *fallback; /* NULL: the field may be missing */
     } fields[] = {
         {"point", raft_break_read_point, ""},
         {"then", raft_break_read_action, "freeze"},
@@ -90,12 +92,12 @@ static bool read_texts(const struct raft_json *json, struct raft_break *one, cha
         {"if", raft_break_read_terms, NULL},
     };
     for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
-        const char *text = raft_json_string(json, fields[i].field, fields[i].otherwise);
+        const char *text = raft_json_string(json, fields[i].field, fields[i].fallback);
         if (text == NULL && raft_json_get(json, fields[i].field) != NULL) {
             snprintf(message, MESSAGE_BYTES, "%s must be a text", fields[i].field);
             return false;
         }
-        if (text != NULL && fields[i].read(one, text, message, MESSAGE_BYTES) != RAFT_OK) {
+        if (text != NULL && fields[i].read(breakpoint, text, message, MESSAGE_BYTES) != RAFT_OK) {
             return false;
         }
     }
@@ -118,40 +120,44 @@ static struct raft_json *add_break(struct raft_supervisor *supervisor,
                                    struct raft_client_request *request,
                                    const struct raft_json *json)
 {
-    struct raft_break one = {.id = 0};
+    struct raft_break breakpoint = {.id = 0};
     char message[MESSAGE_BYTES] = "";
-    struct raft_json *error = raft_request_slots(supervisor, request, json, "nodes", &one.nodes);
+    struct raft_json *error =
+        raft_request_slots(supervisor, request, json, "nodes", &breakpoint.nodes);
     if (error == NULL) {
-        error = raft_request_slots(supervisor, request, json, "peers", &one.peers);
+        error = raft_request_slots(supervisor, request, json, "peers", &breakpoint.peers);
     }
     if (error != NULL) {
         return error;
     }
-    one.nodes |= raft_json_bool(json, "nodes_later", false) ? RAFT_FAULT_LATER_BIT : 0;
-    one.peers |= raft_json_bool(json, "peers_later", false) ? RAFT_FAULT_LATER_BIT : 0;
-    if (!read_texts(json, &one, message) || !read_number(json, "skip", &one.skip, message) ||
-        !read_number(json, "count", &one.count, message)) {
+    breakpoint.nodes |= raft_json_bool(json, "nodes_later", false) ? RAFT_FAULT_LATER_BIT : 0;
+    breakpoint.peers |= raft_json_bool(json, "peers_later", false) ? RAFT_FAULT_LATER_BIT : 0;
+    if (!read_texts(json, &breakpoint, message) ||
+        !read_number(json, "skip", &breakpoint.skip, message) ||
+        !read_number(json, "count", &breakpoint.count, message)) {
         return raft_control_error(EXIT_USAGE, "break: %s", message);
     }
-    one.is_once = !raft_json_bool(json, "once", false)  ? 0
-                  : raft_shm_is_frozen(supervisor->shm) ? ONCE_ADDED
-                                                        : ONCE_ARMED;
+    if (raft_json_bool(json, "once", false)) {
+        breakpoint.is_once = raft_shm_is_frozen(supervisor->shm) ? ONCE_ADDED : ONCE_ARMED;
+    }
     const char *text = raft_json_string(json, "text", raft_json_string(json, "point", ""));
-    size_t verb = strncmp(text, "break add ", strlen("break add ")) == 0 ? strlen("break add ") : 0;
-    snprintf(one.text, sizeof one.text, "%.*s", (int)sizeof one.text - 1, text + verb);
-    one.since = raft_shm_seq(supervisor->shm) + 1; /* the next event */
+    size_t prefix =
+        strncmp(text, "break add ", strlen("break add ")) == 0 ? strlen("break add ") : 0;
+    snprintf(breakpoint.text, sizeof breakpoint.text, "%.*s", (int)sizeof breakpoint.text - 1,
+             text + prefix);
+    breakpoint.since = raft_shm_seq(supervisor->shm) + 1; /* the next event */
     enum raft_error added =
-        raft_breaks_add(&supervisor->breaks, &one, &one.id, message, sizeof message);
+        raft_breaks_add(&supervisor->breaks, &breakpoint, &breakpoint.id, message, sizeof message);
     if (added != RAFT_OK) {
         return raft_control_error(added == RAFT_LIMIT ? EXIT_FALSE : EXIT_USAGE, "break: %s",
                                   message);
     }
     uint64_t seq = raft_supervisor_report_command(supervisor, json);
     raft_shm_breaks_write(supervisor->shm, &supervisor->breaks);
-    change_break(supervisor, &one, RAFT_SHM_CHANGE_ADDED);
+    change_break(supervisor, &breakpoint, RAFT_SHM_CHANGE_ADDED);
     struct raft_json *answer = raft_control_ok(seq);
-    raft_json_add_id(answer, "break", 'b', one.id);
-    raft_json_add_count(answer, "id", one.id);
+    raft_json_add_id(answer, "break", 'b', breakpoint.id);
+    raft_json_add_count(answer, "id", breakpoint.id);
     return answer;
 }
 
@@ -166,9 +172,9 @@ static struct raft_json *remove_breaks(struct raft_supervisor *supervisor,
     }
     uint64_t seq = raft_supervisor_report_command(supervisor, json);
     for (uint32_t i = RAFT_BREAKS_MAX; i-- > 0;) {
-        const struct raft_break *one = &breaks->list[i];
-        if (one->id != 0 && (id == 0 || one->id == (uint64_t)id)) {
-            change_break(supervisor, one, RAFT_SHM_CHANGE_REMOVED);
+        const struct raft_break *breakpoint = &breaks->list[i];
+        if (breakpoint->id != 0 && (id == 0 || breakpoint->id == (uint64_t)id)) {
+            change_break(supervisor, breakpoint, RAFT_SHM_CHANGE_REMOVED);
             removed++;
         }
     }

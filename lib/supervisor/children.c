@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Runs the process of each node. raft_child_deliver() drives the state machine of service.h. */
 #include "supervisor/children.h"
 
 #include <errno.h>
@@ -24,7 +25,7 @@
 #include "supervisor/supervisor_setup.h"
 
 enum {
-    START_MS = 20000, /* until a node must be ready, or must have worked on its start */
+    START_MS = 20000, /* time for a start; extended while the node uses the processor */
     BACKOFF_MS = 100, /* first pause before a crashed node starts again; doubles */
     BACKOFF_MAX_MS = 30000,
     HEALTHY_MS = 10000 /* after so long without a crash the next pause is the first one again */
@@ -66,15 +67,16 @@ void raft_child_start(struct raft_supervisor *supervisor, struct raft_child *chi
     }
 }
 
-/* The table shows all of them as unwanted before the first signal, so that a leader hands over to a
- * node that stays. */
+/* Publishes the desired state "down" of all these nodes before the first signal, so that a leader
+ * hands over to a node that stays. */
 void raft_children_stop(struct raft_supervisor *supervisor, uint64_t slots, uint64_t timeout_ms)
 {
     struct raft_child *end = supervisor->children + supervisor->children_count;
     for (struct raft_child *child = supervisor->children; child < end; child++) {
         if ((slots >> child->slot & 1) != 0) {
             child->desired_up = false;
-            child->end_asked |= child->process.pidfd >= 0; /* Else it keeps its recorded exit. */
+            /* A node that is down keeps its recorded exit. */
+            child->end_asked |= child->process.pidfd >= 0;
             raft_child_publish(supervisor, child);
         }
     }
@@ -93,14 +95,14 @@ bool raft_child_is_ending(const struct raft_child *child)
     return child->process.pidfd >= 0 && child->end_asked;
 }
 
-/* Runs the state machine of service.h. An action can set `follow` to the next event; -1 = none. */
+/* An action can set child->follow to a further event, which is then handled too; -1 = none. */
 void raft_child_deliver(struct raft_supervisor *supervisor, struct raft_child *child,
                         enum raft_service_event event)
 {
     child->follow = (int)event;
     while (child->follow >= 0) {
-        enum raft_service_event now = (enum raft_service_event)child->follow;
-        struct raft_service_edge edge = raft_service_edge(child->state, now);
+        enum raft_service_event current = (enum raft_service_event)child->follow;
+        struct raft_service_edge edge = raft_service_edge(child->state, current);
         ASSERT(edge.legal);
         child->follow = -1;
         child->state = edge.next;
@@ -164,7 +166,7 @@ void raft_child_report(struct raft_supervisor *supervisor, const struct raft_chi
 
 /* -- starting ---------------------------------------------------------------------------------*/
 
-/* Returns PATH_MAX bytes for the value of the option. */
+/* Appends an option. Returns a buffer of PATH_MAX bytes, in which the caller writes its value. */
 static char *add_option(struct raft_child_line *line, char *option)
 {
     line->argv[line->count++] = option;
@@ -183,8 +185,8 @@ void raft_child_begin_line(const struct raft_supervisor *supervisor, raft_id id,
     snprintf(add_option(line, "--ready-fd"), PATH_MAX, "%d", RAFT_SPAWN_READY_FD);
 }
 
-static void fill_line(const struct raft_supervisor *supervisor, const struct raft_child *child,
-                      struct raft_child_line *line)
+static void make_command_line(const struct raft_supervisor *supervisor,
+                              const struct raft_child *child, struct raft_child_line *line)
 {
     const struct raft_paths *paths = &supervisor->paths;
     char path[PATH_MAX];
@@ -215,13 +217,13 @@ static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
     child->lacks_port = false;
     child->exit_code = -1;
     child->exit_signal = 0;
-    raft_supervisor_follow(supervisor);
+    raft_supervisor_follow_rename(supervisor);
     if (raft_store_is_lost(supervisor, child)) {
         child->exit_code = RAFT_SHM_EXIT_CORRUPT;
         return false;
     }
     raft_ports_reserve(supervisor, child);
-    if (raft_store_is_closed(supervisor, child) ||
+    if (raft_store_is_unusable(supervisor, child) ||
         raft_program_is_missing(supervisor, child->failure, sizeof child->failure) ||
         raft_ports_are_taken(supervisor, child)) {
         child->exit_code = RAFT_SHM_EXIT_TEMPORARY;
@@ -235,7 +237,7 @@ static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
     raft_child_publish(supervisor, child); /* A later supervisor finds it by its incarnation. */
     struct raft_child_line line;
     char log[PATH_MAX];
-    fill_line(supervisor, child, &line);
+    make_command_line(supervisor, child, &line);
     raft_paths_node_log(&supervisor->paths, child->id, log, sizeof log);
     const struct raft_spawn how = {.program = supervisor->options->raftnode,
                                    .argv = line.argv,
@@ -269,7 +271,7 @@ enum raft_error raft_child_mark_new(const struct raft_supervisor *supervisor, ra
     return RAFT_OK;
 }
 
-void raft_child_settled(const struct raft_supervisor *supervisor, raft_id id)
+void raft_child_unmark_new(const struct raft_supervisor *supervisor, raft_id id)
 {
     char path[PATH_MAX];
     raft_paths_node_new(&supervisor->paths, id, path, sizeof path);
@@ -295,7 +297,7 @@ void raft_child_ready(struct raft_supervisor *supervisor, struct raft_child *chi
         return;
     }
     raft_ports_share(child, false);
-    raft_child_settled(supervisor, child->id);
+    raft_child_unmark_new(supervisor, child->id);
     if (child->state == RAFT_SHM_PROCESS_STARTING) {
         raft_child_deliver(supervisor, child, RAFT_SERVICE_READY);
         raft_child_poll(supervisor, child);
@@ -304,9 +306,9 @@ void raft_child_ready(struct raft_supervisor *supervisor, struct raft_child *chi
 
 /* -- ending -----------------------------------------------------------------------------------*/
 
-/* Reads what a node wrote into its record before it ended: why, and for an adopted node the exit
- * code, which is -1 if it is not known. */
-static void find_reason(struct raft_supervisor *supervisor, struct raft_child *child)
+/* Reads why the node ended from its record in the table. An adopted node is not our child, so its
+ * exit code comes from there too; -1 = unknown. */
+static void read_exit_reason(struct raft_supervisor *supervisor, struct raft_child *child)
 {
     struct raft_shm_node record;
     bool has_record = raft_child_read(supervisor, child, &record);
@@ -328,8 +330,8 @@ void raft_child_ended(struct raft_supervisor *supervisor, struct raft_child *chi
     if (child->process.ready >= 0) {
         raft_child_ready(supervisor, child); /* Its error may still be in the pipe. */
     }
-    find_reason(supervisor, child);
-    if (child->exit_code == RAFT_SHM_EXIT_REMOVED) { /* as if it had been stopped for that */
+    read_exit_reason(supervisor, child);
+    if (child->exit_code == RAFT_SHM_EXIT_REMOVED) { /* The others have removed it. */
         child->exit_code = 0;
         child->end_asked = true;
         child->desired_up = false;
@@ -347,7 +349,8 @@ static void note_exit(struct raft_supervisor *supervisor, struct raft_child *chi
 {
     char text[2 * RAFT_CHILD_TEXT + 64];
     bool was_asked = child->end_asked || !child->desired_up;
-    bool is_adapter_code = /* Its program has another one, which `failure` names. */
+    /* The adapter that runs a user's program exits so; `failure` has the program's own code. */
+    bool is_adapter_code =
         supervisor->spec.program[0] != 0 && child->exit_code == RAFT_SHM_EXIT_CONFIG;
     if (child->process.pid == 0 || (is_adapter_code && child->failure[0] != 0)) {
         snprintf(text, sizeof text, "did not start: %s", child->failure);
@@ -355,11 +358,9 @@ static void note_exit(struct raft_supervisor *supervisor, struct raft_child *chi
         char exit[RAFT_CHILD_TEXT];
         bool is_failed_start = child->ready_since == 0 && child->exit_signal == 0;
         raft_child_exit_text(child, exit, sizeof exit);
+        const char *remark = was_asked || is_failed_start ? "" : " (unexpected)";
         snprintf(text, sizeof text, "%s%s%s%s", exit, child->failure[0] != 0 ? ": " : "",
-                 child->failure,
-                 child->is_killed_by_break      ? " (by a breakpoint)"
-                 : was_asked || is_failed_start ? ""
-                                                : " (unexpected)");
+                 child->failure, child->is_killed_by_break ? " (by a breakpoint)" : remark);
     }
     child->ended = raft_shm_wall(supervisor->shm);
     child->deadline = 0;
@@ -378,6 +379,7 @@ static void note_exit(struct raft_supervisor *supervisor, struct raft_child *chi
     }
 }
 
+/* Sets the deadline at which a crashed node starts again. */
 static void arm_backoff(struct raft_supervisor *supervisor, struct raft_child *child)
 {
     uint64_t now = raft_clock_ms();
@@ -484,6 +486,7 @@ void raft_child_deadline(struct raft_supervisor *supervisor, struct raft_child *
         return;
     }
     if (child->state == RAFT_SHM_PROCESS_STARTING) {
+        /* A user's program may compile itself first, so its start has no time limit. */
         bool may_build = supervisor->spec.program[0] != 0 && child->process.ready >= 0;
         if (may_build || raft_process_works(child->process.pid, &child->used_ms)) {
             child->deadline = now + START_MS; /* It has a large state, or the machine is busy. */

@@ -16,7 +16,7 @@ struct raft_child_line {
     size_t values_count;
 };
 
-/* Begins it with the options that each job of raftnode gets. */
+/* Begins a command line with the options that every run of raftnode gets. */
 void raft_child_begin_line(const struct raft_supervisor *supervisor, raft_id id,
                            struct raft_child_line *line);
 
@@ -34,10 +34,11 @@ void raft_children_stop(struct raft_supervisor *supervisor, uint64_t slots, uint
 /* Does a process run that was told to end? */
 bool raft_child_is_ending(const struct raft_child *child);
 
-/* Moves the child along the table of states. */
+/* Handles an event by the table in service.h: sets the next state and runs the action. */
 void raft_child_deliver(struct raft_supervisor *supervisor, struct raft_child *child,
                         enum raft_service_event event);
 
+/* Writes the state of the child to the status table. */
 void raft_child_publish(struct raft_supervisor *supervisor, const struct raft_child *child);
 void raft_child_signal(struct raft_supervisor *supervisor, struct raft_child *child, int signal);
 
@@ -45,11 +46,11 @@ void raft_child_signal(struct raft_supervisor *supervisor, struct raft_child *ch
 void raft_child_ready(struct raft_supervisor *supervisor, struct raft_child *child);
 void raft_child_ended(struct raft_supervisor *supervisor, struct raft_child *child);
 
-/* Lets a new node make its store, until raft_child_settled() notes that it was ready once. If a
- * store is missing later, the disk was lost, and the node must not start with an empty one. */
+/* Creates a marker file that lets a new node make its store. raft_child_unmark_new() removes it
+ * when the node was ready once. If the store is missing later, the disk was lost (store.c). */
 enum raft_error raft_child_mark_new(const struct raft_supervisor *supervisor, raft_id id,
                                     char *message, size_t message_bytes) RAFT_MUST_USE;
-void raft_child_settled(const struct raft_supervisor *supervisor, raft_id id);
+void raft_child_unmark_new(const struct raft_supervisor *supervisor, raft_id id);
 
 /* Writes an event about the state of its process. */
 void raft_child_report(struct raft_supervisor *supervisor, const struct raft_child *child,
@@ -57,6 +58,8 @@ void raft_child_report(struct raft_supervisor *supervisor, const struct raft_chi
 
 /* Asks the kernel whether the process is stopped (paused). */
 void raft_child_poll(struct raft_supervisor *supervisor, struct raft_child *child);
+
+/* Handles the deadline of its start, stop or backoff, if that has passed. */
 void raft_child_deadline(struct raft_supervisor *supervisor, struct raft_child *child,
                          uint64_t now);
 
@@ -69,6 +72,6 @@ void raft_child_exit_text(const struct raft_child *child, char *text, size_t byt
 bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *child);
 
 /* Is there a store that this user cannot use? */
-bool raft_store_is_closed(const struct raft_supervisor *supervisor, struct raft_child *child);
+bool raft_store_is_unusable(const struct raft_supervisor *supervisor, struct raft_child *child);
 
 #endif

@@ -11,7 +11,7 @@
 #include "supervisor/supervisor.h"
 
 /* Reads the readiness line of a new supervisor. */
-static enum raft_error read_report(int fd, char *message, size_t message_bytes)
+static enum raft_error read_ready_line(int fd, char *message, size_t message_bytes)
 {
     char line[1024];
     raft_spawn_read_ready(fd, -1, line, sizeof line);
@@ -36,7 +36,7 @@ enum raft_error raft_supervisor_spawn(const struct raft_paths *paths, const char
     char name[RAFT_CLUSTER_NAME_MAX + 1];
     char *argv[] = {"raftctl",   "supervise", "--cluster", name, "--ready-fd", ready,
                     "--sockets", sockets,     NULL,        NULL, NULL};
-    size_t words = 8;
+    size_t words = 8; /* The rest of argv has room for two flags and the final NULL. */
     struct raft_spawn how = {.program = raftctl,
                              .argv = argv,
                              .log = log,
@@ -58,7 +58,7 @@ enum raft_error raft_supervisor_spawn(const struct raft_paths *paths, const char
     if (error != RAFT_OK) {
         return error;
     }
-    error = read_report(process.ready, message, message_bytes);
+    error = read_ready_line(process.ready, message, message_bytes);
     close(process.ready);
     return error;
 }

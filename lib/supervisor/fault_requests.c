@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The verbs `partition`, `link` and `heal`: they change the list of faults and write an event for
- * each change.
+ * The verbs `partition`, `link` and `heal`: they change the list of network faults
+ * (faults/faults.h), publish it in the status table, and write an event for each change. Faults
+ * also change when they expire, and when a node takes or frees a slot.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -22,7 +23,7 @@ static void report_fault(struct raft_supervisor *supervisor, const struct raft_f
     raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);
 }
 
-/* Publishes the faults, with an event for each of the former ones that has ended. */
+/* Publishes the faults. Writes an event with `change` for each fault that is only in `former`. */
 static void publish_faults(struct raft_supervisor *supervisor, const struct raft_faults *former,
                            enum raft_shm_change change)
 {
@@ -74,6 +75,7 @@ void raft_supervisor_fault_slot(struct raft_supervisor *supervisor, uint32_t slo
             (void)raft_faults_heal(faults, fault->id, 0); /* It is there. */
         }
     }
+    /* Reports each fault that affects the added node. */
     for (uint32_t i = 0; id != 0 && i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &faults->list[i];
         if ((raft_fault_slots(fault) >> slot & 1) != 0) {
@@ -87,8 +89,8 @@ void raft_supervisor_fault_slot(struct raft_supervisor *supervisor, uint32_t slo
     raft_shm_faults_write(supervisor->shm, faults);
 }
 
-void raft_fault_blame(const struct raft_supervisor *supervisor, uint32_t slot, char *text,
-                      size_t bytes)
+void raft_fault_append_hint(const struct raft_supervisor *supervisor, uint32_t slot, char *text,
+                            size_t bytes)
 {
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &supervisor->faults.list[i];
@@ -121,7 +123,7 @@ raft_time raft_fault_next_expiry(const struct raft_supervisor *supervisor)
     return next;
 }
 
-/* Reads how bad the links are; false if a value is out of bounds. */
+/* Reads the loss, delay and so on. False: a value is out of bounds, or all given ones are 0. */
 static bool read_link(const struct raft_json *json, struct raft_link *shape)
 {
     const struct raft_json *values = raft_json_get(json, "link");
@@ -134,7 +136,7 @@ static bool read_link(const struct raft_json *json, struct raft_link *shape)
         shape->quality[i] = (uint32_t)value;
     }
     struct raft_link bounded = {.quality = {0}};
-    raft_link_combine(&bounded, shape);
+    raft_link_combine(&bounded, shape); /* Copies the values and limits each to its maximum. */
     return memcmp(&bounded, shape, sizeof bounded) == 0 &&
            (values == NULL || raft_link_is_shaped(shape));
 }
@@ -164,7 +166,7 @@ static bool read_fault(const struct raft_json *json, struct raft_fault *fault)
     snprintf(fault->target, sizeof fault->target, "%.127s", raft_json_string(json, "target", ""));
     snprintf(fault->rule, sizeof fault->rule, "%.127s", raft_json_string(json, "rule", ""));
     if (strlen(fault->rule) == sizeof fault->rule - 1) {
-        fault->rule[0] = '\0'; /* It may be cut, and would make another fault. */
+        fault->rule[0] = '\0'; /* A truncated command would describe a different fault. */
     }
     if (count == 0 || count > RAFT_NODES_MAX + 1 || fault->kind[0] == 0) {
         return false;

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * The verb `member`. The command itself asks the leader to change the membership; the supervisor
- * makes the node's process, waits until the change has happened, and removes a node that did not
- * become a member. The command may end after any of these steps.
+ * The verb `member`, with four operations (control/control.h). `raftctl member` itself asks the
+ * leader to change the membership. It uses the supervisor for the steps around that, and may end
+ * after any of them.
+ *
+ * "add" makes and starts a node. "touch" writes the command event before a change. "settle" waits
+ * until cluster.json shows the change. "expel" removes a node that is not a member.
  */
 #include <string.h>
 
@@ -25,8 +28,8 @@ static struct raft_json *begin_add(struct raft_supervisor *supervisor,
     return NULL;
 }
 
-/* Removes a node that the leader does not know as a member. If cluster.json still calls it one, the
- * change was made just now, and the supervisor will see it. */
+/* Removes a node that the leader does not know as a member. If cluster.json still lists it as a
+ * member, the file is out of date, and a poll of the members will remove the node. */
 static struct raft_json *expel(struct raft_supervisor *supervisor, raft_id id)
 {
     enum raft_spec_member member = raft_members_find(supervisor, id);
@@ -45,6 +48,7 @@ static struct raft_json *begin_settle(struct raft_supervisor *supervisor,
 {
     int64_t timeout = raft_json_integer(json, "timeout_ms", 0);
     const char *want = raft_json_string(json, "want", "");
+    /* Looks up the kind of member by its name; request->want begins at 0. */
     while ((int)request->want < RAFT_SPEC_MEMBER_KINDS &&
            strcmp(raft_spec_member_name(request->want), want) != 0) {
         request->want++;

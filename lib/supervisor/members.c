@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Adds and removes nodes, and copies the committed membership into cluster.json.
+ *
+ * In a "watched" cluster (`raftctl connect`) the members run on other hosts. Each child is then a
+ * "watcher": a process that probes one host. A host is "silent" if it does not answer.
+ */
 #include "supervisor/members.h"
 #include "spec/recipe.h"
 
@@ -17,19 +23,19 @@
 #include "view/checks.h"
 
 enum {
-    POLL_MS = 20,    /* poll interval while a client waits for a change */
-    REST_MS = 1000,  /* poll interval while a change is possible or under way */
-    WATCH_MS = 60000 /* how long after a request or a start a change is possible */
+    POLL_MS = 20,        /* poll interval while a client waits for a change */
+    SLOW_POLL_MS = 1000, /* poll interval while a change is possible or under way */
+    EXPECT_MS = 60000    /* how long after a request or a start a change is possible */
 };
 
 void raft_members_expect(struct raft_supervisor *supervisor)
 {
-    supervisor->expects_change_until = raft_clock_ms() + WATCH_MS;
+    supervisor->expects_change_until = raft_clock_ms() + EXPECT_MS;
     supervisor->next_members_poll = 0;
 }
 
-/* SIGUSR1 ends a process that has no handler for it yet. A node that has written its record has
- * one. */
+/* Signals only nodes that have written their record: before that, a node may lack the handler for
+ * SIGUSR1, and the signal would end it. */
 void raft_members_announce(const struct raft_supervisor *supervisor)
 {
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
@@ -52,7 +58,8 @@ static int compare_ids(const void *left, const void *right)
     return (a->id > b->id) - (a->id < b->id);
 }
 
-/* watched: the server that the node watches, whose id is *id; NULL = the node is a raftnode. */
+/* Adds a node to cluster.json and starts it. With watched NULL it is a raftnode, and *id gets its
+ * id. Otherwise it is a watcher of that server, and the caller has set *id. */
 static enum raft_error add_node(struct raft_supervisor *supervisor,
                                 const struct raft_spec_server *watched, raft_id *id, char *message,
                                 size_t message_bytes)
@@ -74,7 +81,7 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
         error = raft_supervisor_set_spec(supervisor, &spec, message, message_bytes);
     }
     if (error != RAFT_OK) {
-        raft_child_settled(supervisor, *id);
+        raft_child_unmark_new(supervisor, *id);
         raft_spec_sockets_close(&sockets);
         return error;
     }
@@ -96,11 +103,11 @@ enum raft_error raft_members_add(struct raft_supervisor *supervisor, raft_id *id
     return add_node(supervisor, NULL, id, message, message_bytes);
 }
 
-/* Starts a watcher for a new member on another host. A watcher whose host is silent gets the
- * address that the other members use, because the node may have moved. A failure is reported only
- * for a new configuration. */
+/* Starts a watcher for the member at `http` if it has none, and reports a failure only if
+ * is_config_new. If the watcher has another address and its host is silent, the member may have
+ * moved: restarts the watcher with `http`. */
 static void watch_host(struct raft_supervisor *supervisor, const struct raft_endpoint *http,
-                       bool is_new)
+                       bool is_config_new)
 {
     struct raft_spec spec = supervisor->spec;
     const struct raft_spec_node *node = raft_spec_find(&spec, http->id);
@@ -110,7 +117,7 @@ static void watch_host(struct raft_supervisor *supervisor, const struct raft_end
     snprintf(server.host, sizeof server.host, "%s", http->host);
     if (node == NULL &&
         add_node(supervisor, &server, &(raft_id){http->id}, message, sizeof message) != RAFT_OK &&
-        is_new) {
+        is_config_new) {
         const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
         raft_supervisor_report(supervisor, &event, "cannot watch n%u: %s", http->id, message);
     }
@@ -125,9 +132,10 @@ static void watch_host(struct raft_supervisor *supervisor, const struct raft_end
     }
 }
 
-/* The note of the watcher in this slot has the HTTP endpoints of the members. */
+/* Calls watch_host() for each member. The watcher in this slot has published their HTTP endpoints
+ * in its note in the status table. */
 static void watch_hosts(struct raft_supervisor *supervisor, uint32_t slot,
-                        const struct raft_config *config, bool is_new)
+                        const struct raft_config *config, bool is_config_new)
 {
     struct raft_json *note = raft_view_note(supervisor->shm, RAFT_SHM_NOTE_PROBED, slot);
     for (uint32_t i = 0; i < config->count; i++) {
@@ -137,7 +145,7 @@ static void watch_hosts(struct raft_supervisor *supervisor, uint32_t slot,
         if (raft_endpoint_read_name(raft_json_string(raft_json_get(note, "http"), name, ""),
                                     &http) == RAFT_OK) {
             http.id = config->members[i].id;
-            watch_host(supervisor, &http, is_new);
+            watch_host(supervisor, &http, is_config_new);
         }
     }
     raft_json_free(&note);
@@ -184,7 +192,7 @@ static void free_place(struct raft_supervisor *supervisor, uint32_t at)
     char path[PATH_MAX];
     raft_paths_node_socket(&supervisor->paths, child.id, path, sizeof path);
     (void)unlink(path); /* The node usually does this. */
-    raft_child_settled(supervisor, child.id);
+    raft_child_unmark_new(supervisor, child.id);
     raft_supervisor_fault_slot(supervisor, child.slot, 0);
     raft_supervisor_break_slot(supervisor, child.slot, 0);
     raft_shm_freeze_slots(supervisor->shm,
@@ -225,9 +233,9 @@ static bool read_record(const struct raft_supervisor *supervisor, const struct r
            record->id == child->id && (record->unknown & RAFT_SHM_SILENT) == 0;
 }
 
-/* Returns whether a watched host leads. If so, it lowers *index to the newest configuration of the
- * nodes that have a leader: a restore takes the log back. */
-static bool follow_restore(const struct raft_supervisor *supervisor, raft_index *index)
+/* Returns whether a watched host leads. If so, lowers *index to the newest configuration among the
+ * nodes that have a leader: after a restore from a backup, the log is shorter than before. */
+static bool lower_index_after_restore(const struct raft_supervisor *supervisor, raft_index *index)
 {
     bool has_leader = false;
     raft_index newest = 0;
@@ -244,23 +252,27 @@ static bool follow_restore(const struct raft_supervisor *supervisor, raft_index 
     return has_leader;
 }
 
-/* Finds the newest configuration that a running node reports as committed and that is not joint;
- * false if none is newer than the one in cluster.json. For watched hosts the same one counts too:
- * a watcher may be missing, or a host may become silent later than its new address is known. */
+/* Finds the newest configuration that a running node reports as committed and that is not joint.
+ * Returns false if none is newer than the one in cluster.json. In a watched cluster an equal index
+ * counts too, so that watch_hosts() runs again: a watcher may be missing, or a host may have become
+ * silent since the last poll. */
 static bool find_committed(const struct raft_supervisor *supervisor, struct raft_config *config,
                            raft_index *index, uint32_t *slot)
 {
     bool is_found = false;
     *index = supervisor->spec.members_index;
-    bool has_leader = follow_restore(supervisor, index);
+    bool has_leader = lower_index_after_restore(supervisor, index);
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         const struct raft_child *child = &supervisor->children[i];
         struct raft_shm_node record;
-        if (read_record(supervisor, child, &record) && record.config_committed != 0 &&
-            (!has_leader || record.leader != 0) &&
-            (record.config_index > *index ||
-             (record.config_index == *index && raft_spec_is_watched(&supervisor->spec))) &&
-            raft_config_is_valid(&record.config) && !raft_config_is_joint(&record.config)) {
+        if (!read_record(supervisor, child, &record) || record.config_committed == 0 ||
+            (has_leader && record.leader == 0)) {
+            continue;
+        }
+        bool is_recent = record.config_index > *index ||
+                         (record.config_index == *index && raft_spec_is_watched(&supervisor->spec));
+        if (is_recent && raft_config_is_valid(&record.config) &&
+            !raft_config_is_joint(&record.config)) {
             *config = record.config;
             *index = record.config_index;
             *slot = child->slot;
@@ -336,7 +348,7 @@ void raft_members_leave(struct raft_supervisor *supervisor, raft_id id)
     for (uint32_t i = 0; i < former.nodes_count; i++) {
         others += former.nodes[i].id != id && former.nodes[i].member != RAFT_SPEC_GONE;
     }
-    /* Other servers than etcd can join again. A cluster file needs a node. */
+    /* Only etcd: other servers can join again. The last node stays: a cluster file needs one. */
     if (others > 0 && raft_recipe_is_etcd(&former) &&
         raft_members_remove(supervisor, id, NULL, 0) == RAFT_OK) {
         report_changes(supervisor, &former);
@@ -373,7 +385,7 @@ void raft_members_poll(struct raft_supervisor *supervisor, uint64_t now)
         return;
     }
     if (now >= supervisor->next_members_poll || is_awaited(supervisor)) {
-        supervisor->next_members_poll = now + REST_MS;
+        supervisor->next_members_poll = now + SLOW_POLL_MS;
         raft_members_copy(supervisor);
     }
     remove_gone(supervisor);

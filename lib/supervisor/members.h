@@ -16,7 +16,7 @@
 enum raft_error raft_members_add(struct raft_supervisor *supervisor, raft_id *id, char *message,
                                  size_t message_bytes) RAFT_MUST_USE;
 
-/* Marks a node as GONE: raft_members_poll() stops it and frees its place. */
+/* Marks a node as GONE: raft_members_poll() stops it and frees its slot. */
 enum raft_error raft_members_remove(struct raft_supervisor *supervisor, raft_id id, char *message,
                                     size_t message_bytes) RAFT_MUST_USE;
 
@@ -26,8 +26,8 @@ void raft_members_leave(struct raft_supervisor *supervisor, raft_id id);
 /* Polls for changes for a while, because one is expected. */
 void raft_members_expect(struct raft_supervisor *supervisor);
 
-/* Copies a change that the nodes have committed, stops nodes that are GONE and removes those that
- * have ended. It moves children: call it between two turns of the loop only. */
+/* Copies a committed change into cluster.json, stops nodes that are GONE and removes those that
+ * have ended. That moves entries of `children`: call it only between two turns of the loop. */
 void raft_members_poll(struct raft_supervisor *supervisor, uint64_t now);
 
 /* Returns the time of the next poll; 0 = none. */

@@ -13,13 +13,13 @@
 _Static_assert((int)RAFT_SPAWN_SOCKETS_MAX >= (int)RAFT_SPEC_SOCKETS_MAX,
                "all sockets of a new cluster can be handed on");
 
-/* Below the range of the kernel's ephemeral ports. */
+/* A suggested base port is one of 20000, 20100, .. 29900: below the ephemeral ports of Linux. */
 enum { BASE_PORT_FIRST = 20000, BASE_PORT_TRIES = 100 };
 
 /* Returns the endpoint of a port that is not reserved yet; else NULL. */
-static const struct raft_endpoint *find_missing(const struct raft_supervisor *supervisor,
-                                                const struct raft_child *child,
-                                                enum raft_reserve what)
+static const struct raft_endpoint *find_unreserved(const struct raft_supervisor *supervisor,
+                                                   const struct raft_child *child,
+                                                   enum raft_reserve what)
 {
     const struct raft_spec_node *node = raft_spec_find(&supervisor->spec, child->id);
     return node != NULL && child->reserved[what] < 0
@@ -31,7 +31,7 @@ static const struct raft_endpoint *find_missing(const struct raft_supervisor *su
 static const struct raft_endpoint *reserve(const struct raft_supervisor *supervisor,
                                            struct raft_child *child, enum raft_reserve what)
 {
-    const struct raft_endpoint *endpoint = find_missing(supervisor, child, what);
+    const struct raft_endpoint *endpoint = find_unreserved(supervisor, child, what);
     char message[256];
     bool is_taken = endpoint != NULL && raft_reserve_port(what, endpoint, &child->reserved[what],
                                                           message, sizeof message) == RAFT_BUSY;
@@ -133,7 +133,7 @@ void raft_ports_release(struct raft_child *child)
 static bool take_socket(struct raft_supervisor *supervisor, struct raft_child *child, int fd)
 {
     for (enum raft_reserve what = 0; (int)what < RAFT_RESERVES; what++) {
-        const struct raft_endpoint *endpoint = find_missing(supervisor, child, what);
+        const struct raft_endpoint *endpoint = find_unreserved(supervisor, child, what);
         if (endpoint != NULL && raft_reserve_is(what, fd, endpoint)) {
             child->reserved[what] = fd;
             return true;
@@ -157,11 +157,11 @@ void raft_ports_inherit(struct raft_supervisor *supervisor)
 {
     for (uint32_t i = 0; i < supervisor->options->sockets_count; i++) {
         int fd = RAFT_SPAWN_READY_FD + 1 + (int)i;
-        bool is_taken = false;
-        for (uint32_t j = 0; !is_taken && j < supervisor->children_count; j++) {
-            is_taken = take_socket(supervisor, &supervisor->children[j], fd);
+        bool is_used = false;
+        for (uint32_t j = 0; !is_used && j < supervisor->children_count; j++) {
+            is_used = take_socket(supervisor, &supervisor->children[j], fd);
         }
-        if (!is_taken) {
+        if (!is_used) {
             close(fd);
         } else if (fcntl(fd, F_SETFD, FD_CLOEXEC) != 0) {
             fprintf(stderr, "supervisor: nodes inherit descriptor %d\n", fd);

@@ -30,8 +30,7 @@ void raft_ports_share(const struct raft_child *child, bool is_shared);
 /* Has another program bound a port of this node? child->failure says which. */
 bool raft_ports_are_taken(struct raft_supervisor *supervisor, struct raft_child *child);
 
-/* Adds to the text of a refused request what to do about taken ports: one base port for all nodes.
- */
+/* If nodes of the request failed because a port is taken, appends advice to request->refused. */
 void raft_ports_advise(struct raft_supervisor *supervisor, struct raft_client_request *request);
 
 /* Takes the sockets that were bound for a new node. */

@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Replaces stderr with a stream whose output goes to write_lines(). That function limits the rate
+ * of each kind of line, and rotates the file when it is full.
+ */
 #include "supervisor/process_log.h"
 
 #include <fcntl.h>
@@ -21,7 +25,7 @@ enum {
 
 struct kind {
     uint64_t hash;    /* 0 = free */
-    uint64_t next_ms; /* when a full burst is allowed again */
+    uint64_t next_ms; /* each written line adds INTERVAL_MS; a full burst is allowed from here on */
     uint32_t omitted; /* since the last line that was written */
 };
 
@@ -62,15 +66,15 @@ static uint64_t hash_kind(const char *line, size_t bytes)
             hash = raft_hash_bytes(hash, &line[i], 1);
         }
     }
-    return hash | 1;
+    return hash | 1; /* never 0 */
 }
 
 /* Limits the rate of each kind of line. If this one may be written, *omitted is the number of lines
  * that were left out before it. */
-static bool is_too_much(const char *line, size_t bytes, uint32_t *omitted)
+static bool must_omit(const char *line, size_t bytes, uint32_t *omitted)
 {
     uint64_t hash = hash_kind(line, bytes);
-    struct kind *kind = &process_log.kinds[hash / 2 % KINDS];
+    struct kind *kind = &process_log.kinds[hash / 2 % KINDS]; /* Bit 0 is always set. */
     uint64_t now = raft_clock_ms();
     if (kind->hash != hash) {
         *kind = (struct kind){.hash = hash};
@@ -130,7 +134,7 @@ static ssize_t write_lines(void *cookie, const char *text, size_t bytes)
         }
         if (newline == NULL) {
             write_text(line, length);
-        } else if (!is_too_much(line, length, &omitted)) {
+        } else if (!must_omit(line, length, &omitted)) {
             char more[64] = "\n";
             if (omitted > 0) {
                 snprintf(more, sizeof more, " (%u more such lines were left out)\n", omitted);

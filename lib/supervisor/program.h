@@ -9,10 +9,10 @@
 
 #include "supervisor/supervisor_state.h"
 
-/* Is the program missing? why says so, and what to do. */
+/* Is the program missing? If so, `why` gets the reason and advice. */
 bool raft_program_is_missing(const struct raft_supervisor *supervisor, char *why, size_t why_bytes);
 
-/* Can the program run this node, and has it a key? If not, why has the reason and what to do. */
+/* Can the program run this node, and is the key readable? If not, `why` gets reason and advice. */
 bool raft_program_fits(const struct raft_supervisor *supervisor, raft_id id, char *why,
                        size_t why_bytes);
 

@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Dispatches requests by their verb, and handles the verbs for processes: start, stop, kill, ..
+ *
+ * A handler acts on the nodes and sets a goal. In each turn of the loop, raft_requests_answer()
+ * checks whether all nodes of a request have reached the goal or failed, and then answers.
+ */
 #include "supervisor/requests.h"
 
 #include <signal.h>
@@ -17,9 +23,9 @@
 #include "supervisor/supervisor_setup.h"
 
 enum {
-    POLL_MS = 1,     /* poll interval while a client waits for nodes to pause, park or go on */
-    SEEN_MS = 5000,  /* until a stop or continue signal must have worked */
-    BUILD_MS = 25000 /* A user's program may start for ever; a request does not wait longer. */
+    POLL_MS = 1,      /* poll interval while a client waits for nodes to pause, park or go on */
+    SIGNAL_MS = 5000, /* until a stop or continue signal must have worked */
+    BUILD_MS = 25000  /* how long a request waits for a user's program, whose start has no limit */
 };
 
 static raft_request_handler answer_ping, answer_why, begin_nodes, begin_down;
@@ -65,7 +71,7 @@ struct raft_json *raft_request_start(void *context, uint32_t client, const struc
     }
     *request = (struct raft_client_request){
         .verb = verb->name, .goal = verb->goal, .signal = verb->signal};
-    raft_supervisor_follow(supervisor);
+    raft_supervisor_follow_rename(supervisor);
     struct raft_json *answer = verb->begin(supervisor, request, json);
     if (answer != NULL) {
         *request = (struct raft_client_request){.verb = NULL};
@@ -85,8 +91,9 @@ static bool is_about_time(const struct raft_client_request *request)
     return request->goal == RAFT_GOAL_PARKED || request->goal == RAFT_GOAL_THAWED;
 }
 
-static void refuse(struct raft_client_request *request, const struct raft_child *child,
-                   const char *why)
+/* Marks the node as failed in this request, and appends the reason to the error text. */
+static void fail_node(struct raft_client_request *request, const struct raft_child *child,
+                      const char *why)
 {
     char before[sizeof request->refused];
     memcpy(before, request->refused, sizeof before);
@@ -95,7 +102,7 @@ static void refuse(struct raft_client_request *request, const struct raft_child 
     request->failed |= UINT64_C(1) << child->slot;
 }
 
-/* Signals that end a process without a handler for them. */
+/* Is it one of the usual signals that end a process? */
 static bool is_deadly(int signal)
 {
     static const int deadly[] = {SIGKILL, SIGTERM, SIGINT, SIGQUIT, SIGABRT,
@@ -117,7 +124,7 @@ static void start_node(struct raft_supervisor *supervisor, struct raft_client_re
                        struct raft_child *child)
 {
     if (raft_members_find(supervisor, child->id) == RAFT_SPEC_GONE) {
-        refuse(request, child, "was removed from the cluster");
+        fail_node(request, child, "was removed from the cluster");
     }
     raft_child_start(supervisor, child);
 }
@@ -128,7 +135,7 @@ static void pause_node(struct raft_supervisor *supervisor, struct raft_client_re
     if (child->state != RAFT_SHM_PROCESS_UP && child->state != RAFT_SHM_PROCESS_PAUSED) {
         char why[64];
         snprintf(why, sizeof why, "is %s, not up", raft_shm_process_name(child->state));
-        refuse(request, child, why);
+        fail_node(request, child, why);
         return;
     }
     raft_child_signal(supervisor, child, request->signal);
@@ -147,7 +154,7 @@ static void signal_node(struct raft_supervisor *supervisor, struct raft_client_r
         raft_child_exit_text(child, exit, sizeof exit);
         snprintf(why, sizeof why, "is down already (%s)",
                  child->ended != 0 ? exit : "never started");
-        refuse(request, child, why);
+        fail_node(request, child, why);
         return;
     }
     if (is_deadly(request->signal)) {
@@ -189,10 +196,11 @@ static bool read_signal(struct raft_client_request *request, const struct raft_j
         return false;
     }
     request->signal = (int)signal;
-    request->goal = signal == SIGSTOP        ? RAFT_GOAL_PAUSED
-                    : signal == SIGCONT      ? RAFT_GOAL_RESUMED
-                    : is_deadly((int)signal) ? RAFT_GOAL_DOWN
-                                             : RAFT_GOAL_NONE;
+    if (signal == SIGSTOP || signal == SIGCONT) {
+        request->goal = signal == SIGSTOP ? RAFT_GOAL_PAUSED : RAFT_GOAL_RESUMED;
+    } else {
+        request->goal = is_deadly((int)signal) ? RAFT_GOAL_DOWN : RAFT_GOAL_NONE;
+    }
     return true;
 }
 
@@ -245,9 +253,10 @@ static struct raft_json *begin_nodes(struct raft_supervisor *supervisor,
     if (request->signal == 0 && request->goal == RAFT_GOAL_DOWN) {
         raft_children_stop(supervisor, request->slots, (uint64_t)timeout);
     }
-    /* A process may catch other signals, or get a second one that undoes the first. */
+    /* Sets a deadline where the wait could be endless: a process may catch a signal or get a second
+     * one that undoes it, and a user's program may never become ready. */
     if (is_about_pause(request)) {
-        request->deadline = raft_clock_ms() + SEEN_MS;
+        request->deadline = raft_clock_ms() + SIGNAL_MS;
     } else if (request->signal != 0 && request->signal != SIGKILL) {
         request->deadline = raft_clock_ms() + (timeout != 0 ? (uint64_t)timeout : RAFT_STOP_MS);
     } else if (supervisor->spec.program[0] != 0 &&
@@ -287,8 +296,9 @@ static struct raft_json *begin_down(struct raft_supervisor *supervisor,
 
 /* -- answers ------------------------------------------------------------------------------------*/
 
-static bool is_reached(const struct raft_supervisor *supervisor,
-                       const struct raft_client_request *request, const struct raft_child *child)
+/* Has the node reached the goal, or a state from which it will not reach it? */
+static bool is_wait_over(const struct raft_supervisor *supervisor,
+                         const struct raft_client_request *request, const struct raft_child *child)
 {
     switch (request->goal) {
     case RAFT_GOAL_NONE:
@@ -310,15 +320,15 @@ static bool is_reached(const struct raft_supervisor *supervisor,
     return true;
 }
 
-/* Refuses a node that did not reach the goal in time. */
-static void refuse_late(const struct raft_supervisor *supervisor,
-                        struct raft_client_request *request, struct raft_child *child)
+/* Marks a node as failed that did not reach the goal in time. */
+static void fail_late_node(const struct raft_supervisor *supervisor,
+                           struct raft_client_request *request, struct raft_child *child)
 {
     char why[160];
     if (request->goal == RAFT_GOAL_MEMBER) {
         snprintf(why, sizeof why, "is %s still",
                  raft_spec_member_name(raft_members_find(supervisor, child->id)));
-        raft_fault_blame(supervisor, child->slot, why, sizeof why);
+        raft_fault_append_hint(supervisor, child->slot, why, sizeof why);
     } else if (request->goal == RAFT_GOAL_UP) {
         snprintf(why, sizeof why, "is still starting (raftctl logs n%u)", child->id);
     } else if (request->goal == RAFT_GOAL_DOWN) {
@@ -329,11 +339,11 @@ static void refuse_late(const struct raft_supervisor *supervisor,
         snprintf(why, sizeof why, "is %s still: the signal was not seen to work",
                  raft_shm_process_name(child->state));
     }
-    refuse(request, child, why);
+    fail_node(request, child, why);
 }
 
-/* Refuses a node that ended instead: its start failed, or it died before it was paused. */
-static void refuse_ended(struct raft_client_request *request, const struct raft_child *child)
+/* Marks a node as failed if it is down but should run: its start failed, or it died. */
+static void fail_if_ended(struct raft_client_request *request, const struct raft_child *child)
 {
     if (child == NULL || !is_down(child) || (request->failed >> child->slot & 1) != 0 ||
         request->goal == RAFT_GOAL_DOWN || request->goal == RAFT_GOAL_NONE ||
@@ -351,7 +361,7 @@ static void refuse_ended(struct raft_client_request *request, const struct raft_
         snprintf(why, sizeof why, "did not start: %s (raftctl logs n%u may say more)", exit,
                  child->id);
     }
-    refuse(request, child, why);
+    fail_node(request, child, why);
 }
 
 /* Answers for each of these nodes that is down why it did not start. */
@@ -364,7 +374,7 @@ static struct raft_json *answer_why(struct raft_supervisor *supervisor,
         return error;
     }
     for (uint32_t i = 0; i < request->count; i++) {
-        refuse_ended(request, raft_child_find(supervisor, request->ids[i]));
+        fail_if_ended(request, raft_child_find(supervisor, request->ids[i]));
     }
     raft_ports_advise(supervisor, request);
     if (supervisor->spec.program[0] != 0 && request->failed != 0) { /* Its reason may be cut. */
@@ -394,7 +404,7 @@ static struct raft_json *render_nodes(struct raft_supervisor *supervisor,
     return nodes;
 }
 
-/* Have all nodes reached the goal? Those whose time is over are refused. */
+/* Is the wait over for all nodes? After the deadline, marks the remaining ones as failed. */
 static bool is_finished(struct raft_supervisor *supervisor, struct raft_client_request *request)
 {
     for (uint32_t i = 0; i < request->count; i++) {
@@ -403,13 +413,13 @@ static bool is_finished(struct raft_supervisor *supervisor, struct raft_client_r
             raft_child_poll(supervisor, child); /* An adopted process sends no SIGCHLD. */
         }
         if (child == NULL || (request->failed >> child->slot & 1) != 0 ||
-            is_reached(supervisor, request, child)) {
+            is_wait_over(supervisor, request, child)) {
             continue;
         }
         if (request->deadline == 0 || raft_clock_ms() < request->deadline) {
             return false;
         }
-        refuse_late(supervisor, request, child);
+        fail_late_node(supervisor, request, child);
     }
     return true;
 }
@@ -439,7 +449,7 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
         return NULL;
     }
     for (uint32_t i = 0; i < request->count; i++) {
-        refuse_ended(request, raft_child_find(supervisor, request->ids[i]));
+        fail_if_ended(request, raft_child_find(supervisor, request->ids[i]));
     }
     raft_ports_advise(supervisor, request);
     if (request->goal == RAFT_GOAL_MEMBER && request->want != RAFT_SPEC_GONE &&
@@ -451,7 +461,7 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
     char why[RAFT_CHILD_TEXT];
     if (request->is_add && !is_ok &&
         raft_members_remove(supervisor, request->ids[0], why, sizeof why) != RAFT_OK) {
-        refuse(request, raft_child_find(supervisor, request->ids[0]), why);
+        fail_node(request, raft_child_find(supervisor, request->ids[0]), why);
     }
     bool is_partly_sent = request->signal != 0 && (request->slots & ~request->failed) != 0;
     struct raft_json *answer =

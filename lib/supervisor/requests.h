@@ -14,7 +14,7 @@ struct raft_json *raft_request_start(void *context, uint32_t client, const struc
 /* Answers the requests that are done or whose time is over. */
 void raft_requests_answer(struct raft_supervisor *supervisor);
 
-/* Returns when to look at a request again; 0 = no need. */
+/* Returns when the request must be checked again, as raft_clock_ms(); 0 = no need. */
 uint64_t raft_request_next(const struct raft_client_request *request, uint64_t now);
 
 /* -- verbs that have files of their own ---------------------------------------------------------*/
@@ -42,22 +42,22 @@ struct raft_json *raft_request_slots(struct raft_supervisor *supervisor,
 struct raft_json *raft_time_finish(struct raft_supervisor *supervisor,
                                    const struct raft_client_request *request);
 
-/* Marks the cluster for ever, in cluster.json and the table, if `poke` has changed a node. */
+/* Marks the cluster as edited, in cluster.json and the table, if `poke` has changed a node. */
 void raft_time_note_edits(struct raft_supervisor *supervisor);
 
 /* Applies the faults that the cluster's description begins with. */
 void raft_fault_begin(struct raft_supervisor *supervisor);
 
-/* Notes that this node has the slot; id 0: its node has left. Faults and breakpoints follow. */
+/* Update the faults or breakpoints after node `id` has taken the slot; id 0: the slot is free. */
 void raft_supervisor_fault_slot(struct raft_supervisor *supervisor, uint32_t slot, raft_id id);
 void raft_supervisor_break_slot(struct raft_supervisor *supervisor, uint32_t slot, raft_id id);
 
-/* Before a thaw: removes the breakpoints that end with it. */
-void raft_supervisor_end_once(struct raft_supervisor *supervisor);
+/* Before a thaw: removes the breakpoints that were added with `once` and end with this thaw. */
+void raft_supervisor_end_once_breaks(struct raft_supervisor *supervisor);
 
 /* Adds to a message a fault that may be why a node cannot join, if there is one. */
-void raft_fault_blame(const struct raft_supervisor *supervisor, uint32_t slot, char *text,
-                      size_t bytes);
+void raft_fault_append_hint(const struct raft_supervisor *supervisor, uint32_t slot, char *text,
+                            size_t bytes);
 
 /* Ends the faults whose time is over, with an event for each. */
 void raft_fault_end_expired(struct raft_supervisor *supervisor);

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 
+/* Read the table as: AT this state, ON this event, go TO (next state, action). */
 #define TO(state, action)                                                                          \
     {                                                                                              \
         true, RAFT_SHM_PROCESS_##state, RAFT_SERVICE_DO_##action                                   \

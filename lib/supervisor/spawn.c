@@ -17,6 +17,7 @@
 #include "base/assert.h"
 #include "base/process.h"
 
+enum { KEPT_FD = 3 };    /* the number of `kept` in the child of raft_spawn_self() */
 enum { WAIT_PIDFD = 3 }; /* P_PIDFD of waitid(), which glibc has since 2.36 */
 
 static void reset_signals(void)
@@ -30,18 +31,19 @@ static void reset_signals(void)
 }
 
 /* Reports why a child cannot run its program, and ends it. */
-_Noreturn static void give_up(int ready, const char *what)
+_Noreturn static void exit_with_error(int ready, const char *what)
 {
     dprintf(ready, "error %s: %s\n", what, strerror(errno));
     _exit(126);
 }
 
-/* In the child: moves the sockets to their numbers, first out of the way of each other. */
-static bool place_sockets(const struct raft_spawn *spawn, int end)
+/* In the child: gives the sockets their numbers. It first copies all of them to first_free or
+ * above, so that no dup2() overwrites a socket that is still needed. */
+static bool place_sockets(const struct raft_spawn *spawn, int first_free)
 {
     int moved[RAFT_SPAWN_SOCKETS_MAX];
     for (uint32_t i = 0; i < spawn->sockets_count; i++) {
-        moved[i] = fcntl(spawn->sockets[i], F_DUPFD, end);
+        moved[i] = fcntl(spawn->sockets[i], F_DUPFD, first_free);
         if (moved[i] < 0) {
             return false;
         }
@@ -57,20 +59,21 @@ static bool place_sockets(const struct raft_spawn *spawn, int end)
 /* In the child: runs the program. ready is the writing end of the pipe. */
 _Noreturn static void exec_program(const struct raft_spawn *spawn, int log, int ready)
 {
-    int end = RAFT_SPAWN_READY_FD + 1 + (int)spawn->sockets_count;
+    int first_free = RAFT_SPAWN_READY_FD + 1 + (int)spawn->sockets_count;
     int null = open("/dev/null", O_RDONLY);
-    int moved = fcntl(ready, F_DUPFD, end);
-    int out = fcntl(log, F_DUPFD, end);
+    int moved = fcntl(ready, F_DUPFD, first_free);
+    int out = fcntl(log, F_DUPFD, first_free);
     /* The sockets move before 1 to 3 are replaced: one of them may be there. */
-    if (null < 0 || moved < 0 || out < 0 || dup2(null, 0) < 0 || !place_sockets(spawn, end) ||
-        dup2(out, 1) < 0 || dup2(out, 2) < 0 || dup2(moved, RAFT_SPAWN_READY_FD) < 0) {
-        give_up(ready, "cannot set up descriptors");
+    if (null < 0 || moved < 0 || out < 0 || dup2(null, 0) < 0 ||
+        !place_sockets(spawn, first_free) || dup2(out, 1) < 0 || dup2(out, 2) < 0 ||
+        dup2(moved, RAFT_SPAWN_READY_FD) < 0) {
+        exit_with_error(ready, "cannot set up descriptors");
     }
-    raft_process_close(end, INT_MAX);
+    raft_process_close(first_free, INT_MAX);
     reset_signals();
     umask(077);
     execv(spawn->program, spawn->argv);
-    give_up(RAFT_SPAWN_READY_FD, spawn->program);
+    exit_with_error(RAFT_SPAWN_READY_FD, spawn->program);
 }
 
 /* Opens the log and the pipe, and forks. Only the parent returns; process->pid is -1 if the fork
@@ -97,7 +100,7 @@ static enum raft_error fork_program(const struct raft_spawn *spawn, bool is_daem
         setsid();
         pid_t program = is_daemon ? fork() : 0;
         if (program < 0) {
-            give_up(ready[1], "cannot start a process");
+            exit_with_error(ready[1], "cannot start a process");
         }
         if (program != 0) {
             _exit(0);
@@ -109,7 +112,7 @@ static enum raft_error fork_program(const struct raft_spawn *spawn, bool is_daem
     return RAFT_OK;
 }
 
-/* Opens a pidfd for a new child (pid -1: fork failed), or ends it. */
+/* Opens a pidfd for a new child, or kills the child if that fails. Pid -1 is a failed fork. */
 static enum raft_error open_child(struct raft_process *process, char *message, size_t message_bytes)
 {
     char state;
@@ -176,8 +179,8 @@ _Noreturn static void exec_self(char *const *argv, int output, int kept)
     int copy = fcntl(kept >= 0 ? kept : null, F_DUPFD, 10);
     setpgid(0, 0);
     if (null >= 0 && out >= 0 && copy >= 0 && dup2(null, 0) >= 0 && dup2(out, 1) >= 0 &&
-        dup2(out, 2) >= 0 && dup2(copy, 3) >= 0) {
-        raft_process_close(kept >= 0 ? 4 : 3, INT_MAX);
+        dup2(out, 2) >= 0 && dup2(copy, KEPT_FD) >= 0) {
+        raft_process_close(kept >= 0 ? KEPT_FD + 1 : KEPT_FD, INT_MAX);
         reset_signals();
         execv("/proc/self/exe", argv);
     }
@@ -212,10 +215,11 @@ int raft_spawn_result_open(void)
 
 void raft_spawn_result_write(struct raft_spawn_result result)
 {
+    /* Writes only if KEPT_FD is the file of raft_spawn_result_open(). */
     char name[64] = "";
     if (readlink("/proc/self/fd/3", name, sizeof name - 1) > 0 &&
         strcmp(name, "/memfd:raftctl-result (deleted)") == 0 &&
-        pwrite(3, &result, sizeof result, 0) < 0) {
+        pwrite(KEPT_FD, &result, sizeof result, 0) < 0) {
         perror("raftctl: cannot pass on the result");
     }
 }
@@ -228,7 +232,7 @@ struct raft_spawn_result raft_spawn_result_take(int file)
     return result;
 }
 
-/* As PID 1: ends with the program, with its exit code. */
+/* As PID 1: forwards signals to the program, reaps orphans, and exits with its exit code. */
 _Noreturn static void serve_as_init(pid_t program, const sigset_t *signals)
 {
     for (;;) {
@@ -241,8 +245,9 @@ _Noreturn static void serve_as_init(pid_t program, const sigset_t *signals)
                 _exit(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
             }
         }
+        /* SI_KERNEL: the terminal has sent this signal to the program too. */
         if (signal > 0 && signal != SIGCHLD && info.si_code != SI_KERNEL) {
-            kill(program, signal); /* The terminal signals the program directly. */
+            kill(program, signal);
         }
     }
 }
@@ -307,8 +312,8 @@ pid_t raft_spawn_worker(int *fd)
     if (pid == 0 && (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)) {
         _exit(1);
     }
-    *fd = ends[pid == 0];
-    (void)close(ends[pid != 0]);
+    *fd = pid == 0 ? ends[1] : ends[0];
+    (void)close(pid == 0 ? ends[0] : ends[1]);
     if (pid < 0) {
         (void)close(*fd);
     }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Starts processes; else only lib/program/keeper.c forks.
+ * Starts processes. The only other file that forks is lib/program/keeper.c.
  *
  * A new program has these descriptors only: /dev/null as stdin, its log file as stdout and stderr,
  * a pipe for its readiness line, and the sockets that it is given. Its signal mask and handlers are
@@ -46,9 +46,9 @@ enum raft_error raft_spawn_child(const struct raft_spawn *spawn, struct raft_pro
 enum raft_error raft_spawn_daemon(const struct raft_spawn *spawn, struct raft_process *process,
                                   char *message, size_t message_bytes) RAFT_MUST_USE;
 
-/* Starts this program again as a child with our environment: stdin is empty, stdout and stderr are
- * a pipe (process->ready, non-blocking), and it has a process group of its own. It keeps the
- * descriptor kept open; -1 = none. */
+/* Starts this program again as a child, with our environment and a process group of its own. Its
+ * stdin is empty; stdout and stderr are a pipe (process->ready, non-blocking). It gets the
+ * descriptor `kept` as number 3; -1 = none. */
 enum raft_error raft_spawn_self(char *const *argv, int kept, struct raft_process *process,
                                 char *message, size_t message_bytes) RAFT_MUST_USE;
 
@@ -58,7 +58,7 @@ pid_t raft_spawn_worker(int *fd);
 
 /* What a command tells the raftctl that started it, beside its output and its exit code. */
 struct raft_spawn_result {
-    uint64_t seq; /* the last one that it has printed */
+    uint64_t seq; /* the last event number that the command has printed */
     bool has_seq;
     bool can_force; /* it has refused something that --force would do */
 };

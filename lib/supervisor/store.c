@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Checks the store of a node before it starts.
+ * Checks the store of a node (its log on disk) before it starts. children.h declares the checks.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -13,7 +13,8 @@
 #include "supervisor/children.h"
 #include "supervisor/members.h"
 
-/* A node that has never run counts as having a store. For a user's program any file counts. */
+/* A node that has never run, or runs on another host, counts as having a store. For a user's
+ * program it is enough that its folder exists. */
 static bool has_store(const struct raft_supervisor *supervisor, raft_id id)
 {
     char folder[PATH_MAX];
@@ -29,8 +30,8 @@ static bool has_store(const struct raft_supervisor *supervisor, raft_id id)
     return stat(path, &about) == 0 ? is_program || about.st_size > 0 : errno != ENOENT;
 }
 
-/* Did the node start empty, and has it no vote yet? An ended process's record is ignored if the
- * folder is newer than it. */
+/* Did the node start with an empty store, and may it not vote yet? The record of an ended process
+ * is ignored if the node's folder was changed after that end. */
 static bool lacks_vote(const struct raft_supervisor *supervisor, const struct raft_spec_node *node)
 {
     char folder[PATH_MAX];
@@ -50,15 +51,15 @@ static bool lacks_vote(const struct raft_supervisor *supervisor, const struct ra
                 service.ended);
 }
 
-/* Our own node may start empty if a majority of the voters can send it the entries. A user's
- * program may not: it has forgotten its votes, and could vote twice in a term. */
+/* A raftnode may start with an empty store if a majority of the voters can send it the entries. A
+ * user's program may not: it has forgotten its votes, and could vote twice in a term. */
 bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *child)
 {
     const struct raft_spec *spec = &supervisor->spec;
     char path[PATH_MAX];
     uint32_t voters = 0;
-    uint32_t kept = 0;
-    raft_id other = 0; /* a node with a store, voter or not */
+    uint32_t intact = 0;    /* voters that have their store and may vote */
+    raft_id with_store = 0; /* a node with a store, voter or not */
     if (has_store(supervisor, child->id)) {
         return false;
     }
@@ -66,33 +67,33 @@ bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *c
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         const struct raft_spec_node *node = &spec->nodes[i];
         bool is_there = has_store(supervisor, node->id);
-        bool is_kept = is_there && !lacks_vote(supervisor, node);
-        other = is_kept || (is_there && other == 0) ? node->id : other;
+        bool is_intact = is_there && !lacks_vote(supervisor, node);
+        with_store = is_intact || (is_there && with_store == 0) ? node->id : with_store;
         voters += node->member == RAFT_SPEC_VOTER;
-        kept += node->member == RAFT_SPEC_VOTER && is_kept;
+        intact += node->member == RAFT_SPEC_VOTER && is_intact;
     }
     bool is_program = raft_spec_is_foreign(spec);
-    if (2 * kept > voters && !is_program) {
+    if (2 * intact > voters && !is_program) {
         return false;
     }
     const char *recover = is_program ? "" : ", or recover: see raftctl-troubleshooting(7)";
     raft_paths_node_data(&supervisor->paths, child->id, path, sizeof path);
     char shown[120]; /* The rest of the failure needs room. */
     raft_text_format(shown, sizeof shown, "%s", path);
-    if (2 * kept > voters) {
+    if (2 * intact > voters) {
         raft_text_format(
             child->failure, sizeof child->failure,
             "its store is gone: put %s back, or begin anew: raftctl down, then up --fresh", shown);
-    } else if (kept > 0) {
+    } else if (intact > 0) {
         raft_text_format(child->failure, sizeof child->failure,
                          "its store is gone, and only %u of %u voters have theirs: put %s back%s",
-                         kept, voters, shown, recover);
-    } else if (other != 0) {
+                         intact, voters, shown, recover);
+    } else if (with_store != 0) {
         raft_text_format(
             child->failure, sizeof child->failure,
             "the data of all voters is gone, but n%u has a store: keep it. Put %s and the "
             "others back%s",
-            other, shown, recover);
+            with_store, shown, recover);
     } else {
         raft_text_format(
             child->failure, sizeof child->failure,
@@ -104,12 +105,13 @@ bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *c
 }
 
 /* A store that was copied back by root looks like an empty one to the node. */
-bool raft_store_is_closed(const struct raft_supervisor *supervisor, struct raft_child *child)
+bool raft_store_is_unusable(const struct raft_supervisor *supervisor, struct raft_child *child)
 {
     char store[PATH_MAX];
     char path[PATH_MAX + 1];
     raft_paths_node_data(&supervisor->paths, child->id, store, sizeof store);
-    snprintf(path, sizeof path, "%s/", store); /* a file is no store */
+    snprintf(path, sizeof path, "%s/",
+             store); /* With the slash, access() fails for a plain file. */
     if (access(path, R_OK | W_OK | X_OK) == 0 || errno == ENOENT) {
         return false;
     }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* The main loop: waits for descriptors and deadlines, and calls the other files of this folder. */
 #include "supervisor/supervisor.h"
 
 #include <errno.h>
@@ -22,7 +23,7 @@ enum {
     ANSWER_MS = 2000, /* for a client to take its last answer */
     EDITS_MS = 200,   /* poll interval for edited nodes, while some are frozen */
     WAIT_MAX_MS = 60000,
-    DESCRIPTORS_MAX = 3 + 2 * RAFT_NODES_MAX
+    DESCRIPTORS_MAX = 3 + 2 * RAFT_NODES_MAX /* see fill_poll_set() */
 };
 
 static bool has_processes(const struct raft_supervisor *supervisor);
@@ -46,7 +47,7 @@ static void report_ready(const struct raft_supervisor_options *options, const ch
 
 int raft_supervisor_run(const struct raft_supervisor_options *options)
 {
-    static struct raft_supervisor supervisor; /* One a process; too large for a stack. */
+    static struct raft_supervisor supervisor; /* too large for the stack */
     char message[PATH_MAX + 256];
     memset(&supervisor, 0, sizeof supervisor);
     supervisor.options = options;
@@ -60,14 +61,15 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
         fprintf(stderr, "supervisor: %s\n", line);
         return error == RAFT_BUSY ? EXIT_FALSE : EXIT_SUPERVISOR_LOST;
     }
-    char marker[PATH_MAX];
+    char marker[PATH_MAX]; /* exists until the first node was ready once */
     raft_paths_node_new(&supervisor.paths, supervisor.spec.nodes[0].id, marker, sizeof marker);
     raft_supervisor_adopt(&supervisor);
-    report_cluster(&supervisor,
-                   supervisor.is_successor     ? "supervisor started: it replaces an earlier one"
-                   : access(marker, F_OK) == 0 ? "supervisor started: cluster created"
-                                               : "supervisor started: cluster resumed");
-    if (!supervisor.is_successor) {
+    if (supervisor.is_successor) {
+        report_cluster(&supervisor, "supervisor started: it replaces an earlier one");
+    } else {
+        report_cluster(&supervisor, access(marker, F_OK) == 0
+                                        ? "supervisor started: cluster created"
+                                        : "supervisor started: cluster resumed");
         raft_fault_begin(&supervisor);
     }
     if (options->frozen) {
@@ -127,7 +129,7 @@ static void stop_all(struct raft_supervisor *supervisor, const char *why)
     raft_children_stop(supervisor, UINT64_MAX, 0);
 }
 
-static void take_signals(struct raft_supervisor *supervisor)
+static void handle_signals(struct raft_supervisor *supervisor)
 {
     struct signalfd_siginfo info;
     while (read(supervisor->signals, &info, sizeof info) == (ssize_t)sizeof info) {
@@ -141,9 +143,10 @@ static void take_signals(struct raft_supervisor *supervisor)
     }
 }
 
-/* Without cluster.json no command could stop the cluster any more. If the folder itself was moved
- * (file managers do so to delete it), the cluster ends too; it follows a folder above it. */
-static void take_watch(struct raft_supervisor *supervisor)
+/* Handles inotify events of the data folder. Stops the cluster if cluster.json is gone, because no
+ * command could stop it any more. That includes a move of the folder itself (file managers do so to
+ * delete it). If only a folder above it was renamed, the cluster goes on. */
+static void handle_data_change(struct raft_supervisor *supervisor)
 {
     _Alignas(struct inotify_event) char bytes[4096];
     bool is_moved = false;
@@ -156,7 +159,7 @@ static void take_watch(struct raft_supervisor *supervisor)
         }
     }
     if (!is_moved) {
-        raft_supervisor_follow(supervisor);
+        raft_supervisor_follow_rename(supervisor);
     }
     char spec[PATH_MAX];
     raft_paths_spec(&supervisor->paths, spec, sizeof spec);
@@ -165,7 +168,7 @@ static void take_watch(struct raft_supervisor *supervisor)
     }
 }
 
-static void take_clients(struct raft_supervisor *supervisor)
+static void serve_clients(struct raft_supervisor *supervisor)
 {
     uint64_t failed = raft_control_server_accepts_failed(supervisor->server);
     raft_control_server_run(supervisor->server);
@@ -183,7 +186,7 @@ struct poll_set {
     nfds_t count;
 };
 
-static void wait_for(struct poll_set *waiting, int fd, struct raft_child *child)
+static void add_descriptor(struct poll_set *waiting, int fd, struct raft_child *child)
 {
     if (fd >= 0) {
         waiting->fds[waiting->count] = (struct pollfd){.fd = fd, .events = POLLIN};
@@ -191,27 +194,27 @@ static void wait_for(struct poll_set *waiting, int fd, struct raft_child *child)
     }
 }
 
-static void fill_waiting(struct raft_supervisor *supervisor, struct poll_set *waiting)
+static void fill_poll_set(struct raft_supervisor *supervisor, struct poll_set *waiting)
 {
     waiting->count = 0;
-    wait_for(waiting, supervisor->signals, NULL);
-    wait_for(waiting, supervisor->watch, NULL);
-    wait_for(waiting, raft_control_server_fd(supervisor->server), NULL);
+    add_descriptor(waiting, supervisor->signals, NULL);
+    add_descriptor(waiting, supervisor->watch, NULL);
+    add_descriptor(waiting, raft_control_server_fd(supervisor->server), NULL);
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         struct raft_child *child = &supervisor->children[i];
-        wait_for(waiting, child->process.ready, child);
-        wait_for(waiting, child->process.pidfd, child);
+        add_descriptor(waiting, child->process.ready, child);
+        add_descriptor(waiting, child->process.pidfd, child);
     }
 }
 
-static void take_descriptor(struct raft_supervisor *supervisor, int fd, struct raft_child *child)
+static void handle_descriptor(struct raft_supervisor *supervisor, int fd, struct raft_child *child)
 {
     if (fd == supervisor->signals) {
-        take_signals(supervisor);
+        handle_signals(supervisor);
     } else if (fd == supervisor->watch) {
-        take_watch(supervisor);
+        handle_data_change(supervisor);
     } else if (child == NULL) {
-        take_clients(supervisor);
+        serve_clients(supervisor);
     } else if (fd == child->process.ready) {
         raft_child_ready(supervisor, child);
     } else if (fd == child->process.pidfd) {
@@ -219,10 +222,10 @@ static void take_descriptor(struct raft_supervisor *supervisor, int fd, struct r
     }
 }
 
-static void take_earlier(uint64_t *least, uint64_t deadline)
+static void keep_earlier(uint64_t *earliest, uint64_t deadline)
 {
-    if (deadline != 0 && deadline < *least) {
-        *least = deadline;
+    if (deadline != 0 && deadline < *earliest) {
+        *earliest = deadline;
     }
 }
 
@@ -230,25 +233,26 @@ static void take_earlier(uint64_t *least, uint64_t deadline)
 static int find_timeout(struct raft_supervisor *supervisor)
 {
     uint64_t now = raft_clock_ms();
-    uint64_t least = UINT64_MAX;
+    uint64_t earliest = UINT64_MAX;
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
-        take_earlier(&least, supervisor->children[i].deadline);
+        keep_earlier(&earliest, supervisor->children[i].deadline);
     }
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
-        take_earlier(&least, raft_request_next(&supervisor->requests[i], now));
+        keep_earlier(&earliest, raft_request_next(&supervisor->requests[i], now));
     }
-    take_earlier(&least, raft_members_next(supervisor, now));
-    take_earlier(&least,
+    keep_earlier(&earliest, raft_members_next(supervisor, now));
+    keep_earlier(&earliest,
                  is_any_frozen(supervisor->shm) && !supervisor->spec.edited ? now + EDITS_MS : 0);
     raft_time expiry = raft_fault_next_expiry(supervisor);
     if (expiry != 0) {
-        uint64_t wait = raft_shm_real_until(supervisor->shm, expiry);
-        take_earlier(&least, wait == UINT64_MAX ? 0 : now + wait / 1000000 + 1);
+        uint64_t wait_ns = raft_shm_real_until(supervisor->shm, expiry);
+        keep_earlier(&earliest, wait_ns == UINT64_MAX ? 0 : now + wait_ns / 1000000 + 1);
     }
-    if (least == UINT64_MAX) {
+    if (earliest == UINT64_MAX) {
         return -1;
     }
-    return least <= now ? 0 : least - now > WAIT_MAX_MS ? WAIT_MAX_MS : (int)(least - now);
+    uint64_t left_ms = earliest > now ? earliest - now : 0;
+    return left_ms > WAIT_MAX_MS ? WAIT_MAX_MS : (int)left_ms;
 }
 
 static bool has_processes(const struct raft_supervisor *supervisor)
@@ -264,11 +268,11 @@ static void run_loop(struct raft_supervisor *supervisor)
 {
     static struct poll_set waiting;
     while (!supervisor->leaving || has_processes(supervisor)) {
-        fill_waiting(supervisor, &waiting);
+        fill_poll_set(supervisor, &waiting);
         int ready = poll(waiting.fds, waiting.count, find_timeout(supervisor));
         for (nfds_t i = 0; ready > 0 && i < waiting.count; i++) {
             if (waiting.fds[i].revents != 0) {
-                take_descriptor(supervisor, waiting.fds[i].fd, waiting.children[i]);
+                handle_descriptor(supervisor, waiting.fds[i].fd, waiting.children[i]);
             }
         }
         for (uint32_t i = 0; i < supervisor->children_count; i++) {

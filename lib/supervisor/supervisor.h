@@ -26,8 +26,8 @@
 struct raft_supervisor_options {
     const struct raft_paths *paths;
     const char *raftnode; /* path of the node program */
-    int ready_fd; /* one line is written when it serves: "ok\n", "busy text\n" or "error text\n"; -1
-                     = none */
+    /* Gets one line at the start: "ok\n", "busy text\n" or "error text\n". -1 = none. */
+    int ready_fd;
     uint32_t sockets_count; /* so many descriptors after RAFT_SPAWN_READY_FD are nodes' sockets */
     bool start_all;         /* desired = up for every node (the verb `up`); else only adopt */
     bool frozen;            /* freeze the cluster before the first node starts */

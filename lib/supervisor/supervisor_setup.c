@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * A cluster has two directories. The data directory has cluster.json, the key and the stores, and
+ * stays. The run directory has the status table, and is removed when the supervisor ends.
+ */
 #include "supervisor/supervisor_setup.h"
 
 #include <errno.h>
@@ -23,7 +27,7 @@
 #include "supervisor/ports.h"
 #include "supervisor/requests.h"
 
-enum { LOCK_TRIES = 16, RUNS_MAX = 16 };
+enum { LOCK_TRIES = 16, RUNS_MAX = 16 }; /* attempts to lock a run directory; names to try */
 
 static int watch_signals(void)
 {
@@ -46,8 +50,9 @@ static int watch_data(const struct raft_paths *paths)
     return fd;
 }
 
-/* Starts the clock of a new table at one second, because 0 means "never" in records. If a container
- * with its own time has left the table, the clock goes on from where it was set last. */
+/* Starts the clock of a new table (epoch 0) at one second, because 0 means "never" in records. An
+ * existing clock stays, unless its base is in the future: a container with its own boot time may
+ * have left the table. Then it goes on from the cluster time of that base. */
 static void start_clock(struct raft_supervisor *supervisor)
 {
     struct raft_shm_clock clock;
@@ -63,7 +68,7 @@ static void start_clock(struct raft_supervisor *supervisor)
     raft_shm_clock_write(supervisor->shm, &clock);
 }
 
-static void fill_record(struct raft_supervisor *supervisor)
+static void publish_cluster_record(struct raft_supervisor *supervisor)
 {
     struct raft_shm_cluster *record = &supervisor->record;
     struct raft_shm_cluster former;
@@ -88,9 +93,10 @@ static void fill_record(struct raft_supervisor *supervisor)
     raft_shm_cluster_write(supervisor->shm, record);
 }
 
-/* Takes over the faults, breakpoints and freeze of a former supervisor; a new table has none. It
- * may have been killed before they followed a change of the members, or in the middle of a thaw. */
-static void take_over(struct raft_supervisor *supervisor)
+/* Takes over the faults, breakpoints and freeze of a former supervisor; a new table has none. That
+ * supervisor may have been killed in the middle of a change of the members or of a thaw, so this
+ * brings all three up to date. */
+static void restore_faults_and_breaks(struct raft_supervisor *supervisor)
 {
     struct raft_shm *shm = supervisor->shm;
     raft_id ids[RAFT_NODES_MAX] = {0};
@@ -138,7 +144,7 @@ static enum raft_error mark_new(const struct raft_supervisor *supervisor, char *
 }
 
 /* Takes the lock of the cluster's only supervisor. RAFT_BUSY: there is another one. */
-static enum raft_error take_data(struct raft_supervisor *supervisor, char *message, size_t bytes)
+static enum raft_error lock_data(struct raft_supervisor *supervisor, char *message, size_t bytes)
 {
     const struct raft_paths *paths = &supervisor->paths;
     char path[PATH_MAX];
@@ -184,6 +190,7 @@ static enum raft_error lock_run(struct raft_supervisor *supervisor, char *messag
     return error;
 }
 
+/* Copies `path` to `folder`, and the path of its parent directory to `parent`. */
 static void set_folder(char *folder, char *parent, const char *path)
 {
     snprintf(folder, PATH_MAX, "%s", path);
@@ -193,7 +200,7 @@ static void set_folder(char *folder, char *parent, const char *path)
 /* Chooses the run directory: that of the former supervisor if its table is still there, else the
  * one that the environment names. If a cluster of the same name with other data uses it, NAME+1,
  * NAME+2 and so on are tried. */
-static enum raft_error take_run(struct raft_supervisor *supervisor, char *message, size_t bytes)
+static enum raft_error choose_run(struct raft_supervisor *supervisor, char *message, size_t bytes)
 {
     struct raft_paths *paths = &supervisor->paths;
     struct raft_running *running = &supervisor->running;
@@ -221,9 +228,9 @@ static enum raft_error take_run(struct raft_supervisor *supervisor, char *messag
     return error;
 }
 
-/* Takes over the table of running nodes, or makes one. RAFT_BUSY: its supervisor runs, but its lock
- * file was removed. */
-static enum raft_error take_table(struct raft_supervisor *supervisor, char *message, size_t bytes)
+/* Opens the table of running nodes, or makes one. A path in /proc means that its file was removed
+ * but is still open. RAFT_BUSY: another supervisor uses the table; its lock file was removed. */
+static enum raft_error open_table(struct raft_supervisor *supervisor, char *message, size_t bytes)
 {
     struct raft_running *running = &supervisor->running;
     struct raft_shm_cluster former;
@@ -255,9 +262,9 @@ static enum raft_error take_table(struct raft_supervisor *supervisor, char *mess
     return RAFT_OK;
 }
 
-/* Makes the cluster's key if there is none. Running nodes would not know a new one; they can still
- * be stopped. If none runs, the clients get new identities: the data may have been put back from a
- * copy that was made file by file, in which the numbers of their commands are too low. */
+/* Does nothing while nodes run: they would not know a new key. Otherwise makes the cluster's key if
+ * there is none, and deletes the identities of the clients. The data may have been restored from a
+ * file-by-file copy, in which the clients' command numbers are too low. */
 static enum raft_error prepare_clients(const struct raft_supervisor *supervisor, char *message,
                                        size_t bytes)
 {
@@ -297,7 +304,7 @@ static enum raft_error open_control(struct raft_supervisor *supervisor, char *me
 
 /* Writes data/running, where commands find the cluster. If that fails (the disk may be full), they
  * find it by its processes, which is slower. */
-static void announce(struct raft_supervisor *supervisor)
+static void write_running_file(struct raft_supervisor *supervisor)
 {
     struct raft_running *running = &supervisor->running;
     char message[PATH_MAX + 64];
@@ -315,7 +322,7 @@ static void announce(struct raft_supervisor *supervisor)
 static enum raft_error acquire(struct raft_supervisor *supervisor, char *message, size_t bytes)
 {
     char path[PATH_MAX];
-    enum raft_error error = take_data(supervisor, message, bytes);
+    enum raft_error error = lock_data(supervisor, message, bytes);
     if (error != RAFT_OK) {
         return error;
     }
@@ -328,10 +335,10 @@ static enum raft_error acquire(struct raft_supervisor *supervisor, char *message
     error = raft_spec_read(path, &supervisor->spec, message, bytes);
     snprintf(supervisor->spec.name, sizeof supervisor->spec.name, "%s", supervisor->paths.name);
     if (error == RAFT_OK) {
-        error = take_run(supervisor, message, bytes);
+        error = choose_run(supervisor, message, bytes);
     }
     if (error == RAFT_OK) {
-        error = take_table(supervisor, message, bytes);
+        error = open_table(supervisor, message, bytes);
     }
     if (error == RAFT_OK) {
         error = prepare_clients(supervisor, message, bytes);
@@ -369,7 +376,7 @@ static bool read_path(int fd, char path[PATH_MAX])
     return path[0] == '/';
 }
 
-void raft_supervisor_follow(struct raft_supervisor *supervisor)
+void raft_supervisor_follow_rename(struct raft_supervisor *supervisor)
 {
     struct raft_paths *paths = &supervisor->paths;
     struct raft_running *running = &supervisor->running;
@@ -392,7 +399,7 @@ void raft_supervisor_follow(struct raft_supervisor *supervisor)
         set_folder(paths->run, paths->runs, path);
         snprintf(running->run, sizeof running->run, "%s", path);
     }
-    announce(supervisor);
+    write_running_file(supervisor);
 }
 
 /* Removes the files through the open directory: its path may name another one by now. */
@@ -412,7 +419,7 @@ void raft_supervisor_clean_up(struct raft_supervisor *supervisor)
 {
     const struct raft_paths *paths = &supervisor->paths;
     char path[PATH_MAX];
-    raft_supervisor_follow(supervisor);
+    raft_supervisor_follow_rename(supervisor);
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         raft_paths_node_socket(paths, supervisor->children[i].id, path, sizeof path);
         unlink(path);
@@ -455,12 +462,12 @@ enum raft_error raft_supervisor_set_up(struct raft_supervisor *supervisor, char 
     enum raft_error error = acquire(supervisor, message, bytes);
     if (error == RAFT_OK) {
         start_clock(supervisor);
-        fill_record(supervisor);
-        take_over(supervisor);
+        publish_cluster_record(supervisor);
+        restore_faults_and_breaks(supervisor);
         error = mark_new(supervisor, message, bytes);
     }
     if (error == RAFT_OK) {
-        announce(supervisor);
+        write_running_file(supervisor);
     }
     if (error != RAFT_OK && supervisor->lock >= 0) {
         undo_set_up(supervisor);

@@ -13,11 +13,11 @@ enum raft_error raft_supervisor_set_up(struct raft_supervisor *supervisor, char 
                                        size_t bytes) RAFT_MUST_USE;
 
 /* adopt.c: makes the children from cluster.json and takes over the processes that the table has.
- * Ends nodes of this cluster that are not in the table: theirs was lost. */
+ * Kills nodes of this cluster that are not in the table, because their table was lost. */
 void raft_supervisor_adopt(struct raft_supervisor *supervisor);
 
 /* Finds the data and run directories again if a folder above them was renamed. */
-void raft_supervisor_follow(struct raft_supervisor *supervisor);
+void raft_supervisor_follow_rename(struct raft_supervisor *supervisor);
 
 /* Removes the run directory and releases the lock. */
 void raft_supervisor_clean_up(struct raft_supervisor *supervisor);

@@ -53,14 +53,14 @@ enum raft_error raft_supervisor_set_spec(struct raft_supervisor *supervisor,
 uint64_t raft_supervisor_report(struct raft_supervisor *supervisor,
                                 const struct raft_shm_event *event, const char *format, ...)
 {
-    struct raft_shm_event told = *event;
+    struct raft_shm_event with_text = *event;
     char text[RAFT_SHM_DETAIL];
     va_list arguments;
     va_start(arguments, format);
     raft_text_vformat(text, sizeof text, format, arguments);
     va_end(arguments);
-    raft_shm_event_set_text(&told, text);
-    return raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &told);
+    raft_shm_event_set_text(&with_text, text);
+    return raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &with_text);
 }
 
 uint64_t raft_supervisor_report_command(struct raft_supervisor *supervisor,
@@ -76,18 +76,18 @@ uint64_t raft_supervisor_report_command(struct raft_supervisor *supervisor,
 void raft_supervisor_link(const struct raft_supervisor *supervisor, const char *name, bool is_ours)
 {
     const struct raft_running *running = &supervisor->running;
-    char old[PATH_MAX];
-    char socket[PATH_MAX];
+    char in_run[PATH_MAX];
+    char in_sockets[PATH_MAX];
     struct stat about;
-    snprintf(old, sizeof old, "%.*s/%.24s", PATH_MAX - 32, running->run, name);
-    snprintf(socket, sizeof socket, "%.*s/%.24s", PATH_MAX - 32, running->sockets, name);
-    if (strcmp(old, socket) == 0) {
+    snprintf(in_run, sizeof in_run, "%.*s/%.24s", PATH_MAX - 32, running->run, name);
+    snprintf(in_sockets, sizeof in_sockets, "%.*s/%.24s", PATH_MAX - 32, running->sockets, name);
+    if (strcmp(in_run, in_sockets) == 0) {
         return;
     }
-    bool is_socket = !is_ours && lstat(old, &about) == 0 && S_ISSOCK(about.st_mode);
-    const char *from = is_socket ? socket : old;
-    (void)unlink(from); /* It may not be there. */
-    if (symlink(is_socket ? old : socket, from) != 0) {
-        fprintf(stderr, "supervisor: cannot link %s: %s\n", from, strerror(errno));
+    bool is_real_in_run = !is_ours && lstat(in_run, &about) == 0 && S_ISSOCK(about.st_mode);
+    const char *link_path = is_real_in_run ? in_sockets : in_run;
+    (void)unlink(link_path); /* It may not be there. */
+    if (symlink(is_real_in_run ? in_run : in_sockets, link_path) != 0) {
+        fprintf(stderr, "supervisor: cannot link %s: %s\n", link_path, strerror(errno));
     }
 }

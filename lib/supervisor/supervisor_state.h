@@ -26,24 +26,24 @@ struct raft_child {
     uint32_t slot;
     enum raft_shm_process state;
     bool desired_up;
-    bool is_killed_by_break;     /* It still counts as a crash. */
+    bool is_killed_by_break;     /* by a breakpoint; that still counts as a crash */
     bool end_asked;              /* the coming exit was requested */
     bool ours;                   /* our child process: its exit status is known */
     struct raft_process process; /* descriptors of -1 = none */
-    int reserved[RAFT_RESERVES]; /* sockets of its ports; -1 = none: an adopted node has it, another
-                             program has it, or there is no such port */
-    bool lacks_port;             /* another program had one of them at the last start */
-    uint64_t incarnation;
-    uint64_t deadline; /* of a start, a stop or a backoff */
-    uint64_t used_ms;  /* processor time, when its start was last checked */
-    uint64_t ready_since;
-    int follow; /* the event that the present one causes, -1 = none */
+    /* Sockets of its ports. -1: an adopted node or another program has the port, or it has none. */
+    int reserved[RAFT_RESERVES];
+    bool lacks_port;      /* another program had one of them at the last start */
+    uint64_t incarnation; /* the random id of its present or last process */
+    uint64_t deadline;    /* of a start, a stop or a backoff */
+    uint64_t used_ms;     /* processor time, when its start was last checked */
+    uint64_t ready_since; /* 0 = it has not been ready since its start */
+    int follow;           /* the event that the present one causes, -1 = none */
     uint64_t backoff_ms;
     uint64_t started; /* raft_shm_wall() */
     uint64_t ended;
     uint32_t restarts;
-    int exit_code;
-    int exit_signal;
+    int exit_code;                 /* -1 = unknown */
+    int exit_signal;               /* 0 = none */
     char failure[RAFT_CHILD_TEXT]; /* why the last start failed */
 };
 
@@ -76,7 +76,7 @@ struct raft_client_request {
     uint64_t failed;            /* slots that failed */
     uint64_t slots;             /* of its nodes */
     uint64_t began;             /* CLOCK_MONOTONIC ns */
-    char refused[1024];         /* why; RAFT_ADVICE_TEXT of it for what to do about it */
+    char refused[1024]; /* why nodes failed; the last RAFT_ADVICE_TEXT bytes are for advice */
 };
 
 struct raft_supervisor {
@@ -127,9 +127,9 @@ uint64_t raft_supervisor_report(struct raft_supervisor *supervisor,
 uint64_t raft_supervisor_report_command(struct raft_supervisor *supervisor,
                                         const struct raft_json *request);
 
-/* Makes a socket reachable in the run directory, where older programs look for it. If a node of
- * such a program has its socket there (and it is not ours), the link is made in the data directory.
- */
+/* Older versions of raftctl look for the socket `name` in the run directory: makes a symbolic link
+ * there to the real one. A node of such a version may have its real socket there; then the link
+ * goes in the other direction. is_ours: the socket is the supervisor's, so that cannot be. */
 void raft_supervisor_link(const struct raft_supervisor *supervisor, const char *name, bool is_ours);
 
 #endif

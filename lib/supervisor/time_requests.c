@@ -13,11 +13,12 @@
 #include "supervisor/requests.h"
 
 enum {
-    SEEN_MS = 5000,     /* until all nodes must have parked or resumed */
-    BRIEF_NS = 3000000, /* Most nodes park within this time: the supervisor waits on the bell. */
+    WAIT_MS = 5000,     /* until all nodes must have parked or resumed */
+    BRIEF_NS = 3000000, /* how long begin_wait() blocks; most nodes park within this time */
     PPM = 1000000,      /* the rate of real time, in parts per million */
     PPM_MIN = 1000,
-    STEP_US = 30000 /* the longest sleep; must be less than an election timeout */
+    TIMEOUT_MIN_US =
+        30000 /* at the highest rate, an election timeout lasts this long in real time */
 };
 
 struct raft_json *raft_request_slots(struct raft_supervisor *supervisor,
@@ -54,12 +55,13 @@ static void report_freeze(struct raft_supervisor *supervisor, bool is_frozen, ui
     raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);
 }
 
-/* Waits for the nodes, first for a brief moment here. */
+/* Signals the nodes and blocks for at most BRIEF_NS; the bell is a futex in the status table.
+ * Returns the answer, or NULL if the main loop must go on waiting. */
 static struct raft_json *begin_wait(struct raft_supervisor *supervisor,
                                     struct raft_client_request *request)
 {
     raft_members_announce(supervisor);
-    request->deadline = raft_clock_ms() + SEEN_MS;
+    request->deadline = raft_clock_ms() + WAIT_MS;
     for (;;) {
         uint32_t bell = raft_shm_bell(supervisor->shm);
         struct raft_json *answer = raft_time_finish(supervisor, request);
@@ -89,16 +91,16 @@ static bool freeze(struct raft_supervisor *supervisor, uint64_t slots)
 static bool thaw(struct raft_supervisor *supervisor, uint64_t slots)
 {
     struct raft_shm *shm = supervisor->shm;
-    uint64_t alone = raft_shm_frozen_slots(shm);
-    uint64_t staying = slots != 0 ? alone & ~slots : 0;
+    uint64_t frozen_slots = raft_shm_frozen_slots(shm);
+    uint64_t staying = slots != 0 ? frozen_slots & ~slots : 0;
     bool is_frozen = raft_shm_is_frozen(shm);
-    if (!is_frozen && staying == alone) {
+    if (!is_frozen && staying == frozen_slots) {
         return false;
     }
     report_freeze(supervisor, false, slots);
     raft_time_note_edits(supervisor); /* The mark is on disk before an edited node goes on. */
     if (is_frozen) {
-        raft_supervisor_end_once(supervisor);
+        raft_supervisor_end_once_breaks(supervisor);
     }
     raft_shm_freeze_slots(shm, staying);
     raft_shm_thaw(shm);
@@ -129,10 +131,10 @@ struct raft_json *raft_request_time(struct raft_supervisor *supervisor,
     }
     request->slots = slots != 0 ? slots : request->slots;
     request->began = raft_clock_ns();
-    bool is_new = is_freeze ? freeze(supervisor, slots) : thaw(supervisor, slots);
-    request->already = is_new ? 0 : request->slots;
-    return is_new || is_freeze ? begin_wait(supervisor, request)
-                               : raft_time_finish(supervisor, request);
+    bool is_changed = is_freeze ? freeze(supervisor, slots) : thaw(supervisor, slots);
+    request->already = is_changed ? 0 : request->slots;
+    return is_changed || is_freeze ? begin_wait(supervisor, request)
+                                   : raft_time_finish(supervisor, request);
 }
 
 /* -- answers ------------------------------------------------------------------------------------*/
@@ -153,8 +155,8 @@ static bool has_gone_on(const struct raft_supervisor *supervisor, const struct r
 
 /* Counts the live nodes that have reached the goal, and lists the others. Nodes that are down,
  * paused or starting are left out. */
-static uint32_t count_nodes(struct raft_supervisor *supervisor,
-                            const struct raft_client_request *request, char late[RAFT_CHILD_TEXT])
+static uint32_t count_done(struct raft_supervisor *supervisor,
+                           const struct raft_client_request *request, char late[RAFT_CHILD_TEXT])
 {
     uint32_t count = 0;
     late[0] = 0;
@@ -163,7 +165,8 @@ static uint32_t count_nodes(struct raft_supervisor *supervisor,
         if ((request->slots >> child->slot & 1) == 0 || child->state != RAFT_SHM_PROCESS_UP) {
             continue;
         }
-        if ((request->goal == RAFT_GOAL_PARKED ? is_parked : has_gone_on)(supervisor, child)) {
+        bool is_freeze = request->goal == RAFT_GOAL_PARKED;
+        if (is_freeze ? is_parked(supervisor, child) : has_gone_on(supervisor, child)) {
             count++;
             continue;
         }
@@ -193,8 +196,8 @@ static struct raft_json *render_nodes(const struct raft_supervisor *supervisor,
 
 /* Returns the time from the request until the last node held its inputs. Its last write may have
  * taken longer. */
-static uint64_t measure_stop(const struct raft_supervisor *supervisor,
-                             const struct raft_client_request *request)
+static uint64_t measure_parking_ns(const struct raft_supervisor *supervisor,
+                                   const struct raft_client_request *request)
 {
     uint64_t last = request->began;
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
@@ -212,21 +215,21 @@ struct raft_json *raft_time_finish(struct raft_supervisor *supervisor,
         is_freeze ? "still works on an input (a slow disk?); the clock stands all the same"
                   : "has not gone on, though time does";
     char late[RAFT_CHILD_TEXT];
-    uint32_t count = count_nodes(supervisor, request, late);
+    uint32_t count = count_done(supervisor, request, late);
     if (late[0] != 0 && raft_clock_ms() < request->deadline) {
         return NULL;
     }
     struct raft_json *answer =
         late[0] == 0 ? raft_control_ok(request->seq)
                      : raft_control_error(EXIT_FALSE, "%s: after %d s %s %s", request->verb,
-                                          SEEN_MS / 1000, late, late_text);
+                                          WAIT_MS / 1000, late, late_text);
     if (late[0] != 0) {
         raft_json_add_count(answer, "seq", request->seq);
     }
     raft_json_add_bool(answer, "already", request->already != 0);
     raft_json_add_integer(answer, is_freeze ? "parked" : "thawed", count);
     uint64_t total = raft_clock_ns() - request->began;
-    uint64_t parking = is_freeze ? measure_stop(supervisor, request) : total;
+    uint64_t parking = is_freeze ? measure_parking_ns(supervisor, request) : total;
     raft_json_add_count(answer, "us", parking / 1000);
     raft_json_add_count(answer, "answered_us", total / 1000);
     raft_json_add(answer, "nodes", render_nodes(supervisor, request));
@@ -269,15 +272,15 @@ struct raft_json *raft_request_rate(struct raft_supervisor *supervisor,
 {
     (void)request;
     uint64_t timeout = supervisor->spec.election_timeout;
-    int64_t most = timeout > STEP_US ? (int64_t)(timeout * PPM / STEP_US) : PPM;
-    int64_t most_permille = most / 1000;
+    int64_t ppm_max = timeout > TIMEOUT_MIN_US ? (int64_t)(timeout * PPM / TIMEOUT_MIN_US) : PPM;
+    int64_t permille_max = ppm_max / 1000;
     int64_t ppm = raft_json_integer(json, "ppm", -1);
-    if (ppm < PPM_MIN || ppm > most) {
+    if (ppm < PPM_MIN || ppm > ppm_max) {
         return raft_control_error(
             EXIT_USAGE,
             "rate: %g is out of bounds: 0.001 to %g with an election timeout of %g ms; raftctl "
             "freeze stops time",
-            (double)ppm / PPM, (double)most_permille / 1000, (double)timeout / 1000);
+            (double)ppm / PPM, (double)permille_max / 1000, (double)timeout / 1000);
     }
     struct raft_json *answer = raft_control_ok(raft_supervisor_report_command(supervisor, json));
     raft_json_add_count(answer, "former", raft_shm_rate(supervisor->shm));
