@@ -14,7 +14,7 @@ struct loss {
     bool is_unknown; /* later entries may be missing too */
 };
 
-static void find_loss(const struct call *call, const struct raft_view_node *node, struct loss *loss)
+static void read_loss(const struct call *call, const struct raft_view_node *node, struct loss *loss)
 {
     char directory[PATH_MAX];
     char what[PATH_MAX + 64];
@@ -29,7 +29,8 @@ static void find_loss(const struct call *call, const struct raft_view_node *node
     loss->is_unknown = lost < 0;
     loss->end = loss->is_unknown ? loss->last + 1 : (uint64_t)lost;
     uint64_t term = (uint64_t)raft_json_integer(found, "term", 0);
-    /* If the newest entry is lost too, only the status table knows it. */
+    /* The store may not know its newest lost entry. The status table has the last index that the
+     * node has acknowledged (promised_index). */
     if (node->has_record && node->node.promised_term == term &&
         node->node.promised_index > loss->last && node->node.promised_index > loss->end) {
         loss->end = node->node.promised_index;
@@ -37,9 +38,9 @@ static void find_loss(const struct call *call, const struct raft_view_node *node
     raft_json_free(&lines);
 }
 
-/* Adds which of the entries are known to be committed, and who may still have them. */
-static void add_facts(const struct call *call, raft_id id, const struct loss *loss, char *text,
-                      size_t bytes)
+/* Appends to the question which nodes may have the entries, and which entries were committed. */
+static void describe_loss(const struct call *call, raft_id id, const struct loss *loss, char *text,
+                          size_t bytes)
 {
     uint64_t commit = 0;
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
@@ -93,7 +94,7 @@ void accept_loss(struct call *call)
         fatal(call, EXIT_REFUSED, "n%u is %s: stop it first (raftctl stop n%u)", id,
               raft_shm_process_name(node->process), id);
     }
-    find_loss(call, node, &loss);
+    read_loss(call, node, &loss);
     if (loss.end <= loss.last) {
         fatal(call, EXIT_FALSE, "n%u has lost no entries: start it without --accept-loss", id);
     }
@@ -106,7 +107,7 @@ void accept_loss(struct call *call)
         snprintf(question, sizeof question, "n%u has lost the entries %" PRIu64 " to %" PRIu64 ".",
                  id, loss.last + 1, loss.end);
     }
-    add_facts(call, id, &loss, question, sizeof question);
+    describe_loss(call, id, &loss, question, sizeof question);
     call_confirm(call, "%s Continue without them for ever?", question);
     forget_loss(call, id);
 }

@@ -15,12 +15,13 @@
 const char *cluster_file_path(const struct call *call);
 
 /* Reads the file and prints its notices. With has_hosts its nodes may be on other hosts. An error
- * is fatal: 2, or 126 without permission. The result is valid until another file is read. */
+ * is fatal: exit code 2, or 126 without permission. The result is valid until another file is read.
+ */
 const struct raft_spec_file *cluster_file_read(const struct call *call, const char *path,
                                                bool has_hosts);
 
-/* Returns the name of the cluster in ./raftctl.yaml, which commands without -c use; "" if there is
- * no file or no name in it. */
+/* Writes the name of the cluster in ./raftctl.yaml, which commands without -c use; "" if there is
+ * no file or no name in it. Returns an exit code. */
 int cluster_file_name(const struct call *call, char *name, size_t bytes);
 
 #define LIKE_OPTION                                                                                \

@@ -62,6 +62,7 @@ int clusters_list(const struct call *call, struct clusters *clusters)
     if (code == EXIT_DONE) {
         code = list_folder(call, one.paths.datas, clusters);
     }
+    /* Earlier versions may have kept clusters in another folder, `former`. */
     if (code == EXIT_DONE && access(one.paths.former, R_OK | X_OK) == 0) {
         code = list_folder(call, one.paths.former, clusters);
     }

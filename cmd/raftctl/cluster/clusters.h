@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * All clusters of this user: the folders of the data directory that have a cluster's own file.
+ * All clusters of this user: the folders of the data directory that have a cluster.json.
  */
 #ifndef RAFTCTL_CLUSTERS_H
 #define RAFTCTL_CLUSTERS_H
 
 #include "command.h"
 
-/* Each exercise has a cluster of its own, so that its check cannot judge that of another one. */
+/* The prefix of the clusters of `raftctl lab`. Each exercise has its own cluster, so that its check
+ * never judges the cluster of another exercise. */
 #define LAB_CLUSTER "lab-exercise-"
 
 struct clusters {
@@ -26,7 +27,8 @@ void clusters_use(const struct call *call);
 /* Clears the choice of the current cluster if it was the call's. */
 void clusters_forget(const struct call *call);
 
-/* If the call has an exercise without -c, it changes to the cluster with this name. */
+/* If the call's cluster is an exercise and was not chosen with -c, changes the call to the cluster
+ * `name`. Returns whether it has done so. */
 bool clusters_leave_exercise(struct call *call, const char *name);
 
 /* Makes a call for one of the clusters, for commands that go through several. call_close() ends it.

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * config: checks a cluster file and prints what it means.
+ * config: checks a cluster file and prints what it means, as text or JSON. The file describes
+ * raftctl's own nodes, a user's program, or a "recipe" for servers such as etcd (spec/recipe.h).
  */
 #include <inttypes.h>
 
@@ -35,7 +36,7 @@ const struct command command_config = {
     .run = run_config,
 };
 
-static struct raft_json *make_start(const struct raft_start_state *start)
+static struct raft_json *render_start_state(const struct raft_start_state *start)
 {
     struct raft_json *json = raft_json_object();
     enum raft_start_role role = start->role == RAFT_START_NONE ? RAFT_START_FOLLOWER : start->role;
@@ -49,7 +50,7 @@ static struct raft_json *make_start(const struct raft_start_state *start)
     return json;
 }
 
-/* Adds null if no endpoint is given, or it is not of this kind. */
+/* Adds the endpoint as text; null if it has no port or is_used is false. */
 static void add_endpoint(struct raft_json *to, const char *key,
                          const struct raft_endpoint *endpoint, bool is_used)
 {
@@ -58,7 +59,7 @@ static void add_endpoint(struct raft_json *to, const char *key,
     raft_json_add_string(to, key, is_used && endpoint->port != 0 ? text : NULL);
 }
 
-/* Returns NULL if the file has none. */
+/* Returns the name of the cluster; NULL if the file has none. */
 static const char *find_name(const struct raft_spec_file *file)
 {
     return (file->given & RAFT_SPEC_GIVEN_NAME) != 0 ? file->spec.name : NULL;
@@ -97,7 +98,7 @@ static void print_json(struct call *call, const char *path, const struct raft_sp
         add_endpoint(node, "tcp", &spec->nodes[i].endpoint, spec->transport == RAFT_TRANSPORT_TCP);
         add_endpoint(node, "http", &spec->nodes[i].http, true);
         if (raft_start_is_given(&file->starts[i])) {
-            raft_json_add(node, "start", make_start(&file->starts[i]));
+            raft_json_add(node, "start", render_start_state(&file->starts[i]));
         } else {
             raft_json_add_null(node, "start");
         }
@@ -129,9 +130,9 @@ static void print_nodes(const struct call *call, const struct raft_spec_file *fi
     }
     const char *transport = spec->transport == RAFT_TRANSPORT_TCP ? "TCP" : "UDP";
     table_begin(&table, (const char *[]){"ID", "NAME", transport, "HTTP", "START", NULL});
-    table.hidden = named ? 0 : UINT64_C(1) << 1;
+    table.hidden = named ? 0 : UINT64_C(1) << 1; /* the column NAME */
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        bool without = (file->without_http >> i & 1) != 0;
+        bool lacks_http = (file->without_http >> i & 1) != 0;
         char start[256] = "-";
         if (raft_start_is_given(&file->starts[i])) {
             raft_start_text(&file->starts[i], start, sizeof start);
@@ -139,7 +140,7 @@ static void print_nodes(const struct call *call, const struct raft_spec_file *fi
         table_add(&table, PLAIN, "n%u", spec->nodes[i].id);
         table_add(&table, PLAIN, "%s", spec->nodes[i].name[0] != 0 ? spec->nodes[i].name : "-");
         add_endpoint_cell(&table, &spec->nodes[i].endpoint, "a free port");
-        add_endpoint_cell(&table, &spec->nodes[i].http, without ? "none" : "a free port");
+        add_endpoint_cell(&table, &spec->nodes[i].http, lacks_http ? "none" : "a free port");
         table_add(&table, PLAIN, "%s", start);
     }
     table_print(&table, stdout, call->colour);
@@ -219,6 +220,7 @@ static int run_config(struct call *call)
         return complain(call, EXIT_USAGE, "two files are given: %s and --%s %s", path, option,
                         options_text(&call->options, option, ""));
     }
+    /* Without a file, prints what the probes of the running cluster have read. */
     struct raft_json *probes = path == NULL && !call->json ? probes_fetch(call, NULL, NULL) : NULL;
     if (raft_json_count(probes) > 0) {
         probes_print(call, probes);

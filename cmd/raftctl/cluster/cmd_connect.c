@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * connect: watches a cluster that runs elsewhere. It makes a local cluster with a recipe and no
- * program: each of its nodes is a raftserver that only probes one host.
+ * connect: watches a cluster that runs elsewhere. It makes a local cluster of "watchers": each is a
+ * raftserver process that only asks one host for its state. A recipe (spec/recipe.h) says how to
+ * ask. The user gives it, or this file makes it for raftctl's own nodes.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -20,12 +21,13 @@
 
 enum { LEADER_MS = 10000 };
 
-/* The recipe for raftctl's own nodes. raftctl-rest(7) says which errors leave the outcome open. */
-#define OWN_STATE                                                                                  \
+/* The recipe for raftctl's own nodes, as JSON members: how to read their state, and how to put and
+ * get. raftctl-rest(7) says after which errors the outcome is unknown. */
+#define RECIPE_STATE                                                                               \
     "\"rest\":true,\"client\":\"http://{host}:{port}\",\"probe\":{\"http\":\"GET {port}/status\"," \
     "\"role\":\".role\",\"term\":\".term\",\"leader\":\".leader\",\"commit\":\".commit\","         \
     "\"applied\":\".applied\",\"self\":\".id\"}"
-#define OWN_DATA                                                                                   \
+#define RECIPE_PUT_GET                                                                             \
     ",\"put\":{\"http\":\"PUT {port}/kv/{key}\",\"body\":\"{value}\",\"ok\":\"204\","              \
     "\"refused\":\"\\\"error\\\": ?\\\"(?!outcome unknown)\"},"                                    \
     "\"get\":{\"http\":\"GET {port}/kv/{key}\",\"value\":\"(?s)(.*)\",\"missing\":\"404\"}"
@@ -54,23 +56,25 @@ const struct command command_connect = {
 };
 
 /* Describes the watchers of an exported cluster, as a cluster file would. */
-static void describe_own(const struct call *call, const struct raft_spec *own,
-                         struct raft_spec_file *file)
+static void describe_watchers(const struct call *call, const struct raft_spec *exported,
+                              struct raft_spec_file *file)
 {
     struct raft_spec *spec = &file->spec;
-    *spec = *own;
+    *spec = *exported;
     file->given = RAFT_SPEC_GIVEN_NAME | RAFT_SPEC_GIVEN_NODES;
     /* `connect` compares this to recognize the same cluster. It must not be 0. */
-    file->digest = raft_hash_bytes(own->cluster, own->http_token, strlen(own->http_token)) | 1;
-    snprintf(spec->recipe, sizeof spec->recipe, "{\"identity\":\"%016" PRIx64 "\"," OWN_STATE "%s}",
-             own->cluster, strcmp(own->app, "kv") == 0 ? OWN_DATA : "");
+    file->digest =
+        raft_hash_bytes(exported->cluster, exported->http_token, strlen(exported->http_token)) | 1;
+    snprintf(spec->recipe, sizeof spec->recipe,
+             "{\"identity\":\"%016" PRIx64 "\"," RECIPE_STATE "%s}", exported->cluster,
+             strcmp(exported->app, "kv") == 0 ? RECIPE_PUT_GET : "");
     spec->transport = RAFT_TRANSPORT_UDP;
     spec->lease_reads = false;
     spec->faults_count = 0;
     spec->members_index = 0;
-    for (uint32_t i = 0; i < own->nodes_count; i++) {
-        const struct raft_spec_node *node = &own->nodes[i];
-        if (node->http.port == 0 || raft_spec_is_foreign(own)) {
+    for (uint32_t i = 0; i < exported->nodes_count; i++) {
+        const struct raft_spec_node *node = &exported->nodes[i];
+        if (node->http.port == 0 || raft_spec_is_foreign(exported)) {
             fatal(call, EXIT_USAGE, "%s: n%u is no raftnode with an HTTP port", call->argv[0],
                   node->id);
         }
@@ -84,8 +88,9 @@ static void describe_own(const struct call *call, const struct raft_spec *own,
     }
 }
 
-static void need_cluster_rule(const struct call *call, const char *path,
-                              const struct raft_spec *spec)
+/* Ends the program unless a probe of the recipe reads the id of the server's cluster. */
+static void require_cluster_rule(const struct call *call, const char *path,
+                                 const struct raft_spec *spec)
 {
     static struct raft_recipe recipe;
     char message[PATH_MAX + 256];
@@ -103,16 +108,17 @@ static void need_cluster_rule(const struct call *call, const char *path,
     }
 }
 
+/* Reads the cluster.json of an export, or else a recipe. */
 static const struct raft_spec_file *read_file(const struct call *call, const char *path)
 {
-    static struct raft_spec own;
+    static struct raft_spec exported;
     static struct raft_spec_file made;
     char message[PATH_MAX + 256];
     const char *slash = strrchr(path, '/');
-    enum raft_error error = raft_spec_read(path, &own, message, sizeof message);
+    enum raft_error error = raft_spec_read(path, &exported, message, sizeof message);
     if (error == RAFT_OK || strcmp(slash != NULL ? slash + 1 : path, "cluster.json") == 0) {
         must_succeed(call, error, message);
-        describe_own(call, &own, &made);
+        describe_watchers(call, &exported, &made);
         return &made;
     }
     const struct raft_spec_file *file = cluster_file_read(call, path, true);
@@ -122,13 +128,13 @@ static const struct raft_spec_file *read_file(const struct call *call, const cha
               "of nodes and without run",
               path);
     }
-    need_cluster_rule(call, path, &file->spec);
+    require_cluster_rule(call, path, &file->spec);
     return file;
 }
 
-/* Deletes the stopped watchers of an earlier `connect` with this name. Returns true if they still
- * run, for the same file. */
-static bool clear_former(struct call *call, const struct raft_spec_file *file)
+/* Handles the cluster of an earlier `connect` with this name. Returns true if it still runs, for
+ * the same file. Deletes it and returns false if it is stopped. */
+static bool reuse_or_remove_former(struct call *call, const struct raft_spec_file *file)
 {
     static struct raft_spec former;
     const char *name = call->paths.name;
@@ -161,7 +167,7 @@ static void start_watchers(struct up *up)
     must_succeed(call, raft_spec_make(&options, &spec, message, sizeof message), message);
     must_succeed(call, raft_paths_make(&call->paths, message, sizeof message), message);
     up_lock_data(up);
-    if (call_exists(call) || remove_is_needed(call)) {
+    if (call_exists(call) || remove_has_leftovers(call)) {
         fatal(call, EXIT_REFUSED, "%s is in use: give another name with -c NAME", call->paths.data);
     }
     raft_paths_spec(&call->paths, path, sizeof path);
@@ -172,16 +178,16 @@ static void start_watchers(struct up *up)
 static int run_connect(struct call *call)
 {
     struct up up = {.call = call, .lock = -1, .file = read_file(call, call->argv[0])};
-    bool is_renamed = (up.file->given & RAFT_SPEC_GIVEN_NAME) != 0 &&
-                      !options_given(&call->options, "cluster") &&
-                      strcmp(up.file->spec.name, call->paths.name) != 0;
-    if (is_renamed) {
+    bool is_other_name = (up.file->given & RAFT_SPEC_GIVEN_NAME) != 0 &&
+                         !options_given(&call->options, "cluster") &&
+                         strcmp(up.file->spec.name, call->paths.name) != 0;
+    if (is_other_name) {
         must(call_choose(call, up.file->spec.name));
     }
-    if (!call_exists(call) || !clear_former(call, up.file)) {
+    if (!call_exists(call) || !reuse_or_remove_former(call, up.file)) {
         start_watchers(&up);
     }
-    if (is_renamed) {
+    if (is_other_name) {
         clusters_use(call);
         say(call, "%s is the current cluster now (raftctl use chooses another)", call->paths.name);
     }

@@ -61,7 +61,8 @@ static void clear_run_files(struct call *call)
     }
 }
 
-/* The control protocol is the same in all versions. Where it fails, signals end the processes. */
+/* Stops a cluster whose status table this version cannot read. The control protocol is the same in
+ * all versions; if it fails, signals end the processes. */
 static int down_other_version(struct call *call, uint32_t grace)
 {
     if (try_down(call, grace)) {
@@ -115,7 +116,7 @@ static int down_one(struct call *call)
 {
     bool wipes = options_given(&call->options, "wipe");
     int code = wipes ? remove_check(call) : EXIT_DONE;
-    if (code == EXIT_DONE && !(wipes && remove_is_needed(call))) {
+    if (code == EXIT_DONE && !(wipes && remove_has_leftovers(call))) {
         code = stop_cluster(call);
     }
     raft_shm_close(&call->shm);
@@ -167,13 +168,13 @@ static int run_down(struct call *call)
 {
     bool all = options_given(&call->options, "all");
     const char *name = options_text(&call->options, "cluster", NULL);
-    const char *usual = getenv("RAFTCTL_CLUSTER");
-    if (all && name != NULL && (usual == NULL || strcmp(name, usual) != 0)) {
+    const char *from_environment = getenv("RAFTCTL_CLUSTER");
+    if (all && name != NULL && (from_environment == NULL || strcmp(name, from_environment) != 0)) {
         return complain(call, EXIT_USAGE, "either -c %s, or --all, which means every cluster",
                         name);
     }
     if (options_given(&call->options, "wipe")) {
-        if (!all && !call_exists(call) && !remove_is_needed(call)) {
+        if (!all && !call_exists(call) && !remove_has_leftovers(call)) {
             return call_open(call, true); /* complains that there is no such cluster */
         }
         call_confirm(call, "Remove all data of %s%s?", all ? "all clusters" : "cluster ",

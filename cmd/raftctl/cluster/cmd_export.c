@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * export: writes a cluster's description, its key and what starts its nodes into a folder, for
- * nodes that run without a supervisor on one or several hosts.
+ * export: writes a folder with cluster.json, the key, and files that start the nodes without a
+ * supervisor, on one or several hosts. The source is a cluster file (-f; "is_new" below) or an
+ * existing cluster. Each format has its own file (export.h).
  */
 #include <ctype.h>
 #include <errno.h>
@@ -60,7 +61,7 @@ FILE *export_create(const struct export_plan *plan, const char *name)
     char path[PATH_MAX];
     char former[PATH_MAX];
     snprintf(path, sizeof path, "%s/%s", plan->folder, name);
-    if (plan->is_update) { /* After an error the file is still there, which fopen() reports. */
+    if (plan->is_update) { /* If the move fails, fopen() reports the existing file. */
         snprintf(former, sizeof former, "%s/former", plan->folder);
         (void)mkdir(former, 0700);
         snprintf(former, sizeof former, "%s/former/%s", plan->folder, name);
@@ -160,7 +161,7 @@ static bool is_image(const char *name)
     return isalnum((unsigned char)name[0]) && name[bytes] == 0;
 }
 
-static void check_call(const struct export_plan *plan, const struct export_format *format)
+static void check_options(const struct export_plan *plan, const struct export_format *format)
 {
     const struct call *call = plan->call;
     if (format == NULL) {
@@ -225,7 +226,7 @@ static int run_export(struct call *call)
                                .is_update = options_given(&call->options, "update"),
                                .image = options_text(&call->options, "image", "raftctl")};
     bool is_new = plan.source != NULL;
-    check_call(&plan, format);
+    check_options(&plan, format);
     make_plan(&plan, format, is_new);
     write_all(&plan, format, is_new);
     print_done(&plan, format);

@@ -20,7 +20,7 @@ const struct command command_ls = {
     .run = run_ls,
 };
 
-/* As in the first line of status. */
+/* Has a user's program violated a rule of Raft? The first line of `status` shows the same. */
 static bool is_unsafe(const struct call *call)
 {
     struct raft_view_checks checks;
@@ -39,23 +39,26 @@ static void add_cluster(const struct call *call, const char *name, bool is_curre
                         struct table *table, struct raft_json *list)
 {
     static struct raft_view stopped; /* without nodes and leader */
-    struct call one;
+    struct call listed;
     struct raft_spec spec;
     char path[PATH_MAX];
     char message[256];
-    if (clusters_call(call, name, &one) != EXIT_DONE || call_open(&one, true) != EXIT_DONE) {
+    if (clusters_call(call, name, &listed) != EXIT_DONE || call_open(&listed, true) != EXIT_DONE) {
         return;
     }
-    raft_paths_spec(&one.paths, path, sizeof path);
+    raft_paths_spec(&listed.paths, path, sizeof path);
     bool readable = raft_spec_read(path, &spec, message, sizeof message) == RAFT_OK;
-    bool runs = view_runs(one.view);
-    const struct raft_view *view = runs ? one.view : &stopped;
+    bool runs = view_runs(listed.view);
+    const struct raft_view *view = runs ? listed.view : &stopped;
     uint32_t nodes = readable ? spec.nodes_count : 0;
     bool is_unknown = !runs && readable && raft_spec_is_watched(&spec); /* It may run elsewhere. */
-    enum raft_health health = runs         ? view->health
-                              : is_unknown ? RAFT_HEALTH_UNKNOWN
-                                           : RAFT_HEALTH_DOWN;
-    const char *state = runs ? raft_health_text(health) : is_unknown ? "not watched" : "stopped";
+    enum raft_health health = is_unknown ? RAFT_HEALTH_UNKNOWN : RAFT_HEALTH_DOWN;
+    const char *state = is_unknown ? "not watched" : "stopped";
+    if (runs) {
+        health = view->health;
+        state = raft_health_text(health);
+    }
+    /* Servers such as etcd have no app and no timing of raftctl. */
     bool is_server =
         readable && spec.recipe[0] != 0 && (raft_recipe_lacks(&spec) & RAFT_CAN_ASK_LEADER) != 0;
     char up[16] = "-";
@@ -65,7 +68,7 @@ static void add_cluster(const struct call *call, const char *name, bool is_curre
 
     table_add(table, is_current ? BOLD : PLAIN, "%s", is_current ? "*" : " ");
     table_add(table, is_current ? BOLD : PLAIN, "%s", name);
-    bool has_failed = runs && is_unsafe(&one);
+    bool has_failed = runs && is_unsafe(&listed);
     table_add(table,
               has_failed ? RED
               : runs     ? GREEN
@@ -91,19 +94,19 @@ static void add_cluster(const struct call *call, const char *name, bool is_curre
     raft_json_add_id(json, "leader", 'n', view->leader);
     raft_json_add_string(json, "app", readable && !is_server ? spec.app : NULL);
     raft_json_add_string(json, "timing", readable && !is_server ? spec.timing : NULL);
-    call_close(&one);
+    call_close(&listed);
 }
 
 static int run_ls(struct call *call)
 {
     struct clusters clusters;
     char current[RAFT_CLUSTER_NAME_MAX + 1] = "";
-    char named[RAFT_CLUSTER_NAME_MAX + 1] = "";
+    char in_file[RAFT_CLUSTER_NAME_MAX + 1] = "";
     char message[256] = "";
     const char *wanted = options_text(&call->options, "cluster", NULL);
-    if (wanted == NULL && cluster_file_name(call, named, sizeof named) == EXIT_DONE &&
-        named[0] != 0) {
-        wanted = named;
+    if (wanted == NULL && cluster_file_name(call, in_file, sizeof in_file) == EXIT_DONE &&
+        in_file[0] != 0) {
+        wanted = in_file;
     }
     enum raft_error error =
         raft_paths_choose(wanted, current, sizeof current, message, sizeof message);

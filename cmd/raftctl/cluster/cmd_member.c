@@ -5,6 +5,7 @@
  * A change has up to three steps, and the cluster works after each of them: the supervisor starts a
  * node or records the command, the leader changes the configuration, and the supervisor waits for
  * the commit and updates cluster.json, the process and the status table.
+ * control/control.h describes the steps of the supervisor: add, touch, settle and expel.
  */
 #include <errno.h>
 #include <ftw.h>
@@ -43,7 +44,7 @@ const struct command command_member = {
     .run = run_member,
 };
 
-enum { TIMEOUT_MS = 60000, GRACE_MS = 15000 };
+enum { TIMEOUT_MS = 60000, GRACE_MS = 15000 }; /* GRACE_MS: extra time for the supervisor */
 
 /* One run of the command. */
 struct member_run {
@@ -202,10 +203,10 @@ static void run_remove(struct member_run *run)
 }
 
 /* As must(), for a step after the new node was started. */
-static void must_replace(const struct member_run *run, raft_id fresh, int code)
+static void must_replace(const struct member_run *run, raft_id added, int code)
 {
     if (code != EXIT_DONE) {
-        say(run->call, "n%u was started to replace n%u (raftctl member ls shows its state)", fresh,
+        say(run->call, "n%u was started to replace n%u (raftctl member ls shows its state)", added,
             run->node);
         end_program(code);
     }
@@ -221,19 +222,19 @@ static void run_replace(struct member_run *run)
         fatal(call, EXIT_FALSE, "n%u is no voter (use member remove and add)", old);
     }
     confirm_wipe(run);
-    raft_id fresh = start_and_add(run, "learner");
+    raft_id added = start_and_add(run, "learner");
     struct member_change swap = {.call = call,
                                  .deadline = run->deadline,
                                  .count = 2,
-                                 .goals = {{old, "none"}, {fresh, "voter"}}};
-    must_replace(run, fresh, member_await_catch_up(call, fresh, run->deadline));
-    must_replace(run, fresh, member_change_run(&swap));
-    must_replace(run, fresh, await_state(run, old, "gone"));
-    must_replace(run, fresh, wipe(call, old));
-    must_replace(run, fresh, await_state(run, fresh, "voter"));
+                                 .goals = {{old, "none"}, {added, "voter"}}};
+    must_replace(run, added, member_await_catch_up(call, added, run->deadline));
+    must_replace(run, added, member_change_run(&swap));
+    must_replace(run, added, await_state(run, old, "gone"));
+    must_replace(run, added, wipe(call, old));
+    must_replace(run, added, await_state(run, added, "voter"));
     char what[48];
     snprintf(what, sizeof what, "replaces n%u", old);
-    print_changed(run, fresh, what);
+    print_changed(run, added, what);
 }
 
 static const struct {
@@ -243,18 +244,18 @@ static const struct {
     const char *options; /* those that only some verbs take */
     void (*run)(struct member_run *run);
 } verbs[] = {
-    {"ls", false, true, "", run_list},
-    {"add", false, false, "learner force", run_add},
-    {"remove", true, false, "wipe yes force", run_remove},
-    {"promote", true, false, "force", run_promote},
-    {"demote", true, false, "force", run_demote},
-    {"replace", true, false, "wipe yes force", run_replace},
-    {"move", true, false, "force", NULL},
+    {"ls", .works_stopped = true, .options = "", .run = run_list},
+    {"add", .options = "learner force", .run = run_add},
+    {"remove", .takes_node = true, .options = "wipe yes force", .run = run_remove},
+    {"promote", .takes_node = true, .options = "force", .run = run_promote},
+    {"demote", .takes_node = true, .options = "force", .run = run_demote},
+    {"replace", .takes_node = true, .options = "wipe yes force", .run = run_replace},
+    {"move", .takes_node = true, .options = "force", .run = NULL}, /* only in watched.c */
 };
 
 static int run_member(struct call *call)
 {
-    static const char *const special[] = {"learner", "wipe", "yes", "force"};
+    static const char *const verb_options[] = {"learner", "wipe", "yes", "force"};
     const size_t count = sizeof verbs / sizeof verbs[0];
     size_t i = 0;
     while (i < count && strcmp(verbs[i].name, call->argv[0]) != 0) {
@@ -265,10 +266,11 @@ static int run_member(struct call *call)
                         "no \"%s\" (there are ls, add, remove, promote, demote and replace)",
                         call->argv[0]);
     }
-    for (size_t s = 0; s < sizeof special / sizeof special[0]; s++) {
-        if (options_given(&call->options, special[s]) &&
-            strstr(verbs[i].options, special[s]) == NULL) {
-            return complain(call, EXIT_USAGE, "%s does not take --%s", verbs[i].name, special[s]);
+    for (size_t s = 0; s < sizeof verb_options / sizeof verb_options[0]; s++) {
+        if (options_given(&call->options, verb_options[s]) &&
+            strstr(verbs[i].options, verb_options[s]) == NULL) {
+            return complain(call, EXIT_USAGE, "%s does not take --%s", verbs[i].name,
+                            verb_options[s]);
         }
     }
     uint64_t timeout = options_number(&call->options, "timeout", TIMEOUT_MS);
@@ -276,7 +278,7 @@ static int run_member(struct call *call)
         must(call_open(call, true));
     }
     if (view_runs(call->view) && !raft_view_can(call->view, RAFT_CAN_CONTROL)) {
-        return watched_member(call, timeout);
+        return watched_member(call, timeout); /* The nodes run on other hosts. */
     }
     if (verbs[i].run == NULL) {
         return complain(call, EXIT_USAGE, "move is for a cluster on other hosts (raftctl connect)");
@@ -289,9 +291,9 @@ static int run_member(struct call *call)
         return complain(call, EXIT_USAGE, "%s takes no node (the next id is given to it)",
                         verbs[i].name);
     }
-    must(view_runs(call->view) ? EXIT_DONE
-         : call->view != NULL  ? call_stopped(call)
-                               : call_open(call, verbs[i].works_stopped));
+    if (!view_runs(call->view)) {
+        must(call->view != NULL ? call_stopped(call) : call_open(call, verbs[i].works_stopped));
+    }
     struct member_run run = {.call = call, .deadline = member_deadline(timeout)};
     if (verbs[i].takes_node && call->argc < 2) {
         return complain(call, EXIT_USAGE, "%s needs a node (raftctl member %s n2)", verbs[i].name,

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * port: prints the addresses at which clients reach the nodes.
+ * port: prints the addresses at which clients reach the nodes. A format such as "{host}:{port2}" is
+ * filled in for each node. Servers such as etcd have a recipe (spec/recipe.h) and several ports;
+ * raftctl's own nodes have their HTTP port.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -30,7 +32,8 @@ const struct command command_port = {
     .run = run_port,
 };
 
-/* Servers keep their ports while the cluster is down. raftctl's own nodes may get others. */
+/* Finds the nodes that the argument names. For a stopped cluster this works only with a recipe:
+ * servers keep their ports, but raftctl's own nodes may get others. */
 static int find_target(const struct call *call, const struct raft_spec *spec,
                        struct raft_target *target)
 {
@@ -48,9 +51,10 @@ static int find_target(const struct call *call, const struct raft_spec *spec,
     return strcmp(text, "all") == 0 ? EXIT_DONE : call_stored_node(call, spec, text, target->ids);
 }
 
-/* Without `client`, it is the port to which the recipe sends put or get, else the first one. */
-static const char *find_client(const struct call *call, const struct raft_recipe *recipe,
-                               const struct raft_spec *spec)
+/* Returns the format of a client's address: the recipe's `client`, else the port to which the
+ * recipe sends put or get, else the first port. */
+static const char *find_client_format(const struct call *call, const struct raft_recipe *recipe,
+                                      const struct raft_spec *spec)
 {
     static char text[32];
     uint32_t port = raft_recipe_count_ports(recipe->put.target);
@@ -62,7 +66,7 @@ static const char *find_client(const struct call *call, const struct raft_recipe
         say(call, "these are the first ports of the servers, which may be for peers: name the "
                   "port for clients in the recipe, as in client: '{host}:{port2}'");
     }
-    snprintf(text, sizeof text, "{host}:{port%.0u}", port > 1 ? port : 0);
+    snprintf(text, sizeof text, "{host}:{port%.0u}", port > 1 ? port : 0); /* %.0u omits 0. */
     return text;
 }
 
@@ -79,10 +83,11 @@ static int run_port(struct call *call)
     must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, message, sizeof message),
                  message);
     const char *format = options_text(&call->options, "format", NULL);
-    format = format != NULL ? format : find_client(call, &recipe, &spec);
+    format = format != NULL ? format : find_client_format(call, &recipe, &spec);
     if (!raft_recipe_check_words(format, RAFT_RECIPE_IN_NODE, message, sizeof message)) {
         fatal(call, EXIT_USAGE, "--format: %s", message);
     }
+    /* Without a recipe, {host} and {port} are the HTTP endpoint. */
     for (uint32_t i = 0; spec.recipe[0] == 0 && i < spec.nodes_count; i++) {
         struct raft_spec_server server = {.ports = {spec.nodes[i].http.port}};
         snprintf(server.host, sizeof server.host, "%s", spec.nodes[i].http.host);

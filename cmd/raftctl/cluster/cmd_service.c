@@ -129,7 +129,7 @@ const struct command command_resume = {
     .run = run_resume,
 };
 
-/* The longest wait, without the grace period. */
+/* The wait for an answer, and the default time from SIGTERM to SIGKILL. */
 enum { ANSWER_MS = 30000, GRACE_MS = 10000 };
 
 /* Is the node in the state that this command would give it? */
@@ -168,12 +168,14 @@ static void describe_change(const struct call *call, const struct raft_target *t
     }
 }
 
-/* Sends the command's name as the verb. done is "killed" or the like; signal is 0 but for kill. */
+/* Sends the command's name as the verb to the supervisor, and prints the result. `done` is the word
+ * for that, such as "killed". `signal` is 0 except for kill. */
 static int change_nodes(struct call *call, const char *done, int signal)
 {
     struct raft_target target;
     char text[1100];
-    bool has_grace = call->command->options == stop_options; /* That is what --timeout means. */
+    /* For stop and restart, --timeout is the grace period. */
+    bool has_grace = call->command->options == stop_options;
     uint32_t ms = request_timeout(call, has_grace ? GRACE_MS : ANSWER_MS);
     must(call_open(call, false));
     must(call_target(call, call->argv[0], &target));
@@ -274,6 +276,7 @@ static int parse_signal(const char *text)
     return 0;
 }
 
+/* Rewrites the first argument such as -9 or -TERM to the option -s9 or -sTERM. */
 void translate_signal(int argc, char **argv)
 {
     static char word[32]; /* getopt and the call keep pointers to it */

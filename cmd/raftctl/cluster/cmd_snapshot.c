@@ -29,6 +29,7 @@ const struct command command_snapshot = {
 
 enum { TIMEOUT_MS = 30000 };
 
+/* Does the event report the node's snapshot? Its field c is the last index in the snapshot. */
 static bool is_stored(const struct raft_shm_event *event, const struct waiting *waiting)
 {
     return event->type == RAFT_SHM_EVENT_TRACE && event->a == RAFT_TRACE_SNAPSHOT_TAKEN &&
@@ -56,9 +57,9 @@ static int run_snapshot(struct call *call)
                                   .node = id,
                                   .index = (raft_index)index,
                                   .late = "the snapshot is not stored yet"};
-        char is_up[32];
-        snprintf(is_up, sizeof is_up, "up n%u", id);
-        must(waiting_for(call, &waiting, is_up));
+        char condition[32];
+        snprintf(condition, sizeof condition, "up n%u", id);
+        must(waiting_for(call, &waiting, condition));
     }
     struct raft_target target = {.count = 1, .ids = {id}};
     print_change(call, answer, &target, "n%u has a snapshot of entry %lld%s", id, index,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * supervise --cluster NAME --ready-fd N [--sockets N] [--start-all] [--frozen] (internal): runs the
- * supervisor. raft_supervisor_spawn starts it, not a person.
+ * supervisor. Users do not type this command: raft_supervisor_spawn() starts it.
  */
 #include "cluster/node_program.h"
 #include "command.h"
@@ -42,6 +42,7 @@ static int run_supervise(struct call *call)
     }
     must(call_choose(call, options_text(&options, "cluster", "")));
     must(call_spec(call, &spec));
+    /* Chooses the program of the nodes: for servers with a recipe, a user's program, or our own. */
     const char *name = spec.recipe[0] != 0    ? "raftserver"
                        : spec.program[0] != 0 ? "raftadapter"
                                               : "raftnode";

@@ -47,8 +47,7 @@ const struct command command_campaign = {
 
 enum { TIMEOUT_MS = 30000 };
 
-/* Waits until another (or the named) node leads. The former leader has answered that it has stepped
- * down. */
+/* Waits until `to` leads, or with to 0 any node but `from`. `after`: the seq before the request. */
 static void wait_for_handover(struct call *call, raft_id from, raft_id to, uint64_t after)
 {
     char want[64];
@@ -80,6 +79,7 @@ static int run_transfer(struct call *call)
     if (to == leader) {
         return complain(call, EXIT_FALSE, "n%u leads already", to);
     }
+    /* Nodes on this machine have a control socket; those on other hosts are reached over HTTP. */
     if (raft_view_can(call->view, RAFT_CAN_CONTROL)) {
         struct raft_json *request = request_new(call, "transfer");
         raft_json_add_integer(request, "to", to);
@@ -104,8 +104,9 @@ static int run_campaign(struct call *call)
     }
     struct raft_json *answer =
         must_send_to_node(call, id, request_new(call, "campaign"), call_timeout(call, TIMEOUT_MS));
+    /* Only a frozen node answers with "input". The rest of its election waits. */
     if (raft_json_get(answer, "input") != NULL) {
-        parked_print(call, id, answer); /* It is frozen, so the rest of the election waits. */
+        parked_print(call, id, answer);
     } else {
         struct raft_target target = {.count = 1, .ids = {id}};
         bool leads = raft_json_bool(answer, "already", false);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * up: makes a cluster, resumes it, or starts its missing nodes. It ends when there is a leader.
+ * This file reads the options and prints the result; up.h lists the other parts.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -99,11 +100,11 @@ const struct command command_up = {
     .run = run_up,
 };
 
-static uint64_t read_nodes(const struct call *call, int count);
+static uint64_t read_node_count(const struct call *call, int count);
 static void read_file(struct up *up);
-static void follow_name(const struct up *up);
-static void warn_of_place(const struct call *call);
-static int finish(struct call *call, uint64_t seq, bool resumed);
+static void make_current(const struct up *up);
+static void warn_of_data_folder(const struct call *call);
+static int print_result(struct call *call, uint64_t seq, bool resumed);
 
 static int run_up(struct call *call)
 {
@@ -114,11 +115,12 @@ static int run_up(struct call *call)
     if (app != NULL && !raft_app_exists(app)) {
         fatal(call, EXIT_USAGE, "no app \"%s\" (there is: " RAFT_APP_NAMES ")", app);
     }
-    up.nodes = read_nodes(call, call->argc - up_read_program(&up));
+    up.nodes = read_node_count(call, call->argc - up_read_program(&up));
     up.path = cluster_file_like(call);
+    /* `up` alone resumes a current exercise of `raftctl lab`. With a description it leaves it. */
     bool is_described = call->argc > 0 || up.nodes != 0 || up.path != NULL || lab != NULL;
     if (is_described && clusters_leave_exercise(call, "default")) {
-        (void)unlink(call->paths.current); /* `up` alone resumes the exercise. */
+        (void)unlink(call->paths.current);
     }
     read_file(&up);
     if (lab != NULL) {
@@ -134,7 +136,7 @@ static int run_up(struct call *call)
               "cluster %s runs: --fresh would delete its data (raftctl -c %s down first)",
               call->paths.name, call->paths.name);
     }
-    if (fresh && (existed || remove_is_needed(call))) {
+    if (fresh && (existed || remove_has_leftovers(call))) {
         call_confirm(call, "Delete all data of cluster %s?", call->paths.name);
         raft_shm_close(&call->shm);
         must(remove_cluster(call));
@@ -143,7 +145,7 @@ static int run_up(struct call *call)
     lab_build(call);
     uint64_t seq;
     int code = up_start(&up, &seq);
-    follow_name(&up);
+    make_current(&up);
     must(code);
     if (existed && !fresh && up.file != NULL && up.file->has_starts) {
         say(call,
@@ -151,12 +153,12 @@ static int run_up(struct call *call)
             "--wipe deletes this one)",
             call->paths.name);
     }
-    warn_of_place(call);
-    return finish(call, seq, up.runs);
+    warn_of_data_folder(call);
+    return print_result(call, seq, up.runs);
 }
 
 /* Returns the number of nodes; 0 = not given. count: the arguments before the program. */
-static uint64_t read_nodes(const struct call *call, int count)
+static uint64_t read_node_count(const struct call *call, int count)
 {
     uint64_t nodes = 0;
     if (count > 1) {
@@ -193,9 +195,9 @@ static void read_file(struct up *up)
     struct call *call = up->call;
     bool is_named = options_given(&call->options, "cluster") && call_exists(call) &&
                     !options_given(&call->options, "fresh");
-    if (up->path != NULL &&
-        (options_given(&call->options, "file") || options_given(&call->options, "like") ||
-         (up->nodes == 0 && !is_named))) {
+    bool is_file_given =
+        options_given(&call->options, "file") || options_given(&call->options, "like");
+    if (up->path != NULL && (is_file_given || (up->nodes == 0 && !is_named))) {
         up->file = cluster_file_read(call, up->path, false);
     }
     if (up->file != NULL && up->file->spec.recipe[0] != 0 && up->file->spec.program[0] == 0 &&
@@ -210,8 +212,8 @@ static void read_file(struct up *up)
     }
 }
 
-/* Makes a cluster that -f FILE has named the current one. */
-static void follow_name(const struct up *up)
+/* If -f FILE has named the cluster, makes it the current one. */
+static void make_current(const struct up *up)
 {
     const struct call *call = up->call;
     char message[256] = "";
@@ -225,8 +227,9 @@ static void follow_name(const struct up *up)
     }
 }
 
-/* Warns if the data is in a bad place. sudo can keep the HOME of the user who called it. */
-static void warn_of_place(const struct call *call)
+/* Warns if the data is temporary, on a remote disk, or owned by root in the home of another user
+ * (sudo can keep HOME). */
+static void warn_of_data_folder(const struct call *call)
 {
     const char *home = getenv("HOME");
     struct stat about;
@@ -251,7 +254,7 @@ static void warn_of_place(const struct call *call)
 }
 
 /* Prints the result, and opens the dashboard on a terminal. */
-static int finish(struct call *call, uint64_t seq, bool resumed)
+static int print_result(struct call *call, uint64_t seq, bool resumed)
 {
     seq = call->view->seq > seq ? call->view->seq : seq;
     if (call->json) {

@@ -22,18 +22,18 @@ const struct command command_use = {
 };
 
 /* RAFTCTL_CLUSTER and a cluster file in the working directory override the current cluster. */
-static void warn_of_others(const struct call *call)
+static void warn_if_overridden(const struct call *call)
 {
     char name[RAFT_CLUSTER_NAME_MAX + 1] = "";
-    const char *usual = getenv("RAFTCTL_CLUSTER");
-    bool has_usual = usual != NULL && usual[0] != 0;
-    if (!has_usual) {
+    const char *variable = getenv("RAFTCTL_CLUSTER");
+    bool has_variable = variable != NULL && variable[0] != 0;
+    if (!has_variable) {
         must(cluster_file_name(call, name, sizeof name));
     }
-    const char *other = has_usual ? usual : name;
+    const char *other = has_variable ? variable : name;
     if (other[0] != 0 && strcmp(other, call->paths.name) != 0) {
         say(call, "but %s means cluster %s here, and overrides it",
-            has_usual ? "RAFTCTL_CLUSTER" : "the cluster file", other);
+            has_variable ? "RAFTCTL_CLUSTER" : "the cluster file", other);
     }
 }
 
@@ -46,6 +46,6 @@ static int run_use(struct call *call)
         print_object(new_object("raftctl.use/1", call->paths.name));
     }
     say(call, "%s is the current cluster now", call->paths.name);
-    warn_of_others(call);
+    warn_if_overridden(call);
     return EXIT_DONE;
 }

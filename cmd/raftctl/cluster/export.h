@@ -26,14 +26,15 @@ struct export_plan {
     const char *source;    /* the cluster file, or the name of the cluster, for messages */
     const char *image;     /* of containers */
     uint64_t without_http; /* bit i: spec.nodes[i] has no HTTP */
-    bool has_founding;     /* the cluster file chooses it */
+    bool has_founding;     /* the cluster file sets `founding`, the rule for the bootstrap */
     bool is_update;        /* the folder has files of this cluster */
     struct raft_spec spec;
-    char before[sizeof((struct raft_spec *)0)->name + 2]; /* the host of n1 in containers: */
-    char after[256];                                      /* BEFORE 1 AFTER */
-    const char *space;                                    /* the namespace in Kubernetes */
-    char set[sizeof((struct raft_spec *)0)->name];        /* the name of the StatefulSet */
-    char program[PATH_MAX];                               /* raftnode, for systemd */
+    /* In containers, the host name of a node is `before`, its id, and `after`. */
+    char before[sizeof((struct raft_spec *)0)->name + 2];
+    char after[256];
+    const char *space;                             /* the namespace in Kubernetes */
+    char set[sizeof((struct raft_spec *)0)->name]; /* the name of the StatefulSet */
+    char program[PATH_MAX];                        /* raftnode, for systemd */
 };
 
 struct export_format {
@@ -70,15 +71,15 @@ void export_continue(struct export_plan *plan, const struct export_format *forma
 FILE *export_create(const struct export_plan *plan, const char *name);
 void export_finish(const struct export_plan *plan, FILE *file, const char *name);
 
-/* Gives each node its host and the ports of containers. */
-void export_contain(struct export_plan *plan);
+/* Gives each node the host name and the ports of its container. */
+void export_place_in_containers(struct export_plan *plan);
 
-/* Write the command that starts a node in its container, and the one that shows whether it serves,
- * majority or not. id is a number or a variable of the shell. */
-void export_start(const struct export_plan *plan, FILE *file, const char *id);
-void export_status(const struct export_plan *plan, FILE *file, const char *id);
+/* Write a shell command: the first starts a node in its container, the second asks whether it
+ * serves (with or without a majority). id is a number or a variable of the shell. */
+void export_write_start(const struct export_plan *plan, FILE *file, const char *id);
+void export_write_status(const struct export_plan *plan, FILE *file, const char *id);
 
-/* Commands of an engine for the shell. $1 is the id of a node. */
+/* Shell commands for a container engine: compose or Kubernetes. $1 is the id of a node. */
 struct export_engine {
     const char *list;    /* prints the ids of all nodes */
     const char *run;     /* runs what follows in the container of node $1 */
@@ -86,6 +87,6 @@ struct export_engine {
 };
 
 /* Writes the script that restarts the nodes one by one, the leader last. */
-void export_update(const struct export_plan *plan, const struct export_engine *engine);
+void export_write_update_script(const struct export_plan *plan, const struct export_engine *engine);
 
 #endif

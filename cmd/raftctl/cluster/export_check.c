@@ -119,7 +119,7 @@ static void check_pair(const struct export_plan *plan, const struct raft_spec_no
     }
 }
 
-/* `up` would choose free ports. */
+/* Requires ports in the file. Only `up` can choose free ones. */
 static void check_ports(const struct export_plan *plan, const struct raft_spec_node *node,
                         bool has_http)
 {

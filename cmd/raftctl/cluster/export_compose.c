@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * export compose: writes a compose file with a service for each node, in the network of the
- * project. The folder is mounted as a whole, so that a new cluster.json reaches the nodes. Root in
- * a container reads the key, which belongs to the user who made the folder, with one capability.
+ * project. The folder is mounted as a whole, so that a changed cluster.json reaches the nodes. Root
+ * in a container needs DAC_OVERRIDE to read the key, which belongs to the exporting user.
  */
 #include <string.h>
 
@@ -19,7 +19,7 @@ static void place(struct export_plan *plan)
               plan->source, name);
     }
     snprintf(plan->before, sizeof plan->before, "n");
-    export_contain(plan);
+    export_place_in_containers(plan);
 }
 
 /* Without quotes, YAML reads a name such as "yes" or "1e3" as a boolean or a number. */
@@ -45,14 +45,14 @@ static void write_service(FILE *file, const struct export_plan *plan, uint32_t n
     char id[16];
     snprintf(id, sizeof id, "%u", number);
     fprintf(file, "  n%s:\n    <<: *node\n    command: ", id);
-    export_start(plan, file, id);
+    export_write_start(plan, file, id);
     fprintf(file,
             "\n    volumes: [\".:" EXPORT_CONFIG ":ro,z\", \"n%s:" EXPORT_DATA "\"]\n"
             "    healthcheck:\n"
             "      interval: 5s\n"
             "      test: ",
             id);
-    export_status(plan, file, id);
+    export_write_status(plan, file, id);
     fprintf(file, "\n");
 }
 
@@ -82,7 +82,7 @@ static void write_files(const struct export_plan *plan)
         .run = "docker compose exec -T \"n$1\"",
         .restart = "restart() { docker compose up -d --no-deps --force-recreate \"n$1\"; }\n"};
     write_compose(plan);
-    export_update(plan, &engine);
+    export_write_update_script(plan, &engine);
 }
 
 const struct export_format export_compose = {.name = "compose",

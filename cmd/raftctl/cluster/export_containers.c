@@ -6,7 +6,7 @@
 
 #include "cluster/export.h"
 
-void export_contain(struct export_plan *plan)
+void export_place_in_containers(struct export_plan *plan)
 {
     struct raft_spec *spec = &plan->spec;
     if (spec->http_token[0] == 0) {
@@ -41,27 +41,29 @@ void export_contain(struct export_plan *plan)
     export_check_spec(plan);
 }
 
-/* The endpoint lets a node start that is not in cluster.json yet. */
+/* Writes the common start of both commands. With --endpoint, a node can start although it is not in
+ * cluster.json yet. */
 static void write_node(const struct export_plan *plan, FILE *file, const char *id)
 {
     fprintf(file, "raftnode --spec " EXPORT_CONFIG "/cluster.json --id %s --endpoint %s%s%s:%d ",
             id, plan->before, id, plan->after, EXPORT_PORT);
 }
 
-void export_start(const struct export_plan *plan, FILE *file, const char *id)
+void export_write_start(const struct export_plan *plan, FILE *file, const char *id)
 {
     write_node(plan, file, id);
     fprintf(file, "--key " EXPORT_CONFIG "/key --data " EXPORT_DATA "/n%s", id);
 }
 
-void export_status(const struct export_plan *plan, FILE *file, const char *id)
+void export_write_status(const struct export_plan *plan, FILE *file, const char *id)
 {
     write_node(plan, file, id);
     fprintf(file, "--status");
 }
 
-/* Picks the next node to update: one that does not answer, else a follower, else the leader. */
-static const char update[] =
+/* The main part of the script `update`. It restarts one node at a time, and waits until that node
+ * has caught up. choose() prefers a node that does not answer, then a follower, then the leader. */
+static const char update_script[] =
     "# field NAME: a field of the status on stdin\n"
     "field() { tr -d '\"' | sed -nE \"s/.*[{,]$1:(\\[[^]]*\\]|[^],}]*).*/\\1/p\"; }\n"
     "role() { status \"$1\" | field role; }\n"
@@ -110,7 +112,7 @@ static const char update[] =
     "  left=$rest\n"
     "done\n";
 
-void export_update(const struct export_plan *plan, const struct export_engine *engine)
+void export_write_update_script(const struct export_plan *plan, const struct export_engine *engine)
 {
     FILE *file = export_create(plan, "update");
     fprintf(
@@ -123,8 +125,8 @@ void export_update(const struct export_plan *plan, const struct export_engine *e
         "nodes=$(%s)\n"
         "status() { %s ",
         plan->spec.name, engine->list, engine->run);
-    export_status(plan, file, "$1");
-    fprintf(file, " 2>/dev/null || true; }\n%s\n%s", engine->restart, update);
+    export_write_status(plan, file, "$1");
+    fprintf(file, " 2>/dev/null || true; }\n%s\n%s", engine->restart, update_script);
     (void)fchmod(fileno(file), 0700); /* `sh update` needs no execute bit. */
     export_finish(plan, file, "update");
 }

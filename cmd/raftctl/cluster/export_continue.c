@@ -15,16 +15,17 @@ static bool has_file(const struct export_plan *plan, const char *name)
     return access(path, F_OK) == 0;
 }
 
-/* Refuses a new host name: a renamed container gets an empty volume (earlier versions wrote only a
- * prefix). Refuses a new id: deleting a line of the file renumbers the later nodes. */
+/* Refuses two changes of a node. First, another host name in containers: the renamed container
+ * would get an empty volume. (The old name may be a prefix, as earlier versions wrote it.) Second,
+ * the address of another node: that happens if a deleted line renumbers the later nodes. */
 static void check_node(const struct export_plan *plan, const struct raft_spec *former,
                        const struct raft_spec_node *node)
 {
-    const struct raft_spec_node *before = raft_spec_find(former, node->id);
-    if (before == NULL) {
+    const struct raft_spec_node *old = raft_spec_find(former, node->id);
+    if (old == NULL) {
         return;
     }
-    const char *host = before->endpoint.host;
+    const char *host = old->endpoint.host;
     if (plan->before[0] != 0 && strncmp(node->endpoint.host, host, strlen(host)) != 0) {
         fatal(plan->call, EXIT_REFUSED,
               "n%u is %s in %s, and would be %s: give the format, --namespace and "
@@ -33,7 +34,7 @@ static void check_node(const struct export_plan *plan, const struct raft_spec *f
     }
     for (uint32_t i = 0; i < former->nodes_count; i++) {
         const struct raft_spec_node *other = &former->nodes[i];
-        if (other != before && raft_endpoint_is_same(&other->endpoint, &node->endpoint)) {
+        if (other != old && raft_endpoint_is_same(&other->endpoint, &node->endpoint)) {
             fatal(plan->call, EXIT_REFUSED,
                   "%s: the node at %s:%u is n%u, and would become n%u: give each node "
                   "its id, such as {id: %u, host: ..}. If you mean that, first export "
@@ -44,8 +45,10 @@ static void check_node(const struct export_plan *plan, const struct raft_spec *f
     }
 }
 
-/* In a cluster that has grown, a majority of the founders may be a minority of the voters. */
-static void check_founding(struct export_plan *plan, const struct raft_spec *former)
+/* `founding` says whether all first members ("founders") or a majority of them must be present to
+ * bootstrap the cluster. Changes it to "all" if the cluster has grown: a majority of the founders
+ * may then be a minority of the voters. */
+static void tighten_founding(struct export_plan *plan, const struct raft_spec *former)
 {
     struct raft_spec *spec = &plan->spec;
     /* The later nodes may have been removed again. */
@@ -77,9 +80,12 @@ void export_continue(struct export_plan *plan, const struct export_format *forma
     if (error != RAFT_OK) {
         fatal(plan->call, exit_of(error), "--update needs the folder of an export: %s", message);
     }
-    const struct export_format *found = has_file(plan, "compose.yaml") ? &export_compose
-                                        : has_file(plan, "nodes.yaml") ? &export_kubernetes
-                                                                       : format;
+    const struct export_format *found = format; /* the format of the earlier export */
+    if (has_file(plan, "compose.yaml")) {
+        found = &export_compose;
+    } else if (has_file(plan, "nodes.yaml")) {
+        found = &export_kubernetes;
+    }
     if (found != format || strcmp(former.name, spec->name) != 0 ||
         strcmp(former.app, spec->app) != 0 || former.transport != spec->transport) {
         fatal(plan->call, EXIT_REFUSED,
@@ -98,5 +104,5 @@ void export_continue(struct export_plan *plan, const struct export_format *forma
     spec->next_id = spec->next_id > former.next_id ? spec->next_id : former.next_id;
     spec->founders_count = former.founders_count;
     memcpy(spec->founders, former.founders, sizeof spec->founders);
-    check_founding(plan, &former);
+    tighten_founding(plan, &former);
 }

@@ -23,7 +23,7 @@ struct names {
     const char *name;
     const char *set; /* also of the service that names the pods */
     char label[96];  /* of the pods, as a map of YAML */
-    uint32_t first;  /* id */
+    uint32_t first;  /* the lowest id of a node */
     uint32_t count;
 };
 
@@ -52,7 +52,8 @@ static bool is_label(const char *name)
            name[bytes - 1] != '-';
 }
 
-/* Leaves room for ids of two digits. A hash keeps clusters with a common prefix apart. */
+/* Names the StatefulSet so that the host name SET-99.SET.NAMESPACE.svc.DOMAIN. has at most 63
+ * bytes. A shortened name ends in a hash, which keeps clusters with a common prefix apart. */
 static void name_set(struct export_plan *plan, size_t domain_bytes)
 {
     enum { HOST_MAX = 63, HASH_BYTES = 5 };
@@ -102,7 +103,7 @@ static void place(struct export_plan *plan)
               plan->source);
     }
     choose_names(plan);
-    export_contain(plan);
+    export_place_in_containers(plan);
 }
 
 static void write_services(FILE *file, const struct names *names, const char *protocol)
@@ -198,14 +199,14 @@ static void write_container(FILE *file, const struct export_plan *plan, const ch
             "pod-index']\"}\n"
             "          command: [sh, -c, exec ",
             plan->image);
-    export_start(plan, file, "$NODE");
+    export_write_start(plan, file, "$NODE");
     fprintf(file, "]\n"
                   "          readinessProbe:\n"
                   "            periodSeconds: 5\n"
                   "            timeoutSeconds: 5\n"
                   "            exec:\n"
                   "              command: [sh, -c, exec ");
-    export_status(plan, file, "$NODE");
+    export_write_status(plan, file, "$NODE");
     fprintf(file,
             "]\n"
             "          ports:\n"
@@ -250,8 +251,8 @@ static void write_kustomization(const struct export_plan *plan)
     export_finish(plan, file, "kustomization.yaml");
 }
 
-/* Two nodes that know only each other's former address cannot go on without the leader. So the
- * next pod waits until the name servers know the new address. */
+/* A restarted pod gets a new address. Two nodes that know only each other's former address cannot
+ * go on without the leader. So restart() waits until the running nodes resolve the new one. */
 static void write_update(const struct export_plan *plan)
 {
     char kubectl[80];
@@ -279,7 +280,7 @@ static void write_update(const struct export_plan *plan)
              "  %s getent ahosts \"%s$2%s\" | grep -q \"^$address \"\n"
              "} 2>/dev/null\n",
              kubectl, plan->set, kubectl, plan->set, run, plan->before, plan->after);
-    export_update(plan, &engine);
+    export_write_update_script(plan, &engine);
 }
 
 static void write_files(const struct export_plan *plan)

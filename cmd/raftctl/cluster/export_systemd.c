@@ -9,7 +9,7 @@
 #include "cluster/node_program.h"
 
 /* systemd refuses quotes, backslashes and control characters in a program's path, even escaped. */
-static bool is_program(const char *path)
+static bool is_valid_path(const char *path)
 {
     struct raft_span text = {path, strlen(path)};
     struct raft_input_fault fault;
@@ -21,9 +21,9 @@ static bool is_program(const char *path)
     return path[0] == '/' && path[text.bytes - 1] != '/' && raft_input_decode(&text, &fault);
 }
 
-/* The path of this machine's raftnode means nothing on other hosts. There systemd searches the
- * standard folders for the name. */
-static void place(struct export_plan *plan)
+/* Uses --raftnode, else the raftnode beside raftctl. For nodes on other hosts that path means
+ * nothing, so it uses the plain name, which systemd searches in the standard folders. */
+static void choose_program(struct export_plan *plan)
 {
     const char *given = options_text(&plan->call->options, "raftnode", NULL);
     if (given == NULL && !export_is_local(&plan->spec)) {
@@ -35,7 +35,7 @@ static void place(struct export_plan *plan)
     } else if (!find_node_program("raftnode", plan->program, sizeof plan->program)) {
         fatal(plan->call, EXIT_FALSE, "the program raftnode is not beside raftctl");
     }
-    if (!is_program(plan->program)) {
+    if (!is_valid_path(plan->program)) {
         fatal(plan->call, EXIT_USAGE,
               "systemd cannot start \"%s\": give --raftnode an absolute path in UTF-8, "
               "without quotes, backslashes and control characters",
@@ -99,5 +99,7 @@ static void write_units(const struct export_plan *plan)
     }
 }
 
-const struct export_format export_systemd = {
-    .name = "systemd", .files = "and a unit for each node", .place = place, .write = write_units};
+const struct export_format export_systemd = {.name = "systemd",
+                                             .files = "and a unit for each node",
+                                             .place = choose_program,
+                                             .write = write_units};

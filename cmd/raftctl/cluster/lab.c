@@ -15,22 +15,23 @@
 
 enum { RESTART_MS = 60000 };
 
-/* Runs build.sh with one of its forms. said gets the folder of the solution. */
-static int run_script(const struct call *call, const char *form, const char *folder,
-                      const char *program, char said[PATH_MAX])
+/* Runs build.sh in a mode: --find, --check or --update. `output` gets its first line: the folder of
+ * the solution, or an error message. Returns an exit code. */
+static int run_script(const struct call *call, const char *mode, const char *folder,
+                      const char *program, char output[PATH_MAX])
 {
     char script[PATH_MAX];
     if (!find_node_program("../" SCRIPT, script, sizeof script) || access(script, R_OK) != 0) {
         return complain(call, EXIT_FALSE, "cannot find " SCRIPT " (install raftctl again)");
     }
-    const char *argv[] = {"/bin/sh", script, form, folder, program, NULL};
-    int code = run_for_line((char *const *)argv, said, PATH_MAX);
+    const char *argv[] = {"/bin/sh", script, mode, folder, program, NULL};
+    int code = run_for_line((char *const *)argv, output, PATH_MAX);
     return code == 0 ? EXIT_DONE
                      : complain(call, code == 2 ? EXIT_USAGE : EXIT_FALSE, "%s",
-                                said[0] != 0 ? said : "cannot build the lab");
+                                output[0] != 0 ? output : "cannot build the lab");
 }
 
-/* Returns whether the program of this line is a lab, and the folder of its solution. */
+/* The command line of a lab is "../lab/raft FOLDER". */
 bool lab_folder(const char *line, char folder[PATH_MAX])
 {
     char message[256];
@@ -67,7 +68,7 @@ static bool read_lab(const struct call *call, char program[PATH_MAX], char folde
     struct raft_spec spec;
     struct stat about;
     raft_paths_spec(&call->paths, path, sizeof path);
-    return stat(path, &about) == 0 && S_ISREG(about.st_mode) && /* Another file could block. */
+    return stat(path, &about) == 0 && S_ISREG(about.st_mode) && /* A pipe could block. */
            raft_spec_read(path, &spec, message, sizeof message) == RAFT_OK &&
            lab_folder(spec.program, folder) &&
            snprintf(program, PATH_MAX, "%s/" PROGRAM, call->paths.data) < PATH_MAX;

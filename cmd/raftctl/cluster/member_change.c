@@ -14,7 +14,7 @@
 /* The pause before a refused request is repeated, and the timeout for one node's answer. */
 enum { RETRY_MS = 100, ANSWER_MS = 2000 };
 
-enum { WAITS = -1 }; /* in place of an exit code: the change is not over */
+enum { PENDING = -1 }; /* in place of an exit code: the change is not over */
 
 uint64_t member_deadline(uint64_t ms)
 {
@@ -25,10 +25,12 @@ uint32_t member_left_ms(uint64_t deadline)
 {
     uint64_t now = raft_clock_ns();
     uint64_t left = deadline > now ? (deadline - now) / 1000000 : 0;
-    return left == 0 ? 1 : left < UINT32_MAX ? (uint32_t)left : UINT32_MAX;
+    uint32_t bounded = left < UINT32_MAX ? (uint32_t)left : UINT32_MAX;
+    return bounded > 0 ? bounded : 1;
 }
 
-/* Sleeps until something happens, but not for long. */
+/* Sleeps until the status table changes, at most RETRY_MS. `seen` is the value of raft_shm_bell()
+ * from before the table was read. */
 static void wait_for_event(struct call *call, uint32_t seen, uint64_t deadline)
 {
     uint32_t left = member_left_ms(deadline);
@@ -45,7 +47,8 @@ static bool is_reached(const struct raft_config *config, const struct member_goa
     return strcmp(raft_view_member_name(flags), goal->as) == 0;
 }
 
-static bool is_in_force(const struct member_change *change)
+/* Does the current configuration, committed or not, meet all goals? */
+static bool is_in_config(const struct member_change *change)
 {
     for (uint32_t i = 0; i < change->count; i++) {
         if (!is_reached(&change->call->view->config, &change->goals[i])) {
@@ -111,7 +114,8 @@ static int refuse_for_quorum(const struct member_change *change)
                     voters, voters == 1 ? "" : "s", voters / 2 + 1);
 }
 
-/* Some refusals are final; after the others the request is sent again. */
+/* Returns an exit code for the leader's answer, or PENDING. RAFT_REFUSAL_NONE means that the leader
+ * has accepted the change. */
 static int handle_refusal(struct member_change *change, const char *refusal)
 {
     if (strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_NO_VOTER)) == 0 ||
@@ -124,7 +128,7 @@ static int handle_refusal(struct member_change *change, const char *refusal)
     }
     change->is_taken |= strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_NONE)) == 0;
     change->is_already = strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_ALREADY)) == 0;
-    return change->is_already ? EXIT_DONE : WAITS;
+    return change->is_already ? EXIT_DONE : PENDING;
 }
 
 static int send_request(struct member_change *change, char *why, size_t why_bytes)
@@ -140,11 +144,11 @@ static int send_request(struct member_change *change, char *why, size_t why_byte
     enum raft_error error = raft_control_request(path, request, left < ANSWER_MS ? left : ANSWER_MS,
                                                  &answer, message, sizeof message);
     raft_json_free(&request);
-    int code = WAITS;
+    int code = PENDING;
     if (error != RAFT_OK) {
         snprintf(why, why_bytes, "n%u did not answer: %.120s", leader,
                  message[0] != 0 ? message : raft_error_text(error));
-        change->is_taken |= error != RAFT_NOT_FOUND;
+        change->is_taken |= error != RAFT_NOT_FOUND; /* The request may have arrived. */
     } else if (!raft_json_bool(answer, "ok", false)) {
         code = complain(call, EXIT_FALSE, "%s", raft_json_string(answer, "error", "refused"));
     } else {
@@ -174,13 +178,13 @@ int member_change_run(struct member_change *change)
 {
     struct call *call = change->call;
     char why[192] = "there was no leader";
-    int code = WAITS;
+    int code = PENDING;
     change->began = call->view->now;
-    while (code == WAITS) {
+    while (code == PENDING) {
         uint32_t bell = raft_shm_bell(call->shm);
         call_refresh(call);
-        bool in_force = is_in_force(change);
-        if (in_force && call->view->config_committed && !call->view->joint && change->is_taken) {
+        bool in_config = is_in_config(change);
+        if (in_config && call->view->config_committed && !call->view->joint && change->is_taken) {
             return EXIT_DONE;
         }
         if (raft_clock_ns() >= change->deadline) {
@@ -189,10 +193,10 @@ int member_change_run(struct member_change *change)
         if (call->view->leader == 0 && !change->is_taken && leaves_no_quorum(change)) {
             return refuse_for_quorum(change);
         }
-        if (call->view->leader != 0 && !(in_force && change->is_taken)) {
+        if (call->view->leader != 0 && !(in_config && change->is_taken)) {
             code = send_request(change, why, sizeof why);
         }
-        if (code == WAITS) {
+        if (code == PENDING) {
             wait_for_event(call, bell, change->deadline);
         }
     }

@@ -33,14 +33,14 @@ struct member_change {
 uint64_t member_deadline(uint64_t ms);
 uint32_t member_left_ms(uint64_t deadline);
 
-/* Returns the exit code, and prints the error. It is 5 if the leader refuses a change that leaves
- * no voter or, without --force, no quorum that answers. call->view is up to date afterwards. */
+/* Returns the exit code, and prints the error. EXIT_REFUSED: the change would leave no voter or,
+ * without --force, no quorum that answers. call->view is up to date afterwards. */
 int member_change_run(struct member_change *change);
 
 /* member ls (member_list.c). */
 void member_list(struct call *call);
 
-/* Waits until the leader has replicated to this node all that was committed when we began. */
+/* Waits until this node has all entries that were committed at the time of the call. */
 int member_await_catch_up(struct call *call, raft_id id, uint64_t deadline);
 
 #endif

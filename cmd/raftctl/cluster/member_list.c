@@ -92,11 +92,10 @@ static void add_row(struct table *table, const struct call *call, const struct r
     table_add(table, PLAIN, "%s", node->name[0] != 0 ? node->name : "-");
     const struct raft_view_node *seen =
         call->view != NULL ? raft_view_find(call->view, node->id) : NULL;
-    bool is_emptied = seen != NULL && raft_view_is_voter(seen) && raft_view_lacks_vote(seen);
+    bool lacks_vote = seen != NULL && raft_view_is_voter(seen) && raft_view_lacks_vote(seen);
+    const char *remark = lacks_vote ? ", no vote" : "";
     table_add(table, leads ? GREEN : PLAIN, "%s%s", name_member(call, node),
-              leads        ? ", leader"
-              : is_emptied ? ", no vote"
-                           : "");
+              leads ? ", leader" : remark);
     table_add(table, PLAIN, "%s", name_process(call, node->id));
     table_add(table, PLAIN, "%u", node->slot);
     raft_endpoint_text(&node->endpoint, endpoint, sizeof endpoint);
@@ -111,8 +110,8 @@ static void print_members(const struct call *call, const struct raft_spec *spec)
     transport = raft_spec_is_watched(spec) ? "HTTP" : transport;
     table_begin(&table,
                 (const char *[]){"ID", "NAME", "MEMBER", "PROCESS", "SLOT", transport, NULL});
-    table.hidden = has_names(spec) ? 0 : UINT64_C(1) << 1;
-    table.right = UINT64_C(1) << 4;
+    table.hidden = has_names(spec) ? 0 : UINT64_C(1) << 1; /* the column NAME */
+    table.right = UINT64_C(1) << 4;                        /* the column SLOT */
     print_headline(call, spec);
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         add_row(&table, call, &spec->nodes[i]);
@@ -124,6 +123,7 @@ void member_list(struct call *call)
 {
     struct raft_spec spec;
     must(call_spec(call, &spec));
+    /* For nodes on other hosts (`connect`), shows their HTTP address as the endpoint. */
     for (uint32_t i = 0; raft_spec_is_watched(&spec) && i < spec.nodes_count; i++) {
         struct raft_spec_node *node = &spec.nodes[i];
         memcpy(node->endpoint.host, node->server.host, sizeof node->server.host);

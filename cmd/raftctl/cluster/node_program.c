@@ -26,7 +26,7 @@ bool find_node_program(const char *name, char *path, size_t bytes)
 }
 
 /* Starts the program with its output in a pipe. Returns its pid, or 0. */
-static pid_t start(const char *raftnode, char *const *argv, int *output)
+static pid_t start(const char *program, char *const *argv, int *output)
 {
     int ends[2];
     posix_spawn_file_actions_t actions;
@@ -36,7 +36,7 @@ static pid_t start(const char *raftnode, char *const *argv, int *output)
     }
     if (posix_spawn_file_actions_init(&actions) == 0) {
         if (posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO) != 0 ||
-            posix_spawn(&pid, raftnode, &actions, NULL, argv, environ) != 0) {
+            posix_spawn(&pid, program, &actions, NULL, argv, environ) != 0) {
             pid = 0;
         }
         posix_spawn_file_actions_destroy(&actions);
@@ -55,8 +55,10 @@ int run_for_line(char *const *argv, char *line, size_t bytes)
     int status = 0;
     size_t used = 0;
     pid_t pid = start(argv[0], argv, &output);
-    for (ssize_t n = pid; n > 0; used += n > 0 ? (size_t)n : 0) {
-        n = read(output, line + used, bytes - 1 - used);
+    for (bool has_more = pid > 0; has_more;) {
+        ssize_t got = read(output, line + used, bytes - 1 - used);
+        has_more = got > 0;
+        used += has_more ? (size_t)got : 0;
     }
     line[used] = 0;
     line[strcspn(line, "\n")] = 0;

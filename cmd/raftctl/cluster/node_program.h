@@ -10,9 +10,9 @@
 /* Finds the path of a program that is beside ours, such as raftnode. */
 bool find_node_program(const char *name, char *path, size_t bytes);
 
-/* Runs raftnode with these arguments, the last one NULL, and reads its output: one JSON object a
- * line. lines gets them as an array; the caller frees it. Complains when it fails: what says what
- * cannot be done ("read the log of n2"). */
+/* Runs raftnode with argv, which ends with NULL. It prints one JSON object per line; *lines gets
+ * them as an array, which the caller frees. Returns an exit code. After an error it prints "cannot
+ * WHAT", where `what` is for example "read the log of n2". */
 int run_raftnode(const struct call *call, char *const *argv, const char *what,
                  struct raft_json **lines);
 

@@ -13,7 +13,7 @@
 #include "spec/running.h"
 
 /* Does this name begin with a node's, such as n1 or n1.log? Returns what follows, or NULL. */
-static const char *skip_node(const char *name)
+static const char *skip_node_name(const char *name)
 {
     size_t digits = name[0] == 'n' ? strspn(name + 1, "0123456789") : 0;
     return digits > 0 ? name + 1 + digits : NULL;
@@ -26,7 +26,7 @@ static bool is_raftctl_file(const char *name)
                                         "clients",      "place",     "lock",       "supervisor.log",
                                         "running",      "ctl",       "lab",        "learnt-fields"};
     static const char *const endings[] = {"", ".new", ".log", ".sock", ".1", ".log.1", ".ended"};
-    const char *ending = skip_node(name);
+    const char *ending = skip_node_name(name);
     for (size_t i = 0; ending == NULL && i < sizeof names / sizeof names[0]; i++) {
         size_t bytes = strlen(names[i]);
         ending = strncmp(name, names[i], bytes) == 0 ? name + bytes : NULL;
@@ -54,17 +54,18 @@ static int remove_tree(const struct call *call, const char *path)
         return complain(call, EXIT_FALSE, "cannot remove %s: %s", path, strerror(errno));
     }
     int code = EXIT_DONE;
-    bool is_kept = false;
+    bool has_user_files = false;
     for (FTSENT *entry = fts_read(walk); entry != NULL; entry = fts_read(walk)) {
         if (entry->fts_level == 1 && !is_raftctl_file(entry->fts_name)) {
             if (entry->fts_info != FTS_DP) {
                 say(call, "%s stays: it is not a file of raftctl", entry->fts_path);
                 (void)fts_set(walk, entry, FTS_SKIP); /* fails only for an invalid instruction */
             }
-            is_kept = true;
+            has_user_files = true;
             continue;
         }
-        if (entry->fts_info == FTS_D || (entry->fts_level == 0 && is_kept)) {
+        /* A directory is visited before its content (FTS_D), and removed after it (FTS_DP). */
+        if (entry->fts_info == FTS_D || (entry->fts_level == 0 && has_user_files)) {
             continue;
         }
         if (entry->fts_level == 0 && entry->fts_info == FTS_NS) {
@@ -96,12 +97,12 @@ static int remove_data(const struct call *call)
     return code;
 }
 
-bool remove_is_needed(const struct call *call)
+bool remove_has_leftovers(const struct call *call)
 {
     DIR *files = call_exists(call) ? NULL : opendir(call->paths.data);
     bool is_found = false;
     for (const char *name; (name = raft_file_next(&files)) != NULL;) {
-        const char *ending = skip_node(name);
+        const char *ending = skip_node_name(name);
         is_found |= ending != NULL && ending[0] == 0;
     }
     return is_found;

@@ -7,11 +7,11 @@
 
 #include "command.h"
 
-/* Has the data directory stores of nodes, but no cluster.json? A removal was interrupted, or
- * somebody deleted the file. */
-bool remove_is_needed(const struct call *call);
+/* Does the data directory have stores of nodes, but no cluster.json? Then a removal was
+ * interrupted, or somebody deleted the file. */
+bool remove_has_leftovers(const struct call *call);
 
-/* Complains if this would delete the data of another cluster: a link leads to it. */
+/* Complains, and returns an exit code, if the data directory is a link to another cluster's. */
 int remove_check(const struct call *call);
 
 /* Removes what a cluster left in its data and run directories, and the directories. The

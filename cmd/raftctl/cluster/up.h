@@ -25,8 +25,8 @@ struct up {
     struct raft_spec_sockets sockets; /* new ports of the nodes, until the supervisor has them */
 };
 
-/* Reads the words after `--` and returns how many. A number alone is the number of nodes, as
- * without `--`. */
+/* Reads the program after `--` and returns the number of its words. A single number there is the
+ * number of nodes, not a program. */
 int up_read_program(struct up *up);
 
 /* Describes how the program of a stored cluster differs from the wanted one; false: it does not. */

@@ -98,7 +98,7 @@ static enum raft_error make_spec(struct up *up, char *message, size_t message_by
     return error;
 }
 
-/* Of two `up` at once, the second finds what the first has made. */
+/* Makes the folders and cluster.json, unless a concurrent `up` has made them first. */
 static void make_cluster(struct up *up)
 {
     const struct call *call = up->call;
@@ -110,7 +110,7 @@ static void make_cluster(struct up *up)
             raft_file_close(&up->lock);
             return;
         }
-        if (remove_is_needed(call)) {
+        if (remove_has_leftovers(call)) {
             fatal(call, EXIT_REFUSED,
                   "%s has the data of a cluster, but its cluster.json is gone: put the file "
                   "back, or delete the data (raftctl -c %s down --wipe)",
@@ -162,17 +162,18 @@ static bool find_difference(const struct up *up, const struct raft_spec *spec, c
         snprintf(text, bytes, "no --lease-reads");
     } else if (options_given(options, "paper") && (spec->pre_vote || spec->check_quorum)) {
         snprintf(text, bytes, "no --paper");
-    } else if (!up_program_differs(up, spec, text, bytes)) {
-        if (up->file == NULL || !raft_spec_file_differs(up->file, spec, text, bytes)) {
-            return false;
-        }
+    } else if (up_program_differs(up, spec, text, bytes)) {
+        return true;
+    } else if (up->file != NULL && raft_spec_file_differs(up->file, spec, text, bytes)) {
         append(text, bytes, " as in %s", up->path);
+    } else {
+        return false;
     }
     return true;
 }
 
-/* Stores another http_open, if the cluster is stopped. */
-static void settle_http(const struct up *up, struct raft_spec *spec)
+/* Stores a changed setting http_open. That is refused while the cluster runs. */
+static void update_http_open(const struct up *up, struct raft_spec *spec)
 {
     const struct call *call = up->call;
     char message[256] = "";
@@ -194,15 +195,15 @@ static void settle_http(const struct up *up, struct raft_spec *spec)
     write_spec(call, spec);
 }
 
-static const char *find_name(const char *folder)
+static const char *base_name(const char *folder)
 {
     const char *slash = strrchr(folder, '/');
     return slash != NULL ? slash + 1 : folder;
 }
 
-/* Servers keep their ports. Those of raftserver, which no user has chosen, change if one is taken.
- */
-static void settle_server_ports(struct up *up, struct raft_spec *spec, bool must_move)
+/* For a cluster with a recipe. The ports of its servers cannot change, so must_move is refused. The
+ * ports of the raftserver processes beside them are replaced if one is taken. */
+static void prepare_server_ports(struct up *up, struct raft_spec *spec, bool must_move)
 {
     char message[MESSAGE_BYTES] = "";
     if (must_move) {
@@ -220,7 +221,7 @@ static void settle_server_ports(struct up *up, struct raft_spec *spec, bool must
 }
 
 /* Gives a stopped cluster its ports, identity and name. The caller holds the lock. */
-static void settle_stopped(struct up *up, uint16_t port)
+static void prepare_stopped(struct up *up, uint16_t port)
 {
     const struct call *call = up->call;
     const char *name = call->paths.name;
@@ -228,20 +229,20 @@ static void settle_stopped(struct up *up, uint16_t port)
     char message[MESSAGE_BYTES] = "";
     struct raft_spec spec;
     read_spec(call, &spec);
-    uint16_t former = raft_spec_base_port(&spec);
+    uint16_t former_port = raft_spec_base_port(&spec);
     bool is_copy = raft_data_is_copy(&call->paths, original);
     if (spec.recipe[0] != 0) {
-        settle_server_ports(up, &spec, is_copy || (port != 0 && port != former));
+        prepare_server_ports(up, &spec, is_copy || (port != 0 && port != former_port));
     }
     /* Scripts rely on ports that the user chose, so a copy gets new ones only on request. */
     if (is_copy && spec.has_own_ports && port == 0) {
         fatal(call, EXIT_REFUSED,
               "%s is a copy of cluster %s (%s), which keeps its ports from %u on: raftctl -c "
               "%s up --base-port %u starts the copy as a cluster of its own",
-              name, find_name(original), original, former, name, raft_ports_find_base(&spec));
+              name, base_name(original), original, former_port, name, raft_ports_find_base(&spec));
     }
     must_succeed(call, raft_data_copy_hard_links(&call->paths, message, sizeof message), message);
-    if (is_copy || (port != 0 && port != former)) {
+    if (is_copy || (port != 0 && port != former_port)) {
         must_succeed(call, raft_ports_move(&spec, port, &up->sockets, message, sizeof message),
                      message);
     }
@@ -250,7 +251,7 @@ static void settle_stopped(struct up *up, uint16_t port)
                      message);
     }
     uint16_t base = raft_spec_base_port(&spec);
-    if (is_copy || base != former || strcmp(spec.name, name) != 0) {
+    if (is_copy || base != former_port || strcmp(spec.name, name) != 0) {
         snprintf(spec.name, sizeof spec.name, "%s", name);
         write_spec(call, &spec);
     }
@@ -258,8 +259,8 @@ static void settle_stopped(struct up *up, uint16_t port)
         say(call,
             "%s is a copy of cluster %s (%s): it is a cluster of its own now, with ports from %u "
             "on",
-            name, find_name(original), original, base);
-    } else if (base != former) {
+            name, base_name(original), original, base);
+    } else if (base != former_port) {
         say(call, "cluster %s has its ports from %u on", name, base);
     }
 }
@@ -281,13 +282,13 @@ void up_prepare_data(struct up *up)
               "anew; -c OTHER makes another cluster)",
               name, message, name, up->runs ? "takes" : "resumes", up->runs ? "down, then " : "");
     }
-    settle_http(up, &spec);
+    update_http_open(up, &spec);
     if (!up->runs) { /* One that runs may have its run files elsewhere. */
         must_succeed(call, raft_paths_make(&call->paths, message, sizeof message), message);
         up_lock_data(up);
         must(call_open(call, true));
         if (!view_runs(call->view)) {
-            settle_stopped(up, port);
+            prepare_stopped(up, port);
             return;
         }
         read_spec(call, &spec); /* Another `up` has started it meanwhile. */

@@ -16,7 +16,7 @@ int up_read_program(struct up *up)
     const struct call *call = up->call;
     const struct options *options = &call->options;
     const char *folder = options_text(options, "folder", NULL);
-    int count = options->argc - options->plain;
+    int count = options->argc - options->plain; /* `plain` words are before the `--`. */
     uint64_t number = 0;
     if (count == 1 && raft_text_number(options->argv[options->plain], &number)) {
         count = 0;

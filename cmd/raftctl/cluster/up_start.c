@@ -88,7 +88,8 @@ void up_start_supervisor(struct up *up, bool is_frozen)
     raft_file_close(&up->lock);
 }
 
-/* Says what was not understood in the messages of a program, and how to name it. */
+/* Prints the warnings about fields that raftctl did not find in the messages of a user's program.
+ * Then prints a line `program_fields` in which the user can fill in their names. */
 static void report_missing_fields(struct call *call, uint64_t start_seq)
 {
     struct raft_shm_cursor cursor = {.next = start_seq + 1};
@@ -97,7 +98,8 @@ static void report_missing_fields(struct call *call, uint64_t start_seq)
     char text[RAFT_SHM_SENTENCE];
     uint64_t missing = 0;
     while (raft_shm_event_next(call->shm, &cursor, &event)) {
-        bool is_warning = event.type == RAFT_SHM_EVENT_PROGRAM && event.a == 0; /* no verdict */
+        /* a is 0 unless a rule was violated; b has a bit for each missing field. */
+        bool is_warning = event.type == RAFT_SHM_EVENT_PROGRAM && event.a == 0;
         uint64_t fields = is_warning ? event.b : 0;
         if ((fields & ~missing) != 0) {
             missing |= fields;
@@ -138,6 +140,7 @@ static bool needs_election(const struct raft_view *view)
     return has_run && view->leader == 0 && view->voters > 1;
 }
 
+/* Are the nodes servers with their own ports, such as etcd? */
 static bool has_servers(const struct raft_view *view)
 {
     return !raft_view_can(view, RAFT_CAN_CUT);
@@ -146,12 +149,16 @@ static bool has_servers(const struct raft_view *view)
 /* Says what a node of this kind does before it counts as up. */
 static const char *describe_start(const struct raft_view *view)
 {
-    return has_servers(view)                      ? "a server must open a port"
-           : raft_view_can(view, RAFT_CAN_MANAGE) ? "a node must read its log"
-                                                  : "a program of yours must read init from stdin";
+    if (has_servers(view)) {
+        return "a server must open a port";
+    }
+    return raft_view_can(view, RAFT_CAN_MANAGE) ? "a node must read its log"
+                                                : "a program of yours must read init from stdin";
 }
 
-/* start_seq: the number of the last event before the nodes were started. */
+/* Waits for a leader. Waits only for running nodes if the cluster is frozen, shows no roles, or
+ * needs an election that would take too long. Explains a failure, and returns the exit code.
+ * start_seq is the number of the last event before the nodes were started. */
 static int wait_for_leader(struct call *call, uint64_t start_seq)
 {
     struct waiting waiting = {.after = start_seq,
@@ -185,9 +192,9 @@ static int wait_for_leader(struct call *call, uint64_t start_seq)
                             node->id, node->id, describe_start(call->view));
         }
     }
-    bool names_cause = call->view->nodes[0].cause.kind == RAFT_SHM_CAUSE_TOLD;
+    bool probe_names_cause = call->view->nodes[0].cause.kind == RAFT_SHM_CAUSE_TOLD;
     if (code == EXIT_TIMEOUT && call->view->nodes_count == 1 && has_servers(call->view) &&
-        !names_cause) {
+        !probe_names_cause) {
         say(call, "some servers, such as NATS, need at least two nodes to elect a leader");
     }
     return code;

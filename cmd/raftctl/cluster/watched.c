@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * The command line is: member VERB NODE [HOST:PORT [HOST:HTTP_PORT]], in call->argv[0] to [3].
+ *
+ * A local "watcher" process asks ("probes") each node over HTTP and writes the result to the status
+ * table. This file checks addresses against these results, sends the change, and waits to see it.
+ */
 #include "cluster/watched.h"
 
 #include <stdlib.h>
@@ -20,12 +26,15 @@ enum { REFUSED_MS = 3000 }; /* how long to retry: a leader that is new or in a c
 enum { ADD, ADD_LEARNER, MOVE, REMOVE, PROMOTE, DEMOTE, VERBS };
 static const struct member_verb {
     const char *name;
-    const char *as, *kind; /* in the request, and in the view when it is done; NULL = no change */
-    const char *done;
+    const char *as;   /* the kind of member in the request; NULL = it does not change */
+    const char *kind; /* the kind of member in the view when the change is done */
+    const char *done; /* printed after the node's name */
     bool takes_address, is_new, gives_vote;
 } verbs[VERBS] = {
-    [ADD] = {"add", "joining", "voter", "is a voter", true, .is_new = true, .gives_vote = true},
-    [ADD_LEARNER] = {"add", "learner", "learner", "is a learner", true, .is_new = true},
+    [ADD] = {"add", "joining", "voter", "is a voter", .takes_address = true, .is_new = true,
+             .gives_vote = true},
+    [ADD_LEARNER] = {"add", "learner", "learner", "is a learner", .takes_address = true,
+                     .is_new = true},
     [MOVE] = {"move", .done = "has the new address in the log; its Raft port is not checked",
               .takes_address = true},
     [REMOVE] = {"remove", "none", "none", .done = "removed"},
@@ -33,7 +42,8 @@ static const struct member_verb {
     [DEMOTE] = {"demote", "learner", "learner", .done = "is a learner"},
 };
 
-/* Sends PUT /ROUTE to the leader. Returns an exit code, and its answer or the reason. */
+/* Sends PUT /ROUTE to the leader: its watcher does that for a put after RAFT_RECIPE_REST_MARK.
+ * Returns an exit code. *index gets the log index in the answer, and `why` the error. */
 static int send_to_leader(struct call *call, const char *route, const struct raft_json *body,
                           int64_t *index, char why[256])
 {
@@ -58,9 +68,10 @@ static int send_to_leader(struct call *call, const char *route, const struct raf
     *index = raft_json_integer(json, "index", 0);
     raft_json_free(&json);
     raft_client_close(&client);
-    return is_answered ? (result.status == RAFT_KV_OK ? EXIT_DONE : EXIT_REFUSED)
-           : answer.outcome == RAFT_CLIENT_NO_LEADER ? EXIT_NO_LEADER
-                                                     : EXIT_UNKNOWN;
+    if (is_answered) {
+        return result.status == RAFT_KV_OK ? EXIT_DONE : EXIT_REFUSED;
+    }
+    return answer.outcome == RAFT_CLIENT_NO_LEADER ? EXIT_NO_LEADER : EXIT_UNKNOWN;
 }
 
 /* Writes the command into the events. */
@@ -107,7 +118,7 @@ static void pause_and_refresh(struct call *call)
     call_refresh(call);
 }
 
-/* Waits until the change with this index is committed, and the watchers follow the members. */
+/* Waits until the change with this index is committed, and the watchers match the members. */
 static void await_member(struct call *call, raft_id id, const char *kind, int64_t index,
                          uint64_t end_ms)
 {
@@ -115,9 +126,11 @@ static void await_member(struct call *call, raft_id id, const char *kind, int64_
         const struct raft_view *view = call->view;
         uint32_t flags = raft_config_flags(&view->config, id);
         const char *now = raft_view_member_name(flags);
-        if (view->config_committed && !view->joint && view->config_index >= (raft_index)index &&
-            (kind == NULL || strcmp(now, kind) == 0) &&
-            (index == 0 || (raft_view_find(view, id) != NULL) == (flags != 0))) {
+        bool is_committed =
+            view->config_committed && !view->joint && view->config_index >= (raft_index)index;
+        bool has_watcher = raft_view_find(view, id) != NULL;
+        if (is_committed && (kind == NULL || strcmp(now, kind) == 0) &&
+            (index == 0 || has_watcher == (flags != 0))) {
             return;
         }
         if (raft_clock_ms() >= end_ms) {
@@ -132,13 +145,13 @@ static void await_member(struct call *call, raft_id id, const char *kind, int64_
 /* Returns the index of the entry. A request describes a state, so it can be repeated. */
 static int64_t request_change(struct call *call, const struct raft_json *body, uint64_t end_ms)
 {
-    uint64_t patience_ms = raft_clock_ms() + REFUSED_MS;
+    uint64_t refusal_end_ms = raft_clock_ms() + REFUSED_MS;
     bool may_have_run = false;
     int64_t index = 0;
     char why[256];
     for (int code; (code = send_to_leader(call, "members", body, &index, why)) != EXIT_DONE;) {
         may_have_run |= code == EXIT_UNKNOWN;
-        if (raft_clock_ms() >= (code == EXIT_REFUSED ? patience_ms : end_ms)) {
+        if (raft_clock_ms() >= (code == EXIT_REFUSED ? refusal_end_ms : end_ms)) {
             fatal(call, may_have_run ? EXIT_UNKNOWN : code, "%s: %s",
                   may_have_run ? "outcome unknown" : "not done", why);
         }
@@ -147,14 +160,15 @@ static int64_t request_change(struct call *call, const struct raft_json *body, u
     return index;
 }
 
-static bool answers(const struct call *call, raft_id id)
+static bool is_node_answering(const struct call *call, raft_id id)
 {
     const struct raft_view_node *node = raft_view_find(call->view, id);
     return node != NULL && !node->is_silent && raft_view_knows(node, RAFT_KNOWN_TERM);
 }
 
-/* Refuses an address that the probes contradict. The nodes would go on, because they answer a peer
- * at its source, but they would redirect clients to the wrong place. */
+/* Refuses the address if node `id` answers at another one, or another node answers at this one.
+ * With a wrong address Raft would still work, because a node replies to the source of a message.
+ * But the nodes would redirect clients to the wrong place. */
 static void check_address(struct call *call, raft_id id)
 {
     struct raft_spec spec;
@@ -169,7 +183,7 @@ static void check_address(struct call *call, raft_id id)
         const struct raft_spec_node *node = &spec.nodes[i];
         bool is_there =
             strcasecmp(node->server.host, to.host) == 0 && node->server.ports[0] == to.port;
-        if (is_there != (node == own) && answers(call, node->id)) {
+        if (is_there != (node == own) && is_node_answering(call, node->id)) {
             fatal(call, EXIT_REFUSED,
                   "n%u answers on %s, HTTP port %u, which contradicts this address of n%u. "
                   "Check the id and the address, and connect with the new cluster.json "
@@ -195,8 +209,9 @@ static bool find_probed(struct call *call, raft_id id, char text[ADDRESS_BYTES])
     return node != NULL;
 }
 
-/* The leader would guess the HTTP port. Where the node answers is better. So is the port of its
- * endpoint, in a cluster whose nodes use one number for both. */
+/* Adds the node's HTTP address to the request, so that the leader need not guess it. Prefers the
+ * address at which the node answers. Else uses its Raft address, if the nodes of this cluster have
+ * one port number for both. */
 static void add_http(struct call *call, const struct member_verb *verb, raft_id id,
                      struct raft_json *member)
 {
@@ -207,7 +222,7 @@ static void add_http(struct call *call, const struct member_verb *verb, raft_id 
     char probed[ADDRESS_BYTES];
     char name[16];
     snprintf(name, sizeof name, "n%u", id);
-    bool is_answering = find_probed(call, id, probed) && answers(call, id);
+    bool is_answering = find_probed(call, id, probed) && is_node_answering(call, id);
     const char *known = raft_json_string(raft_json_get(note, "http"), name, probed);
     if (!is_forced && is_answering && (verb->takes_address || strcmp(known, probed) != 0)) {
         raft_json_add_string(member, "http", probed);
@@ -248,10 +263,11 @@ static void change_member(struct call *call, const struct member_verb *verb, raf
     raft_json_free(&body);
 }
 
-/* A learner never leads, so no client is redirected to its address before that is confirmed. */
+/* Waits until the node answers over HTTP, before it gets a vote. Until then it is a learner and
+ * cannot lead, so no client is redirected to an address that may be wrong. */
 static void await_answer(struct call *call, raft_id id, uint64_t end_ms)
 {
-    for (; !answers(call, id); pause_and_refresh(call)) {
+    for (; !is_node_answering(call, id); pause_and_refresh(call)) {
         if (raft_clock_ms() >= end_ms) {
             char probed[ADDRESS_BYTES];
             bool is_probed = find_probed(call, id, probed);
@@ -264,8 +280,8 @@ static void await_answer(struct call *call, raft_id id, uint64_t end_ms)
     }
 }
 
-/* The probes read the members of each node later than those of the leader. Until then the node has
- * a warning about its former address. */
+/* After a move, the node has a warning about its former address until the probes have read its
+ * members again. Waits at most PROBED_MS for the warning to go. */
 static void await_probes(struct call *call, raft_id id)
 {
     for (uint64_t end_ms = raft_clock_ms() + PROBED_MS; raft_clock_ms() < end_ms;
@@ -301,6 +317,7 @@ int watched_member(struct call *call, uint64_t timeout_ms)
     }
     uint64_t end_ms = raft_clock_ms() + timeout_ms;
     note_command(call);
+    /* A node gets its vote only after it has answered as a learner. */
     if (verb->gives_vote && (flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_JOINING)) == 0 &&
         !options_given(&call->options, "force")) {
         if (verb->is_new) {
@@ -314,6 +331,8 @@ int watched_member(struct call *call, uint64_t timeout_ms)
     }
     print_change(call, call->answer, &(struct raft_target){.count = 1, .ids = {id}}, "n%u %s%s", id,
                  verb->done,
-                 verb == &verbs[MOVE] && !answers(call, id) ? ", and it has not answered yet" : "");
+                 verb == &verbs[MOVE] && !is_node_answering(call, id)
+                     ? ", and it has not answered yet"
+                     : "");
     return EXIT_DONE;
 }

@@ -11,8 +11,8 @@
 /* Runs any verb of `member` but ls. */
 int watched_member(struct call *call, uint64_t timeout_ms);
 
-/* Asks the leader to hand over; to 0 = to any follower. First warns of what status says about
- * the voters that may take over. */
+/* Asks the leader to hand over to `to`; 0 = to any follower. First prints the warnings that
+ * `status` has about the voters that may take over. */
 void watched_transfer(struct call *call, raft_id to);
 
 #endif
