@@ -23,8 +23,8 @@
 
 enum { LINE_BYTES_MAX = 1024 * 1024, BACKLOG = 64 };
 
-/* Makes a Unix address for a path of any length. One that does not fit is reached through its
- * folder: the caller closes *folder, -1 = not needed. */
+/* Makes a Unix address for a path of any length. A path that is too long for sun_path is reached
+ * through an open descriptor of its folder. The caller closes *folder; -1 = none. */
 static int make_address(const char *path, struct sockaddr_un *address, int *folder)
 {
     const char *slash = strrchr(path, '/');
@@ -53,11 +53,11 @@ static int make_address(const char *path, struct sockaddr_un *address, int *fold
 /* Connects. The timeout limits the wait for a stopped process whose backlog is full. */
 static int connect_path(const char *path, int fd, uint32_t timeout_ms)
 {
-    struct timeval most = {.tv_sec = (time_t)(timeout_ms / 1000),
-                           .tv_usec = (suseconds_t)(timeout_ms % 1000) * 1000};
+    struct timeval timeout = {.tv_sec = (time_t)(timeout_ms / 1000),
+                              .tv_usec = (suseconds_t)(timeout_ms % 1000) * 1000};
     struct sockaddr_un address;
     int folder;
-    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &most, sizeof most);
+    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
     if (make_address(path, &address, &folder) != 0) {
         return -1;
     }
@@ -99,8 +99,8 @@ enum raft_error raft_control_accept(int listener, int *fd)
     socklen_t bytes = sizeof peer;
     *fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
     if (*fd < 0) {
-        bool is_over = errno == EAGAIN || errno == EINTR || errno == ECONNABORTED;
-        return is_over ? RAFT_NOT_FOUND : raft_error_of_errno(errno);
+        bool has_no_client = errno == EAGAIN || errno == EINTR || errno == ECONNABORTED;
+        return has_no_client ? RAFT_NOT_FOUND : raft_error_of_errno(errno);
     }
     if (getsockopt(*fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes) != 0 ||
         (peer.uid != getuid() && peer.uid != 0)) {
@@ -209,7 +209,7 @@ enum raft_error raft_control_send(const char *path, const struct raft_json *requ
     enum raft_error error = RAFT_NOT_FOUND;
     *fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (*fd >= 0 && connect_path(path, *fd, 0) == 0) {
-        error = send_line(*fd, request, 1); /* The deadline has passed: it must fit at once. */
+        error = send_line(*fd, request, 1); /* Deadline 1 is in the past: no waiting. */
     }
     if (error != RAFT_OK) {
         raft_file_close(fd);

@@ -6,13 +6,16 @@
  * false, "exit": CODE (exits.h), "error": "sentence"}. The supervisor serves run/ctl, each node its
  * own run/nID.sock; lines are at most 1 MiB. One request at a time on a connection.
  *
+ * Below, "verb {..}" lists the other fields of a request, and seq is the number of an event.
+ *
  * Supervisor verbs: ping; why {"nodes"}; start, stop, restart, kill, pause, resume {"nodes":[id..],
  * "signal":9, "timeout_ms":N, "text": the command as a person typed it}; partition and link
  * {"kind","target","rows":[u64 as hex strings by slot],"add":bool,"for_ms":N,"text"}; heal {"id":N
- * | "nodes":[..] | "all":true,"text"}; down {"timeout_ms"}; member {"op","id",..}. Node verbs:
- * ping; inspect; log {"first","last"} (-1 = from the end); campaign {"text"}; transfer {"to":id or
- * 0,"text"}; snapshot {"keep":N,"text"}; change {"members":[{"id","as"}]}. Answers of changing
- * verbs come after the change was seen (a kill after the exit).
+ * | "nodes":[..] | "all":true,"text"}; down {"timeout_ms"}; member {"op","id",..}.
+ *
+ * Node verbs: ping; inspect; log {"first","last"} (-1 = from the end); campaign {"text"}; transfer
+ * {"to":id or 0,"text"}; snapshot {"keep":N,"text"}; change {"members":[{"id","as"}]}. Answers of
+ * changing verbs come after the change was seen (a kill after the exit).
  *
  * An answer about nodes has "nodes": [{"id", "process", "pid", "already"}]; already = there was
  * nothing to do. To start a running node, to stop one that is down and to pause a paused one are ok
@@ -41,11 +44,14 @@
  * was nothing to do, and "nodes": [{"id", "process", "parked"}]. A node whose process is not "up"
  * (paused, starting, down) does not count. thaw without nodes also lets those go on that were
  * frozen alone. To start a cluster frozen, set raft_supervisor_start's `frozen`, then send start
- * and freeze. While the cluster is frozen, member add and touch are refused with exit 5. rate
- * {"ppm": 1000000 = real time} answers "ppm" and "former"; its bounds are 0.001 and a 30th of the
- * election timeout in ms. break {"op":"add", "point", "then", "type", "if": texts as in
- * faults/breakpoint.h, "nodes", "peers", "skip", "count", "once": it ends with the thaw after the
- * next freeze} answers "id" and "break": "b1"; {"op":"rm", "id": 0 = all} answers "removed".
+ * and freeze. While the cluster is frozen, member add and touch are refused with exit 5.
+ *
+ * rate {"ppm": 1000000 = real time} answers "ppm" and "former". The speed is at least 0.001, and at
+ * most such that an election timeout takes 30 ms.
+ *
+ * break {"op":"add", "point", "then", "type", "if": texts as in faults/breakpoint.h, "nodes",
+ * "peers", "skip", "count", "once": it ends with the thaw after the next freeze} answers "id" and
+ * "break": "b1". break {"op":"rm", "id": 0 = all} answers "removed".
  *
  * Nodes answer also while they are parked; only transfer, snapshot and change are refused then,
  * with exit 5. held gives {"parked", "now", "timer": when the next one is due, "writes": finished

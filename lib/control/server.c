@@ -29,8 +29,8 @@ enum {
 struct client {
     int fd;          /* -1: this slot is free */
     uint32_t events; /* what epoll watches for; 0: the socket is not in the set */
-    uint64_t used;   /* when it last sent something, counted in reads */
-    char *in;
+    uint64_t used;   /* server->reads at its last input; finds the longest idle client */
+    char *in;        /* received bytes that are not handled yet */
     size_t in_bytes;
     size_t in_room;
     char *out; /* the answer that is being sent, or NULL */
@@ -44,9 +44,9 @@ struct raft_control_server {
     raft_control_handler handler;
     void *context;
     int epoll;
-    int timer;    /* ends a pause of the listener */
-    int listener; /* -1: none */
-    uint64_t reads;
+    int timer;      /* ends a pause of the listener */
+    int listener;   /* -1: none */
+    uint64_t reads; /* counts the inputs and connections of all clients */
     uint64_t accepts_failed;
     struct client clients[RAFT_CONTROL_CLIENTS_MAX];
 };
@@ -137,7 +137,7 @@ static void close_client(struct raft_control_server *server, struct client *clie
         if (client->events != 0) {
             watch(server, EPOLL_CTL_DEL, client->fd, 0, 0);
         }
-        (void)close(client->fd); /* the client is served */
+        (void)close(client->fd); /* Nothing is left to send. */
         free(client->in);
         free(client->out);
         *client = (struct client){.fd = -1};
@@ -206,11 +206,11 @@ static void watch_client(struct raft_control_server *server, struct client *clie
     }
     /* EPOLLOUT triggers the handling of the next line. A client that waits for its answer is
      * removed from the set: its hangup would wake the loop again and again. */
-    uint32_t events = client->is_waiting ? 0 : has_work ? EPOLLOUT : EPOLLIN;
+    uint32_t wanted = has_work ? EPOLLOUT : EPOLLIN;
+    uint32_t events = client->is_waiting ? 0 : wanted;
     if (events != client->events) {
-        int operation = events == 0           ? EPOLL_CTL_DEL
-                        : client->events == 0 ? EPOLL_CTL_ADD
-                                              : EPOLL_CTL_MOD;
+        int add_or_modify = client->events == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
+        int operation = events == 0 ? EPOLL_CTL_DEL : add_or_modify;
         watch(server, operation, client->fd, (uint32_t)(client - server->clients), events);
         client->events = events;
     }
@@ -276,7 +276,7 @@ static void send_answer(struct client *client)
 }
 
 /* Starts the client's next request if its line is complete. */
-static void take_request(struct raft_control_server *server, struct client *client)
+static void start_request(struct raft_control_server *server, struct client *client)
 {
     const char *end = find_line_end(client);
     if (end == NULL) {
@@ -306,7 +306,7 @@ static void serve_client(struct raft_control_server *server, struct client *clie
         receive(server, client);
     }
     if (client->out == NULL) {
-        take_request(server, client);
+        start_request(server, client);
     }
     if (client->out != NULL) {
         send_answer(client);

@@ -33,11 +33,11 @@ enum raft_error raft_control_server_open(const char *path, raft_control_handler 
 int raft_control_server_fd(const struct raft_control_server *server);
 void raft_control_server_run(struct raft_control_server *server);
 
-/* Takes the answer to the request that this client waits for. It is sent by the next run. */
+/* Queues the answer to the request of this client, and frees the JSON. A later run sends it. */
 void raft_control_server_answer(struct raft_control_server *server, uint32_t client,
                                 struct raft_json *answer);
 
-/* Serves a connected socket, which it takes. */
+/* Serves a connected socket. The server then owns the descriptor. */
 void raft_control_server_add(struct raft_control_server *server, int fd);
 
 /* How often no client could be accepted because descriptors or memory were missing. */
