@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Checks whether an event of a node matches a breakpoint. */
+/* Checks whether an event of a node (a "moment") matches a breakpoint. Implements compare.h too. */
 #include "faults/breakpoint.h"
 
 #include <string.h>
@@ -7,20 +7,20 @@
 #include "faults/compare.h"
 
 static bool has_slot(const struct raft_breaks *breaks, uint64_t slots, raft_id id);
-static bool is_value_reached(const struct raft_break *one, const struct raft_moment *moment);
+static bool is_value_reached(const struct raft_break *breakpoint, const struct raft_moment *moment);
 
-bool raft_break_matches(const struct raft_breaks *breaks, const struct raft_break *one,
+bool raft_break_matches(const struct raft_breaks *breaks, const struct raft_break *breakpoint,
                         const struct raft_moment *moment)
 {
-    if (one->id == 0 || one->point != (uint32_t)moment->point ||
-        !has_slot(breaks, one->nodes, moment->node) ||
-        !has_slot(breaks, one->peers, moment->peer) ||
-        (one->types != 0 && ((one->types >> moment->type) & 1) == 0) ||
-        !is_value_reached(one, moment)) {
+    if (breakpoint->id == 0 || breakpoint->point != (uint32_t)moment->point ||
+        !has_slot(breaks, breakpoint->nodes, moment->node) ||
+        !has_slot(breaks, breakpoint->peers, moment->peer) ||
+        (breakpoint->types != 0 && ((breakpoint->types >> moment->type) & 1) == 0) ||
+        !is_value_reached(breakpoint, moment)) {
         return false;
     }
-    for (uint32_t i = 0; i < one->terms_count; i++) {
-        const struct raft_break_term *term = &one->terms[i];
+    for (uint32_t i = 0; i < breakpoint->terms_count; i++) {
+        const struct raft_break_term *term = &breakpoint->terms[i];
         if (term->field >= RAFT_BREAK_FIELD_COUNT ||
             !raft_compare(moment->fields[term->field], (enum raft_break_test)term->test,
                           term->value)) {
@@ -48,16 +48,16 @@ static bool has_slot(const struct raft_breaks *breaks, uint64_t slots, raft_id i
     return slots == 0;
 }
 
-/* A term or commit index may pass the value without stopping at it. */
-static bool is_value_reached(const struct raft_break *one, const struct raft_moment *moment)
+/* A term or commit index can jump over the value: that counts as reaching it. */
+static bool is_value_reached(const struct raft_break *breakpoint, const struct raft_moment *moment)
 {
-    if (one->has_value == 0) {
+    if (breakpoint->has_value == 0) {
         return true;
     }
     if (moment->point == RAFT_POINT_TERM || moment->point == RAFT_POINT_COMMIT) {
-        return moment->before < one->value && moment->value >= one->value;
+        return moment->before < breakpoint->value && moment->value >= breakpoint->value;
     }
-    return moment->value == one->value;
+    return moment->value == breakpoint->value;
 }
 
 size_t raft_compare_read(const char *text, enum raft_break_test *test)

@@ -100,6 +100,7 @@ enum raft_break_test {
     RAFT_BREAK_LEAST /* >= */
 };
 
+/* One comparison of a condition, such as "commit>3". The name does not mean a term of Raft. */
 struct raft_break_term {
     uint32_t field; /* enum raft_break_field */
     uint32_t test;  /* enum raft_break_test */

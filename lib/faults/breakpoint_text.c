@@ -64,11 +64,11 @@ static const struct word_set type_words = {"message type", TYPES_END, types};
 
 static enum raft_error read_value(enum kind kind, const char *word, uint64_t *value,
                                   const struct error_text *why);
-static enum raft_error read_term(struct raft_break_term *term, const char **at,
-                                 const struct error_text *why);
+static enum raft_error read_comparison(struct raft_break_term *term, const char **at,
+                                       const struct error_text *why);
 static enum raft_error find_word(const struct word_set *words, const char *word, uint32_t *value,
                                  const struct error_text *why);
-static void take_word(const char **at, const char *ends, char word[WORD_BYTES]);
+static void scan_word(const char **at, const char *ends, char word[WORD_BYTES]);
 
 const char *raft_point_name(enum raft_point point)
 {
@@ -85,15 +85,15 @@ const char *raft_break_type_name(uint32_t type)
     return type < TYPES_END && types[type] != NULL ? types[type] : "unknown";
 }
 
-enum raft_error raft_break_read_point(struct raft_break *one, const char *text, char *message,
-                                      size_t message_bytes)
+enum raft_error raft_break_read_point(struct raft_break *breakpoint, const char *text,
+                                      char *message, size_t message_bytes)
 {
     const struct error_text why = {message, message_bytes};
     const char *at = text;
     char word[WORD_BYTES];
     uint32_t point = 0;
     uint64_t value = 0;
-    take_word(&at, "=<>! ", word);
+    scan_word(&at, "=<>! ", word);
     if (find_word(&point_words, word, &point, &why) != RAFT_OK) {
         return RAFT_INVALID;
     }
@@ -107,21 +107,21 @@ enum raft_error raft_break_read_point(struct raft_break *one, const char *text, 
     if (has_value && read_value(point_kinds[point], at + 1, &value, &why) != RAFT_OK) {
         return RAFT_INVALID;
     }
-    one->point = point;
-    one->value = value;
-    one->has_value = has_value;
+    breakpoint->point = point;
+    breakpoint->value = value;
+    breakpoint->has_value = has_value;
     return RAFT_OK;
 }
 
-enum raft_error raft_break_read_action(struct raft_break *one, const char *text, char *message,
-                                       size_t message_bytes)
+enum raft_error raft_break_read_action(struct raft_break *breakpoint, const char *text,
+                                       char *message, size_t message_bytes)
 {
     const struct error_text why = {message, message_bytes};
     const char *at = text;
     char word[WORD_BYTES];
     uint32_t action = 0;
     struct raft_link link = {.quality = {0}};
-    take_word(&at, "= ", word);
+    scan_word(&at, "= ", word);
     if (find_word(&action_words, word, &action, &why) != RAFT_OK) {
         return RAFT_INVALID;
     }
@@ -133,13 +133,13 @@ enum raft_error raft_break_read_action(struct raft_break *one, const char *text,
          link.quality[RAFT_LINK_DELAY] == 0)) {
         return REFUSE(&why, "\"%s\": delay needs a time up to 60s, as in delay=20ms", text);
     }
-    one->action = action;
-    one->delay_us = link.quality[RAFT_LINK_DELAY];
+    breakpoint->action = action;
+    breakpoint->delay_us = link.quality[RAFT_LINK_DELAY];
     return RAFT_OK;
 }
 
-enum raft_error raft_break_read_types(struct raft_break *one, const char *text, char *message,
-                                      size_t message_bytes)
+enum raft_error raft_break_read_types(struct raft_break *breakpoint, const char *text,
+                                      char *message, size_t message_bytes)
 {
     const struct error_text why = {message, message_bytes};
     const char *at = text;
@@ -148,7 +148,7 @@ enum raft_error raft_break_read_types(struct raft_break *one, const char *text, 
         char word[WORD_BYTES];
         uint32_t type = 0;
         at += strspn(at, " ");
-        take_word(&at, ", ", word);
+        scan_word(&at, ", ", word);
         if (find_word(&type_words, word, &type, &why) != RAFT_OK) {
             return RAFT_INVALID;
         }
@@ -158,12 +158,12 @@ enum raft_error raft_break_read_types(struct raft_break *one, const char *text, 
     if (at[-1] != '\0') {
         return REFUSE(&why, "message types are separated by commas, as in append,vote");
     }
-    one->types = mask;
+    breakpoint->types = mask;
     return RAFT_OK;
 }
 
-enum raft_error raft_break_read_terms(struct raft_break *one, const char *text, char *message,
-                                      size_t message_bytes)
+enum raft_error raft_break_read_terms(struct raft_break *breakpoint, const char *text,
+                                      char *message, size_t message_bytes)
 {
     const struct error_text why = {message, message_bytes};
     struct raft_break_term terms[RAFT_BREAK_TERMS_MAX] = {{0}};
@@ -173,27 +173,27 @@ enum raft_error raft_break_read_terms(struct raft_break *one, const char *text, 
         if (count == RAFT_BREAK_TERMS_MAX) {
             return REFUSE(&why, "a condition has at most %d parts", RAFT_BREAK_TERMS_MAX);
         }
-        if (read_term(&terms[count++], &at, &why) != RAFT_OK) {
+        if (read_comparison(&terms[count++], &at, &why) != RAFT_OK) {
             return RAFT_INVALID;
         }
-        at += at[0] == '&' && at[1] == '&' ? 1 : 0;
+        at += at[0] == '&' && at[1] == '&' ? 1 : 0; /* && is the same as &. */
     } while (*at++ == '&');
     if (at[-1] != '\0') {
         return REFUSE(&why, "the parts of a condition are joined by &, not by \"%s\"", at - 1);
     }
-    memcpy(one->terms, terms, sizeof terms);
-    one->terms_count = count;
+    memcpy(breakpoint->terms, terms, sizeof terms);
+    breakpoint->terms_count = count;
     return RAFT_OK;
 }
 
 /* Reads "term > 3" and the blanks around it. */
-static enum raft_error read_term(struct raft_break_term *term, const char **at,
-                                 const struct error_text *why)
+static enum raft_error read_comparison(struct raft_break_term *term, const char **at,
+                                       const struct error_text *why)
 {
     char word[WORD_BYTES];
     char value[WORD_BYTES];
     *at += strspn(*at, " ");
-    take_word(at, "=<>!&| ", word);
+    scan_word(at, "=<>!&| ", word);
     if (find_word(&field_words, word, &term->field, why) != RAFT_OK) {
         return RAFT_INVALID;
     }
@@ -211,7 +211,7 @@ static enum raft_error read_term(struct raft_break_term *term, const char **at,
     term->test = test;
     *at += bytes;
     *at += strspn(*at, " ");
-    take_word(at, "&| ", value);
+    scan_word(at, "&| ", value);
     *at += strspn(*at, " ");
     return read_value(kind, value, &term->value, why);
 }
@@ -246,7 +246,7 @@ static enum raft_error read_value(enum kind kind, const char *word, uint64_t *va
 /* -- words --------------------------------------------------------------------------------------*/
 
 /* Moves *at to one of `ends` and copies the text before it. A truncated word matches no name. */
-static void take_word(const char **at, const char *ends, char word[WORD_BYTES])
+static void scan_word(const char **at, const char *ends, char word[WORD_BYTES])
 {
     size_t bytes = strcspn(*at, ends);
     (void)snprintf(word, WORD_BYTES, "%.*s", (int)(bytes < WORD_BYTES ? bytes : WORD_BYTES), *at);

@@ -12,13 +12,14 @@ _Static_assert(RAFT_POINT_COUNT <= 64, "a mask has a bit for each point");
 #define BIT(n) (UINT64_C(1) << (n))
 
 /* Points at which a message can still be lost, delayed, duplicated or held. */
-static const uint64_t changeable =
+static const uint64_t points_before_delivery =
     BIT(RAFT_POINT_BEFORE_SEND) | BIT(RAFT_POINT_BEFORE_PROCESS) | BIT(RAFT_POINT_SNAPSHOT);
-static const uint64_t with_type = BIT(RAFT_POINT_BEFORE_SEND) | BIT(RAFT_POINT_AFTER_SEND) |
-                                  BIT(RAFT_POINT_BEFORE_PROCESS) | BIT(RAFT_POINT_AFTER_PROCESS);
-static const uint64_t with_peer = with_type | BIT(RAFT_POINT_SNAPSHOT);
+static const uint64_t points_with_type = BIT(RAFT_POINT_BEFORE_SEND) | BIT(RAFT_POINT_AFTER_SEND) |
+                                         BIT(RAFT_POINT_BEFORE_PROCESS) |
+                                         BIT(RAFT_POINT_AFTER_PROCESS);
+static const uint64_t points_with_peer = points_with_type | BIT(RAFT_POINT_SNAPSHOT);
 
-static enum raft_error check_parts(const struct raft_break *one, char *message,
+static enum raft_error check_parts(const struct raft_break *breakpoint, char *message,
                                    size_t message_bytes);
 
 void raft_breaks_init(struct raft_breaks *breaks)
@@ -35,13 +36,13 @@ enum raft_error raft_breaks_add(struct raft_breaks *breaks, const struct raft_br
         return error;
     }
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
-        struct raft_break *one = &breaks->list[i];
-        if (one->id == 0) {
-            *one = *added;
-            one->id = breaks->next_id++;
-            one->text[RAFT_BREAK_TEXT - 1] = '\0';
-            breaks->points |= BIT(one->point);
-            *id = one->id;
+        struct raft_break *breakpoint = &breaks->list[i];
+        if (breakpoint->id == 0) {
+            *breakpoint = *added;
+            breakpoint->id = breaks->next_id++;
+            breakpoint->text[RAFT_BREAK_TEXT - 1] = '\0';
+            breaks->points |= BIT(breakpoint->point);
+            *id = breakpoint->id;
             return RAFT_OK;
         }
     }
@@ -55,34 +56,34 @@ uint32_t raft_breaks_remove(struct raft_breaks *breaks, uint64_t id)
     uint32_t removed = 0;
     breaks->points = 0;
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
-        struct raft_break *one = &breaks->list[i];
-        if (one->id != 0 && (id == 0 || one->id == id)) {
-            memset(one, 0, sizeof *one);
+        struct raft_break *breakpoint = &breaks->list[i];
+        if (breakpoint->id != 0 && (id == 0 || breakpoint->id == id)) {
+            memset(breakpoint, 0, sizeof *breakpoint);
             removed++;
         }
-        breaks->points |= one->id != 0 ? BIT(one->point) : 0;
+        breaks->points |= breakpoint->id != 0 ? BIT(breakpoint->point) : 0;
     }
     return removed;
 }
 
-static enum raft_error check_parts(const struct raft_break *one, char *message,
+static enum raft_error check_parts(const struct raft_break *breakpoint, char *message,
                                    size_t message_bytes)
 {
-    const char *point = raft_point_name((enum raft_point)one->point);
-    const char *action = raft_break_action_name((enum raft_break_action)one->action);
-    if (raft_break_is_on_message((enum raft_break_action)one->action) &&
-        (changeable & BIT(one->point)) == 0) {
+    const char *point = raft_point_name((enum raft_point)breakpoint->point);
+    const char *action = raft_break_action_name((enum raft_break_action)breakpoint->action);
+    if (raft_break_is_on_message((enum raft_break_action)breakpoint->action) &&
+        (points_before_delivery & BIT(breakpoint->point)) == 0) {
         return raft_text_fail(
             message, message_bytes, RAFT_INVALID,
             "%s is not possible at %s, only at before-send, before-process and snapshot", action,
             point);
     }
-    if (one->types != 0 && (with_type & BIT(one->point)) == 0) {
+    if (breakpoint->types != 0 && (points_with_type & BIT(breakpoint->point)) == 0) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "%s has no message type, so it cannot be limited to some types",
                               point);
     }
-    if (one->peers != 0 && (with_peer & BIT(one->point)) == 0) {
+    if (breakpoint->peers != 0 && (points_with_peer & BIT(breakpoint->point)) == 0) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "%s has no peer, so it cannot be limited to some", point);
     }

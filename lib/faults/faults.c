@@ -36,7 +36,8 @@ void raft_faults_init(struct raft_faults *faults)
     faults->next_id = 1;
 }
 
-/* Returns the first active fault in *positions with this link; clears the earlier ones there. */
+/* *positions has a bit for each entry of faults->list to search. Returns the first active fault on
+ * the link from slots[0] to slots[1], or NULL. Clears the bits of the faults before it. */
 static const struct raft_fault *find_on_link(const struct raft_faults *faults, raft_time now,
                                              const uint32_t slots[2], uint64_t *positions)
 {
@@ -49,7 +50,7 @@ static const struct raft_fault *find_on_link(const struct raft_faults *faults, r
     return NULL;
 }
 
-/* False: it is not a link between two known nodes. */
+/* Sets slots[0] for `from` and slots[1] for `to`. False: they are not two known nodes. */
 static bool find_slots(const struct raft_faults *faults, raft_id from, raft_id to,
                        uint32_t slots[2])
 {
@@ -78,7 +79,7 @@ bool raft_faults_link(const struct raft_faults *faults, raft_time now, raft_id f
     const struct raft_fault *fault;
     while ((fault = find_on_link(faults, now, slots, &positions)) != NULL) {
         raft_link_combine(link, &fault->link);
-        positions &= positions - 1;
+        positions &= positions - 1; /* Clears the lowest bit, that of this fault. */
     }
     return raft_link_is_shaped(link);
 }

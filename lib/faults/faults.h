@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The fault plan: a list of network faults as plain data.
+ * The fault plan: a list of network faults as plain data. A slot is a node's position in `ids`.
  *
  * A fault has links (a matrix by slot: a row sends to a column), which it cuts or makes worse
  * (link.h). Each fault can be healed on its own. A link is cut while any active fault cuts it; the
@@ -8,9 +8,9 @@
  * directly; the supervisor publishes it in shared memory (shm.h). Each reader compares a fault's
  * deadline with the cluster's clock, so a fault ends without the supervisor too.
  *
- * A fault is a rule: it also says what holds for nodes that do not exist yet. The matrix has one
- * more row and column for them, RAFT_FAULT_LATER. A node that gets a slot gets a copy of both
- * (raft_faults_follow); shapes that follow from the order of the nodes are made again.
+ * A fault also says what holds for nodes that are added later. The matrix has one more row and
+ * column for them, RAFT_FAULT_LATER. A node that gets a slot gets a copy of both
+ * (raft_faults_follow). Rings and chains depend on the order of the nodes, and are made again.
  */
 #ifndef RAFT_FAULTS_FAULTS_H
 #define RAFT_FAULTS_FAULTS_H
@@ -78,22 +78,22 @@ enum raft_error raft_faults_add(struct raft_faults *faults, const struct raft_fa
  * mask is 0 too. Returns the number of removed faults. */
 uint32_t raft_faults_heal(struct raft_faults *faults, uint64_t id, uint64_t mask);
 
-/* Notes which nodes have the slots now (0 = free). Each fault then holds for new ones as its rule
- * says; what held for the former node of a slot is forgotten. */
+/* Updates all faults after the members have changed; ids has the node in each slot (0 = free). An
+ * added node gets the links of RAFT_FAULT_LATER. The links of a node that has left are cleared. */
 void raft_faults_follow(struct raft_faults *faults, const raft_id ids[RAFT_NODES_MAX]);
 
 /* The same for one fault, which was made when the slots had the nodes `seen`. */
 void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_MAX],
                        const raft_id ids[RAFT_NODES_MAX]);
 
-/* Can the fault affect no link any more, also none of later nodes? Its nodes have left. */
+/* Returns true if the nodes of the fault have left, so that it cannot affect a link again. */
 bool raft_fault_is_over(const struct raft_fault *fault);
 
 /* The slots whose links the fault affects, as bits. */
 uint64_t raft_fault_slots(const struct raft_fault *fault);
 
 /* Adds the links from each slot in `from` to each slot in `to`; both may contain
- * RAFT_FAULT_LATER_BIT. False: there is no link between two slots in it. */
+ * RAFT_FAULT_LATER_BIT. Returns false if that includes no link between two present nodes. */
 bool raft_fault_add_links(struct raft_fault *fault, uint64_t from, uint64_t to);
 
 /* The same for links as they are written; the ends may contain RAFT_FAULT_LATER_BIT, too. */

@@ -24,7 +24,7 @@ static const struct {
 static const struct {
     const char *name;
     uint64_t us;
-} units[] = {{"", 1000}, {"ms", 1000}, {"us", 1}, {"s", MILLION}};
+} units[] = {{"", 1000}, {"ms", 1000}, {"us", 1}, {"s", MILLION}}; /* The default is ms. */
 
 uint32_t raft_link_quality_max(enum raft_link_quality quality)
 {
@@ -47,6 +47,7 @@ void raft_link_combine(struct raft_link *sum, const struct raft_link *other)
         uint32_t max = raft_link_quality_max((enum raft_link_quality)i);
         uint64_t a = sum->quality[i] < max ? sum->quality[i] : max;
         uint64_t b = other->quality[i] < max ? other->quality[i] : max;
+        /* Shares combine as independent probabilities; times add up. */
         uint64_t both = qualities[i].kind == SHARE ? a + b - a * b / max : a + b;
         sum->quality[i] = (uint32_t)(both < max ? both : max);
     }
@@ -87,28 +88,28 @@ static bool read_number(const char **text, uint64_t *millionths)
     for (; is_digit(*at) && value < WHOLE_MAX; at++) {
         value = value * 10 + (uint64_t)(*at - '0');
     }
-    bool is_fine = at != *text && !is_digit(*at);
+    bool is_valid = at != *text && !is_digit(*at);
     value *= MILLION;
     if (*at == '.') {
         const char *point = at++;
         for (uint64_t unit = MILLION / 10; is_digit(*at) && unit > 0; at++, unit /= 10) {
             value += unit * (uint64_t)(*at - '0');
         }
-        is_fine = is_fine && at != point + 1 && !is_digit(*at);
+        is_valid = is_valid && at != point + 1 && !is_digit(*at);
     }
     *text = at;
     *millionths = value;
-    return is_fine;
+    return is_valid;
 }
 
 static bool read_share(const char *text, uint64_t *share)
 {
-    uint64_t percents;
-    if (!read_number(&text, &percents)) {
+    uint64_t millionths; /* of one percent */
+    if (!read_number(&text, &millionths)) {
         return false;
     }
-    *share = percents / 100;
-    bool is_ambiguous = percents > 0 && percents < MILLION; /* 0.2 may mean 20% */
+    *share = millionths / 100;
+    bool is_ambiguous = millionths > 0 && millionths < MILLION; /* 0.2 may mean 20% */
     return strcmp(text, "%") == 0 || (text[0] == '\0' && !is_ambiguous);
 }
 
@@ -130,26 +131,26 @@ static bool read_time(const char *text, uint64_t *us)
 bool raft_link_read(struct raft_link *link, enum raft_link_quality quality, const char *text)
 {
     uint64_t value = 0;
-    bool is_fine =
+    bool is_valid =
         qualities[quality].kind == SHARE ? read_share(text, &value) : read_time(text, &value);
-    if (!is_fine || value > raft_link_quality_max(quality)) {
+    if (!is_valid || value > raft_link_quality_max(quality)) {
         return false;
     }
     link->quality[quality] = (uint32_t)value;
     return true;
 }
 
-/* Writes value / one, for example "1.5" for 15 / 10. */
-static void write_number(uint32_t value, uint32_t one, char *text, size_t bytes)
+/* Writes value / divisor, for example "1.5" for 15 / 10. The divisor is a power of ten. */
+static void write_number(uint32_t value, uint32_t divisor, char *text, size_t bytes)
 {
     char decimals[DECIMALS_MAX + 1] = "";
-    uint32_t left = value % one;
+    uint32_t left = value % divisor;
     size_t length = 0;
-    for (uint32_t unit = one / 10; left != 0; unit /= 10) {
+    for (uint32_t unit = divisor / 10; left != 0; unit /= 10) {
         decimals[length++] = (char)('0' + left / unit);
         left %= unit;
     }
-    (void)snprintf(text, bytes, "%" PRIu32 "%s%.*s", value / one, length > 0 ? "." : "",
+    (void)snprintf(text, bytes, "%" PRIu32 "%s%.*s", value / divisor, length > 0 ? "." : "",
                    (int)length, decimals);
 }
 

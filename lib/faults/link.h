@@ -45,7 +45,7 @@ struct raft_link {
     uint32_t quality[RAFT_LINK_QUALITY_COUNT]; /* by enum raft_link_quality */
 };
 
-/* True if a value is not 0. */
+/* Does the link have any loss, delay or other effect? Such a link is called "shaped". */
 bool raft_link_is_shaped(const struct raft_link *link);
 
 /* Adds the effect of another fault to `sum`. Limits values to their maximum. */

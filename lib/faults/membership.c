@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Updates network faults when nodes are added or removed.
+ * Updates network faults (faults.h) when nodes are added or removed. Bit d of fault->row[s] is the
+ * link from slot s to slot d. The extra slot RAFT_FAULT_LATER stands for nodes added later.
  */
 #include <stdio.h>
 #include <string.h>
@@ -25,25 +26,26 @@ void raft_fault_sides(const struct raft_fault *fault, const raft_id ids[RAFT_NOD
 {
     uint32_t slots[RAFT_NODES_MAX];
     struct raft_sides sides = {.nodes_count = raft_sides_order(ids, slots)};
-    uint64_t left = 0;
+    uint64_t unassigned = 0;
     for (uint32_t i = 0; i < sides.nodes_count; i++) {
         sides.ids[i] = ids[slots[i]];
-        left |= BIT(slots[i]);
+        unassigned |= BIT(slots[i]);
     }
     for (uint32_t i = 0; i < sides.nodes_count; i++) {
-        uint64_t side = left & BIT(slots[i]);
+        /* Begins with node i, unless it has a side, and adds all nodes that the side reaches. */
+        uint64_t side = unassigned & BIT(slots[i]);
         uint64_t before = 0;
         while (side != before) {
             before = side;
             for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-                side |= (side & BIT(slot)) != 0 ? left & ~fault->row[slot] : 0;
+                side |= (side & BIT(slot)) != 0 ? unassigned & ~fault->row[slot] : 0;
             }
         }
         for (uint32_t k = i; k < sides.nodes_count; k++) {
             sides.sides[k] = (side & BIT(slots[k])) != 0 ? (uint8_t)sides.count : sides.sides[k];
         }
         sides.count += side != 0;
-        left &= ~side;
+        unassigned &= ~side;
     }
     raft_sides_text(&sides, false, text, bytes);
 }
@@ -90,14 +92,14 @@ static void reset_slot(struct raft_fault *fault, uint32_t slot, bool is_taken)
 }
 
 /* Rewrites the target text, which named the former nodes. */
-static void renew_target(struct raft_fault *fault, bool names_sides, const raft_id *ids)
+static void renew_target(struct raft_fault *fault, bool target_lists_sides, const raft_id *ids)
 {
-    char begin[RAFT_FAULT_KIND + sizeof "partition  "];
-    (void)snprintf(begin, sizeof begin, "partition %.*s ", RAFT_FAULT_KIND, fault->kind);
-    if (names_sides) {
+    char prefix[RAFT_FAULT_KIND + sizeof "partition  "];
+    (void)snprintf(prefix, sizeof prefix, "partition %.*s ", RAFT_FAULT_KIND, fault->kind);
+    if (target_lists_sides) {
         raft_fault_sides(fault, ids, fault->target, sizeof fault->target);
-    } else if (strncmp(fault->rule, begin, strlen(begin)) == 0) {
-        (void)snprintf(fault->target, sizeof fault->target, "%s", fault->rule + strlen(begin));
+    } else if (strncmp(fault->rule, prefix, strlen(prefix)) == 0) {
+        (void)snprintf(fault->target, sizeof fault->target, "%s", fault->rule + strlen(prefix));
     }
 }
 
@@ -108,7 +110,7 @@ void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_M
     char sides[RAFT_FAULT_TEXT];
     bool has_new = false;
     raft_fault_sides(fault, seen, sides, sizeof sides);
-    bool names_sides = strcmp(fault->target, sides) == 0;
+    bool target_lists_sides = strcmp(fault->target, sides) == 0;
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         if (seen[slot] != ids[slot]) {
             reset_slot(fault, slot, ids[slot] != 0);
@@ -119,7 +121,7 @@ void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_M
         rebuild_ordered(fault, kind, ids);
     }
     if (has_new) {
-        renew_target(fault, names_sides, ids);
+        renew_target(fault, target_lists_sides, ids);
     }
 }
 

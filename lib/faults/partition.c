@@ -1,5 +1,9 @@
-/* SPDX-License-Identifier: MIT */
-/* Builds the matrix of cut links for each kind of partition. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Builds the matrix of cut links for each kind of partition (faults.h). Each shape_*() function
+ * makes one kind. A set of nodes is a mask with a bit for each slot; RAFT_FAULT_LATER_BIT stands
+ * for the nodes that are added later.
+ */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -161,7 +165,7 @@ static uint32_t count_bits(uint64_t mask)
     return (uint32_t)__builtin_popcountll(mask);
 }
 
-/* For RANDOM it shuffles the nodes before (Fisher-Yates). */
+/* HALVES and RANDOM. RANDOM first shuffles the nodes (Fisher-Yates). */
 static enum raft_error shape_halves(struct split_plan *plan)
 {
     uint32_t order[RAFT_NODES_MAX];
@@ -194,8 +198,8 @@ static enum raft_error shape_isolate(struct split_plan *plan)
     return RAFT_OK;
 }
 
-/* Finds the largest group, of equal ones the last; the unnamed nodes are the last group. Later
- * nodes join it: where the majority is, members can be added. */
+/* Returns the largest group, or the last of several; the unnamed nodes count as the last group.
+ * Nodes that are added later join it, because only the side with a majority can add members. */
 static uint64_t find_largest_group(const struct split_plan *plan, uint64_t named)
 {
     const struct raft_partition_spec *spec = plan->spec;
@@ -289,7 +293,7 @@ static enum raft_error shape_majority_ring(struct split_plan *plan)
     for (uint32_t i = 0; i < count; i++) {
         uint64_t heard = mask_around(plan, i, others / 2);
         if (others % 2 == 1 && (count == 3 || count % 2 == 0)) {
-            heard |= bit_at(plan, i, count == 3 ? 2 : count / 2);
+            heard |= bit_at(plan, i, count == 3 ? 2 : count / 2); /* previous, or opposite */
         } else if (others % 2 == 1) {
             heard |= mask_around(plan, i, others / 2 + 1);
         }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Converts texts such as "n1:n2" to a matrix of links.
+ * Parses the text of links, such as "n1:n2" (link.h), and adds links to the matrix of a fault
+ * (faults.h). Sets of nodes are masks of slots; RAFT_FAULT_LATER stands for nodes added later.
  */
 #include <stdio.h>
 #include <string.h>
@@ -19,18 +20,18 @@ static bool copy_side(char side[RAFT_LINK_SIDE_BYTES], const char *text, size_t 
 
 bool raft_link_sides_read(struct raft_link_sides *sides, const char *text)
 {
-    const char *sign = strpbrk(text, ":>");
-    sides->both = sign == NULL;
-    sign = sign != NULL ? sign : strchr(text, '-');
-    if (sign == NULL) {
+    const char *separator = strpbrk(text, ":>");
+    sides->both = separator == NULL;
+    separator = separator != NULL ? separator : strchr(text, '-');
+    if (separator == NULL) {
         (void)snprintf(sides->to, sizeof sides->to, "*");
         return copy_side(sides->from, text, strlen(text));
     }
-    bool is_arrow = *sign == '>' && sign > text && sign[-1] == '-'; /* n1->n2 */
-    size_t from_length = (size_t)(sign - text) - (is_arrow ? 1 : 0);
-    return strpbrk(sign + 1, sides->both ? "-" : ":>") == NULL &&
+    bool is_arrow = *separator == '>' && separator > text && separator[-1] == '-'; /* n1->n2 */
+    size_t from_length = (size_t)(separator - text) - (is_arrow ? 1 : 0);
+    return strpbrk(separator + 1, sides->both ? "-" : ":>") == NULL &&
            copy_side(sides->from, text, from_length) &&
-           copy_side(sides->to, sign + 1, strlen(sign + 1));
+           copy_side(sides->to, separator + 1, strlen(separator + 1));
 }
 
 /* Returns the nodes that are not in `side`. If `side` contains all nodes, returns all nodes. */
@@ -43,15 +44,15 @@ static uint64_t find_others(uint64_t all, uint64_t side)
 /* A node has no link to itself, but two nodes that are added later have one to each other. */
 bool raft_fault_add_links(struct raft_fault *fault, uint64_t from, uint64_t to)
 {
-    bool any = false;
+    bool has_link = false;
     for (uint32_t slot = 0; slot <= RAFT_FAULT_LATER; slot++) {
         uint64_t bit = UINT64_C(1) << slot;
         uint64_t self = slot == RAFT_FAULT_LATER ? 0 : bit;
         uint64_t receivers = (from & bit) != 0 ? to & ~self : 0;
         fault->row[slot] |= receivers;
-        any = any || (self != 0 && (receivers & ~RAFT_FAULT_LATER_BIT) != 0);
+        has_link = has_link || (self != 0 && (receivers & ~RAFT_FAULT_LATER_BIT) != 0);
     }
-    return any;
+    return has_link;
 }
 
 bool raft_fault_add_ends(struct raft_fault *fault, const struct raft_link_ends *ends)
@@ -62,11 +63,11 @@ bool raft_fault_add_ends(struct raft_fault *fault, const struct raft_link_ends *
     to = to == RAFT_LINK_OTHERS ? find_others(ends->all, from) : to;
     from &= ends->all;
     to &= ends->all;
-    bool any = raft_fault_add_links(fault, from, to);
+    bool has_link = raft_fault_add_links(fault, from, to);
     if (ends->both) {
-        any = raft_fault_add_links(fault, to, from) || any;
+        has_link = raft_fault_add_links(fault, to, from) || has_link;
     }
-    return any;
+    return has_link;
 }
 
 bool raft_link_rows(const struct raft_link_ends *ends, uint64_t rows[RAFT_NODES_MAX])
@@ -74,9 +75,9 @@ bool raft_link_rows(const struct raft_link_ends *ends, uint64_t rows[RAFT_NODES_
     struct raft_fault fault = {.id = 0};
     struct raft_link_ends present = *ends;
     present.all &= ~RAFT_FAULT_LATER_BIT;
-    bool any = raft_fault_add_ends(&fault, &present);
+    bool has_link = raft_fault_add_ends(&fault, &present);
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         rows[slot] |= fault.row[slot];
     }
-    return any;
+    return has_link;
 }

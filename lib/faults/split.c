@@ -27,12 +27,14 @@ static bool has_link(const uint64_t *rows, uint32_t from, uint32_t to)
     return from != to && (rows[from] >> to & 1) != 0;
 }
 
-/* Each node joins the side of the first node that reaches it. Returns whether a link is cut. */
+/* Bit d of cut[s]: the link from slot s to slot d is cut. Each node joins the side of the first
+ * node that reaches it. `sides` is empty unless exactly the links between sides are cut. Returns
+ * whether any link is cut. */
 static bool find_sides(const uint64_t *cut, const raft_id *ids, struct raft_sides *sides)
 {
     uint32_t slots[RAFT_NODES_MAX];
     bool has_cuts = false;
-    bool is_split = true;
+    bool is_clean_split = true;
     *sides = (struct raft_sides){.nodes_count = raft_sides_order(ids, slots)};
     for (uint32_t i = 0; i < sides->nodes_count; i++) {
         sides->ids[i] = ids[slots[i]];
@@ -44,10 +46,10 @@ static bool find_sides(const uint64_t *cut, const raft_id *ids, struct raft_side
         for (uint32_t k = 0; k < i; k++) {
             int cuts = has_link(cut, slots[i], slots[k]) + has_link(cut, slots[k], slots[i]);
             has_cuts |= cuts > 0;
-            is_split &= cuts == (sides->sides[i] == sides->sides[k] ? 0 : 2);
+            is_clean_split &= cuts == (sides->sides[i] == sides->sides[k] ? 0 : 2);
         }
     }
-    if (!has_cuts || !is_split) {
+    if (!has_cuts || !is_clean_split) {
         *sides = (struct raft_sides){.count = 0};
     }
     return has_cuts;
@@ -73,7 +75,8 @@ bool raft_sides_of_network(const struct raft_faults *faults, raft_time now,
     return find_sides(cut, faults->ids, sides);
 }
 
-/* cut[i] is the set of slots outside the side of slot i. Each link that works merges two sides. */
+/* Adds the nodes one by one. cut[i] is the set of slots outside the side of slot i. A link that
+ * works in at least one direction merges two sides. */
 void raft_sides_apart(const struct raft_faults *faults, raft_time now, struct raft_sides *sides)
 {
     const raft_id *ids = faults->ids;
@@ -85,6 +88,7 @@ void raft_sides_apart(const struct raft_faults *faults, raft_time now, struct ra
                                              !raft_faults_is_cut(faults, now, ids[k], ids[i]));
             cut[i] &= is_linked ? cut[k] : UINT64_MAX;
         }
+        /* All nodes of the merged side get the same set. */
         for (uint32_t k = 0; k < i; k++) {
             cut[k] = has_link(cut, i, k) ? cut[k] : cut[i];
         }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Finds the sides of a partition in the links that are cut, and describes faults in words.
- * `ids` are the nodes by slot; 0 leaves a slot out.
+ * A side is a group of nodes whose links to all other nodes are cut in both directions.
+ * `ids` has the node in each slot; 0 leaves a slot out.
  */
 #ifndef RAFT_FAULTS_SPLIT_H
 #define RAFT_FAULTS_SPLIT_H
