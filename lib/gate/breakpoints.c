@@ -2,13 +2,13 @@
 /* Checks an event of the node against all breakpoints, and runs their actions. */
 #include "gate/internal.h"
 
-static bool is_in_effect(struct raft_gate *gate, uint32_t position);
-static void act(struct raft_gate *gate, const struct raft_break *one,
+static bool count_hit(struct raft_gate *gate, uint32_t position);
+static void act(struct raft_gate *gate, const struct raft_break *breakpoint,
                 struct raft_gate_verdict *verdict);
 static void read_fields(const struct raft_node *node, uint64_t fields[RAFT_BREAK_FIELD_COUNT]);
 
-/* All breakpoints that match act, in the order of the list. An input that `step` lets pass does not
- * freeze the node again, and an action on a message needs a packet. */
+/* Runs each matching breakpoint in the order of the list, and adds its effect to `verdict`. Skips
+ * `freeze` for an input that a user passes by hand, and actions on messages without a packet. */
 void raft_gate_check_breaks(struct raft_gate *gate, struct raft_moment *moment,
                             struct raft_packet *packet, struct raft_gate_verdict *verdict)
 {
@@ -17,16 +17,16 @@ void raft_gate_check_breaks(struct raft_gate *gate, struct raft_moment *moment,
     moment->node = gate->options.self;
     read_fields(gate->node, moment->fields);
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
-        const struct raft_break *one = &breaks->list[i];
-        enum raft_break_action action = (enum raft_break_action)one->action;
-        if (!raft_break_matches(breaks, one, moment) ||
+        const struct raft_break *breakpoint = &breaks->list[i];
+        enum raft_break_action action = (enum raft_break_action)breakpoint->action;
+        if (!raft_break_matches(breaks, breakpoint, moment) ||
             (verdict->is_step && action == RAFT_BREAK_FREEZE) ||
-            (packet == NULL && raft_break_is_on_message(action)) || !is_in_effect(gate, i)) {
+            (packet == NULL && raft_break_is_on_message(action)) || !count_hit(gate, i)) {
             continue;
         }
-        struct raft_hit hit = {.id = one->id, .action = action, .moment = *moment};
+        struct raft_hit hit = {.id = breakpoint->id, .action = action, .moment = *moment};
         raft_gate_hit_text(moment, packet, hit.text, sizeof hit.text);
-        act(gate, one, verdict);
+        act(gate, breakpoint, verdict);
         /* The host may change the packet at a hit, or have it dropped. */
         if (packet != NULL && gate->options.look != NULL &&
             !gate->options.look(context, &hit, packet)) {
@@ -36,18 +36,19 @@ void raft_gate_check_breaks(struct raft_gate *gate, struct raft_moment *moment,
     }
 }
 
-/* Counts a hit, and compares their number with `skip` and `count`. */
-static bool is_in_effect(struct raft_gate *gate, uint32_t position)
+/* Counts a hit. Returns whether the breakpoint acts on it, according to its `skip` and `count`. */
+static bool count_hit(struct raft_gate *gate, uint32_t position)
 {
-    const struct raft_break *one = &gate->options.breaks->list[position];
+    const struct raft_break *breakpoint = &gate->options.breaks->list[position];
     uint64_t before = gate->options.count(gate->options.context, position);
-    return before >= one->skip && (one->count == 0 || before - one->skip < one->count);
+    return before >= breakpoint->skip &&
+           (breakpoint->count == 0 || before - breakpoint->skip < breakpoint->count);
 }
 
-static void act(struct raft_gate *gate, const struct raft_break *one,
+static void act(struct raft_gate *gate, const struct raft_break *breakpoint,
                 struct raft_gate_verdict *verdict)
 {
-    switch ((enum raft_break_action)one->action) {
+    switch ((enum raft_break_action)breakpoint->action) {
     case RAFT_BREAK_FREEZE:
     case RAFT_BREAK_KILL: /* No message may be sent, even if the host ends the node later. */
         gate->is_closed = true;
@@ -58,7 +59,7 @@ static void act(struct raft_gate *gate, const struct raft_break *one,
         verdict->is_lost = true;
         break;
     case RAFT_BREAK_DELAY:
-        verdict->delay += one->delay_us;
+        verdict->delay += breakpoint->delay_us;
         break;
     case RAFT_BREAK_DUPLICATE:
         verdict->is_doubled = true;

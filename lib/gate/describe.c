@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * Messages as text, for traces, lists of held messages and breakpoints.
+ * Describes messages as text, for traces, lists of held messages and breakpoints.
+ *
+ * A message of a user's own program is a line of text (RAFT_PACKET_LINE) with a "meaning": the Raft
+ * message that raftctl has read from it. Fields that it could not read are RAFT_UNREAD.
  */
 #include <stdio.h>
 #include <string.h>
@@ -49,6 +52,8 @@ void raft_gate_message_text(const struct raft_message *message, char *text, size
 {
     enum raft_message_type type = message->type;
     bool is_reply = type == RAFT_MESSAGE_VOTE_REPLY || type == RAFT_MESSAGE_APPEND_REPLY;
+    /* In both kinds of reply, RAFT_UNREAD in hint_index marks a program's message, and in hint_term
+     * an unknown result (raft/known.h). */
     bool lacks_term =
         is_reply && message->term == 0 && message->append_reply.hint_index == RAFT_UNREAD;
     (void)snprintf(text, bytes, lacks_term ? "no term" : "term %llu", (ull)message->term);
@@ -118,10 +123,10 @@ uint32_t raft_gate_request_text(struct raft_span command, bool is_read, char *te
         (void)snprintf(text, bytes, "%s of a client, %zu bytes", name, command.bytes);
         return 0;
     }
-    const size_t least = sizeof " ..."; /* for an argument that is cut */
+    const size_t room_min = sizeof " ..."; /* for an argument that is cut */
     size_t used = (size_t)snprintf(text, bytes, "%s of a client: %s", name, words.verb);
     size_t content_at = used - strlen(words.verb);
-    for (size_t i = 0; i < words.count && used + least <= bytes; i++) {
+    for (size_t i = 0; i < words.count && used + room_min <= bytes; i++) {
         text[used++] = ' ';
         raft_text_escape(words.arguments[i], text + used, bytes - used);
         used += strlen(text + used);
@@ -216,27 +221,27 @@ void raft_gate_hit_text(const struct raft_moment *moment, const struct raft_pack
         [RAFT_POINT_TIMER] = "has a due timer",
         [RAFT_POINT_SNAPSHOT] = "gets",
     };
-    char object[RAFT_GATE_TEXT - 40] = "";
+    char what[RAFT_GATE_TEXT - 40] = "";
     bool is_outgoing =
         moment->point == RAFT_POINT_BEFORE_SEND || moment->point == RAFT_POINT_AFTER_SEND;
     if (packet != NULL) {
-        raft_gate_describe(packet, is_outgoing, object, sizeof object);
+        raft_gate_describe(packet, is_outgoing, what, sizeof what);
     } else if (moment->type == RAFT_BREAK_REQUEST) {
-        (void)snprintf(object, sizeof object, "a request of a client");
+        (void)snprintf(what, sizeof what, "a request of a client");
     } else if (moment->type == RAFT_BREAK_OTHER) {
-        (void)snprintf(object, sizeof object, "bytes from n%u", moment->peer);
+        (void)snprintf(what, sizeof what, "bytes from n%u", moment->peer);
     } else if (moment->point == RAFT_POINT_ROLE) {
         bool is_pre = moment->value == RAFT_ROLE_CANDIDATE &&
                       moment->fields[RAFT_BREAK_FIELD_SUBSTATE] == RAFT_SUBSTATE_PRE_VOTE;
-        (void)snprintf(object, sizeof object, "%s%s in term %llu", is_pre ? "pre-" : "",
+        (void)snprintf(what, sizeof what, "%s%s in term %llu", is_pre ? "pre-" : "",
                        raft_role_name((enum raft_role)moment->value),
                        (ull)moment->fields[RAFT_BREAK_FIELD_TERM]);
     } else if (moment->point == RAFT_POINT_SUBSTATE) {
-        (void)snprintf(object, sizeof object, "%s",
+        (void)snprintf(what, sizeof what, "%s",
                        raft_substate_name((enum raft_substate)moment->value));
     } else if (moment->point != RAFT_POINT_TIMER) {
-        (void)snprintf(object, sizeof object, "%llu", (ull)moment->value);
+        (void)snprintf(what, sizeof what, "%llu", (ull)moment->value);
     }
     (void)snprintf(text, bytes, "n%u %s%s%s", moment->node, verbs[moment->point],
-                   object[0] != '\0' ? " " : "", object);
+                   what[0] != '\0' ? " " : "", what);
 }

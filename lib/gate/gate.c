@@ -1,5 +1,9 @@
-/* SPDX-License-Identifier: MIT */
-/* Opens and closes the gate, and delivers the waiting inputs in order. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Opens and closes the gate, and delivers the waiting inputs in order. There are three sorts: an
+ * item of the gate (ops is NULL: a message, or an entry to apply), a call of the log's writer, and
+ * an input of the host. internal.h describes them.
+ */
 #include "gate/gate.h"
 
 #include <stdlib.h>
@@ -102,6 +106,7 @@ bool raft_gate_pass(struct raft_gate *gate, uint64_t id, enum raft_gate_action f
     }
     raft_gate_take(gate, input);
     if (fate == RAFT_GATE_COPY) {
+        /* The copy keeps the id and the place in the queue. */
         raft_gate_hold(gate, (struct raft_gate_item *)input);
         input->id = ++gate->id;
     }
@@ -109,7 +114,8 @@ bool raft_gate_pass(struct raft_gate *gate, uint64_t id, enum raft_gate_action f
     return true;
 }
 
-/* The calls of the writer keep their order, and so do the inputs of the host. None is copied. */
+/* Can a user do this with the input? A message allows everything, and an entry can only be
+ * delivered. Calls of the writer and inputs of the host keep their order and are never copied. */
 static bool can_pass(const struct raft_gate *gate, const struct raft_gate_input *input,
                      enum raft_gate_action fate)
 {
@@ -152,7 +158,7 @@ static void drop(struct raft_gate *gate, struct raft_gate_input *input)
     }
 }
 
-/* Passes an input that was taken. It is freed, or waits again. */
+/* Passes an input that was removed from its queue. It is then freed, or waits again. */
 static void pass(struct raft_gate *gate, struct raft_gate_input *input)
 {
     struct raft_gate_item *item = (struct raft_gate_item *)input;
@@ -160,8 +166,11 @@ static void pass(struct raft_gate *gate, struct raft_gate_input *input)
         raft_gate_pass_call(gate, (struct raft_operation *)input);
     } else if (input->ops != NULL) {
         (void)raft_gate_pass_input(gate, input);
+    } else if (item->entry != 0) {
+        raft_gate_pass_apply(gate, item);
+        free(item);
     } else {
-        (item->entry != 0 ? raft_gate_pass_apply : raft_gate_pass_message)(gate, item);
+        raft_gate_pass_message(gate, item);
         free(item);
     }
 }

@@ -5,13 +5,13 @@
  *
  * The gate wraps comms and writer of the node, and observes the node. The host gives it all other
  * inputs: finished writes, requests and timers. While the gate is open they pass at once; it
- * compares what happens with the breakpoints (faults/breakpoint.h), which is one load if there are
- * none. When it closes, the node completes its present input, and all later ones wait. After a hit,
- * the messages that the present input still wants to send wait too, so a new leader that stops at
- * "role=leader" has sent nothing yet.
+ * compares what happens with the breakpoints (faults/breakpoint.h); a match is a "hit". When it
+ * closes, the node completes its present input, and all later ones wait. After a hit, the messages
+ * that the present input still wants to send wait too, so a new leader that stops at "role=leader"
+ * has sent nothing yet.
  *
  * Only the gate knows the order of what waits. A host that opens it, passes one input by hand or
- * lists them need not know what they are. lib/server and lib/sim are the hosts.
+ * lists them need not know what they are. A host runs the node: lib/server or lib/sim.
  */
 #ifndef RAFT_GATE_GATE_H
 #define RAFT_GATE_GATE_H
@@ -89,12 +89,12 @@ struct raft_gate_input {
     uint64_t number;    /* of a write; the sender of a message */
     const void *stream; /* Inputs with the same ops and stream keep their order. */
     /* Set by the gate. */
-    bool is_kept;
+    bool is_kept;    /* by action `hold`: it waits until a user delivers it */
     bool is_checked; /* was compared with the breakpoints before it had to wait */
     uint64_t id;
     uint64_t arrived;
-    raft_time due;
-    struct raft_gate_input *before;
+    raft_time due;                  /* of a delayed message; 0 = none */
+    struct raft_gate_input *before; /* its neighbours in the queue */
     struct raft_gate_input *after;
 };
 
@@ -107,7 +107,8 @@ void raft_gate_drop(struct raft_gate *gate, struct raft_gate_input *input);
 /* Drops the messages of a stream that wait; NULL = of all streams. */
 void raft_gate_drop_stream(struct raft_gate *gate, const void *stream);
 
-/* Runs the node's timers, the first of which was due then, unless the node must stop before. */
+/* Runs the node's timers, unless the gate is closed or a breakpoint stops the node. `due` is the
+ * time of the first timer. */
 void raft_gate_run_timers(struct raft_gate *gate, raft_time due);
 
 /* Call it before a user's command to a stopped node. The messages that the command causes are then
@@ -159,10 +160,10 @@ bool raft_gate_find(const struct raft_gate *gate, uint64_t id, struct raft_gate_
 /* What happens to an input that waits. */
 enum raft_gate_action { RAFT_GATE_DELIVER, RAFT_GATE_LOSE, RAFT_GATE_COPY };
 
-/* Passes one input, id 0 = the timer. If the gate is closed it stays so, and action `freeze` has no
- * effect on this input, because the node has stopped before it already. COPY delivers it and keeps
- * it. Returns false if there is none with this id, or if it is no message: these cannot be lost,
- * copied or passed before an older one of their kind. */
+/* Passes one input; id 0 = the timer. A closed gate stays closed, and action `freeze` has no effect
+ * on this input, because the node has already stopped before it. COPY delivers a message and keeps
+ * a copy. Returns false if there is no such input, or the action is not allowed: an input that is
+ * no message cannot be copied, lost (unless can_be_lost), or passed before an older one. */
 bool raft_gate_pass(struct raft_gate *gate, uint64_t id, enum raft_gate_action fate);
 
 /* Delivers delayed messages that are due; returns when the next one is, UINT64_MAX = never. While

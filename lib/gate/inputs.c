@@ -11,7 +11,7 @@ bool raft_gate_give(struct raft_gate *gate, struct raft_gate_input *input)
         raft_gate_put(gate, input);
         return false;
     }
-    if (gate->options.breaks->points == 0) {
+    if (gate->options.breaks->points == 0) { /* There is no breakpoint. */
         input->ops->deliver(input);
         return true;
     }
@@ -20,6 +20,7 @@ bool raft_gate_give(struct raft_gate *gate, struct raft_gate_input *input)
 
 bool raft_gate_pass_input(struct raft_gate *gate, struct raft_gate_input *input)
 {
+    /* Chooses the point to check. The default is for a finished write. */
     struct raft_moment moment = {.point = RAFT_POINT_AFTER_PERSIST, .value = input->number};
     if (input->kind == RAFT_GATE_REQUEST) {
         moment.point = RAFT_POINT_BEFORE_PROCESS;
@@ -48,6 +49,7 @@ void raft_gate_run_timers(struct raft_gate *gate, raft_time due)
 void raft_gate_pass_timer(struct raft_gate *gate, raft_time due)
 {
     const struct raft_moment moment = {.point = RAFT_POINT_TIMER, .value = due};
+    /* A breakpoint stops a timer only once; the next attempt runs it. */
     bool is_stopped = gate->stopped_timer != due && raft_gate_stops(gate, moment, gate->is_closed);
     gate->stopped_timer = is_stopped ? due : UINT64_MAX;
     if (!is_stopped) {

@@ -13,8 +13,8 @@
 
 /* An input that the gate allocates itself: a copy of a message, or an entry to apply. */
 struct raft_gate_item {
-    struct raft_gate_input input; /* first; ops NULL: it is such an item */
-    raft_index entry;             /* to apply; 0 = a message: */
+    struct raft_gate_input input; /* must be first; its ops are NULL */
+    raft_index entry;             /* the entry to apply; 0 = the item is a message */
     size_t bytes;                 /* of this item with its payloads */
     struct raft_packet packet;
     struct raft_address address;
@@ -78,7 +78,7 @@ static inline bool raft_gate_watches(const struct raft_gate *gate, enum raft_poi
 
 /* queue.c: holds a copy of a message, or counts it as lost. An id of 0 becomes the next one. */
 void raft_gate_hold(struct raft_gate *gate, const struct raft_gate_item *message);
-/* Lets any other input wait, which cannot be lost. */
+/* Inserts an input into its queue, without a copy or a limit; or removes it from there. */
 void raft_gate_put(struct raft_gate *gate, struct raft_gate_input *input);
 void raft_gate_take(struct raft_gate *gate, struct raft_gate_input *input);
 /* Finds the input with this id; NULL = none. */
@@ -96,7 +96,8 @@ void raft_gate_pass_ready(struct raft_gate *gate);
 void raft_gate_check_breaks(struct raft_gate *gate, struct raft_moment *moment,
                             struct raft_packet *packet, struct raft_gate_verdict *verdict);
 
-/* Returns true if the node must stop at this moment, which has no message. is_step: see above. */
+/* Checks the breakpoints at a moment without a message. Returns true if the node must stop. is_step
+ * is as in struct raft_gate_verdict. */
 static inline bool raft_gate_stops(struct raft_gate *gate, struct raft_moment moment, bool is_step)
 {
     struct raft_gate_verdict verdict = {.is_step = is_step};
@@ -106,7 +107,7 @@ static inline bool raft_gate_stops(struct raft_gate *gate, struct raft_moment mo
     return verdict.is_stopped;
 }
 
-/* The next functions pass what waits in no queue, or let it wait again. */
+/* These functions pass an input that is in no queue. A breakpoint may make it wait again. */
 void raft_gate_pass_message(struct raft_gate *gate, const struct raft_gate_item *item);
 void raft_gate_pass_call(struct raft_gate *gate, struct raft_operation *call);
 void raft_gate_pass_apply(struct raft_gate *gate, const struct raft_gate_item *item);

@@ -10,6 +10,7 @@ static void describe(const struct raft_gate_input *input, struct raft_gate_messa
 
 uint32_t raft_gate_list(const struct raft_gate *gate, struct raft_gate_message *list, uint32_t max)
 {
+    /* Merges the queues by id. There is one for each kind before RAFT_GATE_TIMER. */
     const struct raft_gate_input *next[RAFT_GATE_TIMER];
     uint32_t count = 0;
     for (int kind = 0; kind < RAFT_GATE_TIMER; kind++) {
@@ -44,6 +45,7 @@ uint32_t raft_gate_unsent(const struct raft_gate *gate, uint64_t id)
     const struct raft_gate_input *input = gate->queues[RAFT_GATE_OUTGOING].last;
     uint32_t count = 0;
     for (; input != NULL && input->id > id; input = input->before) {
+        /* Counts messages only, not writes or entries to apply. */
         count += input->ops == NULL && ((const struct raft_gate_item *)input)->entry == 0;
     }
     return count;

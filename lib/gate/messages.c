@@ -15,6 +15,8 @@ static void check_message(struct raft_gate *gate, enum raft_point point,
                           struct raft_gate_item *item, struct raft_gate_verdict *verdict);
 static void transmit(struct raft_gate *gate, const struct raft_gate_item *item);
 
+/* Checks the breakpoints before the message, applies their verdict, sends or delivers the message
+ * unless it must wait, and checks the breakpoints after it. */
 void raft_gate_pass_message(struct raft_gate *gate, const struct raft_gate_item *item)
 {
     struct raft_gate_item copy = *item; /* options.look may change it. */
@@ -145,6 +147,7 @@ static void receive_packet(void *context, const struct raft_packet *packet,
     }
     struct raft_gate_item item = {
         .input.kind = RAFT_GATE_MESSAGE, .packet = *packet, .address = *from};
+    /* Reads the Raft message in a line of a user's program, for the breakpoints. */
     raft_node_explain(gate->node, &item.packet);
     if (gate->is_closed || gate->queues[RAFT_GATE_MESSAGE].ready > 0) { /* Keeps the order. */
         raft_gate_hold(gate, &item);

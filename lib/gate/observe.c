@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Checks the node's state changes and applied entries against the breakpoints.
+ * Observes the node: checks its state changes and applied entries against the breakpoints. A hit
+ * closes the gate. A change of state cannot wait, but an entry can: may_apply() then queues an
+ * item, and raft_gate_pass_apply() later lets the node go on.
  */
 
 #include "base/assert.h"
@@ -15,7 +17,9 @@ void raft_gate_pass_apply(struct raft_gate *gate, const struct raft_gate_item *i
     gate->apply_last = RAFT_INDEX_MAX;
 }
 
-static bool stops(struct raft_gate *gate, enum raft_point point, uint64_t before, uint64_t value)
+/* Checks the breakpoints at a point whose value has changed. Returns true if the node must stop. */
+static bool check_point(struct raft_gate *gate, enum raft_point point, uint64_t before,
+                        uint64_t value)
 {
     return raft_gate_stops(
         gate, (struct raft_moment){.point = point, .value = value, .before = before}, false);
@@ -24,39 +28,39 @@ static bool stops(struct raft_gate *gate, enum raft_point point, uint64_t before
 static void note_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
     (void)term;
-    (void)stops(context, RAFT_POINT_ROLE, from, to);
+    (void)check_point(context, RAFT_POINT_ROLE, from, to);
 }
 
 static void note_substate(void *context, enum raft_substate substate)
 {
-    (void)stops(context, RAFT_POINT_SUBSTATE, 0, substate);
+    (void)check_point(context, RAFT_POINT_SUBSTATE, 0, substate);
 }
 
 static void note_term(void *context, raft_term from, raft_term to)
 {
-    (void)stops(context, RAFT_POINT_TERM, from, to);
+    (void)check_point(context, RAFT_POINT_TERM, from, to);
 }
 
 static void note_committed(void *context, raft_index from, raft_index to)
 {
-    (void)stops(context, RAFT_POINT_COMMIT, from, to);
+    (void)check_point(context, RAFT_POINT_COMMIT, from, to);
 }
 
 static void note_applied(void *context, const struct raft_entry *entry, uint64_t digest)
 {
     (void)digest;
-    (void)stops(context, RAFT_POINT_AFTER_APPLY, 0, entry->index);
+    (void)check_point(context, RAFT_POINT_AFTER_APPLY, 0, entry->index);
 }
 
 /* After a hit, committed entries wait like messages. */
 static bool may_apply(void *context, const struct raft_entry *entry)
 {
     struct raft_gate *gate = context;
-    /* The node asks the app for a digest for each observer that has this callback. */
+    /* Sets this callback only when needed: it makes the node ask the app for a digest. */
     gate->observer.applied = raft_gate_watches(gate, RAFT_POINT_AFTER_APPLY) ? note_applied : NULL;
     bool waits = gate->holds_output || entry->index > gate->apply_last;
     bool is_stopped = !waits && entry->index != gate->apply_checked &&
-                      stops(gate, RAFT_POINT_BEFORE_APPLY, 0, entry->index);
+                      check_point(gate, RAFT_POINT_BEFORE_APPLY, 0, entry->index);
     if (!waits && !is_stopped) {
         return true;
     }

@@ -220,7 +220,7 @@ bool raft_operation_are_small(const struct raft_operations *queue)
 
 /* -- the writer port ----------------------------------------------------------------------------*/
 
-static void request(struct raft_writer *writer, struct raft_operation *operation)
+static void hand_over(struct raft_writer *writer, struct raft_operation *operation)
 {
     struct raft_operation_writer *self = (struct raft_operation_writer *)writer;
     self->request(self, operation);
@@ -228,13 +228,13 @@ static void request(struct raft_writer *writer, struct raft_operation *operation
 
 static void submit(struct raft_writer *writer, uint64_t seq, const struct raft_log_write *write)
 {
-    request(writer, raft_operation_persist(seq, write));
+    hand_over(writer, raft_operation_persist(seq, write));
 }
 
 static void read_range(struct raft_writer *writer, uint64_t token, raft_index first,
                        raft_index last, size_t bytes_max)
 {
-    request(writer, raft_operation_range(false, token, first, last, bytes_max));
+    hand_over(writer, raft_operation_range(false, token, first, last, bytes_max));
 }
 
 static void store(struct raft_writer *writer, const struct raft_snapshot *snapshot,
@@ -244,7 +244,7 @@ static void store(struct raft_writer *writer, const struct raft_snapshot *snapsh
     operation->snapshot = *snapshot;
     operation->image = image;
     operation->first = first;
-    request(writer, operation);
+    hand_over(writer, operation);
 }
 
 static void read_image(struct raft_writer *writer, uint64_t token, raft_index index,
@@ -254,7 +254,7 @@ static void read_image(struct raft_writer *writer, uint64_t token, raft_index in
     operation->snapshot.index = index;
     operation->offset = offset;
     operation->bytes_max = bytes;
-    request(writer, operation);
+    hand_over(writer, operation);
 }
 
 const struct raft_writer_ops raft_operation_writer_ops = {

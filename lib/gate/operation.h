@@ -10,10 +10,10 @@
 #include "gate/gate.h"
 
 enum raft_operation_kind {
-    RAFT_OPERATION_PERSIST,
-    RAFT_OPERATION_STORE,
-    RAFT_OPERATION_READ,
-    RAFT_OPERATION_IMAGE,
+    RAFT_OPERATION_PERSIST,    /* writes term, vote and entries */
+    RAFT_OPERATION_STORE,      /* writes a snapshot */
+    RAFT_OPERATION_READ,       /* reads entries */
+    RAFT_OPERATION_IMAGE,      /* reads a part of the bytes of a snapshot */
     RAFT_OPERATION_SPACE_GONE, /* this and the next two: only an outcome */
     RAFT_OPERATION_SPACE_BACK,
     RAFT_OPERATION_FAILED
@@ -31,6 +31,7 @@ struct raft_operation_sink {
     void (*failed)(void *context, enum raft_error error); /* no operation follows */
 };
 
+/* A word at the start of a comment names the kind that uses the field. */
 struct raft_operation {
     struct raft_gate_input input; /* first: the outcome, or the call that waits */
     const struct raft_operation_sink *sink;
@@ -41,7 +42,7 @@ struct raft_operation {
     enum raft_error error;
     uint64_t number;               /* seq or token */
     struct raft_log_write write;   /* persist */
-    struct raft_snapshot snapshot; /* store: what image is of, image: only its index */
+    struct raft_snapshot snapshot; /* store: describes the image; image: only its index is set */
     const void *image;             /* store: borrowed */
     uint64_t offset;               /* image */
     raft_index first;              /* read, store */
@@ -67,9 +68,9 @@ struct raft_operations {
 };
 
 struct raft_operation *raft_operation_make(enum raft_operation_kind kind, uint64_t number);
-/* Copies the array of the entries, but not their payloads. */
+/* Makes a write. Copies the array of the entries, but not their payloads. */
 struct raft_operation *raft_operation_persist(uint64_t seq, const struct raft_log_write *write);
-/* Reads entries. */
+/* Makes an operation that reads entries. */
 struct raft_operation *raft_operation_range(bool is_for_host, uint64_t token, raft_index first,
                                             raft_index last, size_t bytes_max);
 void raft_operation_free(struct raft_operation *operation);

@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: MIT */
-/* Queues the inputs that wait at a gate, and copies their packets. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Queues the inputs that wait at a gate (internal.h). Each kind of input has a doubly linked list,
+ * sorted by id. A held packet is copied into one allocation together with its entries and payloads.
+ */
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include "gate/internal.h"
 
 static void hold(struct raft_gate *gate, struct raft_operation *call, bool is_checked);
-static bool is_stopped(struct raft_gate *gate, uint64_t seq, bool is_step);
+static bool stops_before_write(struct raft_gate *gate, uint64_t seq, bool is_step);
 static void drop(struct raft_gate_input *input);
 
 const struct raft_gate_input_ops raft_gate_call_ops = {.drop = drop,
@@ -15,7 +15,7 @@ const struct raft_gate_input_ops raft_gate_call_ops = {.drop = drop,
 void raft_gate_pass_call(struct raft_gate *gate, struct raft_operation *call)
 {
     if (call->kind == RAFT_OPERATION_PERSIST && !call->input.is_checked &&
-        is_stopped(gate, call->number, gate->is_closed)) {
+        stops_before_write(gate, call->number, gate->is_closed)) {
         hold(gate, call, true);
         return;
     }
@@ -31,7 +31,7 @@ static void hold(struct raft_gate *gate, struct raft_operation *call, bool is_ch
     raft_gate_put(gate, &call->input);
 }
 
-static bool is_stopped(struct raft_gate *gate, uint64_t seq, bool is_step)
+static bool stops_before_write(struct raft_gate *gate, uint64_t seq, bool is_step)
 {
     const struct raft_moment moment = {.point = RAFT_POINT_BEFORE_PERSIST, .value = seq};
     return raft_gate_stops(gate, moment, is_step);
@@ -44,7 +44,7 @@ static void drop(struct raft_gate_input *input)
 
 /* -- the writer -------------------------------------------------------------------------------- */
 
-static struct raft_gate *cast_writer(void *writer)
+static struct raft_gate *find_gate(void *writer)
 {
     return (struct raft_gate *)((char *)writer - offsetof(struct raft_gate, writer));
 }
@@ -53,8 +53,8 @@ static struct raft_gate *cast_writer(void *writer)
 static void submit_write(struct raft_writer *writer, uint64_t seq,
                          const struct raft_log_write *write)
 {
-    struct raft_gate *gate = cast_writer(writer);
-    bool stops = gate->held_calls == 0 && is_stopped(gate, seq, false);
+    struct raft_gate *gate = find_gate(writer);
+    bool stops = gate->held_calls == 0 && stops_before_write(gate, seq, false);
     if (gate->held_calls > 0 || stops) {
         hold(gate, raft_operation_persist(seq, write), stops);
     } else {
@@ -62,10 +62,10 @@ static void submit_write(struct raft_writer *writer, uint64_t seq,
     }
 }
 
-/* Gets all other calls. */
-static void take_call(struct raft_operation_writer *writer, struct raft_operation *call)
+/* Handles reads and snapshots. They wait only behind a call that is held. */
+static void handle_call(struct raft_operation_writer *writer, struct raft_operation *call)
 {
-    struct raft_gate *gate = cast_writer(writer);
+    struct raft_gate *gate = find_gate(writer);
     if (gate->held_calls > 0) {
         hold(gate, call, false);
     } else {
@@ -78,6 +78,6 @@ struct raft_writer *raft_gate_wrap_writer(struct raft_gate *gate, struct raft_wr
     gate->inner_writer = inner;
     gate->writer_ops = raft_operation_writer_ops;
     gate->writer_ops.submit = submit_write;
-    gate->writer = (struct raft_operation_writer){{&gate->writer_ops}, take_call};
+    gate->writer = (struct raft_operation_writer){{&gate->writer_ops}, handle_call};
     return &gate->writer.writer;
 }
