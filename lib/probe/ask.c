@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * libcurl runs HTTP requests. For TCP it only connects; serve_stream() then sends and reads, as it
+ * reads the output of a command. All descriptors and one timer are in one epoll set. set_outcome()
+ * marks a request as over, and raft_probe_poll() then calls its callback and frees it.
+ */
 #include "probe/ask.h"
 
 #include <errno.h>
@@ -23,9 +28,9 @@ enum { KEEP_SECONDS = 60 }; /* of an address that was looked up, and of a connec
 /* The mark of libcurl's sockets in epoll. All other descriptors only wake the caller. */
 #define OF_CURL (UINT64_C(1) << 32)
 
-struct ask {
+struct ask { /* a request that is under way */
     struct ask *next;
-    struct raft_probe_request request; /* its texts are not valid */
+    struct raft_probe_request request; /* a copy; the texts that it points to may be freed */
     struct raft_probe_answer answer;
     bool is_over;
     bool has_head; /* the HTTP header is whole */
@@ -101,8 +106,8 @@ void raft_probe_wake(struct raft_probe *probe, uint32_t ms)
     }
 }
 
-/* failure NULL: the answer is whole. The first end counts. */
-static void end(struct ask *ask, const char *failure, bool is_success)
+/* Marks the request as over; only the first call counts. failure NULL: the answer is whole. */
+static void set_outcome(struct ask *ask, const char *failure, bool is_success)
 {
     if (!ask->is_over) {
         ask->is_over = true;
@@ -122,7 +127,7 @@ static size_t keep_input(char *data, size_t item_bytes, size_t bytes, void *cont
                       : NULL;
     if (input == NULL) {
         ask->answer.is_too_large = true;
-        end(ask, "the answer has more than 2 MiB", false);
+        set_outcome(ask, "the answer has more than 2 MiB", false);
         return 0;
     }
     memcpy(input + kept->bytes, data, bytes);
@@ -131,7 +136,8 @@ static size_t keep_input(char *data, size_t item_bytes, size_t bytes, void *cont
     return bytes;
 }
 
-/* libcurl's header callback. It reports no error if the connection ends within the header. */
+/* libcurl's header callback. Notes whether the header is complete, because libcurl reports no error
+ * if the connection ends within it. */
 static size_t note_header(char *line, size_t item_bytes, size_t bytes, void *context)
 {
     struct ask *ask = context;
@@ -164,15 +170,16 @@ static void set_http(struct ask *ask, const struct raft_probe_request *request)
     }
 }
 
-/* The server may have moved, so nothing from before the last failure is used again. */
+/* Limits the age of reused connections and DNS results to the time since the last failure: the
+ * server may have moved. */
 static void limit_reuse(const struct raft_probe *probe, const struct ask *ask)
 {
     uint64_t since = (raft_clock_ms() - probe->failed_ms) / 1000;
     long seconds = since < KEEP_SECONDS ? (long)since : KEEP_SECONDS;
-    /* libcurl repeats a request if a connection that it has used before breaks. */
-    long is_single = ask->request.method != NULL && (ask->request.is_write || seconds == 0);
-    curl_easy_setopt(ask->easy, CURLOPT_FRESH_CONNECT, is_single);
-    curl_easy_setopt(ask->easy, CURLOPT_FORBID_REUSE, is_single);
+    /* A write gets its own connection: libcurl repeats a request if a reused one breaks. */
+    long is_one_use = ask->request.method != NULL && (ask->request.is_write || seconds == 0);
+    curl_easy_setopt(ask->easy, CURLOPT_FRESH_CONNECT, is_one_use);
+    curl_easy_setopt(ask->easy, CURLOPT_FORBID_REUSE, is_one_use);
     curl_easy_setopt(ask->easy, CURLOPT_MAXLIFETIME_CONN, seconds);
     curl_easy_setopt(ask->easy, CURLOPT_DNS_CACHE_TIMEOUT, seconds);
 }
@@ -181,7 +188,7 @@ static void begin_transfer(struct raft_probe *probe, struct ask *ask,
                            const struct raft_probe_request *request)
 {
     if (strncmp(request->url, "http://", 7) != 0 && strncmp(request->url, "https://", 8) != 0) {
-        end(ask, "the address begins neither with http:// nor with https://", false);
+        set_outcome(ask, "the address begins neither with http:// nor with https://", false);
         return;
     }
     ask->easy = curl_easy_init();
@@ -219,9 +226,9 @@ static void begin_command(struct raft_probe *probe, struct ask *ask,
                                                  .errors = ends[1]};
     ask->stream = ends[0];
     if (!has_pipe || fcntl(ends[0], F_SETFL, O_NONBLOCK) != 0) {
-        end(ask, strerror(errno), false);
+        set_outcome(ask, strerror(errno), false);
     } else if (raft_program_start(&options, &ask->program, ask->why, sizeof ask->why) != RAFT_OK) {
-        end(ask, ask->why, false);
+        set_outcome(ask, ask->why, false);
     } else {
         ask->answer.is_sent = true;
         watch(probe, ends[0], EPOLLIN, 0);
@@ -240,8 +247,8 @@ void raft_probe_ask(struct raft_probe *probe, const struct raft_probe_request *r
                         .end_ms = raft_clock_ms() + request->timeout_ms,
                         .stream = -1};
     probe->asks = ask;
-    if (probe->timer < 0) {
-        end(ask, "this process ends", false);
+    if (probe->timer < 0) { /* A callback asks again during raft_probe_close(). */
+        set_outcome(ask, "this process ends", false);
     } else if (request->url != NULL) {
         begin_transfer(probe, ask, request);
     } else {
@@ -250,8 +257,8 @@ void raft_probe_ask(struct raft_probe *probe, const struct raft_probe_request *r
     raft_probe_wake(probe, 0);
 }
 
-/* Takes the end of an HTTP request, or the connection of a TCP request. */
-static void take_transfer(struct raft_probe *probe, const CURLMsg *message)
+/* Handles a finished transfer: an HTTP request is over, or a TCP request has its connection. */
+static void handle_transfer_end(struct raft_probe *probe, const CURLMsg *message)
 {
     char *context = NULL;
     curl_socket_t fd = CURL_SOCKET_BAD;
@@ -262,10 +269,11 @@ static void take_transfer(struct raft_probe *probe, const CURLMsg *message)
     if (result != CURLE_OK) {
         ask->answer.is_sent =
             result != CURLE_COULDNT_CONNECT && result != CURLE_COULDNT_RESOLVE_HOST;
-        end(ask, curl_easy_strerror(result), false);
+        set_outcome(ask, curl_easy_strerror(result), false);
     } else if (ask->request.method != NULL) {
         curl_easy_getinfo(ask->easy, CURLINFO_RESPONSE_CODE, status);
-        end(ask, ask->has_head ? NULL : "the answer ends within its header", *status / 100 == 2);
+        set_outcome(ask, ask->has_head ? NULL : "the answer ends within its header",
+                    *status / 100 == 2);
     } else {
         curl_easy_getinfo(ask->easy, CURLINFO_ACTIVESOCKET, &fd);
         ask->stream = fcntl(fd, F_DUPFD_CLOEXEC, 0);
@@ -280,11 +288,13 @@ static void serve_stream(struct raft_probe *probe, struct ask *ask)
     int code = 0;
     int signal = 0;
     bool has_ended = ask->program != NULL && raft_program_has_ended(ask->program, &code, &signal);
-    if (ask->output != NULL) { /* Even an empty send() takes the error that read() must see. */
+    if (ask->output != NULL) {
+        /* Avoids an empty send(): it would clear the error that read() must see. */
         size_t left = ask->request.body.bytes - ask->sent;
-        ssize_t put = left > 0 ? send(ask->stream, ask->output + ask->sent, left, MSG_NOSIGNAL) : 0;
-        ask->sent += put > 0 ? (size_t)put : 0;
-        watch(probe, ask->stream, (size_t)put == left ? EPOLLIN : EPOLLIN | EPOLLOUT, 0);
+        ssize_t written =
+            left > 0 ? send(ask->stream, ask->output + ask->sent, left, MSG_NOSIGNAL) : 0;
+        ask->sent += written > 0 ? (size_t)written : 0;
+        watch(probe, ask->stream, (size_t)written == left ? EPOLLIN : EPOLLIN | EPOLLOUT, 0);
     }
     size_t before = ask->answer.text.bytes.bytes;
     ssize_t got = 0;
@@ -294,20 +304,20 @@ static void serve_stream(struct raft_probe *probe, struct ask *ask)
     const char *error = got < 0 && errno != EAGAIN ? strerror(errno) : NULL;
     struct raft_probe_text text = {.bytes = ask->answer.text.bytes};
     if (has_ended) {
-        end(ask, signal != 0 ? "a signal has ended the command" : NULL, code == 0);
+        set_outcome(ask, signal != 0 ? "a signal has ended the command" : NULL, code == 0);
     } else if (ask->program != NULL) {
         watch(probe, ask->stream, got == 0 ? 0 : EPOLLIN, 0);
     } else if (text.bytes.bytes > before && raft_probe_field_holds(ask->request.until, &text)) {
-        end(ask, NULL, true);
+        set_outcome(ask, NULL, true);
     } else if (got == 0 && ask->request.until == NULL && text.bytes.bytes > 0) {
-        end(ask, NULL, true);
+        set_outcome(ask, NULL, true);
     } else if (got == 0 || error != NULL) {
-        end(ask, error != NULL ? error : "the server has closed the connection", false);
+        set_outcome(ask, error != NULL ? error : "the server has closed the connection", false);
     }
     raft_json_free(&text.json);
 }
 
-static void finish(struct raft_probe *probe, struct ask *ask)
+static void deliver_and_free(struct raft_probe *probe, struct ask *ask)
 {
     if (ask->easy != NULL) {
         (void)curl_multi_remove_handle(probe->multi, ask->easy); /* It is freed anyway. */
@@ -338,7 +348,7 @@ static void run_transfers(struct raft_probe *probe, const struct epoll_event *ev
     }
     curl_multi_socket_action(probe->multi, CURL_SOCKET_TIMEOUT, 0, &left);
     for (CURLMsg *done = NULL; (done = curl_multi_info_read(probe->multi, &left)) != NULL;) {
-        take_transfer(probe, done);
+        handle_transfer_end(probe, done);
     }
 }
 
@@ -350,9 +360,9 @@ void raft_probe_poll(struct raft_probe *probe, bool is_frozen)
     if (count == 0 && !is_frozen && raft_clock_ms() < probe->wake_ms) {
         return;
     }
-    /* The time in which this process did not run is not the server's: both may be paused. */
-    uint64_t late_ms = raft_clock_ms();
-    late_ms -= late_ms > probe->wake_ms ? probe->wake_ms : late_ms;
+    /* If this process wakes late, it extends the timeouts: the server may have been paused too. */
+    uint64_t woken_ms = raft_clock_ms();
+    uint64_t late_ms = woken_ms > probe->wake_ms ? woken_ms - probe->wake_ms : 0;
     probe->wake_ms = UINT64_MAX;
     (void)timerfd_settime(probe->timer, 0, &(struct itimerspec){0}, NULL); /* Clears it. */
     run_transfers(probe, events, count);
@@ -366,11 +376,11 @@ void raft_probe_poll(struct raft_probe *probe, bool is_frozen)
         if (now >= ask->end_ms && !ask->is_over) {
             (void)snprintf(ask->why, sizeof ask->why, "no answer within %.3g s",
                            ask->request.timeout_ms / 1000.0);
-            end(ask, ask->why, false);
+            set_outcome(ask, ask->why, false);
         }
         if (ask->is_over) {
             *link = ask->next;
-            finish(probe, ask);
+            deliver_and_free(probe, ask);
         } else {
             raft_probe_wake(probe, (uint32_t)(ask->end_ms - now));
             link = &ask->next;
@@ -391,8 +401,8 @@ void raft_probe_close(struct raft_probe **probe)
     while (old->asks != NULL) {
         struct ask *ask = old->asks;
         old->asks = ask->next;
-        end(ask, "this process ends", false);
-        finish(old, ask);
+        set_outcome(ask, "this process ends", false);
+        deliver_and_free(old, ask);
     }
     curl_multi_cleanup(old->multi);
     curl_global_cleanup();

@@ -19,7 +19,7 @@ struct raft_probe;
 struct raft_probe_answer {
     const char *failure; /* why no whole answer came; NULL = one came */
     bool is_sent;        /* false: the server certainly got nothing */
-    bool is_too_large;   /* it has failed for its size */
+    bool is_too_large;   /* the answer has exceeded RAFT_PROBE_ANSWER_MAX */
     bool is_success;     /* a whole answer, with a status of 2xx or the exit code 0 if it has one */
     struct raft_probe_text text;
 };
@@ -36,8 +36,8 @@ struct raft_probe_request {
     char *const *argv;                    /* the answer is stdout and stderr of this command */
     const char *folder;                   /* of the command */
     uint32_t timeout_ms;
-    /* It may ask again. It sets `failure` if the wrong server has answered: after a failure, the
-     * name is looked up again. */
+    /* Gets the answer, and may make another request. It can set `failure` if the wrong server has
+     * answered: after a failure, host names are looked up again. */
     void (*done)(void *context, struct raft_probe_answer *answer);
     void *context;
 };
@@ -49,9 +49,9 @@ void raft_probe_ask(struct raft_probe *probe, const struct raft_probe_request *r
 
 /* This descriptor is readable when raft_probe_poll() has work. */
 int raft_probe_fd(const struct raft_probe *probe);
-/* Makes it readable after this time at the latest. A poll may forget that. */
+/* Makes the descriptor readable after `ms` at the latest. raft_probe_poll() may clear this. */
 void raft_probe_wake(struct raft_probe *probe, uint32_t ms);
-/* With is_frozen, the time limit of each request begins again. */
+/* Moves all requests on and calls `done` for finished ones. is_frozen restarts their timeouts. */
 void raft_probe_poll(struct raft_probe *probe, bool is_frozen);
 
 #endif

@@ -93,7 +93,8 @@ static char *read_path(const char *path, struct raft_probe_text *text)
     return found;
 }
 
-/* PCRE2's own limit counts anew for each place in the text, so it does not bound a search. */
+/* PCRE2 calls this at each step of a search. Ends the search after SEARCH_NS. PCRE2's own limit
+ * begins again at each place in the text, so it does not bound the time. */
 static int count_step(pcre2_callout_block *block, void *context)
 {
     struct field_search *search = context;
@@ -153,10 +154,12 @@ char *raft_probe_field_copy(const struct raft_probe_field *field, struct raft_pr
         *bytes = found.bytes;
         return found.data != NULL ? memcpy(raft_calloc(1, *bytes + 1), found.data, *bytes) : NULL;
     }
-    char *value = field == NULL                         ? NULL
-                  : field->status == 0                  ? read_path(field->rule, text)
-                  : (long)field->status == text->status ? strdup(field->rule)
-                                                        : NULL;
+    char *value = NULL;
+    if (field != NULL && field->status == 0) {
+        value = read_path(field->rule, text);
+    } else if (field != NULL && (long)field->status == text->status) {
+        value = strdup(field->rule);
+    }
     *bytes = value != NULL ? strlen(value) : 0;
     return value;
 }
@@ -181,7 +184,7 @@ bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_pro
         is_found = find_last(field->code, text->bytes, list).data != NULL;
     } else if (field != NULL && field->status == 0) {
         char *value = read_path(field->rule, text);
-        is_found = value != NULL && value[0] == '['; /* A number may be a count, and no name. */
+        is_found = value != NULL && value[0] == '['; /* A single number may be a count. */
         raft_text_append(list->words, sizeof list->words, "%s", is_found ? value : "");
         free(value);
     }

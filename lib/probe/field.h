@@ -20,7 +20,7 @@ struct raft_probe_field;
 struct raft_probe_text {
     struct raft_span bytes;
     long status;            /* of HTTP; 0 = none */
-    bool is_parsed;         /* by the first path that was read */
+    bool is_parsed;         /* the first rule with a path has tried to parse it into `json` */
     struct raft_json *json; /* the owner of the text frees it */
 };
 
@@ -35,9 +35,9 @@ char *raft_probe_field_read(const struct raft_probe_field *field, struct raft_pr
 char *raft_probe_field_copy(const struct raft_probe_field *field, struct raft_probe_text *text,
                             size_t *bytes);
 
+/* The JSON list at a path, or the values of all matches with blanks between them. */
 struct raft_probe_list {
-    char
-        words[8192]; /* the JSON list at a path, or those of all matches with blanks between them */
+    char words[8192];
 };
 
 /* False: there is no list or match, the values do not fit, or the field is NULL or a status. */

@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * raft_probe_take() stores the values of an answer as texts, for each probe. raft_probe_conclude()
+ * chooses the probe for each field, and converts these texts into the status of a node.
+ */
 #include "probe/reading.h"
 
 #include <ctype.h>
@@ -94,7 +98,7 @@ static bool is_address(const struct raft_spec *spec, const struct raft_spec_node
 
 /* Finds a node by its `self`, name or address, or else by the number in a name such as node-2.
  * *id stays 0 if the name says that there is no leader. Returns false if it is not understood. */
-static bool read_leader(const struct raft_probe_reading *reading, const char *name, raft_id *id)
+static bool resolve_name(const struct raft_probe_reading *reading, const char *name, raft_id *id)
 {
     const struct raft_spec *spec = reading->spec;
     bool is_index = strstr(spec->program, "{index}") != NULL;
@@ -103,8 +107,8 @@ static bool read_leader(const struct raft_probe_reading *reading, const char *na
     while (isalpha((unsigned char)*digits) || (digits > name && *digits == '-') || *digits == '_') {
         digits++;
     }
-    /* The number is ambiguous if the program gets both its id and its index, or if raftctl has not
-     * given it. A plain 0 is no leader in any case. */
+    /* The number is ambiguous if the program gets both its id and its index, or if the servers run
+     * elsewhere and raftctl has not numbered them. For those, a plain 0 still means no leader. */
     bool is_ambiguous = raft_spec_is_watched(spec)
                             ? strcmp(name, "0") != 0
                             : is_index && strstr(spec->program, "{id}") != NULL;
@@ -126,9 +130,9 @@ static bool read_leader(const struct raft_probe_reading *reading, const char *na
            (is_numbered && number == 0);
 }
 
-/* A pattern may also match a line about another node, and an answer that is an error may have
- * zeros. So their numbers only rise. */
-static bool is_lower(const struct raft_recipe *recipe, int rule, const char *text, const char *old)
+/* Is the text for term, commit or applied no number, or lower than the old one? */
+static bool is_regression(const struct raft_recipe *recipe, int rule, const char *text,
+                          const char *old)
 {
     uint64_t number = 0;
     uint64_t former = 0;
@@ -142,11 +146,12 @@ static uint32_t read_values(const struct raft_recipe *recipe, struct raft_probe_
                             struct raft_probe_text *text, bool is_line)
 {
     uint32_t found = 0;
+    /* A line of a file may be about another node, and an error answer may have zeros. */
     bool must_rise = is_line || next->is_error;
     for (int i = 0; i <= RAFT_RECIPE_SELF; i++) {
         char *value =
             i != RAFT_RECIPE_VOTERS ? raft_probe_field_read(next->rules.fields[i], text) : NULL;
-        if (value != NULL && !(must_rise && is_lower(recipe, i, value, next->values[i]))) {
+        if (value != NULL && !(must_rise && is_regression(recipe, i, value, next->values[i]))) {
             (void)snprintf(next->values[i], sizeof next->values[i], "%s", value);
             found |= 1U << i;
         }
@@ -155,7 +160,7 @@ static uint32_t read_values(const struct raft_recipe *recipe, struct raft_probe_
     return found;
 }
 
-/* Is the `self` of a node not known yet? Any name may then be its name. */
+/* Is the `self` of some node still unknown? Then any name may be the name of that node. */
 static bool lacks_self(const struct raft_probe_reading *reading)
 {
     bool lacks = false;
@@ -177,7 +182,7 @@ static void read_names(const struct raft_probe_reading *reading, char *words,
          word = strtok_r(NULL, gaps, &rest)) {
         raft_id id = 0;
         const struct raft_spec_node *node =
-            read_leader(reading, word, &id) ? raft_spec_find(reading->spec, id) : NULL;
+            resolve_name(reading, word, &id) ? raft_spec_find(reading->spec, id) : NULL;
         const char **name = node != NULL ? &names[node - reading->spec->nodes] : NULL;
         if (name != NULL && *name == NULL) {
             *name = word;
@@ -242,9 +247,10 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
     } else if (strcmp(next.values[RAFT_RECIPE_TERM], source->values[RAFT_RECIPE_TERM]) != 0) {
         next.is_paired = false;
     }
-    if (!is_line && next.is_paired && read_role(recipe, next.values[RAFT_RECIPE_ROLE], &role) &&
-        role == RAFT_ROLE_LEADER && read_number(recipe, next.values[RAFT_RECIPE_TERM], &term) &&
-        term != source->led_term) {
+    bool says_leader =
+        !is_line && next.is_paired && read_role(recipe, next.values[RAFT_RECIPE_ROLE], &role) &&
+        role == RAFT_ROLE_LEADER && read_number(recipe, next.values[RAFT_RECIPE_TERM], &term);
+    if (says_leader && term != source->led_term) { /* A second answer must confirm it. */
         source->led_term = term;
         return false;
     }
@@ -256,8 +262,11 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
     } else if (has_term) {
         reading->is_term_old = false;
     }
-    /* After a line with a new role, the leader of an older line may be wrong. */
-    next.has = found | (is_line ? source->has & ~(has_role ? BIT(LEADER) : 0) : 0);
+    /* A line keeps the older values, but not the leader if the line has a role. */
+    next.has = found;
+    if (is_line) {
+        next.has |= source->has & ~(has_role ? BIT(LEADER) : 0);
+    }
     next.had |= found;
     next.has_failed = false;
     *source = next;
@@ -296,6 +305,7 @@ uint32_t raft_probe_find(const struct raft_probe_reading *reading, enum raft_rec
     bool has_role = false; /* in an earlier probe */
     for (uint32_t i = 0; i < reading->recipe->probes_count; i++) {
         struct raft_probe_field *const *fields = reading->sources[i].rules.fields;
+        /* For the term, the first probe with a role wins over earlier probes. */
         bool is_pair = rule == RAFT_RECIPE_TERM && fields[RAFT_RECIPE_ROLE] != NULL && !has_role;
         found = fields[rule] != NULL && (is_pair || found == RAFT_RECIPE_STEPS_MAX) ? i : found;
         has_role |= fields[RAFT_RECIPE_ROLE] != NULL;
@@ -307,6 +317,7 @@ uint32_t raft_probe_find(const struct raft_probe_reading *reading, enum raft_rec
 static const char *find_value(const struct raft_probe_reading *reading, enum raft_recipe_rule rule)
 {
     uint32_t index = raft_probe_find(reading, rule);
+    /* With %, the index for "no probe" stays inside the array. */
     const struct raft_probe_source *source = &reading->sources[index % RAFT_RECIPE_STEPS_MAX];
     if (index == RAFT_RECIPE_STEPS_MAX ||
         (source->has_failed && (rule == RAFT_RECIPE_ROLE || rule == RAFT_RECIPE_LEADER))) {
@@ -317,7 +328,10 @@ static const char *find_value(const struct raft_probe_reading *reading, enum raf
         rule == RAFT_RECIPE_LEADER &&
         ((source->had & BIT(LEADER)) != 0 || (reading->recipe->has_rest && source->has != 0)) &&
         !source->is_error && reading->recipe->probes[index].source != RAFT_RECIPE_FILE;
-    return (source->has >> rule & 1) != 0 ? source->values[rule] : is_left_out ? "" : NULL;
+    if ((source->has >> rule & 1) != 0) {
+        return source->values[rule];
+    }
+    return is_left_out ? "" : NULL;
 }
 
 const char *raft_probe_other_leader(const struct raft_probe_reading *reading)
@@ -325,7 +339,7 @@ const char *raft_probe_other_leader(const struct raft_probe_reading *reading)
     const char *leader = find_value(reading, RAFT_RECIPE_LEADER);
     raft_id id = 0;
     bool is_other =
-        leader != NULL && strcmp(leader, "0") != 0 && !read_leader(reading, leader, &id);
+        leader != NULL && strcmp(leader, "0") != 0 && !resolve_name(reading, leader, &id);
     return is_other && !lacks_self(reading) ? leader : NULL;
 }
 
@@ -337,7 +351,8 @@ static bool find_number(const struct raft_probe_reading *reading, enum raft_reci
     return text != NULL && read_number(reading->recipe, text, number);
 }
 
-/* A voter that is no node may have the address of a node that has left. */
+/* Could the leader be another server than this node? That is so if the node is not among the
+ * voters, but an unknown server is: it may have the address of a node that has left. */
 static bool may_be_other(const struct raft_probe_reading *reading, raft_id leader)
 {
     uint32_t index = raft_probe_find(reading, RAFT_RECIPE_VOTERS);
@@ -356,13 +371,13 @@ void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_n
     core->role = RAFT_ROLE_FOLLOWER;
     core->leader = 0;
     bool has_role = role != NULL && read_role(reading->recipe, role, &core->role);
-    bool has_leader = leader != NULL && read_leader(reading, leader, &core->leader);
+    bool has_leader = leader != NULL && resolve_name(reading, leader, &core->leader);
     if (may_be_other(reading, core->leader)) {
         has_leader = false;
         core->leader = 0;
     }
     bool is_paired = has_role && reading->sources[role_probe].is_paired;
-    if (role_probe == RAFT_RECIPE_STEPS_MAX) {
+    if (role_probe == RAFT_RECIPE_STEPS_MAX) { /* No probe gives the role: the leader shows it. */
         has_role = core->leader != 0;
         core->role = core->leader == reading->id ? RAFT_ROLE_LEADER : RAFT_ROLE_FOLLOWER;
     } else if (role == NULL && reading->recipe->probes[role_probe].source == RAFT_RECIPE_FILE) {
@@ -374,14 +389,14 @@ void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_n
         has_leader = core->role != RAFT_ROLE_FOLLOWER;
         core->leader = core->role == RAFT_ROLE_LEADER ? reading->id : 0;
     }
-    /* A term beside the name of the leader may be older: etcd gives that of its last applied entry.
-     */
+    /* Without a role, a leader's term comes from the answer that names the leader. It may be too
+     * old: etcd gives the term of its last applied entry. */
     uint32_t term_probe = raft_probe_find(reading, RAFT_RECIPE_TERM);
-    bool is_loose = role_probe == RAFT_RECIPE_STEPS_MAX && core->role == RAFT_ROLE_LEADER &&
-                    term_probe == raft_probe_find(reading, RAFT_RECIPE_LEADER) &&
-                    reading->recipe->probes[term_probe].source != RAFT_RECIPE_FILE;
+    bool is_term_unproven = role_probe == RAFT_RECIPE_STEPS_MAX && core->role == RAFT_ROLE_LEADER &&
+                            term_probe == raft_probe_find(reading, RAFT_RECIPE_LEADER) &&
+                            reading->recipe->probes[term_probe].source != RAFT_RECIPE_FILE;
     bool has_term = find_number(reading, RAFT_RECIPE_TERM, &core->term) &&
-                    (is_paired || is_loose || core->role == RAFT_ROLE_FOLLOWER);
+                    (is_paired || is_term_unproven || core->role == RAFT_ROLE_FOLLOWER);
     bool has_commit = find_number(reading, RAFT_RECIPE_COMMIT, &core->commit);
     bool has_applied = find_number(reading, RAFT_RECIPE_APPLIED, &status->applied);
     core->term = has_term ? core->term : 0;
@@ -390,5 +405,5 @@ void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_n
         ~((has_role ? RAFT_KNOWN_ROLE : 0U) | (has_term ? RAFT_KNOWN_TERM : 0U) |
           (has_leader ? RAFT_KNOWN_LEADER : 0U) | (has_commit ? RAFT_KNOWN_COMMIT : 0U) |
           (has_applied ? RAFT_KNOWN_APPLIED : 0U));
-    status->unknown |= is_loose && has_term ? RAFT_SHM_LOOSE_TERM : 0;
+    status->unknown |= is_term_unproven && has_term ? RAFT_SHM_LOOSE_TERM : 0;
 }

@@ -2,6 +2,10 @@
  *
  * The state of a server, as the answers to its probes show it. No I/O and no clock.
  *
+ * A recipe (spec/recipe.h) lists the probes: requests to the server, or files to read line by line.
+ * A probe has a rule (field.h) for each field that it can give: role, term, leader and so on. The
+ * field `self` is the server's own name for itself.
+ *
  * Each field comes from the first probe that has a rule for it, but the term from the probe of the
  * role if that has one. An answer replaces all values of its probe. A line of a file replaces those
  * that it has.
@@ -37,11 +41,12 @@ struct raft_probe_voters {
     bool may_be_nodes;        /* the others may be nodes that have not shown their `self` yet */
 };
 
+/* One probe and its latest values. */
 struct raft_probe_source {
     struct raft_probe_rules rules;
-    uint32_t has;      /* a bit for each rule that has a value */
+    uint32_t has;      /* a bit for each rule that has a value at present */
     uint32_t had;      /* the same, since the start */
-    bool has_failed;   /* its last request */
+    bool has_failed;   /* its last request has failed */
     bool is_error;     /* its last answer had an HTTP status or an exit code of an error */
     bool is_paired;    /* the term came with the role */
     uint64_t led_term; /* of the last answer with the role leader */
@@ -77,7 +82,7 @@ uint64_t raft_probe_hash_change(const struct raft_probe_reading *reading, uint32
 /* Returns the index of the probe that gives this field; RAFT_RECIPE_STEPS_MAX = none does. */
 uint32_t raft_probe_find(const struct raft_probe_reading *reading, enum raft_recipe_rule rule);
 
-/* Returns the name of the leader if it fits no node, else NULL. */
+/* Returns the name of the leader if it is certainly none of the nodes, else NULL. */
 const char *raft_probe_other_leader(const struct raft_probe_reading *reading);
 
 /* Sets role, term, leader, commit, applied and unknown. */
