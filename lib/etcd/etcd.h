@@ -51,20 +51,21 @@ struct raft_etcd_flow {
 };
 
 void raft_etcd_flow_write(struct raft_etcd_flow *flow, struct raft_span bytes);
-/* Takes what the peer writes to the same connection. */
+/* Gets what the peer writes to the same connection; only the start of its request is kept. */
 void raft_etcd_flow_read(struct raft_etcd_flow *flow, struct raft_span bytes);
 void raft_etcd_flow_finish(struct raft_etcd_flow *flow);
 
 /* etcd's replies do not name their request. Sets reply_to of a message that the node has sent. */
 void raft_etcd_find_request(struct raft_facts *facts, struct raft_etcd_message *message);
-/* The node has sent a message or gets it. Unless is_judged, only the observers learn of it. */
+/* Passes on a message that the node has sent or received. With is_judged it updates the facts and
+ * is checked against the rules of Raft; otherwise only the observers see it. */
 void raft_etcd_tell(struct raft_facts *facts, struct raft_etcd_message *message, bool is_judged,
                     raft_time now);
-/* Compares the facts with a role and a term from another source. Takes them if is_sure, or if no
- * message has shown any. Returns false if they still differ. An older term does not count. */
+/* Compares the facts (the state of the node as its messages show it) with a role and a term from
+ * another source. Adopts these if is_sure, or if no message has shown any. Returns false if they
+ * still differ. Ignores an older term. */
 bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term term, bool is_sure);
-/* The node sends nothing. If it leads, its log is unknown from here on, until an append shows it.
- */
+/* Notes that the node sends nothing. If it leads, its log is unknown until its next append. */
 void raft_etcd_note_silence(struct raft_facts *facts);
 
 #endif

@@ -1,14 +1,19 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Passes etcd's messages to program/facts.h, which derives the state of a node ("facts") from its
+ * messages and checks the rules of Raft. This file handles what is special in etcd: replies do not
+ * name their request, and pre-votes and snapshots need their own treatment.
+ */
 #include <sys/param.h>
 
 #include "etcd/etcd.h"
 #include "program/facts_state.h"
 
-/* An acknowledgement fits each append of its term that ends at its index: the follower has these
- * entries, whichever copy it has answered. A refusal has the index before the entries, or none if
- * the leader's term is old. */
-static bool fits(const struct raft_etcd_message *message,
-                 const struct raft_program_request *request)
+/* Can the message be the reply to this request? An acknowledgement matches each append of its term
+ * that ends at its index. A refusal has the index before the entries of the append, or index 0 if
+ * the term of the leader is old. Only the request of a heartbeat has `missing` fields. */
+static bool is_reply_to(const struct raft_etcd_message *message,
+                        const struct raft_program_request *request)
 {
     const struct raft_message *meaning = &message->common.meaning;
     const struct raft_append_reply *reply = &meaning->append_reply;
@@ -26,8 +31,8 @@ static bool fits(const struct raft_etcd_message *message,
            reply->index == (reply->ok ? request->last.index : request->prev.index);
 }
 
-/* A reply with an index takes the oldest append without a reply, because that has the entries.
- * If there is none, and for other replies, it is the newest request that fits. */
+/* Searches the received requests, newest first. A reply with an index gets the oldest unanswered
+ * append that matches, because that one has the entries. Otherwise the newest match wins. */
 void raft_etcd_find_request(struct raft_facts *facts, struct raft_etcd_message *message)
 {
     const struct raft_program_peer *peer = raft_facts_peer(facts, message->common.to);
@@ -38,7 +43,7 @@ void raft_etcd_find_request(struct raft_facts *facts, struct raft_etcd_message *
         struct raft_program_request *request =
             &peer->received.list[(count - i) % RAFT_PROGRAM_REQUESTS];
         bool is_better = found == NULL || (!request->is_answered && has_index);
-        found = is_better && fits(message, request) ? request : found;
+        found = is_better && is_reply_to(message, request) ? request : found;
     }
     if (found != NULL) {
         found->is_answered = true;
@@ -49,14 +54,16 @@ void raft_etcd_find_request(struct raft_facts *facts, struct raft_etcd_message *
 
 bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term term, bool is_sure)
 {
-    const uint32_t state = RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM;
-    bool is_known = (facts->known & state) == state;
+    const uint32_t role_and_term = RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM;
+    bool is_known = (facts->known & role_and_term) == role_and_term;
     bool agrees = term < facts->term || (is_known && term == facts->term && role == facts->role);
     if (agrees || (is_known && !is_sure)) {
         return agrees;
     }
-    facts->known =
-        (facts->known | state) & (term > facts->term ? ~(uint32_t)RAFT_KNOWN_VOTE : UINT32_MAX);
+    facts->known |= role_and_term;
+    if (term > facts->term) {
+        facts->known &= ~(uint32_t)RAFT_KNOWN_VOTE;
+    }
     if (role == RAFT_ROLE_CANDIDATE && term > facts->term) { /* It may send no request. */
         NOTIFY(facts, trace, RAFT_TRACE_ELECTION_STARTED, 0, term, 0);
     } else if (role == RAFT_ROLE_LEADER && facts->role == RAFT_ROLE_CANDIDATE &&
@@ -65,12 +72,12 @@ bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term t
         uint32_t voters = facts->options.config.count;
         NOTIFY(facts, trace, RAFT_TRACE_WON, 0, votes > voters / 2 ? votes : 0, voters);
     }
-    bool is_pre = role == RAFT_ROLE_CANDIDATE && term == facts->term; /* Its term has not risen. */
-    if (is_pre && facts->role == RAFT_ROLE_LEADER) {
+    bool is_pre_vote = role == RAFT_ROLE_CANDIDATE && term == facts->term; /* The term stays. */
+    if (is_pre_vote && facts->role == RAFT_ROLE_LEADER) {
         raft_facts_set_role(facts, RAFT_ROLE_FOLLOWER);
     }
     raft_facts_raise_term(facts, term, role);
-    facts->asks_pre_votes = is_pre;
+    facts->asks_pre_votes = is_pre_vote;
     raft_facts_set_role(facts, role);
     facts->leader = role == RAFT_ROLE_LEADER ? facts->options.self : 0;
     raft_facts_report_leader(facts);
@@ -86,8 +93,8 @@ void raft_etcd_note_silence(struct raft_facts *facts)
 }
 
 /* Handles the messages that program/facts.h would misread. Returns false for all others. */
-static bool take_special(struct raft_facts *facts, const struct raft_etcd_message *message,
-                         struct raft_program_peer *peer, bool is_sent)
+static bool handle_special(struct raft_facts *facts, const struct raft_etcd_message *message,
+                           struct raft_program_peer *peer, bool is_sent)
 {
     const struct raft_message *meaning = &message->common.meaning;
     const struct raft_append_reply *reply = &meaning->append_reply;
@@ -103,19 +110,24 @@ static bool take_special(struct raft_facts *facts, const struct raft_etcd_messag
         return meaning->term == facts->rules.led_term && facts->role != RAFT_ROLE_LEADER;
     }
     if (meaning->type == RAFT_MESSAGE_VOTE && meaning->vote.pre && is_sent) {
-        /* It does not lead. A probe tells that it campaigns: this message may be late. */
+        /* A pre-vote request names the next term, and shows that its sender does not lead. It may
+         * be read late, so only a probe makes the node a candidate. */
         if (facts->role == RAFT_ROLE_CANDIDATE && facts->term == meaning->term - 1) {
             facts->asks_pre_votes = true;
         } else {
             (void)raft_etcd_follow(facts, RAFT_ROLE_FOLLOWER, meaning->term - 1, true);
         }
     }
-    if (meaning->type != RAFT_MESSAGE_APPEND_REPLY) {
-        return meaning->type == RAFT_MESSAGE_VOTE         ? meaning->vote.pre
-               : meaning->type == RAFT_MESSAGE_VOTE_REPLY ? message->common.reply_to < 0
-                                                          : meaning->type != RAFT_MESSAGE_APPEND;
+    if (meaning->type == RAFT_MESSAGE_VOTE) {
+        return meaning->vote.pre;
     }
-    if (is_sent) { /* An unknown acknowledgement follows a snapshot, which is not decoded. */
+    if (meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
+        return message->common.reply_to < 0; /* Its request is unknown. */
+    }
+    if (meaning->type != RAFT_MESSAGE_APPEND_REPLY) {
+        return meaning->type != RAFT_MESSAGE_APPEND;
+    }
+    if (is_sent) { /* An acknowledgement without a request follows a snapshot (not decoded). */
         bool has_more = message->common.reply_to < 0 && reply->ok && reply->index > facts->commit;
         facts->known &= has_more ? ~(uint32_t)(RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT) : UINT32_MAX;
         return message->common.reply_to < 0;
@@ -139,7 +151,7 @@ void raft_etcd_tell(struct raft_facts *facts, struct raft_etcd_message *message,
     struct raft_program_peer *peer = raft_facts_peer(facts, is_sent ? common->to : common->from);
     facts->now = now;
     facts->rules.is_exact = true;
-    if (is_judged && peer != NULL && !take_special(facts, message, peer, is_sent)) {
+    if (is_judged && peer != NULL && !handle_special(facts, message, peer, is_sent)) {
         (is_sent ? raft_facts_sent : raft_facts_received)(facts, common, now);
     } else if (common->meaning.type != 0) {
         struct raft_message shown = raft_program_shown(common);

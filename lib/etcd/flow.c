@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * Each function take_X() returns the length of the X at the start of its bytes, and passes it on.
- * 0 means that X is not complete, or that the decoder has stopped.
+ * Cuts the bytes of a connection into pieces for flow->emit, in two layers. take_http() and
+ * take_chunk() read HTTP from flow->input. The chunks of a stream are collected in flow->frames,
+ * where take_frame() finds the messages.
+ *
+ * Each take_X() emits or stores the X at the start of its bytes, and returns its length. 0 means
+ * that X is not complete, or that the decoder has stopped.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +26,7 @@ enum { MESSAGE_APPEND = 3, TLS_HANDSHAKE = 0x16 };
 
 static const struct raft_span none;
 
-static size_t stop(struct raft_etcd_flow *flow, const char *problem)
+static size_t stop_decoding(struct raft_etcd_flow *flow, const char *problem)
 {
     flow->problem = problem;
     flow->is_broken = flow->is_stream;
@@ -30,13 +34,13 @@ static size_t stop(struct raft_etcd_flow *flow, const char *problem)
     return 0;
 }
 
-/* `buffer` is the message among the bytes. */
+/* Emits `bytes`. `buffer` is the protocol buffer of the message within them. */
 static void emit_message(struct raft_etcd_flow *flow, struct raft_span bytes,
                          struct raft_span buffer)
 {
     struct raft_etcd_message message;
     if (!raft_etcd_read(buffer, &message) || bytes.bytes > RAFT_ETCD_BYTES_MAX) {
-        (void)stop(flow, bytes.bytes > RAFT_ETCD_BYTES_MAX ? TOO_LONG : UNKNOWN);
+        (void)stop_decoding(flow, bytes.bytes > RAFT_ETCD_BYTES_MAX ? TOO_LONG : UNKNOWN);
     } else {
         flow->last = message;
         flow->emit(flow->context, bytes, message.sender != 0 ? &message : NULL, buffer);
@@ -44,8 +48,8 @@ static void emit_message(struct raft_etcd_flow *flow, struct raft_span bytes,
     raft_program_message_finish(&message.common);
 }
 
-/* Sends a message of a stream as one chunk: LONG_APPEND if the stream has forms, 8 bytes of length,
- * and the message. */
+/* Emits a message of a stream as one HTTP chunk. The chunk has the byte LONG_APPEND ("\2", only in
+ * the stream of appends), 8 bytes of length, and the message. */
 static void emit_chunk(struct raft_etcd_flow *flow, struct raft_span buffer)
 {
     struct raft_http_text chunk = {0};
@@ -98,7 +102,7 @@ static size_t take_frame(struct raft_etcd_flow *flow, const char *data, size_t b
     struct raft_http_text expanded = {0};
     uint64_t form = flow->has_appends ? raft_reader_number(&reader, 1) : LONG_APPEND;
     struct raft_span buffer = none;
-    if (form == ALIVE) {
+    if (form == ALIVE) { /* Emits this byte as a chunk. */
         flow->emit(flow->context, (struct raft_span){"1\r\n\0\r\n", 6}, NULL, none);
     } else if (form == LONG_APPEND) {
         buffer = raft_reader_span(&reader, raft_reader_number(&reader, 8));
@@ -126,16 +130,17 @@ static void take_all(struct raft_etcd_flow *flow, struct raft_http_text *text,
         memmove(text->data, text->data + at, text->bytes + 1);
     }
     if (text->bytes > RAFT_ETCD_BYTES_MAX && !flow->is_plain) {
-        (void)stop(flow, TOO_LONG);
+        (void)stop_decoding(flow, TOO_LONG);
     }
 }
 
 static size_t take_chunk(struct raft_etcd_flow *flow, const char *data, size_t bytes)
 {
-    size_t line = strspn(data, "0123456789abcdef") + 2; /* at most 8 digits, and CRLF */
+    size_t digits = strspn(data, "0123456789abcdef"); /* of the size */
+    size_t line = digits + 2;                         /* with CRLF */
     size_t size = strtoul(data, NULL, 16);
-    if (line > 10 || (bytes >= line && (line == 2 || memcmp(data + line - 2, "\r\n", 2) != 0))) {
-        return stop(flow, UNKNOWN);
+    if (digits > 8 || (bytes >= line && (digits == 0 || memcmp(data + digits, "\r\n", 2) != 0))) {
+        return stop_decoding(flow, UNKNOWN);
     }
     if (bytes < line + size + 2) {
         return 0;
@@ -148,6 +153,11 @@ static size_t take_chunk(struct raft_etcd_flow *flow, const char *data, size_t b
         flow->emit(flow->context, (struct raft_span){data, line + size + 2}, NULL, none);
     }
     return line + size + 2;
+}
+
+static bool starts_with(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
 /* Searches the head of the request or response in take_http(). */
@@ -163,25 +173,27 @@ static size_t take_http(struct raft_etcd_flow *flow, const char *data, size_t by
     }
     const char *end = FIND("\r\n\r\n");
     if (data[0] < 'A' || data[0] > 'Z' || (end == NULL && head < bytes)) {
-        return stop(flow, data[0] == TLS_HANDSHAKE ? "its peers use TLS"
-                                                   : "its peers do not use HTTP/1.1");
+        return stop_decoding(flow, data[0] == TLS_HANDSHAKE ? "its peers use TLS"
+                                                            : "its peers do not use HTTP/1.1");
     }
     if (end == NULL) {
         return 0;
     }
     head = (size_t)(end - data) + 4;
     const char *length = FIND("\nContent-Length: ");
-    if (length != NULL && (length[17] < '0' || length[17] > '9')) {
-        return stop(flow, UNKNOWN); /* strtoul() would skip the line ends and read the body. */
+    const char *digits = length != NULL ? length + strlen("\nContent-Length: ") : NULL;
+    if (digits != NULL && (*digits < '0' || *digits > '9')) {
+        /* strtoul() would skip the line ends and read the body. */
+        return stop_decoding(flow, UNKNOWN);
     }
-    size_t body = length != NULL ? strtoul(length + 17, NULL, 10) : 0;
+    size_t body = digits != NULL ? strtoul(digits, NULL, 10) : 0;
     bool is_post = FIND("POST /raft HTTP/") == data;
-    bool has_appends = strncmp(flow->request, "GET /raft/stream/msgapp/", 24) == 0;
+    bool has_appends = starts_with(flow->request, "GET /raft/stream/msgapp/");
     bool is_stream = FIND("HTTP/1.1 200 ") == data &&
-                     (has_appends || strncmp(flow->request, "GET /raft/stream/message/", 25) == 0);
+                     (has_appends || starts_with(flow->request, "GET /raft/stream/message/"));
     if ((is_post || is_stream) && FIND("\nX-Server-Version: 3.4.") == NULL &&
         FIND("\nX-Server-Version: 3.5.") == NULL) {
-        return stop(flow, "the version is not 3.4 or 3.5");
+        return stop_decoding(flow, "the version is not 3.4 or 3.5");
     }
     flow->is_plain = FIND("HTTP/") == data && !is_stream;
     if (flow->is_plain || body > bytes - head) {

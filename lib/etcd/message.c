@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The numbers of fields and types are those of etcd's raftpb/raft.proto.
+ * Decodes one message of etcd from its protocol buffer. The numbers of fields and types are those
+ * of etcd's raftpb/raft.proto. While a message is read, fields[N] holds the value of field N.
  */
 #include <stdio.h>
 
@@ -47,13 +48,17 @@ static uint64_t read_varint(struct raft_reader *reader)
 static struct raft_span read_field(struct raft_reader *reader, uint64_t *fields, uint64_t wanted)
 {
     uint64_t key = read_varint(reader);
-    uint64_t value = fields[key / 8 < FIELDS ? key / 8 : 0] = read_varint(reader);
-    raft_reader_require(reader, key % 8 == 0 || key % 8 == 2);
-    const uint8_t *data = key % 8 == 2 ? raft_reader_take(reader, value) : NULL;
-    return (struct raft_span){key / 8 == wanted ? data : NULL, (size_t)value};
+    uint64_t value = read_varint(reader);
+    uint64_t number = key / 8;
+    bool is_string = key % 8 == 2;
+    fields[number < FIELDS ? number : 0] = value; /* No field has the number 0. */
+    raft_reader_require(reader, key % 8 == 0 || is_string);
+    const uint8_t *data = is_string ? raft_reader_take(reader, value) : NULL;
+    return (struct raft_span){number == wanted ? data : NULL, (size_t)value};
 }
 
-/* The first entries of a cluster add its members. They have term 1, and no leader has that. */
+/* Sets *changes_members for a change of the configuration (type not 0). The first entries of a
+ * cluster do not count: they add the initial members, and have term 1, which no leader has. */
 static bool read_entry(struct raft_span bytes, struct raft_entry *entry, bool *changes_members)
 {
     uint64_t fields[FIELDS] = {0};
@@ -71,8 +76,8 @@ static bool read_entry(struct raft_span bytes, struct raft_entry *entry, bool *c
     return !reader.bad;
 }
 
-static void find_meaning(struct raft_program_message *common, const uint64_t *fields,
-                         uint32_t count)
+static void fill_raft_message(struct raft_program_message *common, const uint64_t *fields,
+                              uint32_t count)
 {
     struct raft_message *meaning = &common->meaning;
     bool is_ok = fields[REJECT] == 0;
@@ -105,7 +110,7 @@ bool raft_etcd_read(struct raft_span bytes, struct raft_etcd_message *message)
     *message = (struct raft_etcd_message){.common = {.id = -1, .reply_to = -1}};
     while (reader.left > 0 && !reader.bad) {
         struct raft_span entry = read_field(&reader, fields, ENTRIES);
-        if (entry.data != NULL) { /* etcd writes type, term and index, so an entry has 6 bytes. */
+        if (entry.data != NULL) { /* etcd writes type, term and index: at least 6 bytes. */
             common->entries =
                 raft_array_reserve(common->entries, &room, count + 1, sizeof *common->entries);
             reader.bad = entry.bytes < 6 ||
@@ -117,7 +122,7 @@ bool raft_etcd_read(struct raft_span bytes, struct raft_etcd_message *message)
         raft_reader_require(&reader, common->entries[i].index == fields[INDEX] + i + 1);
     }
     common->meaning = (struct raft_message){.type = types[type].type, .term = fields[TERM]};
-    find_meaning(common, fields, count);
+    fill_raft_message(common, fields, count);
     (void)snprintf(common->type, sizeof common->type, "%s",
                    types[type].name != NULL ? types[type].name : "");
     message->sender = fields[FROM];
