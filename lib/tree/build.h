@@ -20,8 +20,7 @@ struct raft_tree_builder {
     bool is_syntax;      /* the parser of the format refused the text */
 };
 
-/* Adds a value to the open map under key, or to the open list (key NULL), or as the root. Copies
- * the text of a scalar; opens a list or map. False: there is an error. */
+/* A value to add. In spite of the name, it may also be a list or map. */
 struct raft_tree_scalar {
     const char *key;
     enum raft_tree_kind kind;
@@ -29,6 +28,8 @@ struct raft_tree_scalar {
     size_t bytes;
     uint32_t line;
 };
+/* Adds a value to the open map under its key, to the open list (key NULL), or as the root. Copies
+ * the text of a scalar. A list or map stays open until raft_tree_close(). False: an error. */
 bool raft_tree_add(struct raft_tree_builder *builder, const struct raft_tree_scalar *scalar);
 void raft_tree_close(struct raft_tree_builder *builder);
 

@@ -117,7 +117,7 @@ static bool is_printable(const struct raft_tree *value)
     return value->bytes > 0 && raft_text_find_lookalike(value->text) == NULL;
 }
 
-/* Returns the text of a value; a short one with small letters if the row wants them. */
+/* Returns the text of a value. If the row has is_lower and the text fits, it is in lower case. */
 static const char *choose_case(const struct raft_tree *value, const struct raft_fields_row *row,
                                char lower[LOWER_BYTES])
 {
@@ -160,7 +160,7 @@ static void read_word(struct raft_fields *fields, const struct raft_tree *value,
     raft_fields_expect(fields, value, "%s", row->wanted);
 }
 
-/* Reads maps with the rows of the list, or numbers if these have no name. */
+/* Reads each element as a map by row->rows, or as a number if the first such row has no name. */
 static void read_list(struct raft_fields *fields, const struct raft_tree *value,
                       const struct raft_fields_row *row)
 {
@@ -233,8 +233,10 @@ struct raft_json *raft_fields_write(struct raft_fields_rows rows, uint32_t form,
     struct raft_json *json = raft_json_object();
     for (size_t i = 0; i < rows.count; i++) {
         const struct raft_fields_row *row = &rows.rows[i];
-        if (is_of_form(row, form)) {
-            (row->kind == RAFT_FIELD_LIST ? write_list : write_scalar)(json, row, from);
+        if (is_of_form(row, form) && row->kind == RAFT_FIELD_LIST) {
+            write_list(json, row, from);
+        } else if (is_of_form(row, form)) {
+            write_scalar(json, row, from);
         }
     }
     return json;
@@ -336,9 +338,10 @@ bool raft_fields_read(struct raft_fields *fields, const struct raft_tree *map,
     if (!fields->failed && map->kind != RAFT_TREE_MAP) {
         char names[NAMES_BYTES];
         list_names(fields, rows, names, sizeof names);
-        bool has_cause = raft_text_find_lookalike(map->text) != NULL; /* The names would hide it. */
-        raft_fields_expect(fields, map, "a map%s%s", has_cause ? "" : " of ",
-                           has_cause ? "" : names);
+        /* If the text has a look-alike character, the message names that instead of the fields. */
+        bool has_lookalike = raft_text_find_lookalike(map->text) != NULL;
+        raft_fields_expect(fields, map, "a map%s%s", has_lookalike ? "" : " of ",
+                           has_lookalike ? "" : names);
     }
     for (const struct raft_tree *at = map->first; !fields->failed && at != NULL; at = at->next) {
         if (!read_field(fields, at, rows) && !is_partial) {

@@ -5,7 +5,7 @@
  * A row names a field, its kind, its range and the member of a C struct that holds the value. One
  * table reads a map into the struct (raft_fields_read), makes a JSON object of the struct
  * (raft_fields_write) and prints a value for a message (raft_fields_show). A field that needs more
- * than that has a function, take.
+ * than that has its own function, `take`.
  *
  * A table can serve several forms of one description, for example the file that a person writes and
  * the file that the program stores. Each row lists the forms that it belongs to.
@@ -31,7 +31,7 @@ struct raft_fields {
     char *notices;   /* lines of text, each with a newline; NULL = none are wanted */
     size_t notices_bytes;
     uint32_t form;  /* one bit: the form that is read */
-    uint32_t given; /* the union of row->given over the fields that were present */
+    uint32_t given; /* collects row->given of each field that was present */
     void *into;     /* the struct that the rows describe */
     void *context;  /* for the functions of the rows */
 };
@@ -98,13 +98,14 @@ void raft_fields_expect(struct raft_fields *fields, const struct raft_tree *valu
 void raft_fields_notice(struct raft_fields *fields, const struct raft_tree *value,
                         const char *format, ...) __attribute__((format(printf, 3, 4)));
 
-/* Reads a number: decimal digits within the range, also in quotes. False with an error otherwise.
- */
+/* The allowed values of a number; `what` describes them in messages. */
 struct raft_fields_range {
     uint64_t min;
     uint64_t max;
     const char *what;
 };
+
+/* Reads decimal digits within the range, also in quotes. Else reports an error: false. */
 bool raft_fields_number(struct raft_fields *fields, const struct raft_tree *value,
                         struct raft_fields_range range, uint64_t *number);
 

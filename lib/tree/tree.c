@@ -96,11 +96,11 @@ void raft_tree_complain(struct raft_tree_builder *builder, uint32_t line, const 
 }
 
 /* Refuses what exceeds a limit and what neither format allows. */
-static void check_scalar(struct raft_tree_builder *builder, const struct raft_tree_scalar *scalar)
+static void check_value(struct raft_tree_builder *builder, const struct raft_tree_scalar *scalar)
 {
     const struct raft_tree *former =
         scalar->key != NULL ? raft_tree_find(builder->open, scalar->key) : NULL;
-    bool is_open = scalar->kind == RAFT_TREE_LIST || scalar->kind == RAFT_TREE_MAP;
+    bool is_container = scalar->kind == RAFT_TREE_LIST || scalar->kind == RAFT_TREE_MAP;
     char key[64] = "";
     if (former != NULL) {
         raft_text_escape((struct raft_span){scalar->key, strlen(scalar->key)}, key, sizeof key);
@@ -111,7 +111,7 @@ static void check_scalar(struct raft_tree_builder *builder, const struct raft_tr
     } else if (scalar->key != NULL && builder->open->count == RAFT_TREE_FIELDS_MAX) {
         raft_tree_complain(builder, scalar->line, "more than %d fields in one map",
                            RAFT_TREE_FIELDS_MAX);
-    } else if (is_open && builder->depth == RAFT_TREE_DEPTH_MAX) {
+    } else if (is_container && builder->depth == RAFT_TREE_DEPTH_MAX) {
         raft_tree_complain(builder, scalar->line, "nested deeper than %d levels",
                            RAFT_TREE_DEPTH_MAX);
     }
@@ -121,7 +121,7 @@ bool raft_tree_add(struct raft_tree_builder *builder, const struct raft_tree_sca
 {
     struct raft_tree *value;
     struct raft_tree **last = builder->depth > 0 ? &builder->last[builder->depth - 1] : NULL;
-    check_scalar(builder, scalar);
+    check_value(builder, scalar);
     if (builder->complaint[0] != 0) {
         return false;
     }

@@ -73,6 +73,7 @@ static void add_values(struct raft_tree_builder *builder, const char *text, cons
             value.text = at;
             value.bytes = bytes;
         }
+        /* A string before a colon is not a value, but the key of the next one. */
         key = *at == '"' && next[strspn(next, BLANKS)] == ':' ? value.text : NULL;
         if (key == NULL) {
             (void)raft_tree_add(builder, &value); /* An error ends the loop. */

@@ -65,7 +65,7 @@ static uint32_t line_of(const yaml_event_t *event)
 }
 
 /* Keeps the key of a pair in a map until its value follows. */
-static bool take_key(struct reading *reading, const yaml_event_t *event)
+static bool keep_key(struct reading *reading, const yaml_event_t *event)
 {
     size_t bytes = event->data.scalar.length;
     if (bytes >= sizeof reading->key || memchr(event->data.scalar.value, 0, bytes) != NULL) {
@@ -90,7 +90,7 @@ static bool add_value(struct reading *reading, const yaml_event_t *event, enum r
     return raft_tree_add(reading->builder, &scalar);
 }
 
-static bool take_scalar(struct reading *reading, const yaml_event_t *event)
+static bool add_scalar(struct reading *reading, const yaml_event_t *event)
 {
     const char *text = (const char *)event->data.scalar.value;
     bool is_plain = event->data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
@@ -106,7 +106,7 @@ static bool is_tagged(const yaml_event_t *event)
 }
 
 /* False: there is an error. */
-static bool take_event(struct reading *reading, const yaml_event_t *event)
+static bool handle_event(struct reading *reading, const yaml_event_t *event)
 {
     struct raft_tree_builder *builder = reading->builder;
     bool wants_key =
@@ -128,7 +128,7 @@ static bool take_event(struct reading *reading, const yaml_event_t *event)
                            "an alias (*); aliases are not read, write the value out");
         break;
     case YAML_SCALAR_EVENT:
-        return wants_key ? take_key(reading, event) : take_scalar(reading, event);
+        return wants_key ? keep_key(reading, event) : add_scalar(reading, event);
     case YAML_SEQUENCE_START_EVENT:
     case YAML_MAPPING_START_EVENT:
         if (wants_key) {
@@ -201,24 +201,24 @@ bool raft_tree_from_yaml(struct raft_tree_builder *builder, const char *text, si
     struct reading reading = {.builder = builder};
     yaml_parser_t parser;
     bool is_end = false;
-    bool fine = true;
+    bool is_ok = true;
     if (!yaml_parser_initialize(&parser)) {
         raft_tree_complain(builder, 0, "out of memory");
         return false;
     }
     yaml_parser_set_encoding(&parser, YAML_UTF8_ENCODING);
     yaml_parser_set_input_string(&parser, (const unsigned char *)text, bytes);
-    while (fine && !is_end) {
+    while (is_ok && !is_end) {
         yaml_event_t event;
         if (!yaml_parser_parse(&parser, &event)) {
             complain_of_syntax(builder, &parser, text, bytes);
-            fine = false;
+            is_ok = false;
         } else {
-            fine = take_event(&reading, &event);
+            is_ok = handle_event(&reading, &event);
             is_end = event.type == YAML_STREAM_END_EVENT;
             yaml_event_delete(&event);
         }
     }
     yaml_parser_delete(&parser);
-    return fine;
+    return is_ok;
 }
