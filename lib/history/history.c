@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Collects operations, and judges them object by object (history.h).
+ * Collects operations, and judges them object by object (history.h). A "part" holds the operations
+ * of one object. witness.c checks their given order; if that fails, search.c tries all orders.
  */
 #include "history/history.h"
 
@@ -115,6 +116,7 @@ void raft_history_text(const struct raft_history_operation *operation, char *tex
     } else if (operation->argument != 0) {
         raft_text_append(text, bytes, " %" PRIx64, operation->argument);
     }
+    /* The first row that holds names the outcome. NULL: the value in `result` is printed. */
     const char *word = !is_known                                   ? "unknown"
                        : operation->status == RAFT_HISTORY_ABSENT  ? "absent"
                        : operation->status == RAFT_HISTORY_REFUSED ? "refused"
@@ -181,8 +183,8 @@ static void search_part(const struct raft_history_part *part, uint64_t states_ma
     uint64_t max = states_max == 0 ? STATES_DEFAULT : states_max;
     uint64_t before = report->states;
     report->verdict = raft_history_wing_gong(part, max, &report->states);
-    /* A search that needs too much memory visits no state. One order takes a state for each
-     * operation. */
+    /* There are too many operations if the search did not begin for lack of memory, or if a single
+     * order (one state per operation) uses more than half of the allowed states. */
     report->is_too_long = report->verdict == RAFT_HISTORY_UNDECIDED &&
                           (report->states == before || part->count > max / 2);
     if (report->verdict == RAFT_HISTORY_ILLEGAL) {

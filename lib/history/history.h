@@ -55,8 +55,8 @@ enum raft_history_status {
 struct raft_history_operation {
     uint64_t call;   /* moment */
     uint64_t done;   /* moment of the answer; RAFT_HISTORY_NEVER = outcome unknown */
-    uint64_t order;  /* where it took place; 0 = unknown */
-    bool reads;      /* comes after the change with the same order */
+    uint64_t order;  /* its place in the order, such as its log index; 0 = unknown */
+    bool reads;      /* it only reads, after the change with the same order */
     uint64_t client; /* for messages */
     uint64_t object;
     enum raft_history_action action;
@@ -76,7 +76,8 @@ struct raft_history_model {
      */
     bool (*step)(void *state, const struct raft_history_operation *operation);
     uint64_t (*hash)(const void *state);
-    /* Could an operation of unknown outcome explain any of these? Else it is left out. */
+    /* Could the operation of unknown outcome explain a result of these operations? If not, the
+     * search leaves it out. */
     bool (*matters)(const struct raft_history_operation *unknown,
                     const struct raft_history_operation *operations, uint32_t count);
 };

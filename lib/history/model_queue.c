@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * A queue: first in, first out.
+ * The model of a first-in, first-out queue, for struct raft_history_model (history.h).
  */
 #include "base/hash.h"
 #include "history/history.h"
@@ -14,19 +14,19 @@ struct model_queue {
 static bool step(void *state, const struct raft_history_operation *operation)
 {
     struct model_queue *queue = state;
-    bool known = operation->done != RAFT_HISTORY_NEVER;
+    bool has_answer = operation->done != RAFT_HISTORY_NEVER;
     if (operation->action == RAFT_HISTORY_PUSH) {
         queue->items[queue->end++] = operation->argument;
-        return !known || operation->status == RAFT_HISTORY_OK;
+        return !has_answer || operation->status == RAFT_HISTORY_OK;
     }
     if (operation->action != RAFT_HISTORY_POP) {
         return false;
     }
     if (queue->first == queue->end) {
-        return !known || operation->status == RAFT_HISTORY_ABSENT;
+        return !has_answer || operation->status == RAFT_HISTORY_ABSENT;
     }
     uint64_t item = queue->items[queue->first++];
-    return !known || (operation->status == RAFT_HISTORY_OK && operation->result == item);
+    return !has_answer || (operation->status == RAFT_HISTORY_OK && operation->result == item);
 }
 
 static uint64_t hash(const void *state)

@@ -1,25 +1,26 @@
 /* SPDX-License-Identifier: MIT
  *
- * A register, one key of a map: its state is a value, a uint64_t; 0 = none.
+ * The model of a register (one key of a map), for struct raft_history_model (history.h). Its state
+ * is a value, a uint64_t; 0 = none.
  */
 #include "base/hash.h"
 #include "history/history.h"
 
-static bool is_known(const struct raft_history_operation *operation)
+static bool has_answer(const struct raft_history_operation *operation)
 {
     return operation->done != RAFT_HISTORY_NEVER;
 }
 
 bool raft_history_hides_value(const struct raft_history_operation *operation)
 {
-    return is_known(operation) && operation->status == RAFT_HISTORY_MISMATCH &&
+    return has_answer(operation) && operation->status == RAFT_HISTORY_MISMATCH &&
            operation->result == 0;
 }
 
 static bool step_cas(uint64_t *value, const struct raft_history_operation *operation)
 {
     enum raft_history_status status = RAFT_HISTORY_OK;
-    if (raft_history_hides_value(operation)) { /* Some servers answer so for a missing key too. */
+    if (raft_history_hides_value(operation)) { /* Some servers say this for a missing key too. */
         return *value != operation->expected;
     }
     if (*value == 0) {
@@ -27,13 +28,13 @@ static bool step_cas(uint64_t *value, const struct raft_history_operation *opera
     } else if (*value != operation->expected) {
         status = RAFT_HISTORY_MISMATCH;
     }
-    if (is_known(operation) && operation->status != status) {
+    if (has_answer(operation) && operation->status != status) {
         return false;
     }
     if (status == RAFT_HISTORY_OK) {
         *value = operation->argument;
     }
-    return !is_known(operation) || status != RAFT_HISTORY_MISMATCH || operation->result == *value;
+    return !has_answer(operation) || status != RAFT_HISTORY_MISMATCH || operation->result == *value;
 }
 
 static bool step(void *state, const struct raft_history_operation *operation)
@@ -42,14 +43,14 @@ static bool step(void *state, const struct raft_history_operation *operation)
     enum raft_history_status present = *value == 0 ? RAFT_HISTORY_ABSENT : RAFT_HISTORY_OK;
     switch (operation->action) {
     case RAFT_HISTORY_GET:
-        return !is_known(operation) ||
+        return !has_answer(operation) ||
                (operation->status == present && operation->result == *value);
     case RAFT_HISTORY_PUT:
         *value = operation->argument;
-        return !is_known(operation) || operation->status == RAFT_HISTORY_OK;
+        return !has_answer(operation) || operation->status == RAFT_HISTORY_OK;
     case RAFT_HISTORY_DEL:
         *value = 0;
-        return !is_known(operation) || operation->status == present;
+        return !has_answer(operation) || operation->status == present;
     case RAFT_HISTORY_CAS:
         return step_cas(value, operation);
     case RAFT_HISTORY_PUSH:
@@ -73,7 +74,7 @@ static bool uses_value(const struct raft_history_operation *operation, uint64_t 
     if (operation->action == RAFT_HISTORY_CAS && operation->expected == value) {
         return true;
     }
-    if (!is_known(operation)) {
+    if (!has_answer(operation)) {
         return false;
     }
     return operation->result == value || raft_history_hides_value(operation) ||
@@ -91,7 +92,7 @@ static bool matters(const struct raft_history_operation *unknown,
         bool helps =
             unknown->action == RAFT_HISTORY_DEL
                 ? raft_history_hides_value(&operations[i]) ||
-                      (is_known(&operations[i]) && operations[i].status == RAFT_HISTORY_ABSENT)
+                      (has_answer(&operations[i]) && operations[i].status == RAFT_HISTORY_ABSENT)
                 : uses_value(&operations[i], unknown->argument);
         if (helps) {
             return true;

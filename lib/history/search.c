@@ -18,7 +18,7 @@ static const size_t stack_bytes_max = (size_t)256 * 1024 * 1024;
 
 /* A call or an answer in the list. Links are places in the array; 0 is the head. */
 struct node {
-    uint64_t at;
+    uint64_t at; /* its time */
     uint32_t operation;
     uint32_t answer; /* link to a call's answer, or UINT32_MAX if it got none; 0 in an answer */
     uint32_t before;
@@ -73,10 +73,11 @@ enum raft_history_verdict raft_history_wing_gong(const struct raft_history_part 
             verdict = RAFT_HISTORY_UNDECIDED;
             break;
         }
-        if (search.nodes[at].answer != 0) {
+        if (search.nodes[at].answer != 0) { /* a call */
             at = try_call(&search, at) ? search.nodes[0].after : search.nodes[at].after;
             continue;
         }
+        /* This is an answer whose operation has not taken place: undoes the newest try. */
         if (search.depth == 0) {
             verdict = RAFT_HISTORY_ILLEGAL;
             break;
@@ -95,7 +96,7 @@ static bool begin_search(struct order_search *search, const struct raft_history_
 {
     *search = (struct order_search){.part = part};
     search->state_bytes =
-        (part->model->bytes + part->model->bytes_each * part->count + 15) / 16 * 16;
+        (part->model->bytes + part->model->bytes_each * part->count + 15) / 16 * 16; /* aligned */
     if (search->state_bytes * (part->count + 1) > stack_bytes_max) {
         return false;
     }
@@ -149,7 +150,7 @@ static void link_nodes(struct order_search *search)
     free(calls);
 }
 
-/* Of equal moments a call comes first, so that the two count as concurrent. */
+/* At equal times a call comes before an answer, so that their operations count as concurrent. */
 static int compare_nodes(const void *a, const void *b)
 {
     const struct node *x = a;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reduces an illegal part to a few operations that are in conflict. First it finds the shortest
- * illegal beginning: later answers become unknown, and later calls are left out. Then it makes the
- * outcome of as many operations as possible unknown. Both only allow more orders, so a part that
- * stays illegal is illegal because of the operations that remain.
+ * Reduces the operations of one object (a "part") that are not linearizable ("illegal") to a few
+ * that are in conflict. First it finds the shortest illegal beginning: later answers become
+ * unknown, and later calls are left out. Then it makes as many outcomes as possible unknown. Both
+ * only allow more orders, so a part that stays illegal is so because of the remaining answers.
  */
 #include <stdlib.h>
 
@@ -41,7 +41,8 @@ void raft_history_shrink(const struct raft_history_part *part, struct raft_histo
     raft_history_part_finish(&small);
 }
 
-/* Finds the answer that makes it illegal: a longer beginning of an illegal one is illegal too. */
+/* Returns the time of the first answer that makes the part illegal. A binary search works, because
+ * an illegal beginning stays illegal when it gets longer. */
 static uint64_t find_cut(const struct raft_history_part *part)
 {
     uint64_t *moments = raft_calloc(part->count + 1, sizeof *moments);

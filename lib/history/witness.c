@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * Checks the order that the operations themselves give. It respects time if no operation comes
- * after one that was called only after its answer. It explains the results if the model gives the
- * same ones. Operations of unknown outcome without an order are left out.
+ * Checks the order that the operations themselves give, such as their log indexes. That order is a
+ * "witness" of linearizability if it respects real time (an operation that was answered before
+ * another was called comes first), and if the model gives the same results in this order.
+ * Operations of unknown outcome without an order are left out.
  */
 #include <stdlib.h>
 
@@ -11,25 +12,26 @@
 
 static int compare_orders(const void *a, const void *b);
 static bool respects_time(const struct raft_history_operation *const *sorted, uint32_t count);
-static bool explains(const struct raft_history_part *part,
-                     const struct raft_history_operation *const *sorted, uint32_t count);
+static bool has_same_results(const struct raft_history_part *part,
+                             const struct raft_history_operation *const *sorted, uint32_t count);
 
 bool raft_history_witness(const struct raft_history_part *part)
 {
     const struct raft_history_operation **sorted = raft_calloc(part->count + 1, sizeof(void *));
     uint32_t count = 0;
-    bool all = true;
+    bool all_have_order = true;
     for (uint32_t i = 0; i < part->count; i++) {
         if (part->operations[i].order != 0) {
             sorted[count++] = &part->operations[i];
         } else {
-            all = all && part->operations[i].done == RAFT_HISTORY_NEVER;
+            all_have_order = all_have_order && part->operations[i].done == RAFT_HISTORY_NEVER;
         }
     }
     qsort(sorted, count, sizeof *sorted, compare_orders);
-    bool fine = all && respects_time(sorted, count) && explains(part, sorted, count);
+    bool is_ok =
+        all_have_order && respects_time(sorted, count) && has_same_results(part, sorted, count);
     free(sorted);
-    return fine;
+    return is_ok;
 }
 
 static int compare_orders(const void *a, const void *b)
@@ -63,14 +65,14 @@ static bool respects_time(const struct raft_history_operation *const *sorted, ui
     return true;
 }
 
-static bool explains(const struct raft_history_part *part,
-                     const struct raft_history_operation *const *sorted, uint32_t count)
+static bool has_same_results(const struct raft_history_part *part,
+                             const struct raft_history_operation *const *sorted, uint32_t count)
 {
     void *state = raft_calloc(1, part->model->bytes + part->model->bytes_each * count);
-    bool fine = true;
-    for (uint32_t i = 0; i < count && fine; i++) {
-        fine = part->model->step(state, sorted[i]);
+    bool is_ok = true;
+    for (uint32_t i = 0; i < count && is_ok; i++) {
+        is_ok = part->model->step(state, sorted[i]);
     }
     free(state);
-    return fine;
+    return is_ok;
 }
