@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * Applies committed entries in log order. Entries that the tail does not have are read from the log
- * in pieces. Many entries can wait after a start, a snapshot or an election; they are applied in
- * slices, each time the loop is free. The sessions decide whether a command runs; they are the same
- * on every node at the same index.
+ * Applies committed entries in log order. Entries that are not in memory (tail.h) are read from the
+ * log in pieces. Many entries can wait after a start, a snapshot or an election; they are applied
+ * in slices, each time the loop is free. The sessions decide whether a command runs; they are the
+ * same on every node at the same index.
  */
 #include "base/assert.h"
 #include "base/hash.h"
@@ -12,10 +12,11 @@
 enum {
     READ_BYTES = 256 * 1024,
     SLICE_BYTES = 2 * 1024 * 1024, /* applied at once: some milliseconds */
-    ENTRY_BYTES = 1024             /* a small entry takes as long as so many bytes of a large one */
+    ENTRY_BYTES = 1024             /* the fixed cost of an entry, counted as bytes of a slice */
 };
 
-static raft_index find_end(const struct raft_native *node);
+static raft_index find_last_to_apply(const struct raft_native *node);
+static bool is_blocked(const struct raft_native *node);
 static bool may_apply(struct raft_native *node, const struct raft_entry *entry);
 static void apply_entry(struct raft_native *node, const struct raft_entry *entry);
 static enum raft_reply_status apply_command(struct raft_native *node,
@@ -25,8 +26,7 @@ static enum raft_reply_status apply_command(struct raft_native *node,
 void raft_node_apply(struct raft_native *node)
 {
     size_t bytes = 0;
-    while (!node->apply_yielded && node->applied < find_end(node) && node->apply_token == 0 &&
-           !node->take.blocking && !node->apply_waits && raft_node_has_state(node)) {
+    while (node->applied < find_last_to_apply(node) && !is_blocked(node)) {
         const struct raft_entry *entry = raft_tail_at(&node->tail, node->applied + 1);
         if (entry != NULL && may_apply(node, entry)) {
             bytes += ENTRY_BYTES + entry->bytes;
@@ -60,8 +60,8 @@ bool raft_node_apply_entries(struct raft_native *node, uint64_t token,
     }
     node->apply_token = 0;
     node->apply_is_large = count == 0; /* The next read has room for the largest entry. */
-    for (uint32_t i = 0; i < count && entries[i].index <= find_end(node); i++) {
-        if (entries[i].index == node->applied + 1 && !node->take.blocking &&
+    for (uint32_t i = 0; i < count && entries[i].index <= find_last_to_apply(node); i++) {
+        if (entries[i].index == node->applied + 1 && !node->taking.blocking &&
             may_apply(node, &entries[i])) {
             apply_entry(node, &entries[i]);
         }
@@ -70,9 +70,16 @@ bool raft_node_apply_entries(struct raft_native *node, uint64_t token,
     return true;
 }
 
-/* Returns the last entry that may be applied now. A state on disk must not be ahead of the log
- * there: after a crash the log would not have its last entries. */
-static raft_index find_end(const struct raft_native *node)
+/* Whether applying must wait: for the next slice, a read of the log, a snapshot or a breakpoint. */
+static bool is_blocked(const struct raft_native *node)
+{
+    return node->apply_yielded || node->apply_token != 0 || node->taking.blocking ||
+           node->apply_waits || !raft_node_has_state(node);
+}
+
+/* An app that keeps its state on disk gets only durable entries. Otherwise a crash could leave its
+ * state ahead of the log. */
+static raft_index find_last_to_apply(const struct raft_native *node)
 {
     raft_index durable = node->is_app_durable ? raft_durable(node->core) : node->commit;
     return durable < node->commit ? durable : node->commit;
@@ -93,7 +100,7 @@ static void apply_entry(struct raft_native *node, const struct raft_entry *entry
     enum raft_reply_status status = RAFT_REPLY_OK;
     ASSERT(entry->index == node->applied + 1);
     if (entry->index <= node->app_index) {
-        raft_node_durable_app_pass(node, entry);
+        raft_node_durable_app_replay(node, entry);
         return;
     }
     if (entry->type == RAFT_ENTRY_COMMAND) {
@@ -101,8 +108,8 @@ static void apply_entry(struct raft_native *node, const struct raft_entry *entry
     }
     node->applied = entry->index;
     node->applied_term = entry->term;
-    node->take.bytes += entry->bytes;
-    raft_node_state_keep(node);
+    node->taking.bytes += entry->bytes;
+    raft_node_state_keep_digest(node);
     NOTIFY(node, applied, entry, raft_node_digest(node));
     raft_node_answer(node, entry, status, &answer);
 }

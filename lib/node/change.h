@@ -2,8 +2,9 @@
  *
  * A request to change the members, with all of its options.
  *
- * raft_node_change() and raft_node_change_places() of node.h are forced changes: their caller may
- * name a voter first and start it later. Requests of users come through this function.
+ * A forced change does not check that a majority of the new voters answers, so the caller may add a
+ * voter first and start it later. raft_node_change() and raft_node_change_places() of node.h are
+ * forced. Requests of users come through the function below.
  */
 #ifndef RAFT_NODE_CHANGE_H
 #define RAFT_NODE_CHANGE_H
@@ -15,10 +16,10 @@
 
 struct raft_change_request {
     const struct raft_config *target;
-    const struct raft_member_places *places; /* new ones for the log; NULL = none */
+    const struct raft_member_places *places; /* endpoints to write to the log; NULL = none */
     raft_index base;          /* the configuration that target was made from; 0 = any */
-    uint32_t heard_within_ms; /* see raft/event.h; 0 = forced. A caller that repeats its request
-                                 gives its age: then a node that died just before does not count */
+    uint32_t heard_within_ms; /* a voter counts only if it has replied within this time; 0 = forced.
+                                 A caller that repeats its request passes the age of the request */
 };
 
 /* *index, if not NULL, gets the index of the new entry. */

@@ -97,7 +97,8 @@ static uint32_t *find_bucket(const struct raft_clients *clients, const uint8_t c
                              uint64_t seq)
 {
     uint64_t hash = raft_hash_word(raft_hash_words(RAFT_HASH_SEED, client, 16), seq);
-    return &clients->buckets[(hash >> 32) * clients->buckets_count >> 32]; /* No division. */
+    /* Scales 32 bits of the hash to [0, buckets_count), which is faster than a division. */
+    return &clients->buckets[(hash >> 32) * clients->buckets_count >> 32];
 }
 
 static void link_slot(struct raft_clients *clients, uint32_t slot)

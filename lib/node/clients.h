@@ -18,7 +18,7 @@ enum { RAFT_CLIENTS_DEFAULT = 1024 }; /* pending commands, if the options name n
 
 /* Where an answer goes: to a callback in this process, to a node, or to a client's address. */
 struct raft_caller {
-    raft_id node;                  /* which has forwarded the command; 0 = none */
+    raft_id node;                  /* the node that has forwarded the command; 0 = none */
     struct raft_session_name name; /* seq 0: a command of this process */
     struct raft_address address;   /* the sender of the newest datagram */
     uint64_t packet_id;            /* of the newest datagram */
@@ -36,7 +36,7 @@ struct raft_pending {
 struct raft_clients {
     struct raft_pending *slots;
     uint32_t free;     /* first free slot */
-    uint32_t *buckets; /* by name */
+    uint32_t *buckets; /* hash of client and seq -> first slot of a chain */
     uint32_t buckets_count;
     uint32_t *queue; /* slots by log index: a ring of pending_max */
     uint32_t pending_max;

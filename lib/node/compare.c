@@ -24,7 +24,7 @@ enum match { UNKNOWN, SAME, DIFFERENT };
 struct state_counts {
     uint32_t members;
     uint32_t leader; /* have the leader's state */
-    uint32_t other;  /* have the other one */
+    uint32_t other;  /* have the state of the peer that differs */
     uint32_t heard;  /* have sent a comparable digest */
 };
 
@@ -69,7 +69,7 @@ static bool is_member(const struct raft_native *node, raft_id id)
            raft_config_flags(&newest.config, id) != 0;
 }
 
-void raft_node_compare_begin(struct raft_native *node)
+void raft_node_compare_reset(struct raft_native *node)
 {
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         raft_node_compare_forget(&node->peer_infos[i]);
@@ -100,12 +100,13 @@ void raft_node_compare_take_digests(struct raft_native *node, struct raft_peer_i
     raft_node_compare_decide(node);
 }
 
+/* Compares one digest of a peer with the leader's, if the leader has one for the same entry. */
 static void compare_with_own(struct raft_native *node, struct raft_peer_info *peer_info,
                              const struct raft_digest *digest)
 {
     struct raft_digest own;
     if (digest->index <= peer_info->compared_at ||
-        !raft_node_state_find(node, digest->index, &own)) {
+        !raft_node_state_find_digest(node, digest->index, &own)) {
         return;
     }
     peer_info->compared_at = digest->index;
@@ -117,7 +118,7 @@ static void compare_with_own(struct raft_native *node, struct raft_peer_info *pe
         peer_info->is_sure = false;
     } else if (peer_info->differs_at == 0) {
         peer_info->differs_at = digest->index;
-        peer_info->judge_at = node->now + WAIT_TIMEOUTS * node->options.core.election_timeout;
+        peer_info->decide_at = node->now + WAIT_TIMEOUTS * node->options.core.election_timeout;
     }
 }
 
@@ -169,8 +170,9 @@ void raft_node_compare_update_core(struct raft_native *node)
     }
 }
 
-/* Decides who has diverged: this leader or the peer, whichever a majority contradicts. Without a
- * majority, the difference is reported when all members were heard or the wait is over. */
+/* If a majority has the peer's state, this leader has diverged. If a majority has the leader's
+ * state, the peer has diverged (is_sure). Without a majority, the difference is reported when all
+ * members were heard or the wait is over. */
 static void decide_for_peer(struct raft_native *node, struct raft_peer_info *peer_info,
                             const struct state_counts *counts)
 {
@@ -185,7 +187,8 @@ static void decide_for_peer(struct raft_native *node, struct raft_peer_info *pee
     }
     peer_info->is_sure = 2 * counts->leader > counts->members;
     peer_info->is_reportable = peer_info->is_reportable || peer_info->is_sure ||
-                               counts->heard == counts->members || node->now >= peer_info->judge_at;
+                               counts->heard == counts->members ||
+                               node->now >= peer_info->decide_at;
     peer_info->resends_left = peer_info->is_sure ? RAFT_NODE_STATE_REPEATS : 0;
     const struct raft_node_difference found = describe_difference(node, peer_info);
     /* Reports once for each process of the peer, and again if a majority confirms it. */
@@ -222,8 +225,8 @@ void raft_node_compare_note_diverged(struct raft_native *node,
     }
 }
 
-/* Counts the members with the leader's state after entry `since`, and those with that of `other`.
- */
+/* Counts the members that had the leader's state at entry `since` or later, and the members that
+ * have the state of the peer `other`, which may be NULL. */
 static void count_states(const struct raft_native *node, const struct raft_peer_info *other,
                          raft_index since, struct state_counts *counts)
 {

@@ -48,16 +48,16 @@ static enum raft_error read_config(struct raft_native *node, raft_index index,
     return RAFT_OK;
 }
 
-/* Returns a member whose version cannot decode a configuration with addresses; 0 = none. One that
- * is removed does not count, as long as the others are a majority without it. */
+/* Returns a member whose version is too old to decode a configuration with addresses; 0 = none. A
+ * member that `target` removes is ignored if the capable voters are a majority without it. */
 raft_id raft_native_find_old(const struct raft_node *base, const struct raft_config *target)
 {
     const struct raft_native *node = raft_native_of(base);
     struct raft_status status;
-    uint32_t readers = 0; /* voters that can decode addresses */
+    uint32_t capable_voters = 0; /* voters that can decode addresses */
     raft_id old = 0;
-    /* Without `compares` the members' features are not exchanged. A cluster with a founding, or
-     * with addresses in its configuration, has no old member. */
+    /* Without options.compares the features of the members are unknown. A cluster with a founding
+     * id (folders.h), or with addresses in its configuration, has no old member. */
     if (!node->options.compares || node->folders.label.founding != 0 ||
         raft_metadata_list_at(&node->metadata, UINT64_MAX).bytes > 0) {
         return 0;
@@ -67,14 +67,14 @@ raft_id raft_native_find_old(const struct raft_node *base, const struct raft_con
         const struct raft_member *member = &status.config.members[i];
         if (member->id == node->options.core.id ||
             (raft_node_features(&node->base, member->id) & RAFT_FEATURE_ADDRESSES) != 0) {
-            readers += (member->flags & RAFT_MEMBER_VOTER) != 0;
+            capable_voters += (member->flags & RAFT_MEMBER_VOTER) != 0;
         } else if (raft_config_flags(target, member->id) != 0) {
             return member->id;
         } else {
             old = member->id;
         }
     }
-    return 2 * readers > raft_config_count(&status.config, RAFT_MEMBER_VOTER) ? 0 : old;
+    return 2 * capable_voters > raft_config_count(&status.config, RAFT_MEMBER_VOTER) ? 0 : old;
 }
 
 /* -- changes of the members ---------------------------------------------------------------------*/

@@ -2,11 +2,12 @@
  *
  * Handles data folders that may be older copies, such as one that was put back from a backup.
  *
- * A copy has another id than its original (log/origin.h). Like an empty folder, it may not vote
- * until a leader registers its id. That needs a majority of registered folders. Without it,
- * for example after all folders were moved, the election must be unanimous: the winner needs the
- * vote of every member, and its first entry registers the copies. Nodes with an empty folder must
- * vote too, to show that they have nothing newer. The nodes that have data must be a majority.
+ * A folder is "registered" if the configuration names its id. A copy has another id than its
+ * original (log/origin.h). Like an empty folder, it may not vote until a leader registers its id. A
+ * normal election needs a majority of registered folders. Without that majority, for example after
+ * all folders were moved, the election must be unanimous: the winner needs the vote of every
+ * member, and its first entry registers the copies. Nodes with an empty folder must vote too, to
+ * show that they have nothing newer. The nodes that have data must be a majority.
  *
  * Why that is safe: a committed entry, and the votes that have elected a leader, are on a majority.
  * If a majority keeps its data, one voter still has them. It refuses a candidate that lacks the
@@ -111,9 +112,10 @@ bool raft_node_copies_need_all(const struct raft_native *node)
     if (!node->leading && !raft_node_later_may_be_newest(node)) { /* The cluster may have grown. */
         return false;
     }
-    raft_time patience = LEADERLESS_TIMEOUTS * node->options.core.election_timeout;
-    bool has_waited = !node->leading && node->now - copies->leader_heard_at >= patience;
+    raft_time wait = LEADERLESS_TIMEOUTS * node->options.core.election_timeout;
+    bool has_waited = !node->leading && node->now - copies->leader_heard_at >= wait;
     bool is_emptied = folders->abstains && !folders->is_copy;
+    /* An emptied node, or a copy whose cluster has a majority, campaigns only after the wait. */
     return (!copies->has_majority && !is_emptied) || (has_waited && folders->abstains);
 }
 
@@ -130,7 +132,7 @@ void raft_node_copies_register(struct raft_native *node)
     NOTIFY(node, waits, &(struct raft_node_wait){.kind = RAFT_WAIT_ELECTED});
 }
 
-/* Returns the folder that a node was last heard with; 0 = it was not heard. */
+/* Returns the folder id in the last packet of a node, or this node's own id; 0 = unknown. */
 static uint64_t find_folder(const struct raft_native *node, raft_id id)
 {
     if (id == node->options.core.id) {

@@ -13,14 +13,13 @@ struct raft_node;
 /* A node has another state than the others after the same entries, or has lost its data. */
 struct raft_node_difference {
     raft_id node;
-    raft_id other;      /* the one that it was compared with */
+    raft_id other;      /* the node that it was compared with */
     raft_index differs; /* the first entry after which this was seen */
     raft_index equal;   /* the last one after which they were equal; 0 = none */
     bool is_sure;       /* the majority has the other state; false: either state may be right */
-    raft_index lost;    /* it came back without its data, up to this entry, and may vote twice; 0 =
-                           it has not */
-    bool heals;         /* lost: it has no vote until it has caught up, and needs no person */
-    bool is_over;       /* lost: it has caught up */
+    raft_index lost;    /* it has lost its data, which went up to this entry; 0 = no loss */
+    bool heals;         /* lost: it has no vote until it has caught up; false: it may vote twice */
+    bool is_over;       /* the loss or the difference has ended */
 };
 
 /* Copies the nodes whose state differs or is lost, and returns their number. A leader knows all of

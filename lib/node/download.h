@@ -52,11 +52,11 @@ uint32_t raft_download_request(struct raft_download *download, uint32_t bytes_ma
 /* Returns the size of the unit that begins at offset; 0 = none does. */
 uint32_t raft_download_unit(const struct raft_download *download, uint64_t offset);
 
-/* Takes the unit at offset. Returns whether it was requested and is received for the first time. */
+/* Marks the unit at offset as received. False: it was not requested, or is a duplicate. */
 bool raft_download_take(struct raft_download *download, uint64_t offset);
 
-/* Gives up the requests that were sent at this time or earlier. Returns how many of them were sent
- * after the time `answered`. */
+/* Gives up the requests that were sent at the time `sent` or earlier. Returns how many of them were
+ * sent after the time `answered`. */
 uint32_t raft_download_expire(struct raft_download *download, raft_time sent, raft_time answered);
 
 /* Returns when the oldest open request was sent; UINT64_MAX = there is none. */

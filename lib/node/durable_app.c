@@ -27,7 +27,7 @@ enum raft_error raft_node_durable_app_find(struct raft_native *node, struct raft
     raft_index index = 0;
     node->is_app_durable = raft_app_applied(node->ports.app, &index);
     node->app_index = node->is_app_durable ? index : 0;
-    if (state->lost.index != 0) { /* Other entries may have replaced the last ones of this log. */
+    if (state->lost.index != 0) { /* The disk has lost entries, so the commit index stays. */
         return node->app_index <= state->lost.index ? RAFT_OK : RAFT_NOT_FOUND;
     }
     if (node->app_index > state->last) {
@@ -107,9 +107,9 @@ static enum raft_error check_image(struct raft_native *node, const struct raft_s
             *head_bytes = raft_image_head_bytes((struct raft_span){node->payload, bytes});
         }
     }
-    bool is_fine =
+    bool is_valid =
         checksum == snapshot->checksum && *head_bytes > 0 && *head_bytes <= snapshot->bytes;
-    return is_fine ? RAFT_OK : RAFT_CORRUPT;
+    return is_valid ? RAFT_OK : RAFT_CORRUPT;
 }
 
 /* Replays the committed entries that the app's state already contains, for the sessions. */
@@ -125,14 +125,14 @@ static enum raft_error replay_entries(struct raft_native *node)
             return error;
         }
         for (uint32_t i = 0; i < count; i++) {
-            raft_node_durable_app_pass(node, &node->outgoing[i]);
+            raft_node_durable_app_replay(node, &node->outgoing[i]);
         }
     }
     return RAFT_OK;
 }
 
 /* Applies an entry to the sessions only: the app returns its stored result and does not run it. */
-void raft_node_durable_app_pass(struct raft_native *node, const struct raft_entry *entry)
+void raft_node_durable_app_replay(struct raft_native *node, const struct raft_entry *entry)
 {
     const struct raft_app *app = node->ports.app;
     struct raft_session_answer answer = {.index = entry->index, .term = entry->term};
@@ -148,6 +148,6 @@ void raft_node_durable_app_pass(struct raft_native *node, const struct raft_entr
     }
     node->applied = entry->index;
     node->applied_term = entry->term;
-    node->take.bytes += entry->bytes;
+    node->taking.bytes += entry->bytes;
     node->is_ahead = node->applied < node->app_index;
 }

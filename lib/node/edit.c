@@ -16,7 +16,7 @@ const char *raft_native_edit(struct raft_node *base, const struct raft_edit *edi
     struct raft_event event = {.type = RAFT_EVENT_EDIT, .edit = edit};
     ASSERT(!node->busy);
     struct raft_entry *entries = make_entries(node, edit);
-    node->source = entries;
+    node->source = entries; /* effects.c takes the new entries from here. */
     node->source_count = edit->append_count;
     node->source_proposed = false;
     raft_node_step(node, &event);

@@ -28,7 +28,7 @@ void raft_node_send(struct raft_native *node, struct raft_packet *packet,
     raft_comms_send(node->ports.comms, packet, address == NULL ? &peer : address);
 }
 
-void raft_node_post(void *context, const struct raft_message *message)
+void raft_node_send_message(void *context, const struct raft_message *message)
 {
     struct raft_native *node = context;
     struct raft_packet packet = {
@@ -58,7 +58,7 @@ void raft_node_execute(struct raft_native *node, const struct raft_effect *effec
         execute_apply(node, effect);
         break;
     case RAFT_EFFECT_FETCH:
-        raft_node_fetch(node, effect);
+        raft_node_fetch_offered(node, effect);
         break;
     case RAFT_EFFECT_RESTORE:
         raft_node_fetch_restored(node, effect);
@@ -76,7 +76,7 @@ void raft_node_execute(struct raft_native *node, const struct raft_effect *effec
         node->folders.is_stale = true;
         break;
     case RAFT_EFFECT_READ:
-        raft_node_read_known(node, effect);
+        raft_node_read_got_index(node, effect);
         break;
     case RAFT_EFFECT_TRANSFER:
         node->transfer.refusal = effect->transfer.refusal;
@@ -106,13 +106,14 @@ void raft_node_execute(struct raft_native *node, const struct raft_effect *effec
 static void execute_send(struct raft_native *node, const struct raft_effect *effect)
 {
     if (effect->send.after <= node->durable) {
-        raft_node_post(node, &effect->send.message);
+        raft_node_send_message(node, &effect->send.message);
     } else {
-        (void)raft_outbox_put(&node->outbox, &effect->send.message,
-                              effect->send.after); /* If it is full, the message is lost. */
+        /* If the outbox is full, the message is lost. */
+        (void)raft_outbox_put(&node->outbox, &effect->send.message, effect->send.after);
     }
 }
 
+/* Updates the log in memory, answers the clients of removed entries, and starts the write. */
 static void execute_persist(struct raft_native *node, const struct raft_effect *effect)
 {
     ASSERT(effect->persist.seq == node->issued + 1);
@@ -142,9 +143,10 @@ static void execute_persist(struct raft_native *node, const struct raft_effect *
     submit_write(node, effect);
 }
 
-/* Finds the entry of this index in the present event, or makes one that no event contains. */
-static struct raft_entry find_source(struct raft_native *node, const struct raft_effect *effect,
-                                     raft_index index)
+/* Returns the entry that a persist appends at this index. An empty entry or a configuration of this
+ * leader is built here. Any other entry comes from the present event (node->source). */
+static struct raft_entry make_entry(struct raft_native *node, const struct raft_effect *effect,
+                                    raft_index index)
 {
     struct raft_entry entry = {
         .index = index, .term = effect->persist.term, .type = RAFT_ENTRY_NOOP};
@@ -179,7 +181,7 @@ static struct raft_entry find_source(struct raft_native *node, const struct raft
 static void append_entries(struct raft_native *node, const struct raft_effect *effect)
 {
     for (raft_index i = effect->persist.append_first; i <= effect->persist.append_last; i++) {
-        struct raft_entry entry = find_source(node, effect, i);
+        struct raft_entry entry = make_entry(node, effect, i);
         raft_tail_append(&node->tail, &entry);
         if (entry.type == RAFT_ENTRY_CONFIG) {
             raft_metadata_list_trim(&node->metadata, node->applied);
@@ -238,10 +240,10 @@ static void execute_role(struct raft_native *node, const struct raft_effect *eff
 {
     node->leading = effect->role.to == RAFT_ROLE_LEADER;
     NOTIFY(node, role, effect->role.from, effect->role.to, effect->role.term);
-    raft_node_compare_begin(node);
+    raft_node_compare_reset(node);
     if (effect->role.from == RAFT_ROLE_LEADER) {
         memset(node->batches, 0, sizeof node->batches); /* Ignores the reads that are open. */
-        raft_node_answer_unknown(node, raft_node_forward_keep(node));
+        raft_node_answer_unknown(node, raft_node_forward_keep_pending(node));
     }
 }
 

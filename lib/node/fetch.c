@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
  * Fetches a leader's snapshot, checks it, and installs it as a whole when the writer has stored its
- * image and the app has loaded it. fetch_chunks.c gets the image. node->pull is the state of
- * the fetch, node->install that of the install (snapshot.h).
+ * image and the app has loaded it. fetch_chunks.c gets the image. snapshot.h has the state:
+ * node->fetch and node->install.
+ *
+ * The functions run in this order: offered, receive_chunk, run (verifies, stores and loads the
+ * image), deliver (to the core), accept, install, restored, persisted.
  *
  * The leader repeats its offer with each heartbeat. A fetch can continue from another leader,
  * because equal states have equal images.
@@ -12,116 +15,118 @@
 
 #define IMAGE_BYTES_MAX (UINT64_C(1) << 32) /* larger offers are ignored */
 
-static bool is_ready(const struct raft_node_pull *pull);
+static bool is_ready(const struct raft_node_fetch *fetch);
 static bool is_same(const struct raft_snapshot *one, const struct raft_snapshot *other);
 static bool must_keep_fetching(const struct raft_native *node, const struct raft_effect *effect);
-static void drop_pull(struct raft_native *node);
-static void finish_pull(struct raft_native *node);
+static void drop_fetch(struct raft_native *node);
+static void verify_image(struct raft_native *node);
 static void deliver(struct raft_native *node);
 static void note_restored(struct raft_native *node);
 static void restore_durable_app(struct raft_native *node);
 
-void raft_node_fetch(struct raft_native *node, const struct raft_effect *effect)
+void raft_node_fetch_offered(struct raft_native *node, const struct raft_effect *effect)
 {
-    struct raft_node_pull *pull = &node->pull;
+    struct raft_node_fetch *fetch = &node->fetch;
     const struct raft_snapshot *offer = &effect->fetch.snapshot;
     if (offer->bytes > IMAGE_BYTES_MAX) {
         return;
     }
-    if (pull->whole && !is_ready(pull)) {
-        pull->refused = false;
+    if (fetch->whole && !is_ready(fetch)) {
+        fetch->refused = false;
         raft_node_fetch_run(node);
         return;
     }
-    if (pull->from == 0 || !is_same(&pull->snapshot, offer)) {
+    if (fetch->from == 0 || !is_same(&fetch->snapshot, offer)) {
         if (must_keep_fetching(node, effect)) {
             return;
         }
-        drop_pull(node);
-        raft_node_pull_begin(node, offer);
+        drop_fetch(node);
+        raft_node_chunks_begin(node, offer);
     }
-    if (pull->whole) {
+    if (fetch->whole) {
         deliver(node);
     } else {
-        raft_node_pull_from(node, effect->fetch.from);
+        raft_node_chunks_request_from(node, effect->fetch.from);
     }
 }
 
-void raft_node_chunk(struct raft_native *node, const struct raft_packet *packet)
+void raft_node_fetch_receive_chunk(struct raft_native *node, const struct raft_packet *packet)
 {
-    struct raft_node_pull *pull = &node->pull;
+    struct raft_node_fetch *fetch = &node->fetch;
     const struct raft_chunk *chunk = &packet->chunk;
-    if (pull->from == 0 || packet->from != pull->from || pull->whole ||
-        chunk->index != pull->snapshot.index || chunk->checksum != pull->snapshot.checksum) {
+    if (fetch->from == 0 || packet->from != fetch->from || fetch->whole ||
+        chunk->index != fetch->snapshot.index || chunk->checksum != fetch->snapshot.checksum) {
         return;
     }
     if (chunk->data.bytes == 0) { /* The peer no longer has this image. */
-        drop_pull(node);
-    } else if (raft_node_pull_take(node, packet->id, chunk)) {
+        drop_fetch(node);
+    } else if (raft_node_chunks_receive(node, packet->id, chunk)) {
         raft_node_fetch_run(node);
-        raft_node_pull_run(node);
+        raft_node_chunks_run(node);
     }
 }
 
 void raft_node_fetch_run(struct raft_native *node)
 {
-    struct raft_node_pull *pull = &node->pull;
-    if (raft_node_pull_has_rest(node) && raft_node_pull_join(node)) {
-        finish_pull(node);
+    struct raft_node_fetch *fetch = &node->fetch;
+    if (raft_node_chunks_can_join(node) && raft_node_chunks_join(node)) {
+        verify_image(node);
     }
-    if (!pull->whole || is_ready(pull)) {
+    if (!fetch->whole || is_ready(fetch)) {
         return;
     }
     if (raft_node_has_state(node)) { /* The app reads one image at a time. */
-        raft_node_load_run(node, &pull->load, &pull->image);
+        raft_node_load_run(node, &fetch->load, &fetch->image);
     }
-    /* The writer has one image at a time. */
-    bool is_free = !pull->storing && !node->take.collecting && !node->take.storing;
-    if (!pull->stored && !pull->refused && is_free) {
-        pull->storing = true;
-        node->ports.writer->ops->store(node->ports.writer, &pull->snapshot, pull->buffer.data, 0);
+    /* The writer stores one image at a time. */
+    bool is_writer_free = !fetch->storing && !node->taking.collecting && !node->taking.storing;
+    if (!fetch->stored && !fetch->refused && is_writer_free) {
+        fetch->storing = true;
+        node->ports.writer->ops->store(node->ports.writer, &fetch->snapshot, fetch->buffer.data, 0);
     }
-    if (is_ready(pull)) {
+    if (is_ready(fetch)) {
         deliver(node);
     }
 }
 
 void raft_node_fetch_stored(struct raft_native *node, enum raft_error error)
 {
-    struct raft_node_pull *pull = &node->pull;
-    pull->storing = false;
-    pull->stored = error == RAFT_OK;
-    pull->refused = error != RAFT_OK;
-    pull->is_full = error == RAFT_FULL;
+    struct raft_node_fetch *fetch = &node->fetch;
+    fetch->storing = false;
+    fetch->stored = error == RAFT_OK;
+    fetch->refused = error != RAFT_OK;
+    fetch->is_full = error == RAFT_FULL;
     raft_node_fetch_drop_obsolete(node);
-    if (is_ready(pull)) {
+    if (is_ready(fetch)) {
         deliver(node);
     }
 }
 
 void raft_node_fetch_drop_obsolete(struct raft_native *node)
 {
-    const struct raft_node_pull *pull = &node->pull;
-    if (pull->from != 0 && pull->snapshot.index <= node->commit && !pull->storing) {
-        drop_pull(node);
+    const struct raft_node_fetch *fetch = &node->fetch;
+    if (fetch->from != 0 && fetch->snapshot.index <= node->commit && !fetch->storing) {
+        drop_fetch(node);
     }
 }
 
 bool raft_node_fetch_accept(struct raft_native *node, const struct raft_event *event)
 {
-    struct raft_node_pull *pull = &node->pull;
-    if (!is_ready(pull) || !is_same(&pull->snapshot, &event->received.snapshot) ||
-        node->install.seq != 0 || !raft_can_install(node->core, &pull->snapshot)) {
+    struct raft_node_fetch *fetch = &node->fetch;
+    if (!is_ready(fetch) || !is_same(&fetch->snapshot, &event->received.snapshot) ||
+        node->install.seq != 0 || !raft_can_install(node->core, &fetch->snapshot)) {
         return false;
     }
-    if (node->is_app_durable ? !raft_sessions_load_is_good(pull->load.sessions)
-                             : !raft_node_load_take(node, &pull->load, &pull->image)) {
-        drop_pull(node); /* The checksum is right but the content is not usable. */
+    /* An app with its state on disk gets the snapshot later, in restore_durable_app(). */
+    bool is_usable = node->is_app_durable ? raft_sessions_load_is_good(fetch->load.sessions)
+                                          : raft_node_load_take(node, &fetch->load, &fetch->image);
+    if (!is_usable) {
+        drop_fetch(node); /* The checksum is right but the content is not usable. */
         return false;
     }
     if (!node->is_app_durable) {
         node->is_ahead = true;
-        raft_node_load_end(node, &pull->load);
+        raft_node_load_end(node, &fetch->load);
     }
     raft_node_snapshot_stop(node);
     return true;
@@ -129,18 +134,18 @@ bool raft_node_fetch_accept(struct raft_native *node, const struct raft_event *e
 
 void raft_node_fetch_install(struct raft_native *node, const struct raft_effect *effect)
 {
-    struct raft_node_pull *pull = &node->pull;
-    ASSERT(pull->whole && pull->snapshot.index == effect->persist.install);
+    struct raft_node_fetch *fetch = &node->fetch;
+    ASSERT(fetch->whole && fetch->snapshot.index == effect->persist.install);
     node->install = (struct raft_node_install){
         .seq = effect->persist.seq,
-        .snapshot = pull->snapshot,
-        .buffer = pull->buffer,
+        .snapshot = fetch->snapshot,
+        .buffer = fetch->buffer,
         .is_awaited = node->is_app_durable,
-        .image = pull->image,
-        .load = pull->load,
+        .image = fetch->image,
+        .load = fetch->load,
     };
-    node->first = pull->snapshot.index + 1;
-    *pull = (struct raft_node_pull){.from = 0};
+    node->first = fetch->snapshot.index + 1;
+    *fetch = (struct raft_node_fetch){.from = 0};
     if (!effect->persist.keep_suffix) {
         raft_tail_restart(&node->tail, node->first);
         raft_metadata_list_truncate(&node->metadata, 0);
@@ -180,14 +185,13 @@ static void note_restored(struct raft_native *node)
 {
     node->applied = node->install.snapshot.index;
     node->applied_term = node->install.snapshot.term;
-    node->take.bytes = 0;
+    node->taking.bytes = 0;
     node->is_ahead = node->applied < node->app_index;
     node->divergence.node = 0;
     raft_node_compare_update_core(node);
 }
 
-/* Restores an app that keeps its state on disk. It may get the snapshot only now that the log has
- * it. */
+/* Restores an app that keeps its state on disk. The snapshot must be durable in the log first. */
 static void restore_durable_app(struct raft_native *node)
 {
     struct raft_node_install *install = &node->install;
@@ -202,9 +206,9 @@ static void restore_durable_app(struct raft_native *node)
 }
 
 /* Whether the core can get the snapshot: its image is complete, stored and loaded. */
-static bool is_ready(const struct raft_node_pull *pull)
+static bool is_ready(const struct raft_node_fetch *fetch)
 {
-    return pull->whole && pull->stored && !pull->load.is_active;
+    return fetch->whole && fetch->stored && !fetch->load.is_active;
 }
 
 static bool is_same(const struct raft_snapshot *one, const struct raft_snapshot *other)
@@ -217,32 +221,33 @@ static bool is_same(const struct raft_snapshot *one, const struct raft_snapshot 
  * only by a newer snapshot of the same leader. */
 static bool must_keep_fetching(const struct raft_native *node, const struct raft_effect *effect)
 {
-    const struct raft_node_pull *pull = &node->pull;
+    const struct raft_node_fetch *fetch = &node->fetch;
     bool is_replaced =
-        effect->fetch.from == pull->from && effect->fetch.snapshot.index > pull->snapshot.index;
-    return pull->from != 0 && !is_replaced && !raft_node_pull_is_stuck(node);
+        effect->fetch.from == fetch->from && effect->fetch.snapshot.index > fetch->snapshot.index;
+    return fetch->from != 0 && !is_replaced && !raft_node_chunks_are_stuck(node);
 }
 
-static void drop_pull(struct raft_native *node)
+static void drop_fetch(struct raft_native *node)
 {
-    raft_node_load_end(node, &node->pull.load);
-    raft_node_image_discard(node, &node->pull.buffer);
-    raft_download_finish(&node->pull.download);
-    node->pull = (struct raft_node_pull){.from = 0};
+    raft_node_load_end(node, &node->fetch.load);
+    raft_node_image_discard(node, &node->fetch.buffer);
+    raft_download_finish(&node->fetch.download);
+    node->fetch = (struct raft_node_fetch){.from = 0};
 }
 
-static void finish_pull(struct raft_native *node)
+static void verify_image(struct raft_native *node)
 {
-    struct raft_node_pull *pull = &node->pull;
-    struct raft_span bytes = {pull->buffer.data, pull->buffer.bytes};
-    pull->whole =
-        pull->buffer.checksum == pull->snapshot.checksum && raft_image_read(bytes, &pull->image) &&
-        pull->image.index == pull->snapshot.index && pull->image.term == pull->snapshot.term;
-    if (pull->whole) {
-        raft_download_finish(&pull->download);
-        raft_node_load_begin(node, &pull->load, &pull->image);
+    struct raft_node_fetch *fetch = &node->fetch;
+    struct raft_span bytes = {fetch->buffer.data, fetch->buffer.bytes};
+    fetch->whole = fetch->buffer.checksum == fetch->snapshot.checksum &&
+                   raft_image_read(bytes, &fetch->image) &&
+                   fetch->image.index == fetch->snapshot.index &&
+                   fetch->image.term == fetch->snapshot.term;
+    if (fetch->whole) {
+        raft_download_finish(&fetch->download);
+        raft_node_load_begin(node, &fetch->load, &fetch->image);
     } else {
-        drop_pull(node); /* Damaged: it is fetched again. */
+        drop_fetch(node); /* Damaged: it is fetched again. */
     }
 }
 
@@ -251,9 +256,9 @@ static void deliver(struct raft_native *node)
 {
     struct raft_event event = {
         .type = RAFT_EVENT_SNAPSHOT_RECEIVED,
-        .received = {.snapshot = node->pull.snapshot,
-                     .config_index = node->pull.image.config.index,
-                     .config = &node->pull.image.config.config},
+        .received = {.snapshot = node->fetch.snapshot,
+                     .config_index = node->fetch.image.config.index,
+                     .config = &node->fetch.image.config.config},
     };
     raft_node_step(node, &event);
 }

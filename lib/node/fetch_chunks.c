@@ -26,164 +26,165 @@ enum {
 
 #define TIMESTAMP_FLAG (UINT64_C(1) << 63)
 
-static raft_time choose_wait(const struct raft_node_pull *pull);
+static raft_time request_timeout(const struct raft_node_fetch *fetch);
 static void note_answer(struct raft_native *node, uint64_t id, uint32_t bytes);
 static void note_old_answer(struct raft_native *node);
 static void expire_requests(struct raft_native *node);
 static void request_more(struct raft_native *node);
 static void request_chunk(struct raft_native *node, uint64_t offset, uint32_t bytes);
-static uint32_t store_units(struct raft_node_pull *pull, const struct raft_chunk *chunk);
+static uint32_t store_units(struct raft_node_fetch *fetch, const struct raft_chunk *chunk);
 
-void raft_node_pull_begin(struct raft_native *node, const struct raft_snapshot *snapshot)
+void raft_node_chunks_begin(struct raft_native *node, const struct raft_snapshot *snapshot)
 {
-    struct raft_node_pull *pull = &node->pull;
-    ASSERT(pull->from == 0);
-    pull->snapshot = *snapshot;
-    pull->progress_at = node->now;
-    raft_download_init(&pull->download, snapshot->bytes);
-    raft_image_buffer_init(&pull->buffer);
+    struct raft_node_fetch *fetch = &node->fetch;
+    ASSERT(fetch->from == 0);
+    fetch->snapshot = *snapshot;
+    fetch->progress_at = node->now;
+    raft_download_init(&fetch->download, snapshot->bytes);
+    raft_image_buffer_init(&fetch->buffer);
 }
 
-void raft_node_pull_from(struct raft_native *node, raft_id from)
+void raft_node_chunks_request_from(struct raft_native *node, raft_id from)
 {
-    struct raft_node_pull *pull = &node->pull;
-    if (pull->from != from) { /* The new link may be a different one. */
-        pull->from = from;
-        pull->began = node->now;
-        pull->is_older_version = false;
-        pull->losses = 0;
-        raft_flow_init(&pull->flow, node->now);
-        raft_rto_init(&pull->rto);
-        (void)raft_download_expire(&pull->download, node->now,
-                                   pull->answered_at); /* They were sent to another node. */
+    struct raft_node_fetch *fetch = &node->fetch;
+    if (fetch->from != from) { /* Another node has another link: the measurements restart. */
+        fetch->from = from;
+        fetch->began = node->now;
+        fetch->is_older_version = false;
+        fetch->losses = 0;
+        raft_flow_init(&fetch->flow, node->now);
+        raft_rto_init(&fetch->rto);
+        /* Gives up the requests that were sent to the former node. */
+        (void)raft_download_expire(&fetch->download, node->now, fetch->answered_at);
     }
     /* An offer has come, so the node can be reached: a timeout that has grown ends early. */
-    if (pull->losses >= LOSS_LIMIT && node->now - pull->asked_at >= RAFT_RTO_FIRST_US) {
-        pull->losses += raft_download_expire(&pull->download, node->now, pull->answered_at);
+    if (fetch->losses >= LOSS_LIMIT && node->now - fetch->asked_at >= RAFT_RTO_FIRST_US) {
+        fetch->losses += raft_download_expire(&fetch->download, node->now, fetch->answered_at);
     }
-    raft_node_pull_run(node);
+    raft_node_chunks_run(node);
 }
 
-bool raft_node_pull_is_stuck(const struct raft_native *node)
+bool raft_node_chunks_are_stuck(const struct raft_native *node)
 {
-    return node->now - node->pull.progress_at >= TIMEOUTS_MAX * node->options.core.election_timeout;
+    return node->now - node->fetch.progress_at >=
+           TIMEOUTS_MAX * node->options.core.election_timeout;
 }
 
-raft_time raft_node_pull_due(const struct raft_native *node)
+raft_time raft_node_chunks_due(const struct raft_native *node)
 {
-    const struct raft_node_pull *pull = &node->pull;
-    raft_time oldest = pull->from != 0 ? raft_download_oldest(&pull->download) : UINT64_MAX;
-    return oldest != UINT64_MAX ? oldest + choose_wait(pull) : UINT64_MAX;
+    const struct raft_node_fetch *fetch = &node->fetch;
+    raft_time oldest = fetch->from != 0 ? raft_download_oldest(&fetch->download) : UINT64_MAX;
+    return oldest != UINT64_MAX ? oldest + request_timeout(fetch) : UINT64_MAX;
 }
 
-void raft_node_pull_run(struct raft_native *node)
+void raft_node_chunks_run(struct raft_native *node)
 {
-    if (node->pull.from == 0 || node->pull.whole) {
+    if (node->fetch.from == 0 || node->fetch.whole) {
         return;
     }
-    if (node->now >= raft_node_pull_due(node)) {
+    if (node->now >= raft_node_chunks_due(node)) {
         expire_requests(node);
     }
     request_more(node);
 }
 
-bool raft_node_pull_take(struct raft_native *node, uint64_t id, const struct raft_chunk *chunk)
+bool raft_node_chunks_receive(struct raft_native *node, uint64_t id, const struct raft_chunk *chunk)
 {
-    struct raft_node_pull *pull = &node->pull;
+    struct raft_node_fetch *fetch = &node->fetch;
     if (chunk->data_checksum !=
         raft_hash_bytes(RAFT_HASH_SEED, chunk->data.data, chunk->data.bytes)) {
         return false;
     }
-    uint32_t bytes = store_units(pull, chunk);
+    uint32_t bytes = store_units(fetch, chunk);
     if (bytes > 0) {
-        pull->progress_at = node->now;
+        fetch->progress_at = node->now;
         note_answer(node, id, bytes);
     }
     return bytes > 0;
 }
 
-bool raft_node_pull_has_rest(const struct raft_native *node)
+bool raft_node_chunks_can_join(const struct raft_native *node)
 {
-    const struct raft_node_pull *pull = &node->pull;
-    return pull->from != 0 && !pull->whole &&
-           pull->buffer.bytes < raft_download_done(&pull->download);
+    const struct raft_node_fetch *fetch = &node->fetch;
+    return fetch->from != 0 && !fetch->whole &&
+           fetch->buffer.bytes < raft_download_done(&fetch->download);
 }
 
-bool raft_node_pull_join(struct raft_native *node)
+bool raft_node_chunks_join(struct raft_native *node)
 {
-    struct raft_node_pull *pull = &node->pull;
-    uint64_t rest = raft_download_done(&pull->download) - pull->buffer.bytes;
-    raft_image_buffer_extend(&pull->buffer, rest < JOIN_BYTES ? rest : JOIN_BYTES);
-    return pull->buffer.bytes == pull->snapshot.bytes;
+    struct raft_node_fetch *fetch = &node->fetch;
+    uint64_t rest = raft_download_done(&fetch->download) - fetch->buffer.bytes;
+    raft_image_buffer_extend(&fetch->buffer, rest < JOIN_BYTES ? rest : JOIN_BYTES);
+    return fetch->buffer.bytes == fetch->snapshot.bytes;
 }
 
 /* Returns a request's timeout: at least two round trips, since the link may be getting slower. */
-static raft_time choose_wait(const struct raft_node_pull *pull)
+static raft_time request_timeout(const struct raft_node_fetch *fetch)
 {
-    raft_time twice = 2 * (raft_time)pull->rto.trip_us;
-    return pull->rto.wait_us > twice ? pull->rto.wait_us : twice;
+    raft_time twice = 2 * (raft_time)fetch->rto.trip_us;
+    return fetch->rto.wait_us > twice ? fetch->rto.wait_us : twice;
 }
 
 static void note_answer(struct raft_native *node, uint64_t id, uint32_t bytes)
 {
-    struct raft_node_pull *pull = &node->pull;
+    struct raft_node_fetch *fetch = &node->fetch;
     raft_time sent = id & ~TIMESTAMP_FLAG;
     if ((id & TIMESTAMP_FLAG) == 0) {
         note_old_answer(node);
         return;
     }
-    if (sent < pull->began || sent > node->now) {
-        return; /* impossible */
+    if (sent < fetch->began || sent > node->now) {
+        return; /* No request to this node has such an id. */
     }
-    raft_rto_add_sample(&pull->rto, node->now - sent);
-    if (sent > pull->answered_at) {
-        pull->answered_at = sent;
-        pull->losses = 0;
+    raft_rto_add_sample(&fetch->rto, node->now - sent);
+    if (sent > fetch->answered_at) {
+        fetch->answered_at = sent;
+        fetch->losses = 0;
     }
-    raft_flow_note(&pull->flow, bytes, sent, node->now);
+    raft_flow_note(&fetch->flow, bytes, sent, node->now);
 }
 
 /* An older version does not say which request it answers, and has dropped the other open ones. The
  * round trip is that of the last request if none was lost. */
 static void note_old_answer(struct raft_native *node)
 {
-    struct raft_node_pull *pull = &node->pull;
-    if (pull->is_older_version && pull->losses == 0) {
-        raft_rto_add_sample(&pull->rto, node->now - pull->asked_at);
+    struct raft_node_fetch *fetch = &node->fetch;
+    if (fetch->is_older_version && fetch->losses == 0) {
+        raft_rto_add_sample(&fetch->rto, node->now - fetch->asked_at);
     }
-    pull->is_older_version = true;
-    pull->answered_at = pull->asked_at;
-    pull->losses = 0;
-    (void)raft_download_expire(&pull->download, node->now, pull->answered_at);
+    fetch->is_older_version = true;
+    fetch->answered_at = fetch->asked_at;
+    fetch->losses = 0;
+    (void)raft_download_expire(&fetch->download, node->now, fetch->answered_at);
 }
 
 static void expire_requests(struct raft_native *node)
 {
-    struct raft_node_pull *pull = &node->pull;
-    pull->losses +=
-        raft_download_expire(&pull->download, node->now - choose_wait(pull), pull->answered_at);
-    if (pull->is_older_version) {
-        raft_rto_back_off(&pull->rto);
-    } else if (pull->losses >= LOSS_LIMIT) {
-        raft_rto_back_off(&pull->rto);
-        raft_flow_halve(&pull->flow, node->now);
+    struct raft_node_fetch *fetch = &node->fetch;
+    fetch->losses += raft_download_expire(&fetch->download, node->now - request_timeout(fetch),
+                                          fetch->answered_at);
+    if (fetch->is_older_version) {
+        raft_rto_back_off(&fetch->rto);
+    } else if (fetch->losses >= LOSS_LIMIT) {
+        raft_rto_back_off(&fetch->rto);
+        raft_flow_halve(&fetch->flow, node->now);
     }
 }
 
 static void request_more(struct raft_native *node)
 {
-    struct raft_node_pull *pull = &node->pull;
-    uint32_t chunk_bytes = raft_flow_piece(&pull->flow);
+    struct raft_node_fetch *fetch = &node->fetch;
+    uint32_t chunk_bytes = raft_flow_piece(&fetch->flow);
     uint32_t window =
-        pull->losses < LOSS_LIMIT ? pull->flow.size.window : CHUNKS_AFTER_LOSS * chunk_bytes;
-    if (pull->is_older_version) {
+        fetch->losses < LOSS_LIMIT ? fetch->flow.size.window : CHUNKS_AFTER_LOSS * chunk_bytes;
+    if (fetch->is_older_version) {
         chunk_bytes = (uint32_t)RAFT_FLOW_PIECE_MAX >>
-                      (pull->losses < HALVINGS_MAX ? pull->losses : HALVINGS_MAX);
+                      (fetch->losses < HALVINGS_MAX ? fetch->losses : HALVINGS_MAX);
         window = chunk_bytes;
     }
-    while (pull->download.in_flight * RAFT_DOWNLOAD_UNIT + chunk_bytes <= window) {
+    while (fetch->download.in_flight * RAFT_DOWNLOAD_UNIT + chunk_bytes <= window) {
         uint64_t offset;
-        uint32_t bytes = raft_download_request(&pull->download, chunk_bytes, node->now, &offset);
+        uint32_t bytes = raft_download_request(&fetch->download, chunk_bytes, node->now, &offset);
         if (bytes == 0) {
             return;
         }
@@ -193,36 +194,36 @@ static void request_more(struct raft_native *node)
 
 static void request_chunk(struct raft_native *node, uint64_t offset, uint32_t bytes)
 {
-    struct raft_node_pull *pull = &node->pull;
+    struct raft_node_fetch *fetch = &node->fetch;
     struct raft_packet packet = {
         .kind = RAFT_PACKET_FETCH,
-        .to = pull->from,
+        .to = fetch->from,
         .id = TIMESTAMP_FLAG | node->now,
         .fetch =
             {
-                .index = pull->snapshot.index,
-                .checksum = pull->snapshot.checksum,
+                .index = fetch->snapshot.index,
+                .checksum = fetch->snapshot.checksum,
                 .offset = offset,
                 .bytes = bytes,
             },
     };
-    pull->asked_at = node->now;
+    fetch->asked_at = node->now;
     raft_node_send(node, &packet, NULL);
 }
 
 /* Returns how many bytes are new. */
-static uint32_t store_units(struct raft_node_pull *pull, const struct raft_chunk *chunk)
+static uint32_t store_units(struct raft_node_fetch *fetch, const struct raft_chunk *chunk)
 {
     const uint8_t *data = chunk->data.data;
     size_t left = chunk->data.bytes;
     uint32_t stored = 0;
     for (uint64_t offset = chunk->offset; left > 0; offset += RAFT_DOWNLOAD_UNIT) {
-        uint32_t unit = raft_download_unit(&pull->download, offset);
+        uint32_t unit = raft_download_unit(&fetch->download, offset);
         if (unit == 0 || unit > left) {
-            break; /* impossible, or only a part of a unit */
+            break; /* a bad offset, or only a part of a unit */
         }
-        if (raft_download_take(&pull->download, offset)) {
-            raft_image_buffer_write_at(&pull->buffer, offset, (struct raft_span){data, unit});
+        if (raft_download_take(&fetch->download, offset)) {
+            raft_image_buffer_write_at(&fetch->buffer, offset, (struct raft_span){data, unit});
             stored += unit;
         }
         data += unit;

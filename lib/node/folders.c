@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Tracks which data folder each voter has, and the label of this node's log. folders.h explains
- * why.
+ * Tracks which data folder each voter has, and the label of this node's log (folders.h). Before
+ * each step of the core it decides whether this node may campaign. After the step it reads the
+ * folders from the configurations. On a leader it chooses the folders of each new configuration.
  */
 #include <stdio.h>
 
@@ -23,8 +24,9 @@ static void end_loss(struct raft_native *node, const struct raft_config_at *newe
 
 uint64_t raft_founding_make(uint64_t random, raft_term term)
 {
-    return (random | (TERM_MASK + 1)) / (TERM_MASK + 1) * (TERM_MASK + 1) +
-           (term == 0 ? 0 : 1 + term % TERM_MASK);
+    /* The lowest bit above the mask is set, so that the id is never 0. */
+    uint64_t high_bits = (random | (TERM_MASK + 1)) & ~(uint64_t)TERM_MASK;
+    return high_bits + (term == 0 ? 0 : 1 + term % TERM_MASK);
 }
 
 raft_term raft_founding_term(uint64_t founding)
@@ -34,7 +36,7 @@ raft_term raft_founding_term(uint64_t founding)
 
 uint64_t raft_folder_derive(uint64_t founding, raft_id id)
 {
-    return raft_hash_u64(founding, id) | 1;
+    return raft_hash_u64(founding, id) | 1; /* never 0 */
 }
 
 enum raft_error raft_node_folders_open(struct raft_native *node)
@@ -91,9 +93,10 @@ void raft_node_folders_update(struct raft_native *node)
     struct raft_node_folders *folders = &node->folders;
     struct raft_config_at committed;
     struct raft_config_at newest;
-    if (folders->label.folder == 0 ||
-        (!folders->is_stale && folders->voter_folders.founding == folders->label.founding &&
-         node->data_loss.node == 0)) {
+    bool is_up_to_date = !folders->is_stale &&
+                         folders->voter_folders.founding == folders->label.founding &&
+                         node->data_loss.node == 0;
+    if (folders->label.folder == 0 || is_up_to_date) {
         return;
     }
     folders->is_stale = false;
@@ -140,8 +143,8 @@ void raft_node_folders_delay_voters(struct raft_native *node, struct raft_config
         if (is_new) {
             peer_info->counted_folder = 0; /* of an earlier membership */
         }
-        if (member->flags == RAFT_MEMBER_VOTER &&
-            (voter_folders->founding != 0 ? peer_info->folder == 0 : is_new)) {
+        bool must_join = voter_folders->founding != 0 ? peer_info->folder == 0 : is_new;
+        if (member->flags == RAFT_MEMBER_VOTER && must_join) {
             member->flags = RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING;
         }
     }
@@ -178,7 +181,7 @@ void raft_node_folders_contradicted(struct raft_native *node, raft_id leader, ra
     }
 }
 
-/* Tests whether the serializer keeps stamps. A user's own one may not know them. */
+/* Tests whether the serializer keeps the stamp of a packet (stamps.c). A user's own may drop it. */
 static bool carries_stamps(const struct raft_serializer *serializer)
 {
     const struct raft_packet sent = {.message = {.type = RAFT_MESSAGE_TIMEOUT_NOW, .term = 1},
@@ -200,13 +203,14 @@ static void read_folders_of_configs(struct raft_native *node,
                                     const struct raft_config_at *newest)
 {
     struct raft_node_folders *folders = &node->folders;
-    struct raft_voter_folders before;
+    struct raft_voter_folders committed_folders;
     if (folders->label.folder == 0) {
         return;
     }
-    find_voter_folders(node, committed, &before);
-    if (folders->label.founding == 0 && before.founding != 0) {
-        (void)raft_node_store_founding(node, before.founding); /* The next step retries. */
+    find_voter_folders(node, committed, &committed_folders);
+    if (folders->label.founding == 0 && committed_folders.founding != 0) {
+        /* After an error the next step retries. */
+        (void)raft_node_store_founding(node, committed_folders.founding);
     }
     find_voter_folders(node, newest, &folders->voter_folders);
     if (node->founding.is_requested) {
@@ -215,7 +219,7 @@ static void read_folders_of_configs(struct raft_native *node,
     raft_id id = node->options.core.id;
     const struct raft_voter_folder *voter = raft_metadata_find_voter(&folders->voter_folders, id);
     const struct raft_voter_folder *named =
-        voter != NULL ? voter : raft_metadata_find_voter(&before, id);
+        voter != NULL ? voter : raft_metadata_find_voter(&committed_folders, id);
     folders->abstains = named != NULL && named->folder != folders->label.folder;
     folders->is_unregistered = voter == NULL || folders->abstains;
     folders->is_copy =
@@ -227,23 +231,23 @@ static void read_folders_of_configs(struct raft_native *node,
 static void find_voter_folders(const struct raft_native *node, const struct raft_config_at *at,
                                struct raft_voter_folders *voter_folders)
 {
-    uint64_t settled = node->folders.label.founding;
+    uint64_t stored_founding = node->folders.label.founding;
     raft_metadata_read_folders(raft_metadata_list_at(&node->metadata, at->index), voter_folders);
-    bool is_derived = settled != 0 && voter_folders->founding == 0;
-    voter_folders->founding = settled != 0 ? settled : voter_folders->founding;
+    bool is_derived = stored_founding != 0 && voter_folders->founding == 0;
+    voter_folders->founding = stored_founding != 0 ? stored_founding : voter_folders->founding;
     voter_folders->count = is_derived ? 0 : voter_folders->count;
     for (uint32_t i = 0; is_derived && i < at->config.count; i++) {
         const struct raft_member *member = &at->config.members[i];
         if ((member->flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER)) != 0) {
-            voter_folders->voters[voter_folders->count++] =
-                (struct raft_voter_folder){member->id, raft_folder_derive(settled, member->id)};
+            voter_folders->voters[voter_folders->count++] = (struct raft_voter_folder){
+                member->id, raft_folder_derive(stored_founding, member->id)};
         }
     }
 }
 
-/* Records a folder for each voter. An existing voter keeps its folder. A new one gets the folder
- * whose replies the core has counted, if any. former NULL: each gets the folder that it
- * reported. */
+/* Sets voter_folders for the voters of `config`. A voter of `former` keeps its folder. A new voter
+ * gets the folder whose replies the core has counted, else the folder that it has reported. If
+ * former is NULL, each voter gets the folder that it has reported. */
 static void record_folders(struct raft_native *node, const struct raft_config *config,
                            const struct raft_voter_folders *former)
 {

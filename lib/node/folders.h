@@ -3,19 +3,21 @@
  * Identifies a voter by its data folder, so that a node that lost its disk cannot vote again.
  *
  * Each log gets a random id (its "folder") when it is made, and each configuration names the folder
- * of each voter. So for Raft a member is a node id together with a folder. A node that restarts
- * empty has another folder (it is "unregistered"): it grants no vote and its acknowledgements do
- * not count. The leader removes the lost folder from the voters, and the new one joins like a new
- * member. These are ordinary changes of the members, so Raft's proofs hold. No node refuses a
- * candidate or a leader because of its folder.
+ * of each voter. The log stores this id in a small record, its "label". So for Raft a member is a
+ * node id together with a folder. A node that restarts empty has another folder (it is
+ * "unregistered"): it grants no vote and its acknowledgements do not count. The leader removes the
+ * lost folder from the voters, and the new one joins like a new member. These are ordinary changes
+ * of the members, so Raft's proofs hold. No node refuses a candidate or a leader because of its
+ * folder.
  *
  * The first leader's first entry is the "founding": it has a random id, the founders, and the
  * folders that this leader knows. Once it is committed, each node writes the id into the label of
  * its log, and ignores nodes with another one.
  *
- * A configuration without folders is from before the founding. With a founding in the label, it
- * stands for the folders that raft_folder_derive() gives. A launcher that makes all logs gives them
- * these ids, so it needs no entry. In other clusters no folder has such an id, so none votes there.
+ * A configuration without folders is from before the founding. If the label has a founding, the
+ * voters of such a configuration have the ids of raft_folder_derive(). A launcher that makes all
+ * logs gives them these ids, so it needs no founding entry. In other clusters no folder has such an
+ * id, so no node votes in such a configuration.
  *
  * A cluster of an earlier version has no founding. Its leader writes one (upgrade.c).
  *
@@ -32,30 +34,30 @@
 
 struct raft_node_folders {
     struct raft_log_label label; /* folder 0 = all of this is off; options.copies may change it */
-    struct raft_voter_folders
-        voter_folders;    /* by the newest configuration; the label's founding comes first */
-    bool is_stale;        /* the configurations have changed in this step */
+    /* Of the newest configuration. If the label has a founding, voter_folders has that one. */
+    struct raft_voter_folders voter_folders;
+    bool is_stale;        /* raft_node_folders_update() must read the configurations again */
     bool abstains;        /* another folder has this node's vote */
-    bool is_copy;         /* the same, and this folder is a copy of that one */
+    bool is_copy;         /* abstains, and this folder is a copy of the one with the vote */
     bool is_unregistered; /* the newest configuration does not name this folder */
     bool has_entries;     /* the log has or had entries */
-    bool has_failed;
-    raft_time retry;  /* after a full disk: when to write the label again */
-    bool is_founding; /* a configuration of this step is a founding */
-    bool needs_all;   /* this step has RAFT_STANDING_UNANIMOUS */
+    bool has_failed;      /* the label could not be written */
+    raft_time retry;      /* after a full disk: when to write the label again */
+    bool is_founding;     /* a configuration of this step is a founding */
+    bool needs_all;       /* this step has RAFT_STANDING_UNANIMOUS */
 };
 
-/* What the folders of the members in the newest configuration were last heard to be. */
+/* A summary of the folders that the members of the newest configuration have reported. */
 struct raft_node_copies {
-    raft_id copied_voter; /* a voter that runs on a copy; 0 = none */
-    bool are_all_heard;
+    raft_id copied_voter;      /* a voter that runs on a copy; 0 = none */
+    bool are_all_heard;        /* the folder of each member is known */
     bool are_most_lost;        /* registered folders and copies together cannot be a majority */
     bool has_majority;         /* the registered folders are a majority */
     raft_time leader_heard_at; /* when a leader was last heard; at first the start */
 };
 
 struct raft_node_founding {
-    raft_time listens_until; /* UINT64_MAX: another node has committed entries */
+    raft_time listens_until; /* no founding before; UINT64_MAX: a peer has committed entries */
     raft_time due;           /* when to query the other nodes next */
     raft_time awaits_until;  /* it also waits for silent nodes until then */
     raft_id witness;         /* the last node that has shown entries; 0 = none */
@@ -63,15 +65,15 @@ struct raft_node_founding {
     raft_time foreign_heard_at;
     bool was_allowed;  /* founding was allowed at the last query */
     bool is_requested; /* the next configuration is a founding, although the log has entries */
-    struct raft_node_wait reported;
-    struct raft_config searched; /* see raft_node_await_search() */
-    raft_term led_term;          /* the last one in which it led a cluster without a founding */
-    raft_time leads_since;
-    raft_id silent_voter; /* it keeps that leader from founding; 0 = none */
+    struct raft_node_wait reported; /* the last one that the observers got */
+    struct raft_config searched;    /* see raft_node_await_search() */
+    raft_term led_term;             /* upgrade.c: the last term in which this node led */
+    raft_time leads_since;          /* upgrade.c: since when it leads in that term */
+    raft_id silent_voter;           /* upgrade.c: a voter that blocks the upgrade; 0 = none */
 };
 
-/* Makes the id of a founding. Its low bits stand for the term of its entry if that is the first one
- * of the log; term 0 = the cluster is older than its founding. */
+/* Makes the id of a founding. Its low 16 bits encode the term of the founding entry if that is the
+ * first entry of the log. Term 0 = the cluster is older than its founding. */
 uint64_t raft_founding_make(uint64_t random, raft_term term);
 raft_term raft_founding_term(uint64_t founding);
 
@@ -86,7 +88,7 @@ void raft_node_folders_update(struct raft_native *node);
 /* Sets folders.voter_folders for a configuration that this leader writes. */
 void raft_node_folders_assign(struct raft_native *node, const struct raft_config *config,
                               raft_index index);
-/* Lets the new voters of a requested change join first if their folders are not known. */
+/* Turns the new voters of a change into joining learners if their folders are not known. */
 void raft_node_folders_delay_voters(struct raft_native *node, struct raft_config *target);
 /* Writes a founding into the label. Returns false if that has failed. */
 bool raft_node_store_founding(struct raft_native *node, uint64_t founding);
@@ -114,13 +116,14 @@ void raft_node_copies_register(struct raft_native *node);
 
 /* later.c: whether the cluster has not grown beyond this log, as far as any member knows. */
 bool raft_node_later_may_be_newest(const struct raft_native *node);
-/* Return a node that keeps copies from an election; 0 = none. It is no member and does not answer,
- * or it is no voter and has committed more than this node has. */
+/* Returns a node that may have joined later and does not answer; 0 = none. */
 raft_id raft_node_later_find_silent(const struct raft_native *node);
+/* Returns a node that is no voter and has committed entries beyond this log; 0 = none. */
 raft_id raft_node_later_find_ahead(const struct raft_native *node);
-/* Whether an only voter must not campaign: it knows later nodes, and still listens or is behind. */
+/* Whether this node is the only voter of its log, but must not campaign: the cluster may have
+ * grown. */
 bool raft_node_later_may_be_outgrown(const struct raft_native *node);
-/* Ends a leader if a node that it does not know as a member leads the same term. */
+/* Reports a fatal error if this node leads, and a node that is no member leads the same term. */
 void raft_node_later_check_leader(struct raft_native *node, const struct raft_peer_info *peer_info,
                                   const struct raft_packet *packet);
 void raft_node_later_describe(const struct raft_native *node, struct raft_state *state);

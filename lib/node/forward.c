@@ -12,8 +12,8 @@
 
 enum {
     BATCH_MAX = 64,
-    BATCH_LARGE = RAFT_SESSIONS_LARGE_MAX / 8, /* the cluster keeps few large results */
-    BATCH_BYTES = 32 * 1024,                   /* unless one command is larger */
+    BATCH_MAX_LARGE = RAFT_SESSIONS_LARGE_MAX / 8, /* the limit after a batch with a large result */
+    BATCH_BYTES = 32 * 1024,                       /* unless one command is larger */
     QUEUE_BYTES = 16 * 1024 * 1024,
     PART_HEAD = 1 + 4,    /* position and size of a command */
     POSITION = 15,        /* this byte of the client id is the command's index in the batch */
@@ -55,12 +55,12 @@ bool raft_node_forward(struct raft_native *node, const struct raft_caller *calle
     return true;
 }
 
-raft_index raft_node_forward_keep(struct raft_native *node)
+raft_index raft_node_forward_keep_pending(struct raft_native *node)
 {
     if (!node->options.forwards) {
         return 0;
     }
-    node->forwards.own_end = node->now + raft_node_forward_timeout(node);
+    node->forwards.pending_end = node->now + raft_node_forward_timeout(node);
     return UINT64_MAX;
 }
 
@@ -69,7 +69,7 @@ raft_time raft_node_forward_due(const struct raft_native *node)
     const struct raft_forwards *forwards = &node->forwards;
     raft_time due = forwards->count > 0 ? forwards->due : UINT64_MAX;
     due = forwards->reads_end != 0 && forwards->reads_end < due ? forwards->reads_end : due;
-    return forwards->own_end != 0 && forwards->own_end < due ? forwards->own_end : due;
+    return forwards->pending_end != 0 && forwards->pending_end < due ? forwards->pending_end : due;
 }
 
 raft_time raft_node_forward_timeout(const struct raft_native *node)
@@ -86,10 +86,10 @@ void raft_node_forward_run(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
     if (forwards->reads_end != 0 && node->now >= forwards->reads_end) {
-        raft_node_read_end(node);
+        raft_node_read_timeout(node);
     }
-    if (forwards->own_end != 0 && node->now >= forwards->own_end) {
-        forwards->own_end = 0;
+    if (forwards->pending_end != 0 && node->now >= forwards->pending_end) {
+        forwards->pending_end = 0;
         if (!node->leading) {
             raft_node_answer_unknown(node, 0);
         }
@@ -120,7 +120,8 @@ void raft_node_forward_stop(struct raft_native *node, enum raft_reply_status sta
 {
     struct raft_forwards *forwards = &node->forwards;
     struct raft_forward *next = forwards->first;
-    uint32_t batch = forwards->copies != RAFT_FORWARD_NONE ? forwards->batch : 0;
+    /* The number of commands at the front that a leader may have got. */
+    uint32_t sent = forwards->copies != RAFT_FORWARD_NONE ? forwards->batch : 0;
     forwards->first = NULL;
     forwards->count = 0;
     forwards->bytes = 0;
@@ -129,11 +130,11 @@ void raft_node_forward_stop(struct raft_native *node, enum raft_reply_status sta
         struct raft_forward *forward = next;
         next = forward->next;
         if (!forward->is_answered) {
-            bool may_have_run = batch > 0 && !forward->is_expired;
+            bool may_have_run = sent > 0 && !forward->is_expired;
             forward->done(forward->context, may_have_run ? RAFT_REPLY_UNKNOWN : status, 0,
                           (struct raft_span){0});
         }
-        batch -= batch > 0 ? 1 : 0;
+        sent -= sent > 0 ? 1 : 0;
         free(forward);
     }
 }
@@ -142,14 +143,15 @@ static void begin_batch(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
     size_t bytes = 0;
-    uint32_t most = forwards->has_large ? BATCH_LARGE : BATCH_MAX;
+    uint32_t count_max = forwards->has_large ? BATCH_MAX_LARGE : BATCH_MAX;
     for (struct raft_forward *forward = forwards->first;
-         forward != NULL && forwards->batch < most &&
+         forward != NULL && forwards->batch < count_max &&
          (forwards->batch == 0 || bytes + forward->bytes <= BATCH_BYTES);
          forward = forward->next) {
         forwards->batch++;
         bytes += forward->bytes;
     }
+    /* The client id: node id (4 bytes), incarnation (8), and at POSITION the command's index. */
     memcpy(forwards->client, &node->options.core.id, sizeof node->options.core.id);
     memcpy(forwards->client + 4, &node->options.incarnation, sizeof node->options.incarnation);
     forwards->missing = forwards->batch;
@@ -167,7 +169,7 @@ static void close_batch(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
     struct raft_forward **link = &forwards->first;
-    struct raft_forward *kept = NULL; /* the last one that stays */
+    struct raft_forward *kept = NULL; /* the last command that stays */
     if (forwards->missing > forwards->expired) {
         return;
     }
@@ -207,12 +209,12 @@ static void send_batch(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
     struct raft_forward *forward = forwards->first;
-    size_t room = 0;
+    size_t parts_bytes = 0;
     for (uint32_t i = 0; i < forwards->batch; i++, forward = forward->next) {
-        room += forward->is_answered || forward->is_expired ? 0 : PART_HEAD + forward->bytes;
+        parts_bytes += forward->is_answered || forward->is_expired ? 0 : PART_HEAD + forward->bytes;
     }
-    ASSERT(room > 0);
-    uint8_t *parts = raft_malloc(room);
+    ASSERT(parts_bytes > 0);
+    uint8_t *parts = raft_malloc(parts_bytes);
     uint8_t *end = parts;
     forward = forwards->first;
     for (uint32_t i = 0; i < forwards->batch; i++, forward = forward->next) {
@@ -222,16 +224,17 @@ static void send_batch(struct raft_native *node)
             end = raft_bytes_put_span(end, (struct raft_span){forward->command, forward->bytes});
         }
     }
-    forwards->due = node->now + forwards->wait + room; /* 1 MB/s, for slow links */
+    forwards->due = node->now + forwards->wait + parts_bytes; /* 1 us per byte, for slow links */
     forwards->wait = forwards->wait < WAIT_US_MAX ? 2 * forwards->wait : WAIT_US_MAX;
     forwards->copies = forwards->copies == RAFT_FORWARD_NONE ? RAFT_FORWARD_ONE : RAFT_FORWARD_SOME;
-    struct raft_packet packet = {
-        .kind = RAFT_PACKET_REQUEST,
-        .from = node->options.core.id,
-        .to = forwards->leader,
-        .id = ++forwards->packet,
-        .request = {.seq = forwards->seq, .known = forwards->known, .command = {parts, room}}};
-    forwards->only = forwards->copies == RAFT_FORWARD_ONE ? packet.id : 0;
+    struct raft_packet packet = {.kind = RAFT_PACKET_REQUEST,
+                                 .from = node->options.core.id,
+                                 .to = forwards->leader,
+                                 .id = ++forwards->packet,
+                                 .request = {.seq = forwards->seq,
+                                             .known = forwards->known,
+                                             .command = {parts, parts_bytes}}};
+    forwards->only_packet = forwards->copies == RAFT_FORWARD_ONE ? packet.id : 0;
     memcpy(packet.request.client, forwards->client, sizeof forwards->client);
     if (packet.to == packet.from) {
         raft_node_take_forwarded(node, &packet);
@@ -264,7 +267,7 @@ void raft_node_forward_reply(struct raft_native *node, const struct raft_packet 
         forwards->has_large =
             forwards->has_large || reply->result.bytes > RAFT_SESSIONS_LARGE_BYTES;
         answer_command(node, forward, reply->status, reply);
-    } else if (reply->status == RAFT_REPLY_EXPIRED && packet->id == forwards->only) {
+    } else if (reply->status == RAFT_REPLY_EXPIRED && packet->id == forwards->only_packet) {
         forward->is_expired = true;
         forwards->expired++;
         close_batch(node);
@@ -327,14 +330,14 @@ static bool is_duplicate(struct raft_native *node, const struct raft_packet *pac
 void raft_node_take_forwarded(struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_address no_address = {.bytes = 0};
-    struct raft_packet one = *packet;
+    struct raft_packet single = *packet;
     struct raft_span parts = packet->request.command;
-    uint8_t *position = &one.request.client[POSITION];
+    uint8_t *position = &single.request.client[POSITION];
     if (packet->request.read != RAFT_READ_NOT || packet->request.seq == 0) {
         return;
     }
-    while (parts.bytes > 0) {
-        if (!take_part(&parts, position, &one.request.command)) {
+    while (parts.bytes > 0) { /* The first pass only checks the form. */
+        if (!take_part(&parts, position, &single.request.command)) {
             return;
         }
     }
@@ -342,12 +345,14 @@ void raft_node_take_forwarded(struct raft_native *node, const struct raft_packet
         return;
     }
     parts = packet->request.command;
-    while (parts.bytes > 0 && take_part(&parts, position, &one.request.command) &&
-           raft_node_request(node, &one, &no_address)) {
+    while (parts.bytes > 0 && take_part(&parts, position, &single.request.command)) {
+        if (!raft_node_request(node, &single, &no_address)) {
+            break; /* Later commands must not run before a refused one. */
+        }
     }
 }
 
-/* Returns false if the rest is malformed. */
+/* Removes the first part from `parts`. Returns false if it is malformed. */
 static bool take_part(struct raft_span *parts, uint8_t *position, struct raft_span *command)
 {
     const uint8_t *at = parts->data;

@@ -7,6 +7,9 @@
  * nodes that it knows, and waits for their packets. It takes part in the first election only if no
  * node has shown entries meanwhile, and enough founders have reported that they are empty.
  *
+ * The "founders" are the members of the first configuration (options.config).
+ * raft_native_wait() tells the user which of these conditions the node waits for.
+ *
  * A node with entries founds a cluster after an upgrade (upgrade.c), and in a restore: it has a
  * backup, and all other members are empty and are configured with this node as the only founder.
  */
@@ -29,7 +32,9 @@ struct founder_answers {
     bool has_older;  /* a founder runs an older version */
 };
 
-static void listen_again(struct raft_native *node);
+static void note_packet_when_empty(struct raft_native *node, struct raft_peer_info *peer_info,
+                                   const struct raft_packet *packet, bool is_answer);
+static void extend_listening(struct raft_native *node);
 static bool awaits_missing(struct raft_native *node);
 static raft_time listen_time(const struct raft_native *node);
 static raft_time silence_time(const struct raft_native *node);
@@ -67,10 +72,8 @@ bool raft_node_founding_listens(const struct raft_native *node)
     return node->now < node->founding.listens_until;
 }
 
-/* A node with entries notes whether another node has entries too (the "witness"), and who waits for
- * its backup. An empty node notes who is empty, and listens longer after it has seen entries; after
- * committed ones it listens for ever, so it never founds. options.founder is the node that a
- * cluster is restored from. */
+/* A node with entries notes whether another node has entries too (the "witness"), and which peers
+ * wait for its backup. is_answer: the packet is a state from a peer that has heard this process. */
 void raft_node_founding_note_packet(struct raft_native *node, struct raft_peer_info *peer_info,
                                     const struct raft_packet *packet)
 {
@@ -84,27 +87,38 @@ void raft_node_founding_note_packet(struct raft_native *node, struct raft_peer_i
     if (is_leader && !is_empty_founder(node)) {
         founding->due = node->now + silence_time(node);
     }
-    if (node->folders.has_entries) {
-        bool has_entries = is_state ? packet->state.extent != RAFT_EXTENT_NONE : is_leader;
-        if (has_entries && packet->stamp.founding == node->folders.voter_folders.founding) {
-            founding->witness = packet->from;
-        }
-        if (is_state) {
-            peer_info->awaits = is_answer ? packet->state.awaits : 0;
-            consider_restore(node);
-        }
+    if (!node->folders.has_entries) {
+        note_packet_when_empty(node, peer_info, packet, is_answer);
         return;
     }
-    /* Any founding of the sender stops a founder. During a restore only its entries count. */
+    bool has_entries = is_state ? packet->state.extent != RAFT_EXTENT_NONE : is_leader;
+    if (has_entries && packet->stamp.founding == node->folders.voter_folders.founding) {
+        founding->witness = packet->from;
+    }
+    if (is_state) {
+        peer_info->awaits = is_answer ? packet->state.awaits : 0;
+        consider_restore(node);
+    }
+}
+
+/* An empty node notes which peers are empty. If a peer has entries, this node listens longer. If
+ * they are committed, it listens for ever, so it never founds. options.founder is the node that a
+ * cluster is restored from. */
+static void note_packet_when_empty(struct raft_native *node, struct raft_peer_info *peer_info,
+                                   const struct raft_packet *packet, bool is_answer)
+{
+    struct raft_node_founding *founding = &node->founding;
+    /* A committed founding counts like committed entries, except during a restore. */
     bool is_founded = packet->stamp.is_settled && node->options.founder == 0;
     enum raft_extent extent = is_founded ? RAFT_EXTENT_COMMITTED : find_extent(packet);
     if (extent == RAFT_EXTENT_NONE) { /* Older versions show this only in a vote request. */
+        bool is_vote =
+            packet->kind != RAFT_PACKET_STATE && packet->message.type == RAFT_MESSAGE_VOTE;
         bool was_empty = peer_info->is_empty;
         peer_info->is_empty |=
-            is_answer || (!is_state && packet->message.type == RAFT_MESSAGE_VOTE &&
-                          node->options.founding != RAFT_FOUNDING_ALL);
+            is_answer || (is_vote && node->options.founding != RAFT_FOUNDING_ALL);
         if (peer_info->is_empty && !was_empty) {
-            listen_again(node);
+            extend_listening(node);
         }
     } else if (packet->from != node->options.founder) {
         bool is_final = extent == RAFT_EXTENT_COMMITTED || founding->listens_until == UINT64_MAX;
@@ -144,19 +158,21 @@ bool raft_node_founding_is_allowed(struct raft_native *node)
 /* If a founder has an older version, the cluster starts without a founding. */
 enum raft_standing raft_node_founding_standing(struct raft_native *node)
 {
-    return !raft_node_founding_is_allowed(node) ? RAFT_STANDING_ABSTAINS
-           : count_answers(node).has_older      ? RAFT_STANDING_NORMAL
-                                                : RAFT_STANDING_FOUNDS;
+    if (!raft_node_founding_is_allowed(node)) {
+        return RAFT_STANDING_ABSTAINS;
+    }
+    return count_answers(node).has_older ? RAFT_STANDING_NORMAL : RAFT_STANDING_FOUNDS;
 }
 
-/* No timer is needed for a voter that never founds, hears no copy, and knows no node that could
- * found: it has its election timeout. */
 raft_time raft_node_founding_due(const struct raft_native *node)
 {
-    bool is_idle = node->folders.label.folder == 0 || node->leading ||
-                   (node->options.founding == RAFT_FOUNDING_NEVER &&
-                    !node->folders.is_unregistered && node->copies.copied_voter == 0 &&
-                    (node->options.others.count == 0 || node->options.has_launcher));
+    const struct raft_node_options *options = &node->options;
+    /* Such a voter has nothing to ask the others: its election timeout is enough. */
+    bool is_plain_voter = options->founding == RAFT_FOUNDING_NEVER &&
+                          !node->folders.is_unregistered && node->copies.copied_voter == 0;
+    bool others_may_found = options->others.count != 0 && !options->has_launcher;
+    bool is_idle =
+        node->folders.label.folder == 0 || node->leading || (is_plain_voter && !others_may_found);
     return is_idle ? UINT64_MAX : node->founding.due;
 }
 
@@ -202,7 +218,8 @@ struct raft_node_wait raft_native_wait(struct raft_node *base)
         raft_id voter = node->leading ? node->founding.silent_voter : 0;
         return (struct raft_node_wait){voter != 0 ? RAFT_WAIT_UPGRADE : RAFT_WAIT_NOTHING, voter};
     }
-    raft_id copy = folders->is_copy ? status.id : has_no_vote ? 0 : node->copies.copied_voter;
+    raft_id copied_peer = has_no_vote ? 0 : node->copies.copied_voter;
+    raft_id copy = folders->is_copy ? status.id : copied_peer;
     if (copy != 0 && !node->copies.are_most_lost) {
         return find_copy_wait(node, copy, &status.config);
     }
@@ -219,9 +236,10 @@ struct raft_node_wait raft_native_wait(struct raft_node *base)
     return find_founder_wait(node);
 }
 
-/* The first answer of an empty node may mean that the network or the names have only just begun to
- * work. So if it completes a majority, the earlier silence of the other nodes shows nothing. */
-static void listen_again(struct raft_native *node)
+/* Called when a peer first reports to be empty. The network or the name service may have only just
+ * begun to work, so the earlier silence of the other nodes proves nothing. If this answer completes
+ * a majority, the node waits for the others once more. */
+static void extend_listening(struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
     if (options->fresh || options->founding != RAFT_FOUNDING_MAJORITY || !is_empty_founder(node)) {
@@ -302,8 +320,9 @@ static struct founder_answers count_answers(struct raft_native *node)
         answers.has_older |= peer_info != NULL && raft_peer_is_older_version(peer_info);
         if (peer_info != NULL && !peer_info->is_empty) {
             answers.missing = answers.missing != 0 ? answers.missing : id;
-        } else if (answers.empty++ == 0) {
-            answers.first = id;
+        } else {
+            answers.first = answers.empty == 0 ? id : answers.first;
+            answers.empty++;
         }
     }
     /* The cluster has grown, and the later nodes may have the only data. */
@@ -351,19 +370,22 @@ static void query_founders(struct raft_native *node)
     }
 }
 
-/* Founds the cluster anew from this node's backup, which excludes nodes with newer entries. This
- * node must be one of several voters, must have listened without finding other entries, and each
- * other member must wait for it with a new folder. Does nothing if this node's own file names it as
- * the only founder: that may be a mistake. */
+/* Founds the cluster anew from this node's backup. The new founding id locks out nodes that have
+ * newer entries. Conditions: this node is one of several voters, it has listened and found no other
+ * entries, and each other member waits for it with a new folder. Does nothing if this node's own
+ * file names it as the only founder: that may be a mistake. */
 static void consider_restore(struct raft_native *node)
 {
     const struct raft_voter_folders *voter_folders = &node->folders.voter_folders;
     const struct raft_node_wait wait = {RAFT_WAIT_RESTORES, 0};
     raft_id self = node->options.core.id;
     struct raft_config_at newest;
-    if (node->founding.is_requested || node->founding.witness != 0 || voter_folders->count < 2 ||
-        raft_node_founding_listens(node) || raft_metadata_find_voter(voter_folders, self) == NULL ||
-        (node->options.config.count == 1 && node->options.founding != RAFT_FOUNDING_MAJORITY) ||
+    bool is_one_of_voters =
+        voter_folders->count >= 2 && raft_metadata_find_voter(voter_folders, self) != NULL;
+    bool may_find_entries = node->founding.witness != 0 || raft_node_founding_listens(node);
+    bool is_only_founder =
+        node->options.config.count == 1 && node->options.founding != RAFT_FOUNDING_MAJORITY;
+    if (node->founding.is_requested || !is_one_of_voters || may_find_entries || is_only_founder ||
         !raft_config_at(node->core, UINT64_MAX, &newest)) {
         return;
     }
@@ -384,7 +406,8 @@ static void consider_restore(struct raft_native *node)
     }
 }
 
-/* Names a silent node only after the time that it has for an answer. */
+/* Returns what a cluster with a copy (copies.c) waits for. A silent node is named only after it has
+ * had time to answer. */
 static struct raft_node_wait find_copy_wait(const struct raft_native *node, raft_id copy,
                                             const struct raft_config *members)
 {
@@ -404,10 +427,8 @@ static struct raft_node_wait find_copy_wait(const struct raft_native *node, raft
             return (struct raft_node_wait){RAFT_WAIT_ABSENT, peer_info->peer};
         }
     }
-    return (struct raft_node_wait){members->count == 1 && node->options.copies == RAFT_COPIES_ASSUME
-                                       ? RAFT_WAIT_ALONE
-                                       : RAFT_WAIT_COPY,
-                                   copy};
+    bool is_alone = members->count == 1 && node->options.copies == RAFT_COPIES_ASSUME;
+    return (struct raft_node_wait){is_alone ? RAFT_WAIT_ALONE : RAFT_WAIT_COPY, copy};
 }
 
 /* Returns why this node, if it is an empty founder, may not found the cluster yet. */

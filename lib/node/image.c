@@ -11,7 +11,7 @@
 #include "base/reader.h"
 
 enum {
-    MAGIC = 0x52534e50,
+    MAGIC = 0x52534e50, /* "RSNP" */
     FORMAT = 1,
     INITIAL_BYTES = 4096,     /* a power of two, so that a large buffer has whole pages */
     HEAP_BYTES = 1024 * 1024, /* a larger buffer has its own pages, which are moved, not copied */
@@ -114,7 +114,8 @@ uint64_t raft_image_head_bytes(struct raft_span begin)
 {
     struct raft_reader reader;
     raft_reader_init(&reader, begin);
-    (void)raft_reader_take(&reader, 4 + 4 + 8 + 8 + 8); /* raft_image_read() checks these. */
+    /* Skips magic, format, index, term, config_index and config. raft_image_read() checks them. */
+    (void)raft_reader_take(&reader, 4 + 4 + 8 + 8 + 8);
     (void)raft_reader_span(&reader, raft_reader_number(&reader, 4));
     uint64_t sessions = raft_reader_number(&reader, 8);
     size_t before = begin.bytes - reader.left;
@@ -173,7 +174,7 @@ static void resize(struct raft_image_buffer *buffer, size_t room)
         void *data = mmap(NULL, room, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
         ASSERT(data != MAP_FAILED);
         if (buffer->room > 0) {
-            memcpy(data, buffer->data, buffer->room); /* with what was placed behind the end */
+            memcpy(data, buffer->data, buffer->room); /* also the bytes of write_at() */
         }
         free(buffer->data);
         buffer->data = data;

@@ -20,7 +20,7 @@ struct raft_image_buffer {
     struct raft_app_sink sink; /* for the app */
     uint8_t *data;             /* owned */
     size_t bytes;
-    size_t room;
+    size_t room; /* allocated bytes */
     uint64_t checksum;
 };
 
@@ -48,7 +48,7 @@ void raft_image_buffer_write_at(struct raft_image_buffer *buffer, size_t offset,
                                 struct raft_span bytes);
 void raft_image_buffer_extend(struct raft_image_buffer *buffer, size_t bytes);
 
-/* Returns the snapshot that a complete buffer stands for. */
+/* Describes the snapshot in a complete buffer: index, term, size and checksum. */
 struct raft_snapshot raft_image_name(const struct raft_image_buffer *buffer, raft_index index,
                                      raft_term term);
 

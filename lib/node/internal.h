@@ -30,14 +30,13 @@ enum {
     RAFT_NODE_ENTRY_BYTES_MAX = RAFT_SESSION_NAME_BYTES + RAFT_COMMAND_BYTES_MAX
 };
 
-/* A replicate effect that waits for its entries or for a write. One per peer: the newest one
- * counts. */
+/* A replicate effect that waits for its entries or for a write. Each peer keeps only its newest. */
 struct raft_node_batch {
-    raft_id peer;  /* 0 = this slot is free */
-    bool waiting;  /* not yet sent */
-    bool reading;  /* its entries are being read from the log */
-    bool is_large; /* an entry alone exceeds an ordinary read */
-    uint64_t token;
+    raft_id peer;   /* 0 = this slot is free */
+    bool waiting;   /* not yet sent */
+    bool reading;   /* its entries are being read from the log */
+    bool is_large;  /* an entry alone exceeds an ordinary read */
+    uint64_t token; /* identifies that read */
     struct raft_effect effect;
 };
 
@@ -45,7 +44,7 @@ struct raft_node_rtt {
     raft_id peer;     /* 0 = this slot is free */
     uint64_t request; /* id of the timed request; 0 = none */
     raft_time sent;
-    uint32_t newest_us;
+    uint32_t newest_us; /* the last measured round trip */
 };
 
 struct raft_native {
@@ -55,11 +54,11 @@ struct raft_native {
     struct raft *core;
     struct raft_random random;
     raft_time now;
-    raft_time deadline;
+    raft_time deadline; /* of the core's next timer */
     bool started;
-    bool busy;    /* inside a step */
-    bool leading; /* the core's role is leader */
-    uint64_t boots;
+    bool busy;        /* inside a step */
+    bool leading;     /* the core's role is leader */
+    uint64_t boots;   /* starts on this log */
     raft_index first; /* of the log, once all submitted writes are done */
     uint64_t durable; /* newest completed persist */
     uint64_t issued;  /* newest persist */
@@ -77,7 +76,7 @@ struct raft_native {
     bool source_proposed;          /* they have no index yet */
     struct raft_pending *proposed; /* the commands that the present event proposes */
     bool is_batch_refused;         /* the core has refused them together */
-    bool is_core_busy;             /* it has no room for a single one either */
+    bool is_core_busy;             /* the core has no room for a single command either */
     struct {
         enum raft_refusal refusal;
         raft_id to;
@@ -94,14 +93,14 @@ struct raft_native {
     struct raft_node_persists persists;
     struct raft_outbox outbox;
     struct raft_clients clients;
-    struct raft_proposals gathered;
+    struct raft_proposals gathered; /* commands that are proposed together, see `gathers` */
     struct raft_forwards forwards;
     struct raft_waiting_reads reads;
     struct raft_sessions *sessions; /* as of applied */
 
     struct raft_node_batch batches[RAFT_NODE_BATCHES_MAX];
     bool gathers;   /* new commands and entries are held back, to be sent as one batch */
-    uint64_t token; /* of the newest read */
+    uint64_t token; /* identifies the newest read of the log; the writer returns it */
 
     raft_index commit;
     raft_index applied;
@@ -118,8 +117,8 @@ struct raft_native {
     struct raft_snapshot stored;  /* the newest durable one */
     struct raft_config_at loaded; /* the configuration of the snapshot found at the start */
     struct raft_node_recovery recovery;
-    struct raft_node_take take;
-    struct raft_node_pull pull;
+    struct raft_node_taking taking;
+    struct raft_node_fetch fetch;
     struct raft_node_install install;
     struct raft_image_buffer discarded; /* a list of buffers that are freed in slices */
     struct raft_node_serve serves[RAFT_NODE_SERVES_MAX];
@@ -137,16 +136,17 @@ struct raft_native {
     struct raft_node_copies copies;
     struct raft_node_rtt rtts[RAFT_NODES_MAX];
     struct raft_peer_info peer_infos[RAFT_NODES_MAX];
-    struct raft_digest digests[RAFT_NODE_STEPS][RAFT_NODE_DIGESTS]; /* rings */
-    raft_index reported_applied;            /* the applied index in the last state packet */
-    uint32_t resends_left;                  /* how often that packet is still repeated */
+    struct raft_digest digests[RAFT_NODE_INTERVALS]
+                              [RAFT_NODE_DIGESTS]; /* a ring for each interval */
+    raft_index reported_applied;                   /* the applied index in the last state packet */
+    uint32_t resends_left;                         /* how often that packet is still repeated */
     struct raft_node_difference divergence; /* this node's state; node 0 = it does not differ */
     struct raft_node_verdicts verdicts;
     struct raft_node_difference data_loss; /* it came back without its data; node 0 = no */
     bool began_empty;                      /* its log had nothing at the start */
-    raft_time doubt_ends;  /* until then an empty node waits for its peers' reports */
-    bool was_member;       /* of the cluster, by a committed configuration */
-    raft_index removed_at; /* the change that removes it, maybe not committed; 0 = none */
+    raft_time reports_deadline; /* an empty node waits for its peers' reports until then */
+    bool was_member;            /* of the cluster, by a committed configuration */
+    raft_index removed_at;      /* the change that removes it, maybe not committed; 0 = none */
     bool is_removed;
 
     /* Scratch memory of single calls, not cleared by raft_node_create(). */
@@ -162,7 +162,7 @@ void raft_node_step(struct raft_native *node, struct raft_event *event);
 /* effects.c */
 void raft_node_execute(struct raft_native *node, const struct raft_effect *effect);
 /* Sends a Raft message. Observers first learn of the vote or acknowledgement in it. */
-void raft_node_post(void *node, const struct raft_message *message);
+void raft_node_send_message(void *node, const struct raft_message *message);
 /* Sends any packet; fills in the sender. address NULL: to the node packet->to. */
 void raft_node_send(struct raft_native *node, struct raft_packet *packet,
                     const struct raft_address *address);
@@ -211,8 +211,8 @@ enum raft_error raft_node_snapshot_load(struct raft_native *node,
                                         struct raft_event *start) RAFT_MUST_USE;
 /* Returns whether the state of the stored snapshot is still being loaded. */
 bool raft_node_is_recovering(const struct raft_native *node);
-/* Returns whether the app has the state that belongs to the log. Else nothing is applied: the state
- * of a snapshot is still being loaded, or the snapshot being written. */
+/* Returns whether the app has the state that belongs to the log. False while a snapshot is still
+ * being loaded or installed; then nothing is applied. */
 bool raft_node_has_state(const struct raft_native *node);
 /* Notes the snapshot of an image for the start event. */
 void raft_node_snapshot_found(struct raft_native *node, const struct raft_snapshot *snapshot,
@@ -220,19 +220,18 @@ void raft_node_snapshot_found(struct raft_native *node, const struct raft_snapsh
 /* Gives up the snapshot that is being collected, if there is one. */
 void raft_node_snapshot_stop(struct raft_native *node);
 
-/* durable_app.c: the state that an app keeps on disk. find() asks the app where it ends, and
- * corrects the commit index. Returns RAFT_NOT_FOUND if the log ends before it, and has lost
- * nothing. */
+/* durable_app.c: asks an app with its state on disk for its last entry, and raises state->commit to
+ * it. Returns RAFT_NOT_FOUND if the log never had that entry. */
 enum raft_error raft_node_durable_app_find(struct raft_native *node,
                                            struct raft_log_state *state) RAFT_MUST_USE;
-/* Starts with this state, which is not older than the stored snapshot. */
+/* Starts with the app's own state, which is not older than the stored snapshot. */
 enum raft_error raft_node_durable_app_load(struct raft_native *node,
                                            const struct raft_log_state *state,
                                            struct raft_event *start) RAFT_MUST_USE;
 /* Tells the app that node->stored is durable and contained in its state. */
 void raft_node_durable_app_stored(struct raft_native *node);
-void raft_node_durable_app_pass(struct raft_native *node,
-                                const struct raft_entry *entry); /* up to app_index */
+void raft_node_durable_app_replay(struct raft_native *node,
+                                  const struct raft_entry *entry); /* up to app_index */
 
 /* serve.c: answers a request with a chunk of the stored snapshot. */
 void raft_node_serve(struct raft_native *node, const struct raft_packet *packet);
@@ -245,21 +244,22 @@ bool raft_node_request(struct raft_native *node, const struct raft_packet *packe
 void raft_node_proposed(struct raft_native *node, const struct raft_effect *effect);
 /* Proposes the gathered commands. */
 void raft_node_propose(struct raft_native *node);
-/* Answers them, and the forwarded ones, with "busy". */
+/* Answers the gathered and the forwarded commands with "busy". */
 void raft_node_refuse_gathered(struct raft_native *node);
 /* Answers the client of an applied entry, if there is one. */
 void raft_node_answer(struct raft_native *node, const struct raft_entry *entry,
                       enum raft_reply_status status, const struct raft_session_answer *answer);
-/* Answers waiting clients with "unknown": all but this program's own commands below an index. */
+/* Answers pending commands with "unknown". Commands of this process with an index below `first`
+ * stay pending. */
 void raft_node_answer_unknown(struct raft_native *node, raft_index first);
 void raft_node_reply(struct raft_native *node, const struct raft_caller *caller,
                      const struct raft_reply *reply);
-enum raft_reply_status raft_node_translate(enum raft_refusal refusal, raft_id leader);
+enum raft_reply_status raft_node_status_of_refusal(enum raft_refusal refusal, raft_id leader);
 
 /* query.c: reads */
 void raft_node_read_request(struct raft_native *node, const struct raft_packet *packet,
                             const struct raft_address *from);
-void raft_node_read_known(struct raft_native *node, const struct raft_effect *effect);
+void raft_node_read_got_index(struct raft_native *node, const struct raft_effect *effect);
 /* Answers the reads that waited for applied entries. */
 void raft_node_read_serve(struct raft_native *node);
 void raft_node_read_stop(struct raft_native *node);

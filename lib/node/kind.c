@@ -177,7 +177,7 @@ void raft_node_probe(struct raft_node *node, raft_node_done done, void *context)
             context);
 }
 
-/* -- facts ------------------------------------------------------------------------------------- */
+/* -- getters ----------------------------------------------------------------------------------- */
 
 uint32_t raft_node_peers(const struct raft_node *node,
                          struct raft_peer_status peers[RAFT_NODES_MAX])

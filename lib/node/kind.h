@@ -2,12 +2,12 @@
  *
  * A kind of node is a table of functions. The server and the simulator run a node of any kind.
  *
- * Each function raft_node_X() of node.h, wait.h, change.h and difference.h calls X of the table
- * (kind.c). Those headers say what it must do. The kinds are our Raft (native.c) and a user's
- * program (adapter/adapter.h).
+ * Each function raft_node_X() of node.h, wait.h, change.h, difference.h and this header calls X of
+ * the table (kind.c). Those headers say what it must do. The kinds are our Raft (native.c) and a
+ * user's program (adapter/adapter.h).
  *
- * A kind leaves out what it cannot do or does not have. kind.c then refuses the request, or answers
- * as the table below says. Of the comms port a kind may use only start, send and stop.
+ * A kind sets the functions that it lacks to NULL. kind.c then does what the comments below say
+ * after "Missing". Of the comms port a kind may use only start, send and stop.
  */
 #ifndef RAFT_NODE_KIND_H
 #define RAFT_NODE_KIND_H
@@ -50,8 +50,8 @@ struct raft_node_kind {
                   void *context);
     void (*probe)(struct raft_node *node, raft_node_done done, void *context);
 
-    /* Facts. Missing: there is none (0, false, an empty list); the deadline is the timer, and
-     * the peers come from the status. */
+    /* Getters. Missing: the result is 0, false or an empty list. The default of deadline is timer,
+     * and that of peers comes from status. */
     raft_time (*deadline)(const struct raft_node *node);
     raft_time (*timeout)(const struct raft_node *node); /* of elections, if it is measured */
     uint32_t (*peers)(const struct raft_node *node, struct raft_peer_status *peers);
@@ -128,8 +128,8 @@ struct raft_span raft_node_payload(const struct raft_node *node, const struct ra
 /* Sets line.meaning of a received packet, which breakpoints need before the node gets it. */
 void raft_node_explain(const struct raft_node *node, struct raft_packet *packet);
 
-/* Before the start: a former process has found that its state differed after this entry. It counts
- * unless the log is empty. */
+/* Call it before the start if an earlier process found that this node's state differed after this
+ * entry. It is ignored if the log is empty. */
 void raft_node_recall_difference(struct raft_node *node, raft_index differs);
 
 /* For a cluster that was edited by hand: nodes that differ work like all others. An observer may

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
- * Looks for nodes that have joined later than this node's data was written. An old copy (copies.c)
- * does not have them in its configuration, and must not elect a leader without them.
+ * Looks for "later" nodes: nodes that joined the cluster after this node's data was written. An old
+ * copy of a data folder (copies.c) does not have them in its configuration, and must not elect a
+ * leader without them. They are found in options.others, where the founders are marked as voters.
+ * Nodes tell each other their commit indexes in state packets. folders.h explains the functions.
  */
 #include <stdio.h>
 
 #include "node/internal.h"
 
-/* Whether a node of options.others may be a voter of a configuration that this log lacks. */
+/* Whether a node of options.others may have joined later: it is no founder, and was no member in a
+ * configuration that this process has used. */
 static bool may_be_later(const struct raft_native *node, raft_id id)
 {
     const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
@@ -30,6 +33,8 @@ raft_id raft_node_later_find_silent(const struct raft_native *node)
     return 0;
 }
 
+/* Fills in this node's commit index, and the highest one of the known nodes that are no members. If
+ * a later node is silent, the latter is unknown, and RAFT_INDEX_MAX is sent. */
 void raft_node_later_describe(const struct raft_native *node, struct raft_state *state)
 {
     const struct raft_config *others = &node->options.others;
@@ -57,14 +62,14 @@ raft_id raft_node_later_find_ahead(const struct raft_native *node)
     return 0;
 }
 
-/* An only member also listens first. If it knows no other node, nothing can be checked:
- * RAFT_COPIES_ASSUME then waits. */
+/* Each other member must have reported that it knows no node with newer entries. A cluster of one
+ * member first listens for other nodes; with RAFT_COPIES_ASSUME it is never sure. */
 bool raft_node_later_may_be_newest(const struct raft_native *node)
 {
     struct raft_config_at newest;
-    if (node->events <= 1 /* The core has not started. */ ||
-        raft_node_later_find_silent(node) != 0 || raft_node_later_find_ahead(node) != 0 ||
-        !raft_config_at(node->core, UINT64_MAX, &newest)) {
+    bool is_core_started = node->events > 1;
+    if (!is_core_started || raft_node_later_find_silent(node) != 0 ||
+        raft_node_later_find_ahead(node) != 0 || !raft_config_at(node->core, UINT64_MAX, &newest)) {
         return false;
     }
     for (uint32_t i = 0; i < newest.config.count; i++) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads the state in an image, in slices, and then replaces the node's state by it.
+ * Loads the image of a snapshot into a second state: first the client sessions, then the app's
+ * part, one slice for each call of run(). take() then replaces the node's state by it. snapshot.h
+ * explains the functions.
  */
 #include "base/assert.h"
 #include "node/internal.h"
@@ -22,6 +24,7 @@ void raft_node_load_run(struct raft_native *node, struct raft_node_load *load,
     }
     if (!load->has_sessions) {
         load->has_sessions = !raft_sessions_load_next(load->sessions, RAFT_NODE_SLICE_BYTES);
+        /* After large sessions the app's part begins with the next call. */
         if (!load->has_sessions || image->sessions.bytes > RAFT_NODE_SLICE_BYTES) {
             return;
         }
@@ -54,7 +57,8 @@ void raft_node_load_end(struct raft_native *node, struct raft_node_load *load)
     const struct raft_span nothing = {.data = NULL, .bytes = 0};
     uint64_t cursor = 0;
     if (load->is_in_app) {
-        (void)raft_app_load(node->ports.app, nothing, &cursor, 1); /* Drops what it has read. */
+        /* An empty image makes the app drop what it has loaded (app.h). */
+        (void)raft_app_load(node->ports.app, nothing, &cursor, 1);
     }
     raft_sessions_load_end(&load->sessions);
     *load = (struct raft_node_load){.is_active = false};

@@ -10,7 +10,8 @@
 #include "base/bytes.h"
 #include "comms/endpoint.h"
 
-/* Metadata is a list of notes (raft/config.h) of these kinds. The first member has the FOUNDING. */
+/* Metadata is a list of notes (raft/config.h): member id u32 (little endian), kind u8, size u8 and
+ * the content. These are the kinds. The FOUNDING note belongs to the first member. */
 enum { ENDPOINT = 1, HTTP = 2, FOLDER = 3, FOUNDING = 4 };
 enum { NUMBER_NOTE = RAFT_CONFIG_NOTE_HEAD + 8 }; /* bytes of a FOLDER or FOUNDING note */
 enum { TEXT_MAX = 72 };                           /* "[" host "]:" port */
@@ -164,10 +165,12 @@ size_t raft_metadata_write(const struct raft_config *config, struct raft_span fo
         const struct raft_voter_folder *voter = raft_metadata_find_voter(voter_folders, id);
         to = write_endpoint(to, id, ENDPOINT, &member->endpoint);
         to = write_endpoint(to, id, HTTP, &member->http);
-        to = voter != NULL ? write_number(to, id, FOLDER, voter->folder) : to;
-        to = i == 0 && voter_folders->founding != 0
-                 ? write_number(to, id, FOUNDING, voter_folders->founding)
-                 : to;
+        if (voter != NULL) {
+            to = write_number(to, id, FOLDER, voter->folder);
+        }
+        if (i == 0 && voter_folders->founding != 0) {
+            to = write_number(to, id, FOUNDING, voter_folders->founding);
+        }
     }
     return (size_t)(to - metadata);
 }

@@ -16,7 +16,7 @@ static void advance(struct raft_node *base, raft_time now)
 static raft_time find_timer(const struct raft_node *base)
 {
     const struct raft_native *node = raft_native_of(base);
-    raft_time due = raft_node_pull_due(node);
+    raft_time due = raft_node_chunks_due(node);
     raft_time forward = raft_node_forward_due(node);
     raft_time founding = raft_node_founding_due(node);
     due = due < forward ? due : forward;
@@ -24,11 +24,13 @@ static raft_time find_timer(const struct raft_node *base)
     return due < node->deadline ? due : node->deadline;
 }
 
+/* Whether work() has something to do: a slice to apply, or an image to write, load or free. */
 static bool is_busy(const struct raft_node *base)
 {
     const struct raft_native *node = raft_native_of(base);
-    return node->apply_yielded || raft_node_is_recovering(node) || node->take.collecting ||
-           node->pull.load.is_active || raft_node_pull_has_rest(node) || node->discarded.room > 0;
+    return node->apply_yielded || raft_node_is_recovering(node) || node->taking.collecting ||
+           node->fetch.load.is_active || raft_node_chunks_can_join(node) ||
+           node->discarded.room > 0;
 }
 
 static raft_time find_deadline(const struct raft_node *base)
@@ -48,7 +50,7 @@ static void run(struct raft_node *base)
     if (node->started && node->now >= node->deadline) {
         raft_node_step(node, &(struct raft_event){.type = RAFT_EVENT_TIME});
     }
-    raft_node_pull_run(node);
+    raft_node_chunks_run(node);
     raft_node_forward_run(node);
     raft_node_founding_run(node);
     work(base);
@@ -95,7 +97,7 @@ static void take_entries(struct raft_node *base, uint64_t token, enum raft_error
 {
     struct raft_native *node = raft_native_of(base);
     ASSERT(!node->busy);
-    /* The range was removed meanwhile. The writer ends the process after any other error. */
+    /* An error here means that the entries were removed. Other errors end the process earlier. */
     if (error != RAFT_OK) {
         count = 0;
     }
@@ -149,14 +151,14 @@ static void ignore_differences(struct raft_node *base)
     raft_native_of(base)->verdicts.are_ignored = true;
 }
 
-/* -- facts ------------------------------------------------------------------------------------- */
+/* -- getters ----------------------------------------------------------------------------------- */
 
 static void copy_status(const struct raft_node *base, struct raft_node_status *status)
 {
     const struct raft_native *node = raft_native_of(base);
     *status = (struct raft_node_status){0};
     raft_status(node->core, &status->core);
-    status->core.disk_full = status->core.disk_full || node->pull.is_full;
+    status->core.disk_full = status->core.disk_full || node->fetch.is_full;
     status->first = status->core.last > 0 ? node->first : 0;
     status->applied = node->applied;
     status->applied_term = node->applied_term;
@@ -166,8 +168,8 @@ static void copy_status(const struct raft_node *base, struct raft_node_status *s
     status->clients = node->clients.pending_count;
     status->tail_bytes = node->tail.bytes;
     status->persists_pending = node->persists.count;
-    status->taking_snapshot = node->take.collecting || node->take.storing;
-    status->fetched_bytes = node->pull.buffer.bytes;
+    status->taking_snapshot = node->taking.collecting || node->taking.storing;
+    status->fetched_bytes = node->fetch.buffer.bytes;
     for (uint32_t i = 0; i < status->core.peers_count; i++) {
         status->rtt_us[i] = raft_node_rtt_of(node, status->core.peers[i].id);
     }

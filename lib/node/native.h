@@ -2,7 +2,8 @@
  *
  * The native kind of node: our Raft, the core of lib/raft with its four ports (node.h).
  *
- * native.c has its table and the short functions of it. The others are declared here.
+ * native.c has its function table (kind.h) and the short functions. The others are declared here:
+ * raft_native_X() implements raft_node_X() of node.h, wait.h, change.h or difference.h.
  */
 #ifndef RAFT_NODE_NATIVE_H
 #define RAFT_NODE_NATIVE_H

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Creates, starts and destroys a node, and passes one event at a time to its Raft core.
+ * Creates, starts and destroys a node, and passes one event at a time to its Raft core. It also
+ * dispatches the received packets. internal.h says what the other files do.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -32,12 +33,12 @@ struct raft_node *raft_native_create(void *context, const struct raft_node_optio
 {
     (void)context;
     struct raft_native *node = raft_malloc(sizeof *node);
-    memset(node, 0, offsetof(struct raft_native, outgoing));
+    memset(node, 0, offsetof(struct raft_native, outgoing)); /* all but the scratch memory */
     node->options = *options;
     node->ports = *ports;
     node->deadline = UINT64_MAX;
     node->first = 1;
-    struct raft_node_options *set = &node->options;
+    struct raft_node_options *set = &node->options; /* Replaces each 0 by its default. */
     set->tail_bytes_max = set->tail_bytes_max != 0 ? set->tail_bytes_max : TAIL_BYTES_DEFAULT;
     set->clients_max = set->clients_max != 0 ? set->clients_max : RAFT_CLIENTS_DEFAULT;
     set->sessions_max = set->sessions_max != 0 ? set->sessions_max : RAFT_SESSIONS_MAX;
@@ -117,10 +118,10 @@ void raft_native_receive(void *context, const struct raft_packet *packet,
         raft_node_serve(node, packet);
         break;
     case RAFT_PACKET_CHUNK:
-        raft_node_chunk(node, packet);
+        raft_node_fetch_receive_chunk(node, packet);
         break;
     case RAFT_PACKET_STATE:
-        raft_node_state_take(node, packet);
+        raft_node_state_receive(node, packet);
         break;
     case RAFT_PACKET_REPLY:
         raft_node_forward_reply(node, packet);
@@ -132,34 +133,34 @@ void raft_native_receive(void *context, const struct raft_packet *packet,
 
 void raft_native_destroy(struct raft_node *base)
 {
-    struct raft_native *old = raft_native_of(base);
-    ASSERT(!old->busy);
-    if (old->started) {
+    struct raft_native *node = raft_native_of(base);
+    ASSERT(!node->busy);
+    if (node->started) {
         raft_node_abandon(base);
-        raft_comms_stop(old->ports.comms);
+        raft_comms_stop(node->ports.comms);
     }
-    raft_sessions_thaw(&old->take.sessions);
-    raft_node_load_end(old, &old->pull.load);
-    raft_node_load_end(old, &old->recovery.load);
-    raft_node_load_end(old, &old->install.load);
-    raft_image_buffer_finish(&old->recovery.buffer);
-    raft_image_buffer_finish(&old->take.buffer);
-    raft_image_buffer_finish(&old->pull.buffer);
-    raft_download_finish(&old->pull.download);
-    raft_image_buffer_finish(&old->install.buffer);
-    while (raft_node_image_free_part(old)) {
+    raft_sessions_thaw(&node->taking.sessions);
+    raft_node_load_end(node, &node->fetch.load);
+    raft_node_load_end(node, &node->recovery.load);
+    raft_node_load_end(node, &node->install.load);
+    raft_image_buffer_finish(&node->recovery.buffer);
+    raft_image_buffer_finish(&node->taking.buffer);
+    raft_image_buffer_finish(&node->fetch.buffer);
+    raft_download_finish(&node->fetch.download);
+    raft_image_buffer_finish(&node->install.buffer);
+    while (raft_node_image_free_part(node)) {
     }
-    raft_clients_finish(&old->clients);
-    raft_proposals_finish(&old->gathered);
-    raft_reads_finish(&old->reads);
-    raft_sessions_destroy(&old->sessions);
-    raft_outbox_finish(&old->outbox);
-    raft_node_persists_finish(&old->persists, &old->tail);
-    raft_tail_finish(&old->tail);
-    raft_metadata_list_finish(&old->metadata);
-    free(old->queue);
-    free(old->core);
-    free(old);
+    raft_clients_finish(&node->clients);
+    raft_proposals_finish(&node->gathered);
+    raft_reads_finish(&node->reads);
+    raft_sessions_destroy(&node->sessions);
+    raft_outbox_finish(&node->outbox);
+    raft_node_persists_finish(&node->persists, &node->tail);
+    raft_tail_finish(&node->tail);
+    raft_metadata_list_finish(&node->metadata);
+    free(node->queue);
+    free(node->core);
+    free(node);
 }
 
 void raft_node_step(struct raft_native *node, struct raft_event *event)
@@ -191,6 +192,7 @@ void raft_node_step(struct raft_native *node, struct raft_event *event)
     raft_tail_trim(&node->tail, node->applied, node->options.tail_bytes_max);
 }
 
+/* Reads the stored state, and fills the start event from it. The caller frees *configs. */
 static enum raft_error load_log(struct raft_native *node, struct raft_event *start,
                                 struct raft_run *runs, struct raft_config_at **configs)
 {
@@ -241,28 +243,30 @@ static enum raft_error load_log(struct raft_native *node, struct raft_event *sta
     return error == RAFT_OK ? force_role(node, start) : error;
 }
 
-/* Adds the role of a start state to the event. It comes from a person and may be impossible. */
+/* Adds options.role to the start event. A person has written this start state, so it may be
+ * impossible: then returns RAFT_INVALID. */
 static enum raft_error force_role(const struct raft_native *node, struct raft_event *start)
 {
     const struct raft_node_options *options = &node->options;
     raft_id self = options->core.id;
     raft_index last = start->start.last;
-    bool good = start->start.term > 0 && start->start.term < RAFT_TERM_MAX &&
-                start->start.vote == self && start->start.configs_count == 0 &&
-                (raft_config_flags(&options->config, self) & RAFT_MEMBER_VOTER) != 0 &&
-                start->start.runs_count < options->limits.trail_runs_max;
+    bool is_valid = start->start.term > 0 && start->start.term < RAFT_TERM_MAX &&
+                    start->start.vote == self && start->start.configs_count == 0 &&
+                    (raft_config_flags(&options->config, self) & RAFT_MEMBER_VOTER) != 0 &&
+                    start->start.runs_count < options->limits.trail_runs_max;
     if (options->role == RAFT_ROLE_FOLLOWER) {
         return RAFT_OK;
     }
     for (uint32_t i = 0; i < options->peers_count; i++) {
         const struct raft_known_peer *peer = &options->peers[i];
-        good = good && peer->id != self && raft_config_flags(&options->config, peer->id) != 0 &&
-               peer->match <= last && peer->next > peer->match && peer->next <= last + 1;
+        is_valid = is_valid && peer->id != self &&
+                   raft_config_flags(&options->config, peer->id) != 0 && peer->match <= last &&
+                   peer->next > peer->match && peer->next <= last + 1;
     }
     start->start.role = options->role;
     start->start.peers = options->peers;
     start->start.peers_count = options->peers_count;
-    return good ? RAFT_OK : RAFT_INVALID;
+    return is_valid ? RAFT_OK : RAFT_INVALID;
 }
 
 static void run_event(struct raft_native *node, struct raft_event *event)
@@ -339,7 +343,8 @@ static void note_source(struct raft_native *node, const struct raft_event *event
     }
 }
 
-/* Sends the messages that waited for this persist before the core's new ones. */
+/* Handles a completed write before the core does, so that the messages that waited for it are sent
+ * before new ones. */
 static void complete_persists(struct raft_native *node, uint64_t seq)
 {
     ASSERT(seq <= node->issued);
@@ -347,7 +352,7 @@ static void complete_persists(struct raft_native *node, uint64_t seq)
         return;
     }
     node->durable = seq;
-    raft_outbox_release(&node->outbox, seq, raft_node_post, node);
+    raft_outbox_release(&node->outbox, seq, raft_node_send_message, node);
     raft_node_persists_complete(&node->persists, &node->tail, seq);
     raft_node_fetch_persisted(node, seq);
 }

@@ -69,9 +69,9 @@ struct raft_node_observer {
     void (*differs)(void *context, const struct raft_node_difference *difference);
     /* This node was removed from the cluster, by the configuration at index or an earlier one. */
     void (*removed)(void *context, raft_index index);
-    /* It waits for other nodes or for a person, or has found a node that does. */
+    /* The node waits for other nodes or for a person, or has found a node that does. */
     void (*waits)(void *context, const struct raft_node_wait *wait);
-    /* It must end: RAFT_CORRUPT, a leader lacks a committed entry; else the log has failed. */
+    /* The node must end. RAFT_CORRUPT: a leader contradicts its data. Else its log has failed. */
     void (*failed)(void *context, enum raft_error error, const char *why);
     struct raft_node_observer *next; /* owned by the node's list */
 };
@@ -100,12 +100,12 @@ struct raft_node_options {
     bool compares;              /* exchange features and digests with the other nodes */
     bool forwards;   /* raft_node_submit() brings a command to the leader, if another node leads */
     uint64_t folder; /* random: the id for a log that has none. 0 = a lost log is not noticed */
-    enum raft_founding founding;
-    uint64_t founded; /* the launcher has founded the cluster with this id, and this log is new */
-    struct raft_config others; /* to ask while there is no leader; founders as voters */
+    enum raft_founding founding; /* when empty nodes may begin a new cluster */
+    uint64_t founded; /* the launcher has founded the cluster with this id; the log is new */
+    struct raft_config others; /* more nodes to query without a leader; voter = a founder */
     raft_id founder;           /* the only founder, if that is another node; else 0 */
-    enum raft_copies copies;
-    bool has_launcher; /* no other node founds a cluster by itself */
+    enum raft_copies copies;   /* when the log counts as a copy, which may be old */
+    bool has_launcher;         /* no other node founds a cluster by itself */
 };
 
 /* Where a member is reached. A host is a numeric address or a name; port 0 = not known. */
@@ -172,9 +172,9 @@ void raft_node_run(struct raft_node *node);
 /* Returns when to call raft_node_run() next; UINT64_MAX = never. */
 raft_time raft_node_deadline(const struct raft_node *node);
 
-/* A host that always has inputs can do the two parts of raft_node_run() by themselves: the timers
- * when the first one is due, and the next piece of a snapshot, or of many entries to apply, while
- * the node is busy with one. */
+/* A host that is never idle can call the two parts of raft_node_run() separately. timer() returns
+ * when the first timer is due. While is_busy() is true, work() does the next piece of a snapshot or
+ * of many entries to apply. */
 raft_time raft_node_timer(const struct raft_node *node);
 bool raft_node_is_busy(const struct raft_node *node);
 void raft_node_work(struct raft_node *node);
@@ -231,8 +231,8 @@ enum raft_refusal raft_node_change_places(struct raft_node *node, const struct r
                                           const struct raft_member_places *places,
                                           raft_index *index);
 
-/* Returns a member that keeps places from the log, because its version cannot read them or was not
- * told; 0 = none. Places that are in the log show that all can. */
+/* Returns a member that prevents a change of places: its version cannot read them, or its version
+ * is not known. 0 = none. If the log already has places, all members can read them. */
 raft_id raft_node_find_old(const struct raft_node *node, const struct raft_config *target);
 
 /* Copies the places in the log, ascending by id, and returns their number. */
@@ -255,8 +255,8 @@ typedef void (*raft_node_done)(void *context, enum raft_reply_status status, raf
 void raft_node_submit(struct raft_node *node, struct raft_span command, raft_node_done done,
                       void *context);
 
-/* Submits a command with a client's name (sessions.h; seq is not 0). One that already ran gets its
- * former answer, one that is open is busy. */
+/* Submits a command with a client's name (sessions.h; seq is not 0). A command that already ran
+ * gets its former answer. A command that is still pending gets "busy". */
 void raft_node_submit_as(struct raft_node *node, const struct raft_session_name *name,
                          struct raft_span command, raft_node_done done, void *context);
 

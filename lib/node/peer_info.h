@@ -8,7 +8,7 @@
 
 #include "node/native.h"
 
-/* A process has shown that its log has this entry. */
+/* The messages of one process of a peer prove that its log reaches this entry. */
 struct raft_node_proof {
     uint64_t incarnation;
     raft_index last; /* 0 = it has shown nothing */
@@ -30,12 +30,12 @@ struct raft_peer_info {
 
     /* Its data folder (folders.h). */
     uint64_t stamp_sender;       /* the last incarnation that sent a stamp */
-    uint64_t folder;             /* the folder id in that stamp */
-    raft_index must_reach;       /* the commit index when that id first arrived */
+    uint64_t folder;             /* the folder id in that stamp (stamps.c) */
+    raft_index catch_up_index;   /* the commit index when that id first arrived */
     uint64_t counted_folder;     /* the folder whose replies the core got last; 0 = none */
     raft_index commit;           /* by its newest state packet */
-    raft_index commit_of_others; /* likewise */
-    bool was_member;             /* in a newest configuration of this process */
+    raft_index commit_of_others; /* by the same packet, see later.c */
+    bool was_member;             /* of a configuration that this process has used */
     bool is_empty;               /* it has reported an empty log since this node started */
     raft_id awaits;              /* the only founder, for which this empty peer waits; 0 = none */
     uint64_t refused; /* the last incarnation that was refused for its founding or version */
@@ -45,7 +45,7 @@ struct raft_peer_info {
     raft_index compared_at;                         /* newest entry whose digests were compared */
     raft_index equal_at;          /* newest entry after which both states were equal; 0 = none */
     raft_index differs_at;        /* first entry after which they differed since then; 0 = none */
-    raft_time judge_at;           /* deadline for the digests of the other members */
+    raft_time decide_at;          /* deadline for the digests of the other members */
     bool is_reportable;           /* the difference is final and is reported */
     bool is_sure;                 /* the majority has the leader's state */
     raft_index lost;              /* last entry of the data that it has lost; 0 = none */
@@ -65,32 +65,32 @@ struct raft_node_verdicts {
 
 enum { RAFT_NODE_STATE_REPEATS = 3 }; /* repetitions of a state packet, since packets get lost */
 
-/* Digests are kept at 3 intervals, so that a node that lags still shares an entry with the leader.
- */
-enum { RAFT_NODE_STEPS = 3, RAFT_NODE_DIGESTS = 64 };
+/* A node keeps its last 64 digests for each of 3 intervals between entries (state_packets.c). So a
+ * node that lags still has a digest in common with the leader. */
+enum { RAFT_NODE_INTERVALS = 3, RAFT_NODE_DIGESTS = 64 };
 
 /* state_packets.c: returns the record of another node; adds one if there is none. */
 struct raft_peer_info *raft_node_peer_info(struct raft_native *node, raft_id peer);
 /* The same, but returns NULL if there is none. */
 const struct raft_peer_info *raft_node_find_peer_info(const struct raft_native *node, raft_id peer);
-/* Asks the others what they know of this node, and reports a loss that a former process has found.
- */
+/* At the start: asks the members what they know of this node. Reports a data loss or a divergence
+ * that an earlier process has found. */
 void raft_node_state_begin(struct raft_native *node);
 /* Sends a state packet to a node and requests one back. */
 void raft_node_state_query(struct raft_native *node, raft_id peer);
 /* Notes the process that a message is from, and what the message proves. False: ignore it. */
 bool raft_node_state_note_message(struct raft_native *node, const struct raft_packet *packet);
 /* Stores the digest of the present state if one is due at this entry. */
-void raft_node_state_keep(struct raft_native *node);
+void raft_node_state_keep_digest(struct raft_native *node);
 /* Finds the digest after this entry. Returns false if it is not known. */
-bool raft_node_state_find(const struct raft_native *node, raft_index index,
-                          struct raft_digest *digest);
+bool raft_node_state_find_digest(const struct raft_native *node, raft_index index,
+                                 struct raft_digest *digest);
 /* Sends the leader a state packet after a reply to it, if there is news. */
 void raft_node_state_offer(struct raft_native *node, raft_id leader);
-void raft_node_state_take(struct raft_native *node, const struct raft_packet *packet);
+void raft_node_state_receive(struct raft_native *node, const struct raft_packet *packet);
 
 /* compare.c: forgets what an earlier leadership has found. */
-void raft_node_compare_begin(struct raft_native *node);
+void raft_node_compare_reset(struct raft_native *node);
 /* Forgets the state of a former process. */
 void raft_node_compare_forget(struct raft_peer_info *peer_info);
 /* Compares a node's digests with this node's. */
@@ -100,9 +100,9 @@ void raft_node_compare_take_digests(struct raft_native *node, struct raft_peer_i
 void raft_node_compare_decide(struct raft_native *node);
 /* Tells the core which nodes must not lead. */
 void raft_node_compare_update_core(struct raft_native *node);
-/* Whether this node's state differs, so that it must show nothing of it. */
+/* Whether this node's state differs from the majority's. Then it must not answer from it. */
 bool raft_node_has_diverged(const struct raft_native *node);
-/* A peer says that it came back without its data, which went up to this entry; 0 = it did not. */
+/* Notes a peer's report that it has lost its data, which went up to entry `last`; 0 = no loss. */
 void raft_node_compare_note_loss(struct raft_native *node, struct raft_peer_info *peer_info,
                                  raft_index last);
 /* Records that this node's own state is the one that differs. */

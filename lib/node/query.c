@@ -19,8 +19,8 @@ static void add_read(struct raft_native *node, const struct raft_waiting_read *r
 static void request_index(struct raft_native *node);
 static bool waits_for_leader(struct raft_native *node, enum raft_refusal refusal);
 static void refuse_reads(struct raft_native *node, const struct raft_reply *reply, bool is_final);
-static void answer(struct raft_native *node, const struct raft_waiting_read *read,
-                   struct raft_span command);
+static void answer_read(struct raft_native *node, const struct raft_waiting_read *read,
+                        struct raft_span command);
 
 void raft_node_read_request(struct raft_native *node, const struct raft_packet *packet,
                             const struct raft_address *from)
@@ -32,7 +32,7 @@ void raft_node_read_request(struct raft_native *node, const struct raft_packet *
     if (request->read == RAFT_READ_LOCAL && !raft_node_has_state(node)) {
         raft_node_reply(node, &read.caller, &(struct raft_reply){.status = RAFT_REPLY_BUSY});
     } else if (request->read == RAFT_READ_LOCAL) {
-        answer(node, &read, request->command);
+        answer_read(node, &read, request->command);
     } else {
         add_read(node, &read, request->command);
     }
@@ -56,8 +56,9 @@ void raft_native_probe(struct raft_node *base, raft_node_done done, void *contex
     add_read(node, &read, (struct raft_span){NULL, 0});
 }
 
-/* The index of a read covers all that was committed before it began (Raft thesis 6.4). If not, the
- * leader has lost entries. Appends do not show that if it was elected in a term that it forgot. */
+/* Whether the leader has lost committed entries: the index of a read must cover all that was
+ * committed before the read began (Raft thesis 6.4). Appends do not show such a loss if the leader
+ * was elected again in a term that it had forgotten. */
 static bool is_contradicted(const struct raft_native *node, raft_index index)
 {
     return index < node->reads.commit && node->folders.label.folder != 0 &&
@@ -65,7 +66,7 @@ static bool is_contradicted(const struct raft_native *node, raft_index index)
 }
 
 /* Handles the core's answer to the open read request. */
-void raft_node_read_known(struct raft_native *node, const struct raft_effect *effect)
+void raft_node_read_got_index(struct raft_native *node, const struct raft_effect *effect)
 {
     raft_id leader = effect->read.leader;
     ASSERT(node->reads.asked > 0 && effect->read.id == node->reads.id);
@@ -76,12 +77,12 @@ void raft_node_read_known(struct raft_native *node, const struct raft_effect *ef
         raft_reads_know(&node->reads, effect->read.index);
         node->forwards.reads_end = 0;
     } else if (waits_for_leader(node, effect->read.refusal)) {
-        node->reads.asked = 0;
+        node->reads.asked = 0; /* raft_node_read_again() repeats the request. */
         return;
     } else {
         node->forwards.reads_end = 0;
         struct raft_reply reply = {
-            .status = raft_node_translate(effect->read.refusal, leader),
+            .status = raft_node_status_of_refusal(effect->read.refusal, leader),
             .leader = leader,
             .index = node->commit,
         };
@@ -91,7 +92,8 @@ void raft_node_read_known(struct raft_native *node, const struct raft_effect *ef
     request_index(node);
 }
 
-/* Reads wait for the next leader as long as commands do. */
+/* Whether refused reads wait for the next leader. Starts their time limit, which is the same as for
+ * forwarded commands. */
 static bool waits_for_leader(struct raft_native *node, enum raft_refusal refusal)
 {
     raft_time *end = &node->forwards.reads_end;
@@ -112,7 +114,7 @@ void raft_node_read_again(struct raft_native *node)
     }
 }
 
-void raft_node_read_end(struct raft_native *node)
+void raft_node_read_timeout(struct raft_native *node)
 {
     if (node->reads.asked > 0) { /* The leader will answer. */
         node->forwards.reads_end = 0;
@@ -126,7 +128,7 @@ void raft_node_read_serve(struct raft_native *node)
 {
     struct raft_waiting_read read;
     while (raft_reads_take(&node->reads, node->applied, &read)) {
-        answer(node, &read, (struct raft_span){read.command, read.command_bytes});
+        answer_read(node, &read, (struct raft_span){read.command, read.command_bytes});
         free(read.command);
     }
 }
@@ -165,7 +167,7 @@ static void request_index(struct raft_native *node)
     }
 }
 
-/* Refuses the reads of the open request. Unless is_final, one with repeats left waits again. */
+/* Refuses the reads of the open request. Unless is_final, a read with repeats left waits again. */
 static void refuse_reads(struct raft_native *node, const struct raft_reply *reply, bool is_final)
 {
     struct raft_waiting_read read;
@@ -184,14 +186,14 @@ static void redirect_read(struct raft_native *node, const struct raft_waiting_re
     struct raft_status status;
     raft_status(node->core, &status);
     enum raft_refusal refusal = node->leading ? RAFT_REFUSAL_TRANSFERRING : RAFT_REFUSAL_NOT_LEADER;
-    const struct raft_reply reply = {.status = raft_node_translate(refusal, status.leader),
+    const struct raft_reply reply = {.status = raft_node_status_of_refusal(refusal, status.leader),
                                      .leader = status.leader,
                                      .index = node->commit};
     raft_node_reply(node, &read->caller, &reply);
 }
 
-static void answer(struct raft_native *node, const struct raft_waiting_read *read,
-                   struct raft_span command)
+static void answer_read(struct raft_native *node, const struct raft_waiting_read *read,
+                        struct raft_span command)
 {
     struct raft_app *app = node->ports.app;
     struct raft_reply reply = {

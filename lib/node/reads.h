@@ -25,8 +25,8 @@ struct raft_waiting_reads {
     uint32_t max;
     uint32_t head; /* oldest */
     uint32_t count;
-    uint32_t known;    /* so many of the oldest have their index */
-    uint32_t asked;    /* for so many after these the index is requested */
+    uint32_t known;    /* number of reads, from the oldest on, that have their index */
+    uint32_t asked;    /* number of reads after these whose index is requested */
     raft_index commit; /* of this node when the newest request began */
     uint64_t id;       /* of the newest request */
 };

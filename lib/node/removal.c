@@ -57,6 +57,7 @@ void raft_node_removal_check(struct raft_native *node, raft_index reported)
     node->was_member = node->was_member || (is_member && status.config_committed);
     node->is_removed =
         node->was_member && !is_member && node->removed_at != 0 && node->removed_at <= node->commit;
+    /* A peer's report counts if no leader is known and this log has no newer configuration. */
     if (node->was_member && status.leader == 0 && reported >= status.config_index) {
         node->is_removed = node->is_removed || reported != 0;
     }

@@ -22,11 +22,11 @@ static const struct source tail = {.entries = NULL};
 
 static bool send_batch(struct raft_native *node, const struct raft_effect *batch,
                        const struct source *source);
-static bool serve_waiting(struct raft_native *node, struct raft_node_batch *batch,
-                          const struct source *source);
+static bool send_waiting(struct raft_native *node, struct raft_node_batch *batch,
+                         const struct source *source);
 static const struct raft_entry *find_entry(const struct raft_native *node,
                                            const struct source *source, raft_index index);
-static const struct raft_entry *find_read(const struct source *source, raft_index index);
+static const struct raft_entry *find_in_read(const struct source *source, raft_index index);
 static void keep_prev_term(struct raft_node_batch *batch, const struct source *read);
 static uint32_t gather_entries(struct raft_native *node, const struct raft_effect *batch,
                                const struct source *source);
@@ -87,7 +87,7 @@ void raft_node_replicate_retry(struct raft_native *node)
     for (uint32_t i = 0; i < RAFT_NODE_BATCHES_MAX && node->batches[i].peer != 0; i++) {
         struct raft_node_batch *batch = &node->batches[i];
         if (batch->waiting && !batch->reading && batch->effect.replicate.after <= node->durable &&
-            !serve_waiting(node, batch, &tail)) {
+            !send_waiting(node, batch, &tail)) {
             start_read(node, batch);
         }
     }
@@ -113,10 +113,10 @@ bool raft_node_replicate_entries(struct raft_native *node, uint64_t token,
         return true;
     }
     /* A batch that is newer than the read may need the tail, or another read. */
-    if (serve_waiting(node, batch, &read) || serve_waiting(node, batch, &tail)) {
+    if (send_waiting(node, batch, &read) || send_waiting(node, batch, &tail)) {
         return true;
     }
-    if (count > 0 || !was_large) {
+    if (count > 0 || !was_large) { /* After an empty result the next read has more room. */
         keep_prev_term(batch, &read);
         batch->is_large = count == 0;
         start_read(node, batch);
@@ -128,18 +128,20 @@ bool raft_node_replicate_entries(struct raft_native *node, uint64_t token,
     return true;
 }
 
-/* The entry before the batch may be all that the read had room for. */
+/* Saves the term of the entry before the batch. That entry may have filled the whole read, and the
+ * next read must not include it again. */
 static void keep_prev_term(struct raft_node_batch *batch, const struct source *read)
 {
-    const struct raft_entry *entry = find_read(read, batch->effect.replicate.prev_index);
+    const struct raft_entry *entry = find_in_read(read, batch->effect.replicate.prev_index);
     if (entry != NULL) {
         batch->effect.replicate.prev_term = entry->term;
     }
 }
 
-/* Frees the slot first: the core may request the next batch at once. */
-static bool serve_waiting(struct raft_native *node, struct raft_node_batch *batch,
-                          const struct source *source)
+/* Tries to send a waiting batch. Frees its slot first: the core may request the next one at once.
+ */
+static bool send_waiting(struct raft_native *node, struct raft_node_batch *batch,
+                         const struct source *source)
 {
     struct raft_effect effect = batch->effect;
     batch->waiting = false;
@@ -175,10 +177,10 @@ static bool send_batch(struct raft_native *node, const struct raft_effect *batch
 static const struct raft_entry *find_entry(const struct raft_native *node,
                                            const struct source *source, raft_index index)
 {
-    return source->entries == NULL ? raft_tail_at(&node->tail, index) : find_read(source, index);
+    return source->entries == NULL ? raft_tail_at(&node->tail, index) : find_in_read(source, index);
 }
 
-static const struct raft_entry *find_read(const struct source *source, raft_index index)
+static const struct raft_entry *find_in_read(const struct source *source, raft_index index)
 {
     if (source->count == 0 || index < source->entries[0].index ||
         index - source->entries[0].index >= source->count) {
@@ -233,7 +235,7 @@ static void send_append(struct raft_native *node, const struct raft_effect *batc
                 .entries = node->outgoing,
             },
     };
-    raft_node_post(node, &message);
+    raft_node_send_message(node, &message);
 }
 
 static void report_sent(struct raft_native *node, const struct raft_effect *batch, uint32_t count)
@@ -265,6 +267,7 @@ static struct raft_node_batch *find_batch(struct raft_native *node, raft_id peer
     return unused;
 }
 
+/* Reads the entries of a batch from the log, and the entry before them if its term is unknown. */
 static void start_read(struct raft_native *node, struct raft_node_batch *batch)
 {
     const struct raft_effect *effect = &batch->effect;

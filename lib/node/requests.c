@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
  * Commands of clients: proposes them and answers with the app's result, a refusal, "expired" or
- * "unknown". A copy of a command that already ran is answered by any node without a log entry.
+ * "unknown". Any node answers a duplicate of a command that already ran, without a log entry.
+ *
+ * A proposed command is pending (clients.h) until its entry is applied. Commands of this process
+ * (seq 0) may first be gathered into a batch, or be forwarded to the leader (forward.h).
  */
 #include <string.h>
 
@@ -10,7 +13,7 @@
 #include "node/internal.h"
 
 static void answer_hello(struct raft_native *node, const struct raft_caller *caller);
-static bool answer_copy(struct raft_native *node, const struct raft_caller *caller);
+static bool answer_duplicate(struct raft_native *node, const struct raft_caller *caller);
 static bool is_known(struct raft_native *node, const struct raft_session_name *name);
 static bool can_forward(const struct raft_native *node, const struct raft_pending *pending,
                         enum raft_refusal refusal);
@@ -18,8 +21,8 @@ static void propose_command(struct raft_native *node, struct raft_pending *pendi
                             struct raft_span command);
 static void propose_entries(struct raft_native *node, struct raft_pending *pending,
                             const struct raft_entry *entries, uint32_t count);
-static void finish(struct raft_native *node, const struct raft_pending *pending,
-                   enum raft_reply_status status, const struct raft_session_answer *answer);
+static void answer_pending(struct raft_native *node, const struct raft_pending *pending,
+                           enum raft_reply_status status, const struct raft_session_answer *answer);
 static void reply_status(struct raft_native *node, const struct raft_caller *caller,
                          enum raft_reply_status status, raft_id leader);
 
@@ -38,10 +41,10 @@ bool raft_node_request(struct raft_native *node, const struct raft_packet *packe
         answer_hello(node, &pending.caller);
         return true;
     }
-    if (answer_copy(node, &pending.caller)) {
+    if (answer_duplicate(node, &pending.caller)) {
         return true;
     }
-    if (waiting != NULL) { /* Answer the sender of the newest copy. */
+    if (waiting != NULL) { /* The answer goes to the sender of the newest duplicate. */
         waiting->caller.node = packet->from;
         waiting->caller.address = *from;
         waiting->caller.packet_id = packet->id;
@@ -66,7 +69,7 @@ void raft_native_submit(struct raft_node *base, const struct raft_session_name *
         return;
     }
     pending.caller.name = *name;
-    if (answer_copy(node, &pending.caller)) {
+    if (answer_duplicate(node, &pending.caller)) {
         return;
     }
     if (raft_clients_find(&node->clients, name->client, name->seq) != NULL) {
@@ -96,14 +99,14 @@ void raft_node_proposed(struct raft_native *node, const struct raft_effect *effe
             refusal = RAFT_REFUSAL_BUSY;
         }
         node->is_core_busy = refusal == RAFT_REFUSAL_BUSY;
-        reply_status(node, &pending->caller, raft_node_translate(refusal, leader), leader);
+        reply_status(node, &pending->caller, raft_node_status_of_refusal(refusal, leader), leader);
     } else {
         node->is_batch_refused = true;
     }
 }
 
-/* If the core refuses the batch, the commands are proposed one by one. After the first one without
- * room all get "busy", so that they keep their order. */
+/* If the core refuses the batch, the commands are proposed one by one. When one of them gets
+ * "busy", all later ones get "busy" too, so that they keep their order. */
 void raft_node_propose(struct raft_native *node)
 {
     struct raft_proposals *gathered = &node->gathered;
@@ -144,10 +147,11 @@ void raft_node_answer(struct raft_native *node, const struct raft_entry *entry,
     const struct raft_pending pending = raft_clients_take(&node->clients);
     const struct raft_session_answer nothing = {.index = 0};
     if (raft_node_has_diverged(node)) { /* The command has run, but its result here may be wrong. */
-        finish(node, &pending, RAFT_REPLY_UNKNOWN, &nothing);
+        answer_pending(node, &pending, RAFT_REPLY_UNKNOWN, &nothing);
         return;
     }
-    finish(node, &pending, pending.term == entry->term ? status : RAFT_REPLY_UNKNOWN, answer);
+    answer_pending(node, &pending, pending.term == entry->term ? status : RAFT_REPLY_UNKNOWN,
+                   answer);
 }
 
 void raft_node_answer_unknown(struct raft_native *node, raft_index first)
@@ -158,7 +162,7 @@ void raft_node_answer_unknown(struct raft_native *node, raft_index first)
         if (pending.index < first && pending.caller.done != NULL) {
             raft_clients_add(&node->clients, &pending);
         } else {
-            finish(node, &pending, RAFT_REPLY_UNKNOWN, &nothing);
+            answer_pending(node, &pending, RAFT_REPLY_UNKNOWN, &nothing);
         }
     }
 }
@@ -171,13 +175,14 @@ static void answer_hello(struct raft_native *node, const struct raft_caller *cal
     if (node->leading) {
         reply_status(node, caller, RAFT_REPLY_OK, node->options.core.id);
     } else {
-        reply_status(node, caller, raft_node_translate(RAFT_REFUSAL_NOT_LEADER, status.leader),
+        reply_status(node, caller,
+                     raft_node_status_of_refusal(RAFT_REFUSAL_NOT_LEADER, status.leader),
                      status.leader);
     }
 }
 
-/* Answers a copy of a command whose outcome is already known. Returns false if it must run. */
-static bool answer_copy(struct raft_native *node, const struct raft_caller *caller)
+/* Answers a duplicate of a command whose outcome is already known. Returns false if it must run. */
+static bool answer_duplicate(struct raft_native *node, const struct raft_caller *caller)
 {
     struct raft_session_answer answer;
     struct raft_reply reply = {.status = RAFT_REPLY_OK};
@@ -229,7 +234,7 @@ static void propose_entries(struct raft_native *node, struct raft_pending *pendi
 }
 
 /* Only this node's own commands (seq 0) are gathered or forwarded. A client's command is proposed
- * at once, so that a copy of it finds it pending. */
+ * at once, so that a duplicate finds it pending. */
 static void propose_command(struct raft_native *node, struct raft_pending *pending,
                             struct raft_span command)
 {
@@ -262,8 +267,8 @@ static void propose_command(struct raft_native *node, struct raft_pending *pendi
     propose_entries(node, pending, &entry, 1);
 }
 
-static void finish(struct raft_native *node, const struct raft_pending *pending,
-                   enum raft_reply_status status, const struct raft_session_answer *answer)
+static void answer_pending(struct raft_native *node, const struct raft_pending *pending,
+                           enum raft_reply_status status, const struct raft_session_answer *answer)
 {
     const struct raft_caller *caller = &pending->caller;
     struct raft_reply reply = {
@@ -312,7 +317,7 @@ void raft_node_reply(struct raft_native *node, const struct raft_caller *caller,
     }
 }
 
-enum raft_reply_status raft_node_translate(enum raft_refusal refusal, raft_id leader)
+enum raft_reply_status raft_node_status_of_refusal(enum raft_refusal refusal, raft_id leader)
 {
     static const struct {
         enum raft_refusal refusal;

@@ -29,11 +29,11 @@ void raft_node_rtt_received(struct raft_native *node, const struct raft_message 
     struct raft_node_rtt *rtt = find_slot(node, message->from);
     bool reply =
         message->type == RAFT_MESSAGE_APPEND_REPLY || message->type == RAFT_MESSAGE_VOTE_REPLY;
-    int64_t later = (int64_t)(message->id - rtt->request); /* Request ids increase. */
-    if (!reply || rtt->request == 0 || later < 0) {
+    int64_t id_distance = (int64_t)(message->id - rtt->request); /* Request ids increase. */
+    if (!reply || rtt->request == 0 || id_distance < 0) {
         return;
     }
-    if (later == 0) {
+    if (id_distance == 0) {
         rtt->newest_us = (uint32_t)(node->now - rtt->sent);
     }
     rtt->request = 0;
@@ -49,6 +49,7 @@ uint32_t raft_node_rtt_of(const struct raft_native *node, raft_id peer)
     return 0;
 }
 
+/* Returns the slot of a peer. A new peer gets the slot that was unused for the longest time. */
 static struct raft_node_rtt *find_slot(struct raft_native *node, raft_id peer)
 {
     struct raft_node_rtt *oldest = &node->rtts[0];

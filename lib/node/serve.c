@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
  * Sends chunks of the stored snapshot to peers. A request for another snapshot gets an empty chunk,
- * so that the peer stops waiting. So does each request to a node whose state differs. An answer has
- * the id of its request.
+ * so that the peer stops waiting. A node that has diverged (compare.c) sends only empty chunks. An
+ * answer has the id of its request.
  *
  * A limited number of chunks is read at a time, for one peer and for all. Further requests are
  * dropped, and the peer repeats them.
  *
- * If the disk has damaged the image, a peer would fetch it for ever. So this node checks it too,
- * and replaces it by a new snapshot of its state.
+ * If the disk has damaged the image, a peer would fetch it for ever. So this node verifies the
+ * checksum too, and replaces a damaged image by a new snapshot.
  */
 #include "base/hash.h"
 #include "node/internal.h"
@@ -41,6 +41,7 @@ void raft_node_serve(struct raft_native *node, const struct raft_packet *packet)
                                         fetch->offset, bytes);
 }
 
+/* Adds a chunk to the checksum if it continues the bytes that are checked so far. */
 static void check_image(struct raft_native *node, const struct raft_fetch *fetch,
                         struct raft_span data)
 {
@@ -76,7 +77,7 @@ void raft_native_image(struct raft_node *base, uint64_t token, enum raft_error e
             continue;
         }
         node->serves[i].peer = 0;
-        if (error != RAFT_OK || raft_node_has_diverged(node)) { /* It may differ by now. */
+        if (error != RAFT_OK || raft_node_has_diverged(node)) { /* also during the read */
             data.bytes = 0;
         }
         check_image(node, &serve.fetch, data);

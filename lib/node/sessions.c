@@ -23,7 +23,7 @@ enum { ROOM_KEPT_MAX = 256 }; /* larger result blocks are freed */
 static uint32_t find_session(const struct raft_sessions *sessions, const uint8_t client[16]);
 static uint32_t add_session(struct raft_sessions *sessions, const uint8_t client[16]);
 static void evict_oldest(struct raft_sessions *sessions);
-static void unlink_use(struct raft_sessions *sessions, uint32_t slot);
+static void unlink_from_lru(struct raft_sessions *sessions, uint32_t slot);
 static void link_newest(struct raft_sessions *sessions, uint32_t slot);
 static void keep_result(struct raft_session *session, struct raft_span result);
 static struct raft_span span_of(const struct raft_session *session);
@@ -58,7 +58,7 @@ struct raft_sessions *raft_sessions_create(uint32_t count_max, size_t bytes_max)
     sessions->oldest = sessions->newest = none;
     sessions->slots = raft_calloc(count_max, sizeof *sessions->slots);
     sessions->buckets = raft_malloc(2 * (size_t)count_max * sizeof *sessions->buckets);
-    memset(sessions->buckets, 0xff, 2 * (size_t)count_max * sizeof *sessions->buckets);
+    memset(sessions->buckets, 0xff, 2 * (size_t)count_max * sizeof *sessions->buckets); /* none */
     sessions->free = none;
     return sessions;
 }
@@ -125,7 +125,7 @@ void raft_sessions_note(struct raft_sessions *sessions, const struct raft_sessio
     if (slot == none) {
         slot = add_session(sessions, name->client);
     } else {
-        unlink_use(sessions, slot);
+        unlink_from_lru(sessions, slot);
     }
     struct raft_session *session = &sessions->slots[slot];
     sessions->sum -= session->hash;
@@ -166,7 +166,8 @@ uint64_t raft_sessions_digest(const struct raft_sessions *sessions)
 static uint32_t *find_bucket(const struct raft_sessions *sessions, const uint8_t client[16])
 {
     uint64_t hash = raft_hash_words(RAFT_HASH_SEED, client, 16);
-    return &sessions->buckets[(hash >> 32) * 2 * sessions->count_max >> 32]; /* No division. */
+    /* Scales 32 bits of the hash to the number of buckets, which is faster than a division. */
+    return &sessions->buckets[(hash >> 32) * 2 * sessions->count_max >> 32];
 }
 
 static uint32_t find_session(const struct raft_sessions *sessions, const uint8_t client[16])
@@ -205,7 +206,7 @@ static void evict_oldest(struct raft_sessions *sessions)
         link = &sessions->slots[*link].chain;
     }
     *link = session->chain;
-    unlink_use(sessions, slot);
+    unlink_from_lru(sessions, slot);
     sessions->watermark = session->index;
     sessions->sum -= session->hash;
     uncount_result(sessions, session);
@@ -215,7 +216,7 @@ static void evict_oldest(struct raft_sessions *sessions)
     sessions->free = slot;
 }
 
-static void unlink_use(struct raft_sessions *sessions, uint32_t slot)
+static void unlink_from_lru(struct raft_sessions *sessions, uint32_t slot)
 {
     const struct raft_session *session = &sessions->slots[slot];
     if (session->older != none) {
@@ -243,7 +244,7 @@ static void link_newest(struct raft_sessions *sessions, uint32_t slot)
     sessions->newest = slot;
 }
 
-/* Most results are small, so their memory is reused. */
+/* Copies the result. Reuses the old block if it fits, is small, and no snapshot refers to it. */
 static void keep_result(struct raft_session *session, struct raft_span result)
 {
     struct raft_session_result *kept = session->result;

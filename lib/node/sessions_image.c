@@ -15,7 +15,7 @@
 #include "base/reader.h"
 #include "node/sessions_table.h"
 
-#define NUMBER_MAX (UINT64_C(1) << 62) /* as in datagrams */
+#define NUMBER_MAX (UINT64_C(1) << 62) /* the largest index or term, as in datagrams */
 
 enum {
     IMAGE_FORMAT = 1,
@@ -166,7 +166,7 @@ bool raft_sessions_load_next(struct raft_sessions_load *load, size_t bytes_max)
     while (load->left > 0 && !reader->bad && reader->left > end) {
         uint32_t count = load->sessions->count;
         bool is_good = read_session(load->sessions, reader, load->applied);
-        /* A client appears twice, or the results are too large. */
+        /* The count does not grow if a client appears twice, or if the results are too large. */
         raft_reader_require(reader, is_good && load->sessions->count == count + 1);
         load->left--;
     }

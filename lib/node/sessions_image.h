@@ -12,14 +12,14 @@
 /* The sessions as they were at a moment. They share their results with the present ones. */
 struct raft_sessions_frozen;
 
-/* Its image has raft_sessions_image_bytes(sessions) bytes. */
+/* Keeps the present sessions. Their image has raft_sessions_image_bytes(sessions) bytes. */
 struct raft_sessions_frozen *raft_sessions_freeze(const struct raft_sessions *sessions);
 
 /* Writes the next piece of the image, about bytes_max bytes. Returns false after the last one. */
 bool raft_sessions_write(struct raft_sessions_frozen *frozen, size_t bytes_max,
                          struct raft_app_sink *sink);
 
-/* *frozen becomes NULL; NULL is fine. */
+/* Frees the frozen sessions. *frozen becomes NULL; NULL is fine. */
 void raft_sessions_thaw(struct raft_sessions_frozen **frozen);
 
 /* Sessions that are being read from an image. */

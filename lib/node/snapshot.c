@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * Decides when to take a snapshot and takes it. Also loads the stored snapshot at the start.
+ *
+ * A snapshot is taken in these steps: begin_snapshot() freezes the state, collect_slice() writes it
+ * into a buffer piece by piece, the writer stores the buffer, raft_native_stored() tells the core.
  */
 #include "node/snapshot.h"
 
@@ -13,26 +16,26 @@
 enum {
     BYTES_EVERY = 16 * 1024 * 1024,   /* bytes of applied entries after which a snapshot is due */
     SMALL_BYTES = 1024 * 1024,        /* of an image whose size does not matter */
-    LOG_BYTES_MAX = 64 * 1024 * 1024, /* see choose_log_max() */
+    LOG_BYTES_MAX = 64 * 1024 * 1024, /* see find_bytes_max() */
     ENTRY_BYTES = 64,                 /* overhead of an entry */
     TRAILING_BYTES = 4 * 1024 * 1024, /* limit of the entries that stay before a snapshot, */
     TRAILING_SHARE = 8,               /* unless 1/8 of the new entries is more */
     SILENT_TIMEOUTS = 10,             /* election timeouts; then a peer is not waited for */
     START_SLICES = 16,                /* slices that are loaded before the node starts */
-    IDLE_MAX = 256 * 1024 * 1024,     /* bytes that an app repeats, see is_endless() */
-    IDLE_CALL = 256                   /* bytes that each call without progress adds to them */
+    IDLE_MAX = 256 * 1024 * 1024,     /* is_endless(): limit of bytes without progress */
+    IDLE_CALL = 256                   /* is_endless(): a call without progress counts as so many */
 };
 
 static raft_index find_newest(const struct raft_native *node);
 static bool is_due(const struct raft_native *node);
-static bool is_needed(const struct raft_native *node);
-static uint64_t choose_growth(const struct raft_native *node);
-static uint64_t choose_log_max(const struct raft_native *node);
+static bool is_stored_in_use(const struct raft_native *node);
+static uint64_t find_bytes_min(const struct raft_native *node);
+static uint64_t find_bytes_max(const struct raft_native *node);
 static uint64_t choose_keep(const struct raft_native *node);
-static bool begin_take(struct raft_native *node, uint64_t keep);
+static bool begin_snapshot(struct raft_native *node, uint64_t keep);
 static void collect_slice(struct raft_native *node);
 static bool collect_piece(struct raft_native *node, size_t bytes_max);
-static bool is_endless(struct raft_node_take *take, uint64_t cursor, size_t begin);
+static bool is_endless(struct raft_node_taking *taking, uint64_t cursor, size_t begin);
 static raft_index choose_first(const struct raft_native *node, uint64_t keep);
 static bool finish_recovery(struct raft_native *node);
 
@@ -44,22 +47,22 @@ enum raft_error raft_native_snapshot(struct raft_node *base, uint32_t keep, raft
     if (!raft_node_has_state(node)) {
         return RAFT_BUSY;
     }
-    if (!node->take.collecting && !node->take.storing) {
+    if (!node->taking.collecting && !node->taking.storing) {
         if (node->applied == *index) {
             return RAFT_EXISTS;
         }
-        if (!begin_take(node, keep == RAFT_NODE_KEEP ? choose_keep(node) : keep)) {
+        if (!begin_snapshot(node, keep == RAFT_NODE_KEEP ? choose_keep(node) : keep)) {
             return RAFT_BUSY;
         }
     }
-    *index = node->take.snapshot.index;
+    *index = node->taking.snapshot.index;
     return RAFT_OK;
 }
 
 void raft_node_snapshot_consider(struct raft_native *node)
 {
     if (is_due(node)) {
-        (void)begin_take(node, choose_keep(node)); /* The next entry retries. */
+        (void)begin_snapshot(node, choose_keep(node)); /* The next entry retries. */
     }
 }
 
@@ -69,17 +72,17 @@ void raft_node_snapshot_run(struct raft_native *node)
     if (raft_node_is_recovering(node)) {
         raft_node_load_run(node, &node->recovery.load, &node->recovery.image);
         if (!raft_node_is_recovering(node)) {
-            bool is_fine = finish_recovery(node);
-            ASSERT(is_fine); /* The image is as the app has written it. */
+            bool is_restored = finish_recovery(node);
+            ASSERT(is_restored); /* The image is as the app has written it. */
             raft_node_apply(node);
         }
     }
     raft_node_fetch_run(node);
-    if (!node->take.collecting) {
+    if (!node->taking.collecting) {
         return;
     }
     collect_slice(node);
-    if (!node->take.collecting) {
+    if (!node->taking.collecting) {
         raft_node_apply(node);
     }
 }
@@ -87,23 +90,23 @@ void raft_node_snapshot_run(struct raft_native *node)
 void raft_native_stored(struct raft_node *base, enum raft_error error)
 {
     struct raft_native *node = raft_native_of(base);
-    struct raft_node_take *take = &node->take;
+    struct raft_node_taking *taking = &node->taking;
     struct raft_event event = {.type = RAFT_EVENT_SNAPSHOT_TAKEN,
-                               .taken = {.snapshot = take->snapshot, .first = take->first}};
-    ASSERT((take->storing || node->pull.storing) && !node->busy);
-    if (node->pull.storing) {
+                               .taken = {.snapshot = taking->snapshot, .first = taking->first}};
+    ASSERT((taking->storing || node->fetch.storing) && !node->busy);
+    if (node->fetch.storing) {
         raft_node_fetch_stored(node, error);
         return;
     }
-    take->storing = false;
-    raft_node_image_discard(node, &take->buffer);
+    taking->storing = false;
+    raft_node_image_discard(node, &taking->buffer);
     /* There was no room, or a leader's newer snapshot came meanwhile. */
-    if (error != RAFT_OK || node->first > take->first) {
+    if (error != RAFT_OK || node->first > taking->first) {
         return;
     }
-    node->stored = take->snapshot;
+    node->stored = taking->snapshot;
     raft_node_durable_app_stored(node);
-    node->first = take->first;
+    node->first = taking->first;
     raft_node_step(node, &event);
 }
 
@@ -160,11 +163,11 @@ bool raft_node_has_state(const struct raft_native *node)
 
 void raft_node_snapshot_stop(struct raft_native *node)
 {
-    if (node->take.collecting) {
-        node->take.collecting = false;
-        node->take.blocking = false;
-        raft_sessions_thaw(&node->take.sessions);
-        raft_node_image_discard(node, &node->take.buffer);
+    if (node->taking.collecting) {
+        node->taking.collecting = false;
+        node->taking.blocking = false;
+        raft_sessions_thaw(&node->taking.sessions);
+        raft_node_image_discard(node, &node->taking.buffer);
     }
 }
 
@@ -197,53 +200,53 @@ static raft_index find_newest(const struct raft_native *node)
     return node->install.seq != 0 ? node->install.snapshot.index : node->stored.index;
 }
 
-/* One snapshot at a time. While entries are read from the log, as after a start, the node first
- * catches up. But the log must not grow without limit. */
+/* A snapshot is due after enough entries or bytes, or if the stored one is damaged. It waits while
+ * this node or a peer catches up, but only until the log is too large. */
 static bool is_due(const struct raft_native *node)
 {
     uint64_t every = node->options.snapshot_every;
     raft_index newest = find_newest(node);
-    newest = newest > node->take.abandoned ? newest : node->take.abandoned;
+    newest = newest > node->taking.abandoned ? newest : node->taking.abandoned;
     uint64_t entries = node->applied - newest;
-    uint64_t growth = choose_growth(node);
-    if (!raft_node_has_state(node) || node->take.collecting || node->take.storing || entries == 0) {
+    uint64_t bytes_min = find_bytes_min(node);
+    if (!raft_node_has_state(node) || node->taking.collecting || node->taking.storing ||
+        entries == 0) {
         return false;
     }
     if (node->image_check.has_failed && node->image_check.index == newest) {
         return true;
     }
-    if (node->take.bytes < growth || (entries < every && node->take.bytes < BYTES_EVERY)) {
+    if (node->taking.bytes < bytes_min || (entries < every && node->taking.bytes < BYTES_EVERY)) {
         return false;
     }
-    bool must_wait = node->apply_token != 0 || is_needed(node);
-    return !must_wait || node->take.bytes + entries * ENTRY_BYTES >= choose_log_max(node);
+    bool must_wait = node->apply_token != 0 || is_stored_in_use(node);
+    return !must_wait || node->taking.bytes + entries * ENTRY_BYTES >= find_bytes_max(node);
 }
 
 /* Whether a peer fetches the stored snapshot, or catches up with the entries after it. If a newer
  * one replaced them, it would have to begin anew. */
-static bool is_needed(const struct raft_native *node)
+static bool is_stored_in_use(const struct raft_native *node)
 {
     raft_time silence = SILENT_TIMEOUTS * node->options.core.election_timeout;
     return (node->served_at != 0 && node->now - node->served_at < silence) ||
            raft_has_peer_behind(node->core, silence);
 }
 
-/* Returns the bytes of applied entries before which no snapshot is taken: between half of the size
- * of the last one and all of it. So the work for an entry does not depend on the size of the state,
- * and the nodes rarely take their snapshots at the same time. */
-static uint64_t choose_growth(const struct raft_native *node)
+/* Returns how many bytes of entries must be applied before the next snapshot: 50 to 100 % of the
+ * size of the last one, without SMALL_BYTES. So the work for an entry does not depend on the size
+ * of the state, and the nodes rarely take their snapshots at the same time. */
+static uint64_t find_bytes_min(const struct raft_native *node)
 {
     const struct raft_snapshot *last = &node->stored;
     uint64_t bytes = last->bytes > SMALL_BYTES ? last->bytes - SMALL_BYTES : 0;
     uint64_t jitter =
         raft_hash_word(raft_hash_word(RAFT_HASH_SEED, node->options.core.id), last->index);
-    return bytes / 2 + bytes / 2 * (jitter >> 56) / 256;
+    return bytes / 2 + bytes / 2 * (jitter >> 56) / 256; /* 8 bits of jitter: 0 to 255 */
 }
 
-/* Returns the bytes of applied entries after which a snapshot is taken in any case. If more are
- * written while a peer fetches a snapshot and its entries, the peer is too slow to ever catch up.
- */
-static uint64_t choose_log_max(const struct raft_native *node)
+/* Returns the bytes of applied entries after which a snapshot is taken in any case. A peer that has
+ * not caught up by then is too slow to ever catch up. */
+static uint64_t find_bytes_max(const struct raft_native *node)
 {
     uint64_t bytes = 2 * node->stored.bytes;
     return bytes > LOG_BYTES_MAX ? bytes : LOG_BYTES_MAX;
@@ -255,74 +258,75 @@ static uint64_t choose_keep(const struct raft_native *node)
 {
     uint64_t every = node->options.snapshot_every;
     uint64_t entries = node->applied - find_newest(node);
-    uint64_t bytes = node->take.bytes;
+    uint64_t bytes = node->taking.bytes;
     uint64_t keep = node->options.snapshot_trailing +
                     (entries > every ? (entries - every) / TRAILING_SHARE : 0);
     uint64_t bytes_max =
         bytes / TRAILING_SHARE > TRAILING_BYTES ? bytes / TRAILING_SHARE : TRAILING_BYTES;
-    uint64_t most = bytes > bytes_max ? entries * bytes_max / bytes : keep;
-    return keep < most ? keep : most;
+    uint64_t keep_max = bytes > bytes_max ? entries * bytes_max / bytes : keep;
+    return keep < keep_max ? keep : keep_max;
 }
 
-static bool begin_take(struct raft_native *node, uint64_t keep)
+static bool begin_snapshot(struct raft_native *node, uint64_t keep)
 {
-    struct raft_node_take *take = &node->take;
+    struct raft_node_taking *taking = &node->taking;
     struct raft_image head = {.index = node->applied, .term = node->applied_term};
     /* Not yet possible if the configuration at this entry is unknown. */
-    if (node->pull.storing || node->is_ahead ||
+    if (node->fetch.storing || node->is_ahead ||
         !raft_config_at(node->core, node->applied, &head.config) || head.config.config.count == 0) {
         return false;
     }
     head.metadata = raft_metadata_list_at(&node->metadata, head.config.index);
     head.sessions.bytes = raft_sessions_image_bytes(node->sessions);
-    *take = (struct raft_node_take){
+    *taking = (struct raft_node_taking){
         .collecting = true,
         .sessions = raft_sessions_freeze(node->sessions),
         .first = choose_first(node, keep),
     };
-    raft_image_buffer_init(&take->buffer);
-    raft_image_put_head(&take->buffer, &head);
-    take->blocking = !raft_app_freeze(node->ports.app);
-    take->snapshot = raft_image_name(&take->buffer, head.index, head.term);
+    raft_image_buffer_init(&taking->buffer);
+    raft_image_put_head(&taking->buffer, &head);
+    taking->blocking = !raft_app_freeze(node->ports.app);
+    taking->snapshot = raft_image_name(&taking->buffer, head.index, head.term);
     collect_slice(node);
     return true;
 }
 
 static void collect_slice(struct raft_native *node)
 {
-    struct raft_node_take *take = &node->take;
-    size_t end = take->buffer.bytes + RAFT_NODE_SLICE_BYTES;
-    if (take->sessions != NULL &&
-        !raft_sessions_write(take->sessions, RAFT_NODE_SLICE_BYTES, &take->buffer.sink)) {
-        raft_sessions_thaw(&take->sessions);
+    struct raft_node_taking *taking = &node->taking;
+    size_t end = taking->buffer.bytes + RAFT_NODE_SLICE_BYTES;
+    if (taking->sessions != NULL &&
+        !raft_sessions_write(taking->sessions, RAFT_NODE_SLICE_BYTES, &taking->buffer.sink)) {
+        raft_sessions_thaw(&taking->sessions);
     }
-    if (take->sessions != NULL || take->buffer.bytes >= end ||
-        collect_piece(node, end - take->buffer.bytes)) {
+    if (taking->sessions != NULL || taking->buffer.bytes >= end ||
+        collect_piece(node, end - taking->buffer.bytes)) {
         return;
     }
-    take->collecting = false;
-    take->blocking = false;
-    take->storing = true;
-    take->snapshot = raft_image_name(&take->buffer, take->snapshot.index, take->snapshot.term);
-    node->ports.writer->ops->store(node->ports.writer, &take->snapshot, take->buffer.data,
-                                   take->first);
+    taking->collecting = false;
+    taking->blocking = false;
+    taking->storing = true;
+    taking->snapshot =
+        raft_image_name(&taking->buffer, taking->snapshot.index, taking->snapshot.term);
+    node->ports.writer->ops->store(node->ports.writer, &taking->snapshot, taking->buffer.data,
+                                   taking->first);
 }
 
 /* Returns whether the snapshot needs another piece of the app, or was abandoned. */
 static bool collect_piece(struct raft_native *node, size_t bytes_max)
 {
-    struct raft_node_take *take = &node->take;
+    struct raft_node_taking *taking = &node->taking;
     const struct raft_app *app = node->ports.app;
-    uint64_t cursor = take->cursor;
-    size_t begin = take->buffer.bytes;
-    if (!app->ops->snapshot(app, &take->cursor, bytes_max, &take->buffer.sink)) {
+    uint64_t cursor = taking->cursor;
+    size_t begin = taking->buffer.bytes;
+    if (!app->ops->snapshot(app, &taking->cursor, bytes_max, &taking->buffer.sink)) {
         return false;
     }
-    if (is_endless(take, cursor, begin)) {
-        NOTIFY(node, trace, RAFT_TRACE_SNAPSHOT_ABANDONED, 0, take->snapshot.index,
-               take->buffer.bytes);
-        take->abandoned = node->applied; /* The next one is due after as many entries again. */
-        take->bytes = 0;
+    if (is_endless(taking, cursor, begin)) {
+        NOTIFY(node, trace, RAFT_TRACE_SNAPSHOT_ABANDONED, 0, taking->snapshot.index,
+               taking->buffer.bytes);
+        taking->abandoned = node->applied; /* The next one is due after as many entries again. */
+        taking->bytes = 0;
         raft_node_snapshot_stop(node);
     }
     return true;
@@ -331,16 +335,16 @@ static bool collect_piece(struct raft_native *node, size_t bytes_max)
 /* Whether the app's snapshot will never end: it announces more, but its cursor stays and its pieces
  * are empty or equal for too long. A short stall is valid: the app may keep its position elsewhere,
  * or wait for a thread of its own. */
-static bool is_endless(struct raft_node_take *take, uint64_t cursor, size_t begin)
+static bool is_endless(struct raft_node_taking *taking, uint64_t cursor, size_t begin)
 {
-    const struct raft_image_buffer *buffer = &take->buffer;
+    const struct raft_image_buffer *buffer = &taking->buffer;
     size_t bytes = buffer->bytes - begin;
     bool is_new =
-        bytes > 0 && (bytes != take->piece ||
+        bytes > 0 && (bytes != taking->piece ||
                       memcmp(buffer->data + begin, buffer->data + begin - bytes, bytes) != 0);
-    take->piece = bytes > 0 ? bytes : take->piece;
-    take->idle = is_new || take->cursor != cursor ? 0 : take->idle + bytes + IDLE_CALL;
-    return take->idle > IDLE_MAX;
+    taking->piece = bytes > 0 ? bytes : taking->piece;
+    taking->idle = is_new || taking->cursor != cursor ? 0 : taking->idle + bytes + IDLE_CALL;
+    return taking->idle > IDLE_MAX;
 }
 
 /* Keeps some entries before the snapshot, for peers that are only a little behind. */
@@ -354,13 +358,13 @@ static raft_index choose_first(const struct raft_native *node, uint64_t keep)
 static bool finish_recovery(struct raft_native *node)
 {
     struct raft_node_recovery *recovery = &node->recovery;
-    bool is_fine = raft_node_load_take(node, &recovery->load, &recovery->image);
+    bool is_restored = raft_node_load_take(node, &recovery->load, &recovery->image);
     raft_node_load_end(node, &recovery->load);
     raft_node_image_discard(node, &recovery->buffer);
     node->applied = node->stored.index;
     node->applied_term = node->stored.term;
-    if (is_fine) {
+    if (is_restored) {
         raft_node_durable_app_stored(node);
     }
-    return is_fine;
+    return is_restored;
 }

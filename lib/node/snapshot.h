@@ -27,13 +27,13 @@
 enum { RAFT_NODE_SLICE_BYTES = 64 * 1024 }; /* of a state, written or read at once */
 
 /* The snapshot that is being taken. */
-struct raft_node_take {
+struct raft_node_taking {
     bool collecting;                       /* the state is being written */
     bool blocking;                         /* meanwhile nothing is applied */
     bool storing;                          /* the writer has the image */
-    struct raft_sessions_frozen *sessions; /* they come first; NULL = they are written */
+    struct raft_sessions_frozen *sessions; /* written before the app; NULL = done */
     uint64_t cursor;                       /* for the app */
-    size_t piece;                          /* bytes of the newest piece of the app's */
+    size_t piece;                          /* bytes of the app's newest piece */
     uint64_t idle;                         /* work without progress, see is_endless() */
     struct raft_image_buffer buffer;       /* the image so far */
     struct raft_snapshot snapshot; /* bytes and checksum are set when the image is complete */
@@ -62,8 +62,8 @@ struct raft_node_image_check {
 /* A second state, which is being read from an image. */
 struct raft_node_load {
     bool is_active;                      /* there is more to read */
-    struct raft_sessions_load *sessions; /* they come first; NULL = nothing is read */
-    bool has_sessions;                   /* they are read; it is the app's turn */
+    struct raft_sessions_load *sessions; /* read before the app; NULL = nothing is loaded */
+    bool has_sessions;                   /* the sessions are read completely */
     bool is_in_app;                      /* the app has read a part of it */
     uint64_t cursor;                     /* for the app */
 };
@@ -89,7 +89,7 @@ struct raft_node_recovery {
 };
 
 /* The snapshot that is being fetched. */
-struct raft_node_pull {
+struct raft_node_fetch {
     raft_id from;                    /* the node that is asked for chunks; 0 = nothing is fetched */
     struct raft_snapshot snapshot;   /* as it was offered */
     struct raft_download download;   /* what was received, and what is on its way */
@@ -99,7 +99,7 @@ struct raft_node_pull {
     bool is_older_version;           /* that node reads one chunk at a time, see fetch_chunks.c */
     raft_time began;                 /* when that node was asked first */
     raft_time answered_at;           /* when the newest request with an answer was sent */
-    uint32_t losses;                 /* later ones without an answer */
+    uint32_t losses;                 /* lost requests that were sent after answered_at */
     raft_time asked_at;              /* when the last request was sent */
     raft_time progress_at;           /* when the last new chunk came, or the fetch began */
     bool whole;                      /* complete and checked; image has its parts */
@@ -107,7 +107,7 @@ struct raft_node_pull {
     bool storing; /* the writer has the image */
     bool stored;  /* it is in the log's store, but not yet part of the log */
     bool refused; /* there was no room for it; the next offer tries again */
-    bool is_full; /* the same, but it stays until an attempt succeeds */
+    bool is_full; /* for the status: the last attempt to store it found the disk full */
     struct raft_node_load load;
 };
 
@@ -116,7 +116,7 @@ struct raft_node_install {
     uint64_t seq; /* its persist; 0 = none */
     struct raft_snapshot snapshot;
     struct raft_image_buffer buffer;
-    /* An app that keeps its state on disk gets that of the snapshot after the log. */
+    /* True while an app with its state on disk waits: it is restored after the log is written. */
     bool is_awaited;
     struct raft_image image;
     struct raft_node_load load;
@@ -127,27 +127,27 @@ void raft_node_image_discard(struct raft_native *node, struct raft_image_buffer 
 /* Frees the next part. Returns false after the last one. */
 bool raft_node_image_free_part(struct raft_native *node);
 
-/* fetch_chunks.c: gets the image of a snapshot. begin() and from() are called in this order; the
- * second one again if the node to fetch from is another one, or has shown that it can be reached.
- */
-void raft_node_pull_begin(struct raft_native *node, const struct raft_snapshot *snapshot);
-void raft_node_pull_from(struct raft_native *node, raft_id from);
+/* fetch_chunks.c: gets the image of a snapshot. Call begin() once, and request_from() after each
+ * offer: the node to fetch from may have changed, or can be reached again. */
+void raft_node_chunks_begin(struct raft_native *node, const struct raft_snapshot *snapshot);
+void raft_node_chunks_request_from(struct raft_native *node, raft_id from);
 /* Whether nothing has come for a long time. */
-bool raft_node_pull_is_stuck(const struct raft_native *node);
+bool raft_node_chunks_are_stuck(const struct raft_native *node);
 /* When to run next; UINT64_MAX = never. */
-raft_time raft_node_pull_due(const struct raft_native *node);
+raft_time raft_node_chunks_due(const struct raft_native *node);
 /* Requests what was lost, and more if there is room. */
-void raft_node_pull_run(struct raft_native *node);
+void raft_node_chunks_run(struct raft_native *node);
 /* Takes the answer to the request with this id. Returns whether it brings anything new. */
-bool raft_node_pull_take(struct raft_native *node, uint64_t id, const struct raft_chunk *chunk);
-/* Whether the beginning of the image has grown. join() then adds a part of it to the buffer, and
- * returns whether the image is complete. */
-bool raft_node_pull_has_rest(const struct raft_native *node);
-bool raft_node_pull_join(struct raft_native *node);
+bool raft_node_chunks_receive(struct raft_native *node, uint64_t id,
+                              const struct raft_chunk *chunk);
+/* Whether received bytes continue the buffer. join() then adds a part of them to the buffer and its
+ * checksum, and returns whether the image is complete. */
+bool raft_node_chunks_can_join(const struct raft_native *node);
+bool raft_node_chunks_join(struct raft_native *node);
 
 /* fetch.c: an offer, a chunk, and the install of the complete snapshot. */
-void raft_node_fetch(struct raft_native *node, const struct raft_effect *effect);
-void raft_node_chunk(struct raft_native *node, const struct raft_packet *packet);
+void raft_node_fetch_offered(struct raft_native *node, const struct raft_effect *effect);
+void raft_node_fetch_receive_chunk(struct raft_native *node, const struct raft_packet *packet);
 /* Continues with the complete image when the loop is free. */
 void raft_node_fetch_run(struct raft_native *node);
 /* Frees a fetched snapshot that is no longer needed, because the commit index has passed it. */

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * Adds a stamp (this node's folder and founding, see folders.h) to packets, and checks the stamps
- * of received ones. In a stamp, is_settled means that the founding is in the sender's label, and
- * `expects` is the folder that has the receiver's vote in the sender's configuration.
+ * Adds a stamp to packets, and checks the stamps of received ones. A stamp has the sender's folder
+ * (the id of its data directory) and its founding (the id of its cluster); see folders.h.
+ * is_settled means that the founding is committed and stored in the sender's log label. `expects`
+ * is the folder that has the receiver's vote in the sender's configuration.
+ *
+ * The checks drop packets of another cluster, and votes and acknowledgements of a wrong folder.
  */
 #include "log/origin.h"
 #include "node/internal.h"
@@ -12,15 +15,16 @@ static void note_folder(struct raft_native *node, struct raft_peer_info *peer_in
 static bool is_foreign(const struct raft_native *node, const struct raft_packet *packet);
 static bool may_share_founding(const struct raft_native *node, const struct raft_packet *packet);
 static bool adopt_founding(struct raft_native *node, const struct raft_packet *packet);
-static void refuse(struct raft_native *node, struct raft_peer_info *peer_info,
-                   enum raft_wait_kind kind);
+static void report_refused(struct raft_native *node, struct raft_peer_info *peer_info,
+                           enum raft_wait_kind kind);
 static bool admit_request(struct raft_native *node, const struct raft_packet *packet);
 static void note_loss(struct raft_native *node, const struct raft_packet *packet);
 static bool admit_reply(struct raft_native *node, struct raft_peer_info *peer_info,
                         uint64_t folder);
 
-/* Older versions cannot read a stamped message. An empty node stamps it unless the peer is known to
- * be older, so that peers can distinguish it from an older version. */
+/* Older versions cannot read a stamped message. So without a founding, a node with entries stamps a
+ * message only if the peer sends stamps. An empty node stamps it unless the peer is known to be
+ * older: otherwise the empty node would look like an older version. */
 void raft_node_folders_stamp(struct raft_native *node, struct raft_packet *packet)
 {
     const struct raft_node_folders *folders = &node->folders;
@@ -30,8 +34,9 @@ void raft_node_folders_stamp(struct raft_native *node, struct raft_packet *packe
     }
     if (is_message && folders->voter_folders.founding == 0) {
         const struct raft_peer_info *peer_info = raft_node_peer_info(node, packet->to);
-        if (folders->has_entries ? !raft_peer_sends_stamps(peer_info)
-                                 : raft_peer_is_older_version(peer_info)) {
+        bool can_read_stamp = folders->has_entries ? raft_peer_sends_stamps(peer_info)
+                                                   : !raft_peer_is_older_version(peer_info);
+        if (!can_read_stamp) {
             return;
         }
     }
@@ -42,6 +47,7 @@ void raft_node_folders_stamp(struct raft_native *node, struct raft_packet *packe
                                         .founding = folders->voter_folders.founding,
                                         .is_settled = folders->label.founding != 0,
                                         .expects = voter != NULL && !is_reply ? voter->folder : 0};
+    /* In a unanimous election (copies.c) each member votes with the folder that it has. */
     if (folders->needs_all && is_message && packet->message.type == RAFT_MESSAGE_VOTE) {
         packet->stamp.expects = raft_node_peer_info(node, packet->to)->folder;
     }
@@ -60,7 +66,7 @@ bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet 
         peer_info->stamp_sender = packet->incarnation;
         note_folder(node, peer_info, stamp->folder);
     } else if (is_state && node->folders.label.founding != 0) {
-        refuse(node, peer_info, RAFT_WAIT_OLDER);
+        report_refused(node, peer_info, RAFT_WAIT_OLDER);
     }
     raft_node_founding_note_packet(node, peer_info, packet);
     if (is_foreign(node, packet)) {
@@ -69,7 +75,7 @@ bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet 
         if (stamp->is_settled && has_entries && node->folders.has_entries) {
             node->founding.foreign_node = packet->from;
             node->founding.foreign_heard_at = node->now;
-            refuse(node, peer_info, RAFT_WAIT_FOREIGN);
+            report_refused(node, peer_info, RAFT_WAIT_FOREIGN);
         }
         if (is_state && !has_entries && node->founding.foreign_node == packet->from) {
             node->founding.foreign_node = 0; /* It was emptied. */
@@ -117,7 +123,7 @@ static void note_folder(struct raft_native *node, struct raft_peer_info *peer_in
 {
     if (peer_info->folder != folder) {
         peer_info->folder = folder;
-        peer_info->must_reach = node->commit;
+        peer_info->catch_up_index = node->commit;
         peer_info->heard = node->now; /* So the update does not reuse its slot. */
         node->folders.is_stale = true;
         raft_node_folders_update(node);
@@ -134,8 +140,8 @@ static bool is_foreign(const struct raft_native *node, const struct raft_packet 
     if (stamp->founding == 0 || stamp->founding == folders->voter_folders.founding) {
         return false;
     }
-    if (folders->label.founding != 0) {
-        return folders->has_entries || node->pull.from != 0 || !stamp->is_settled ||
+    if (folders->label.founding != 0) { /* Only an empty node may change its stored founding. */
+        return folders->has_entries || node->fetch.from != 0 || !stamp->is_settled ||
                packet->kind == RAFT_PACKET_STATE;
     }
     raft_term term = raft_founding_term(stamp->founding);
@@ -143,9 +149,9 @@ static bool is_foreign(const struct raft_native *node, const struct raft_packet 
            (node->commit > 0 || term == raft_founding_term(folders->voter_folders.founding));
 }
 
-/* Whether this node or the sender of a state takes the founding of the other with its next request:
- * it is empty, or its own founding was never committed. Copies send no request until all members
- * have answered, so such nodes exchange states. */
+/* Whether a state packet of another founding is accepted. It is if this node or the sender will
+ * adopt the other's founding: that node is empty, or its founding was never committed. Copies
+ * (copies.c) need these packets, because they campaign only after all members have answered. */
 static bool may_share_founding(const struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_state *state = &packet->state;
@@ -153,13 +159,14 @@ static bool may_share_founding(const struct raft_native *node, const struct raft
         return false;
     }
     if (!node->folders.has_entries) {
-        return node->pull.from == 0;
+        return node->fetch.from == 0;
     }
     return state->commit == 0 && (!packet->stamp.is_settled || state->extent == RAFT_EXTENT_NONE);
 }
 
-/* Stores the founding in the label before the first entry is stored. So a node that lost its data
- * has no vote in old configurations without folders, which it replays while it catches up. */
+/* Stores the sender's committed founding in the label, before the first entry is stored. So a node
+ * that lost its data has no vote in the old configurations without folders, which it replays while
+ * it catches up. Returns false if the packet must be dropped. */
 static bool adopt_founding(struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_stamp *stamp = &packet->stamp;
@@ -168,14 +175,14 @@ static bool adopt_founding(struct raft_native *node, const struct raft_packet *p
         (node->folders.has_entries && packet->kind == RAFT_PACKET_STATE)) {
         return true;
     }
-    bool is_settled = raft_node_store_founding(node, stamp->founding);
+    bool is_stored = raft_node_store_founding(node, stamp->founding);
     raft_node_folders_update(node);
-    return is_settled || stamp->founding == node->folders.voter_folders.founding;
+    return is_stored || stamp->founding == node->folders.voter_folders.founding;
 }
 
 /* Reports a refused peer once for each of its processes, and sends it this node's stamp. */
-static void refuse(struct raft_native *node, struct raft_peer_info *peer_info,
-                   enum raft_wait_kind kind)
+static void report_refused(struct raft_native *node, struct raft_peer_info *peer_info,
+                           enum raft_wait_kind kind)
 {
     const struct raft_node_wait wait = {kind, peer_info->peer};
     if (peer_info->refused != peer_info->incarnation) {
@@ -221,7 +228,7 @@ static void note_loss(struct raft_native *node, const struct raft_packet *packet
     node->data_loss = (struct raft_node_difference){.node = node->options.core.id,
                                                     .other = packet->from,
                                                     .is_sure = true,
-                                                    .lost = commit > 0 ? commit : 1,
+                                                    .lost = commit > 0 ? commit : 1, /* not 0 */
                                                     .heals = true};
     node->resends_left = RAFT_NODE_STATE_REPEATS;
     NOTIFY(node, differs, &node->data_loss);

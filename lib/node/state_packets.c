@@ -8,10 +8,10 @@
  * heartbeats. The leader answers if the follower has no state packet from it. Older versions drop
  * these packets, so the interval grows while there is no answer.
  *
- * The rest is for clusters with a member of an older version, which record no folders (folders.h).
- * There a node with an empty log asks the others which entries it had. Until it has these again, it
- * does not vote for a node without them. Its former votes stay unknown, so the loss is reported,
- * also after a restart, until the cluster records folders. peer_info.h explains the fields.
+ * A cluster with a member of an older version has no folder ids (folders.h). There a node with an
+ * empty log asks the others which entries it had. Until it has these again, it does not vote for a
+ * node without them. Its former votes stay unknown, so the loss is reported, also after a restart,
+ * until the cluster records folders. peer_info.h explains the fields.
  */
 #include "node/internal.h"
 
@@ -21,13 +21,14 @@ enum {
 };
 
 /* Entries between two kept digests, from few to many. Each is a multiple of the one before. */
-static const uint32_t intervals[RAFT_NODE_STEPS] = {64, 1024, 16384};
-_Static_assert(RAFT_STATE_DIGESTS == 1 + RAFT_NODE_STEPS, "one per interval, and the present one");
+static const uint32_t intervals[RAFT_NODE_INTERVALS] = {64, 1024, 16384};
+_Static_assert(RAFT_STATE_DIGESTS == 1 + RAFT_NODE_INTERVALS,
+               "one per interval, and the present one");
 
 static void notify_removed(struct raft_native *node, struct raft_peer_info *peer_info);
 static void note_proof(struct raft_peer_info *peer_info, const struct raft_packet *packet);
 static bool must_ignore(struct raft_native *node, const struct raft_message *message);
-static bool is_in_doubt(struct raft_native *node);
+static bool awaits_reports(struct raft_native *node);
 static uint32_t ask_members(struct raft_native *node);
 static bool has_sent_state(const struct raft_peer_info *peer_info);
 static bool find_own_digest(const struct raft_native *node, struct raft_digest *digest);
@@ -77,9 +78,9 @@ bool raft_node_state_note_message(struct raft_native *node, const struct raft_pa
     peer_info->heard = node->now;
     note_proof(peer_info, packet);
     if (peer_info->differs_at != 0 && !peer_info->is_reportable &&
-        node->now >= peer_info->judge_at) {
+        node->now >= peer_info->decide_at) {
         raft_node_compare_decide(node);
-        peer_info->judge_at = node->now + node->options.core.election_timeout;
+        peer_info->decide_at = node->now + node->options.core.election_timeout;
     }
     if (peer_info->resends_left > 0 && node->now >= peer_info->send_at) {
         peer_info->send_at = node->now + HEARTBEATS * node->options.core.heartbeat_interval;
@@ -121,17 +122,19 @@ static void note_proof(struct raft_peer_info *peer_info, const struct raft_packe
     }
 }
 
-/* Returns the last committed entry that an earlier process is known to have had. */
+/* Returns the last committed entry that an earlier process of the peer is known to have had. */
 static raft_index find_former_last(const struct raft_native *node,
                                    const struct raft_peer_info *peer_info)
 {
     const struct raft_node_proof *proof = &peer_info->proofs[0];
-    proof += proof->incarnation == peer_info->state_sender ? 1 : 0;
+    if (proof->incarnation == peer_info->state_sender) { /* That is the present process. */
+        proof = &peer_info->proofs[1];
+    }
     return proof->last < node->commit ? proof->last : node->commit;
 }
 
-/* The node may have helped to commit entries that it has lost. Until it has them again, it must not
- * help to elect a leader without them. */
+/* Whether a vote request or reply is dropped. This node may have helped to commit entries that it
+ * has lost. Until it has them again, it must not help to elect a leader without them. */
 static bool must_ignore(struct raft_native *node, const struct raft_message *message)
 {
     bool is_vote = message->type == RAFT_MESSAGE_VOTE;
@@ -140,21 +143,23 @@ static bool must_ignore(struct raft_native *node, const struct raft_message *mes
         return false;
     }
     raft_index lost = node->data_loss.lost;
-    bool lacks = lost != 0 && raft_durable(node->core) < lost;
-    return lacks ? !is_vote || message->vote.last_index < lost : is_in_doubt(node);
+    if (lost != 0 && raft_durable(node->core) < lost) {
+        return !is_vote || message->vote.last_index < lost;
+    }
+    return awaits_reports(node);
 }
 
 /* Whether this empty node may have lost a log, and still waits for the members' answers. */
-static bool is_in_doubt(struct raft_native *node)
+static bool awaits_reports(struct raft_native *node)
 {
     if (!node->began_empty || node->options.fresh || raft_node_founding_is_allowed(node) ||
         raft_durable(node->core) != 0) {
         return false;
     }
-    if (node->doubt_ends == 0) {
-        node->doubt_ends = node->now + HEARTBEATS * node->options.core.heartbeat_interval;
+    if (node->reports_deadline == 0) {
+        node->reports_deadline = node->now + HEARTBEATS * node->options.core.heartbeat_interval;
     }
-    return node->now < node->doubt_ends && ask_members(node) > 0;
+    return node->now < node->reports_deadline && ask_members(node) > 0;
 }
 
 /* Asks the members that have not yet reported what they know of this node. Returns their number. */
@@ -175,25 +180,25 @@ static uint32_t ask_members(struct raft_native *node)
     return count;
 }
 
-void raft_node_state_keep(struct raft_native *node)
+void raft_node_state_keep_digest(struct raft_native *node)
 {
     struct raft_digest digest;
     if (!node->options.compares || node->applied % intervals[0] != 0 ||
         !find_own_digest(node, &digest)) {
         return;
     }
-    for (uint32_t i = 0; i < RAFT_NODE_STEPS && node->applied % intervals[i] == 0; i++) {
+    for (uint32_t i = 0; i < RAFT_NODE_INTERVALS && node->applied % intervals[i] == 0; i++) {
         node->digests[i][node->applied / intervals[i] % RAFT_NODE_DIGESTS] = digest;
     }
 }
 
-bool raft_node_state_find(const struct raft_native *node, raft_index index,
-                          struct raft_digest *digest)
+bool raft_node_state_find_digest(const struct raft_native *node, raft_index index,
+                                 struct raft_digest *digest)
 {
     if (index == 0 || index == node->applied) {
         return index != 0 && find_own_digest(node, digest);
     }
-    for (uint32_t i = 0; i < RAFT_NODE_STEPS; i++) {
+    for (uint32_t i = 0; i < RAFT_NODE_INTERVALS; i++) {
         *digest = node->digests[i][index / intervals[i] % RAFT_NODE_DIGESTS];
         if (digest->index == index) {
             return true;
@@ -223,7 +228,7 @@ void raft_node_state_offer(struct raft_native *node, raft_id leader)
 }
 
 /* Handles what another node reports about this node. */
-static void take_report(struct raft_native *node, raft_id from, const struct raft_state *state)
+static void note_report(struct raft_native *node, raft_id from, const struct raft_state *state)
 {
     const raft_id self = node->options.core.id;
     if (state->former > node->data_loss.lost && node->began_empty &&
@@ -245,7 +250,7 @@ static void take_report(struct raft_native *node, raft_id from, const struct raf
     }
 }
 
-void raft_node_state_take(struct raft_native *node, const struct raft_packet *packet)
+void raft_node_state_receive(struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_state *state = &packet->state;
     if (!node->options.compares || packet->from == 0 || packet->from == node->options.core.id ||
@@ -270,7 +275,7 @@ void raft_node_state_take(struct raft_native *node, const struct raft_packet *pa
     }
     if (state->known == node->options.incarnation) {
         peer_info->has_reported = true;
-        take_report(node, packet->from, state);
+        note_report(node, packet->from, state);
     }
     if (state->removed != 0) {
         raft_node_removal_check(node, state->removed);
@@ -327,6 +332,7 @@ void raft_node_state_query(struct raft_native *node, raft_id peer)
     send_state(node, raft_node_peer_info(node, peer), true);
 }
 
+/* asks: the peer shall answer with its own state packet. */
 static void send_state(struct raft_native *node, const struct raft_peer_info *peer_info, bool asks)
 {
     struct raft_packet packet = {.kind = RAFT_PACKET_STATE, .to = peer_info->peer};
@@ -342,9 +348,9 @@ static void send_state(struct raft_native *node, const struct raft_peer_info *pe
     raft_node_later_describe(node, state);
     raft_node_founding_describe(node, state);
     if (find_own_digest(node, &state->digests[0])) {
-        for (uint32_t i = 0; i < RAFT_NODE_STEPS; i++) {
+        for (uint32_t i = 0; i < RAFT_NODE_INTERVALS; i++) {
             raft_index index = node->applied - node->applied % intervals[i];
-            if (!raft_node_state_find(node, index, &state->digests[i + 1])) {
+            if (!raft_node_state_find_digest(node, index, &state->digests[i + 1])) {
                 state->digests[i + 1] = (struct raft_digest){.index = 0};
             }
         }

@@ -10,7 +10,7 @@
 
 enum { PREFETCH_BLOCKS = 16 };
 
-static struct raft_tail_block **find_place(const struct raft_tail *tail, size_t offset);
+static struct raft_tail_block **find_slot(const struct raft_tail *tail, size_t offset);
 static struct raft_tail_block *copy_entry(const struct raft_entry *entry);
 
 void raft_tail_init(struct raft_tail *tail, raft_index next)
@@ -36,7 +36,7 @@ const struct raft_entry *raft_tail_at(const struct raft_tail *tail, raft_index i
     if (index < tail->first || index >= raft_tail_next(tail)) {
         return NULL;
     }
-    return &(*find_place(tail, (size_t)(index - tail->first)))->entry;
+    return &(*find_slot(tail, (size_t)(index - tail->first)))->entry;
 }
 
 void raft_tail_append(struct raft_tail *tail, const struct raft_entry *entry)
@@ -48,14 +48,14 @@ void raft_tail_append(struct raft_tail *tail, const struct raft_entry *entry)
     }
     struct raft_tail_block *block = copy_entry(entry);
     tail->count++;
-    *find_place(tail, tail->count - 1) = block;
+    *find_slot(tail, tail->count - 1) = block;
     tail->bytes += sizeof *block + entry->bytes;
 }
 
 void raft_tail_truncate(struct raft_tail *tail, raft_index first)
 {
     while (tail->count > 0 && raft_tail_next(tail) > first) {
-        struct raft_tail_block *block = *find_place(tail, tail->count - 1);
+        struct raft_tail_block *block = *find_slot(tail, tail->count - 1);
         tail->count--;
         raft_tail_release(tail, block);
     }
@@ -73,13 +73,13 @@ void raft_tail_restart(struct raft_tail *tail, raft_index next)
 void raft_tail_trim(struct raft_tail *tail, raft_index applied, size_t bytes_max)
 {
     while (tail->count > 0 && tail->first <= applied && tail->bytes > bytes_max) {
-        struct raft_tail_block *block = *find_place(tail, 0);
+        struct raft_tail_block *block = *find_slot(tail, 0);
         if (block->references > 1) {
             return;
         }
-        if (tail->count >
-            PREFETCH_BLOCKS) { /* The oldest blocks have left the processor's cache. */
-            const struct raft_tail_block *later = *find_place(tail, PREFETCH_BLOCKS);
+        /* Old blocks are not in the processor's cache: prefetches one that is freed soon. */
+        if (tail->count > PREFETCH_BLOCKS) {
+            const struct raft_tail_block *later = *find_slot(tail, PREFETCH_BLOCKS);
             __builtin_prefetch(later, 1);
             __builtin_prefetch(later + 1, 1);
         }
@@ -93,7 +93,7 @@ void raft_tail_trim(struct raft_tail *tail, raft_index applied, size_t bytes_max
 struct raft_tail_block *raft_tail_acquire(struct raft_tail *tail, raft_index index)
 {
     ASSERT(index >= tail->first && index < raft_tail_next(tail));
-    struct raft_tail_block *block = *find_place(tail, (size_t)(index - tail->first));
+    struct raft_tail_block *block = *find_slot(tail, (size_t)(index - tail->first));
     block->references++;
     return block;
 }
@@ -109,7 +109,7 @@ void raft_tail_release(struct raft_tail *tail, struct raft_tail_block *block)
     free(block);
 }
 
-static struct raft_tail_block **find_place(const struct raft_tail *tail, size_t offset)
+static struct raft_tail_block **find_slot(const struct raft_tail *tail, size_t offset)
 {
     ASSERT(offset < tail->count);
     return &tail->ring[(tail->head + offset) & (tail->capacity - 1)];

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Describes a node's events for traces: what happened, then why or what follows. Stories and event
- * lists compare them, so their wording is an interface.
+ * Writes the sentences that users see for a trace of the core, a difference (difference.h) and a
+ * wait (wait.h). Tests and event lists compare them, so their wording is an interface. Nodes that
+ * run a user's program have traces too, but some of their numbers are not known.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -57,8 +58,8 @@ static const char *const endings[] = {
     [RAFT_TRACE_SNAPSHOT_DAMAGED] = " -> a snapshot after entry $a will replace it",
 };
 
-static void add_words(const char *ending, raft_id peer, const uint64_t numbers[2], char *text,
-                      size_t bytes);
+static void expand_template(const char *ending, raft_id peer, const uint64_t numbers[2], char *text,
+                            size_t bytes);
 static size_t write_value(char key, raft_id peer, const uint64_t numbers[2], char *text,
                           size_t bytes);
 
@@ -91,13 +92,13 @@ void raft_node_trace_text(enum raft_trace_code code, raft_id peer, uint64_t a, u
     size_t used =
         (size_t)snprintf(text, bytes, "%s%s", is_pre_vote ? "pre-" : "", raft_trace_text(code));
     if (used < bytes) {
-        add_words(ending, peer, numbers, text + used, bytes - used);
+        expand_template(ending, peer, numbers, text + used, bytes - used);
     }
 }
 
 /* Writes `ending` to an empty text, with each $x replaced by its value. */
-static void add_words(const char *ending, raft_id peer, const uint64_t numbers[2], char *text,
-                      size_t bytes)
+static void expand_template(const char *ending, raft_id peer, const uint64_t numbers[2], char *text,
+                            size_t bytes)
 {
     size_t used = 0;
     while (*ending != '\0' && used < bytes) {
@@ -222,7 +223,7 @@ void raft_node_wait_text(const struct raft_node_wait *wait, char *text, size_t b
         [RAFT_WAIT_UPGRADE] = "the upgrade is not complete, so a lost disk can lose writes: start "
                               "$n with this version, or remove it",
     };
-    const uint64_t none[2] = {0, 0};
+    const uint64_t no_numbers[2] = {0, 0};
     text[0] = '\0';
-    add_words(texts[wait->kind], wait->peer, none, text, bytes);
+    expand_template(texts[wait->kind], wait->peer, no_numbers, text, bytes);
 }

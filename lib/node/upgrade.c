@@ -1,21 +1,24 @@
 /* SPDX-License-Identifier: MIT
  *
- * Writes the first founding of a cluster that an earlier version has made (folders.h). Until then a
+ * Upgrades a cluster that an earlier version has made: the leader appends a configuration with the
+ * ids of the cluster and of the voters' data folders (the "founding" of folders.h). Until then a
  * lost disk can lose writes. Afterwards nodes of an earlier version are ignored.
  *
- * So the leader waits until each member sends stamps and has caught up. It does not wait for a
- * learner that is silent, which may never have run. A silent voter is reported.
+ * So the leader waits until each member sends its folder id (stamps.c) and has caught up. It does
+ * not wait for a silent learner, which may never have run. It reports a silent voter.
  */
 #include "node/internal.h"
 
 /* Election timeouts of silence. The restart of a voter takes less, and is not reported. */
 enum { LEARNER_TIMEOUTS = 4, VOTER_TIMEOUTS = 20 };
 
+/* Whether the peer runs this version and has caught up with its present folder. */
 static bool is_ready(struct raft_native *node, const struct raft_peer_status *peer)
 {
     const struct raft_peer_info *peer_info = raft_node_peer_info(node, peer->id);
     return raft_peer_sends_stamps(peer_info) && peer->heard != 0 &&
-           peer_info->counted_folder == peer_info->folder && peer->match >= peer_info->must_reach;
+           peer_info->counted_folder == peer_info->folder &&
+           peer->match >= peer_info->catch_up_index;
 }
 
 static bool is_silent(const struct raft_native *node, const struct raft_peer_status *peer,
@@ -37,17 +40,19 @@ void raft_node_upgrade_run(struct raft_native *node)
         node->folders.voter_folders.founding != 0) {
         return;
     }
-    founding->leads_since = founding->led_term == node->term ? founding->leads_since : node->now;
-    founding->led_term = node->term;
+    if (founding->led_term != node->term) {
+        founding->led_term = node->term;
+        founding->leads_since = node->now;
+    }
     raft_status(node->core, &status);
     for (uint32_t i = 0; i < status.peers_count; i++) {
         const struct raft_peer_status *peer = &status.peers[i];
         bool is_voter = (peer->flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER)) != 0;
         if (peer->flags != 0 && !is_ready(node, peer)) {
             are_ready &= !is_voter && is_silent(node, peer, LEARNER_TIMEOUTS);
-            founding->silent_voter = is_voter && is_silent(node, peer, VOTER_TIMEOUTS)
-                                         ? peer->id
-                                         : founding->silent_voter;
+            if (is_voter && is_silent(node, peer, VOTER_TIMEOUTS)) {
+                founding->silent_voter = peer->id;
+            }
         }
     }
     if (founding->silent_voter != 0 && founding->silent_voter != reported) {
@@ -57,8 +62,9 @@ void raft_node_upgrade_run(struct raft_native *node)
     if (are_ready) {
         const struct raft_member_places none = {NULL, 0};
         const struct raft_change_request request = {.target = &status.config, .places = &none};
+        /* The flag makes this configuration a founding. After a refusal the next run retries. */
         founding->is_requested = true;
-        (void)raft_node_request_change(&node->base, &request, NULL); /* Else at the next step. */
+        (void)raft_node_request_change(&node->base, &request, NULL);
         founding->is_requested = false;
     }
 }

@@ -8,11 +8,12 @@
 
 #include "node/node.h"
 
+/* "It" is this node, and "peer" the field of raft_node_wait. copies.c explains copies. */
 enum raft_wait_kind {
     RAFT_WAIT_NOTHING,
     RAFT_WAIT_LISTENS,  /* it is empty, and listens for a cluster that exists */
-    RAFT_WAIT_MAJORITY, /* it is empty; peer is a founder that has not said the same */
-    RAFT_WAIT_ALL,      /* the same, where all known nodes must */
+    RAFT_WAIT_MAJORITY, /* it is empty; the founder peer has not reported to be empty */
+    RAFT_WAIT_ALL,      /* the same, if all known nodes must be empty */
     RAFT_WAIT_LEADER,   /* its folder has no vote, and no leader is known */
     RAFT_WAIT_VOTE,     /* its folder has no vote, and peer leads */
     RAFT_WAIT_VOTERS,   /* no leader is known, and the folder of peer has no vote */
@@ -23,7 +24,7 @@ enum raft_wait_kind {
     RAFT_WAIT_AHEAD,    /* peer is no voter, and has entries that a copy lacks */
     RAFT_WAIT_JOINS,    /* it is a new member, and peer leads */
     RAFT_WAIT_FOREIGN,  /* peer has the data of another founding */
-    RAFT_WAIT_OLDER,    /* peer sends no stamps, which this cluster needs */
+    RAFT_WAIT_OLDER,    /* peer has an older version, which sends no folder id */
     RAFT_WAIT_ELECTED,  /* it has won a unanimous election */
     RAFT_WAIT_RESTORES, /* it founds the cluster anew from its own data */
     RAFT_WAIT_UPGRADE   /* it leads a cluster without folder ids, and the voter peer is silent */
@@ -43,9 +44,9 @@ static inline bool raft_node_wait_is_for_vote(enum raft_wait_kind kind)
            (kind >= RAFT_WAIT_COPY && kind <= RAFT_WAIT_AHEAD);
 }
 
-/* Replaces the set of nodes that the host has not tried at all their addresses yet. Their silence
- * shows nothing, so the node goes on listening until each has answered or has left the set. The
- * host tries all addresses again each time that the node reports RAFT_WAIT_LISTENS. */
+/* Sets the nodes whose addresses the host has not all tried yet. Their silence proves nothing, so
+ * the node goes on listening until each has answered or is removed from this set. The host tries
+ * all addresses again each time that the node reports RAFT_WAIT_LISTENS. */
 void raft_node_await_search(struct raft_node *node, const struct raft_config *nodes);
 
 /* Whether the node's data folder has an id, but no vote. */
