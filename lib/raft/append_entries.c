@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Handles AppendEntries on a follower.
+ * Handles AppendEntries on a follower: checks that the log matches at prev_index, skips the entries
+ * that the log already has, stores the rest, moves the commit index and replies.
  */
 #include "raft/state.h"
 
@@ -29,7 +30,7 @@ void raft_receive_append(struct raft *r, const struct raft_message *message)
         return;
     }
     uint32_t known = count_known(r, append, count);
-    /* Every leader has all committed entries. */
+    /* Every leader has all committed entries, so an append that differs from one is dropped. */
     if (raft_commit_contradicts(r, append->prev_index, append->prev_term)) {
         raft_effect_contradicted(r, message, append->prev_index);
     } else if (known < count && append->entries[known].index <= r->commit) {
@@ -77,8 +78,8 @@ static raft_index find_hint(const struct raft *r, const struct raft_append *appe
     return hint;
 }
 
-/* Committed entries are the same in every later leader's log (Raft paper 5.4.3), also where the
- * term table no longer has their terms. */
+/* Whether the log has this entry. A committed entry counts as equal, because every later leader has
+ * it (Raft paper 5.4.3), and the term table may not have its term any more. */
 static bool is_same_entry(const struct raft *r, raft_index index, raft_term term)
 {
     if (index <= r->commit) {
@@ -126,8 +127,8 @@ static void accept_append(struct raft *r, const struct raft_message *message, ui
 }
 
 /* Raft paper figure 2, AppendEntries 3 and 4: removes conflicting entries and appends new ones.
- * Returns how many had room. With a full disk it is none, but the node still confirms what it has:
- * its reply says that it is full, so the leader does not hand over to it. */
+ * Returns how many it has stored. With a full disk it stores none. The reply then still confirms
+ * the older entries, and reports the full disk, so the leader does not hand over to this node. */
 static uint32_t store_entries(struct raft *r, const struct raft_entry *entries, uint32_t count)
 {
     raft_index first = entries[0].index;
@@ -165,7 +166,8 @@ static bool store_entry(struct raft *r, const struct raft_entry *entry)
     return true;
 }
 
-/* has_all: the log has all entries of the append. stored: some of them are new. */
+/* Sets the substate that status displays show (types.h). has_all: the log has all entries of the
+ * append. stored: some of them are new. */
 static void note_substate(struct raft *r, raft_index former_commit, bool has_all, bool stored)
 {
     if (stored) {

@@ -3,6 +3,8 @@
  * Handles the replies to AppendEntries on the leader. They may arrive late, twice or in any order:
  * match only grows, and a rejection counts only if it concerns the present state. The exception is
  * a peer that has lost entries after it had acknowledged them.
+ *
+ * The "number" of a request is its id minus as_leader.first_id: it counts from 0 in each term.
  */
 #include "raft/state.h"
 
@@ -76,10 +78,10 @@ static void note_heard(struct raft *r, struct raft_peer *peer, uint64_t number)
     raft_lease_extend(r, peer, number);
 }
 
-/* Whether the peer no longer has entries that it once acknowledged: its log is in memory, its disk
- * was damaged or answers before it has written, or a person has removed them. A rejection proves
- * it if its request was sent when the acknowledgement had already arrived. An older request may
- * have overtaken the entries. */
+/* Whether the peer has lost entries that it once acknowledged: its log is in memory, its disk was
+ * damaged or does not sync, or a person has removed them. A rejection proves this only if its
+ * request was sent after the acknowledgement had arrived. An older request may have overtaken the
+ * entries. */
 static bool has_lost(const struct raft *r, const struct raft_peer *peer,
                      const struct raft_message *message, raft_index hint)
 {
@@ -100,7 +102,7 @@ static void step_back(struct raft *r, struct raft_peer *peer, const struct raft_
         raft_peer_forget(r, peer, hint);
     } else if (reply->index <= peer->match || peer->state == RAFT_PROGRESS_SNAPSHOT ||
                (peer->state == RAFT_PROGRESS_PROBE && reply->index != peer->next - 1)) {
-        return;
+        return; /* The rejection is outdated. */
     } else {
         raft_effect_trace(r, RAFT_TRACE_APPEND_DENIED, peer->id, reply->index, reply->hint_index);
     }

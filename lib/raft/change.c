@@ -45,35 +45,37 @@ void raft_change(struct raft *r, const struct raft_event *event)
     }
 }
 
-/* A member answers with another disk. A voter becomes a joining learner, but only when the former
- * disk is silent: two processes may run with one id. It stays a voter unless a majority of the
- * others answers: the former disk may come back, and then its vote is needed. The host repeats the
- * event. */
+/* Handles a member that answers with another disk, for example an empty one. A voter becomes a
+ * joining learner, on two conditions. Its former disk must be silent, because two processes may run
+ * with one id. A majority of the other voters must answer; otherwise the vote of the former disk is
+ * needed if it comes back. The host repeats the event until the conditions hold. */
 void raft_change_replaced(struct raft *r, raft_id id)
 {
     struct raft_peer *peer = raft_peer_find(r, id);
     struct raft_config target = *raft_members(r);
-    uint32_t within_ms = (uint32_t)(2 * r->options.heartbeat_interval / 1000 + 1);
+    uint32_t within_ms = (uint32_t)(2 * r->options.heartbeat_interval / 1000 + 1); /* rounded up */
     if (peer == NULL) {
         return;
     }
     if ((peer->flags & ANY_VOTER) == 0) {
-        raft_peer_renew(r, peer);
+        raft_peer_reset(r, peer);
         return;
     }
     (void)raft_config_set(&target, id, RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING);
-    if (r->now - peer->heard >= r->options.election_timeout && raft_members_is_committed(r) &&
-        !raft_config_is_joint(raft_members(r)) && check_can_append(r) == RAFT_REFUSAL_NONE &&
-        raft_config_is_valid(&target) && check_quorum(r, &target, within_ms) == RAFT_REFUSAL_NONE) {
+    bool is_silent = r->now - peer->heard >= r->options.election_timeout;
+    bool can_change = raft_members_is_committed(r) && !raft_config_is_joint(raft_members(r)) &&
+                      check_can_append(r) == RAFT_REFUSAL_NONE;
+    if (is_silent && can_change && raft_config_is_valid(&target) &&
+        check_quorum(r, &target, within_ms) == RAFT_REFUSAL_NONE) {
         raft_effect_trace(r, RAFT_TRACE_REPLACED, id, 0, 0);
-        raft_peer_renew(r, peer);
+        raft_peer_reset(r, peer);
         append_config(r, &target);
     }
 }
 
 /* Appends the present configuration again, so that the host can give it new notes (config.h). The
  * same voters have the same majorities, so this need not wait for a commit. */
-void raft_change_repeat(struct raft *r)
+void raft_change_append_same(struct raft *r)
 {
     const struct raft_config same = *raft_members(r);
     append_config(r, &same);
@@ -83,19 +85,21 @@ void raft_change_repeat(struct raft *r)
  * entries that the log had at the beginning of the round. Rounds repeat until it is promoted. */
 void raft_change_acked(struct raft *r, struct raft_peer *peer)
 {
-    raft_time lasted = r->now - peer->round_began;
-    bool ready = lasted < r->options.election_timeout;
+    raft_time round_duration = r->now - peer->round_began;
+    bool is_fast = round_duration < r->options.election_timeout;
     if ((peer->flags & RAFT_MEMBER_JOINING) == 0 || peer->match < peer->round_last) {
         return;
     }
-    if (ready && !peer->caught_up) {
-        raft_effect_trace(r, RAFT_TRACE_CAUGHT_UP, peer->id, lasted / 1000, 0);
+    if (is_fast && !peer->caught_up) {
+        raft_effect_trace(r, RAFT_TRACE_CAUGHT_UP, peer->id, round_duration / 1000, 0);
     }
-    peer->caught_up = ready;
+    peer->caught_up = is_fast;
     peer->round_last = r->log_terms.last;
     peer->round_began = r->now;
 }
 
+/* Does the leader's next step after a configuration is committed: steps down if it was removed,
+ * leaves a joint configuration, or promotes the learners that have caught up. */
 void raft_change_proceed(struct raft *r)
 {
     const struct raft_config *config = raft_members(r);
@@ -178,7 +182,7 @@ static enum raft_refusal check_target(const struct raft *r, const struct raft_co
         return RAFT_REFUSAL_ALREADY;
     }
     if (!is_simple(config, target) && !make_joint(config, target, &joint)) {
-        return RAFT_REFUSAL_IMPOSSIBLE; /* Too many at once. */
+        return RAFT_REFUSAL_IMPOSSIBLE; /* The joint configuration has too many members. */
     }
     return RAFT_REFUSAL_NONE;
 }
@@ -186,8 +190,8 @@ static enum raft_refusal check_target(const struct raft *r, const struct raft_co
 /* Whether the leader can change the configuration now, also for a change of its own. */
 static enum raft_refusal check_can_append(const struct raft *r)
 {
-    /* Before that, an unknown change of a former leader may still be open (the bug of 2015 in
-     * single-server changes). */
+    /* The leader must have committed an entry of its own term. Until then a change of a former
+     * leader that it does not know may still be open (the bug of 2015 in single-server changes). */
     if (r->commit < r->as_leader.term_start) {
         return RAFT_REFUSAL_NOT_READY;
     }
@@ -309,8 +313,7 @@ static void change_to(struct raft *r, const struct raft_config *target)
     }
 }
 
-/* The configuration is in force at once. If its quorum is smaller, more entries may be committed.
- */
+/* The configuration is in force at once. With a smaller quorum more entries may be committed. */
 static void append_config(struct raft *r, const struct raft_config *config)
 {
     bool appended = raft_terms_append(&r->log_terms, r->term, r->commit);

@@ -4,7 +4,8 @@
  */
 #include "raft/state.h"
 
-/* Raises the commit index. The entries are issued to the disk before they are applied. */
+/* Raises the commit index. The entries are issued to the disk before they are applied. `acks` is
+ * only for the trace: the number of voters that have the entry; 0 = not counted. */
 void raft_commit_to(struct raft *r, raft_index index, uint32_t acks)
 {
     raft_index former = r->commit;
@@ -36,8 +37,8 @@ void raft_commit_count(struct raft *r)
     raft_replicate_all(r);
 }
 
-/* Whether this entry of another log differs from a committed one. Where the term table does not
- * know the term, it is at most that at the commit index. */
+/* Whether this entry of another log differs from a committed one. If the term table does not know
+ * the entry, only a term above the term at the commit index proves a difference. */
 bool raft_commit_contradicts(const struct raft *r, raft_index index, raft_term term)
 {
     raft_term known = raft_terms_at(&r->log_terms, index);

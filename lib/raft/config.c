@@ -4,6 +4,9 @@
 
 #include <string.h>
 
+/* Offsets and sizes in the payload, which config.h describes. Each record begins with an id u32. */
+enum { MEMBER_FLAGS = 4, MEMBER_BYTES = 5, NOTE_KIND = 4, NOTE_SIZE = 5 };
+
 static uint32_t find_slot(const struct raft_config *config, raft_id id);
 static bool is_valid_member(uint32_t flags);
 static uint32_t read_id(const uint8_t *from);
@@ -19,11 +22,11 @@ bool raft_config_set(struct raft_config *config, raft_id id, uint32_t flags)
 {
     uint32_t slot = find_slot(config, id);
     struct raft_member *member = &config->members[slot];
-    size_t behind = (config->count - slot) * sizeof *member;
+    size_t rest_bytes = (config->count - slot) * sizeof *member;
     if (slot < config->count && member->id == id) {
         member->flags = flags;
         if (flags == 0) {
-            memmove(member, member + 1, behind - sizeof *member);
+            memmove(member, member + 1, rest_bytes - sizeof *member);
             config->count--;
         }
         return true;
@@ -34,7 +37,7 @@ bool raft_config_set(struct raft_config *config, raft_id id, uint32_t flags)
     if (config->count == RAFT_NODES_MAX) {
         return false;
     }
-    memmove(member + 1, member, behind);
+    memmove(member + 1, member, rest_bytes);
     *member = (struct raft_member){id, flags};
     config->count++;
     return true;
@@ -100,23 +103,23 @@ size_t raft_config_encode(const struct raft_config *config, uint8_t bytes[RAFT_C
 bool raft_config_decode(const void *data, size_t bytes, struct raft_config *config)
 {
     const uint8_t *from = data;
-    size_t members = bytes < 1 ? 0 : 1 + (size_t)5 * from[0];
-    if (bytes < 1 || from[0] > RAFT_NODES_MAX || bytes < members) {
+    size_t notes_offset = bytes < 1 ? 0 : 1 + (size_t)MEMBER_BYTES * from[0];
+    if (bytes < 1 || from[0] > RAFT_NODES_MAX || bytes < notes_offset) {
         return false;
     }
     memset(config, 0, sizeof *config);
     config->count = *from++;
-    for (uint32_t i = 0; i < config->count; i++, from += 5) {
-        config->members[i] = (struct raft_member){read_id(from), from[4]};
+    for (uint32_t i = 0; i < config->count; i++, from += MEMBER_BYTES) {
+        config->members[i] = (struct raft_member){read_id(from), from[MEMBER_FLAGS]};
     }
-    return raft_config_is_valid(config) && are_valid_notes(config, from, bytes - members);
+    return raft_config_is_valid(config) && are_valid_notes(config, from, bytes - notes_offset);
 }
 
 struct raft_span raft_config_notes(struct raft_span payload)
 {
     const uint8_t *data = payload.data;
-    size_t members = 1 + (size_t)5 * data[0];
-    return (struct raft_span){data + members, payload.bytes - members};
+    size_t notes_offset = 1 + (size_t)MEMBER_BYTES * data[0];
+    return (struct raft_span){data + notes_offset, payload.bytes - notes_offset};
 }
 
 /* Returns the position of a member, or where it belongs. */
@@ -160,15 +163,15 @@ static bool are_valid_notes(const struct raft_config *config, const uint8_t *fro
     }
     while (bytes > 0) {
         size_t head = RAFT_CONFIG_NOTE_HEAD;
-        size_t note = bytes < head ? head : head + from[5];
+        size_t note = bytes < head ? head : head + from[NOTE_SIZE];
         if (note > bytes) {
             return false;
         }
-        uint64_t name = (uint64_t)read_id(from) << 8 | from[4];
-        if (name <= former || raft_config_flags(config, read_id(from)) == 0) {
+        uint64_t sort_key = (uint64_t)read_id(from) << 8 | from[NOTE_KIND];
+        if (sort_key <= former || raft_config_flags(config, read_id(from)) == 0) {
             return false;
         }
-        former = name;
+        former = sort_key;
         from += note;
         bytes -= note;
     }

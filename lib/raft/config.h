@@ -38,8 +38,8 @@ enum raft_founding {
         RAFT_FOUNDING_COUNT
 };
 
-/* When a node's data counts as a copy, which may be old: if its files are other ones than before,
- * at each start, or never. */
+/* When a node's data counts as a copy, which may be old. DETECT: if its files are not the same as
+ * before. ASSUME: at each start. TRUST: never. */
 #define RAFT_COPIES(X)                                                                             \
     X(DETECT, "detect")                                                                            \
     X(ASSUME, "assume")                                                                            \

@@ -80,7 +80,7 @@ static const char *check_terms(const struct raft *r, const struct raft_edit *edi
 {
     raft_index last = kept_last(r, edit);
     raft_term term = last == 0 ? 0 : raft_terms_at(&r->log_terms, last);
-    uint32_t runs = 0; /* that the term table must keep: from the commit index on */
+    uint32_t runs = 0; /* The term table (terms.h) must keep the runs from the commit index on. */
     for (uint32_t i = 0; i < r->log_terms.count && r->log_terms.runs[i].first <= last; i++) {
         runs = r->log_terms.runs[i].first <= r->commit ? 1 : runs + 1;
     }
@@ -122,9 +122,9 @@ static void edit_hard_state(struct raft *r, const struct raft_edit *edit)
     if (term == r->term && vote == r->vote) {
         return;
     }
-    bool stays = term == r->term && r->role == RAFT_ROLE_FOLLOWER;
+    bool stays_follower = term == r->term && r->role == RAFT_ROLE_FOLLOWER;
     raft_role_edit(r, term, vote);
-    if (!stays) {
+    if (!stays_follower) {
         become_follower(r);
     }
 }
@@ -151,7 +151,7 @@ static void edit_log(struct raft *r, const struct raft_edit *edit)
         raft_persist_append(r, first, r->log_terms.last);
     }
     if (r->role == RAFT_ROLE_LEADER) {
-        raft_force_again(r);
+        raft_force_restart_leader(r);
     }
 }
 

@@ -74,8 +74,8 @@ enum raft_effect_type {
 #undef X
 };
 
-/* What happened, for people. raft_node_trace_text() makes a sentence of it. The meaning of peer, a
- * and b stands behind each code. MALFORMED_DROPPED with b above 0: the message proves that a leader
+/* What happened, for people. raft_node_trace_text() makes a sentence of it. The comment after each
+ * code explains peer, a and b. MALFORMED_DROPPED with b above 0: the message proves that a leader
  * lacks the committed entry b. */
 #define RAFT_TRACES(X)                                                                             \
     X(TIMEOUT, "election timeout")          /* a: ms since the leader was last heard */            \
@@ -89,7 +89,7 @@ enum raft_effect_type {
     X(TERM_SEEN, "higher term seen")  /* peer: sender, a: the term */                              \
     X(STEPPED_DOWN, "stepped down")   /* a: enum raft_step_down_reason */                          \
     X(STALE_DROPPED, "stale message dropped")          /* peer, a: message type, b: its term */    \
-    X(MALFORMED_DROPPED, "impossible message dropped") /* peer, a: message type, b: see below */   \
+    X(MALFORMED_DROPPED, "impossible message dropped") /* peer, a: message type, b: see above */   \
     X(APPEND_REFUSED, "append refused")           /* peer: leader, a: prev index, b: hint index */ \
     X(APPEND_DENIED, "append denied by follower") /* peer, a: prev index, b: hint index */         \
     X(TRUNCATED, "log truncated")                 /* a: first removed index, b: former last */     \
@@ -164,12 +164,10 @@ struct raft_effect {
             raft_index append_first; /* 0 = no entries */
             raft_index append_last;  /* the bytes are in the event */
             bool noop;               /* the entry is the first one of a new leader */
-            const struct raft_config
-                *config; /* the entry is this configuration; NULL = it is not */
-            raft_index
-                install;      /* replace the entries up to here by the received snapshot; 0 = no */
-            bool keep_suffix; /* install: keep the entries after it */
-            bool edited;      /* by hand: the term may be lower, and the vote another one */
+            const struct raft_config *config; /* the entry's configuration; NULL = none */
+            raft_index install;               /* the received snapshot's index; 0 = none */
+            bool keep_suffix;                 /* install: keep the entries after it */
+            bool edited; /* by hand: the term may be lower, and the vote another one */
         } persist;
         struct {
             struct raft_message message;
@@ -235,8 +233,7 @@ struct raft_effect {
             raft_term term;
         } leader;
         struct {
-            raft_time
-                at; /* deliver a time event then, instead of any earlier time; UINT64_MAX = never */
+            raft_time at; /* of the next time event; replaces the former; UINT64_MAX = never */
         } deadline;
         struct {                 /* the answer to an edit event */
             const char *refusal; /* why nothing was changed; NULL = it was */

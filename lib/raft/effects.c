@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Appends effects to the output of the current step. */
+/* Appends effects to the output of the current step. state.h explains the functions. */
 #include "raft/state.h"
 
 struct raft_effect *raft_effect_add(struct raft *r, enum raft_effect_type type)

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * Runs an election: pre-vote, vote, and the first entry of a new leader.
+ *
+ * r->standing is what the host allows in this step (event.h): it can forbid a campaign, or require
+ * the votes of all members.
  */
 #include "raft/state.h"
 
@@ -66,6 +69,7 @@ void raft_election_timeout(struct raft *r)
     raft_election_campaign(r, false);
 }
 
+/* Starts a campaign. transfer: the leader has asked for it, so there is no pre-vote. */
 void raft_election_campaign(struct raft *r, bool transfer)
 {
     raft_role_candidate(r);
@@ -203,19 +207,21 @@ static void win_election(struct raft *r)
     raft_effect_trace(r, RAFT_TRACE_WON, 0, raft_quorum_count(config, &granted),
                       raft_config_count(config, ANY_VOTER));
     raft_role_leader(r);
-    raft_election_lead(r, &granted);
+    raft_election_init_leader(r, &granted);
     r->as_leader.term_start = r->log_terms.last + 1;
     r->as_leader.own_first = r->log_terms.last + 2; /* Proposals follow the term's first entry. */
-    bool repeats = r->standing == RAFT_STANDING_FOUNDS || r->standing == RAFT_STANDING_UNANIMOUS;
-    if (repeats && raft_members_has_room(r)) {
-        raft_change_repeat(r);
+    /* With these standings the first entry is a configuration, in which the host writes its ids. */
+    bool needs_config =
+        r->standing == RAFT_STANDING_FOUNDS || r->standing == RAFT_STANDING_UNANIMOUS;
+    if (needs_config && raft_members_has_room(r)) {
+        raft_change_append_same(r);
     } else {
         raft_election_append_noop(r);
     }
 }
 
 /* Sets up the state of a new leader, which these votes have elected. */
-void raft_election_lead(struct raft *r, const struct raft_ids *granted)
+void raft_election_init_leader(struct raft *r, const struct raft_ids *granted)
 {
     r->heard = r->now;
     r->election_deadline = RAFT_NEVER;

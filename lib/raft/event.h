@@ -66,15 +66,14 @@ enum raft_event_type {
 #undef X
 };
 
-/* What a node may do in an election. The host knows whether its disk is the one that has the vote.
- */
+/* What a node may do in an election. The host decides it for each event, because only the host
+ * knows whether this node's disk is the one that the configuration counts as a voter. */
 enum raft_standing {
     RAFT_STANDING_NORMAL,
     RAFT_STANDING_ABSTAINS, /* it does not campaign */
     RAFT_STANDING_FOUNDS,   /* if it wins, its first entry repeats the configuration, so that the
                                host can write notes (config.h) */
-    RAFT_STANDING_UNANIMOUS /* the same, but it needs the votes of all members; a leader steps down
-                             */
+    RAFT_STANDING_UNANIMOUS /* as FOUNDS, but it needs all members' votes; a leader steps down */
 };
 
 struct raft_event {
@@ -116,8 +115,7 @@ struct raft_event {
         struct {                              /* a change of the members */
             const struct raft_config *target; /* voters, learners and joining members */
             raft_index base; /* the present configuration must have this index; 0 = any */
-            bool has_notes; /* the host writes other notes (config.h): target may be the present one
-                             */
+            bool has_notes;  /* the host has new notes (config.h); target may be unchanged */
             uint32_t heard_within_ms; /* if the voters change, a majority of the new ones must have
                                          replied within this time and an election timeout; 0 = the
                                          change is forced */
@@ -154,7 +152,7 @@ struct raft_event {
                     and a voter must join again */
             raft_id peer;
         } replaced;
-        struct { /* who has another state than the majority, and must not lead; all others may */
+        struct { /* the nodes whose state differs from the majority's: they must not lead */
             bool self;
             uint64_t peers; /* leader: bit i = peer i of raft_status_peers() */
         } differs;

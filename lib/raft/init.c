@@ -88,8 +88,8 @@ struct raft *raft_init(void *memory, size_t bytes, const struct raft_limits *lim
     r->reads.list = (void *)(base + l.reads);
     r->effects = (void *)(base + l.effects);
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
-        size_t slot = (size_t)i * limits->inflight_max * sizeof(struct raft_flight);
-        r->peers[i].flight = (void *)(base + l.flights + slot);
+        size_t offset = (size_t)i * limits->inflight_max * sizeof(struct raft_flight);
+        r->peers[i].flight = (void *)(base + l.flights + offset);
     }
     r->election_deadline = RAFT_NEVER;
     r->reported_deadline = RAFT_NEVER;
@@ -107,7 +107,7 @@ static void check_limits(const struct raft_limits *limits)
 /* Returns the part's offset and moves the end of the block behind it. */
 static size_t add_part(size_t *total, size_t count, size_t bytes)
 {
-    size_t slot = *total;
+    size_t offset = *total;
     *total += (count * bytes + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
-    return slot;
+    return offset;
 }

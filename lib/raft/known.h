@@ -32,10 +32,11 @@ enum raft_known {
         RAFT_KNOWN_ALL = 2 * RAFT_KNOWN_INVARIANTS - 1
 };
 
-/* Stands for what was not read, in a message of a user's program as observers get it. As the term
- * of an entry or as commit, it is that number; an index 0 beside such a term is unknown too. In
- * both kinds of reply, append_reply.hint_index has it always, and hint_term if the result is
- * unknown. */
+/* Marks a number that could not be read from a message of a user's program. Observers find it in:
+ * - the term of an entry; an index 0 beside that term is unknown too
+ * - the commit index
+ * - append_reply.hint_index of both kinds of reply, always
+ * - append_reply.hint_term of both kinds of reply, if the result is unknown */
 #define RAFT_UNREAD (UINT64_MAX - 2)
 
 #endif

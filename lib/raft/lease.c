@@ -9,8 +9,13 @@
  *
  * So after a voter has heard a leader, or has just started, it neither votes nor campaigns for an
  * election timeout, in any term.
+ *
+ * The leader does not store the time of each request. It keeps a ring of marks (read.h), each with
+ * a request number and a time. The newest mark up to a request is a lower bound of its time.
  */
 #include "raft/state.h"
+
+enum { MARKS_PER_TIMEOUT = 16 }; /* at most */
 
 static raft_time find_time(const struct raft_leader *leader, uint64_t number);
 
@@ -19,7 +24,8 @@ void raft_lease_mark(struct raft *r)
 {
     struct raft_leader *leader = &r->as_leader;
     struct raft_lease_mark *newest = &leader->marks[leader->marks_count % RAFT_LEASE_MARKS];
-    if (leader->marks_count > 0 && r->now - leader->marked < r->options.election_timeout / 16) {
+    if (leader->marks_count > 0 &&
+        r->now - leader->marked < r->options.election_timeout / MARKS_PER_TIMEOUT) {
         return;
     }
     newest->number = r->next_id - leader->first_id;

@@ -4,7 +4,7 @@
 
 #include "raft/state.h"
 
-enum { SLOW_FACTOR = 4 };
+enum { SLOW_FACTOR = 4 }; /* multiplies the election timeout while the disk is slow */
 
 static void report_change(struct raft *r, enum raft_trace_code code);
 static void report_config(struct raft *r);
@@ -39,7 +39,7 @@ void raft_members_load(struct raft *r, const struct raft_event *start)
         ASSERT(found->index > raft_members_index(r) && found->index <= start->start.last);
         ASSERT(raft_config_is_valid(&found->config));
         if (found->index <= start->start.commit) {
-            configs->count = 0;
+            configs->count = 0; /* A committed configuration replaces the older ones. */
         }
         ASSERT(configs->count < configs->max);
         *raft_members_at(r, configs->count++) = *found;

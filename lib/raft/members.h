@@ -20,8 +20,7 @@ struct raft;
 enum { ANY_VOTER = RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER };
 
 struct raft_configs {
-    struct raft_config_at
-        *ring; /* a ring, so that pointers in effects stay valid during the step */
+    struct raft_config_at *ring; /* items never move, so effects can point to them */
     uint32_t max;
     uint32_t head;  /* position of the oldest */
     uint32_t count; /* at least 1 once started */

@@ -150,7 +150,8 @@ void raft_persist_completed(struct raft *r, uint64_t seq)
     }
 }
 
-/* From now on no open persist covers the removed entries. */
+/* Notes that the entries from `first` on are removed: they are not durable, and the open persists
+ * do not cover them. */
 static void note_truncation(struct raft *r, raft_index first)
 {
     struct raft_persists *p = &r->persists;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Writes to the disk: the changes of a step are collected, issued as one persist, and complete in
- * order.
+ * Writes to the disk. The changes of a step are collected and issued as one "persist": an atomic
+ * write with a sequence number. Persists complete in order. Term and vote are the "hard" state.
  */
 #ifndef RAFT_RAFT_PERSIST_H
 #define RAFT_RAFT_PERSIST_H
@@ -10,8 +10,7 @@
 
 struct raft;
 
-/* Election timeouts without a completed write after which a disk seems to hang. One that is merely
- * slow needs less. */
+/* A disk seems to hang if it completes no write for so many election timeouts. */
 enum { RAFT_DISK_HANGS = 4 };
 
 /* Persists beyond persists_max that only term, vote and a leader's first entry may use. */
@@ -33,7 +32,7 @@ struct raft_persists {
     uint64_t completed;  /* all up to this one are durable */
     uint64_t hard;       /* the persist with the present term and vote */
     raft_index durable;  /* the present log is on disk up to here */
-    raft_time moved;     /* when the oldest open one became the oldest */
+    raft_time moved;     /* since when the disk works on the oldest open persist */
     raft_time took;      /* the duration of the last write */
     bool hard_dirty;     /* step: term or vote changed */
     bool noop;           /* step: the new entry is a leader's first one */
@@ -48,8 +47,8 @@ struct raft_persists {
     uint64_t install_seq;     /* the newest persist that installs */
 };
 
-bool raft_persist_has_room(const struct raft *r); /* for entries */
-bool raft_persist_has_slot(const struct raft *r); /* for term and vote */
+bool raft_persist_has_room(const struct raft *r); /* whether entries can be written */
+bool raft_persist_has_slot(const struct raft *r); /* the same for term and vote, with the reserve */
 /* Whether the disk has finished no write for so many election timeouts, while one is open. */
 bool raft_persist_hangs(const struct raft *r, uint32_t timeouts);
 /* Whether two writes, which an election needs, may take longer than an election timeout. */

@@ -9,6 +9,9 @@
  * moves with each append that is sent, up to inflight_max appends and about inflight_bytes_max
  * bytes. In snapshot, the peer gets an offer of the newest snapshot with each heartbeat until a
  * reply shows that the log can serve it again.
+ *
+ * The "number" of a request is its id minus as_leader.first_id. A peer's `flight` is the ring of
+ * its appends that are sent and not acknowledged.
  */
 #include <string.h>
 
@@ -73,7 +76,7 @@ void raft_peer_remove_old(struct raft *r)
 }
 
 /* Forgets all about a member. The pointer is not valid afterwards. */
-void raft_peer_renew(struct raft *r, struct raft_peer *peer)
+void raft_peer_reset(struct raft *r, struct raft_peer *peer)
 {
     drop_peer(r, (uint32_t)(peer - r->peers));
     raft_peer_update_all(r);
@@ -201,8 +204,8 @@ bool raft_peer_can_append(const struct raft *r, raft_index next)
     return next > r->first || (next == r->first && raft_terms_knows(&r->log_terms, next - 1));
 }
 
-/* Request `number` was sent. One request is timed at a time. */
-void raft_peer_time(const struct raft *r, struct raft_peer *peer, uint64_t number)
+/* Request `number` was sent: measures its round trip, unless another measurement is running. */
+void raft_peer_start_timing(const struct raft *r, struct raft_peer *peer, uint64_t number)
 {
     if (peer->timed == 0) {
         peer->timed = number + 1;
@@ -234,15 +237,17 @@ raft_time raft_peer_timeout(const struct raft *r, const struct raft_peer *peer)
 {
     raft_time least = r->options.heartbeat_interval;
     raft_time most = r->options.election_timeout;
-    raft_time longest = raft_rto_estimate(&peer->rto);
-    return least + (longest < least ? least : longest < most ? longest : most);
+    raft_time round_trip = raft_rto_estimate(&peer->rto);
+    if (round_trip < least) {
+        return least + least;
+    }
+    return least + (round_trip < most ? round_trip : most);
 }
 
-/* Inserts a new peer by id. If there is no room, a removed one makes room. */
+/* Inserts a new peer by id. If the array is full, first drops a peer that is no member. */
 static void add_peer(struct raft *r, const struct raft_member *member)
 {
     uint32_t slot = 0;
-    struct raft_flight *flight;
     if (r->as_leader.peers_count == RAFT_NODES_MAX) {
         while (r->peers[slot].flags != 0) {
             slot++;
@@ -250,7 +255,7 @@ static void add_peer(struct raft *r, const struct raft_member *member)
         drop_peer(r, slot);
     }
     slot = r->as_leader.peers_count++;
-    flight = r->peers[slot].flight;
+    struct raft_flight *flight = r->peers[slot].flight; /* Each slot owns one array (init.c). */
     for (; slot > 0 && r->peers[slot - 1].id > member->id; slot--) {
         r->peers[slot] = r->peers[slot - 1];
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Proposals: new entries of this leader. All entries of one event are accepted, or none.
+ * The number and the bytes of uncommitted proposals are limited; r->sizes has the bytes of each.
  */
 #include "raft/state.h"
 

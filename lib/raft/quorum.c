@@ -5,7 +5,7 @@
  */
 #include "raft/state.h"
 
-/* Voters, and those that agree, in each half. */
+/* Counts the voters, and those that agree. Index 0 is the new half, index 1 the old half. */
 struct tally {
     uint32_t voters[2];
     uint32_t agree[2];

@@ -112,9 +112,8 @@ struct raft_status {
     bool config_committed;     /* as far as this node knows */
     uint32_t reads;            /* waiting reads */
     bool lease;                /* leader: a read now needs no round of heartbeats */
-    struct raft_last
-        lost; /* the log ended here before the disk lost a part; index 0 = all is back */
-    uint32_t peers_count; /* leader */
+    struct raft_last lost;     /* the log's end before a loss on disk; index 0 = none */
+    uint32_t peers_count;      /* leader */
     struct raft_peer_status peers[RAFT_NODES_MAX];
 };
 

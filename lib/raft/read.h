@@ -18,11 +18,10 @@ enum { RAFT_LEASE_MARKS = 32 };
 
 /* A read that waits for its index. */
 struct raft_read {
-    uint64_t id;     /* of the host, or of the peer's request */
-    raft_id peer;    /* leader: the peer that requested it; 0 = our own host */
-    uint64_t number; /* leader: number of requests made before it */
-    raft_index
-        index; /* leader: the commit index at that time; 0 = nothing of this term was committed */
+    uint64_t id;      /* of the host, or of the peer's request */
+    raft_id peer;     /* leader: the peer that requested it; 0 = our own host */
+    uint64_t number;  /* leader: number of requests made before it */
+    raft_index index; /* leader: the commit index at that time; 0 = none of this term yet */
     uint64_t request; /* follower: id of the message to the leader */
     raft_time asked;  /* follower: when it was sent */
 };

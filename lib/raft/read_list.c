@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Queues the reads that wait for their index, and answers them.
+ * Answers and removes the reads that wait for their index (read.h). The host gets its answer as an
+ * effect, a peer as a message.
  */
 #include <string.h>
 
@@ -29,6 +30,7 @@ void raft_read_reply(struct raft *r, raft_id peer, uint64_t request, enum raft_r
     raft_send(r, peer, &message);
 }
 
+/* Removes the `count` oldest reads. */
 void raft_read_remove(struct raft *r, uint32_t count)
 {
     struct raft_reads *reads = &r->reads;

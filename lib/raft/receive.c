@@ -80,7 +80,8 @@ static bool has_future_term(const struct raft_message *message)
 }
 
 /* Raft paper figure 2: a node that sees a higher term adopts it and becomes a follower. Exception
- * (thesis 4.2.3): while a leader is alive, a vote request is answered without adopting its term. */
+ * (thesis 4.2.3): while a leader is alive, a vote request is answered without adopting its term.
+ * Returns false if the message needs no further handling. */
 static bool adopt_term(struct raft *r, const struct raft_message *message)
 {
     bool is_vote = message->type == RAFT_MESSAGE_VOTE;

@@ -11,7 +11,7 @@
 static uint64_t request_batch(struct raft *r, const struct raft_peer *peer, raft_index prev,
                               raft_index last);
 static void send_entries(struct raft *r, struct raft_peer *peer);
-static bool compare_entry(struct raft *r, struct raft_peer *peer);
+static bool probe_before_snapshot(struct raft *r, struct raft_peer *peer);
 static void offer_snapshot(struct raft *r, struct raft_peer *peer);
 static void send_heartbeat(struct raft *r, struct raft_peer *peer, raft_index prev);
 static bool has_unsent_commit(const struct raft *r, const struct raft_peer *peer);
@@ -81,7 +81,7 @@ void raft_replicate_heartbeats(struct raft *r)
     }
 }
 
-/* The host's report of a batch. One of a batch that was given up changes nothing. */
+/* Handles the host's report that it has sent a batch. Ignores a batch that was given up. */
 void raft_replicate_sent(struct raft *r, const struct raft_event *event)
 {
     struct raft_peer *peer = raft_peer_find(r, event->sent.peer);
@@ -89,7 +89,7 @@ void raft_replicate_sent(struct raft *r, const struct raft_event *event)
     if (peer == NULL || batch == 0) {
         return;
     }
-    raft_peer_time(r, peer, batch - r->as_leader.first_id);
+    raft_peer_start_timing(r, peer, batch - r->as_leader.first_id);
     if (batch == peer->batch) {
         note_sent(r, peer, event->sent.last, event->sent.bytes);
     } else if (batch == peer->heartbeat) {
@@ -112,11 +112,11 @@ void raft_replicate_unreachable(struct raft *r, raft_id id)
 static void note_sent(struct raft *r, struct raft_peer *peer, raft_index last, uint32_t bytes)
 {
     raft_index prev = peer->batch_prev;
-    raft_index wanted = peer->batch_last;
+    raft_index requested_last = peer->batch_last;
     raft_index known = peer->batch_commit < last ? peer->batch_commit : last;
     ASSERT(last >= prev && last <= r->log_terms.last);
     peer->batch = 0;
-    if (last == prev && wanted > prev) {
+    if (last == prev && requested_last > prev) {
         peer->waiting = true; /* The host does not have the entries yet. */
         return;
     }
@@ -152,9 +152,9 @@ static void tick_peer(struct raft *r, struct raft_peer *peer)
     }
 }
 
-/* A silent peer gets heartbeats without entries until it replies. They begin after half an election
- * timeout: the reply to entries waits for the peer's disk, that to a heartbeat does not, and the
- * leader must hear a majority in time. */
+/* Repeats the probe. A peer that is silent for half an election timeout also gets heartbeats
+ * without entries, and after a whole timeout only these. The reply to entries waits for the peer's
+ * disk, but the reply to a heartbeat does not, and the leader must hear a majority in time. */
 static void tick_probe(struct raft *r, struct raft_peer *peer)
 {
     raft_time silence = r->now - peer->heard;
@@ -171,7 +171,7 @@ static void tick_probe(struct raft *r, struct raft_peer *peer)
 static void send_entries(struct raft *r, struct raft_peer *peer)
 {
     if (!raft_peer_can_append(r, peer->next)) {
-        if (!compare_entry(r, peer)) {
+        if (!probe_before_snapshot(r, peer)) {
             raft_peer_snapshot(r, peer);
             offer_snapshot(r, peer);
         }
@@ -188,13 +188,15 @@ static void send_entries(struct raft *r, struct raft_peer *peer)
     }
 }
 
-/* A snapshot would replace the peer's entries from next on. If the first one differs from ours and
- * is committed there, a disk has gone back in time, and the peer may have the only copy of some
- * writes. A heartbeat after that entry lets it notice this. Returns whether one was sent. */
-static bool compare_entry(struct raft *r, struct raft_peer *peer)
+/* A snapshot would replace the peer's entries from `next` on. But the peer may have committed
+ * another entry at `next`, if a disk has gone back to an old state. It may then have the only copy
+ * of some writes. So the peer first gets a heartbeat with that entry as prev, which lets it notice
+ * the conflict. Returns whether this heartbeat was sent. */
+static bool probe_before_snapshot(struct raft *r, struct raft_peer *peer)
 {
-    bool may_have = !peer->replied || (peer->last >= peer->next && peer->last != RAFT_LAST_LOST);
-    if (may_have && (peer->compared == 0 || peer->next < peer->compared) &&
+    bool may_have_entry =
+        !peer->replied || (peer->last >= peer->next && peer->last != RAFT_LAST_LOST);
+    if (may_have_entry && (peer->compared == 0 || peer->next < peer->compared) &&
         raft_terms_knows(&r->log_terms, peer->next)) {
         peer->compared = peer->next;
         raft_peer_probe(r, peer, peer->next + 1);
@@ -224,7 +226,7 @@ static void offer_snapshot(struct raft *r, struct raft_peer *peer)
 static void send_heartbeat(struct raft *r, struct raft_peer *peer, raft_index prev)
 {
     if (!raft_terms_knows(&r->log_terms, prev)) {
-        prev = 0;
+        prev = 0; /* Every log matches at index 0. */
     }
     raft_index known = r->commit < prev ? r->commit : prev;
     peer->heartbeat_has_news = has_unsent_commit(r, peer);
@@ -234,6 +236,7 @@ static void send_heartbeat(struct raft *r, struct raft_peer *peer, raft_index pr
     }
 }
 
+/* Asks the host to send the entries (prev, last]. Returns the id of the request. */
 static uint64_t request_batch(struct raft *r, const struct raft_peer *peer, raft_index prev,
                               raft_index last)
 {

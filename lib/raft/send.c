@@ -37,5 +37,6 @@ void raft_send_append_reply(struct raft *r, const struct raft_message *request, 
                          .full = r->disk_full},
     };
     raft_persist_flush(r);
+    /* An acknowledgement waits for its entries, a rejection only for term and vote. */
     raft_send_after(r, request->from, &reply, raft_persist_upto(r, ok ? index : 0));
 }

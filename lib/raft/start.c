@@ -6,8 +6,7 @@
 
 static void begin(struct raft *r, const struct raft_event *event);
 
-/* Raft paper 5.2: a node starts as a follower. A node that is the only voter elects itself at once.
- */
+/* Raft paper 5.2: a node starts as a follower. An only voter elects itself at once. */
 void raft_start(struct raft *r, const struct raft_event *event)
 {
     ASSERT(!r->started);
@@ -34,8 +33,8 @@ void raft_start(struct raft *r, const struct raft_event *event)
     r->started = true;
 }
 
-/* Begins in the role that the event names. Other roles than follower come from start states, which
- * stand for a moment after an election. */
+/* Begins in the role that the event names. A role other than follower comes from a start state
+ * (force.c). */
 static void begin(struct raft *r, const struct raft_event *event)
 {
     raft_members_reset_timer(r);

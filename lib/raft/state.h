@@ -9,6 +9,9 @@
  *
  * A step changes the state in memory and marks what must be written. raft_persist_flush() issues
  * one persist for all of it, before any message that depends on it.
+ *
+ * Each request has an id. Its "number" is the id minus the first id of this leadership. Most
+ * functions have their comment at their definition.
  */
 #ifndef RAFT_RAFT_STATE_H
 #define RAFT_RAFT_STATE_H
@@ -55,8 +58,8 @@ struct raft_peer {
     raft_time batch_at;      /* when it was requested */
     uint64_t heartbeat;      /* id of the newest heartbeat */
     bool heartbeat_has_news; /* it carries a new commit index */
-    raft_time heard;         /* last reply of this term; at first the election */
-    bool replied;            /* heard is a reply */
+    raft_time heard;         /* its last reply in this term; at first when it was added */
+    bool replied;            /* it has replied in this term */
     uint64_t answered;       /* newest request that it answered, as number + 1 */
     uint64_t timed;          /* request whose round trip is measured, as number + 1; 0 = none */
     raft_time timed_at;      /* when it was sent */
@@ -99,7 +102,7 @@ struct raft_leader {
     raft_time transfer_at;      /* when the transfer is given up */
     bool timeout_now_sent;      /* to the transferee */
     bool timeout_now_ever;      /* to any node in this term */
-    uint64_t round;             /* first request of the newest round of heartbeats */
+    uint64_t round;             /* number of the first request of the newest heartbeats */
     uint64_t uncommitted_bytes; /* payload of uncommitted proposals */
     uint32_t peers_count;       /* in raft->peers */
     raft_time marked;           /* newest lease mark */
@@ -124,7 +127,7 @@ struct raft {
     bool disk_full;
     bool differs;        /* our state is not that of the majority */
     bool had_leader;     /* a leader was known since the start */
-    bool vote_requested; /* by a candidate with a shorter log, since we heard a leader */
+    bool vote_requested; /* a candidate with an older log has asked; see request_vote.c */
 
     struct raft_terms log_terms;
     struct raft_persists persists;
@@ -204,7 +207,7 @@ struct raft_peer *raft_peer_find(struct raft *r, raft_id id);
 void raft_peer_update_all(struct raft *r);
 void raft_peer_load(struct raft *r, const struct raft_known_peer *known);
 void raft_peer_remove_old(struct raft *r);
-void raft_peer_renew(struct raft *r, struct raft_peer *peer);
+void raft_peer_reset(struct raft *r, struct raft_peer *peer);
 void raft_peer_probe(struct raft *r, struct raft_peer *peer, raft_index next);
 void raft_peer_forget(struct raft *r, struct raft_peer *peer, raft_index rest);
 void raft_peer_replicate(struct raft *r, struct raft_peer *peer);
@@ -213,7 +216,7 @@ bool raft_peer_acked(struct raft *r, struct raft_peer *peer, raft_index index, u
 void raft_peer_sent(struct raft *r, struct raft_peer *peer, raft_index last, uint32_t bytes);
 bool raft_peer_has_room(const struct raft *r, const struct raft_peer *peer);
 bool raft_peer_can_append(const struct raft *r, raft_index next);
-void raft_peer_time(const struct raft *r, struct raft_peer *peer, uint64_t number);
+void raft_peer_start_timing(const struct raft *r, struct raft_peer *peer, uint64_t number);
 void raft_peer_answered(const struct raft *r, struct raft_peer *peer, uint64_t number);
 bool raft_peer_is_stuck(const struct raft *r, const struct raft_peer *peer);
 raft_time raft_peer_timeout(const struct raft *r, const struct raft_peer *peer);
@@ -246,13 +249,13 @@ bool raft_election_can_start(const struct raft *r);
 bool raft_election_is_alone(const struct raft *r);
 bool raft_election_has_votes(const struct raft *r);
 void raft_election_request_votes(struct raft *r);
-void raft_election_lead(struct raft *r, const struct raft_ids *granted);
+void raft_election_init_leader(struct raft *r, const struct raft_ids *granted);
 void raft_election_append_noop(struct raft *r);
 
 /* force.c */
 void raft_force_candidate(struct raft *r);
 void raft_force_leader(struct raft *r, const struct raft_event *event);
-void raft_force_again(struct raft *r);
+void raft_force_restart_leader(struct raft *r);
 
 /* transfer.c */
 void raft_transfer_start(struct raft *r, raft_id to);
@@ -262,7 +265,7 @@ void raft_transfer_abort(struct raft *r);
 void raft_transfer_expire(struct raft *r);
 void raft_transfer_for_disk(struct raft *r);
 void raft_transfer_for_state(struct raft *r);
-void raft_transfer_differs(struct raft *r, const struct raft_event *event);
+void raft_transfer_note_differs(struct raft *r, const struct raft_event *event);
 
 /* timers.c */
 bool raft_timer_is_due(const struct raft *r, enum raft_timer timer);
@@ -272,7 +275,7 @@ void raft_timers_pause(struct raft *r, uint32_t paused);
 /* change.c, edit.c, install_snapshot.c, repair.c, start.c: events */
 void raft_change(struct raft *r, const struct raft_event *event);
 void raft_change_replaced(struct raft *r, raft_id id);
-void raft_change_repeat(struct raft *r);
+void raft_change_append_same(struct raft *r);
 void raft_change_acked(struct raft *r, struct raft_peer *peer);
 void raft_change_proceed(struct raft *r); /* the leader's own changes, after each event */
 void raft_edit(struct raft *r, const struct raft_edit *edit);

@@ -2,7 +2,7 @@
  *
  * The only way into the core: one event in, ordered effects out.
  *
- * The way of a client's write:
+ * The path of a client's write:
  *
  *     leader    step.c -> propose.c -> persist.c, replicate.c     append, write and send it
  *     follower  step.c -> receive.c -> append_entries.c           store and acknowledge it
@@ -44,6 +44,7 @@ void raft_step(struct raft *r, const struct raft_event *event, struct raft_effec
     effects->count = r->effects_count;
 }
 
+/* Applies what the host allows in this step (event.h), before the event is handled. */
 static void apply_standing(struct raft *r)
 {
     if (r->role == RAFT_ROLE_CANDIDATE && r->standing == RAFT_STANDING_ABSTAINS) {
@@ -104,7 +105,7 @@ static void dispatch(struct raft *r, const struct raft_event *event)
         raft_snapshot_received(r, event);
         break;
     case RAFT_EVENT_DIFFERS:
-        raft_transfer_differs(r, event);
+        raft_transfer_note_differs(r, event);
         break;
     case RAFT_EVENT_EDIT:
         raft_edit(r, event->edit);

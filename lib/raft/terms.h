@@ -18,6 +18,7 @@ struct raft_terms {
     raft_term base_term;
 };
 
+/* Returns the term of an entry; 0 = not known. */
 raft_term raft_terms_at(const struct raft_terms *log_terms, raft_index index);
 /* Whether the term at index is known. That of index 0 always is. */
 bool raft_terms_knows(const struct raft_terms *log_terms, raft_index index);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The timers of a node. Each is a deadline somewhere in the state; the host learns the next one and
- * returns with a time event. A test can pause them by name: a paused timer goes on as always, but
+ * returns with a time event. A test can pause them by name: a paused timer keeps its deadline, but
  * does not fire.
  */
 #include "raft/state.h"

@@ -61,8 +61,9 @@ void raft_transfer_for_state(struct raft *r)
     }
 }
 
-/* Notes whose state machine differs. Such a candidate goes on, and hands over if it wins. */
-void raft_transfer_differs(struct raft *r, const struct raft_event *event)
+/* Notes which nodes have another state machine than the majority. If this node is one of them and a
+ * candidate, it goes on, and hands over if it wins. */
+void raft_transfer_note_differs(struct raft *r, const struct raft_event *event)
 {
     r->differs = event->differs.self;
     for (uint32_t i = 0; r->role == RAFT_ROLE_LEADER && i < r->as_leader.peers_count; i++) {
@@ -74,9 +75,10 @@ void raft_transfer_differs(struct raft *r, const struct raft_event *event)
     raft_transfer_for_state(r);
 }
 
-/* Whether our disk is full or hangs, and the other voters could go on without us. While it hangs,
- * they commit only until persists_max writes wait, and get no entries that must be read from it. If
- * none has stored an entry that our disk lacks, all disks may be slow, and we wait longer. */
+/* Whether our disk is full or hangs, and the other voters could go on without us. A hanging disk
+ * blocks the cluster: commits stop when persists_max writes wait, and old entries cannot be read
+ * for peers. If no peer has stored an entry that our disk lacks, all disks may be slow, so we wait
+ * longer. */
 static bool is_disk_blocking(const struct raft *r)
 {
     bool other_disk_works = raft_quorum_acks(r, r->persists.durable + 1) > 0;
@@ -157,10 +159,10 @@ static enum raft_refusal check_transfer(struct raft *r, raft_id to)
 
 static void send_timeout_now(struct raft *r, raft_id to)
 {
-    struct raft_message order = {.type = RAFT_MESSAGE_TIMEOUT_NOW, .term = r->term};
+    struct raft_message message = {.type = RAFT_MESSAGE_TIMEOUT_NOW, .term = r->term};
     r->as_leader.timeout_now_ever = true;
-    order.id = r->next_id++;
-    raft_send(r, to, &order);
+    message.id = r->next_id++;
+    raft_send(r, to, &message);
 }
 
 /* Whether a peer will be a voter after the change that may be open. */
@@ -186,10 +188,10 @@ static raft_id choose_target(const struct raft *r)
 static bool is_better(const struct raft *r, const struct raft_peer *one,
                       const struct raft_peer *other)
 {
-    bool one_alive = r->now - one->heard < r->options.election_timeout;
-    bool other_alive = r->now - other->heard < r->options.election_timeout;
-    if (one_alive != other_alive) {
-        return one_alive;
+    bool is_one_alive = r->now - one->heard < r->options.election_timeout;
+    bool is_other_alive = r->now - other->heard < r->options.election_timeout;
+    if (is_one_alive != is_other_alive) {
+        return is_one_alive;
     }
     if (one->full != other->full) {
         return other->full;

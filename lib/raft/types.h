@@ -186,7 +186,7 @@ struct raft_append {
     const struct raft_entry *entries; /* consecutive from prev_index + 1 */
 };
 
-/* Not ok: the receiver has lost entries that it once acknowledged. */
+/* As `last` of a rejection: the receiver has lost entries that it once acknowledged. */
 #define RAFT_LAST_LOST RAFT_INDEX_MAX
 
 /* ok: the receiver's log matches up to index. Not ok: index is the rejected prev_index, and
@@ -196,7 +196,7 @@ struct raft_append_reply {
     raft_index index;
     raft_index hint_index;
     raft_term hint_term;
-    raft_index last; /* the receiver's last index, durable or not; RAFT_LAST_LOST */
+    raft_index last; /* the receiver's last index, durable or not, or RAFT_LAST_LOST */
     bool full;       /* the receiver's disk is full */
 };
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * A user's program does not tell why it refuses a vote. In its RAFT_TRACE_VOTE_REFUSED the lower
- * half of `a` is no enum raft_vote_reason, and the upper half is the term of the request.
+ * The number `a` of a RAFT_TRACE_VOTE_REFUSED (effect.h) is usually an enum raft_vote_reason. But a
+ * user's own Raft program does not tell why it refuses a vote. For such a node the lower 32 bits of
+ * `a` are all ones, and the upper 32 bits are the term of the request.
  */
 #ifndef RAFT_RAFT_VOTE_REFUSAL_H
 #define RAFT_RAFT_VOTE_REFUSAL_H
