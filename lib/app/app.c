@@ -54,6 +54,7 @@ void raft_app_put_span(struct raft_app_sink *sink, struct raft_span span)
 
 enum raft_error raft_app_check(const struct raft_app *app, char *message, size_t message_bytes)
 {
+/* The required functions. Only an app with applied() needs the last DISK_OPS of them. */
 #define X(op) {#op, offsetof(struct raft_app_ops, op)},
     static const struct raft_port_op ops[] = {
         X(apply) X(query) X(digest) X(snapshot) X(restore) X(destroy) X(recall) X(stored)

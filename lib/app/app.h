@@ -31,8 +31,8 @@ struct raft_app_sink {
 };
 
 struct raft_app_ops {
-    uint32_t version; /* RAFT_APP_VERSION; 4 is the same without applied, recall and stored,
-                         3 also without freeze and load */
+    uint32_t version; /* RAFT_APP_VERSION. 4 lacks applied, recall and stored; 3 also lacks freeze
+                         and load */
     /* Applies a command. Writes at most RAFT_APP_RESULT_BYTES_MAX to result and returns its length.
      */
     size_t (*apply)(struct raft_app *app, raft_index index, struct raft_span command, void *result);
@@ -45,7 +45,7 @@ struct raft_app_ops {
     /* Writes the next piece of a snapshot, about bytes_max bytes, and updates *cursor, which begins
      * with 0. False: this was the last piece. Nothing is applied between the pieces, unless the app
      * has freeze(). Equal states give equal snapshots on every node. The node abandons a snapshot
-     * that has no end: true again and again, the same *cursor, and nothing new written. */
+     * if this keeps returning true with the same *cursor and no new bytes. */
     bool (*snapshot)(const struct raft_app *app, uint64_t *cursor, size_t bytes_max,
                      struct raft_app_sink *sink);
     /* Replaces the state by that of a snapshot. False: the snapshot is malformed, and the state is
@@ -65,13 +65,13 @@ struct raft_app_ops {
     bool (*freeze)(struct raft_app *app);
     /* Reads the next piece of a snapshot, about bytes_max bytes, into a second state, and updates
      * *cursor, which begins with 0. apply() may be called between the pieces. False: this was the
-     * last piece, and restore() with the same image takes little time. An empty image replaces one
-     * that is no longer needed. */
+     * last piece, and restore() with the same image takes little time. A call with an empty image
+     * drops what was loaded. */
     bool (*load)(struct raft_app *app, struct raft_span image, uint64_t *cursor, size_t bytes_max);
     /* The last three are for an app that keeps its state on disk; all of them, or none. The index
-     * that applied() returns must be written together with the state, as one atomic step. When that
-     * happens is up to the app: a start applies the commands after it again. An entry is on the
-     * node's own disk before it is applied. */
+     * that applied() returns must be written together with the state, as one atomic step. The app
+     * chooses when it writes: after a restart the node applies the later commands again. An entry
+     * is on the node's own disk before it is applied. */
 
     /* Called at the start: *index is the last entry that the state on disk contains; 0 =
      * none. If the node has a newer snapshot, it restores that. False: the state is in memory. */
@@ -98,7 +98,7 @@ bool raft_app_freeze(struct raft_app *app);
 bool raft_app_load(struct raft_app *app, struct raft_span image, uint64_t *cursor,
                    size_t bytes_max);
 
-/* Calls applied(), if the app has it; else returns false. Only then the other two may be called. */
+/* Calls applied(), or returns false without it. Call recall() and stored() only after true. */
 bool raft_app_applied(struct raft_app *app, raft_index *index);
 
 /* Frees the app and sets *app to NULL. NULL is fine. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The bank: one account. Its state is the balance, an int64_t that is never negative. That is also
- * the number of its snapshot (builtin.h), which has no records.
+ * The bank: one account. Its state is the balance, an int64_t that is never negative. Its snapshot
+ * has no records: the balance is the header number (builtin.h).
  */
 #include "app/bank.h"
 #include "app/builtin.h"

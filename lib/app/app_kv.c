@@ -13,7 +13,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 
-enum { LENGTHS_BYTES = 2 + 4 };
+enum { LENGTHS_BYTES = 2 + 4 }; /* of key and value, before each pair of a snapshot */
 
 _Static_assert(1 + RAFT_KV_VALUE_BYTES_MAX <= RAFT_APP_RESULT_BYTES_MAX, "a result must fit");
 
@@ -125,9 +125,9 @@ static bool write_pairs(void *state, size_t bytes_max, struct raft_app_sink *sin
 
 static void begin(void *map, uint64_t pairs, size_t bytes)
 {
-    size_t most = bytes / (LENGTHS_BYTES + 1); /* that fit: `pairs` is untrusted */
+    size_t pairs_max = bytes / (LENGTHS_BYTES + 1); /* `pairs` is untrusted; only so many fit. */
     raft_kv_map_init(map);
-    raft_kv_map_reserve(map, pairs < most ? pairs : most);
+    raft_kv_map_reserve(map, pairs < pairs_max ? pairs : pairs_max);
 }
 
 static void read_pair(void *map, struct raft_reader *reader)

@@ -16,17 +16,17 @@ enum { TOPIC_HEAD_BYTES = 2 + 8 + 8, MESSAGE_HEAD_BYTES = 4 };
 
 struct queue {
     struct raft_queue_topics topics;
-    /* The snapshot that is being written still needs the topics [next, end). */
-    uint64_t next;
-    uint64_t end;
-    bool is_begun;          /* the name of topic `next` is written */
+    /* The snapshot that is being written still needs the topics [next_topic, topics_end). */
+    uint64_t next_topic;
+    uint64_t topics_end;
+    bool is_name_written;   /* of next_topic */
     uint64_t messages_left; /* of the newest topic, in the snapshot that is being read */
 };
 
 /* Freezes a topic's messages if the snapshot needs them. Call this before the topic changes. */
 static void freeze_if_needed(const struct queue *queue, struct raft_queue_topic *topic)
 {
-    if (topic->number >= queue->next && topic->number < queue->end &&
+    if (topic->number >= queue->next_topic && topic->number < queue->topics_end &&
         topic->messages.frozen == NULL) {
         raft_fifo_freeze(&topic->messages);
     }
@@ -97,38 +97,38 @@ static uint64_t digest(const void *state)
 
 /* -- snapshots ----------------------------------------------------------------------------------*/
 
-static void end_topic(struct queue *queue)
+static void finish_topic(struct queue *queue)
 {
-    raft_fifo_thaw(&queue->topics.all[queue->next++]->messages);
-    queue->is_begun = false;
+    raft_fifo_thaw(&queue->topics.all[queue->next_topic++]->messages);
+    queue->is_name_written = false;
 }
 
 static uint64_t freeze(void *state)
 {
     struct queue *queue = state;
-    while (queue->next < queue->end) { /* ends an unfinished snapshot */
-        end_topic(queue);
+    while (queue->next_topic < queue->topics_end) { /* ends an unfinished snapshot */
+        finish_topic(queue);
     }
-    queue->next = 0;
-    queue->end = queue->topics.count;
-    return queue->end;
+    queue->next_topic = 0;
+    queue->topics_end = queue->topics.count;
+    return queue->topics_end;
 }
 
 static bool write_topics(void *state, size_t bytes_max, struct raft_app_sink *sink)
 {
     struct queue *queue = state;
     struct raft_span message;
-    for (size_t bytes = 0; queue->next < queue->end && bytes < bytes_max;) {
-        struct raft_queue_topic *topic = queue->topics.all[queue->next];
+    for (size_t bytes = 0; queue->next_topic < queue->topics_end && bytes < bytes_max;) {
+        struct raft_queue_topic *topic = queue->topics.all[queue->next_topic];
         freeze_if_needed(queue, topic);
         struct raft_fifo_frozen *frozen = topic->messages.frozen;
-        if (!queue->is_begun) {
+        if (!queue->is_name_written) {
             raft_app_put_number(sink, topic->name_bytes, 2);
             raft_app_put_number(sink, frozen->taken, 8);
             raft_app_put_number(sink, frozen->count, 8);
             raft_app_put_span(sink, raft_queue_topic_span(topic));
             bytes += TOPIC_HEAD_BYTES + topic->name_bytes;
-            queue->is_begun = true;
+            queue->is_name_written = true;
         }
         while (bytes < bytes_max && raft_fifo_read(frozen, &message)) {
             raft_app_put_number(sink, message.bytes, MESSAGE_HEAD_BYTES);
@@ -136,10 +136,10 @@ static bool write_topics(void *state, size_t bytes_max, struct raft_app_sink *si
             bytes += MESSAGE_HEAD_BYTES + message.bytes;
         }
         if (frozen->left == 0) {
-            end_topic(queue);
+            finish_topic(queue);
         }
     }
-    return queue->next < queue->end;
+    return queue->next_topic < queue->topics_end;
 }
 
 static void read_topic(struct queue *queue, struct raft_reader *reader)

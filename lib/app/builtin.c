@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 
-enum { FREED_BYTES = 2048 }; /* each command frees so much of the former states */
+enum { FREED_BYTES = 2048 }; /* each command frees so much of the discarded states */
 
 /* Part of the digest, so that nodes with equal digests have applied the same commands and not only
  * reached the same content. */
@@ -19,9 +19,9 @@ struct progress {
 struct app_state {
     struct progress progress;
     bool is_frozen;         /* for a snapshot whose first piece is not written yet */
-    struct progress frozen; /* as it was then */
-    uint64_t number;        /* of the snapshot that is being written or read */
-    struct app_state *next; /* in the list of former states */
+    struct progress frozen; /* progress at the time of the freeze */
+    uint64_t number;        /* in the header of the snapshot that is written or read */
+    struct app_state *next; /* in the list of discarded states */
     max_align_t content[];  /* the state of the kind */
 };
 
@@ -29,10 +29,10 @@ struct builtin {
     struct raft_app app; /* first */
     const struct raft_builtin_kind *kind;
     struct app_state *state;
-    struct app_state *former;  /* are being freed; NULL = none */
-    struct app_state *loading; /* is being read; NULL = none */
-    struct raft_span image;    /* that it is read from */
-    struct raft_reader reader; /* the rest of that image */
+    struct app_state *discarded; /* a list of states that are freed in parts; NULL = none */
+    struct app_state *loading;   /* the state that load() fills; NULL = none */
+    struct raft_span image;      /* the snapshot that load() reads */
+    struct raft_reader reader;   /* the rest of that image */
 };
 
 static const struct raft_app_ops ops;
@@ -41,7 +41,7 @@ static struct app_state *make_state(const struct raft_builtin_kind *kind, uint64
 static void freeze_state(const struct builtin *self);
 static void start_loading(struct builtin *self, struct raft_span image);
 static void discard(struct builtin *self, struct app_state **state);
-static void free_former(struct builtin *self, size_t bytes);
+static void free_discarded(struct builtin *self, size_t bytes);
 
 struct raft_app *raft_builtin_create(const struct raft_builtin_kind *kind)
 {
@@ -55,7 +55,7 @@ static size_t apply(struct raft_app *app, raft_index index, struct raft_span com
     struct builtin *self = (struct builtin *)app;
     self->state->progress.applied++;
     self->state->progress.last_index = index;
-    free_former(self, FREED_BYTES);
+    free_discarded(self, FREED_BYTES);
     return self->kind->apply(self->state->content, command, result);
 }
 
@@ -109,7 +109,7 @@ static bool load(struct raft_app *app, struct raft_span image, uint64_t *cursor,
     if (*cursor == 0) {
         start_loading(self, image);
     }
-    free_former(self, bytes_max);
+    free_discarded(self, bytes_max);
     size_t end = reader->left > bytes_max ? reader->left - bytes_max : 0;
     while (!reader->bad && reader->left > end) {
         self->kind->read(self->loading->content, reader);
@@ -128,13 +128,13 @@ static bool restore(struct raft_app *app, struct raft_span image)
         (void)load(app, image, &cursor, SIZE_MAX); /* It reads all. */
     }
     struct app_state *loaded = self->loading;
-    bool is_fine = !self->reader.bad && self->kind->is_whole(loaded->content, loaded->number);
-    if (is_fine) {
+    bool is_valid = !self->reader.bad && self->kind->is_whole(loaded->content, loaded->number);
+    if (is_valid) {
         self->loading = self->state;
         self->state = loaded;
     }
     discard(self, &self->loading);
-    return is_fine;
+    return is_valid;
 }
 
 static void destroy(struct raft_app *app)
@@ -142,8 +142,8 @@ static void destroy(struct raft_app *app)
     struct builtin *self = (struct builtin *)app;
     discard(self, &self->loading);
     discard(self, &self->state);
-    while (self->former != NULL) {
-        free_former(self, SIZE_MAX);
+    while (self->discarded != NULL) {
+        free_discarded(self, SIZE_MAX);
     }
     free(self);
 }
@@ -181,24 +181,24 @@ static void start_loading(struct builtin *self, struct raft_span image)
     self->loading->progress = (struct progress){applied, last_index};
 }
 
-/* Moves a state, which may be NULL, to the former ones. */
+/* Moves a state, which may be NULL, to the discarded ones. */
 static void discard(struct builtin *self, struct app_state **state)
 {
     if (*state != NULL) {
-        (*state)->next = self->former;
-        self->former = *state;
+        (*state)->next = self->discarded;
+        self->discarded = *state;
         *state = NULL;
     }
 }
 
-/* Frees a part of a former state, and after the last part the state itself. */
-static void free_former(struct builtin *self, size_t bytes)
+/* Frees a part of a discarded state, and after the last part the state itself. */
+static void free_discarded(struct builtin *self, size_t bytes)
 {
-    struct app_state *former = self->former;
-    if (former != NULL &&
-        (self->kind->shrink == NULL || !self->kind->shrink(former->content, bytes))) {
-        self->former = former->next;
-        free(former);
+    struct app_state *discarded = self->discarded;
+    if (discarded != NULL &&
+        (self->kind->shrink == NULL || !self->kind->shrink(discarded->content, bytes))) {
+        self->discarded = discarded->next;
+        free(discarded);
     }
 }
 

@@ -3,9 +3,10 @@
  * What the built-in apps have in common. Each of them describes its state by a raft_builtin_kind,
  * and builtin.c makes an app (app.h) of that.
  *
- * A snapshot is the number of applied commands, the index of the last one, one number of the state
- * (all u64), and then the records of the state. It is written while the state changes, and read
- * into a second state. States that are no longer needed are freed little by little.
+ * A snapshot has a header of three u64: the number of applied commands, the index of the last one,
+ * and a number that the app chooses, such as its count of pairs. The app's records follow. A
+ * snapshot is written while the state changes, and read into a second state. States that are no
+ * longer needed are freed little by little.
  */
 #ifndef RAFT_APP_BUILTIN_H
 #define RAFT_APP_BUILTIN_H
@@ -15,16 +16,16 @@
 
 struct raft_builtin_kind {
     size_t state_bytes;
-    /* Prepares a state of zeros for a snapshot with this number and so many bytes of records. The
-     * number is untrusted. Both are 0 for a new app. May be NULL. */
+    /* Prepares a zeroed state for a snapshot with this header number and so many bytes of records.
+     * The number is untrusted. Both are 0 for a new app. May be NULL. */
     void (*begin)(void *state, uint64_t number, size_t bytes);
     /* These three are as in app.h. */
     size_t (*apply)(void *state, struct raft_span command, uint8_t *result);
     size_t (*query)(const void *state, struct raft_span command, uint8_t *result);
     uint64_t (*digest)(const void *state);
-    /* Keeps the present state for write(), and returns the number of its snapshot. */
+    /* Keeps the present state for write(), and returns the number for the header. */
     uint64_t (*freeze)(void *state);
-    /* After the last record: is the state valid, and what the number says? */
+    /* After the last record: whether the state is valid and agrees with the header number. */
     bool (*is_whole)(const void *state, uint64_t number);
 
     /* The last three are NULL if the state has no records. */

@@ -11,12 +11,12 @@ enum { LENGTH_BYTES = 4, ROOM_MIN = 128, ROOM_MAX = 4096 };
 
 struct raft_fifo_block {
     struct raft_fifo_block *next;
-    uint32_t room;   /* of bytes */
-    uint32_t begin;  /* of the oldest message */
-    uint32_t end;    /* of the newest */
+    uint32_t room;   /* size of `bytes` */
+    uint32_t begin;  /* offset of the oldest message */
+    uint32_t end;    /* offset after the newest message */
     uint32_t count;  /* messages between them */
     uint64_t number; /* of the first message that was put here */
-    uint8_t bytes[];
+    uint8_t bytes[]; /* each message after its length */
 };
 
 static void add_block(struct raft_fifo *fifo, uint32_t bytes);
@@ -113,7 +113,7 @@ bool raft_fifo_read(struct raft_fifo_frozen *frozen, struct raft_span *message)
         } else {
             frozen->block = frozen->block->next;
         }
-        frozen->at = 0; /* Messages may have been taken from it since. */
+        frozen->at = 0; /* Not `begin`: the queue may have dropped messages since the freeze. */
     }
     *message = read_message(frozen->block, frozen->at);
     frozen->at += LENGTH_BYTES + (uint32_t)message->bytes;

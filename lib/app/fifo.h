@@ -19,20 +19,21 @@
 
 struct raft_fifo_block;
 
+/* Reads the messages that a queue had when it was frozen. */
 struct raft_fifo_frozen {
-    uint64_t taken; /* as it was then */
-    uint64_t count;
+    uint64_t taken;                /* of the queue at that time */
+    uint64_t count;                /* likewise */
     uint64_t left;                 /* messages to read */
-    struct raft_fifo_block *block; /* of the next one */
-    uint32_t at;
-    size_t kept; /* blocks, from this one on, that only this reader needs */
+    struct raft_fifo_block *block; /* of the next message */
+    uint32_t at;                   /* its offset in the block */
+    size_t kept; /* blocks, from `block` on, that the queue has dropped and this reader must free */
 };
 
 struct raft_fifo {
     struct raft_fifo_block *first; /* oldest; NULL when empty */
     struct raft_fifo_block *last;
     uint64_t count;
-    uint64_t taken;                  /* messages so far; the oldest message has the next number */
+    uint64_t taken;                  /* messages removed so far; the oldest has number taken + 1 */
     struct raft_fifo_frozen *frozen; /* NULL = not frozen */
 };
 
@@ -42,7 +43,7 @@ struct raft_fifo_walk {
     uint32_t at;
 };
 
-/* Removes the messages of one block; `taken` stays. Returns its bytes; 0 = there are no more. */
+/* Destroys a queue in steps: frees one block and returns its bytes; 0 = done. `taken` stays. */
 size_t raft_fifo_shrink(struct raft_fifo *fifo);
 
 /* Adds a copy of a message. */
@@ -63,8 +64,7 @@ bool raft_fifo_next(struct raft_fifo_walk *walk, struct raft_span *message);
 /* Keeps the present messages for raft_fifo_read(). A queue can be frozen once at a time. */
 void raft_fifo_freeze(struct raft_fifo *fifo);
 
-/* Returns the next message of a frozen queue, valid until the next call; false after the last one.
- */
+/* Returns the next message of a frozen queue, valid until the next call; false at the end. */
 bool raft_fifo_read(struct raft_fifo_frozen *frozen, struct raft_span *message);
 
 /* Ends the freeze, if there is one. */

@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "base/reader.h"
 
-enum { HEADER_BYTES = 11 };
+enum { HEADER_BYTES = 1 + 2 + 4 + 4 }; /* op and three lengths, see kv.h */
 
 static bool is_well_formed(const struct raft_kv_command *command);
 

@@ -14,18 +14,18 @@ enum { BUCKETS_AT_FIRST = 64, SLOT_BITS = 32 };
 struct raft_kv_pair {
     struct raft_kv_pair *next; /* in the same bucket */
     uint64_t hash;             /* of the key */
-    uint64_t share;            /* hash of the pair, a part of the map's sum */
+    uint64_t pair_hash;        /* of key and value; a part of the map's sum */
     uint32_t value_bytes;
     uint16_t key_bytes;
     bool is_new;    /* added since the map was frozen */
-    bool is_gone;   /* removed since then */
+    bool is_gone;   /* removed since then, but kept for the visit */
     uint8_t data[]; /* key, then value */
 };
 
 static uint64_t hash_key(struct raft_span key);
 static uint64_t hash_pair(const struct raft_kv_pair *pair);
 static struct raft_kv_pair **find_bucket(const struct raft_kv_map *map, size_t number);
-static size_t find_number(const struct raft_kv_map *map, uint64_t hash);
+static size_t find_bucket_number(const struct raft_kv_map *map, uint64_t hash);
 static unsigned count_bits(const struct raft_kv_map *map, size_t number);
 static struct raft_kv_pair **find_link(const struct raft_kv_map *map, uint64_t hash,
                                        struct raft_span key);
@@ -34,7 +34,8 @@ static bool remove_pair(struct raft_kv_map *map, struct raft_kv_pair **link);
 static struct raft_kv_pair *make_pair(uint64_t hash, struct raft_span key, struct raft_span value);
 static void add_part(struct raft_kv_map *map, size_t number);
 static void add_bucket(struct raft_kv_map *map);
-static struct raft_kv_pair *find_next(struct raft_kv_pair *pair, const struct raft_kv_pair *former);
+static struct raft_kv_pair *find_next_in_order(struct raft_kv_pair *pair,
+                                               const struct raft_kv_pair *former);
 static void end_visit(struct raft_kv_pair **link);
 static uint64_t reverse_bits(uint64_t word);
 static int compare_pairs(const struct raft_kv_pair *one, const struct raft_kv_pair *other);
@@ -93,18 +94,18 @@ bool raft_kv_map_get(const struct raft_kv_map *map, struct raft_span key, struct
 void raft_kv_map_put(struct raft_kv_map *map, struct raft_span key, struct raft_span value)
 {
     uint64_t hash = hash_key(key);
-    struct raft_kv_pair *pair =
-        make_pair(hash, key, value);                   /* The value may lie in the old pair. */
+    /* Copies first: the value may point into the old pair. */
+    struct raft_kv_pair *pair = make_pair(hash, key, value);
     (void)remove_pair(map, find_link(map, hash, key)); /* There may be none. */
     if (map->count >= map->buckets_count) {
         add_bucket(map);
     }
-    struct raft_kv_pair **bucket = find_bucket(map, find_number(map, hash));
+    struct raft_kv_pair **bucket = find_bucket(map, find_bucket_number(map, hash));
     pair->is_new = is_unvisited(map, hash);
     pair->next = *bucket;
     *bucket = pair;
     map->count++;
-    map->sum += pair->share;
+    map->sum += pair->pair_hash;
 }
 
 bool raft_kv_map_remove(struct raft_kv_map *map, struct raft_span key)
@@ -127,10 +128,10 @@ void raft_kv_map_freeze(struct raft_kv_map *map)
 uint64_t raft_kv_map_visit(struct raft_kv_map *map, uint64_t slot, struct raft_kv_visitor *visitor)
 {
     uint64_t hash = reverse_bits(slot << SLOT_BITS);
-    size_t number = find_number(map, hash);
+    size_t number = find_bucket_number(map, hash);
     struct raft_kv_pair **bucket = find_bucket(map, number);
-    struct raft_kv_pair *pair = find_next(*bucket, NULL);
-    for (; pair != NULL && visitor->visit != NULL; pair = find_next(*bucket, pair)) {
+    struct raft_kv_pair *pair = find_next_in_order(*bucket, NULL);
+    for (; pair != NULL && visitor->visit != NULL; pair = find_next_in_order(*bucket, pair)) {
         visitor->visit(visitor, (struct raft_span){pair->data, pair->key_bytes},
                        (struct raft_span){pair->data + pair->key_bytes, pair->value_bytes});
     }
@@ -143,8 +144,8 @@ uint64_t raft_kv_map_visit(struct raft_kv_map *map, uint64_t slot, struct raft_k
     return slot;
 }
 
-/* Returns floor(log2(number)); number is not 0. */
-static unsigned log_of(size_t number)
+/* number must not be 0. */
+static unsigned floor_log2(size_t number)
 {
     return 63 - (unsigned)__builtin_clzll(number);
 }
@@ -155,14 +156,15 @@ static struct raft_kv_pair **find_bucket(const struct raft_kv_map *map, size_t n
     if (number < BUCKETS_AT_FIRST) {
         return &map->parts[0][number];
     }
-    unsigned log = log_of(number);
-    return &map->parts[log - log_of(BUCKETS_AT_FIRST) + 1][number - ((size_t)1 << log)];
+    unsigned log = floor_log2(number);
+    return &map->parts[log - floor_log2(BUCKETS_AT_FIRST) + 1][number - ((size_t)1 << log)];
 }
 
-/* Returns the number of a hash's bucket. One more bit selects it if that bucket exists already. */
-static size_t find_number(const struct raft_kv_map *map, uint64_t hash)
+/* Returns the number of a hash's bucket. The hash is cut to the bits that the next power of two
+ * needs. If that bucket does not exist yet, the highest of these bits is dropped. */
+static size_t find_bucket_number(const struct raft_kv_map *map, uint64_t hash)
 {
-    size_t high = (size_t)1 << log_of(map->buckets_count);
+    size_t high = (size_t)1 << floor_log2(map->buckets_count);
     size_t number = hash & (2 * high - 1);
     return number < map->buckets_count ? number : number - high;
 }
@@ -170,7 +172,7 @@ static size_t find_number(const struct raft_kv_map *map, uint64_t hash)
 /* Returns how many of the lowest bits of a hash select this bucket. */
 static unsigned count_bits(const struct raft_kv_map *map, size_t number)
 {
-    unsigned log = log_of(map->buckets_count);
+    unsigned log = floor_log2(map->buckets_count);
     size_t high = (size_t)1 << log;
     bool is_split = (number & (high - 1)) + high < map->buckets_count;
     return is_split ? log + 1 : log;
@@ -179,7 +181,7 @@ static unsigned count_bits(const struct raft_kv_map *map, size_t number)
 /* Adds the part that begins with this bucket. */
 static void add_part(struct raft_kv_map *map, size_t number)
 {
-    unsigned part = log_of(number) - log_of(BUCKETS_AT_FIRST) + 1;
+    unsigned part = floor_log2(number) - floor_log2(BUCKETS_AT_FIRST) + 1;
     map->parts[part] = raft_calloc(number, sizeof *map->parts[part]);
 }
 
@@ -187,7 +189,7 @@ static void add_part(struct raft_kv_map *map, size_t number)
 static void add_bucket(struct raft_kv_map *map)
 {
     size_t number = map->buckets_count;
-    unsigned log = log_of(number);
+    unsigned log = floor_log2(number);
     if (number == (size_t)1 << log) {
         add_part(map, number);
     }
@@ -196,7 +198,7 @@ static void add_bucket(struct raft_kv_map *map)
     map->buckets_count++;
     while (*from != NULL) {
         struct raft_kv_pair *pair = *from;
-        if (find_number(map, pair->hash) == number) {
+        if (find_bucket_number(map, pair->hash) == number) {
             *from = pair->next;
             pair->next = *to;
             *to = pair;
@@ -210,7 +212,7 @@ static void add_bucket(struct raft_kv_map *map)
 static struct raft_kv_pair **find_link(const struct raft_kv_map *map, uint64_t hash,
                                        struct raft_span key)
 {
-    struct raft_kv_pair **link = find_bucket(map, find_number(map, hash));
+    struct raft_kv_pair **link = find_bucket(map, find_bucket_number(map, hash));
     while (*link != NULL &&
            ((*link)->hash != hash || (*link)->is_gone || (*link)->key_bytes != key.bytes ||
             memcmp((*link)->data, key.data, key.bytes) != 0)) {
@@ -233,7 +235,7 @@ static bool remove_pair(struct raft_kv_map *map, struct raft_kv_pair **link)
         return false;
     }
     map->count--;
-    map->sum -= pair->share;
+    map->sum -= pair->pair_hash;
     if (!pair->is_new && is_unvisited(map, pair->hash)) {
         pair->is_gone = true;
         return true;
@@ -250,13 +252,14 @@ static struct raft_kv_pair *make_pair(uint64_t hash, struct raft_span key, struc
     *pair = (struct raft_kv_pair){
         .hash = hash, .key_bytes = (uint16_t)key.bytes, .value_bytes = (uint32_t)value.bytes};
     (void)raft_bytes_put_span(raft_bytes_put_span(pair->data, key), value);
-    pair->share = hash_pair(pair);
+    pair->pair_hash = hash_pair(pair);
     return pair;
 }
 
 /* Returns the pair of a bucket that follows `former` (NULL = the start) in the order of
  * compare_pairs(); NULL after the last one. Skips pairs that were added since the freeze. */
-static struct raft_kv_pair *find_next(struct raft_kv_pair *pair, const struct raft_kv_pair *former)
+static struct raft_kv_pair *find_next_in_order(struct raft_kv_pair *pair,
+                                               const struct raft_kv_pair *former)
 {
     struct raft_kv_pair *least = NULL;
     for (; pair != NULL; pair = pair->next) {

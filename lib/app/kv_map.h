@@ -18,7 +18,8 @@
 
 #include "base/span.h"
 
-/* A position is the beginning of a key's hash with its bits reversed. Visits go from 0 to here. */
+/* The slot of a key is the lowest 32 bits of its hash, in reverse order. Each bucket covers a range
+ * of slots. Visits go from slot 0 to RAFT_KV_SLOTS. */
 #define RAFT_KV_SLOTS (UINT64_C(1) << 32)
 
 enum { RAFT_KV_PARTS = 48 };
@@ -30,8 +31,8 @@ struct raft_kv_map {
     size_t buckets_count;
     size_t count;     /* pairs */
     uint64_t sum;     /* of the pairs' hashes */
-    bool is_frozen;   /* until the last position was visited */
-    uint64_t visited; /* frozen: the next position */
+    bool is_frozen;   /* until the last slot was visited */
+    uint64_t visited; /* frozen: the next slot to visit */
 };
 
 struct raft_kv_visitor {
@@ -44,9 +45,7 @@ void raft_kv_map_finish(struct raft_kv_map *map);
 /* Gives a new map at once the buckets that so many pairs need, so that it need not grow. */
 void raft_kv_map_reserve(struct raft_kv_map *map, size_t pairs);
 
-/* Frees about so many bytes of pairs. Returns false if none is left. Then only finish may be
- * called.
- */
+/* Frees about so many bytes of pairs; false if none is left. Then only finish may be called. */
 bool raft_kv_map_shrink(struct raft_kv_map *map, size_t bytes);
 
 /* Finds the value of a key, valid until the next change. False: no such key. */
@@ -59,8 +58,9 @@ bool raft_kv_map_remove(struct raft_kv_map *map, struct raft_span key);
 
 void raft_kv_map_freeze(struct raft_kv_map *map);
 
-/* Visits the pairs of one bucket, and returns the position of the next one. The order of all pairs
- * depends on the keys alone. Unless the map is frozen, it must not change between the visits. */
+/* Visits the pairs of one bucket, which begins at `slot`, and returns the first slot of the next
+ * bucket. The order of all pairs depends on the keys alone. Unless the map is frozen, it must not
+ * change between the visits. */
 uint64_t raft_kv_map_visit(struct raft_kv_map *map, uint64_t slot, struct raft_kv_visitor *visitor);
 
 #endif

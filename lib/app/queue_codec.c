@@ -8,7 +8,8 @@
 #include "app/queue_topics.h"
 #include "base/bytes.h"
 
-enum { HEADER_BYTES = 1 + 2 + 4, READ_BYTES = 1 + 8 + 8 };
+/* queue.h has the layout of commands. */
+enum { HEADER_BYTES = 1 + 2 + 4, READ_COMMAND_BYTES = 1 + 8 + 8 };
 enum {
     PAGE_HEAD_BYTES = 1 + 8 + 8,
     PAGE_BYTES = 48 * 1024, /* a page with one larger record is longer */
@@ -21,6 +22,7 @@ _Static_assert(PAGE_HEAD_BYTES + RECORD_HEAD_BYTES + RAFT_QUEUE_MESSAGE_BYTES_MA
                    RAFT_APP_RESULT_BYTES_MAX,
                "each page must hold one record at least");
 
+/* A page that is being written. begin, at and end point into its records. */
 struct page {
     uint8_t *begin;
     uint8_t *at;
@@ -36,7 +38,7 @@ size_t raft_queue_encode(const struct raft_queue_command *command, void *buffer,
 {
     bool reads = command->op == RAFT_QUEUE_TOPICS || command->op == RAFT_QUEUE_VIEW;
     size_t total =
-        reads ? READ_BYTES : HEADER_BYTES + command->topic.bytes + command->message.bytes;
+        reads ? READ_COMMAND_BYTES : HEADER_BYTES + command->topic.bytes + command->message.bytes;
     if (!is_well_formed(command) || total > bytes) {
         return 0;
     }
@@ -174,6 +176,7 @@ static bool put_topic(struct page *page, const struct raft_queue_topic *topic, b
     return true;
 }
 
+/* Returns false if the page is full. The first record is always written, even if it is larger. */
 static bool put_record(struct page *page, uint8_t kind, struct raft_span bytes)
 {
     bool is_first = page->at == page->begin;

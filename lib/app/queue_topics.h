@@ -25,8 +25,8 @@ struct raft_queue_topic {
 struct raft_queue_topics {
     struct raft_queue_topic **all; /* by number */
     size_t count;
-    size_t room;              /* of all */
-    struct raft_kv_map names; /* the topic's address by name; all zeros until there is one */
+    size_t room;              /* capacity of `all` */
+    struct raft_kv_map names; /* name -> pointer to the topic; all zeros without a topic */
     uint64_t sum;             /* of the topics' hashes */
 };
 
@@ -47,6 +47,7 @@ void raft_queue_topics_put(struct raft_queue_topics *topics, struct raft_queue_t
 bool raft_queue_topics_take(struct raft_queue_topics *topics, struct raft_queue_topic *topic,
                             void *message, size_t *bytes);
 
+/* Returns the name of the topic. */
 struct raft_span raft_queue_topic_span(const struct raft_queue_topic *topic);
 
 /* Writes the result of a valid topics or view command (queue_codec.c). Returns its length, at most

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Each function calls the inner app, most of them between begin() and end() of the watch. */
 #include "app/watched.h"
 
 static uint64_t begin_call(const struct raft_watched_app *self)
@@ -65,10 +66,10 @@ static bool restore_state(struct raft_app *app, struct raft_span image)
 {
     struct raft_watched_app *self = (struct raft_watched_app *)app;
     uint64_t begin = begin_call(self);
-    bool taken = self->inner->ops->restore(self->inner, image);
+    bool is_restored = self->inner->ops->restore(self->inner, image);
     end_call(self, begin, "app.restore");
-    self->has_refused = !taken;
-    return taken;
+    self->has_refused = !is_restored;
+    return is_restored;
 }
 
 static void report_leadership(struct raft_app *app, raft_id leader, raft_term term)

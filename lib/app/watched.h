@@ -21,10 +21,10 @@ struct raft_watched_app {
     struct raft_app *inner;             /* borrowed */
     const struct raft_app_watch *watch; /* NULL = none */
     const void *context;                /* of watch */
-    raft_index last_index;              /* of the last command that it ran */
+    raft_index last_index;              /* of the last command that inner has applied */
     struct raft_span last_result;       /* valid until the next command */
-    bool has_refused;                   /* the last snapshot that it was to restore */
-    bool is_durable;                    /* its state is on disk */
+    bool has_refused;                   /* the last restore() has returned false */
+    bool is_durable;                    /* inner keeps its state on disk */
     raft_index applied;                 /* the last entry in its state on disk, at the start */
 };
 
