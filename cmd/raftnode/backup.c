@@ -26,9 +26,10 @@
 #include "parts.h"
 #include "server/errors.h"
 
+/* REFUSE(copy, error, format, ..) writes the message and returns the error, which may be OK. */
 #define REFUSE(copy, ...) raft_text_fail((copy)->message, COPY_MESSAGE_BYTES, __VA_ARGS__)
 
-static int finish(struct copy *copy, const char *name, enum raft_error error)
+static int finish_job(struct copy *copy, const char *name, enum raft_error error)
 {
     copy_close(copy);
     return error == RAFT_OK ? 0 : fail_job(name, error, copy->message);
@@ -62,15 +63,17 @@ static int back_up(const struct node_options *options)
     struct stat status;
     const char *file = options->backup;
     bool is_stdout = strcmp(file, "-") == 0;
-    if (is_stdout ? isatty(STDOUT_FILENO) : lstat(file, &status) == 0 && !S_ISREG(status.st_mode)) {
-        return finish(&copy, "backup",
-                      REFUSE(&copy, RAFT_INVALID, "%s is %s: give a file, or - and a pipe", file,
-                             is_stdout ? "a terminal" : "no regular file"));
+    bool is_special = !is_stdout && lstat(file, &status) == 0 && !S_ISREG(status.st_mode);
+    if (is_special || (is_stdout && isatty(STDOUT_FILENO))) {
+        return finish_job(&copy, "backup",
+                          REFUSE(&copy, RAFT_INVALID, "%s is %s: give a file, or - and a pipe",
+                                 file, is_stdout ? "a terminal" : "no regular file"));
     }
     if (!is_stdout && is_in_store(file)) {
-        return finish(&copy, "backup",
-                      REFUSE(&copy, RAFT_INVALID,
-                             "%s is in the data folder of a node: give a file elsewhere", file));
+        return finish_job(&copy, "backup",
+                          REFUSE(&copy, RAFT_INVALID,
+                                 "%s is in the data folder of a node: give a file elsewhere",
+                                 file));
     }
     (void)snprintf(path, sizeof path, "%s", file);
     enum raft_error error = copy_open_folder(&copy, options->data);
@@ -81,11 +84,11 @@ static int back_up(const struct node_options *options)
         (void)fprintf(is_stdout ? stderr : stdout, "backup of n%u up to entry %" PRIu64 "\n",
                       copy.identity.node, copy.state.last);
     }
-    return finish(&copy, "backup", error);
+    return finish_job(&copy, "backup", error);
 }
 
-/* Finds the owner for data that root creates: that of the folder, of its parent, or of the
- * cluster's file. */
+/* Finds the owner for data that root creates: the first owner other than root of the folder, its
+ * parent, or the cluster's file. -1 = the owner is not changed. */
 static void find_owner(const struct node_options *options, uid_t *owner, gid_t *group)
 {
     char parent[PATH_MAX];
@@ -103,7 +106,8 @@ static void find_owner(const struct node_options *options, uid_t *owner, gid_t *
     }
 }
 
-/* A node that was started empty has a log without entries, which may be replaced. */
+/* Fails if the data folder has entries. A node that was started empty has a log without entries,
+ * which may be replaced. */
 static enum raft_error check_empty(struct copy *copy, const char *data)
 {
     enum raft_error error = copy_open_folder(copy, data);
@@ -121,6 +125,7 @@ static enum raft_error make_data_folder(struct copy *copy, const char *data, uid
                                         gid_t group)
 {
     char path[PATH_MAX];
+    /* Creates the missing parent folders. */
     for (const char *at = strchr(data, '/'); at != NULL; at = strchr(at + 1, '/')) {
         (void)snprintf(path, sizeof path, "%.*s", (int)(at - data), data);
         if (at[strspn(at, "/")] != '\0' && mkdir(path, 0755) == 0) {
@@ -168,7 +173,7 @@ static enum raft_error open_source(const struct node_options *options, const str
     return check_no_entries_lost(options, copy);
 }
 
-/* Replaces the members of the copy by those of the file. */
+/* Replaces the members of the copy by those of the cluster's file. */
 static void use_members_of_file(struct copy *copy, const struct raft_spec *spec)
 {
     copy->config.count = 0;
@@ -248,11 +253,11 @@ static int recover(struct node_options *options)
     gid_t group;
     (void)snprintf(file, sizeof file, "%s", options->data);
     if (options->spec == NULL && strcmp(basename(file), "log") != 0) {
-        return finish(&copy, "recover",
-                      REFUSE(&copy, RAFT_INVALID,
-                             "a program that embeds a node reads the folder log in its data "
-                             "folder: give --data %s/log, or --spec for raftnode",
-                             options->data));
+        return finish_job(&copy, "recover",
+                          REFUSE(&copy, RAFT_INVALID,
+                                 "a program that embeds a node reads the folder log in its data "
+                                 "folder: give --data %s/log, or --spec for raftnode",
+                                 options->data));
     }
     enum raft_error error = options->spec != NULL ? open_table(options, &parts) : RAFT_OK;
     close_parts(&parts);
@@ -264,7 +269,7 @@ static int recover(struct node_options *options)
     raft_id source = copy.identity.node;
     raft_index last = copy.state.last;
     copy.identity.node = options->id;
-    copy.label.founding = raft_founding_make(raft_random_system(), 1);
+    copy.label.founding = raft_founding_make(raft_random_system(), 1); /* a new founding id */
     error = error == RAFT_OK ? copy_log(&copy, options->data) : error;
     if (options->spec != NULL) {
         use_members_of_file(&copy, &parts.spec);
@@ -283,7 +288,7 @@ static int recover(struct node_options *options)
                      options->data, source, last, options->id);
         print_members(&copy);
     }
-    return finish(&copy, "recover", error);
+    return finish_job(&copy, "recover", error);
 }
 
 int copy_data(struct node_options *options)

@@ -21,9 +21,9 @@
 #include "serializer/serializer.h"
 #include "server/errors.h"
 
-enum { BATCH = 1024, BYTES = 2 * RAFT_RECORD_BYTES_MAX };
+enum { BATCH_ENTRIES = 1024, BUFFER_BYTES = 2 * RAFT_RECORD_BYTES_MAX };
 
-static uint8_t buffer[BYTES];
+static uint8_t buffer[BUFFER_BYTES];
 
 enum raft_error copy_fail(struct copy *copy, const char *verb, const char *path)
 {
@@ -48,7 +48,7 @@ static bool copy_to_end(int from, int to)
 }
 
 /* Returns a new file without a name, or -1. It avoids O_TMPFILE, which some file systems lack. */
-static int make_file(const char *directory)
+static int make_unnamed_file(const char *directory)
 {
     char path[PATH_MAX];
     (void)snprintf(path, sizeof path, "%s/.copy.XXXXXX", directory);
@@ -59,8 +59,8 @@ static int make_file(const char *directory)
     return fd;
 }
 
-/* LMDB opens only a folder. Makes one whose data.mdb is this open file. */
-static bool make_folder(const char *directory, int fd, char folder[PATH_MAX])
+/* LMDB opens only a folder. Makes a temporary one whose data.mdb is a link to this open file. */
+static bool make_link_folder(const char *directory, int fd, char folder[PATH_MAX])
 {
     char path[PATH_MAX + 16];
     char file[32];
@@ -73,8 +73,8 @@ static bool make_folder(const char *directory, int fd, char folder[PATH_MAX])
     return symlink(file, path) == 0;
 }
 
-/* Removes the temporary folder. A log that is open in it stays usable. */
-static void remove_folder(const char *folder)
+/* Removes that folder; the name "" is the folder itself. A log that is open in it stays usable. */
+static void remove_link_folder(const char *folder)
 {
     static const char *const names[] = {"data.mdb", "lock.mdb", "owner.lock", RAFT_ORIGIN_FIRST,
                                         ""};
@@ -87,7 +87,7 @@ static void remove_folder(const char *folder)
 
 enum raft_error copy_open_folder(struct copy *copy, const char *folder)
 {
-    char inner[PATH_MAX]; /* The node of a program keeps its log there. */
+    char inner[PATH_MAX]; /* A program that embeds a node keeps its log in the subfolder "log". */
     (void)snprintf(inner, sizeof inner, "%s/log/owner.lock", folder);
     folder = access(inner, F_OK) == 0 ? dirname(inner) : folder;
     enum raft_error error =
@@ -145,8 +145,8 @@ enum raft_error copy_open_file(struct copy *copy, const char *file, const char *
     if (from < 0) {
         return copy_fail(copy, "read", file);
     }
-    int to = make_file(directory);
-    bool is_copied = to >= 0 && copy_to_end(from, to) && make_folder(directory, to, folder);
+    int to = make_unnamed_file(directory);
+    bool is_copied = to >= 0 && copy_to_end(from, to) && make_link_folder(directory, to, folder);
     enum raft_error error = is_copied ? copy_open_folder(copy, folder)
                                       : copy_fail(copy, "copy the backup to", directory);
     if (error == RAFT_OK && copy->state.lost.index == RAFT_LOG_LOST_UNKNOWN) {
@@ -159,7 +159,7 @@ enum raft_error copy_open_file(struct copy *copy, const char *file, const char *
                                "archive, unpack it and give the folder",
                                file);
     }
-    remove_folder(folder);
+    remove_link_folder(folder);
     (void)close(from);
     (void)close(to); /* The log has read what was written. */
     return error;
@@ -204,13 +204,14 @@ static void note_config(struct copy *copy, const struct raft_entry *entry)
 /* Copies the entries after the commit index too: a follower learns late of a commit. */
 static enum raft_error copy_entries(struct copy *copy)
 {
-    static struct raft_entry entries[BATCH];
+    static struct raft_entry entries[BATCH_ENTRIES];
     const struct raft_log_state *state = &copy->state;
     struct raft_log_write write = {.term = state->term, .vote = state->vote, .entries = entries};
     enum raft_error error = RAFT_OK;
     for (raft_index next = state->snapshot.index + 1; error == RAFT_OK && next <= state->last;) {
-        write.count = BATCH;
-        error = raft_log_read(copy->from, next, state->last, BYTES, entries, &write.count, buffer);
+        write.count = BATCH_ENTRIES;
+        error = raft_log_read(copy->from, next, state->last, BUFFER_BYTES, entries, &write.count,
+                              buffer);
         for (uint32_t i = 0; error == RAFT_OK && i < write.count; i++) {
             note_config(copy, &entries[i]);
         }
@@ -227,16 +228,16 @@ enum raft_error copy_log(struct copy *copy, const char *directory)
     struct raft_log_state state;
     const struct raft_log_lmdb_options options = {
         .directory = folder, .identity = copy->identity, .is_temporary = true};
-    copy->fd = make_file(directory);
+    copy->fd = make_unnamed_file(directory);
     enum raft_error error =
-        !make_folder(directory, copy->fd, folder)
+        !make_link_folder(directory, copy->fd, folder)
             ? copy_fail(copy, "write in", directory)
             : raft_log_lmdb_open(&options, &copy->to, copy->message, sizeof copy->message);
-    remove_folder(folder);
+    remove_link_folder(folder);
     if (error != RAFT_OK) {
         return error;
     }
-    copy->label.folder = raft_random_system() | 1;
+    copy->label.folder = raft_random_system() | 1; /* never 0 */
     error = raft_log_label(copy->to, &copy->label);
     error = error == RAFT_OK ? raft_log_load(copy->to, &state) : error;
     error = error == RAFT_OK && copy->state.snapshot.index > 0 ? copy_snapshot(copy) : error;
@@ -246,8 +247,9 @@ enum raft_error copy_log(struct copy *copy, const char *directory)
                           "cannot copy the log to %s: %s", directory, raft_error_text(error));
 }
 
-/* Opens the file as a store, so that it gets an origin (log/origin.h), and moves the origin's file
- * to the directory. The store there may be in use by a node that has started empty. */
+/* A store has an "origin" file, by which it notices that it was copied (log/origin.h). Opens the
+ * saved file as a store to create that file, and moves it to the directory. The directory is not
+ * opened itself: a node that has started empty may use the store there. */
 static enum raft_error add_origin(struct copy *copy, const char *directory, int fd, uid_t owner,
                                   gid_t group)
 {
@@ -256,7 +258,7 @@ static enum raft_error add_origin(struct copy *copy, const char *directory, int 
     char to[PATH_MAX + 16];
     struct raft_log_state state;
     const struct raft_log_lmdb_options options = {.directory = folder, .identity = copy->identity};
-    enum raft_error error = make_folder(directory, fd, folder)
+    enum raft_error error = make_link_folder(directory, fd, folder)
                                 ? raft_log_lmdb_open(&options, &copy->to, NULL, 0)
                                 : raft_error_of_errno(errno);
     error = error == RAFT_OK ? raft_log_load(copy->to, &state) : error;
@@ -268,12 +270,13 @@ static enum raft_error add_origin(struct copy *copy, const char *directory, int 
         ((lchown(from, owner, group) != 0 && errno != EPERM) || rename(from, to) != 0)) {
         error = raft_error_of_errno(errno);
     }
-    remove_folder(folder);
+    remove_link_folder(folder);
     return raft_text_fail(copy->message, sizeof copy->message, error, "cannot write in %s: %s",
                           directory, raft_error_text(error));
 }
 
-/* Root in a container may lack the right to give files away, and then runs the node itself. */
+/* Writes FILE.part and renames it. EPERM of fchown() is ignored: root in a container may lack the
+ * right to change the owner, and then runs the node itself. */
 enum raft_error copy_save(struct copy *copy, const char *file, const char *store, uid_t owner,
                           gid_t group)
 {

@@ -19,16 +19,16 @@
 enum { COPY_MESSAGE_BYTES = PATH_MAX + 512 };
 
 struct copy {
-    struct raft_log *from;
+    struct raft_log *from;             /* the source */
     struct raft_log_identity identity; /* of `from`; may be changed before copy_log() */
-    struct raft_log_label label;       /* of `from`; may be changed too */
+    struct raft_log_label label;       /* of `from`: folder and founding; may be changed too */
     struct raft_log_state state;       /* of from */
     bool is_checked;                   /* a loss of the newest writes of `from` would be noticed */
     struct raft_config config;         /* the newest one that copy_log() found; count 0 = none */
     struct raft_member_place places[RAFT_NODES_MAX]; /* the members' endpoints in `config` */
     uint32_t places_count;
-    struct raft_log *to;
-    int fd; /* the file of to; 0 = none */
+    struct raft_log *to; /* the new store */
+    int fd;              /* its file; 0 = none */
     char message[COPY_MESSAGE_BYTES];
 };
 
@@ -54,7 +54,7 @@ enum raft_error copy_open_file(struct copy *copy, const char *file,
 enum raft_error copy_log(struct copy *copy, const char *directory) RAFT_MUST_USE;
 
 /* Replaces the file by the new store; "-" is the standard output. store is the data folder in which
- * it will run, or NULL for a backup. -1 leaves owner or group. */
+ * it will run, or NULL for a backup. An owner or group of -1 is not changed. */
 enum raft_error copy_save(struct copy *copy, const char *file, const char *store, uid_t owner,
                           gid_t group) RAFT_MUST_USE;
 

@@ -13,8 +13,8 @@
 static const int signals[] = {SIGSEGV, SIGBUS, SIGABRT, SIGFPE};
 enum { SIGNALS_COUNT = sizeof signals / sizeof signals[0] };
 
-static struct sigaction former[SIGNALS_COUNT];
-static const volatile int *ready_fd;
+static struct sigaction former_actions[SIGNALS_COUNT];
+static const volatile int *ready_fd; /* of the options; -1 after the start was reported */
 
 static void report(int fd, const char *prefix)
 {
@@ -24,17 +24,17 @@ static void report(int fd, const char *prefix)
     (void)!write(fd, text, sizeof text - 1);
 }
 
-static void note_crash(int number, siginfo_t *info, void *context)
+static void handle_crash(int number, siginfo_t *info, void *context)
 {
-    bool is_fault = info->si_code > 0;
+    bool is_fault = info->si_code > 0; /* raised by the kernel, and not by kill() or abort() */
     (void)context;
     if (raft_table_is_in_use() && (is_fault || info->si_pid == getpid())) {
         report(STDERR_FILENO, "raftnode: ");
         report(*ready_fd, "error ");
         _exit(RAFT_SHM_EXIT_CORRUPT);
     }
-    for (int i = 0; i < SIGNALS_COUNT; i++) {
-        (void)sigaction(signals[i], &former[i], NULL);
+    for (int i = 0; i < SIGNALS_COUNT; i++) { /* Any other crash gets the former handlers. */
+        (void)sigaction(signals[i], &former_actions[i], NULL);
     }
     if (!is_fault) { /* A fault happens again after the return. */
         (void)raise(number);
@@ -43,9 +43,10 @@ static void note_crash(int number, siginfo_t *info, void *context)
 
 void catch_crashes(const struct node_options *options)
 {
-    const struct sigaction action = {.sa_sigaction = note_crash, .sa_flags = SA_SIGINFO};
+    const struct sigaction action = {.sa_sigaction = handle_crash, .sa_flags = SA_SIGINFO};
     ready_fd = &options->ready_fd;
     for (int i = 0; i < SIGNALS_COUNT; i++) {
-        (void)sigaction(signals[i], &action, &former[i]); /* It cannot fail for these signals. */
+        (void)sigaction(signals[i], &action,
+                        &former_actions[i]); /* It cannot fail for these signals. */
     }
 }

@@ -12,7 +12,7 @@
 #include "server/server.h"
 #include "json/json.h"
 
-enum { BATCH = 64, BYTES = RAFT_RECORD_BYTES_MAX };
+enum { BATCH_ENTRIES = 64, BUFFER_BYTES = RAFT_RECORD_BYTES_MAX };
 
 static void print_entry(const struct node_options *options, const struct raft_entry *entry)
 {
@@ -30,12 +30,12 @@ static void print_entry(const struct node_options *options, const struct raft_en
 static enum raft_error print_range(struct raft_log *log, const struct node_options *options,
                                    raft_index next, raft_index last)
 {
-    struct raft_entry entries[BATCH];
-    void *buffer = raft_malloc(BYTES);
+    struct raft_entry entries[BATCH_ENTRIES];
+    void *buffer = raft_malloc(BUFFER_BYTES);
     enum raft_error error = RAFT_OK;
     while (error == RAFT_OK && next <= last) {
-        uint32_t count = BATCH;
-        error = raft_log_read(log, next, last, BYTES, entries, &count, buffer);
+        uint32_t count = BATCH_ENTRIES;
+        error = raft_log_read(log, next, last, BUFFER_BYTES, entries, &count, buffer);
         for (uint32_t i = 0; error == RAFT_OK && i < count; i++) {
             print_entry(options, &entries[i]);
         }
@@ -69,7 +69,8 @@ int dump_log(const struct node_options *options)
     struct raft_log *log = NULL;
     char message[512] = "";
     enum raft_error error = raft_log_lmdb_open(&store, &log, message, sizeof message);
-    if (error != RAFT_OK && !options->json) { /* The warning below names a lost journal. */
+    /* For people, a log that has lost entries is printed too, with a warning at the end. */
+    if (error != RAFT_OK && !options->json) {
         store.repairable = true;
         error = raft_log_lmdb_open(&store, &log, message, sizeof message);
     }
@@ -81,7 +82,7 @@ int dump_log(const struct node_options *options)
         print_lost(&state);
     } else if (error == RAFT_OK && state.last > 0 && state.first > state.last &&
                options->first < 0 && !options->json) {
-        /* People choose the folder to restore from by its last entry. */
+        /* The log has only a snapshot. People need its index to choose a folder to restore from. */
         (void)printf("%10" PRIu64 " %6" PRIu64 " snapshot\n", state.snapshot.index,
                      state.snapshot.term);
     } else if (error == RAFT_OK && state.last > 0) {

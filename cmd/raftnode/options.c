@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "raft/types.h"
 
+/* The type of an option's value. INDEX is a signed number, ID any number from 1 to UINT32_MAX. */
 enum kind { KIND_TEXT, KIND_INDEX, KIND_HEX, KIND_ID, KIND_FD, KIND_FLAG };
 
 /* An option: how it is read, and its line in the help. */
@@ -19,7 +20,7 @@ struct option_line {
     const char *name;
     const char *argument; /* NULL: a flag */
     enum kind kind;
-    size_t offset;
+    size_t offset; /* of its field in struct node_options */
     const char *help;
 };
 
@@ -69,7 +70,7 @@ static const struct option_line rows[] = {
 
 enum { ROWS = sizeof rows / sizeof rows[0], FIRST_ROW = 256 }; /* getopt's value of rows[0] */
 
-/* Writes the message, and is false. */
+/* Writes to the caller's `message` of `bytes` bytes. Its value is false. */
 #define REFUSE(...) (raft_text_fail(message, bytes, RAFT_INVALID, __VA_ARGS__) == RAFT_OK)
 
 static bool read_number(const char *text, int base, uint64_t max, uint64_t *number)
@@ -133,18 +134,18 @@ static bool set_operand(const char *text, struct node_options *options, char *me
     return true;
 }
 
-static bool check_copy(const struct node_options *options, char *message, size_t bytes)
+static bool check_backup_or_recover(const struct node_options *options, char *message, size_t bytes)
 {
     const char *name = options->backup != NULL ? "--backup" : "--recover";
-    const char *other = options->backup != NULL && options->recover != NULL ? "--recover"
-                        : options->config != NULL                           ? "a config"
-                        : options->dump != NULL                             ? "--dump"
-                        : options->table != NULL                            ? "--table"
-                        : options->status                                   ? "--status"
-                        : options->check                                    ? "--check"
-                                                                            : NULL;
-    if (other != NULL) {
-        return REFUSE("%s does not go with %s (see --help)", name, other);
+    const char *conflict = options->backup != NULL && options->recover != NULL ? "--recover"
+                           : options->config != NULL                           ? "a config"
+                           : options->dump != NULL                             ? "--dump"
+                           : options->table != NULL                            ? "--table"
+                           : options->status                                   ? "--status"
+                           : options->check                                    ? "--check"
+                                                                               : NULL;
+    if (conflict != NULL) {
+        return REFUSE("%s does not go with %s (see --help)", name, conflict);
     }
     if (options->data == NULL || (options->recover != NULL && options->id == 0)) {
         return REFUSE("%s needs %s (see --help)", name, options->data == NULL ? "--data" : "--id");
@@ -155,21 +156,21 @@ static bool check_copy(const struct node_options *options, char *message, size_t
 static bool check_options(const struct node_options *options, char *message, size_t bytes)
 {
     if (options->backup != NULL || options->recover != NULL) {
-        return options->help || check_copy(options, message, bytes);
+        return options->help || check_backup_or_recover(options, message, bytes);
     }
     if (options->help || options->version || options->dump != NULL) {
         return true;
     }
     if (options->config != NULL) {
-        const char *other = options->spec != NULL       ? "--spec"
-                            : options->id != 0          ? "--id"
-                            : options->fresh            ? "--fresh"
-                            : options->table != NULL    ? "--table"
-                            : options->start != NULL    ? "--start"
-                            : options->endpoint != NULL ? "--endpoint"
-                                                        : NULL;
-        if (other != NULL) {
-            return REFUSE("%s does not go with a config (see --help)", other);
+        const char *conflict = options->spec != NULL       ? "--spec"
+                               : options->id != 0          ? "--id"
+                               : options->fresh            ? "--fresh"
+                               : options->table != NULL    ? "--table"
+                               : options->start != NULL    ? "--start"
+                               : options->endpoint != NULL ? "--endpoint"
+                                                           : NULL;
+        if (conflict != NULL) {
+            return REFUSE("%s does not go with a config (see --help)", conflict);
         }
         return options->has_index ||
                REFUSE("INDEX is missing: which node of %s this is, from 0 on", options->config);
@@ -185,13 +186,13 @@ static bool check_options(const struct node_options *options, char *message, siz
 bool read_options(int argc, char **argv, struct node_options *options, char *message, size_t bytes)
 {
     *options = (struct node_options){.ready_fd = -1, .first = 1, .last = -1};
-    struct option longs[ROWS + 1] = {0};
+    struct option long_options[ROWS + 1] = {0};
     for (int i = 0; i < ROWS; i++) {
         int argument = rows[i].argument != NULL ? required_argument : no_argument;
-        longs[i] = (struct option){rows[i].name, argument, NULL, FIRST_ROW + i};
+        long_options[i] = (struct option){rows[i].name, argument, NULL, FIRST_ROW + i};
     }
     /* "-" returns each operand in its place, as 1; ":" returns ':' for a missing argument. */
-    for (int at = 1, found; (found = getopt_long(argc, argv, "-:", longs, NULL)) != -1;
+    for (int at = 1, found; (found = getopt_long(argc, argv, "-:", long_options, NULL)) != -1;
          at = optind) {
         if (found == '?') {
             return REFUSE("there is no option %s (see --help)", argv[at]);

@@ -31,11 +31,11 @@ struct node_options {
     uint32_t snapshot_keep;
     int ready_fd; /* -1 = none */
     int udp_fd;   /* 0 = none: bind a socket */
-    bool fresh;
+    bool fresh;   /* the cluster is new: elect at once */
     bool lease_reads;
     bool json;
     bool lost;        /* with a dump: only what the disk has lost */
-    bool accept_loss; /* only make the store forget this */
+    bool accept_loss; /* let the store go on without the entries that the disk has lost */
     bool check;       /* only report whether spec and table can be used */
     bool status;      /* only print the status of the running node */
     bool help;

@@ -14,8 +14,10 @@
 #include "comms/endpoint.h"
 #include "spec/spec_file.h"
 
-/* With leases: how far the clocks of two nodes may drift apart in an election timeout. */
-enum { CLOCK_DRIFT_PERMILLE = 200, SNAPSHOT_KEEP_DEFAULT = 1024 };
+enum {
+    CLOCK_DRIFT_PERMILLE = 200, /* leases: how far two clocks may drift in an election timeout */
+    SNAPSHOT_KEEP_DEFAULT = 1024
+};
 
 /* Returns the node, which is added if it is missing; NULL: there is no room. */
 static struct raft_spec_node *find_or_add_node(struct raft_spec *spec, raft_id id)
@@ -59,7 +61,7 @@ static enum raft_error set_own_endpoint(struct raft_spec *spec, raft_id id, cons
 }
 
 /* Reports on stderr how the config.json was read. */
-static void announce(const struct node_options *options, const struct raft_spec *spec)
+static void print_config_summary(const struct node_options *options, const struct raft_spec *spec)
 {
     const struct raft_spec_node *self = raft_spec_find(spec, options->id);
     ASSERT(self != NULL);
@@ -97,7 +99,7 @@ static enum raft_error read_config(struct node_options *options, struct parts *p
         options->id = file.spec.nodes[options->index].id;
         parts->start.id = options->id;
         print_notices(file.notices);
-        announce(options, &parts->spec);
+        print_config_summary(options, &parts->spec);
     }
     raft_spec_file_finish(&file);
     return error;
@@ -180,8 +182,8 @@ static void choose_snapshots(const struct node_options *options, const struct ra
     }
 }
 
-/* Gives the data folder a random id, and says who founds the cluster (node/folders.h). These nodes
- * get no id: one with a course's config.json, a program, and one with a start state, unless the
+/* Gives the data folder a random id, and sets which nodes may begin a new cluster (node/folders.h).
+ * No id is given with a config.json, to a user's own program, or with a start state unless the
  * supervisor has founded the cluster. */
 static void choose_founding(const struct node_options *options, const struct raft_spec *spec,
                             struct raft_node_options *node)
@@ -193,26 +195,27 @@ static void choose_founding(const struct node_options *options, const struct raf
         return;
     }
     node->folder = raft_random_system() | 1;
-    /* An earlier version may have made the cluster, but never stored an entry. */
+    /* A supervised cluster without a founding id is of an earlier version, and may be empty. */
     node->founding = by_supervisor            ? RAFT_FOUNDING_NEVER
                      : options->table != NULL ? RAFT_FOUNDING_ALL
                                               : spec->founding;
     node->copies = spec->copies;
     node->founded = by_supervisor && options->fresh && is_founder ? spec->founded : 0;
     node->has_launcher = by_supervisor;
+    /* `others` gets the nodes that are not in node->config. Founders are marked as voters. */
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         bool is_gone = options->table != NULL && spec->nodes[i].member == RAFT_SPEC_GONE;
-        if (!is_gone && (!is_founder || !raft_spec_is_founder(spec, spec->nodes[i].id))) {
-            uint32_t flags = raft_spec_is_founder(spec, spec->nodes[i].id) ? RAFT_MEMBER_VOTER
-                                                                           : RAFT_MEMBER_LEARNER;
+        bool is_other_founder = raft_spec_is_founder(spec, spec->nodes[i].id);
+        if (!is_gone && (!is_founder || !is_other_founder)) {
+            uint32_t flags = is_other_founder ? RAFT_MEMBER_VOTER : RAFT_MEMBER_LEARNER;
             (void)raft_config_set(&node->others, spec->nodes[i].id, flags); /* They fit. */
         }
     }
     node->founder = spec->founders_count == 1 && !is_founder ? spec->founders[0] : 0;
 }
 
-static struct raft_node_options describe_node(const struct node_options *options,
-                                              struct parts *parts)
+static struct raft_node_options make_node_options(const struct node_options *options,
+                                                  struct parts *parts)
 {
     const struct raft_spec *spec = &parts->spec;
     bool is_founder = raft_spec_is_founder(spec, options->id);
@@ -262,7 +265,7 @@ static const char *name_error_file(const struct node_options *options, struct pa
     return bytes > 0 && (size_t)bytes < sizeof parts->error_file ? parts->error_file : NULL;
 }
 
-static void describe_server(const struct node_options *options, struct parts *parts)
+static void fill_server_options(const struct node_options *options, struct parts *parts)
 {
     const struct raft_spec *spec = &parts->spec;
     struct raft_server_parts *open = &parts->open;
@@ -276,7 +279,7 @@ static void describe_server(const struct node_options *options, struct parts *pa
     open->transport = spec->transport;
     open->socket = options->udp_fd;
     open->key_file = options->key;
-    open->options.node = describe_node(options, parts);
+    open->options.node = make_node_options(options, parts);
     open->options.slot = parts->self->slot;
     open->options.shm = parts->shm;
     open->options.serializer = raft_serializer_msgpack();
@@ -307,7 +310,7 @@ enum raft_error open_parts(struct node_options *options, prepare_node prepare, s
     if (error != RAFT_OK) {
         return error;
     }
-    describe_server(options, parts);
+    fill_server_options(options, parts);
     error =
         raft_server_open_with(&parts->open, &parts->server, parts->message, sizeof parts->message);
     if (error == RAFT_OK) { /* The server owns log, udp and app. */

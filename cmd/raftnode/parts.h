@@ -18,10 +18,10 @@ struct parts {
     const struct raft_spec_node *self;
     struct raft_endpoint http[RAFT_NODES_MAX];    /* of all nodes */
     struct raft_start_state start;                /* from --start or config.json; may be empty */
-    bool is_seeded;                               /* this process has written it to the log */
+    bool is_seeded;                               /* this process has written `start` to the log */
     struct raft_known_peer known[RAFT_NODES_MAX]; /* the peers of the start state */
-    struct raft_shm *shm;
-    struct raft_server_parts open; /* the server takes its log, udp and app */
+    struct raft_shm *shm;                         /* the status table */
+    struct raft_server_parts open;                /* the server takes its log, udp and app */
     struct raft_server *server;
     char error_file[PATH_MAX];
     char message[640]; /* describes an error */
@@ -36,7 +36,7 @@ enum raft_error open_store(const struct node_options *options, struct parts *par
 /* process.c: runs the command line and returns the exit code. */
 int run_process(int argc, char **argv, prepare_node prepare);
 
-/* crash.c: ends with 65 after a crash inside LMDB. It borrows the options. */
+/* crash.c: after a crash inside LMDB exits with 65 (damaged data). Borrows the options. */
 void catch_crashes(const struct node_options *options);
 
 /* Jobs that do not serve. Each returns the exit code. */

@@ -24,20 +24,22 @@
 static struct parts parts;
 static bool is_open; /* parts has a table and a server */
 
+/* Handles a failed assertion: writes the reason to stderr and to the status table, and exits. A
+ * lack of memory or descriptors is a temporary error; anything else is a bug. */
 static _Noreturn void end_by_assert(const char *file, int line, const char *text)
 {
     struct raft_shm_node record;
     char report[256];
-    const char *lack = raft_assert_lack(text);
-    enum raft_shm_exit code = lack != NULL ? RAFT_SHM_EXIT_TEMPORARY : RAFT_SHM_EXIT_INVARIANT;
-    if (lack != NULL) {
-        (void)snprintf(report, sizeof report, "%s", lack);
+    const char *shortage = raft_assert_lack(text);
+    enum raft_shm_exit code = shortage != NULL ? RAFT_SHM_EXIT_TEMPORARY : RAFT_SHM_EXIT_INVARIANT;
+    if (shortage != NULL) {
+        (void)snprintf(report, sizeof report, "%s", shortage);
     } else {
         (void)snprintf(report, sizeof report, "%s:%d: assertion failed: %s", file, line, text);
     }
     (void)fprintf(stderr, "raftnode: %s\n", report);
     (void)raft_assert_set_hook(NULL); /* a second failure aborts */
-    if (is_open && lack == NULL) {
+    if (is_open && shortage == NULL) {
         raft_server_note_invariant(parts.server, report);
     }
     if (is_open && raft_shm_node_read(parts.shm, parts.self->slot, &record)) {
@@ -61,7 +63,7 @@ static void close_inherited(const struct node_options *options)
     int high = options->ready_fd < options->udp_fd ? options->udp_fd : options->ready_fd;
     low = low > STDERR_FILENO ? low : STDERR_FILENO;
     high = high > STDERR_FILENO ? high : STDERR_FILENO;
-    raft_process_close(STDERR_FILENO + 1, low - 1);
+    raft_process_close(STDERR_FILENO + 1, low - 1); /* These three ranges skip low and high. */
     raft_process_close(low + 1, high - 1);
     raft_process_close(high + 1, INT_MAX);
 }
@@ -123,7 +125,7 @@ static void add_advice(const struct node_options *options, enum raft_error error
 }
 
 /* Each HTTP client needs a descriptor. */
-static void raise_descriptors(void)
+static void raise_descriptor_limit(void)
 {
     struct rlimit limit;
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
@@ -139,7 +141,7 @@ static int serve(struct node_options *options, prepare_node prepare)
         raft_process_log_start();
     }
     (void)signal(SIGPIPE, SIG_IGN); /* The supervisor may end first. */
-    raise_descriptors();
+    raise_descriptor_limit();
     (void)raft_assert_set_hook(end_by_assert);
     enum raft_error error = open_parts(options, prepare, &parts);
     if (error == RAFT_OK) {
@@ -162,7 +164,8 @@ static int serve(struct node_options *options, prepare_node prepare)
     return code;
 }
 
-static int check(struct node_options *options)
+/* --check: reports whether the cluster's file and the status table can be used. */
+static int run_check(struct node_options *options)
 {
     char line[sizeof parts.message + 8] = "ok";
     enum raft_error error = open_table(options, &parts);
@@ -177,7 +180,9 @@ static int check(struct node_options *options)
     return (int)raft_server_exit_code(error);
 }
 
-/* Clears the promises in the table first: a node whose log lacks one cannot start. */
+/* --accept-loss: lets the node go on without the entries that its disk has lost. First clears the
+ * vote and the acknowledgement that the status table remembers: a node whose log lacks them cannot
+ * start. */
 static int accept_loss(struct node_options *options)
 {
     struct raft_shm_node record;
@@ -224,7 +229,7 @@ int run_process(int argc, char **argv, prepare_node prepare)
     }
     catch_crashes(&options);
     if (options.check) {
-        return check(&options);
+        return run_check(&options);
     }
     if (options.status) {
         return print_status(&options);

@@ -34,7 +34,7 @@ static int connect_to(const struct addrinfo *address)
 }
 
 /* Returns a connected socket, or -1 and the reason. A node whose host is a name listens on all
- * addresses; the loopback is found without a name server. */
+ * addresses. So this uses the loopback (host NULL), which needs no name server. */
 static int connect_to_node(const struct raft_endpoint *http, const char **reason)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
@@ -57,7 +57,7 @@ static int connect_to_node(const struct raft_endpoint *http, const char **reason
     return fd;
 }
 
-/* Sends the request and reads the answer to its end. NULL: it is not complete. */
+/* Sends the request and reads the whole answer. Returns its body; NULL = it is not complete. */
 static const char *request_status(int fd, const char *token, char answer[ANSWER_BYTES])
 {
     char request[RAFT_HTTP_TOKEN_MAX + 128];

@@ -2,9 +2,9 @@
  *
  * Opens the node's log, on disk or in memory, and writes a start state into a new one.
  *
- * A start state is the content that the log would have if the cluster had reached this point by
- * itself. It is written in the transaction that makes the log, so a crash leaves both or neither.
- * An existing log keeps its content, and a notice on stderr says so.
+ * A start state is the term, vote and entries that a cluster file gives a node; the "seed" is the
+ * write that stores them. It is written in the transaction that makes the log, so a crash leaves
+ * both or neither. An existing log keeps its content, and a notice on stderr says so.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -66,7 +66,7 @@ static enum raft_error open_memory(const struct raft_log_lmdb_options *lmdb, str
 
 /* Makes one write of a start state. Its commands belong to no client session. Returns the entries,
  * followed by their payloads, for the caller to free. */
-static void *render_seed(const struct raft_start_state *start, struct raft_log_seed *seed)
+static void *make_seed(const struct raft_start_state *start, struct raft_log_seed *seed)
 {
     const struct raft_session_name none = {.seq = 0};
     size_t room = 1;
@@ -112,7 +112,7 @@ enum raft_error open_store(const struct node_options *options, struct parts *par
     const struct raft_start_state *start = &parts->start;
     bool is_given = raft_start_is_given(start);
     struct raft_log_seed seed = {.written = false};
-    void *entries = is_given ? render_seed(start, &seed) : NULL;
+    void *entries = is_given ? make_seed(start, &seed) : NULL;
     const struct raft_log_lmdb_options lmdb = {
         .directory = options->data,
         .identity = {.cluster = raft_spec_stores(&parts->spec), .node = options->id},
