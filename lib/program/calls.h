@@ -5,9 +5,8 @@
  *
  * The runtime of Go waits hundreds of times a second, and each stop costs more than the wait. But
  * these waits are relative, may end early, and are followed by a read of the clock. So they need no
- * tracer while the clock has real speed. The "light" filter lets them pass, unlike the "full" one.
- * It knows them by their call and by the address of their code: Go links programs below 4 GiB, and
- * the C library is above.
+ * tracer while the clock has real speed. Only the "light" filter lets them pass. It knows them by
+ * their call and their address: Go links programs below 4 GiB, and the C library is above.
  */
 #ifndef RAFT_PROGRAM_CALLS_H
 #define RAFT_PROGRAM_CALLS_H

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps role, term, vote and leader of the program up to date from the messages that it sends.
- * raft_facts_sent() at the end of this file passes each message to one note_sent_*() function.
- * facts_received.c handles the other direction, facts_log.c keeps the log, and rules*.c judge the
- * messages. facts_state.h explains the state and NOTIFY.
+ * Keeps role, term, vote and leader of the program up to date from the messages that it sends;
+ * begin with raft_facts_sent() at the end. facts_received.c handles the other direction,
+ * facts_log.c keeps the log, and rules*.c judge the messages. facts_state.h explains the state.
  */
 #include "program/facts.h"
 
@@ -144,8 +143,7 @@ void raft_facts_restart(struct raft_facts *facts, const struct raft_program_prom
 
 /* -- what the program sends ---------------------------------------------------------------------*/
 
-static void note_sent_vote_request(struct raft_facts *facts,
-                                   const struct raft_program_message *message)
+static void note_vote_request(struct raft_facts *facts, const struct raft_program_message *message)
 {
     const struct raft_message *meaning = &message->meaning;
     bool is_undecided = facts->role != RAFT_ROLE_LEADER && facts->vote == 0 && facts->leader == 0;
@@ -172,8 +170,8 @@ static void note_sent_vote_request(struct raft_facts *facts,
 }
 
 /* An append shows that the program leads its term. `is_new` is true for the first such append. */
-static void note_sent_append(struct raft_facts *facts, const struct raft_program_message *message,
-                             struct raft_program_peer *peer)
+static void note_append(struct raft_facts *facts, const struct raft_program_message *message,
+                        struct raft_program_peer *peer)
 {
     const struct raft_message *meaning = &message->meaning;
     const struct raft_append *append = &meaning->append;
@@ -223,9 +221,8 @@ static void note_sent_append(struct raft_facts *facts, const struct raft_program
     }
 }
 
-static void note_sent_vote_reply(struct raft_facts *facts,
-                                 const struct raft_program_message *message,
-                                 const struct raft_program_request *request)
+static void note_vote_reply(struct raft_facts *facts, const struct raft_program_message *message,
+                            const struct raft_program_request *request)
 {
     const struct raft_message *meaning = &message->meaning;
     /* A reply whose request is not known may answer a pre-vote too. */
@@ -286,9 +283,8 @@ static void accept_entries(struct raft_facts *facts, struct raft_program_request
     raft_program_request_free_entries(request);
 }
 
-static void note_sent_append_reply(struct raft_facts *facts,
-                                   const struct raft_program_message *message,
-                                   struct raft_program_request *request)
+static void note_append_reply(struct raft_facts *facts, const struct raft_program_message *message,
+                              struct raft_program_request *request)
 {
     const struct raft_message *meaning = &message->meaning;
     const struct raft_append_reply *reply = &meaning->append_reply;
@@ -373,14 +369,14 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
     raft_facts_measure_timing(facts, meaning);
     raft_rules_sent(facts, message, request);
     if (meaning->type == RAFT_MESSAGE_VOTE) {
-        note_sent_vote_request(facts, message);
+        note_vote_request(facts, message);
     } else if (meaning->type == RAFT_MESSAGE_APPEND) {
-        note_sent_append(facts, message, peer);
+        note_append(facts, message, peer);
     } else if (meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
-        note_sent_vote_reply(facts, message, request);
+        note_vote_reply(facts, message, request);
     } else {
         peer->is_waiting = false;
-        note_sent_append_reply(facts, message, request);
+        note_append_reply(facts, message, request);
     }
     facts->present = NULL;
     raft_facts_note_known(facts, whole, request);

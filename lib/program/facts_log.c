@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps facts->log, our copy of the program's log, and its commit index. Messages show only parts
- * of the log, so the copy may begin late. The observers get each change. facts_state.h describes
- * the public functions.
+ * Keeps facts->log, our copy of the program's log, and its commit index, and tells the observers.
+ * Messages show only parts of the log, so the copy may begin late. See facts_state.h.
  */
 #include "base/hash.h"
 #include "program/facts_state.h"

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Builds the status of a node from its facts. Messages may leave fields open. So facts->known
- * collects the fields that messages have shown (RAFT_KNOWN_* of raft/known.h), and find_unknown()
- * removes those that are in doubt.
+ * Builds the status of a node from its facts. facts->known collects the fields that messages have
+ * shown (RAFT_KNOWN_* of raft/known.h), and find_unknown() removes those that are in doubt.
  */
 #include <string.h>
 
@@ -55,8 +54,7 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
     }
 }
 
-/* A follower sends requests only to its leader. So an unknown request with a term to another node
- * may ask for a vote. */
+/* A follower sends requests only to its leader, so one to another node may ask for a vote. */
 void raft_facts_note_unknown(struct raft_facts *facts, const struct raft_program_message *message)
 {
     if (message->has_term && message->reply_to < 0 && message->to != facts->leader &&

@@ -28,8 +28,7 @@ struct reader {
 
 /* -- fields -------------------------------------------------------------------------------------*/
 
-/* Returns the key of a field. Without one, marks the field as missing and as one that the user may
- * be able to name. */
+/* Returns the key of a field. Without one, marks the field as missing and unnamed. */
 static const struct raft_program_key *find_key(struct reader *reader, enum raft_program_field field)
 {
     const struct raft_program_key *key = raft_program_keys_find(&reader->keys, field);
@@ -62,13 +61,13 @@ static raft_term read_term(struct reader *reader, enum raft_program_field field)
  * only if they have been seen as -1 too. */
 static raft_index read_index(struct reader *reader, enum raft_program_field field)
 {
-    static const uint32_t may_show_base =
+    static const uint32_t shows_base =
         BIT(PREV_LOG_INDEX) | BIT(LAST_LOG_INDEX) | BIT(LEADER_COMMIT);
     struct raft_program_message *message = reader->message;
     int64_t number = read_number(reader, field);
     bool is_shifted = raft_program_from_zero(reader->names, "prev_log_index");
     bool was_negative = raft_program_from_zero(reader->names, raft_program_field_name(field));
-    message->from_zero |= number == -1 && !was_negative ? may_show_base & 1U << field : 0;
+    message->from_zero |= number == -1 && !was_negative ? shows_base & 1U << field : 0;
     if (raft_program_from_zero(reader->names, "unknown") ||
         (field == RAFT_PROGRAM_LAST_LOG_INDEX && number >= 0 && is_shifted != was_negative)) {
         message->missing |= 1U << field;

@@ -102,8 +102,7 @@ struct raft_program_rules {
 /* A new process begins. facts->promised is still that of the former one. */
 void raft_rules_restart(struct raft_facts *facts);
 
-/* Call these for each message of Raft, before the facts change. `request` is the request of a
- * reply; NULL = not known. */
+/* Call these for each message of Raft before the facts change. request: of a reply, or NULL. */
 void raft_rules_sent(struct raft_facts *facts, const struct raft_program_message *message,
                      const struct raft_program_request *request);
 void raft_rules_received(struct raft_facts *facts, const struct raft_program_message *message,
@@ -157,8 +156,7 @@ raft_id raft_rules_compare_applied(const struct raft_program_applied *first,
                                    const struct raft_program_applied *second,
                                    struct raft_program_verdict *verdict, char *text, size_t bytes);
 
-/* Makes a verdict for the rule RAFT_PROGRAM_RULE_<name>. The arguments after the term are the
- * messages that prove it, each as {from, msg_id}. */
+/* Makes a verdict. The arguments after the term are its proofs: messages, as {from, msg_id}. */
 #define VERDICT(name, term, ...)                                                                   \
     (&(struct raft_program_verdict){RAFT_PROGRAM_RULE_##name, term, {__VA_ARGS__}})
 void raft_rules_report(struct raft_facts *facts, const struct raft_program_verdict *verdict,

@@ -157,8 +157,7 @@ void raft_rules_received(struct raft_facts *facts, const struct raft_program_mes
 
 /* -- commits ------------------------------------------------------------------------------------*/
 
-/* Returns the number of voters. A node that the program has never asked for a vote may be a
- * learner, and does not count. */
+/* A node that the program has never asked for a vote may be a learner, and does not count. */
 static uint32_t count_voters(const struct raft_facts *facts)
 {
     uint64_t asked = facts->rules.asked | raft_facts_bit(facts, facts->options.self);

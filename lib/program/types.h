@@ -8,8 +8,7 @@
 #include "program/keys.h"
 
 /* Lists the keys of the body. Rust writes an enum as {"payload": {"VoteRequest": {..}}}, often with
- * one type for all messages. If message->type is not a usual one, it is replaced by such a key,
- * here "VoteRequest". */
+ * one type for all messages. "VoteRequest" then replaces message->type, unless that is known. */
 void raft_program_list_body(struct raft_program_message *message,
                             const struct raft_program_names *names, struct raft_program_keys *keys);
 

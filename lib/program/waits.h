@@ -12,8 +12,7 @@
 
 #ifdef __x86_64__
 
-/* Returns whether a thread with is_watched has stopped at the entry of a wait that the light filter
- * lets pass. */
+/* Has a thread with is_watched stopped at the entry of a wait that the light filter lets pass? */
 bool raft_waits_is_entry(const struct raft_tracee *thread);
 
 /* Handles the entry of such a wait, or of a call that the filter has stopped, and resumes the
