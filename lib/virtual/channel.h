@@ -31,10 +31,10 @@ struct raft_channel {
     uint32_t switch_odds;
     uint32_t turns_before; /* `turns` at the time of the fork */
     int32_t driver;        /* pid */
-    uint8_t hides_rdrand;
+    uint8_t hides_rdrand;  /* traps cpuid, so that the program does not find RDRAND */
     uint8_t is_go;
-    uint8_t has_no_limits;
-    char working[4096]; /* the working folder; "" = that of the node */
+    uint8_t has_no_limits; /* see raft_virtual_lift_limits() */
+    char working[4096];    /* the working folder; "" = that of the node */
     uint64_t seed;
     int64_t date;      /* added to the date of the life */
     int64_t new_since; /* real date in s; files that were changed since then get a fixed date */
@@ -52,8 +52,8 @@ struct raft_channel {
     _Atomic uint32_t replies;
     _Atomic int32_t pid; /* of the process that works */
     uint32_t cause;      /* enum raft_virtual_cause */
-    int32_t number;
-    int64_t due;
+    int32_t number;      /* as in struct raft_virtual_end */
+    int64_t due;         /* when the life needs its next turn */
     int64_t output_bytes;
     char detail[256]; /* completes the sentence of the cause */
     char denied[128]; /* the newest file or call that the program may have missed; "" = none */

@@ -14,9 +14,9 @@
 /* A temporary folder. A process of its own removes it when all holders of `guard` have ended. */
 struct raft_virtual_folder {
     char path[PATH_MAX / 2];
-    int guard;     /* the write end of the pipe that this process reads */
+    int guard;     /* the write end of a pipe that the remover reads */
     pid_t remover; /* 0: there is no folder */
-    pid_t owner;
+    pid_t owner;   /* the process that has made the folder */
 };
 
 struct raft_virtual_program {
@@ -43,7 +43,7 @@ struct raft_template {
 bool raft_virtual_fail(struct raft_virtual_end *end, enum raft_virtual_cause cause,
                        const char *format, ...) __attribute__((format(printf, 3, 4)));
 
-/* Prefers a place in memory if asked. False: *end says why. */
+/* in_memory: prefers /dev/shm. False: *end says why. */
 bool raft_virtual_make_folder(struct raft_virtual_folder *folder, bool in_memory,
                               struct raft_virtual_end *end);
 void raft_virtual_empty_folder(const char *path);
@@ -60,7 +60,7 @@ struct raft_template_start {
 bool raft_template_start(struct raft_template *template, const struct raft_virtual_program *program,
                          const struct raft_template_start *start, struct raft_virtual_end *end);
 void raft_template_wake(_Atomic uint32_t *counter);
-/* Waits for the reply after the one with this number. False: the life has ended, *end says why. */
+/* Waits until channel->replies differs from `replies`. False: the life has ended, *end says why. */
 bool raft_template_await(struct raft_template *template, const struct raft_virtual_program *program,
                          uint32_t replies, struct raft_virtual_end *end);
 /* Ends its processes. The channel can be read until raft_template_end(). */

@@ -55,7 +55,8 @@ static char **copy_environment(char *const *from, const char *folder)
     return list;
 }
 
-/* Words that name files of the folder get their whole path, as for `raftctl up`. */
+/* Sets the program's words and environment. A word that names a file of the folder becomes an
+ * absolute path, as for `raftctl up`. */
 static bool set_command(struct raft_virtual_program *program, char *const *argv,
                         char *const *environment, const char *folder, struct raft_virtual_end *end)
 {
@@ -76,7 +77,7 @@ static bool set_command(struct raft_virtual_program *program, char *const *argv,
            raft_words_split(line, &rules, &program->words, end->text, sizeof end->text);
 }
 
-static void find_file(struct raft_virtual_program *program)
+static void find_executable(struct raft_virtual_program *program)
 {
     const char *name = program->words.words[0];
     char path[PATH_MAX];
@@ -92,7 +93,7 @@ static void find_file(struct raft_virtual_program *program)
     }
 }
 
-static bool file_has(const char *path, const char *text)
+static bool file_contains(const char *path, const char *text)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     size_t bytes = fd < 0 ? 0 : (size_t)lseek(fd, 0, SEEK_END);
@@ -110,8 +111,8 @@ static bool try_program(struct raft_virtual_program *program, struct raft_virtua
 {
     /* C++'s std::random_device takes the instruction RDRAND if cpuid offers it. Only such programs
      * get a trap for cpuid, because in a virtual machine it makes a turn up to twice as slow. */
-    program->hides_rdrand = file_has(program->path, "random_device");
-    program->is_go = file_has(program->path, "\xff Go buildinf:");
+    program->hides_rdrand = file_contains(program->path, "random_device");
+    program->is_go = file_contains(program->path, "\xff Go buildinf:");
     struct raft_virtual *cluster = raft_virtual_open(program, end);
     struct raft_virtual_output output;
     char tail[2 * TAIL_BYTES + 2] = "";
@@ -144,7 +145,8 @@ static bool try_program(struct raft_virtual_program *program, struct raft_virtua
     return end->cause == RAFT_VIRTUAL_ALIVE;
 }
 
-/* Says so if a program that has ended in try_program() starts without the limits. */
+/* Starts a program that has ended in try_program() again, with the real /proc, /sys and more
+ * processors. If it then runs, *end names these limits as the cause. */
 static void blame_limits(struct raft_virtual_program *program, struct raft_virtual_end *end)
 {
     struct raft_virtual_end shown;
@@ -158,11 +160,11 @@ static void blame_limits(struct raft_virtual_program *program, struct raft_virtu
 static bool has_same_file(pid_t pid, int fd, int ours)
 {
     char path[64];
-    struct stat its;
+    struct stat theirs;
     struct stat about;
     (void)snprintf(path, sizeof path, "/proc/%d/fd/%d", pid, fd);
-    return stat(path, &its) == 0 && fstat(ours, &about) == 0 && its.st_dev == about.st_dev &&
-           its.st_ino == about.st_ino;
+    return stat(path, &theirs) == 0 && fstat(ours, &about) == 0 && theirs.st_dev == about.st_dev &&
+           theirs.st_ino == about.st_ino;
 }
 
 /* Returns the last descendant that has our stdin and stdout; 0 if there is none. */
@@ -230,7 +232,7 @@ static bool take_command(struct raft_virtual_program *program, pid_t pid,
     return is_taken;
 }
 
-/* Waits until the blank in its stdin is read. The command may compile for minutes before that. */
+/* Waits until the command has read the one byte in its stdin. It may compile for minutes first. */
 static bool await_read(const struct raft_program *running,
                        const struct raft_program_options *options, struct raft_virtual_end *end)
 {
@@ -262,8 +264,8 @@ static bool await_read(const struct raft_program *running,
 }
 
 /* Runs a wrapper, such as a script, in real time and takes the program that it starts. */
-static bool find_real(struct raft_virtual_program *program, const char *folder,
-                      struct raft_virtual_end *end)
+static bool unwrap_command(struct raft_virtual_program *program, const char *folder,
+                           struct raft_virtual_end *end)
 {
     char *argv[RAFT_WORDS_MAX + 1] = {NULL};
     char **environment = copy_environment(program->environment, program->folder.path);
@@ -315,22 +317,26 @@ static bool prepare(struct raft_virtual_program *program,
         return raft_virtual_fail(end, RAFT_VIRTUAL_NO_PROGRAM, "cannot use %s: %s", options->folder,
                                  strerror(errno));
     }
-    find_file(program);
+    find_executable(program);
     if (try_program(program, end)) {
         return true;
     }
     /* Before a wrapper starts its child, it may write to a cache or miss its project's files. */
-    if ((end->cause != RAFT_VIRTUAL_CHILDREN && end->cause != RAFT_VIRTUAL_NO_PROGRAM &&
-         end->cause != RAFT_VIRTUAL_FILES && end->cause != RAFT_VIRTUAL_EXITED &&
-         end->cause != RAFT_VIRTUAL_DENIED) ||
-        !raft_virtual_make_folder(&program->folder, false, end)) {
+    bool may_be_wrapper = end->cause == RAFT_VIRTUAL_CHILDREN ||
+                          end->cause == RAFT_VIRTUAL_NO_PROGRAM ||
+                          end->cause == RAFT_VIRTUAL_FILES || end->cause == RAFT_VIRTUAL_EXITED ||
+                          end->cause == RAFT_VIRTUAL_DENIED;
+    if (!may_be_wrapper || !raft_virtual_make_folder(&program->folder, false, end)) {
         return false;
     }
-    /* The current folder comes second, because the program may make files before it reads. */
+    /* Tries the current folder last, because the program may make files before it reads. */
     bool is_given = options->folder != NULL;
-    return (find_real(program, is_given ? program->working : program->folder.path, end) ||
-            (!is_given && end->cause == RAFT_VIRTUAL_NO_PROGRAM && find_real(program, ".", end))) &&
-           try_program(program, end);
+    bool is_found =
+        unwrap_command(program, is_given ? program->working : program->folder.path, end);
+    if (!is_found && !is_given && end->cause == RAFT_VIRTUAL_NO_PROGRAM) {
+        is_found = unwrap_command(program, ".", end);
+    }
+    return is_found && try_program(program, end);
 }
 
 struct raft_virtual_program *raft_virtual_prepare(const struct raft_virtual_options *options,

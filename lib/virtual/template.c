@@ -109,6 +109,7 @@ static void explain_end(const struct raft_channel *channel, struct raft_virtual_
     enum raft_virtual_cause cause = (enum raft_virtual_cause)channel->cause;
     int number = channel->number;
     memcpy(detail, channel->detail, sizeof channel->detail);
+    /* This stays if the shim has not stored a cause. */
     raft_virtual_fail(end, RAFT_VIRTUAL_SYSTEM,
                       "the program was killed from outside, perhaps for lack of memory");
     switch (cause) {
@@ -167,7 +168,8 @@ static void explain_end(const struct raft_channel *channel, struct raft_virtual_
     }
 }
 
-/* Measures CPU time and polls, not real time: a busy machine or ^Z is no fault of the program. */
+/* Returns false if the program spins or blocks without a system call. Counts processor time and
+ * calls of this function, not real time: a busy machine or ^Z is no fault of the program. */
 static bool makes_progress(const struct raft_channel *channel, uint32_t limit_ms,
                            struct raft_template_progress *progress, struct raft_virtual_end *end)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The nodes of a cluster: their lives, turns and lines.
+ * Starts the lives of a cluster's nodes, gives them turns, and splits their output into lines.
  */
 #include "virtual/virtual.h"
 
@@ -16,8 +16,9 @@
 #include "virtual/parts.h"
 
 /* A program seeds its random numbers while it starts, so all forks of a template draw the same
- * ones. Therefore each life of a run has another template, and the seed chooses among VARIANTS.
- * Lives after the first KEPT_LIVES share one slot, which saves memory. */
+ * numbers. Therefore each life of a node in a run has its own VARIANTS templates, and the seed
+ * chooses one. After KEPT_LIVES lives, each template is started anew in SHARED_SLOT to save
+ * memory. */
 enum { VARIANTS = 2, KEPT_LIVES = 8, SHARED_SLOT = VARIANTS * KEPT_LIVES };
 
 #define TIME_MAX (UINT64_C(1) << 61) /* ns; sums of such times fit into an int64_t */
@@ -38,7 +39,7 @@ struct raft_virtual_node {
     uint64_t start_time; /* its clock at the start of the life */
     uint64_t due;
     struct raft_virtual_end end;
-    size_t read; /* bytes of the channel's output */
+    size_t read; /* bytes of the channel's output that were read */
     size_t output_bytes;
     struct raft_channel_write write; /* the one that is being read; `bytes` are left of it */
     struct raft_virtual_partial_line partial_lines[2]; /* of stdout and stderr */
@@ -101,14 +102,15 @@ static void name_folder(const struct raft_virtual *cluster, uint32_t node, char 
     (void)snprintf(path, PATH_MAX, "%s/%02u", cluster->folder.path, node);
 }
 
-static void take_output(struct raft_virtual_node *node, int64_t bytes)
+static void begin_reading(struct raft_virtual_node *node, int64_t bytes)
 {
     node->output_bytes = bytes > 0 && bytes <= RAFT_CHANNEL_OUTPUT ? (size_t)bytes : 0;
     node->read = 0;
     node->write.bytes = 0;
 }
 
-/* Returns false if the template does not start. */
+/* Chooses the template for the node's next life and starts it if needed. False: it did not
+ * start. */
 static bool find_template(struct raft_virtual *cluster, uint32_t index, uint64_t seed)
 {
     struct raft_virtual_node *node = &cluster->nodes[index];
@@ -138,7 +140,7 @@ bool raft_virtual_start(struct raft_virtual *cluster, uint32_t index,
     node->end = (struct raft_virtual_end){.cause = RAFT_VIRTUAL_ALIVE};
     node->is_up = find_template(cluster, index, life->seed);
     struct raft_channel *channel = node->template->channel;
-    take_output(node, node->is_up || channel == NULL ? 0 : channel->output_bytes);
+    begin_reading(node, node->is_up || channel == NULL ? 0 : channel->output_bytes);
     if (!node->is_up) {
         raft_template_kill(node->template);
         return false;
@@ -153,13 +155,14 @@ bool raft_virtual_start(struct raft_virtual *cluster, uint32_t index,
     return true;
 }
 
-static int64_t to_shim(const struct raft_virtual_node *node, uint64_t time)
+/* Converts a time of the node's clock to the shim's clock, which goes on from the template's. */
+static int64_t to_shim_time(const struct raft_virtual_node *node, uint64_t time)
 {
     return node->template->now + (int64_t)(time < TIME_MAX ? time : TIME_MAX) -
            (int64_t)node->start_time;
 }
 
-static uint64_t from_shim(const struct raft_virtual_node *node, int64_t time)
+static uint64_t from_shim_time(const struct raft_virtual_node *node, int64_t time)
 {
     uint64_t age = time > node->template->now ? (uint64_t)time - (uint64_t)node->template->now : 0;
     return age < TIME_MAX ? node->start_time + age : RAFT_VIRTUAL_NEVER;
@@ -201,16 +204,16 @@ bool raft_virtual_run(struct raft_virtual *cluster, uint32_t index,
     }
     channel->must_end = false;
     channel->stops_at_line = turn->stops_at_line;
-    channel->now = to_shim(node, turn->now);
-    channel->horizon = to_shim(node, turn->horizon > turn->now ? turn->horizon : turn->now);
+    channel->now = to_shim_time(node, turn->now);
+    channel->horizon = to_shim_time(node, turn->horizon > turn->now ? turn->horizon : turn->now);
     bool is_up = give_turn(cluster, node);
     node->is_stopped = channel->due <= channel->now;
-    node->due = from_shim(node, channel->due);
-    take_output(node, channel->output_bytes);
+    node->due = from_shim_time(node, channel->due);
+    begin_reading(node, channel->output_bytes);
     return is_up;
 }
 
-/* Makes sure that bytes of a write are left. False: the output is read, or damaged. */
+/* Moves to the next write if the present one is read. False: the output has ended or is damaged. */
 static bool find_write(struct raft_virtual_node *node)
 {
     if (node->write.bytes == 0 && node->read + sizeof node->write <= node->output_bytes) {
@@ -225,7 +228,7 @@ static bool give_line(struct raft_virtual_node *node, bool is_stderr,
 {
     struct raft_virtual_partial_line *partial = &node->partial_lines[is_stderr];
     *output = (struct raft_virtual_output){
-        is_stderr, from_shim(node, node->write.time), {partial->text, partial->bytes}};
+        is_stderr, from_shim_time(node, node->write.time), {partial->text, partial->bytes}};
     partial->text[partial->bytes] = 0;
     partial->bytes = 0;
     return true;

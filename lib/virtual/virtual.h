@@ -2,11 +2,13 @@
  *
  * Runs a user's unmodified program in virtual time, so that a seed repeats a run exactly.
  *
- * The program runs inside cmd/raftshim, which answers its system calls. It works only during
- * raft_virtual_run(). A template is a started program that waits for its first input. Each life of
- * a node is a fork of a template, in the node's own folder.
+ * The program runs inside cmd/raftshim, which answers its system calls. It works only during a
+ * "turn", a call of raft_virtual_run(). A "template" is a started program that waits for its first
+ * input. A "life" lasts from a start of a node to its end; it is a fork of a template, in the
+ * node's own folder.
  *
- * Prepare once. Each worker process opens a cluster; a run is reset, then start, run, read, kill.
+ * Call raft_virtual_prepare() once, and raft_virtual_open() in each worker process. A run begins
+ * with raft_virtual_reset(); then the caller starts, runs, reads and kills nodes.
  *
  * Times are in ns on the node's own clock, which the caller keeps: to let a clock jump, pass a
  * later time. The module knows lines, not messages. No function hangs. Processes and folders end
