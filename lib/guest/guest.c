@@ -1,5 +1,9 @@
-/* SPDX-License-Identifier: MIT */
-/* Opens a guest, compares its nodes with each other, and fills the report. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Opens a guest, compares its nodes with each other, and fills the report. Adapters report through
+ * the callbacks in begin_world(), facts through those in raft_guest_observe(). check/live.h gets
+ * the votes and entries of all nodes and compares them.
+ */
 #include "guest/guest.h"
 
 #include <stdio.h>
@@ -19,7 +23,7 @@ volatile sig_atomic_t raft_guest_is_interrupted;
 static void begin_world(void *context, struct raft_sim *sim);
 static void end_world(struct raft_guest *guest);
 
-/* Some programs need the key "id" in messages, and some refuse it. */
+/* Starts one node in a small world, and returns whether it answers `init`. */
 static bool answers_init(struct raft_guest *guest)
 {
     struct raft_sim_options options;
@@ -46,6 +50,7 @@ struct raft_guest *raft_guest_open(const struct raft_virtual_program *program,
         (struct raft_sim_guest){.maker = {&raft_guest_kind, guest}, .begin = begin_world};
     guest->cluster = cluster;
     guest->given = names;
+    /* Some programs need the key "id" in messages, and some refuse it. Tries it once. */
     guest->has_ids = true;
     guest->has_ids = answers_init(guest);
     return guest;
@@ -87,14 +92,17 @@ void raft_guest_unchecked(const struct raft_guest *guest, enum raft_live_check c
         }
     }
     raft_live_result(guest->live, RAFT_LIVE_LOG_MATCHING, &result);
-    const char *lack = !guest->report.has_leader ? "no message of a leader was understood"
-                       : check == RAFT_LIVE_VOTES && !guest->has_vote
-                           ? "no message was understood as a vote"
-                       : check == RAFT_LIVE_STATE_MACHINE
-                           ? "the program does not report what it applies; its answers were checked"
-                       : needs_log && result.judged == 0 ? "no entry was read on two nodes"
-                                                         : NULL;
-    (void)snprintf(why, why_bytes, "%s", lack != NULL ? lack : "");
+    const char *lack = "";
+    if (!guest->report.has_leader) {
+        lack = "no message of a leader was understood";
+    } else if (check == RAFT_LIVE_VOTES && !guest->has_vote) {
+        lack = "no message was understood as a vote";
+    } else if (check == RAFT_LIVE_STATE_MACHINE) {
+        lack = "the program does not report what it applies; its answers were checked";
+    } else if (needs_log && result.judged == 0) {
+        lack = "no entry was read on two nodes";
+    }
+    (void)snprintf(why, why_bytes, "%s", lack);
 }
 
 bool raft_guest_is_silent(const struct raft_guest *guest)
@@ -163,8 +171,9 @@ static void note_unread_fields(struct raft_adapter *adapter,
     }
 }
 
-static void take_verdict(struct raft_adapter *adapter, const struct raft_program_verdict *verdict,
-                         raft_id id, const char *text, const char *other)
+static void stop_with_verdict(struct raft_adapter *adapter,
+                              const struct raft_program_verdict *verdict, raft_id id,
+                              const char *text, const char *other)
 {
     struct raft_guest *guest = guest_of(adapter);
     if (raft_sim_failure(guest->sim) == NULL) {
@@ -178,7 +187,7 @@ static void take_verdict(struct raft_adapter *adapter, const struct raft_program
 static void take_broken(void *context, const struct raft_program_verdict *verdict, const char *text)
 {
     struct raft_adapter *adapter = context;
-    take_verdict(adapter, verdict, adapter->id, text, NULL);
+    stop_with_verdict(adapter, verdict, adapter->id, text, NULL);
 }
 
 static void check_single_leader(struct raft_adapter *adapter, int64_t id)
@@ -188,8 +197,8 @@ static void check_single_leader(struct raft_adapter *adapter, int64_t id)
     if (first->term == adapter->led && first->id != adapter->id) {
         (void)snprintf(text, sizeof text, "n%u and n%u both lead term %llu", first->id, adapter->id,
                        (unsigned long long)adapter->led);
-        take_verdict(adapter, VERDICT(ONE_LEADER, adapter->led, {adapter->id, id}), adapter->id,
-                     text, first->line);
+        stop_with_verdict(adapter, VERDICT(ONE_LEADER, adapter->led, {adapter->id, id}),
+                          adapter->id, text, first->line);
     }
     first->term = adapter->led;
     first->id = adapter->id;
@@ -204,7 +213,8 @@ static void keep_entry(struct raft_adapter *adapter, uint64_t hash, const char *
     (void)snprintf(place, sizeof guest->entries[0], "%s", note);
 }
 
-static void take_applied(struct raft_adapter *adapter, const struct raft_program_message *message)
+static void compare_applied(struct raft_adapter *adapter,
+                            const struct raft_program_message *message)
 {
     struct raft_guest *guest = guest_of(adapter);
     struct raft_program_verdict verdict;
@@ -224,7 +234,7 @@ static void take_applied(struct raft_adapter *adapter, const struct raft_program
     raft_live_program(guest->live, guest->has_compared);
     raft_id id = raft_rules_compare_applied(first, &reported, &verdict, text, sizeof text);
     if (id != 0) {
-        take_verdict(adapter, &verdict, id, text, line);
+        stop_with_verdict(adapter, &verdict, id, text, line);
     }
 }
 
@@ -248,7 +258,7 @@ static void begin_world(void *context, struct raft_sim *sim)
                                                   .lesson = note_unread_fields,
                                                   .leads = check_single_leader,
                                                   .entry = keep_entry,
-                                                  .applied = take_applied,
+                                                  .applied = compare_applied,
                                                   .broken = take_broken};
     struct raft_guest *guest = context;
     end_world(guest);

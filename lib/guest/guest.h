@@ -32,7 +32,7 @@ struct raft_guest *raft_guest_open(const struct raft_virtual_program *program,
                                    struct raft_virtual_end *end);
 void raft_guest_close(struct raft_guest **guest); /* NULL is fine */
 
-/* For a signal handler: while it is set, each world stops after one turn, as OVERWORKED. */
+/* A signal handler sets it. While it is set, each world stops after one turn, as OVERWORKED. */
 extern volatile sig_atomic_t raft_guest_is_interrupted;
 
 /* For raft_sim_host(). NULL gives NULL. */
@@ -70,7 +70,7 @@ struct raft_guest_report {
 };
 const struct raft_guest_report *raft_guest_report(const struct raft_guest *guest);
 
-/* Has no node of the newest world sent a message to another node? NULL gives false. */
+/* Returns true if no node of the newest world has sent a message to another node. NULL: false. */
 bool raft_guest_is_silent(const struct raft_guest *guest);
 
 /* Has a node of the newest world written a file? */

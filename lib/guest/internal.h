@@ -18,9 +18,9 @@ struct raft_guest_node {
     struct raft_guest *guest;
     struct raft_sim_process *process;
     struct raft_node_observer observer;
-    uint32_t wipes;     /* of its disk, at its last start */
-    raft_time begin;    /* when it gets `init`; UINT64_MAX = it has */
-    raft_time init_end; /* it must answer `init` by then; 0 = it has */
+    uint32_t wipes;     /* how often its disk had been wiped at its last start */
+    raft_time begin;    /* when it gets `init`; UINT64_MAX = it has got it */
+    raft_time init_end; /* the deadline for its answer to `init`; 0 = it has answered */
     char *waiting;      /* lines for stdin, each with its line end */
     size_t waiting_from;
     size_t waiting_bytes;
@@ -50,7 +50,7 @@ struct raft_guest {
     struct raft_program_names names; /* with the learnt ones */
     struct raft_adapter_parsed parsed;
     struct raft_live *live;
-    bool has_compared; /* what two nodes have applied */
+    bool has_compared; /* the applied commands of two nodes were compared */
     uint32_t unread;   /* mask of the fields that have a notice */
     bool has_vote;
     struct raft_guest_lead leads[RAFT_GUEST_TERMS];          /* by term */

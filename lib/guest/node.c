@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The kind of node that is a program in virtual time.
+ * The kind of node (node/kind.h) that is a user's program in virtual time. Lines for the program
+ * wait in a queue. Each turn (virtual/virtual.h) passes at most one of them, and then gives the
+ * program's output to the adapter.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -71,10 +73,12 @@ static void report_end(struct raft_guest_node *node)
     char text[RAFT_VIRTUAL_TEXT + 16];
     bool is_signaled = end->cause == RAFT_VIRTUAL_SIGNALED;
     bool has_ended_itself = is_signaled || end->cause == RAFT_VIRTUAL_EXITED;
-    enum raft_guest_stop stop = end->cause == RAFT_VIRTUAL_OVERWORKED   ? RAFT_GUEST_OVERWORKED
-                                : end->cause >= RAFT_VIRTUAL_NO_PROGRAM ? RAFT_GUEST_FAILED
-                                : has_ended_itself                      ? RAFT_GUEST_ENDED
-                                                                        : RAFT_GUEST_REFUSED;
+    enum raft_guest_stop stop = has_ended_itself ? RAFT_GUEST_ENDED : RAFT_GUEST_REFUSED;
+    if (end->cause == RAFT_VIRTUAL_OVERWORKED) {
+        stop = RAFT_GUEST_OVERWORKED;
+    } else if (end->cause >= RAFT_VIRTUAL_NO_PROGRAM) { /* the errors */
+        stop = RAFT_GUEST_FAILED;
+    }
     raft_adapter_explain_end(guest->errors, end->number, is_signaled ? end->number : 0, how,
                              sizeof how);
     bool has_errors = has_ended_itself && guest->errors[0] != 0;
@@ -86,7 +90,7 @@ static void report_end(struct raft_guest_node *node)
     raft_guest_stop(guest, stop, "program", text);
 }
 
-/* Takes the lines of a turn. Nothing leaves a process that a fault has ended meanwhile. */
+/* Reads the output of a turn. Drops the messages of a process that a fault has killed meanwhile. */
 static void read_output(struct raft_guest_node *node)
 {
     struct raft_guest *guest = node->guest;
