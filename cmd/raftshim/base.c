@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
- * The way to the real kernel, a few functions of a C library, addresses and random numbers.
+ * The assembly that reaches the real kernel, a few C library functions, addresses, random numbers.
  */
 #include "shim.h"
 
 uint64_t data_random;
 uint64_t thread_random;
 
+/* gate() makes a real system call. signal_return makes rt_sigreturn (15) at the end of a handler.
+ * trapped_call() lies behind gate_end, so its call raises SIGSYS. swap_stacks() switches threads:
+ * it saves registers and stack pointer of one thread, and loads those of the next. */
 __asm__(".text\n"
         ".globl _start, gate, gate_begin, gate_end, signal_return, trapped_call, swap_stacks\n"
         "_start: mov %rsp, %rdi; call start\n"
@@ -69,7 +72,7 @@ long whole_pages(long bytes)
     return (bytes + PAGE - 1) & -PAGE;
 }
 
-/* We choose all addresses, because containers may forbid to switch off their randomisation. */
+/* We choose all addresses, because a container may forbid turning off their randomisation. */
 long next_address(long bytes)
 {
     static long next = 0x610000000000;

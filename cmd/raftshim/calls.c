@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The traps: SIGSYS for each system call, SIGSEGV for the instructions rdtsc and cpuid. Here are
- * also the calls for memory and signals, and those that we refuse.
+ * The signal handlers. on_call() gets each system call as SIGSYS and offers it to the other files,
+ * until one returns something other than NOT_OURS. on_fault() emulates rdtsc and cpuid, which raise
+ * SIGSEGV. This file also answers the calls for memory and signals, and those that are refused.
  */
 #include <asm/prctl.h>
 #include <cpuid.h>
@@ -25,7 +26,7 @@ struct shim_action {
     uint64_t mask;
 };
 
-static struct shim_action actions[SIGNALS + 1]; /* The program's: only faults are delivered. */
+static struct shim_action actions[SIGNALS + 1]; /* the program's handlers; only faults reach them */
 static bool traps_cpuid;
 
 /* Writes the result of a call, unless `to` is NULL; `from` NULL gives zeros. Returns 0. */
@@ -53,8 +54,8 @@ static long set_break(long wanted)
     return end;
 }
 
-/* The kernel would take a random address if it refuses the program's hint. */
-static long map(const union shim_word *a)
+/* Answers mmap(). Tries the program's hint, then an address of ours: the kernel's is random. */
+static long map_memory(const union shim_word *a)
 {
     long at = -EEXIST;
     if ((a[3].n & (MAP_FIXED | MAP_FIXED_NOREPLACE)) != 0) {
@@ -79,8 +80,8 @@ static long set_action(const union shim_word *a)
     return copy_out(a[2].p, &old, sizeof old);
 }
 
-/* No handler is called. Go's SIGURG asks for a preemption, which it does not need here. Ruby and
- * Java signal a thread only to end its wait. */
+/* Answers a signal that the program sends to itself; no handler is called. Go's SIGURG asks for a
+ * preemption, which is not needed here. Ruby and Java signal a thread only to end its wait. */
 static long send_signal(int tid, int signal)
 {
     long handler = signal > 0 && signal <= SIGNALS ? (long)actions[signal].handler : (long)SIG_IGN;
@@ -95,13 +96,15 @@ static long send_signal(int tid, int signal)
     return 0;
 }
 
-/* Ruby has a timer that repeats a lost SIGVTALRM. None is lost here. */
+/* Answers timer_create(). Ruby's timer repeats a lost SIGVTALRM. None is lost here, so the timer
+ * never fires. Any other timer ends the life. */
 static long make_timer(const struct sigevent *event, int *id)
 {
     if (event == NULL || event->sigev_signo != SIGVTALRM) {
         end_life(RAFT_VIRTUAL_SIGNALS, event != NULL ? event->sigev_signo : SIGALRM, "");
     }
-    return *id = 0;
+    *id = 0;
+    return 0;
 }
 
 /* Libraries try the sockets of services such as nscd, uuidd and syslog, and work without them. */
@@ -115,7 +118,7 @@ static long connect_socket(const struct sockaddr_un *address)
     return hide_path(address->sun_path);
 }
 
-/* Calls whose real result would differ between runs. */
+/* Answers the calls whose real result would differ between runs. */
 static long machine_call(long number, const union shim_word *a)
 {
     static const struct sysinfo machine = {
@@ -135,7 +138,7 @@ static long machine_call(long number, const union shim_word *a)
     case SYS_times: return copy_out(a[0].p, NULL, sizeof(struct tms)), now / (10 * MS);
     case SYS_sysinfo: return copy_out(a[0].p, &machine, sizeof machine);
     case SYS_brk: return set_break(a[0].n);
-    case SYS_mmap: return map(a);
+    case SYS_mmap: return map_memory(a);
     case SYS_mremap:
         return a[3].i != MREMAP_MAYMOVE ? NOT_OURS
                                         : REAL(mremap, a[0].n, a[1].n, a[2].n,
@@ -156,6 +159,7 @@ static long machine_call(long number, const union shim_word *a)
     }
 }
 
+/* Answers the calls that do nothing, fail, or end the life in virtual time. */
 static long refused_call(long number, const union shim_word *a)
 {
     static const short without_effect[] = {
@@ -227,7 +231,8 @@ static void on_call(int signal, siginfo_t *info, void *context)
     r[REG_RAX] = result != NOT_OURS ? result : path_call(number, a);
 }
 
-/* RDRAND and RDSEED cannot be trapped, so we hide them, and the number of the core. */
+/* Emulates cpuid. Hides RDRAND and RDSEED, which cannot be trapped, and the number of the core (EBX
+ * of leaf 1, EDX of the leaves 0xb and 0x1f). */
 static void answer_cpuid(greg_t *r)
 {
     unsigned leaf = (unsigned)r[REG_RAX];

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The shim's side of the channel: turns, output, forks of the template, and the end of a life.
+ * The shim's side of virtual/channel.h: turns, output, forks of the template, the end of a life.
  */
 #include <linux/futex.h>
 #include <sys/prctl.h>
@@ -14,7 +14,7 @@ enum {
     START_NS = 50 * MS, /* A template may sleep so long while it starts. */
     SKEW_NS = 10 * MS,  /* Dates differ by up to this, because programs seed from the date. */
     PIECE_BYTES = 1 << 16,
-    OFFSETS = 64
+    RESTORED_FDS = 64
 };
 
 struct raft_channel *channel;
@@ -28,7 +28,7 @@ static char output[RAFT_CHANNEL_OUTPUT]; /* Each life inherits what the template
 static size_t output_bytes;
 static uint32_t turns;
 static char denied[sizeof channel->denied];
-static char optional[sizeof denied]; /* the newest one */
+static char optional_denied[sizeof denied]; /* the newest optional denial; see deny() */
 
 static void copy_text(char *to, size_t room, const char *text)
 {
@@ -39,7 +39,7 @@ static void copy_text(char *to, size_t room, const char *text)
 
 long deny(int error, const char *what, bool is_optional)
 {
-    copy_text(is_optional ? optional : denied, sizeof denied, what);
+    copy_text(is_optional ? optional_denied : denied, sizeof denied, what);
     return -error;
 }
 
@@ -61,6 +61,7 @@ void driver_begin(void)
 {
     static const char usage[] = "raftshim is a part of `raftctl sim`, which starts it.\n";
     union shim_word at = {-1};
+    /* The driver passes the memory of the channel as stdin. */
     if (REAL(lseek, STDIN_FILENO, 0, SEEK_END) == (long)sizeof *channel) {
         at.n = REAL(mmap, next_address(sizeof *channel), sizeof *channel, PROT_READ | PROT_WRITE,
                     MAP_SHARED, STDIN_FILENO);
@@ -84,7 +85,7 @@ static void reply(uint32_t kind)
     REAL(futex, &channel->replies, FUTEX_WAKE, 1);
 }
 
-static uint32_t await(_Atomic uint32_t *counter, uint32_t seen)
+static uint32_t await_change(_Atomic uint32_t *counter, uint32_t seen)
 {
     while (*counter == seen) {
         REAL(futex, counter, FUTEX_WAIT, seen);
@@ -119,15 +120,15 @@ void end_life(enum raft_virtual_cause cause, int number, const char *detail)
 static void serve_as_template(void)
 {
     long self = REAL(getpid, 0);
-    long offsets[OFFSETS]; /* A fork shares the positions in open files. */
-    for (int fd = 0; fd < OFFSETS; fd++) {
+    long offsets[RESTORED_FDS]; /* A fork shares the positions in open files. */
+    for (int fd = 0; fd < RESTORED_FDS; fd++) {
         offsets[fd] = REAL(lseek, fd, 0, SEEK_CUR);
     }
     channel->now = now;
     reply(RAFT_CHANNEL_WAITS);
     for (uint32_t forks = 0;; reply(RAFT_CHANNEL_ENDED)) {
         int status = 0;
-        forks = await(&channel->forks, forks);
+        forks = await_change(&channel->forks, forks);
         long child = REAL(fork, 0);
         if (child == 0) {
             is_life = true;
@@ -144,7 +145,7 @@ static void serve_as_template(void)
             channel->cause = RAFT_VIRTUAL_SIGNALED;
             channel->number = WTERMSIG(status);
         }
-        for (int fd = 0; fd < OFFSETS; fd++) {
+        for (int fd = 0; fd < RESTORED_FDS; fd++) {
             if (offsets[fd] >= 0) {
                 REAL(lseek, fd, offsets[fd], SEEK_SET);
             }
@@ -161,13 +162,13 @@ void yield_to_driver(long due)
         channel->due = due;
         reply(RAFT_CHANNEL_WAITS);
     } else {
-        serve_as_template();
+        serve_as_template(); /* returns in a new life */
         trap_calls();
         seed_random();
         epoch += channel->date;
         turns = channel->turns_before;
     }
-    turns = await(&channel->turns, turns);
+    turns = await_change(&channel->turns, turns);
     if (channel->must_end) {
         REAL(exit_group, 0);
     }
@@ -187,8 +188,8 @@ void before_file_change(void)
 
 void write_output(bool is_stderr, const char *from, long bytes)
 {
-    if (is_stderr && optional[0] != 0 && contains(from, bytes, optional)) {
-        deny(0, optional, false);
+    if (is_stderr && optional_denied[0] != 0 && contains(from, bytes, optional_denied)) {
+        deny(0, optional_denied, false);
     }
     while (bytes > 0) {
         struct raft_channel_write head = {now, bytes < PIECE_BYTES ? (uint32_t)bytes : PIECE_BYTES,

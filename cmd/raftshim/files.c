@@ -27,12 +27,13 @@ struct shim_file {
     char *data;             /* what can be read, from head to tail */
     long head;
     long tail;
-    long changes; /* for edge-triggered watches */
+    long changes; /* counts its changes, for edge-triggered watches */
     long count;   /* of a counter or timer */
-    long due;
+    long due;     /* next expiration of a timer */
     long interval;
 };
 
+/* A descriptor in an epoll set. */
 struct shim_watch {
     struct shim_file *epoll;
     struct shim_file *file;
@@ -51,6 +52,7 @@ static struct shim_file *find_file(int fd)
     return fd >= 0 && fd < FILES ? file_by_fd[fd] : NULL;
 }
 
+/* Makes the real descriptor `fd` an emulated one. Returns fd, which may be a negative errno. */
 static long add_file(long fd, enum file_kind kind, long flags)
 {
     struct shim_file *f = slots;
@@ -136,7 +138,7 @@ void files_begin(void)
     slots[0].users++; /* Keeps this slot for stdin. */
 }
 
-static long append(struct shim_file *f, const char *from, long bytes)
+static long append_to_stream(struct shim_file *f, const char *from, long bytes)
 {
     if (f->tail + bytes > STREAM_BYTES) {
         end_life(RAFT_VIRTUAL_LIMIT, STREAM_BYTES, "unread bytes in stdin or a pipe");
@@ -152,7 +154,7 @@ static long append(struct shim_file *f, const char *from, long bytes)
 
 void add_input(const char *from, long bytes)
 {
-    append(slots, from, bytes);
+    append_to_stream(slots, from, bytes);
 }
 
 /* Returns what poll() would say, and lowers *until to the time when that changes by itself. */
@@ -211,7 +213,7 @@ static long write_file(struct shim_file *f, const struct iovec *parts, long coun
             f->count += *(const long *)part->iov_base;
             note_change(f);
         } else if (f->peer != NULL) {
-            append(f->peer, part->iov_base, (long)part->iov_len);
+            append_to_stream(f->peer, part->iov_base, (long)part->iov_len);
         } else {
             return f->has_ended ? -EPIPE : -EBADF;
         }
@@ -345,7 +347,7 @@ static long set_timer(struct shim_file *f, int flags, const struct itimerspec *t
     return 0;
 }
 
-static long control(struct shim_file *f, long number, const union shim_word *a)
+static long control_file(struct shim_file *f, long number, const union shim_word *a)
 {
     int request = a[1].i;
     if (number == SYS_ioctl && request == FIONREAD) {
@@ -379,7 +381,7 @@ static long call_on_file(struct shim_file *f, long number, const union shim_word
     case SYS_sendto: return write_file(f, &(struct iovec){a[1].p, a[2].bytes}, 1);
     case SYS_writev: return write_file(f, parts, a[2].i);
     case SYS_ioctl:
-    case SYS_fcntl: return control(f, number, a);
+    case SYS_fcntl: return control_file(f, number, a);
     case SYS_close: return release_fd(a[0].fd), NOT_OURS;
     case SYS_epoll_ctl: return change_watch(f, a[1].i, a[2].fd, a[3].p);
     case SYS_epoll_wait:
@@ -390,7 +392,7 @@ static long call_on_file(struct shim_file *f, long number, const union shim_word
     }
 }
 
-/* The kernel can copy only between real files. */
+/* Refuses a copy from or to an emulated file: the kernel can copy only between real ones. */
 static long copy_between(int one, int other, const char *name)
 {
     if (find_file(one) != NULL || find_file(other) != NULL) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * raftshim PATH ARGV0 [ARGUMENT..] does the work of execve(), so it also reaches static programs.
+ * raftshim PATH ARGV0 [ARGUMENT..] loads the program PATH as execve() would, so it also works for
+ * static programs. start() turns the traps on, maps the ELF files of the program and its dynamic
+ * linker, builds a stack, and jumps to the entry point.
  */
 #include <elf.h>
 #include <fcntl.h>
@@ -12,7 +14,7 @@ enum { SEGMENTS = 32, STACK_BYTES = 8 << 20, HAS_FSGSBASE = 2 /* in AT_HWCAP2 */
 struct shim_image {
     long base;
     long entry;
-    long headers; /* their address */
+    long headers; /* address of the program headers */
     long headers_count;
     char interpreter[PATH_MAX]; /* "": none */
 };
@@ -21,15 +23,15 @@ char *program_path;
 
 static bool load_segment(long fd, const Elf64_Phdr *segment, long base)
 {
-    long skew = (long)segment->p_vaddr % PAGE;
-    long at = base + (long)segment->p_vaddr - skew;
-    long file_bytes = (long)segment->p_filesz + skew;
+    long page_offset = (long)segment->p_vaddr % PAGE;
+    long at = base + (long)segment->p_vaddr - page_offset;
+    long file_bytes = (long)segment->p_filesz + page_offset;
     int rights = PROT_READ | (segment->p_flags & PF_W ? PROT_WRITE : 0) |
                  (segment->p_flags & PF_X ? PROT_EXEC : 0);
-    if (REAL(mmap, at, (long)segment->p_memsz + skew, rights,
+    if (REAL(mmap, at, (long)segment->p_memsz + page_offset, rights,
              MAP_PRIVATE | MAP_FIXED | MAP_ANONYMOUS, -1) < 0 ||
         (segment->p_filesz > 0 && REAL(mmap, at, file_bytes, rights, MAP_PRIVATE | MAP_FIXED, fd,
-                                       (long)segment->p_offset - skew) < 0)) {
+                                       (long)segment->p_offset - page_offset) < 0)) {
         return false;
     }
     if (segment->p_memsz > segment->p_filesz && (rights & PROT_WRITE) != 0) {
@@ -41,20 +43,20 @@ static bool load_segment(long fd, const Elf64_Phdr *segment, long base)
 static void load(const char *path, struct shim_image *image)
 {
     Elf64_Ehdr head = {0};
-    Elf64_Phdr all[SEGMENTS] = {{0}};
+    Elf64_Phdr segments[SEGMENTS] = {{0}};
     long fd = REAL(open, path, O_RDONLY);
     long end = 0;
     REAL(read, fd, &head, sizeof head);
     bool is_valid = skip_prefix((char *)head.e_ident, ELFMAG "\2") != NULL &&
                     head.e_machine == EM_X86_64 && head.e_phnum <= SEGMENTS &&
-                    REAL(pread64, fd, all, head.e_phnum * sizeof *all, head.e_phoff) > 0;
-    for (const Elf64_Phdr *p = all; p < all + SEGMENTS; p++) {
+                    REAL(pread64, fd, segments, head.e_phnum * sizeof *segments, head.e_phoff) > 0;
+    for (const Elf64_Phdr *p = segments; p < segments + SEGMENTS; p++) {
         end = p->p_type == PT_LOAD ? (long)(p->p_vaddr + p->p_memsz) : end;
     }
     image->base = head.e_type == ET_DYN ? next_address(end) : 0;
     image->entry = image->base + (long)head.e_entry;
     image->headers_count = head.e_phnum;
-    for (const Elf64_Phdr *p = all; is_valid && p < all + SEGMENTS; p++) {
+    for (const Elf64_Phdr *p = segments; is_valid && p < segments + SEGMENTS; p++) {
         if (p->p_type == PT_INTERP) {
             REAL(pread64, fd, image->interpreter, PATH_MAX - 1, p->p_offset);
         } else if (p->p_type == PT_LOAD) {
@@ -106,12 +108,12 @@ static long *make_stack(long count, char **from, const struct shim_image *progra
     long *to = stack;
     REAL(mprotect, bottom, PAGE, PROT_NONE);
     *to++ = count;
-    for (int list = 0; list < 2; list++, from++, to++) {
+    for (int list = 0; list < 2; list++, from++, to++) { /* the arguments, then the environment */
         for (; *from != NULL; text += strlen(*from++) + 1) {
             *to++ = (long)memcpy(text, *from, strlen(*from));
         }
     }
-    fill_random(text, 16);
+    fill_random(text, 16); /* the 16 bytes of AT_RANDOM */
     const char *path = memcpy(text + 16, program_path, strlen(program_path) + 1);
     const long ours[] = {[AT_PHDR] = program->headers,   [AT_PHNUM] = program->headers_count,
                          [AT_ENTRY] = program->entry,    [AT_BASE] = linker,
@@ -130,6 +132,7 @@ static long *make_stack(long count, char **from, const struct shim_image *progra
     return stack;
 }
 
+/* Is called by _start in base.c. first[0] is argc, and argv follows it. */
 void start(long *first)
 {
     static struct shim_image program;

@@ -45,13 +45,15 @@ static const uint8_t uses[][4] = {[SYS_open] = {OPENS},
                                   [SYS_linkat] = {0, READS, 0, WRITES},
                                   [SYS_symlinkat] = {0, 0, WRITES}};
 
-/* The first two change by themselves, the others are shared. Java looks for .hotspotrc in its
- * folder at once, which would end the start of its template. */
+/* Paths with these beginnings are hidden. The first KERNEL_PATHS change by themselves, and the
+ * others are shared between processes. Java looks for .hotspotrc in its folder at once, which would
+ * end the start of its template. */
 static const char *const hidden[] = {"/proc/", "/sys/", "/var/lib/libuuid/", "/tmp/hsperfdata_",
                                      ".hotspot"};
+enum { KERNEL_PATHS = 2 };
 static const char *const streams[] = {"/dev/stdin", "/dev/stdout", "/dev/stderr"};
 
-static char folder[PATH_MAX]; /* its real name */
+static char folder[PATH_MAX]; /* the real path of the node's folder */
 static bool is_outside;       /* The working folder is not in `folder`. */
 
 void paths_begin(void)
@@ -83,7 +85,7 @@ bool is_large_runtime(void)
     return false;
 }
 
-/* With one, a pool of threads may have too few. But some runtimes are much faster with one. */
+/* With one processor a thread pool may be too small, but some runtimes are much faster. */
 int count_processors(void)
 {
     return channel->has_no_limits ? 10 : channel->is_go || is_large_runtime() ? 1 : 4;
@@ -133,7 +135,8 @@ static char *replace_folder(char *path, const char *old, const char *new, char t
     return to;
 }
 
-static long give_text(const char *text, size_t bytes, const union shim_word *room)
+/* Copies a text to the program. room[0] is the address of its buffer, room[1] the size. */
+static long copy_to_buffer(const char *text, size_t bytes, const union shim_word *room)
 {
     bytes = bytes < room[1].bytes ? bytes : room[1].bytes;
     memcpy(room[0].p, text, bytes);
@@ -147,12 +150,12 @@ static long get_folder(const union shim_word *a)
     long result = REAL(getcwd, real, sizeof real);
     const char *shown = replace_folder(real, folder, RAFT_VIRTUAL_FOLDER, buffer);
     size_t bytes = strlen(shown) + 1;
-    return result < 0 ? result : bytes > a[1].bytes ? -ERANGE : give_text(shown, bytes, a);
+    return result < 0 ? result : bytes > a[1].bytes ? -ERANGE : copy_to_buffer(shown, bytes, a);
 }
 
 /* Returns a descriptor with a fixed text, or NOT_OURS. Node.js throws an exception if it cannot
  * read its use of memory. The C library counts the processors when a thread needs memory. */
-static long open_fixed(const char *path)
+static long open_fake_file(const char *path)
 {
     const char processors[] = {'0', '-', (char)('0' + count_processors() - 1), '\n', 0};
     const char *const texts[][2] = {
@@ -169,8 +172,9 @@ static long open_fixed(const char *path)
     return NOT_OURS;
 }
 
-/* Puts the real path into the argument. Returns NOT_OURS, or the result of the call. */
-static long check_path(long number, union shim_word *a, enum path_use use, char buffer[PATH_MAX])
+/* Handles the path in the argument `a`: hides it, emulates it, or replaces it by the real path.
+ * Returns the result of the call, or NOT_OURS if the kernel must make the call. */
+static long resolve_path(long number, union shim_word *a, enum path_use use, char buffer[PATH_MAX])
 {
     char *path = a->p;
     long bytes = (long)strlen(path);
@@ -178,15 +182,16 @@ static long check_path(long number, union shim_word *a, enum path_use use, char 
     if (strcmp(path, "/proc/self/exe") == 0) {
         a->p = program_path;
         bool is_read = number == SYS_readlink || number == SYS_readlinkat;
-        return is_read ? give_text(program_path, strlen(program_path), a + 1) : NOT_OURS;
+        return is_read ? copy_to_buffer(program_path, strlen(program_path), a + 1) : NOT_OURS;
     }
-    long fixed = use == OPENS ? open_fixed(path) : NOT_OURS;
+    long fixed = use == OPENS ? open_fake_file(path) : NOT_OURS;
     if (fixed != NOT_OURS) {
         return fixed;
     }
     for (size_t i = 0; i < sizeof hidden / sizeof *hidden; i++) {
         if (skip_prefix(path, hidden[i]) != NULL && strcmp(path, "/proc/self/maps") != 0) {
-            return channel->has_no_limits && !writes && i < 2 ? NOT_OURS : hide_path(path);
+            return channel->has_no_limits && !writes && i < KERNEL_PATHS ? NOT_OURS
+                                                                         : hide_path(path);
         }
     }
     if (use == OPENS && (strcmp(path, "/dev/urandom") == 0 || strcmp(path, "/dev/random") == 0)) {
@@ -248,7 +253,7 @@ long path_call(long number, union shim_word *a)
     }
     for (int i = 0; i < 4 && (size_t)number < sizeof uses / sizeof *uses; i++) {
         if (uses[number][i] != 0 && a[i].p != NULL && *(char *)a[i].p != 0) {
-            long result = check_path(number, a + i, uses[number][i], buffers[paths++ % 2]);
+            long result = resolve_path(number, a + i, uses[number][i], buffers[paths++ % 2]);
             if (result != NOT_OURS) {
                 return result;
             }

@@ -33,7 +33,7 @@
 #define NOT_OURS (-5000L)    /* as a result: the real kernel answers this call */
 enum { PAGE = 4096, MS = 1000000, SIGNAL_STACK = 1 << 18 };
 
-/* An argument of a system call. */
+/* An argument of a system call. `a` is the array of a call's arguments, in the manual's order. */
 union shim_word {
     long n;
     int fd;
@@ -42,7 +42,8 @@ union shim_word {
     void *p;
 };
 
-/* base.c. Only the code from gate_begin to gate_end reaches the real kernel. */
+/* base.c. Only system calls from the code between gate_begin and gate_end reach the real kernel.
+ * REAL(name, ..) makes such a call; missing arguments are 0. */
 extern char gate_begin[], gate_end[], signal_return[];
 long gate(long number, long a, long b, long c, long d, long e, long f);
 #define REAL(...) REAL_6(__VA_ARGS__, 0, 0, 0, 0, 0, 0, 0)
@@ -51,9 +52,9 @@ long gate(long number, long a, long b, long c, long d, long e, long f);
 long call_kernel(long number, const union shim_word *a);
 long trapped_call(long number); /* as if the program made it */
 void swap_stacks(void **save, void *next);
-const char *skip_prefix(const char *text, const char *start); /* NULL: it begins otherwise */
+const char *skip_prefix(const char *text, const char *start); /* the rest of text; NULL: no match */
 bool contains(const char *text, long bytes, const char *part);
-long whole_pages(long bytes);
+long whole_pages(long bytes);  /* rounds up to a multiple of PAGE */
 long next_address(long bytes); /* the next free one; it is the same in each run */
 void *allocate(long bytes);
 extern uint64_t data_random, thread_random;
@@ -74,8 +75,8 @@ extern long own_pid;   /* what the program sees */
 void driver_begin(void);
 void yield_to_driver(long due); /* ends the turn or the start; returns in the next turn */
 void before_file_change(void);
-/* Notes a file or call that works outside of virtual time, and returns -error. An optional one
- * counts only when its name appears on stderr. */
+/* Notes that a file or call is refused although it works outside of virtual time. Returns -error.
+ * An optional one is reported only if the program prints its name on stderr. */
 long deny(int error, const char *what, bool is_optional);
 void write_output(bool is_stderr, const char *from, long bytes);
 _Noreturn void end_life(enum raft_virtual_cause cause, int number, const char *detail);
@@ -87,7 +88,7 @@ struct shim_thread {
     int tid;
     void *sp; /* on its signal stack, while another thread runs */
     char *signal_stack;
-    long fs;
+    long fs; /* its register FS, which points to its thread-local storage */
     long deadline;
     long since; /* when it began to wait */
     int *clear_tid;
@@ -100,14 +101,14 @@ extern struct shim_thread *current;
 extern long now;   /* CLOCK_MONOTONIC in ns */
 extern long epoch; /* epoch + now is the date */
 void threads_begin(void);
-void count_call(void);
+void count_call(void); /* adds the time of one system call, and may switch threads */
 bool block(enum thread_state state, long deadline); /* false: the deadline has come */
 bool await_files(long deadline);                    /* false: interrupted */
 void interrupt(int tid);
 long note_empty_poll(long result);
 void wake_file_waiters(void);
 long thread_call(long number, const union shim_word *a, ucontext_t *context);
-long deadline_of(const struct timespec *when, bool is_absolute, int clock);
+long deadline_of(const struct timespec *when, bool is_absolute, int clock); /* NULL: NEVER */
 long read_clock(int clock, struct timespec *to);
 long read_timeofday(struct timeval *to);
 long read_seconds(long *to);
@@ -116,14 +117,14 @@ long read_seconds(long *to);
 void files_begin(void);
 void add_input(const char *from, long bytes);
 long add_random(long fd);
-long duplicate(int old, long fd);
+long duplicate(int old, long fd); /* notes that fd is a copy of old; returns fd */
 long file_call(long number, const union shim_word *a);
 
 /* paths.c */
 void paths_begin(void);
-bool is_large_runtime(void); /* such as Node.js and Java, which probe the machine */
-int count_processors(void);  /* that the program sees; at most 10 */
-long hide_path(const char *path);
+bool is_large_runtime(void);      /* such as Node.js and Java, which probe the machine */
+int count_processors(void);       /* that the program sees; at most 10 */
+long hide_path(const char *path); /* notes the denial, and returns -ENOENT */
 long path_call(long number, union shim_word *a);
 
 /* calls.c */

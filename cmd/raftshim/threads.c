@@ -14,8 +14,8 @@ enum { CLOCK_NS = 200, CALL_NS = 1000, SLICE_NS = MS };
 enum { POLL_NS_MIN = 2 * MS, POLL_NS_MAX = 20 * MS, SILENCE_PARTS = 16 };
 
 static struct shim_thread threads[THREADS];
-static struct shim_thread *last = threads; /* All threads behind it are free. */
-static long clock_reads;                   /* since the last system call */
+static struct shim_thread *last_thread = threads; /* All threads behind it are free. */
+static long clock_reads;                          /* since the last system call */
 
 struct shim_thread *current = threads;
 long now = BOOT;
@@ -27,12 +27,12 @@ void threads_begin(void)
     REAL(sigaltstack, (&(stack_t){current->signal_stack, 0, SIGNAL_STACK}));
 }
 
-/* Draws one of the threads that can run. NULL: *due is the first deadline. */
-static struct shim_thread *choose(long *due)
+/* Returns a random thread that can run; or NULL, with the first deadline in *due. */
+static struct shim_thread *choose_thread(long *due)
 {
     struct shim_thread *chosen = NULL;
     uint64_t ready = 0;
-    for (struct shim_thread *t = threads; t <= last; t++) {
+    for (struct shim_thread *t = threads; t <= last_thread; t++) {
         if (t->state == READY || (t->state != FREE && t->deadline <= now)) {
             chosen = ++ready == 1 || next_random(&thread_random) % ready == 0 ? t : chosen;
         } else if (t->state != FREE && t->deadline < *due) {
@@ -42,13 +42,15 @@ static struct shim_thread *choose(long *due)
     return chosen;
 }
 
+/* Switches to a thread that can run. If none can, moves the clock to the next deadline, or ends the
+ * turn if that is beyond the horizon or a line was printed. */
 static void schedule(void)
 {
     struct shim_thread *old = current;
     struct shim_thread *next = NULL;
     while (next == NULL) {
         long due = NEVER;
-        next = choose(&due);
+        next = choose_thread(&due);
         if (next != NULL && is_life && now - SLICE_NS > horizon) {
             yield_to_driver(now); /* A busy program must not keep the other nodes waiting. */
         } else if (next == NULL && due <= horizon && !has_line) {
@@ -98,7 +100,7 @@ bool await_files(long deadline)
 
 void interrupt(int tid)
 {
-    for (struct shim_thread *t = threads; t <= last; t++) {
+    for (struct shim_thread *t = threads; t <= last_thread; t++) {
         if (t->tid == tid) {
             t->is_interrupted = true;
             t->state = t->state == ON_FILES ? READY : t->state;
@@ -106,8 +108,9 @@ void interrupt(int tid)
     }
 }
 
-/* Some programs never wait, but poll for input in a loop. They sleep between their polls, until
- * input comes. The sleep grows with the silence, so a timeout is late by a small part of itself. */
+/* Some programs poll for input in a loop. After EMPTY_POLLS empty polls this function makes the
+ * thread sleep. The sleep grows with the time since the last line, so a timeout of the program is
+ * late only by a small fraction. Returns `result`. */
 long note_empty_poll(long result)
 {
     long ns = (now - last_line) / SILENCE_PARTS;
@@ -129,7 +132,7 @@ static long yield(void)
 
 void wake_file_waiters(void)
 {
-    for (struct shim_thread *t = threads; t <= last; t++) {
+    for (struct shim_thread *t = threads; t <= last_thread; t++) {
         t->state = t->state == ON_FILES ? READY : t->state;
     }
 }
@@ -147,7 +150,7 @@ static long clone_thread(const union shim_word *a, ucontext_t *context)
             end_life(RAFT_VIRTUAL_LIMIT, THREADS, "threads");
         }
     }
-    last = t > last ? t : last;
+    last_thread = t > last_thread ? t : last_thread;
     char *stack = t->signal_stack != NULL ? t->signal_stack : allocate(SIGNAL_STACK);
     char *frame = (char *)context - sizeof(void *); /* It begins with signal_return. */
     char *new_frame = stack + (frame - current->signal_stack);
@@ -175,12 +178,12 @@ static long clone_thread(const union shim_word *a, ucontext_t *context)
     return t->tid;
 }
 
-/* Wakes those first that have waited longest. */
+/* Wakes at most `most` threads, the longest waiting first. Returns their number. */
 static long wake_futex(const int *word, int most, unsigned bits)
 {
     for (int woken = 0;; woken++) {
         struct shim_thread *oldest = NULL;
-        for (struct shim_thread *t = threads; t <= last; t++) {
+        for (struct shim_thread *t = threads; t <= last_thread; t++) {
             if (t->state == ON_FUTEX && t->futex == word && (t->futex_bits & bits) != 0 &&
                 (oldest == NULL || t->since < oldest->since)) {
                 oldest = t;
@@ -213,7 +216,7 @@ static long use_futex(const union shim_word *a)
             return -EAGAIN;
         }
         return block(ON_FUTEX, deadline_of(a[3].p, has_bits, clock)) ? 0 : -ETIMEDOUT;
-    default: return deny(ENOSYS, "this operation of futex()", NULL);
+    default: return deny(ENOSYS, "this operation of futex()", false);
     }
 }
 
@@ -224,8 +227,8 @@ static long exit_thread(int code)
         wake_futex(current->clear_tid, 1, FUTEX_BITSET_MATCH_ANY);
     }
     current->state = FREE;
-    while (last->state == FREE) {
-        if (last-- == threads) {
+    while (last_thread->state == FREE) {
+        if (last_thread-- == threads) {
             end_life(RAFT_VIRTUAL_EXITED, code & 255, "");
         }
     }
@@ -294,5 +297,8 @@ long read_seconds(long *to)
 {
     struct timespec date;
     read_clock(CLOCK_REALTIME, &date);
-    return to != NULL ? *to = date.tv_sec : date.tv_sec;
+    if (to != NULL) {
+        *to = date.tv_sec;
+    }
+    return date.tv_sec;
 }
