@@ -32,7 +32,7 @@ extern const struct raft_node_kind adapter_kind;
 /* start.c: a prepare_node function. Starts the program and waits until it answers `init`. */
 enum raft_error start_program(const struct node_options *options,
                               struct parts *parts) RAFT_MUST_USE;
-/* The part of it that raftserver needs too: sets `adapter`, and chooses the kind of node. */
+/* The part of start_program() that raftserver shares: sets `adapter` and the kind of node. */
 void adapter_prepare(const struct node_options *options, struct parts *parts,
                      const struct raft_node_kind *kind);
 

@@ -14,17 +14,18 @@ bool adapter_is_frozen(void)
     return adapter.time.rate == 0;
 }
 
-/* The clock of a node that is frozen alone moves only by the steps of a frozen cluster. */
+/* Returns the time of a frozen program, in ns. Normally this is the cluster's time. A node that was
+ * frozen by itself keeps its own time, which moves only by the steps of a frozen cluster. */
 static uint64_t find_frozen_time(void)
 {
-    static uint64_t stood; /* the time of the frozen cluster at the last call; 0 = it ran */
+    static uint64_t last_frozen_time; /* of the cluster at the last call; 0 = it was running */
     bool is_alone = (raft_shm_frozen_slots(adapter.shm) >> adapter.slot & 1) != 0;
-    bool stands = raft_shm_is_frozen(adapter.shm);
+    bool is_cluster_frozen = raft_shm_is_frozen(adapter.shm);
     uint64_t now = raft_shm_now(adapter.shm) * NS_PER_US;
-    uint64_t step = stands && stood != 0 ? now - stood : 0;
-    bool is_held = is_alone && adapter_is_frozen() && adapter.time.shown != 0;
-    stood = stands ? now : 0;
-    return is_held ? adapter.time.shown + step : now;
+    uint64_t step = is_cluster_frozen && last_frozen_time != 0 ? now - last_frozen_time : 0;
+    bool keeps_own_time = is_alone && adapter_is_frozen() && adapter.time.shown != 0;
+    last_frozen_time = is_cluster_frozen ? now : 0;
+    return keeps_own_time ? adapter.time.shown + step : now;
 }
 
 static void find_time(struct raft_program_time *time)

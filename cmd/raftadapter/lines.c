@@ -21,7 +21,7 @@
 
 enum { POLL_NS = 200000, READ_BYTES = 1 << 14 };
 
-/* Returns the program's end of a new pipe, or -1. Our end never blocks the loop. */
+/* Returns the program's end of a new pipe, or -1. our_end (non-blocking): 0 reads, 1 writes. */
 static int open_pipe(int *ours, int our_end)
 {
     int ends[2];
@@ -34,9 +34,8 @@ static int open_pipe(int *ours, int our_end)
     return ends[1 - our_end];
 }
 
-/* Like open_pipe(), for output. Many programs keep their lines in a buffer unless they write to a
- * terminal. This one changes no byte and is no controlling terminal. Without one, a pipe is used.
- */
+/* Like open_pipe(), but opens a pseudo-terminal for output: many programs buffer their lines unless
+ * they write to a terminal. It is raw and not a controlling terminal. Falls back to a pipe. */
 static int open_terminal(int *ours)
 {
     struct termios modes;
@@ -184,11 +183,12 @@ bool lines_flush(struct lines *lines)
     return is_done && is_pipe_empty(lines);
 }
 
-static size_t read_pipe(const struct lines *lines, int fd, char *to, size_t room)
+static size_t read_output(const struct lines *lines, int fd, char *to, size_t room)
 {
     ssize_t bytes = read(fd, to, room);
     if (bytes == 0 || (bytes < 0 && errno == EIO)) { /* EIO: a closed terminal */
-        /* It would always be readable. It may be removed already. */
+        /* A closed descriptor is always readable, so stop watching it. It may be removed
+         * already. */
         (void)epoll_ctl(lines->ready, EPOLL_CTL_DEL, fd, NULL);
     }
     return bytes > 0 ? (size_t)bytes : 0;
@@ -214,7 +214,8 @@ static size_t remove_sequences(struct lines *lines, char *text, size_t bytes)
     return kept;
 }
 
-/* Empties a pipe or a terminal of the usual size. A terminal gives 4 KiB at a time. */
+/* Copies stderr to the log and to lines->tail. Reads in a loop: a terminal gives 4 KiB at a
+ * time. */
 static void read_errors(struct lines *lines)
 {
     if (lines->tail_bytes + LINES_TAIL_BYTES >= sizeof lines->tail) {
@@ -225,7 +226,7 @@ static void read_errors(struct lines *lines)
     size_t bytes = 0;
     size_t got;
     do {
-        got = read_pipe(lines, lines->errors, end + bytes, LINES_TAIL_BYTES - bytes);
+        got = read_output(lines, lines->errors, end + bytes, LINES_TAIL_BYTES - bytes);
         bytes += got;
     } while (got > 0 && bytes < LINES_TAIL_BYTES);
     bytes = lines->is_all_log ? remove_sequences(lines, end, bytes) : bytes;
@@ -252,7 +253,7 @@ bool lines_fill(struct lines *lines)
     }
     lines->read = realloc(lines->read, left + READ_BYTES);
     ASSERT(lines->read != NULL);
-    lines->read_bytes = left + read_pipe(lines, lines->output, lines->read + left, READ_BYTES);
+    lines->read_bytes = left + read_output(lines, lines->output, lines->read + left, READ_BYTES);
     return lines->read_bytes > left;
 }
 

@@ -36,8 +36,8 @@ struct lines {
     size_t read_from;
     uint64_t id; /* of the next message; 0 = messages get none */
     bool is_cut; /* the rest of a line that is too long is skipped */
-    enum { LINES_TEXT, LINES_ESCAPE, LINES_SEQUENCE } escape; /* where its stderr is */
-    bool is_all_log;
+    enum { LINES_TEXT, LINES_ESCAPE, LINES_SEQUENCE } escape; /* state of the colour filter */
+    bool is_all_log; /* this and the next: see lines_options */
     void (*logged)(struct raft_span text);
     size_t tail_bytes;
     char tail[3 * LINES_TAIL_BYTES]; /* the end of its stderr, with a NUL byte */
@@ -80,8 +80,8 @@ void lines_stop(struct lines *lines, uint64_t shown);
 /* Kills the program. Call it also after lines_start() has failed. */
 void lines_end(struct lines *lines);
 
-/* For the start of a node, before its server reads signals: the program must end before the node.
- * The first call blocks SIGTERM. If one has come, the second one kills the program and exits. */
+/* These two handle SIGTERM while a node starts, so that the program ends before the node. The first
+ * blocks the signal. If it has come, the second kills the program and this process. */
 void lines_block_sigterm(void);
 void lines_check_sigterm(struct lines *lines);
 

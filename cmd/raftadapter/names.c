@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The nodes of a cluster share what they learn about the program's names in a file beside their
- * folders. A node appends a line before it passes the message on.
+ * The nodes of a cluster share what they learn about the program's field names (program/names.h) in
+ * a file beside their folders. A node appends a line before it passes on the message that it has
+ * learnt from, so the receiver can read that message in the same way.
  */
 #include <fcntl.h>
 #include <stdio.h>
@@ -25,7 +26,7 @@ void adapter_follow_names(void)
            (end = memchr(text, '\n', (size_t)bytes)) != NULL) {
         *end = '\0';
         taken += end - text + 1;
-        (void)raft_program_names_add(&adapter.names, text, why, sizeof why); /* Else unknown. */
+        (void)raft_program_names_add(&adapter.names, text, why, sizeof why); /* may be invalid */
     }
 }
 

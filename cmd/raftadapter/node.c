@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The kind of node that is a program: it passes messages between the server and the program.
+ * The kind of node (node/kind.h) that passes messages between the server and a user's program.
  */
 #include <stdio.h>
 

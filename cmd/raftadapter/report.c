@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * What users read about their program: as events, and when a node has ended.
+ * Tells users about the mistakes and the end of their program: in events, log and status table.
  */
 #include <stdio.h>
 #include <unistd.h>

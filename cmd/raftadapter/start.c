@@ -14,8 +14,8 @@
 #include "base/text.h"
 #include "program/family.h"
 
-/* A program may take any time to read init: it may be compiled first. After that it may sleep for
- * INIT_MS, or for WRONG_MS if it has written something that looks like a wrong answer. */
+/* A program may take any time to read init: it may be compiled first. After that it must answer
+ * before it has been idle for INIT_MS, or for WRONG_MS if it has written a wrong answer. */
 enum { INIT_MS = 10000, WRONG_MS = 1000, POLL_MS = 100, INIT_ID = RAFT_ADAPTER_INIT_ID };
 
 /* The ids of a process begin at random, so that they differ from those of others. They fit into 31
@@ -25,12 +25,14 @@ enum { FIRST_IDS = 1000000000 };
 #define FOLDER_HINT "if it must run in the current folder, use up --folder ."
 #define URING_HINT  "io_uring needs program_real_time in a cluster file"
 
+/* What stdout has shown during the wait for init_ok. */
 struct awaited {
     bool is_wrong;              /* `seen` is about an attempt to answer */
     char seen[RAFT_SHM_DETAIL]; /* what stdout had instead of the answer; "" = nothing */
 };
 
-/* What a try leaves out: a program may refuse keys that it does not know. */
+/* A program may refuse unknown keys. A failed start is tried with each combination of these
+ * bits. */
 enum { WITHOUT_ID = 1, WITHOUT_EXTRAS = 2, TRIES = 4 };
 
 static struct raft_json *make_init(const struct raft_spec *spec, const char *folder)
@@ -74,7 +76,7 @@ static bool take_answer(struct raft_span line, struct awaited *awaited)
     return is_answer;
 }
 
-/* Has the program slept too long? `why` says in any case what is missing. */
+/* Returns whether the program has been idle too long. Always writes to `why` what is missing. */
 static bool is_late(const struct awaited *awaited, uint64_t slept_ms, char *why, size_t why_bytes)
 {
     const struct lines *lines = &adapter.lines;
@@ -88,18 +90,19 @@ static bool is_late(const struct awaited *awaited, uint64_t slept_ms, char *why,
     return slept_ms >= (lacks_end || awaited->is_wrong ? WRONG_MS : INIT_MS);
 }
 
-/* Names what differs from a start by hand, and may have ended the program. */
+/* Returns a hint at a difference from a start by hand that may have ended the program, or "". */
 static const char *find_hint(const struct raft_spec *spec, int signal)
 {
     const char *errors = adapter_errors();
     bool lacks_call = strstr(errors, "unction not implemented") != NULL ||
                       strstr(errors, "ENOSYS") != NULL || strstr(errors, "io_uring") != NULL;
-    return lacks_call && !spec->program_real_time        ? URING_HINT
-           : signal == 0 && spec->program_folder[0] == 0 ? FOLDER_HINT
-                                                         : "";
+    if (lacks_call && !spec->program_real_time) {
+        return URING_HINT;
+    }
+    return signal == 0 && spec->program_folder[0] == 0 ? FOLDER_HINT : "";
 }
 
-/* RAFT_MALFORMED: the program has read init, and has failed then. */
+/* Waits for init_ok. RAFT_MALFORMED: the program has read init and then failed; try again. */
 static enum raft_error await_answer(const struct raft_spec *spec, char *why, size_t why_bytes)
 {
     struct lines *lines = &adapter.lines;

@@ -96,7 +96,8 @@ void adapter_tell_broken(void *context, const struct raft_program_verdict *verdi
     publish(verdict, adapter.common.id, text, NULL);
 }
 
-/* Each adapter writes its note before it reads the others, so the later one finds the pair. */
+/* Each adapter writes its note before it reads those of the others. So of two leaders of one term,
+ * at least the later one sees the other. */
 void adapter_compare_leaders(struct raft_adapter *common, int64_t message_id)
 {
     raft_adapter_newest(common, first_append, sizeof first_append);
