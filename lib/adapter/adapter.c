@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Passes messages between the network and the program. Each message between nodes also goes to the
+ * probe (probe.c), the proofs (proofs.c) and the facts (program/facts.h).
+ */
 #include "adapter/adapter.h"
 
 #include <stdlib.h>
@@ -86,7 +90,7 @@ void raft_adapter_finish(struct raft_adapter *adapter)
 
 /* -- messages in both directions --------------------------------------------------------------- */
 
-static void notice(struct raft_adapter *adapter, uint32_t kind, const char *text)
+static void notice_once(struct raft_adapter *adapter, uint32_t kind, const char *text)
 {
     if ((adapter->noticed >> kind & 1) == 0) {
         adapter->noticed |= UINT64_C(1) << kind;
@@ -104,12 +108,13 @@ void raft_adapter_parsed_clear(struct raft_adapter_parsed *parsed)
     }
 }
 
+/* The top bit is set because the hash 0 marks a free place. */
 static uint64_t hash_line(struct raft_span line)
 {
     return raft_hash_words(RAFT_HASH_SEED, line.data, line.bytes) | UINT64_C(1) << 63;
 }
 
-/* Takes over the memory of the message. */
+/* Stores a parsed message for its receiver in this process, and takes over its memory. */
 static void keep_parsed(struct raft_adapter_parsed *parsed, struct raft_program_message *message,
                         struct raft_span line)
 {
@@ -143,8 +148,8 @@ static bool write_line(struct raft_adapter *adapter, struct raft_span line)
 {
     bool is_written = adapter->host->write(adapter, line);
     if (!is_written) {
-        notice(adapter, RAFT_ADAPTER_NOT_READING,
-               "the program does not read its stdin: messages for it are lost");
+        notice_once(adapter, RAFT_ADAPTER_NOT_READING,
+                    "the program does not read its stdin: messages for it are lost");
     }
     return is_written;
 }
@@ -186,7 +191,8 @@ bool raft_adapter_send(struct raft_adapter *adapter, struct raft_json **body)
     return is_written;
 }
 
-/* Returns false for a line that is not valid; the adapter of its sender has reported that. */
+/* Takes the message from adapter->parsed, or parses the line. Returns false if the line is not
+ * valid; the adapter of its sender has reported that. */
 static bool parse_line(const struct raft_adapter *adapter, struct raft_span line,
                        struct raft_program_message *message)
 {
@@ -224,7 +230,7 @@ static void receive_line(struct raft_adapter *adapter, struct raft_span line)
         if (message.to == 0) { /* the answer to a command that another node has passed on */
             raft_adapter_requests_answer(adapter, &message);
         } else {
-            (void)study(adapter, &message); /* It is not passed on. */
+            (void)study(adapter, &message); /* Only a sender reuses the message. */
             raft_adapter_probe_note(adapter, &message, line);
             raft_adapter_remember(adapter, &message, line);
             raft_facts_received(adapter->facts, &message, adapter->now);
@@ -252,7 +258,8 @@ static raft_id find_client(const char *name)
     return name[0] == 'c' && name[1] != 'n' ? raft_text_node(name + 1) : 0;
 }
 
-/* Returns whether the message went to another node, and can serve there as it was parsed. */
+/* Sends a message of the program to its destination. Returns whether it went to another node that
+ * can reuse the parsed message. */
 static bool send_line(struct raft_adapter *adapter, struct raft_program_message *message,
                       struct raft_span line)
 {
@@ -309,9 +316,8 @@ bool raft_adapter_take(struct raft_adapter *adapter, struct raft_span line)
         bool is_object = *(const char *)line.data == '{';
         uint32_t kind = is_object ? RAFT_ADAPTER_BAD_MESSAGE : RAFT_ADAPTER_DEBUG_OUTPUT;
         adapter->host->log(adapter, line);
-        notice(adapter, line.bytes > RAFT_PROGRAM_LINE_MAX ? RAFT_ADAPTER_LONG_LINE : kind, why);
-    } else if (why[0] != 0) {
-        notice(adapter, RAFT_ADAPTER_LACKS_FIELD + (uint32_t)message.meaning.type, why);
+        notice_once(adapter, line.bytes > RAFT_PROGRAM_LINE_MAX ? RAFT_ADAPTER_LONG_LINE : kind,
+                    why);
     }
     if (error == RAFT_OK && message.type[0] != 0 && send_line(adapter, &message, line) &&
         adapter->parsed != NULL) {

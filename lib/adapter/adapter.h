@@ -24,8 +24,7 @@ enum raft_adapter_notice {
     RAFT_ADAPTER_NOT_READING,
     RAFT_ADAPTER_DEBUG_OUTPUT,
     RAFT_ADAPTER_BAD_MESSAGE,
-    RAFT_ADAPTER_LONG_LINE,
-    RAFT_ADAPTER_LACKS_FIELD /* the last one: plus the enum raft_message_type */
+    RAFT_ADAPTER_LONG_LINE
 };
 
 struct raft_adapter;
@@ -73,11 +72,11 @@ struct raft_adapter {
     struct raft_node_options options;
     struct raft_comms *comms;
     struct raft_facts *facts;
-    struct raft_node_observer first;      /* of the list of observers; it keeps `promised` */
-    struct raft_program_promise promised; /* the newest one */
+    struct raft_node_observer first;      /* head of the observers; it updates `promised` */
+    struct raft_program_promise promised; /* the program's newest promise */
     raft_term led;                        /* the newest term in which it has sent an append */
     uint64_t noticed;                     /* a bit for each kind that the host has got */
-    bool has_sent;                        /* a message to a node */
+    bool has_sent;                        /* the program has sent a message to a node */
     struct raft_adapter_requests *requests;
     struct raft_adapter_probe *probe;
     struct raft_adapter_proofs *proofs;
@@ -105,8 +104,8 @@ bool raft_adapter_send(struct raft_adapter *adapter, struct raft_json **body);
 /* Takes a line of the program's stdout. Returns whether it is the answer to `init`. */
 bool raft_adapter_take(struct raft_adapter *adapter, struct raft_span line);
 
-/* For the table of a kind. A command goes to the program once: put, get and cas become write, read
- * and cas. A text that looks like an integer is sent as one. */
+/* Functions for a struct raft_node_kind. A command goes to the program only once: put, get and cas
+ * become write, read and cas. A text that looks like an integer is sent as an integer. */
 void raft_adapter_receive(void *node, const struct raft_packet *packet,
                           const struct raft_address *from);
 void raft_adapter_submit(struct raft_node *node, const struct raft_session_name *name,

@@ -12,10 +12,10 @@ struct raft_adapter_requests *raft_adapter_requests_create(void);
 /* Takes a packet of a client. */
 void raft_adapter_requests_take(struct raft_adapter *adapter, const struct raft_packet *packet,
                                 const struct raft_address *from);
-/* The program has answered the adapter. */
+/* Takes the program's answer to a client's command. */
 void raft_adapter_requests_answer(struct raft_adapter *adapter,
                                   const struct raft_program_message *message);
-/* Answers all, because the node ends. */
+/* Answers all open requests with "outcome unknown", because the node ends. */
 void raft_adapter_requests_end(struct raft_adapter *adapter);
 
 /* probe.c */

@@ -2,11 +2,11 @@
  *
  * Tests whether a program still knows its vote after a restart.
  *
- * In a running cluster this shows only if a second candidate of the same term asks just then. So
- * the adapter sends such a request, the probe: it stores the one that the program has granted, and
- * after a restart it repeats it in the name of another candidate. A correct program refuses, and
- * nothing has changed. No other node gets the answer. If it grants the vote, it is asked once more
- * for a further candidate: two votes of one process need no restart to explain them.
+ * A running cluster shows a lost vote only if a second candidate of the same term asks just then.
+ * So the adapter makes up such a request, the "probe". It stores the request that the program has
+ * granted, and repeats it after a restart in the name of another candidate. A correct program
+ * refuses, and nothing changes. No other node gets the answer. If the program grants the probe, a
+ * second probe names a further candidate. If that is granted too, the bug is not in the restart.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,7 +20,8 @@
 #include "program/keys.h"
 #include "program/meaning.h"
 
-enum { PROBE_ID = 1000000007 };     /* larger than any msg_id of a program */
+enum { PROBE_ID = 1000000007 }; /* the first probe; larger than any msg_id of a program */
+enum { SECOND_PROBE_ID = PROBE_ID + 1 };
 enum { UNCLEAR_ID = PROBE_ID + 2 }; /* marks an answer that may be for a real request */
 enum { ANSWER_US = 1000000, REQUEST_BYTES = 4096, LONGEST_LOG = 1000000000 };
 
@@ -35,7 +36,7 @@ struct raft_adapter_probe {
     raft_term asked;                /* the term of the probe that was sent; 0 = none */
     raft_id voted;                  /* the candidate that has the vote in that term */
     raft_id other;                  /* the candidate of the first probe */
-    raft_time granted;              /* when that one was granted; 0 = it was not */
+    raft_time granted;              /* when the first probe was granted; 0 = it was not */
     raft_id named;    /* the candidate of the newest probe; 0 after an answer without an id */
     int64_t named_id; /* msg_id of that probe, or UNCLEAR_ID */
 };
@@ -122,8 +123,8 @@ static raft_id find_other(struct raft_adapter *adapter, raft_id candidate)
     return 0;
 }
 
-/* A field that names the candidate must not stay in a probe: a correct program grants the same
- * candidate its vote again. So `ignore` does not count for a field that looks like one. */
+/* Returns whether a field may stay in a probe because program_fields ignores it. A field that may
+ * name the candidate must not stay: a correct program grants the same candidate its vote again. */
 static bool is_ignored(const struct raft_adapter *adapter, const struct raft_json *body,
                        const char *key, raft_id candidate)
 {
@@ -167,7 +168,8 @@ static bool rename_candidate(struct raft_adapter *adapter, struct raft_json *bod
     return true;
 }
 
-/* The log of the new candidate is longer than any, so only the vote is a reason to refuse. */
+/* Turns the request of `from` into one of `other`; false = impossible. The log of this candidate is
+ * longer than any real one, so only the earlier vote is a reason to refuse. */
 static bool change_request(struct raft_adapter *adapter, struct raft_json *request, raft_id from,
                            raft_id other, int64_t id)
 {
@@ -206,8 +208,8 @@ static void remember_kept(struct raft_adapter *adapter)
     }
 }
 
-/* Returns false if the saved request is not the one with the vote, or cannot be changed. */
-static bool ask(struct raft_adapter *adapter, raft_id other, int64_t id)
+/* Sends a probe for `other`. False: the saved request did not get the vote, or is not usable. */
+static bool send_probe(struct raft_adapter *adapter, raft_id other, int64_t id)
 {
     struct raft_adapter_probe *probe = adapter->probe;
     char name[16];
@@ -245,11 +247,12 @@ void raft_adapter_probe_begin(struct raft_adapter *adapter, raft_term term, raft
     probe->granted = 0;
     probe->named = 0;
     probe->other = find_other(adapter, vote);
-    probe->asked = vote != 0 && ask(adapter, probe->other, PROBE_ID) ? term : 0;
+    probe->asked = vote != 0 && send_probe(adapter, probe->other, PROBE_ID) ? term : 0;
 }
 
 /* Reports that the first probe was granted. `answer` is the reply to the second probe, or NULL. */
-static void accuse(struct raft_adapter *adapter, const struct raft_program_message *answer)
+static void report_granted_probe(struct raft_adapter *adapter,
+                                 const struct raft_program_message *answer)
 {
     struct raft_adapter_probe *probe = adapter->probe;
     char text[256];
@@ -261,7 +264,7 @@ static void accuse(struct raft_adapter *adapter, const struct raft_program_messa
     struct raft_program_verdict verdict = {
         RAFT_PROGRAM_RULE_VOTE_KEPT,
         probe->asked,
-        {{probe->other, PROBE_ID}, {third, PROBE_ID + 1}, {probe->voted, probe->kept_id}}};
+        {{probe->other, PROBE_ID}, {third, SECOND_PROBE_ID}, {probe->voted, probe->kept_id}}};
     if (answer != NULL && answer->meaning.vote_reply.granted) {
         verdict.rule = RAFT_PROGRAM_RULE_ONE_VOTE;
         (void)snprintf(text, sizeof text,
@@ -300,11 +303,12 @@ bool raft_adapter_probe_take(struct raft_adapter *adapter,
     }
     if (message->reply_to == PROBE_ID && is_vote && message->meaning.vote_reply.granted) {
         probe->granted = adapter->now;
-        if (!ask(adapter, find_other(adapter, probe->other), PROBE_ID + 1)) {
-            accuse(adapter, NULL);
+        if (!send_probe(adapter, find_other(adapter, probe->other), SECOND_PROBE_ID)) {
+            report_granted_probe(adapter, NULL);
         }
     } else if (probe->granted != 0 && (is_answer || adapter->now > probe->granted + ANSWER_US)) {
-        accuse(adapter, message->reply_to == PROBE_ID + 1 && is_vote ? message : NULL);
+        report_granted_probe(adapter,
+                             message->reply_to == SECOND_PROBE_ID && is_vote ? message : NULL);
     }
     return is_answer;
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * What users read about their program: the messages that prove a verdict, the checks that cannot
- * be made, and why it has ended.
+ * Explains a program's mistakes to its user, in three parts. It notes which fields could not be
+ * read, and so which checks cannot be made. It keeps the newest LINES messages in a ring, to quote
+ * those that prove a verdict. And it finds the line of stderr that says why the program has ended.
  */
 #include <inttypes.h>
 #include <signal.h>
@@ -15,11 +16,11 @@
 
 #define BIT RAFT_PROGRAM_BIT
 
-/* A long line keeps its beginning and its end. */
+/* Of a long line, only HEAD_BYTES from its beginning and TAIL_BYTES from its end are kept. */
 enum { LINES = 4096, HEAD_BYTES = 300, TAIL_BYTES = 150, TEXT_BYTES = HEAD_BYTES + TAIL_BYTES + 8 };
 enum { TYPES = RAFT_MESSAGE_APPEND_REPLY + 1 };
-enum { LINE_BYTES = 150 }; /* of a cause: the advice after it must fit into RAFT_SHM_FAILURE */
-enum { COUNTED_MAX = 12 }; /* messages that a node had to count, in a verdict */
+enum { CAUSE_BYTES = 150 }; /* of a cause: the advice after it must fit into RAFT_SHM_FAILURE */
+enum { COUNTED_MAX = 12 };  /* the most votes or acknowledgements that a verdict quotes */
 enum { ANSWERS_MAX = 4, TOLD = 1024 };
 enum { SPARE_BYTES = 4 }; /* the status table keeps so much less of a text */
 
@@ -36,12 +37,12 @@ struct seen {
 struct raft_adapter_proofs {
     uint64_t count;
     uint32_t unread;       /* fields that no message of their kind has had so far */
-    uint32_t found[TYPES]; /* fields, by type of message */
+    uint32_t found[TYPES]; /* fields that were read, by type of message */
     bool has_entries;
     bool has_granted;
     uint64_t granted_hash; /* unread_hash of the newest vote that it has granted */
     char vote_keys[sizeof((struct raft_program_message *)0)->unread_keys]; /* may mark a pre-vote */
-    const char *vote_message; /* that has them; NULL = none */
+    const char *vote_message; /* the kind of message with vote_keys; NULL = none */
     bool doubts_commits;      /* as last told to the host */
     bool ignores_replies;     /* the same */
     bool ignores_heartbeats;  /* the same */
@@ -87,24 +88,29 @@ void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_progr
     if (message->dest[0] == 'c' || message->src[0] == 'c') {
         return;
     }
-    struct seen *one = &proofs->seen[proofs->count++ % LINES];
+    struct seen *kept = &proofs->seen[proofs->count++ % LINES];
     const char *text = line.data;
     bool is_long = line.bytes > HEAD_BYTES + TAIL_BYTES;
-    *one = (struct seen){message->from,         message->to, message->id, message->reply_to,
-                         message->meaning.term, type,        ""};
-    (void)snprintf(one->text, sizeof one->text, "%.*s%s%.*s",
+    *kept = (struct seen){message->from,         message->to, message->id, message->reply_to,
+                          message->meaning.term, type,        ""};
+    (void)snprintf(kept->text, sizeof kept->text, "%.*s%s%.*s",
                    is_long ? HEAD_BYTES : (int)line.bytes, text, is_long ? " ... " : "",
                    is_long ? TAIL_BYTES : 0, is_long ? text + line.bytes - TAIL_BYTES : "");
     /* Tells the host when the set of unread fields changes. An empty list does not show that
      * entries can be read. */
     proofs->has_entries |= type == RAFT_MESSAGE_APPEND && message->meaning.append.count > 0;
     uint32_t entries = proofs->has_entries ? 0 : (message->missing | proofs->unread) & BIT(ENTRIES);
-    if (type != 0 && type <= RAFT_MESSAGE_APPEND_REPLY &&
-        (note_vote_keys(adapter, message) ||
-         proofs->ignores_heartbeats != raft_facts_ignores_heartbeats(adapter->names) ||
-         proofs->doubts_commits != raft_facts_doubts_commits(adapter->facts) ||
-         proofs->ignores_replies != raft_facts_ignores_replies(adapter->names) ||
-         (~message->missing & ~found[type]) != 0 || entries != (proofs->unread & BIT(ENTRIES)))) {
+    if (type == 0 || type > RAFT_MESSAGE_APPEND_REPLY) {
+        return;
+    }
+    bool has_new_vote_keys = note_vote_keys(adapter, message);
+    bool has_new_doubts =
+        proofs->ignores_heartbeats != raft_facts_ignores_heartbeats(adapter->names) ||
+        proofs->doubts_commits != raft_facts_doubts_commits(adapter->facts) ||
+        proofs->ignores_replies != raft_facts_ignores_replies(adapter->names);
+    bool has_new_fields =
+        (~message->missing & ~found[type]) != 0 || entries != (proofs->unread & BIT(ENTRIES));
+    if (has_new_vote_keys || has_new_doubts || has_new_fields) {
         found[type] |= ~message->missing;
         proofs->unread = entries;
         proofs->ignores_heartbeats = raft_facts_ignores_heartbeats(adapter->names);
@@ -188,25 +194,25 @@ const struct raft_adapter_rule *raft_adapter_rule(enum raft_program_rule rule)
     return &rules[rule];
 }
 
-/* Marks a request and its first answers: a doubled one may get different ones. A restarted node
- * uses its ids again, so one of the verdict's term is preferred to a newer one. */
+/* Marks a request and its first answers in is_shown; a duplicated request may get several. Prefers
+ * a request of the verdict's term to a newer one, because a restarted node uses its ids again. */
 static void mark_proof(const struct raft_adapter_proofs *proofs, struct raft_program_proof proof,
                        raft_term term, bool is_shown[LINES])
 {
     uint64_t first = proofs->count > LINES ? proofs->count - LINES : 0;
     uint64_t at = UINT64_MAX;
     for (uint64_t i = first; i < proofs->count && proof.from != 0 && proof.id >= 0; i++) {
-        const struct seen *one = &proofs->seen[i % LINES];
-        if (one->from == proof.from && one->id == proof.id && one->reply_to < 0 &&
+        const struct seen *kept = &proofs->seen[i % LINES];
+        if (kept->from == proof.from && kept->id == proof.id && kept->reply_to < 0 &&
             (at == UINT64_MAX || proofs->seen[at % LINES].term != term)) {
             at = i;
         }
     }
     for (uint64_t i = at, answers = 0; i < proofs->count && answers < ANSWERS_MAX; i++) {
-        const struct seen *one = &proofs->seen[i % LINES];
-        bool is_answer = one->to == proof.from && one->reply_to == proof.id;
-        if (answers > 0 && one->from == proof.from && one->id == proof.id && one->reply_to < 0 &&
-            strcmp(one->text, proofs->seen[at % LINES].text) != 0) {
+        const struct seen *kept = &proofs->seen[i % LINES];
+        bool is_answer = kept->to == proof.from && kept->reply_to == proof.id;
+        if (answers > 0 && kept->from == proof.from && kept->id == proof.id && kept->reply_to < 0 &&
+            strcmp(kept->text, proofs->seen[at % LINES].text) != 0) {
             return; /* The id is used again. */
         }
         is_shown[i % LINES] |= i == at || is_answer;
@@ -225,23 +231,24 @@ static void mark_counted(const struct raft_adapter *adapter,
     uint64_t followers = 0;
     uint32_t count = 0;
     for (uint64_t i = proofs->count; i > 0 && i + LINES > proofs->count; i--) {
-        const struct seen *one = &proofs->seen[(i - 1) % LINES];
-        bool is_own = one->from == adapter->id;
-        const struct raft_program_proof request = {adapter->id, is_own ? one->id : one->reply_to};
-        uint64_t bit = UINT64_C(1) << one->from % 64;
+        const struct seen *kept = &proofs->seen[(i - 1) % LINES];
+        bool is_own = kept->from == adapter->id;
+        const struct raft_program_proof request = {adapter->id, is_own ? kept->id : kept->reply_to};
+        uint64_t bit = UINT64_C(1) << kept->from % 64;
         bool is_vote =
-            is_election && one->type == (is_own ? RAFT_MESSAGE_VOTE : RAFT_MESSAGE_VOTE_REPLY);
+            is_election && kept->type == (is_own ? RAFT_MESSAGE_VOTE : RAFT_MESSAGE_VOTE_REPLY);
         bool is_ack = rule == RAFT_PROGRAM_RULE_COMMIT_MAJORITY && (followers & bit) == 0 &&
-                      one->type == RAFT_MESSAGE_APPEND_REPLY && !is_own;
-        if ((is_vote || is_ack) && one->term == verdict->term && count++ < COUNTED_MAX) {
+                      kept->type == RAFT_MESSAGE_APPEND_REPLY && !is_own;
+        if ((is_vote || is_ack) && kept->term == verdict->term && count++ < COUNTED_MAX) {
             followers |= bit;
             is_shown[(i - 1) % LINES] = true;
-            mark_proof(proofs, request, one->term, is_shown); /* A refusal may have another term. */
+            /* A refusal may have another term. */
+            mark_proof(proofs, request, kept->term, is_shown);
         }
     }
 }
 
-/* The newest message is the one that has led to the verdict. */
+/* Adds the messages that prove a verdict, and the newest message, which has led to it. */
 static void add_messages(const struct raft_adapter *adapter, struct raft_json *messages,
                          const struct raft_program_verdict *verdict)
 {
@@ -295,7 +302,7 @@ void raft_adapter_tell_entries(struct raft_adapter *adapter,
     for (uint32_t i = 0; message->meaning.type == RAFT_MESSAGE_APPEND && i < append->count; i++) {
         const struct raft_entry *entry = &append->entries[i];
         char note[RAFT_ADAPTER_NOTE_BYTES];
-        char data[LINE_BYTES];
+        char data[CAUSE_BYTES];
         uint64_t hash = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, entry->index), entry->term);
         hash = raft_hash_words(hash, entry->data, entry->bytes);
         if (proofs->told[entry->index % TOLD] == hash) {
@@ -332,7 +339,7 @@ static bool is_cause(const char *line)
  * the help text that follows a wrong option. */
 void raft_adapter_add_cause(const char *errors, const char *before, char *text, size_t bytes)
 {
-    char cause[LINE_BYTES];
+    char cause[CAUSE_BYTES];
     const char *found = "";
     const char *error = NULL;
     for (const char *line = errors; *line != 0 && !is_cause(found);) {
@@ -343,7 +350,8 @@ void raft_adapter_add_cause(const char *errors, const char *before, char *text, 
         }
         bool is_trace = strchr(" \t}", *line) != NULL || strncmp(line, "Node.js v", 9) == 0;
         found = length > 0 && !(is_trace && *found != 0) ? line : found;
-        if (memmem(line, length, "] ERROR ", 8) != NULL) { /* ZooKeeper's last one is no cause. */
+        if (memmem(line, length, "] ERROR ", 8) != NULL) { /* ZooKeeper */
+            /* The last error only says that it exits, so the one before is taken. */
             found =
                 error != NULL && memmem(line, length, "Exiting JVM", 11) != NULL ? error : found;
             error = line;
@@ -352,7 +360,7 @@ void raft_adapter_add_cause(const char *errors, const char *before, char *text, 
     }
     size_t used = strlen(text) + strlen(before) + SPARE_BYTES;
     size_t room = bytes > used + SPARE_BYTES ? bytes - used : SPARE_BYTES;
-    char joined[2 * LINE_BYTES] = "";
+    char joined[2 * CAUSE_BYTES] = "";
     size_t length = strcspn(found, "\n");
     raft_text_append(joined, sizeof joined, "%.*s", (int)length, found);
     if (strncmp(found, "thread '", 8) == 0 && strncmp(found + length - 1, ":\n", 2) == 0) {

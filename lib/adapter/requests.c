@@ -17,14 +17,14 @@
 #include "program/keys.h"
 
 enum { REQUESTS_MAX = 1024, ANSWER_MS = 10000 }; /* after this time the outcome is unknown */
-enum { STRAY_MS = 1000 }; /* the same, if an answer has come that fits no request */
+enum { STRAY_MS = 1000 }; /* the same, after a "stray" answer: one that fits no request */
 
 struct adapter_request {
     int64_t id; /* msg_id; 0 = this place is free */
     enum raft_reply_status status;
     bool is_read;
-    bool is_answered; /* kept for copies */
-    bool has_stray;   /* such an answer has come while it was open */
+    bool is_answered; /* the answer is kept for a repeated request */
+    bool has_stray;   /* a stray answer has come while it was open */
     uint8_t op;       /* enum raft_kv_op */
     uint64_t begun;   /* raft_clock_ms() */
     /* A client over UDP: */
@@ -61,8 +61,8 @@ enum code {
     CODE_CONFLICT = 30
 };
 
-static struct adapter_request *find_copy(struct raft_adapter *adapter,
-                                         const struct raft_request *wanted);
+static struct adapter_request *find_duplicate(struct raft_adapter *adapter,
+                                              const struct raft_request *wanted);
 static struct adapter_request *make_request(struct raft_adapter *adapter);
 static void send_command(struct raft_adapter *adapter, struct adapter_request *request,
                          struct raft_span command);
@@ -87,9 +87,9 @@ void raft_adapter_requests_take(struct raft_adapter *adapter, const struct raft_
                                 const struct raft_address *from)
 {
     const struct raft_request *wanted = &packet->request;
-    struct adapter_request *request = find_copy(adapter, wanted);
-    bool is_copy = request != NULL;
-    if (!is_copy) {
+    struct adapter_request *request = find_duplicate(adapter, wanted);
+    bool is_duplicate = request != NULL;
+    if (!is_duplicate) {
         request = make_request(adapter);
         memcpy(request->client, wanted->client, sizeof request->client);
         request->seq = wanted->seq;
@@ -97,15 +97,15 @@ void raft_adapter_requests_take(struct raft_adapter *adapter, const struct raft_
     }
     request->address = *from;
     request->packet_id = packet->id;
-    if (is_copy && request->is_answered) {
+    if (is_duplicate && request->is_answered) {
         finish(adapter, request, request->status,
                (struct raft_span){request->result, request->result_bytes});
-    } else if (!is_copy && wanted->seq == 0 && wanted->read == RAFT_READ_NOT) {
+    } else if (!is_duplicate && wanted->seq == 0 && wanted->read == RAFT_READ_NOT) {
         /* A hello: the client looks for the leader before it sends a command. If no leader is
          * known, the program decides about that command. */
         finish(adapter, request, has_other_leader(adapter) ? RAFT_REPLY_NOT_LEADER : RAFT_REPLY_OK,
                (struct raft_span){0});
-    } else if (!is_copy) {
+    } else if (!is_duplicate) {
         send_command(adapter, request, wanted->command);
     }
 }
@@ -121,8 +121,8 @@ void raft_adapter_submit(struct raft_node *node, const struct raft_session_name 
     send_command(adapter, request, command);
 }
 
-static struct adapter_request *find_copy(struct raft_adapter *adapter,
-                                         const struct raft_request *wanted)
+static struct adapter_request *find_duplicate(struct raft_adapter *adapter,
+                                              const struct raft_request *wanted)
 {
     for (uint32_t i = 0; wanted->seq != 0 && i < REQUESTS_MAX; i++) {
         struct adapter_request *request = &adapter->requests->list[i];
@@ -231,8 +231,8 @@ static const char *find_other_value(const struct raft_json *body)
     return NULL;
 }
 
-static void finish_done(struct raft_adapter *adapter, struct adapter_request *request,
-                        const struct raft_json *body)
+static void finish_success(struct raft_adapter *adapter, struct adapter_request *request,
+                           const struct raft_json *body)
 {
     char *value = request->op == RAFT_KV_GET ? read_value(body) : NULL;
     size_t bytes = value != NULL ? strlen(value) : 0;
@@ -244,9 +244,9 @@ static void finish_done(struct raft_adapter *adapter, struct adapter_request *re
     free(value);
 }
 
-/* Any answer but a success. Its words go to the user. */
-static void finish_other(struct raft_adapter *adapter, struct adapter_request *request,
-                         const char *type, const struct raft_json *body)
+/* Finishes a request with any answer but a success. The text of the answer goes to the user. */
+static void finish_failure(struct raft_adapter *adapter, struct adapter_request *request,
+                           const char *type, const struct raft_json *body)
 {
     const char *text = raft_json_string(body, "text", "");
     bool is_error = strcmp(type, "error") == 0;
@@ -298,7 +298,8 @@ static void finish_other(struct raft_adapter *adapter, struct adapter_request *r
     finish(adapter, request, status, (struct raft_span){result, strlen(result)});
 }
 
-/* Is it an answer to no request of this process? It may be a late one for the process before. */
+/* Notes an answer that fits no request of this process, and returns whether it is one. It may be a
+ * late answer to the process before. */
 static bool note_stray(struct raft_adapter *adapter, const struct raft_program_message *message)
 {
     struct raft_adapter_requests *requests = adapter->requests;
@@ -329,9 +330,9 @@ void raft_adapter_requests_answer(struct raft_adapter *adapter,
         (void)snprintf(success, sizeof success, "%s_ok", types[request->op]);
         if (strcmp(message->type, success) == 0 &&
             (request->op != RAFT_KV_GET || find_other_value(body) == NULL)) {
-            finish_done(adapter, request, body);
+            finish_success(adapter, request, body);
         } else {
-            finish_other(adapter, request, message->type, body);
+            finish_failure(adapter, request, message->type, body);
         }
         return;
     }
