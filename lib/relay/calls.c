@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Makes the socket calls of the program, on a copy of its descriptor. Each function returns the
- * result of its call, -errno, or RAFT_SOCKETS_PASS to leave the call to the kernel.
+ * Makes the socket calls of the program, on a copy of its descriptor; begin reading at the end.
+ * Each make_*() function returns the result of its call, -errno, or RAFT_SOCKETS_PASS to leave the
+ * call to the kernel. internal.h explains the words port, name and claim.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -18,8 +19,9 @@ enum { CALLS_MAX = 64, CONTROL_BYTES = 1024, UDP_BYTES_MAX = 65507 };
 
 /* -- bind and listen --------------------------------------------------------------------------- */
 
-/* Makes the listen of TCP or the bind of UDP. Publishes the port first, so that no other node can
- * reach it unseen. But a port that another node has open stays its own if the call fails. */
+/* Calls listen() for TCP or bind() for UDP. Claims the port first, so that no other node can reach
+ * it without the relay. If another node has the port open, claims it only after a successful call.
+ * is_any: the program asked for all interfaces. */
 static int64_t open_port(struct raft_relay_call *call, struct raft_shm_port port, bool is_any)
 {
     struct raft_relay *relay = call->relay;
@@ -80,8 +82,8 @@ static int64_t make_bind(struct raft_relay_call *call)
     return 0;
 }
 
-/* Gives a socket without a port one, as the kernel would. If it has no address either, it gets this
- * one. */
+/* Returns the socket's own port. Binds a socket that has none, as the kernel would; to the address
+ * `ip` if it has no address either. */
 static struct raft_shm_port ensure_port(const struct raft_relay_call *call, struct in6_addr ip)
 {
     struct raft_shm_port own = raft_relay_own_port(call->fd, call->port.protocol);
@@ -113,7 +115,7 @@ static int64_t make_listen(struct raft_relay_call *call)
 
 /* -- connect ----------------------------------------------------------------------------------- */
 
-/* Returns the address of the call, or the real one if a node has asked for all interfaces. */
+/* Returns where to connect: to the real address of the node that has the port, else as called. */
 static struct raft_relay_name name_target(const struct raft_relay_call *call,
                                           const struct raft_relay_target *target)
 {
@@ -156,8 +158,8 @@ static int64_t make_connect(struct raft_relay_call *call)
     if (call->port.protocol == RAFT_SHM_TCP) {
         return connect_tcp(call, target);
     }
-    if (target.node == 0 ? target.port.port >= IPPORT_RESERVED
-                         : raft_relay_is_peer(call->relay, &target)) {
+    bool may_get_owner = target.node == 0 && target.port.port >= IPPORT_RESERVED;
+    if (may_get_owner || raft_relay_is_peer(call->relay, &target)) {
         return raft_relay_open_proxy(call->relay, call->fd, &target.port);
     }
     const struct raft_relay_name name = name_target(call, &target);
@@ -301,9 +303,9 @@ static int64_t make_socket_call(struct raft_relay_call *call)
     if (family == AF_UNIX && call->name.any.sa_family == AF_UNIX && number == SYS_bind) {
         return raft_relay_bind_unix(call);
     }
-    if (!raft_relay_check_kind(call, family, protocol) ||
-        (has_address ? family == AF_INET && call->name.any.sa_family != AF_INET
-                     : number != SYS_listen && number != SYS_sendmmsg)) {
+    bool is_bad_address = has_address ? family == AF_INET && call->name.any.sa_family != AF_INET
+                                      : number != SYS_listen && number != SYS_sendmmsg;
+    if (!raft_relay_check_kind(call, family, protocol) || is_bad_address) {
         return RAFT_SOCKETS_PASS;
     }
     call->port.protocol = protocol == IPPROTO_UDP ? RAFT_SHM_UDP : RAFT_SHM_TCP;

@@ -58,7 +58,7 @@ static void transmit(struct raft_relay *relay, struct raft_relay_datagram *datag
                                    .msg_iovlen = 1,
                                    .msg_control = datagram->data + datagram->bytes,
                                    .msg_controllen = datagram->control_bytes};
-    /* After any error it is lost. This one stays: a socket at ::1 cannot reach 127.0.0.1. */
+    /* After any error it is lost. ENETUNREACH is permanent: ::1 cannot reach 127.0.0.1. */
     if (!raft_relay_has_moved(relay, &datagram->to) &&
         send_to(datagram->fd, &datagram->to.port, message) == -ENETUNREACH) {
         raft_relay_report(relay, RAFT_RELAY_FAMILY,
@@ -76,7 +76,8 @@ static void remove_datagram(struct raft_relay_datagram **at)
     free(datagram);
 }
 
-static bool draw(struct raft_relay *relay, const struct raft_link *link, enum raft_link_quality of)
+static bool draw_fault(struct raft_relay *relay, const struct raft_link *link,
+                       enum raft_link_quality of)
 {
     return raft_random_below(&relay->random, RAFT_LINK_SHARE_MAX) < link->quality[of];
 }
@@ -111,18 +112,20 @@ static void queue_copy(struct raft_relay *relay, int fd, const struct raft_relay
     }
 }
 
-/* A damaged datagram is lost, because the receiver's kernel would check its sum. */
+/* Applies the faults and queues the datagram. A corrupt one is dropped, as its checksum would
+ * be. */
 static void send_to_peer(struct raft_relay *relay, int fd, const struct raft_relay_target *to,
                          const struct msghdr *message)
 {
     struct raft_link link;
     bool is_cut = raft_relay_is_cut(relay, relay->options.self, to->node);
     raft_faults_link(&relay->faults, relay->now, relay->options.self, to->node, &link);
-    if (is_cut || draw(relay, &link, RAFT_LINK_LOSS) || draw(relay, &link, RAFT_LINK_CORRUPT)) {
+    if (is_cut || draw_fault(relay, &link, RAFT_LINK_LOSS) ||
+        draw_fault(relay, &link, RAFT_LINK_CORRUPT)) {
         return;
     }
-    for (int copies = draw(relay, &link, RAFT_LINK_DUP) ? 2 : 1; copies > 0; copies--) {
-        queue_copy(relay, fd, to, message, draw(relay, &link, RAFT_LINK_REORDER));
+    for (int copies = draw_fault(relay, &link, RAFT_LINK_DUP) ? 2 : 1; copies > 0; copies--) {
+        queue_copy(relay, fd, to, message, draw_fault(relay, &link, RAFT_LINK_REORDER));
     }
     raft_relay_run_datagrams(relay); /* The program may close its socket after the call. */
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * Opens a TCP connection: the program connects to its relay, which dials the other program and
- * hands the sockets to the other relay. This waits while the link is cut or that relay is behind.
+ * Opens a TCP connection. The program connects to its relay. The relay connects to ("dials") the
+ * other program, and hands the sockets to the other relay. It dials later if the link is cut, or if
+ * that relay has not read its notes yet. `near` is the relay's socket to its own program, and `far`
+ * its socket to the other program.
  */
 #include <errno.h>
 #include <netinet/tcp.h>

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The inside of a relay, for the files of lib/relay only.
+ * The inside of a relay, for lib/relay only. A "port" is an IP address with a port number and a
+ * protocol, and a "name" is the same as a sockaddr. A "claim" is an entry of the status table that
+ * says which node has a port (shm/owners.h). A "note" is a message between two relays.
  */
 #ifndef RAFT_RELAY_INTERNAL_H
 #define RAFT_RELAY_INTERNAL_H
@@ -17,7 +19,7 @@ enum { RAFT_RELAY_DATAGRAM_BYTES = 65536, RAFT_RELAY_PREVIEW_BYTES = 64 };
 /* No signal says that a fault has ended. While data waits for that, the relay polls this often. */
 enum { RAFT_RELAY_HEAL_NS = 10000000 };
 
-/* What is reported, each once. */
+/* The kinds of traffic that faults miss or that is lost. Each kind is reported once. */
 enum raft_relay_report {
     RAFT_RELAY_UNSEEN,
     RAFT_RELAY_UNIX,
@@ -73,17 +75,16 @@ struct raft_relay_call {
     struct raft_sockets_call made;
     struct msghdr message; /* of a send; its pointers are the program's */
     struct raft_relay_name name;
-    struct raft_shm_port port; /* the same, if it is an IP address */
+    struct raft_shm_port port; /* `name` as a port, if it is an IP address */
     int fd;
 };
 
-/* A message between two relays. */
 struct raft_relay_note {
     enum {
         RAFT_RELAY_CONNECTION, /* with two descriptors: `local` and `remote` of streams.c */
-        RAFT_RELAY_OFFER,      /* a datagram for a frozen node, which answers with: */
-        RAFT_RELAY_TAKE,
-        RAFT_RELAY_DROP
+        RAFT_RELAY_OFFER,      /* a datagram waits for a frozen node */
+        RAFT_RELAY_TAKE,       /* answer to an offer: send the datagram */
+        RAFT_RELAY_DROP        /* answer to an offer: drop the datagram */
     } kind;
     struct raft_relay_target from; /* port: the one that was dialled */
     uint64_t id;
@@ -107,7 +108,7 @@ struct raft_relay {
     bool is_polling;
     uint32_t found; /* the result of this poll */
     int epoll;
-    int listeners[2]; /* for the program's connections, by IPv4 and IPv6; -1 = not open yet */
+    int listeners[2]; /* for the program's connections: [0] IPv6, [1] IPv4; -1 = not open yet */
     struct raft_relay_watch calls, timer, acceptor;
     struct raft_relay_watch to[RAFT_NODES_MAX]; /* sockets to other relays, by slot */
     struct raft_relay_watch from[2 * RAFT_NODES_MAX];
@@ -127,8 +128,8 @@ void raft_relay_report(struct raft_relay *relay, enum raft_relay_report kind, co
                        ...) __attribute__((format(printf, 3, 4)));
 /* Reads the time and the faults again, and returns whether this link is cut. */
 bool raft_relay_is_cut(struct raft_relay *relay, raft_id from, raft_id to);
-/* Is the delay of a link over for what was sent then? If not, the relay polls again when it is.
- * jitter_draw is a random number that chooses the jitter. */
+/* Returns whether data that was sent at the time `sent` has waited for the link's delay. If not,
+ * the relay polls again when it has. jitter_draw is a random number that chooses the jitter. */
 bool raft_relay_is_due(struct raft_relay *relay, const struct raft_link *link, raft_time sent,
                        uint64_t jitter_draw);
 void raft_relay_wake_in(struct raft_relay *relay, uint64_t ns);

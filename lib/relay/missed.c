@@ -33,7 +33,8 @@ static struct raft_span get_path(const struct raft_relay_call *call)
                               call->name.bytes - offsetof(struct sockaddr_un, sun_path)};
 }
 
-/* Hashes the name of a Unix socket. Its folder counts by identity, however the path is written. */
+/* Turns the name of a Unix socket into a port for claims: a hash of its file name and the inode of
+ * its folder. So it does not matter how the path is written. */
 static struct raft_shm_port hash_path(const struct raft_relay_call *call)
 {
     struct raft_span path = get_path(call);
@@ -53,8 +54,8 @@ static struct raft_shm_port hash_path(const struct raft_relay_call *call)
     return port;
 }
 
-/* A bind that fails makes no claim. The relay binds an abstract name, which the kernel may choose.
- * It leaves a path to the kernel, which refuses one that exists. */
+/* Claims the name of a Unix socket, unless its bind fails. The relay itself binds an abstract name,
+ * because the kernel may choose it. A path is left to the kernel, and fails if it exists. */
 int64_t raft_relay_bind_unix(struct raft_relay_call *call)
 {
     struct raft_relay_name *name = &call->name;
@@ -88,8 +89,7 @@ void raft_relay_check_unix(const struct raft_relay_call *call)
     }
 }
 
-/* Finds the broadcast address of a subnet: connect gives EACCES without SO_BROADCAST (connect(2)).
- */
+/* Detects the broadcast address of a subnet: without SO_BROADCAST, connect(2) gives EACCES. */
 static bool is_broadcast(const struct raft_relay_call *call)
 {
     if (call->port.protocol != RAFT_SHM_UDP ||

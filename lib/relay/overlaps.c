@@ -99,7 +99,8 @@ raft_id raft_relay_find_sharer(struct raft_relay *relay, int fd, const struct ra
     struct stat status = {.st_ino = 0};
     const struct raft_relay_target other = raft_relay_find_other(relay, port);
     const struct raft_shm_claim claim = raft_shm_claim_read(relay->options.shm, other.slot, port);
-    /* A claim before our former one was checked then. Another socket would be our own. */
+    /* If the other claim is older than our former one, it was checked then. A further socket on the
+     * port would be our own. */
     if (other.node == 0 || claim.pid == 0 ||
         (former->pid == getpid() && former->made > claim.made)) {
         return 0;

@@ -116,22 +116,26 @@ bool raft_relay_is_local(const struct raft_shm_port *port)
            can_bind(&(struct raft_shm_port){.ip = port->ip, .protocol = RAFT_SHM_UDP});
 }
 
-/* Ranks a claim for a port; 0 = it does not count. A claim with another address counts only if it
- * is for all interfaces. Such a socket is bound to ::1 only if it takes no IPv4. */
+/* How well a claim fits an address. The highest rank owns the port. */
+enum { NO_RANK, FALLBACK_RANK, SAME_FAMILY_RANK, SAME_ADDRESS_RANK };
+
+/* A claim with another address counts only if it is for all interfaces. Such a socket is bound to
+ * ::1 only if it takes no IPv4. */
 static int rank_claim(const struct raft_shm_claim *claim, const struct raft_shm_port *port)
 {
     const struct raft_shm_port bound = {.ip = claim->ip};
     if (claim->pid == 0 || kill(claim->pid, 0) != 0) {
-        return 0;
+        return NO_RANK;
     }
     if (IN6_ARE_ADDR_EQUAL(&claim->ip, &port->ip)) {
-        return 3;
+        return SAME_ADDRESS_RANK;
     }
-    if (claim->is_any) {
-        bool is_ipv4 = raft_relay_is_ipv4(&bound);
-        return is_ipv4 == raft_relay_is_ipv4(port) ? 2 : is_ipv4;
+    if (claim->is_any && raft_relay_is_ipv4(&bound) == raft_relay_is_ipv4(port)) {
+        return SAME_FAMILY_RANK;
     }
-    return raft_relay_is_any(&bound); /* The kernel has bound it, at a send to another host. */
+    /* Without is_any, the kernel may have bound it to all interfaces at a send to another host. */
+    bool takes_all = claim->is_any ? raft_relay_is_ipv4(&bound) : raft_relay_is_any(&bound);
+    return takes_all ? FALLBACK_RANK : NO_RANK;
 }
 
 static struct raft_relay_target find_best(const struct raft_relay *relay,
@@ -141,7 +145,7 @@ static struct raft_relay_target find_best(const struct raft_relay *relay,
     struct raft_shm_claim best = {.node = 0};
     int best_rank = 0;
     for (uint32_t slot = 0; slot < relay->options.slots_count; slot++) {
-        struct raft_shm_claim claim = {.made = 1};
+        struct raft_shm_claim claim = {.made = 1}; /* made 0 ends the claims of a slot */
         for (uint32_t place = 0; claim.made != 0; place++) {
             claim = raft_shm_claim_read_at(relay->options.shm, slot, port, place);
             int rank = claim.node != ignored ? rank_claim(&claim, port) : 0;

@@ -24,8 +24,7 @@ static void note_timer(struct raft_relay *relay, struct raft_relay_watch *watch,
 {
     (void)watch;
     (void)events;
-    relay->timer_at =
-        UINT64_MAX; /* So this poll calls timerfd_settime(), which clears the event. */
+    relay->timer_at = UINT64_MAX; /* Forces a timerfd_settime(), which clears the event. */
 }
 
 enum raft_error raft_relay_open(const struct raft_relay_options *options, int calls,

@@ -61,8 +61,7 @@ void raft_relay_close(struct raft_relay **relay); /* NULL is fine */
 /* The descriptor is readable when raft_relay_poll() has work. It is an epoll set, and the caller
  * may add its own descriptors with the data NULL: one system call then checks all of them. */
 int raft_relay_fd(const struct raft_relay *relay);
-/* Does not block. Returns bits: the program has made a call; a descriptor of the caller is ready.
- */
+/* Does not block. Returns bits: the program has made a call; a caller's descriptor is ready. */
 enum { RAFT_RELAY_CALLED = 1, RAFT_RELAY_CALLER_READY = 2 };
 uint32_t raft_relay_poll(struct raft_relay *relay);
 /* Returns how often the program has opened a port. */

@@ -84,7 +84,7 @@ static void free_piece(struct piece *piece)
     free(piece);
 }
 
-/* A stream cannot go on without these bytes. */
+/* The gate has dropped the piece. A stream cannot go on without it, so the connection is reset. */
 static void drop_piece(struct raft_gate_input *input)
 {
     struct piece *piece = (struct piece *)input;

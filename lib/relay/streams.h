@@ -11,9 +11,9 @@ struct stream_socket {
     struct raft_relay_watch watch;
     bool is_readable;
     bool is_hung_up;
-    bool must_drain; /* a short read may leave something: the end, or bytes after urgent data */
-    bool has_ended;  /* its end was read */
-    bool must_end;   /* the end follows the output */
+    bool must_drain; /* read until EAGAIN: the end or bytes after urgent data may follow */
+    bool has_ended;  /* end of file was read */
+    bool must_end;   /* shut it down when `output` is written */
     bool is_shut;    /* nothing more can be written */
     char *output;    /* not written yet */
     size_t output_bytes, output_room;
