@@ -38,20 +38,21 @@ struct kv_request {
     void *context;
     struct raft_packet reply; /* its seq is 0 if a copy of the request may run again */
     struct raft_address address;
-    struct raft_span kept; /* a copy of the command or the result, during confirm() */
+    struct raft_span kept; /* a copy of the command or result, during confirm_cluster() */
 };
 
 static const char *const verbs[STEPS] = {"setup", "put", "get", "del", "cas", "PUT"};
-static const struct raft_recipe_step none;
-static const struct raft_recipe_step rest = {RAFT_RECIPE_HTTP, .target = "PUT {port}/{key}",
-                                             .body = "{value}",
-                                             .rules = {[RAFT_RECIPE_REFUSED] = "307"}};
+static const struct raft_recipe_step no_step;
+static const struct raft_recipe_step rest_step = {RAFT_RECIPE_HTTP, .target = "PUT {port}/{key}",
+                                                  .body = "{value}",
+                                                  .rules = {[RAFT_RECIPE_REFUSED] = "307"}};
 static const struct raft_recipe_step *const steps[STEPS] = {
-    &probes.recipe.setup, &probes.recipe.put, &probes.recipe.get, &none, &probes.recipe.cas, &rest};
+    &probes.recipe.setup, &probes.recipe.put, &probes.recipe.get, &no_step,
+    &probes.recipe.cas,   &rest_step};
 static struct raft_probe_rules rules[STEPS];
 /* A ring. Finished writes stay in it, so that a copy of their packet does not run again. */
 static struct kv_request requests[REQUESTS_MAX];
-static uint32_t next;
+static uint32_t next_place;
 static uint32_t open_count;
 static bool is_setting_up;
 static uint64_t setup_event_ms; /* 0 = `setup` was not tried yet */
@@ -113,9 +114,9 @@ bool clients_ask(const struct raft_recipe_step *step, struct raft_recipe_words w
     return is_filled;
 }
 
-/* is_raw: the client escapes the text. */
-static void describe(int step, const struct raft_probe_answer *answer, bool is_raw,
-                     char text[TEXT_BYTES])
+/* Describes an answer for the user. is_raw: does not escape it, because the client does that. */
+static void describe_answer(int step, const struct raft_probe_answer *answer, bool is_raw,
+                            char text[TEXT_BYTES])
 {
     char status[32] = "";
     char said[120];
@@ -150,7 +151,7 @@ static void take_setup(void *context, struct raft_probe_answer *answer)
     probes.is_set_up |= matches(SETUP, RAFT_RECIPE_OK, answer);
     if (!probes.is_set_up && raft_clock_ms() >= setup_event_ms) {
         setup_event_ms = UINT64_MAX;
-        describe(SETUP, answer, false, text);
+        describe_answer(SETUP, answer, false, text);
         adapter_tell(&adapter.common, 0, text);
     }
 }
@@ -197,10 +198,11 @@ static void finish(struct kv_request *request, enum raft_reply_status status,
     reply->seq = may_have_run && request->step != RAFT_KV_GET ? reply->seq : 0;
 }
 
-/* Reads the cluster of a watched server before a request and after its answer: another server may
- * take over the address at any time. Returns false if there is no such probe. */
-static bool confirm(struct kv_request *request, struct raft_span kept,
-                    void (*done)(void *context, struct raft_probe_answer *answer))
+/* Asks a watched server for its cluster, and keeps a copy of `kept` for `done`. This runs before a
+ * request and after its answer, because another server may take over the address at any time.
+ * Returns false if the recipe has no such probe. */
+static bool confirm_cluster(struct kv_request *request, struct raft_span kept,
+                            void (*done)(void *context, struct raft_probe_answer *answer))
 {
     uint32_t index = identity_find_probe();
     char why[TEXT_BYTES];
@@ -249,7 +251,7 @@ static void finish_with(struct kv_request *request, enum raft_kv_status status,
     result[0] = (uint8_t)status;
     memcpy(result + 1, value.data, value.bytes);
     const struct raft_span whole = {result, value.bytes + 1};
-    if (!request->is_sent || !confirm(request, whole, take_cluster_after)) {
+    if (!request->is_sent || !confirm_cluster(request, whole, take_cluster_after)) {
         finish(request, RAFT_REPLY_OK, whole);
     }
     free(result);
@@ -263,8 +265,8 @@ static void refuse_get(struct kv_request *request, const char *why, const char *
     finish_with(request, RAFT_KV_BAD, (struct raft_span){text, strlen(text)});
 }
 
-/* Returns why no repetition can mend this answer without a value; NULL = one may. A node that does
- * not lead may mean that with any answer. */
+/* For an answer to a get without a value: returns why a retry cannot help, or NULL if it may. A
+ * node that does not lead may give any answer, so a retry may help there. */
 static const char *find_lasting_failure(long status)
 {
     struct raft_node_status now;
@@ -276,9 +278,10 @@ static const char *find_lasting_failure(long status)
     if (!leads && probes.recipe.probes_count > 0) {
         return NULL;
     }
-    return status == 301 || status == 308                      ? "raftctl follows no redirect: "
-           : status == 401 || (status >= 403 && status <= 405) ? "no rule of get matches: "
-                                                               : NULL;
+    if (status == 301 || status == 308) {
+        return "raftctl follows no redirect: ";
+    }
+    return status == 401 || (status >= 403 && status <= 405) ? "no rule of get matches: " : NULL;
 }
 
 /* Returns false if the answer has no value. */
@@ -311,7 +314,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     request->is_open = false;
     request->is_sent = answer->is_sent;
     open_count--;
-    describe(step, answer, false, text);
+    describe_answer(step, answer, false, text);
     bool has_no_leader = step == REST && answer->text.status == 503; /* It has had no effect. */
     if (!answer->is_sent || has_no_leader || matches(step, RAFT_RECIPE_REFUSED, answer)) {
         finish(request, RAFT_REPLY_NO_LEADER, (struct raft_span){text, strlen(text)});
@@ -330,7 +333,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     } else if (!finish_get(request, answer)) {
         const char *why = answer->is_too_large ? "" : find_lasting_failure(answer->text.status);
         if (why != NULL) {
-            describe(step, answer, true, text);
+            describe_answer(step, answer, true, text);
             refuse_get(request, why, text);
         } else {
             finish(request, RAFT_REPLY_NO_LEADER, (struct raft_span){text, strlen(text)});
@@ -394,7 +397,7 @@ static void take_cluster_before(void *context, struct raft_probe_answer *answer)
 }
 
 /* Copies `wanted` into the ring and sends the command to the server, or refuses it. */
-static void begin(struct kv_request *wanted, struct raft_span command)
+static void begin_request(struct kv_request *wanted, struct raft_span command)
 {
     struct raft_kv_command kv;
     char why[TEXT_BYTES] = "";
@@ -403,7 +406,7 @@ static void begin(struct kv_request *wanted, struct raft_span command)
     command = is_rest ? (struct raft_span){bytes + 1, command.bytes - 1} : command;
     bool is_valid = raft_kv_decode(command, &kv);
     wanted->step = is_rest ? REST : is_valid ? (int)kv.op : RAFT_KV_DEL;
-    const struct raft_recipe_step *step = is_valid ? steps[wanted->step] : &none;
+    const struct raft_recipe_step *step = is_valid ? steps[wanted->step] : &no_step;
     if (step->source == RAFT_RECIPE_NONE) {
         (void)snprintf(why, sizeof why, "the recipe has no %s (raftctl-servers(7))",
                        is_valid ? verbs[kv.op] : "such command");
@@ -424,10 +427,10 @@ static void begin(struct kv_request *wanted, struct raft_span command)
         return;
     }
     struct kv_request *request = NULL;
-    while ((request = &requests[next++ % REQUESTS_MAX])->is_open) {
+    while ((request = &requests[next_place++ % REQUESTS_MAX])->is_open) {
     }
     *request = *wanted;
-    if (!confirm(request, command, take_cluster_before)) {
+    if (!confirm_cluster(request, command, take_cluster_before)) {
         send_command(request, command);
     }
 }
@@ -437,7 +440,7 @@ void clients_submit(struct raft_node *node, const struct raft_session_name *name
 {
     (void)node;
     (void)name; /* Servers have no sessions. */
-    begin(&(struct kv_request){.done = done, .context = context}, command);
+    begin_request(&(struct kv_request){.done = done, .context = context}, command);
 }
 
 void clients_receive(const struct raft_packet *packet, const struct raft_address *from)
@@ -464,5 +467,5 @@ void clients_receive(const struct raft_packet *packet, const struct raft_address
             return;
         }
     }
-    begin(&wanted, asked->command);
+    begin_request(&wanted, asked->command);
 }

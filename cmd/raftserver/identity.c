@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * Decides whether an answer comes from the right server. A watched address may lead to another
- * node, or to a server of another cluster.
+ * Decides whether an answer comes from the right server. The address of a watched node (one that
+ * runs elsewhere) may lead to another node, or to a server of another cluster.
  *
  * A raftnode checks the cluster itself. For other servers, the recipe has the rule `cluster`. The
- * first value of it that a majority of the nodes shows is the right one. Only a majority of the
- * same servers can change it, as a change of the members does. `self` in the same answer tells
- * them.
+ * first value that a majority of the nodes shows is "pinned" as the right one. It changes only if a
+ * majority of the same servers shows another one, as after a change of the members. The rule `self`
+ * identifies these servers. The nodes exchange the values through notes in the status table.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -28,11 +28,11 @@ struct values {
 };
 
 static struct values shown;  /* in the last answer of the probe for `cluster` */
-static struct values pinned; /* in the last one with the right cluster */
-static uint64_t shown_ms;    /* since when it shows that cluster */
-static bool is_unbroken;     /* the server has shown the right one, and answered ever since */
+static struct values pinned; /* in the last answer with the right cluster */
+static uint64_t shown_ms;    /* since when the server shows shown.cluster */
+static bool is_unbroken;     /* it has shown the right cluster, and answered ever since */
 static bool is_asked;        /* the probe for `cluster` has answered or failed */
-static bool has_failed;      /* its last request */
+static bool has_failed;      /* the last request of that probe has failed */
 static char answers_as[RAFT_PROBE_VALUE_BYTES]; /* `self` in the last answer */
 
 uint32_t identity_find_probe(void)
@@ -49,7 +49,8 @@ static char *read_rule(uint32_t index, enum raft_recipe_rule rule, struct raft_p
     return answer->failure == NULL ? raft_probe_field_read(field, &answer->text) : NULL;
 }
 
-/* The order of the words does not count: each node may list the members in its own order. */
+/* Hashes the value of a rule in the answer; 0 = none. The order of its words does not count,
+ * because each node may list the members in its own order. */
 static uint64_t hash_rule(enum raft_recipe_rule rule, struct raft_probe_answer *answer)
 {
     static const char *const gaps = " \t\r\n,\"[]{}";
@@ -88,14 +89,14 @@ void identity_add_to_note(struct raft_json *note)
     raft_json_add_count(note, "cluster_pinned", pinned.cluster);
 }
 
-/* Makes the value of the last answer the right one if a majority vouches for it. Returns as
- * identity_check() does. */
+/* Pins the value of the last answer if a majority confirms it: at first by showing it, later by
+ * having pinned it or by showing it with an unchanged `self`. Returns as identity_check() does. */
 static const char *compare_with_others(void)
 {
     const struct raft_spec *spec = &server.parts->spec;
     uint32_t asked = 1;
     uint32_t equal = 1;
-    uint32_t vouching = has_former_self();
+    uint32_t backing = has_former_self();
     bool is_first = pinned.cluster == 0;
     for (uint32_t i = 0; i < spec->nodes_count && shown.cluster != pinned.cluster; i++) {
         if (spec->nodes[i].slot != adapter.slot) {
@@ -104,13 +105,13 @@ static const char *compare_with_others(void)
             uint64_t theirs = (uint64_t)raft_json_integer(note, "cluster_pinned", 0);
             asked += raft_json_bool(note, "is_asked", false);
             equal += is_equal;
-            vouching += theirs == shown.cluster ||
-                        (is_equal && raft_json_bool(note, "has_former_self", false));
+            backing += theirs == shown.cluster ||
+                       (is_equal && raft_json_bool(note, "has_former_self", false));
             is_first &= theirs == 0 || theirs == shown.cluster;
             raft_json_free(&note);
         }
     }
-    if (shown.cluster == pinned.cluster || (is_first ? equal : vouching) > spec->nodes_count / 2) {
+    if (shown.cluster == pinned.cluster || (is_first ? equal : backing) > spec->nodes_count / 2) {
         if (pinned.cluster != 0 && shown.cluster != pinned.cluster) {
             adapter_tell(&adapter.common, 0,
                          "it shows a new value for cluster, as a majority does");
@@ -142,15 +143,16 @@ static void take_cluster(struct raft_probe_answer *answer)
     }
 }
 
+/* The part of identity_check() for the rule `cluster`; it has the same results. */
 static const char *check_cluster(uint32_t index, struct raft_probe_answer *answer)
 {
     static uint64_t changes[RAFT_RECIPE_STEPS_MAX]; /* in the last answer of each probe */
-    uint32_t own = identity_find_probe();
+    uint32_t cluster_probe = identity_find_probe();
     const char *why = NULL;
-    if (index == own) {
+    if (index == cluster_probe) {
         take_cluster(answer);
     }
-    if (own == RAFT_RECIPE_STEPS_MAX || answer->failure != NULL) {
+    if (cluster_probe == RAFT_RECIPE_STEPS_MAX || answer->failure != NULL) {
         changes[index] = 0;
         return NULL;
     }
@@ -165,7 +167,7 @@ static const char *check_cluster(uint32_t index, struct raft_probe_answer *answe
     /* The server may have changed since `cluster` was read. So a change counts only if it is seen
      * again after that probe was repeated. */
     uint64_t change = raft_probe_hash_change(&probes.reading, index, &answer->text) | (why != NULL);
-    bool is_early = index != own && change != 0 && change != changes[index];
+    bool is_early = index != cluster_probe && change != 0 && change != changes[index];
     changes[index] = why != NULL && !is_early ? 0 : change;
     if (is_early || !is_asked) {
         return "";
@@ -201,7 +203,7 @@ static raft_id find_same_self(const char *self)
 static const char *check_raftnode(const char *self, const struct raft_probe_answer *answer)
 {
     long status = answer->text.status;
-    if (status == 421) {
+    if (status == 421) { /* Misdirected Request */
         return "a node of another cluster answers at its HTTP address";
     }
     if (self != NULL && raft_text_node(self) != adapter.common.id) {
@@ -247,7 +249,7 @@ const char *identity_find_doubt(struct raft_probe_answer *answer)
                                      : NULL;
 }
 
-/* Some servers show no role but that of the leader. */
+/* Returns whether a node may follow this leader. Some servers show a role only when they lead. */
 static bool agrees(const struct raft_view_node *leader, const struct raft_view_node *node)
 {
     bool has_terms =
@@ -257,7 +259,7 @@ static bool agrees(const struct raft_view_node *leader, const struct raft_view_n
 }
 
 /* If `cluster` reads an id, a server with a copy of the data shows the right value too. So a
- * majority must follow the leader. Their term must be its term, because they may still name a dead
+ * majority must follow the leader. They must have its term, because they may still name a dead
  * leader that had this address. */
 const char *identity_find_wrong_role(bool may_follow)
 {

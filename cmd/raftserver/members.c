@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads the members from a raftnode on another host. The supervisor follows them, and finds their
- * addresses in the note of the probes.
+ * Keeps the members of the cluster for the node's status. They come from GET /members of a raftnode
+ * on another host, from etcd (members_etcd.c) or from the recipe (voters.c). The supervisor finds
+ * their addresses in the note of the probes. This file also compares the "foundings" of watched
+ * raftnodes: the random id that a cluster gets at its bootstrap.
  */
 #include <stdio.h>
 #include <string.h>
@@ -43,7 +45,8 @@ static bool is_http_port(raft_id id, const char *text)
            endpoint.port == node->server.ports[0];
 }
 
-/* Members can redirect to different addresses of this node, so the notes of all are read. */
+/* Sets `warning` if a member redirects clients to another address of this node than the watched
+ * one. Members may differ in this, so the notes of all are read. */
 static void check_redirects(void)
 {
     const struct raft_spec *spec = &server.parts->spec;

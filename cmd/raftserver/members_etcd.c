@@ -141,9 +141,8 @@ bool members_has_others(void)
     return has_outside_voters;
 }
 
-/* Has etcd ended because its member was removed? Reads its stderr, since the other members may be
- * unreachable. A removed etcd runs for up to a second, and panics if its status is requested then.
- */
+/* Decides by etcd's stderr, since the other members may be unreachable. A removed etcd runs for up
+ * to a second, and panics if its status is requested then. */
 bool members_is_removed(int exit_code)
 {
     const char *errors = adapter_errors();

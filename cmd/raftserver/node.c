@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The kind of node that is a server with ports.
+ * The kind of node (node/kind.h) that is a server with ports; `server_kind` at the end lists the
+ * callbacks. A turn polls the relay, the program's output and the probes. The status comes from the
+ * probes, or from etcd's messages (wire.h).
  */
 #include <poll.h>
 #include <signal.h>
@@ -18,10 +20,10 @@
 #include "shm/limits.h"
 #include "wire.h"
 
-enum { STEP_MS = 200 }; /* the time in which a frozen program must process one input */
-enum { REST_MS = 10 };
+enum { STEP_MS = 200 };     /* the time in which a frozen program must process one input */
+enum { REST_MS = 10 };      /* between two checks of await_others() */
 enum { REQUEST_POLLS = 2 }; /* one opens the connection, and the next sends */
-enum { NOTICE_MS = 100 };   /* in which a program notices that another one has ended */
+enum { NOTICE_MS = 100 };   /* the time for a program to notice that another has ended */
 
 struct server server;
 static bool is_terminated; /* the program has got SIGTERM */
@@ -47,7 +49,7 @@ void server_wait(int ms)
     struct pollfd fds[] = {
         {.fd = adapter.lines.ready, .events = POLLIN},
         {.fd = server.relay != NULL ? raft_relay_fd(server.relay) : -1, .events = POLLIN}};
-    link_ready(EPOLL_CTL_DEL); /* No caller polls the probes. */
+    link_ready(EPOLL_CTL_DEL); /* The probes are not served here. */
     (void)poll(fds, 2, ms);    /* The caller checks what has happened. */
     link_ready(EPOLL_CTL_ADD);
     (void)server_poll_relay();
@@ -136,8 +138,8 @@ static bool is_other_stopping(void)
     return false;
 }
 
-/* A leader that ends with other nodes ends last: etcd would wait 7 s for one of them to take over.
- * Returns whether this node leads. */
+/* If this node leads, waits until the other stopping nodes have ended. Otherwise etcd would wait 7
+ * s for one of them to take over. Returns whether this node leads. */
 static bool await_others(const struct raft_node *node)
 {
     struct raft_node_status status;
@@ -224,7 +226,8 @@ static void poll_parts(struct raft_node *node)
     wire_poll();
 }
 
-/* A decoded message changes the facts, so it needs a whole turn. */
+/* Only runs the relay, and returns true if that was all the work. It is not used for decoded
+ * messages: they change the facts, so they need a whole turn. */
 static bool pass(struct raft_node *node)
 {
     (void)node;
@@ -266,8 +269,9 @@ static void receive(void *node, const struct raft_packet *packet, const struct r
     }
 }
 
-/* A script may restart its server, and Raft does not store the commit index. So a lower one is
- * unknown after a port was opened; without a relay, after a probe got no answer. */
+/* Marks the commit index as unknown while it is lower than before a possible restart: a script may
+ * restart its server, and Raft does not store that index. The sign of a restart is a newly opened
+ * port; without a relay, a probe without an answer. */
 static void hide_lower_commit(struct raft_node_status *status)
 {
     static raft_index highest;
@@ -300,7 +304,8 @@ static bool terminate(struct raft_node *node)
         return false;
     }
     raft_program_terminate(adapter.lines.program, raft_shm_now(adapter.shm) * 1000);
-    return is_terminated = true;
+    is_terminated = true;
+    return true;
 }
 
 /* These two pass on that a watched raftnode has lost its data. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Repeats the probes of the recipe, and publishes what they read.
+ * Repeats the probes of the recipe (spec/recipe.h), and publishes what they read. A probe is a
+ * request, a command, or a file whose new lines are read. probes_poll() starts those that are due,
+ * and their answers go into `reading` (probe/reading.h). tell_observers() reports changes.
  */
 #include "probes.h"
 
@@ -20,8 +22,8 @@
 #include "shm/cause.h"
 #include "shm/notes.h"
 
-/* The time between two requests of a probe: without a leader, with one, while messages show the
- * state, and as a multiple of the time that its answer took. */
+/* The pause between two requests of a probe: QUICK_MS without a leader, CALM_MS with one, WIRE_MS
+ * while messages show the state. A slow probe pauses PAUSE_FACTOR times its own duration. */
 enum { QUICK_MS = 50, CALM_MS = 250, WIRE_MS = 1000, PAUSE_FACTOR = 4 };
 enum { AGAIN_MS = 10 };    /* after an answer whose server is not confirmed yet */
 enum { START_MS = 10000 }; /* a server may take so long until its first answer */
@@ -31,7 +33,7 @@ enum { NOTE_MS = 250, SHOWN_BYTES = 2000, LINE_BYTES = 4096, READ_BYTES = 1 << 1
 
 struct probe_run {
     bool is_asking;
-    uint32_t waits; /* for so many answers of the probe that confirms the cluster */
+    uint32_t waits; /* answers of the cluster probe (identity.c) that must come first */
     uint64_t began_ms;
     uint64_t due_ms;
     uint64_t slow_ms;                /* the pause that the last good answer would need */
@@ -39,7 +41,7 @@ struct probe_run {
     uint64_t read_ms;                /* when the request began that gave the reading or failure */
     long status;                     /* of HTTP, in the last answer; 0 = none */
     char failure[160];               /* of the last request that failed */
-    char cause[RAFT_SHM_CAUSE_TEXT]; /* of trouble, by the last answer; "" = none */
+    char cause[RAFT_SHM_CAUSE_TEXT]; /* the trouble in the last answer; "" = none */
     char answer[SHOWN_BYTES]; /* the beginning of the last answer, or the last line with a value */
     ino_t inode;              /* of a file */
     off_t offset;             /* up to which it was read */
@@ -205,7 +207,7 @@ void probes_write_note(void)
     raft_json_add_count(note, "read_ms", read_ms);
     watch_leaders(note);
     note_trouble(note);
-    (void)adapter_write_note(RAFT_SHM_NOTE_PROBED, adapter.slot, note); /* The next one follows. */
+    (void)adapter_write_note(RAFT_SHM_NOTE_PROBED, adapter.slot, note); /* Repeated later. */
     (void)raft_shm_ring(adapter.shm); /* for `config`; it also reads after any later ring */
 }
 
@@ -325,7 +327,8 @@ static void take_cause(struct probe_run *run, const struct raft_probe_answer *an
     }
 }
 
-/* Repeats a probe whose answer came too early only after a new request for the cluster. */
+/* An "early" answer came before its server was confirmed. Its probe waits for the answer to a new
+ * request of the cluster probe, which is made due at once. */
 static void order_probes(uint32_t answered, bool is_early)
 {
     uint32_t confirming = identity_find_probe();
@@ -357,7 +360,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     answer->failure = wrong != NULL && !is_early ? wrong : answer->failure;
     reading->sources[index].is_error = !answer->is_success;
     if (answer->failure != NULL) {
-        noted_ms = reading->sources[index].has_failed ? noted_ms : 0; /* status quotes it. */
+        noted_ms = reading->sources[index].has_failed ? noted_ms : 0; /* for `status` */
         run->read_ms = run->began_ms;
         reading->sources[index].has_failed = true;
         (void)snprintf(run->failure, sizeof run->failure, "%s", answer->failure);

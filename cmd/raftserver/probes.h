@@ -21,7 +21,7 @@ struct probes {
     struct raft_json *members; /* the list of GET /members; NULL = none */
     bool has_one_port;         /* one of them has the same port number for Raft and HTTP */
     bool lacks_vote;           /* as GET /status of a raftnode says */
-    char founding[24];         /* the same; "" = none, or no answer */
+    char founding[24];         /* its founding id, from the same answer; "" = none */
     bool has_wire_facts;       /* the state comes from messages (wire.h), not from the probes */
     bool is_set_up; /* `setup` has succeeded at some node. Until then the role is unknown. */
 };

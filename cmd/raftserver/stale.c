@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Some servers go on saying that they lead when they have lost the majority. status sees this in
- * the records of all nodes. timeline and report have only the events, so the leader writes one.
+ * Some servers still say that they lead after they have lost the majority. `raftctl status` sees
+ * this in the records of all nodes. `raftctl timeline` and `report` read only events, so this file
+ * writes an event when that state begins or ends.
  */
 #include <stdio.h>
 
@@ -25,8 +26,8 @@ static void write_event(uint32_t change)
     (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
 }
 
-/* Returns the change that describes this leader; 0 = none does. */
-static uint32_t judge(void)
+/* Returns the RAFT_SHM_CHANGE_* that describes this node as a leader; 0 = none fits. */
+static uint32_t find_leader_state(void)
 {
     static struct raft_view view;
     raft_view_read(adapter.shm, &view);
@@ -51,8 +52,12 @@ void stale_check(const struct raft_node_status *told)
         written = RAFT_SHM_CHANGE_FOLLOWED;
         term = told->core.term;
     }
-    uint32_t change = leads ? judge() : 0;
-    since_ms = change == 0 || change == written ? 0 : since_ms != 0 ? since_ms : raft_clock_ms();
+    uint32_t change = leads ? find_leader_state() : 0;
+    if (change == 0 || change == written) {
+        since_ms = 0;
+    } else if (since_ms == 0) {
+        since_ms = raft_clock_ms();
+    }
     if (since_ms != 0 &&
         (change == RAFT_SHM_CHANGE_FOLLOWED || raft_clock_ms() >= since_ms + PATIENCE_MS)) {
         written = change;

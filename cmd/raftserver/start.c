@@ -57,7 +57,8 @@ static void report(const char *text)
     adapter_tell(&adapter.common, 0, text);
 }
 
-/* The commands that make faults repeat the note. It outlasts a restart of the node. */
+/* Reports traffic that faults miss, and keeps the text in a note. The commands that make faults
+ * print that note again, also after a restart of the node. */
 static void report_missed(uint32_t kind, const char *text)
 {
     char key[16];
@@ -74,10 +75,11 @@ static bool is_later(struct timespec a, struct timespec b)
     return a.tv_sec != b.tv_sec ? a.tv_sec > b.tv_sec : a.tv_nsec > b.tv_nsec;
 }
 
-/* Marks the node as edited if its folder has changed since its server ended, as by a restore. What
- * the server has lost is then not its mistake. Returns a new file that gets the time of the next
- * end, or -1. The time in the table is too early: a server ends after a killed raftserver. */
-static int check_folder(void)
+/* Marks the node as edited if its folder has changed since its server ended, as by a restore. Lost
+ * data is then not the server's mistake. The time of the end is that of the file FOLDER.ended,
+ * which gets a byte then; the time in the status table is too early if raftserver was killed.
+ * Returns a descriptor of a fresh such file, or -1. */
+static int note_edited_folder(void)
 {
     char path[PATH_MAX];
     char *roots[] = {(char *)adapter.common.folder, NULL};
@@ -164,7 +166,7 @@ static enum raft_error await_port(char *why, size_t why_bytes)
 static enum raft_error run_program(struct parts *parts, const struct raft_recipe_words *words)
 {
     char why[RAFT_SHM_DETAIL];
-    struct launch launch = {.parts = parts, .end_file = check_folder()};
+    struct launch launch = {.parts = parts, .end_file = note_edited_folder()};
     enum raft_error error =
         raft_recipe_prepare(words, &launch.command, parts->message, sizeof parts->message);
     if (error != RAFT_OK) {

@@ -13,8 +13,8 @@
 #include "shm/cause.h"
 #include "view/view.h"
 
-/* It has named a leader that is no node, and shown no voters since. Some servers show them only
- * while they lead. */
+/* The server has named a leader that is not one of our nodes, and has shown no voters since. Some
+ * servers show their voters only while they lead. */
 static bool had_other_leader;
 
 /* Returns NULL if no rule gives the voters. etcd is asked for its members without one. */
@@ -26,7 +26,7 @@ static const struct raft_probe_source *find_source(void)
     return is_used ? &probes.reading.sources[index] : NULL;
 }
 
-/* Are there voters that are no nodes? */
+/* Returns whether there are voters that are not nodes of this cluster. */
 static bool has_others(const struct raft_probe_source *source)
 {
     if (source == NULL) {
@@ -36,7 +36,8 @@ static bool has_others(const struct raft_probe_source *source)
                                     : had_other_leader;
 }
 
-/* A leader that removes itself does so for a moment. A list of peers does so all the time. */
+/* Returns whether this node leads but is not in its own list of voters. That is true for a moment
+ * in a leader that removes itself, and always if the rule reads a list of peers. */
 static bool leads_without_vote(const struct raft_probe_source *source, enum raft_role role)
 {
     return source != NULL && role == RAFT_ROLE_LEADER && source->voters.count > 0 &&
@@ -48,7 +49,8 @@ void voters_status(struct raft_node_status *status)
     const struct raft_probe_source *source = find_source();
     struct raft_status *core = &status->core;
     if (has_others(source)) {
-        /* A node without a role may lead. That stands for the other voter, which no probe reads. */
+        /* The leader may be an outside voter, which no probe reads. Hiding the role keeps open that
+         * there is a leader, because a node with an unknown role may lead. */
         bool may_follow_other =
             core->role == RAFT_ROLE_FOLLOWER && (status->unknown & RAFT_KNOWN_LEADER) != 0;
         status->unknown |= RAFT_SHM_OTHER_VOTERS | (may_follow_other ? RAFT_KNOWN_ROLE : 0);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The terms and leaders of a cluster that runs elsewhere. It may be restored or made anew unseen.
+ * Checks the terms and leaders of a cluster that runs elsewhere. Such a cluster may be restored
+ * from a backup or created anew between two probes. So a term that goes back is no mistake: it
+ * restarts the checks. Two leaders of one term are a mistake only if they led at the same time.
  */
 #include <sys/param.h>
 
@@ -11,13 +13,13 @@
 #include "shm/cause.h"
 #include "shm/notes.h"
 
-/* The last time in which all answers showed this node as the leader of one term. */
+/* The latest period in which all answers showed this node as the leader of one term. */
 static struct {
     raft_term term;    /* 0 = it has not led */
     uint64_t from_ms;  /* when the first answer had arrived */
     uint64_t until_ms; /* when the last request began */
     uint64_t gap_ms;   /* when the node last came back after a possible restore; 0 = never */
-    bool is_present;
+    bool is_present;   /* the period has not ended */
 } led;
 
 static bool has_state(uint32_t unknown)
@@ -89,8 +91,8 @@ void watch_terms(const struct raft_node_status *now, uint64_t read_ms)
     term = has_term ? now->core.term : term;
 }
 
-/* A restore between two probes may lower nothing. So two leaders of a term prove a mistake only if
- * both led at one moment, and neither came back while the other one led. */
+/* Reports two leaders of a term if their periods overlap, and neither node came back from a
+ * possible restore after the earlier period began. */
 void watch_leaders(struct raft_json *note)
 {
     static bool is_told;

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * The text of a packet has the name of its type (program/message.h) and a NUL byte, then 8 bytes
- * each for the connection, reply_to + 1, and the offset and length of the protocol buffer, then
- * the bytes for the connection.
+ * Turns etcd's messages into packets and back (wire.h), and gives them to the facts
+ * (program/facts.h). If they cannot be trusted any more, all nodes fall back to the probes.
+ *
+ * The text of a packet has the name of its type (program/message.h) and a NUL byte. Four numbers of
+ * 8 bytes follow: the id of the connection, reply_to + 1, and the offset and length of the protocol
+ * buffer in the rest. The rest is the bytes for the connection.
  */
 #include "wire.h"
 
@@ -76,8 +79,8 @@ static void change_to_probes(void)
     }
 }
 
-/* Stops the rules of all nodes: they would accuse falsely if messages were missing, or if the
- * majority were another. */
+/* Stops the rules of all nodes, with the marker file. The rules would report false mistakes if
+ * messages were missing or the members had changed. */
 static void stop_rules(const char *why)
 {
     char text[RAFT_SHM_DETAIL];
@@ -114,7 +117,7 @@ static void tell_broken(void *context, const struct raft_program_verdict *verdic
 }
 
 /* Keeps a message as a proof, and gives it to the facts. */
-static void tell(struct raft_etcd_message *message)
+static void give_to_facts(struct raft_etcd_message *message)
 {
     struct raft_program_message proof = message->common;
     struct raft_message shown = raft_program_shown(&proof);
@@ -147,7 +150,7 @@ static void send_piece(void *context, struct raft_span bytes, struct raft_etcd_m
     wire.closed_ms = 0;
     raft_etcd_address(message, adapter.common.id, link->peer, (int64_t)++wire.id, -1);
     raft_etcd_find_request(adapter.common.facts, message);
-    tell(message);
+    give_to_facts(message);
     const struct raft_program_message *common = &message->common;
     uint8_t *text = raft_malloc(sizeof common->type + 4 * sizeof(uint64_t) + bytes.bytes);
     uint8_t *at =
@@ -202,16 +205,17 @@ void wire_receive(const struct raft_packet *packet)
     }
     struct raft_span bytes = read_packet(packet, &id, &message);
     struct raft_relay_connection *connection = raft_relay_find(server.relay, id);
-    /* A message is lost with its connection, and if it overtakes the head of its stream. So is a
-     * proposal that is repeated or overtaken: etcd relies on TCP, and would run a copy again. A
-     * late POST must not get into the body of a snapshot. */
+    /* Drops a message if its connection is closed, still waits for the head of its stream, or is in
+     * the body of a snapshot. Also drops a repeated or overtaken proposal: etcd would run it
+     * again. */
     struct wire_link *link = connection != NULL ? raft_relay_state(connection) : NULL;
     bool is_proposal = message.common.meaning.type == 0;
-    if (bytes.bytes > 0 && link != NULL && !link->is_uploading &&
-        (!link->is_opener || link->flow.request[0] != 0) &&
-        (!is_proposal || packet->id > link->proposal) && raft_relay_answer(connection, bytes)) {
+    bool is_open =
+        link != NULL && !link->is_uploading && (!link->is_opener || link->flow.request[0] != 0);
+    bool is_old_proposal = is_open && is_proposal && packet->id <= link->proposal;
+    if (bytes.bytes > 0 && is_open && !is_old_proposal && raft_relay_answer(connection, bytes)) {
         link->proposal = is_proposal ? packet->id : link->proposal;
-        tell(&message);
+        give_to_facts(&message);
     }
     raft_program_message_finish(&message.common);
 }
@@ -320,8 +324,8 @@ uint32_t wire_tail(const struct raft_node *node, raft_index first, raft_index la
     return probes.has_wire_facts ? raft_adapter_tail(node, first, last, entries, entries_max) : 0;
 }
 
-/* Returns how long this reading must differ from the facts. A frozen program has finished its step,
- * and all of its output is read. */
+/* Returns the ms for which this reading must differ from the facts before it overrules them. 0 for
+ * the log of a frozen program: it has finished its step, and all of its output is read. */
 static uint64_t find_patience(const struct raft_node_status *probed)
 {
     struct raft_node_status shown;
@@ -346,7 +350,8 @@ static void check_silence(uint64_t now)
     }
 }
 
-/* No message shows that a leader steps down, and a node without connections sends none. */
+/* Corrects role and term from the probes: no message shows that a leader steps down, and a node
+ * without connections sends none. */
 void wire_poll(void)
 {
     struct raft_node_status probed = {.unknown = 0};
