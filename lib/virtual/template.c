@@ -103,13 +103,13 @@ void raft_template_wake(_Atomic uint32_t *counter)
     syscall(SYS_futex, counter, FUTEX_WAKE, 1, NULL, NULL, 0);
 }
 
+/* Fills *end from the channel. If the shim has stored no cause, the program was killed. */
 static void explain_end(const struct raft_channel *channel, struct raft_virtual_end *end)
 {
     char detail[sizeof channel->detail + 1] = "";
     enum raft_virtual_cause cause = (enum raft_virtual_cause)channel->cause;
     int number = channel->number;
     memcpy(detail, channel->detail, sizeof channel->detail);
-    /* This stays if the shim has not stored a cause. */
     raft_virtual_fail(end, RAFT_VIRTUAL_SYSTEM,
                       "the program was killed from outside, perhaps for lack of memory");
     switch (cause) {
