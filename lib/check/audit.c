@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Passes each event to the checkers, and then applies it to the audit's own record (the "facts") of
+ * each node: role, term, log in memory, disk and newest promise. Each update_*() applies one kind
+ * of event.
+ */
 #include "check/audit.h"
 
 #include <stdarg.h>
@@ -11,7 +16,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 
-enum { NAME_BYTES = 24 };
+enum { NAME_BYTES = 24 }; /* a command begins with a client id of 16 bytes and a seq of 8 */
 
 static void run_checks(struct raft_audit *audit, const struct raft_check_event *event);
 static void update(struct raft_audit *audit, const struct raft_check_event *event);
@@ -143,9 +148,9 @@ const struct raft_check_config *raft_audit_config(const struct raft_audit *audit
 
 uint64_t raft_audit_name(const void *data, size_t bytes)
 {
-    static const uint8_t no_one[8];
-    if (bytes < NAME_BYTES ||
-        memcmp((const uint8_t *)data + NAME_BYTES - sizeof no_one, no_one, sizeof no_one) == 0) {
+    static const uint8_t zero_seq[8];
+    if (bytes < NAME_BYTES || memcmp((const uint8_t *)data + NAME_BYTES - sizeof zero_seq, zero_seq,
+                                     sizeof zero_seq) == 0) {
         return 0;
     }
     return raft_hash_words(RAFT_HASH_SEED, data, NAME_BYTES);
@@ -268,7 +273,7 @@ static void update_commit(struct raft_audit *audit, struct raft_audit_node *node
     }
 }
 
-/* After a restart the node does not know what it has acknowledged before in this term. */
+/* Within a term, keeps the highest acknowledged index: a restarted node may report a lower one. */
 static void update_promise(struct raft_audit_node *node, const struct raft_check_event *event)
 {
     bool is_same_term = event->term == node->promised.term;
@@ -309,7 +314,7 @@ static void update_durable(struct raft_audit *audit, struct raft_audit_node *nod
     }
 }
 
-/* It may lose entries again before it has got all former ones. */
+/* Keeps the log from before the loss in lost.chain, unless that holds a newer log already. */
 static void update_loss(struct raft_audit *audit, struct raft_audit_node *node, raft_index first)
 {
     struct raft_chain *chain = &node->disk.chain;
@@ -339,8 +344,9 @@ static void update_wipe(struct raft_audit *audit, struct raft_audit_node *node)
     node->wipes++;
 }
 
-/* A node writes what it has appended and keeps the bytes until they are durable. So if the same
- * bytes are at the same place of an equal chain, their hash is known. */
+/* Returns the hash of the entry that is written next to the disk. To save time, reuses the hash
+ * from the log in memory if the entry there has the same payload address, term and predecessors.
+ * This is safe because a node keeps a payload unchanged until it is durable. */
 static uint64_t hash_written(const struct raft_audit_node *node, const struct raft_entry *entry)
 {
     const struct raft_chain *memory = &node->chain;
@@ -354,7 +360,7 @@ static uint64_t hash_written(const struct raft_audit_node *node, const struct ra
     return raft_chain_hash(disk, before, entry);
 }
 
-/* A snapshot replaces the committed log up to its index. */
+/* Replaces the chain by the committed log up to index, unless `keep` is set and they agree. */
 static void update_install(struct raft_audit *audit, struct raft_chain *chain, raft_index index,
                            bool keep)
 {

@@ -9,8 +9,8 @@
  * feed it any history. The first checker that finds an error calls raft_audit_fail().
  *
  * Logs are chains of hashes that begin at entry 1. Where a node has only a snapshot, the committed
- * chain takes the place of the beginning. Each place in a chain knows the configuration in force
- * there, so configurations come and go with the log.
+ * chain takes the place of the beginning. Each entry of a chain names the configuration in force
+ * there, so truncating a log also removes its configurations.
  *
  * Node ids are 1..64 here, so that a set of nodes fits into one number (bit id - 1).
  */
@@ -81,8 +81,8 @@ struct raft_check_event {
     enum raft_role role;
     bool keep;
     bool ok;
-    bool ran; /* apply: the app ran the command, which was no repeated one */
-    uint64_t set;
+    bool ran;     /* apply: the app ran the command, which was no repeated one */
+    uint64_t set; /* of nodes */
     uint32_t count;
     uint64_t hash;
     uint64_t digest;
@@ -127,11 +127,11 @@ struct raft_audit_node {
         uint64_t hash; /* of the chain at acked */
     } promised;        /* the newest promise */
     struct {
-        struct raft_chain chain; /* what the disk had, until it has as much again */
-        raft_term term;          /* leaders up to this term may rely on it */
-    } lost;
-    uint32_t wipes;          /* disks that it had before this one */
-    struct raft_chain wiped; /* the newest log of those: a leader may still count its replies */
+        struct raft_chain chain; /* the log before the loss; emptied when the disk has caught up */
+        raft_term term;          /* leaders up to this term may rely on lost entries */
+    } lost;                      /* after RAFT_ON_LOSS */
+    uint32_t wipes;              /* disks that it had before this one */
+    struct raft_chain wiped;     /* the newest log of those: a leader may still count its replies */
 };
 
 struct raft_audit;
@@ -140,10 +140,10 @@ typedef void raft_check_handler(struct raft_audit *audit, const struct raft_chec
 
 struct raft_check {
     const char *name;
-    size_t bytes;                /* of its state, which begins as zeros */
-    uint32_t maps;               /* its state begins with so many maps, which the audit frees */
+    size_t bytes;  /* of its state, which begins as zeros */
+    uint32_t maps; /* its state begins with so many raft_check_map; the audit frees them */
     void (*finish)(void *state); /* frees the rest of its state; NULL = nothing */
-    bool local;                  /* it judges a node without the messages of others */
+    bool local;                  /* also runs if messages are forged */
     raft_check_handler *on[RAFT_ON_COUNT];
 };
 
@@ -167,7 +167,7 @@ struct raft_audit {
     const char *present;           /* name of the checker that runs; NULL = none */
     const char *broken;            /* name of the checker that failed; NULL = none */
     char failure[512];             /* what it found, empty = nothing */
-    size_t finding;                /* where that begins, behind the time and the name */
+    size_t finding;                /* offset in failure of the text after the time and the name */
 };
 
 /* Begins an audit of a cluster that begins with these voters. */
@@ -181,7 +181,7 @@ void raft_audit_feed(struct raft_audit *audit, struct raft_check_event *event);
 void raft_audit_fail(struct raft_audit *audit, const char *format, ...)
     __attribute__((cold, format(printf, 2, 3)));
 
-/* Is it a promise with the same vote as the one before? */
+/* Is the event a promise with the same term and vote as the node's previous one? */
 bool raft_audit_repeats(struct raft_audit *audit, const struct raft_check_event *event);
 
 /* Returns the facts of a node; creates them at the first call. */
@@ -194,12 +194,12 @@ static inline bool raft_audit_is_outdated(const struct raft_audit_node *leader,
     return leader->term <= peer->lost.term;
 }
 
-/* Returns the nodes whose disks have a chain's entries up to an index. Those that a disk has lost
- * count until it has as much again: the node votes as if it had them. */
+/* Returns the nodes whose disks have a chain's entries up to an index. Entries that a disk has lost
+ * count too, because the node still votes as if it had them. So do those of a wiped disk. */
 uint64_t raft_audit_holders(const struct raft_audit *audit, const struct raft_chain *chain,
                             raft_index index);
 
-/* Returns the configuration in force at an index of a chain, or at its end if that comes first. */
+/* Returns the configuration in force at an index of a chain; UINT64_MAX gives the newest one. */
 const struct raft_check_config *raft_audit_config(const struct raft_audit *audit,
                                                   const struct raft_chain *chain, raft_index index);
 
@@ -207,7 +207,7 @@ const struct raft_check_config *raft_audit_config(const struct raft_audit *audit
 uint64_t raft_audit_newcomers(const struct raft_audit *audit,
                               const struct raft_check_event *append);
 
-/* Returns the name of a command by the first bytes of its entry; 0 = it is not a client's. */
+/* Returns a command's name: a hash of the client id and seq in its entry; 0 = not a client's. */
 uint64_t raft_audit_name(const void *data, size_t bytes);
 
 /* Writes a set of nodes as "n1 n3", or "none". */
@@ -225,8 +225,8 @@ bool raft_check_config_intersect(const struct raft_check_config *a,
                                  const struct raft_check_config *b);
 /* Do the nodes of set make a quorum, even if all others that are joining become voters? */
 bool raft_check_config_can_go_on(const struct raft_check_config *config, uint64_t set);
-/* The same for every configuration that may come into force: the newest committed one, and all
- * later ones of any log. */
+/* Like raft_check_config_can_go_on(), for every configuration that may come into force: the newest
+ * committed one, and all later ones of any log. */
 bool raft_audit_can_go_on(const struct raft_audit *audit, uint64_t set);
 /* Whether one of the candidates can be elected with the votes of these voters and its own, if all
  * of them are up. The log of a voter counts as it was before its disk lost a part of it. */

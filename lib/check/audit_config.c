@@ -6,6 +6,7 @@
 #include "check/audit.h"
 #include <stdio.h>
 
+/* The flags and the size of a member in a CONFIG entry. */
 enum { VOTER = 1, OLD_VOTER = 2, LEARNER = 4, JOINING = 8, MEMBER_BYTES = 5 };
 
 static uint64_t members_of(const struct raft_check_config *config);
@@ -44,7 +45,7 @@ bool raft_check_config_can_go_on(const struct raft_check_config *config, uint64_
     return raft_check_config_is_quorum(&worst, set);
 }
 
-/* A node may have crashed after it appended a configuration, but its messages still arrive. */
+/* Uncommitted configurations of crashed nodes count too: their messages may still arrive. */
 bool raft_audit_can_go_on(const struct raft_audit *audit, uint64_t set)
 {
     const struct raft_check_config *config =
@@ -88,7 +89,8 @@ static bool would_vote(const struct raft_audit_node *node, struct raft_last last
            (!node->up || !raft_last_is_older(last, raft_chain_last(&node->chain)));
 }
 
-/* Count u8, then for each member id u32 and flags u8, little-endian. Notes may follow. */
+/* Format: a count (u8), then id (u32, little-endian) and flags (u8) of each member. The rest of the
+ * entry is ignored. */
 bool raft_check_config_decode(const struct raft_entry *entry, struct raft_check_config *config)
 {
     const uint8_t *bytes = entry->data;
@@ -139,15 +141,16 @@ static uint32_t majority(uint64_t half)
     return count_members(half) / 2 + 1;
 }
 
-/* Two majorities are disjoint if each takes the nodes that the other half lacks, and the rest of
- * both fits into the shared nodes. */
+/* Does every majority of a share a node with every majority of b? Each majority first takes the
+ * nodes that only its set has. They must overlap if together they need more nodes than are
+ * shared. */
 static bool halves_intersect(uint64_t a, uint64_t b)
 {
     uint32_t only_a = count_members(a & ~b);
     uint32_t only_b = count_members(b & ~a);
-    uint32_t rest_a = majority(a) > only_a ? majority(a) - only_a : 0;
-    uint32_t rest_b = majority(b) > only_b ? majority(b) - only_b : 0;
-    return rest_a + rest_b > count_members(a & b);
+    uint32_t shared_needed_a = majority(a) > only_a ? majority(a) - only_a : 0;
+    uint32_t shared_needed_b = majority(b) > only_b ? majority(b) - only_b : 0;
+    return shared_needed_a + shared_needed_b > count_members(a & b);
 }
 
 static uint32_t read_u32(const uint8_t *bytes)

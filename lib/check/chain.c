@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * The chain of hashes and the map that the checkers use (chain.h).
+ */
 #include "check/chain.h"
 
 #include <stdlib.h>

@@ -38,8 +38,9 @@ struct raft_last raft_chain_last(const struct raft_chain *chain);
 /* Do both have the same entries up to index? */
 bool raft_chain_agree(const struct raft_chain *a, const struct raft_chain *b, raft_index index);
 
-/* The first value of each key (a, b), a > 0. A small a (an index, a term) has a place of its own
- * for its first b; all other keys are hashed. */
+/* A map from a pair of numbers (a, b) to a number; a must not be 0. For speed, `places` is an array
+ * indexed by a small a (an index, a term). It holds the first pair with that a. All other pairs are
+ * in the hash table. */
 struct raft_check_map {
     struct raft_check_slot *places; /* by a */
     size_t places_count;
@@ -49,7 +50,7 @@ struct raft_check_map {
 };
 
 void raft_check_map_finish(struct raft_check_map *map);
-/* Stores a value; returns false if the key has another one. */
+/* Stores the value if the key is new. Returns false if the key has another value, which stays. */
 bool raft_check_map_note(struct raft_check_map *map, uint64_t a, uint64_t b, uint64_t value);
 /* Returns a pointer to the value, which may be changed; a new one is 0. Valid until the next call.
  */

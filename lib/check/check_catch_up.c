@@ -6,7 +6,7 @@
 #include "check/check.h"
 
 struct catch_up_state {
-    uint64_t set; /* 0 = nothing is healed */
+    uint64_t set; /* the healed nodes, bit id - 1; 0 = none */
 };
 
 static void on_healed(struct raft_audit *audit, const struct raft_check_event *event)
@@ -18,7 +18,9 @@ static void on_healed(struct raft_audit *audit, const struct raft_check_event *e
 static void on_due(struct raft_audit *audit, const struct raft_check_event *event)
 {
     struct catch_up_state *s = audit->state;
-    s->set = event->set != 0 && s->set != 0 ? event->set : s->set;
+    if (s->set != 0 && event->set != 0) {
+        s->set = event->set;
+    }
     for (raft_id id = 1; id <= RAFT_AUDIT_NODES_MAX; id++) {
         if ((s->set >> (id - 1) & 1) == 0) {
             continue;

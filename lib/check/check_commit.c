@@ -7,8 +7,8 @@
 #include "check/check.h"
 
 /* Raft paper 5.4.2: a leader commits only an entry of its own term. */
-static void judge_rule(struct raft_audit *audit, const struct raft_audit_node *node,
-                       raft_index commit)
+static void judge_own_term(struct raft_audit *audit, const struct raft_audit_node *node,
+                           raft_index commit)
 {
     raft_term term = node->chain.entries[commit - 1].term;
     if (node->role == RAFT_ROLE_LEADER && term != node->term) {
@@ -17,10 +17,10 @@ static void judge_rule(struct raft_audit *audit, const struct raft_audit_node *n
     }
 }
 
-/* Is it a quorum of the newest configuration? Or of the one before, if the newest one is later than
- * the entry: it may have been appended in the same step. */
-static bool is_counted(const struct raft_audit *audit, const struct raft_audit_node *node,
-                       raft_index commit, uint64_t holders)
+/* Are the holders a quorum of the newest configuration? If that comes after the committed entry,
+ * the previous one counts too: the leader may have appended the newest one in the same step. */
+static bool is_commit_quorum(const struct raft_audit *audit, const struct raft_audit_node *node,
+                             raft_index commit, uint64_t holders)
 {
     const struct raft_check_config *config = raft_audit_config(audit, &node->chain, UINT64_MAX);
     if (raft_check_config_is_quorum(config, holders)) {
@@ -40,7 +40,7 @@ static void judge_quorums(struct raft_audit *audit, const struct raft_audit_node
 {
     uint64_t holders = raft_audit_holders(audit, &node->chain, commit);
     const struct raft_check_config *config = raft_audit_config(audit, &node->chain, UINT64_MAX);
-    if (!is_counted(audit, node, commit, holders)) {
+    if (!is_commit_quorum(audit, node, commit, holders)) {
         raft_audit_fail(audit, "n%u commits %llu, which only these have on disk: %s", node->id,
                         (ull)commit, raft_check_names(holders).text);
     }
@@ -64,7 +64,7 @@ static void on_commit(struct raft_audit *audit, const struct raft_check_event *e
 {
     const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     raft_index commit = event->index;
-    raft_index known = audit->committed.count < commit ? audit->committed.count : commit;
+    raft_index compared_up_to = audit->committed.count < commit ? audit->committed.count : commit;
     if (commit <= node->commit) {
         return;
     }
@@ -73,12 +73,13 @@ static void on_commit(struct raft_audit *audit, const struct raft_check_event *e
                         (ull)node->chain.count);
         return;
     }
-    if (!raft_chain_agree(&node->chain, &audit->committed, known)) {
-        raft_audit_fail(audit, "n%u commits another entry %llu", event->id, (ull)known);
+    if (!raft_chain_agree(&node->chain, &audit->committed, compared_up_to)) {
+        raft_audit_fail(audit, "n%u commits another entry %llu", event->id, (ull)compared_up_to);
     }
-    judge_rule(audit, node, commit);
-    /* A commit index that the disk had was checked before, or belongs to a start state. */
-    if (commit > known && commit > node->disk.commit) {
+    judge_own_term(audit, node, commit);
+    /* Only the first commit of an entry is checked. A commit index that the disk had was checked
+     * before, or belongs to a start state. */
+    if (commit > compared_up_to && commit > node->disk.commit) {
         judge_quorums(audit, node, commit);
     }
 }

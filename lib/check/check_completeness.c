@@ -12,6 +12,7 @@ static void on_role(struct raft_audit *audit, const struct raft_check_event *eve
     if (event->role != RAFT_ROLE_LEADER) {
         return;
     }
+    /* Finds the last entry that was committed in a term before this leader's. */
     while (last > 0 && audit->committed_in[last - 1] >= event->term) {
         last--;
     }

@@ -11,12 +11,14 @@
 /* The configurations that nodes report to use, by id - 1. */
 struct config_state {
     struct {
-        bool told;
+        bool has_reported;
         raft_index index;
         uint64_t voters;
     } nodes[RAFT_AUDIT_NODES_MAX];
 };
 
+/* An entry also counts as committed if a quorum has it on disk and no node has reported that
+ * yet. */
 static bool is_committed(const struct raft_audit *audit, const struct raft_chain *chain,
                          raft_index index)
 {
@@ -25,7 +27,7 @@ static bool is_committed(const struct raft_audit *audit, const struct raft_chain
            raft_check_config_is_quorum(config, raft_audit_holders(audit, chain, index));
 }
 
-/* Returns the first entry of the log's last term. */
+/* Returns the index of the first entry of this term at the end of the log; count + 1 = none. */
 static raft_index find_term_start(const struct raft_chain *chain, raft_term term)
 {
     size_t index = chain->count;
@@ -66,9 +68,10 @@ static void on_append(struct raft_audit *audit, const struct raft_check_event *e
                         event->id);
         return;
     }
-    if (config.voters == before->voters && config.old == before->old &&
-        config.learners == before->learners &&
-        raft_chain_last(&node->chain).term < event->entry->term) {
+    bool has_same_members = config.voters == before->voters && config.old == before->old &&
+                            config.learners == before->learners;
+    bool is_first_of_term = raft_chain_last(&node->chain).term < event->entry->term;
+    if (has_same_members && is_first_of_term) {
         return;
     }
     /* A node that joins knows no configuration before its first one. */
@@ -88,7 +91,7 @@ static void on_append(struct raft_audit *audit, const struct raft_check_event *e
 static void on_config(struct raft_audit *audit, const struct raft_check_event *event)
 {
     struct config_state *s = audit->state;
-    s->nodes[event->id - 1].told = true;
+    s->nodes[event->id - 1].has_reported = true;
     s->nodes[event->id - 1].index = event->index;
     s->nodes[event->id - 1].voters = event->set;
 }
@@ -96,19 +99,19 @@ static void on_config(struct raft_audit *audit, const struct raft_check_event *e
 static void on_start(struct raft_audit *audit, const struct raft_check_event *event)
 {
     struct config_state *s = audit->state;
-    s->nodes[event->id - 1].told = false;
+    s->nodes[event->id - 1].has_reported = false;
 }
 
 /* Within a step a log and the configuration in use may differ, but not when the node makes a
  * promise or campaigns. */
-static void judge_told(struct raft_audit *audit, const struct raft_check_event *event)
+static void judge_reported(struct raft_audit *audit, const struct raft_check_event *event)
 {
     const struct config_state *s = audit->state;
     const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     const struct raft_check_config *newest = raft_audit_config(audit, &node->chain, UINT64_MAX);
     raft_index index = s->nodes[event->id - 1].index;
     uint64_t voters = s->nodes[event->id - 1].voters;
-    if (!s->nodes[event->id - 1].told ||
+    if (!s->nodes[event->id - 1].has_reported ||
         (event->kind == RAFT_ON_ROLE && event->role == RAFT_ROLE_FOLLOWER)) {
         return;
     }
@@ -129,7 +132,7 @@ const struct raft_check raft_check_config = {
             [RAFT_ON_START] = on_start,
             [RAFT_ON_APPEND] = on_append,
             [RAFT_ON_CONFIG] = on_config,
-            [RAFT_ON_ROLE] = judge_told,
-            [RAFT_ON_PROMISE] = judge_told,
+            [RAFT_ON_ROLE] = judge_reported,
+            [RAFT_ON_PROMISE] = judge_reported,
         },
 };

@@ -23,8 +23,8 @@ static void judge_vote(struct raft_audit *audit, const struct raft_check_event *
 static void on_promise(struct raft_audit *audit, const struct raft_check_event *event)
 {
     const struct raft_audit_node *node = raft_audit_node(audit, event->id);
-    bool same = event->term != node->term ||
-                raft_chain_agree(&node->disk.chain, &node->chain, event->index);
+    bool disk_matches_memory = event->term != node->term ||
+                               raft_chain_agree(&node->disk.chain, &node->chain, event->index);
     if (node->disk.term < event->term) {
         raft_audit_fail(audit, "n%u promises in term %llu, its disk has %llu", event->id,
                         (ull)event->term, (ull)node->disk.term);
@@ -35,13 +35,13 @@ static void on_promise(struct raft_audit *audit, const struct raft_check_event *
     if (audit->forged) {
         return;
     }
-    if (node->disk.chain.count < event->index || !same) {
+    if (node->disk.chain.count < event->index || !disk_matches_memory) {
         raft_audit_fail(audit, "n%u acknowledges %llu, its disk has %llu", event->id,
                         (ull)event->index, (ull)node->disk.chain.count);
     }
 }
 
-/* A later leader may have overwritten what the peer once acknowledged to this one. */
+/* Skips a peer in a later term: a later leader may have overwritten what it has acknowledged. */
 static void on_match(struct raft_audit *audit, const struct raft_check_event *event)
 {
     const struct raft_audit_node *node = raft_audit_node(audit, event->id);

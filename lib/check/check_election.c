@@ -2,8 +2,8 @@
  *
  * Election safety (Raft paper figure 3): at most one leader can be elected in a given term, by a
  * quorum of its configuration, its own durable vote included. Only voters campaign (thesis 4.2.1),
- * and nodes that got a vote request, since others count them as voters. A leader without votes
- * comes from a start state.
+ * but so may a node that got a vote request, since the sender counts it as a voter. A leader that a
+ * start state has set needs no votes.
  */
 #include "check/check.h"
 
@@ -32,8 +32,9 @@ static void on_asked(struct raft_audit *audit, const struct raft_check_event *ev
     ((struct election_state *)audit->state)->asked |= UINT64_C(1) << (event->id - 1);
 }
 
-/* Is it a voter of any configuration in its log that may be in force? A learner has no timer. */
-static bool may_stand(const struct raft_audit *audit, const struct raft_audit_node *node)
+/* Is the node a voter in a configuration of its log that may be in force: the one at its commit
+ * index, or a later one? */
+static bool may_campaign(const struct raft_audit *audit, const struct raft_audit_node *node)
 {
     const struct raft_check_config *config = raft_audit_config(audit, &node->chain, UINT64_MAX);
     while (((config->voters | config->old) >> (node->id - 1) & 1) == 0) {
@@ -51,7 +52,7 @@ static void on_role(struct raft_audit *audit, const struct raft_check_event *eve
     const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     uint64_t other = 0;
     bool is_asked = (s->asked >> (event->id - 1) & 1) != 0;
-    if (event->role == RAFT_ROLE_CANDIDATE && !is_asked && !may_stand(audit, node)) {
+    if (event->role == RAFT_ROLE_CANDIDATE && !is_asked && !may_campaign(audit, node)) {
         raft_audit_fail(audit, "n%u stands for election and is no voter", event->id);
     }
     if (event->role != RAFT_ROLE_LEADER) {

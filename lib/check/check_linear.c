@@ -3,9 +3,9 @@
  * Linearizability (Herlihy and Wing) of the key-value map. The log gives an order: every answered
  * operation took place at the index where its command ran, or at its read index. The order respects
  * real time if this index is later than those of all operations that were answered before the call.
- * It explains the result if a second map, which runs the same commands, gives the same. Both are
- * checked at each answer. If one fails, lib/history searches the whole history of that key for
- * another order and finds the operations in conflict.
+ * The order explains the result if the model, a second map that runs the same commands, gives the
+ * same result. Both are checked at each answer. If one fails, lib/history searches the whole
+ * history of that key for another order and finds the operations in conflict.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,6 +28,7 @@ struct outcome {
     uint64_t value; /* hash; 0 = none */
 };
 
+/* The model keeps every value that a key has had, because a read may be at any index. */
 struct version {
     raft_index index; /* from here on */
     uint64_t value;   /* hash; 0 = no such key */
@@ -43,12 +44,12 @@ struct key {
 /* What this checker knows of an operation besides its record in the history. */
 struct checked_op {
     size_t key;
-    raft_index floor; /* newest index that was answered before the call */
+    raft_index answered_index; /* newest index that was answered before the call */
 };
 
 struct linear_state {
     struct raft_history *history;  /* NULL = no call yet */
-    uint64_t moment;               /* newest one in the history */
+    uint64_t moment;               /* logical clock: counts calls and answers */
     struct checked_op *operations; /* by number in the history */
     size_t operations_capacity;
     struct key *keys;
@@ -56,26 +57,26 @@ struct linear_state {
     size_t keys_capacity;
     struct outcome *outcomes; /* by index - 1 */
     size_t outcomes_capacity;
-    raft_index applied;          /* by the second map */
-    bool blind;                  /* a part of the log is unknown: nothing can be checked */
+    raft_index applied;          /* the last entry that the model has applied */
+    bool has_gap;                /* a part of the log is unknown: nothing can be checked */
     struct raft_check_map runs;  /* (name, 0) -> index at which it was run first */
     struct raft_check_map asked; /* (name, 0) -> number of the operation + 1 */
-    raft_index floor;            /* newest answered index */
+    raft_index answered_index;   /* newest answered index */
 };
 
 static void report(struct linear_state *s, struct raft_audit *audit,
                    const struct raft_check_call *call, uint32_t number, const char *what);
 static struct outcome run_command(struct linear_state *s, raft_index index, struct raft_span bytes);
-static struct outcome judge_cas(raft_index index, struct key *key,
-                                const struct raft_kv_command *command);
+static struct outcome run_cas(raft_index index, struct key *key,
+                              const struct raft_kv_command *command);
 static size_t find_key(struct linear_state *s, struct raft_span name);
 static void set_value(struct key *key, raft_index index, uint64_t value);
 static uint64_t value_at(const struct key *key, raft_index index);
 static uint64_t hash_value(struct raft_span value);
-static struct outcome read_outcome(struct raft_span result, enum raft_history_action action);
+static struct outcome decode_outcome(struct raft_span result, enum raft_history_action action);
 static struct outcome read_key(const struct key *key, raft_index index);
-static bool find_place(const struct linear_state *s, const struct raft_check_call *call,
-                       raft_index *index);
+static bool find_effect_index(const struct linear_state *s, const struct raft_check_call *call,
+                              raft_index *index);
 
 static void finish(void *state)
 {
@@ -91,7 +92,7 @@ static void finish(void *state)
     free(s->operations);
 }
 
-/* The second map runs a command when the first node applies it. */
+/* The model runs a command when the first node applies it. */
 static void on_apply(struct raft_audit *audit, const struct raft_check_event *event)
 {
     struct linear_state *s = audit->state;
@@ -101,7 +102,7 @@ static void on_apply(struct raft_audit *audit, const struct raft_check_event *ev
         return;
     }
     if (entry->index > s->applied + 1) {
-        s->blind = true;
+        s->has_gap = true;
     }
     s->applied = entry->index;
     if (event->ran) {
@@ -134,7 +135,8 @@ static void on_call(struct raft_audit *audit, const struct raft_check_event *eve
         s->history = raft_history_create(&raft_history_register);
     }
     bool writes = command.op == RAFT_KV_PUT || command.op == RAFT_KV_CAS;
-    struct checked_op operation = {.key = find_key(s, command.key), .floor = s->floor};
+    struct checked_op operation = {.key = find_key(s, command.key),
+                                   .answered_index = s->answered_index};
     struct raft_history_operation asked = {
         .call = ++s->moment,
         .done = RAFT_HISTORY_NEVER,
@@ -158,33 +160,37 @@ static void on_return(struct raft_audit *audit, const struct raft_check_event *e
     const struct raft_check_call *call = event->call;
     uint64_t found = 0;
     raft_index index = 0;
-    if (call->outcome != RAFT_CHECK_DONE || s->blind ||
+    if (call->outcome != RAFT_CHECK_DONE || s->has_gap ||
         !raft_check_map_find(&s->asked, call->name, 0, &found)) {
         return;
     }
     uint32_t number = (uint32_t)(found - 1);
     const struct checked_op *operation = &s->operations[number];
     struct raft_history_operation *asked = raft_history_at(s->history, number);
-    struct outcome got = read_outcome(call->result, asked->action);
+    struct outcome got = decode_outcome(call->result, asked->action);
     asked->done = ++s->moment;
-    asked->status = got.status == RAFT_KV_NOT_FOUND  ? RAFT_HISTORY_ABSENT
-                    : got.status == RAFT_KV_MISMATCH ? RAFT_HISTORY_MISMATCH
-                                                     : RAFT_HISTORY_OK;
+    asked->status = RAFT_HISTORY_OK;
+    if (got.status == RAFT_KV_NOT_FOUND) {
+        asked->status = RAFT_HISTORY_ABSENT;
+    } else if (got.status == RAFT_KV_MISMATCH) {
+        asked->status = RAFT_HISTORY_MISMATCH;
+    }
     asked->result = got.value;
-    if (!find_place(s, call, &index)) {
+    if (!find_effect_index(s, call, &index)) {
         report(s, audit, call, number, "has an answer that no entry explains");
         return;
     }
     asked->order = index;
     struct outcome want =
         call->read ? read_key(&s->keys[operation->key], index) : s->outcomes[index - 1];
-    if (call->read ? index < operation->floor : index <= operation->floor) {
+    /* A read may have the index of an earlier operation; a command needs a later one. */
+    if (call->read ? index < operation->answered_index : index <= operation->answered_index) {
         report(s, audit, call, number, "took effect before an operation that was answered earlier");
     } else if (got.status != want.status || got.value != want.value) {
         report(s, audit, call, number, "has another result than a key-value map would give");
     }
-    if (index > s->floor) {
-        s->floor = index;
+    if (index > s->answered_index) {
+        s->answered_index = index;
     }
 }
 
@@ -236,13 +242,13 @@ static struct outcome run_command(struct linear_state *s, raft_index index, stru
         set_value(key, index, 0);
         return (struct outcome){true, value == 0 ? RAFT_KV_NOT_FOUND : RAFT_KV_OK, 0};
     case RAFT_KV_CAS:
-        return judge_cas(index, key, &command);
+        return run_cas(index, key, &command);
     }
     return (struct outcome){.ran = true, .status = RAFT_KV_BAD};
 }
 
-static struct outcome judge_cas(raft_index index, struct key *key,
-                                const struct raft_kv_command *command)
+static struct outcome run_cas(raft_index index, struct key *key,
+                              const struct raft_kv_command *command)
 {
     uint64_t value = value_at(key, index);
     if (value == 0) {
@@ -297,7 +303,8 @@ static uint64_t hash_value(struct raft_span value)
     return raft_hash_words(RAFT_HASH_SEED, value.data, value.bytes) | 1;
 }
 
-static struct outcome read_outcome(struct raft_span result, enum raft_history_action action)
+/* A result of the app is one byte of status, and then a value if it has one. */
+static struct outcome decode_outcome(struct raft_span result, enum raft_history_action action)
 {
     const uint8_t *bytes = result.data;
     struct outcome outcome = {.ran = true, .status = RAFT_KV_BAD};
@@ -305,9 +312,9 @@ static struct outcome read_outcome(struct raft_span result, enum raft_history_ac
         return outcome;
     }
     outcome.status = bytes[0];
-    bool shows =
+    bool has_value =
         (action == RAFT_HISTORY_GET && bytes[0] == RAFT_KV_OK) || bytes[0] == RAFT_KV_MISMATCH;
-    if (shows || result.bytes > 1) {
+    if (has_value || result.bytes > 1) {
         outcome.value = hash_value((struct raft_span){bytes + 1, result.bytes - 1});
     }
     return outcome;
@@ -321,8 +328,8 @@ static struct outcome read_key(const struct key *key, raft_index index)
 
 /* Finds where an operation took place: a read at its index, a command where it ran. The index in
  * the answer may be that of a later copy, which did not run. */
-static bool find_place(const struct linear_state *s, const struct raft_check_call *call,
-                       raft_index *index)
+static bool find_effect_index(const struct linear_state *s, const struct raft_check_call *call,
+                              raft_index *index)
 {
     *index = call->index;
     if (call->index == 0 || call->index > s->applied) {

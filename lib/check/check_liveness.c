@@ -7,8 +7,8 @@
 #include "check/check.h"
 
 struct liveness_state {
-    uint64_t set; /* 0 = nothing is healed */
-    size_t committed;
+    uint64_t set;     /* the healed nodes, bit id - 1; 0 = none */
+    size_t committed; /* number of committed entries when they were healed */
 };
 
 static void on_healed(struct raft_audit *audit, const struct raft_check_event *event)
@@ -22,18 +22,18 @@ static void on_healed(struct raft_audit *audit, const struct raft_check_event *e
 static bool has_leader(const struct raft_audit *audit, uint64_t set)
 {
     raft_term newest = 0;
-    raft_term led = 0;
+    raft_term leader_term = 0;
     for (uint32_t i = 0; i < audit->nodes_count; i++) {
         const struct raft_audit_node *node = audit->nodes[i];
         if (node == NULL || !node->up || (set >> i & 1) == 0) {
             continue;
         }
         newest = node->term > newest ? node->term : newest;
-        if (node->role == RAFT_ROLE_LEADER && node->term > led) {
-            led = node->term;
+        if (node->role == RAFT_ROLE_LEADER && node->term > leader_term) {
+            leader_term = node->term;
         }
     }
-    return led > 0 && led == newest;
+    return leader_term > 0 && leader_term == newest;
 }
 
 /* Checks the leader's configuration if all of its members are healed. */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Exactly once (Raft thesis 6.3): a command runs at one index only, however often it was sent and
- * stored. A command that is answered as done has run, and the index in the answer is its own.
+ * stored. A command that is answered as done has run, and the index in the answer is that of an
+ * entry with this command. A command's name is a hash of its client and seq.
  */
 #include "check/check.h"
 
@@ -23,7 +24,8 @@ static void on_apply(struct raft_audit *audit, const struct raft_check_event *ev
         return;
     }
     *raft_check_map_at(&s->names, entry->index, 0) = name;
-    if (!event->ran || raft_check_map_note(&s->runs, name, 0, entry->index) || !audit->sessions) {
+    bool is_second_run = event->ran && !raft_check_map_note(&s->runs, name, 0, entry->index);
+    if (!is_second_run || !audit->sessions) {
         return;
     }
     (void)raft_check_map_find(&s->runs, name, 0, &first);

@@ -2,8 +2,8 @@
  *
  * Progress (Raft paper figure 2, leader): an entry of the leader's term is committed as soon as the
  * leader knows that a quorum has it. So a slow disk, even the leader's own, delays nothing that the
- * others have stored, and no entry waits for a later one. Checked at each answer, when all earlier
- * answers have had their effect.
+ * others have stored, and no entry waits for a later one. This is checked at each reply to an
+ * append, using only the earlier replies: the leader has processed those.
  */
 #include "check/check.h"
 
@@ -28,6 +28,7 @@ static uint64_t find_holders(const struct progress_state *s, const struct raft_a
     return set;
 }
 
+/* Fails if a quorum has acknowledged an entry of the leader's term that it has not committed. */
 static void judge(const struct progress_state *s, struct raft_audit *audit,
                   const struct raft_audit_node *leader)
 {
@@ -76,8 +77,8 @@ static void on_role(struct raft_audit *audit, const struct raft_check_event *eve
 static void on_append(struct raft_audit *audit, const struct raft_check_event *event)
 {
     struct progress_state *s = audit->state;
-    for (uint64_t new = raft_audit_newcomers(audit, event); new != 0; new &= new - 1) {
-        s->acked[event->id - 1][__builtin_ctzll(new)] = 0;
+    for (uint64_t added = raft_audit_newcomers(audit, event); added != 0; added &= added - 1) {
+        s->acked[event->id - 1][__builtin_ctzll(added)] = 0;
     }
 }
 

@@ -9,8 +9,8 @@
 #include "check/check.h"
 
 struct applied_state {
-    struct raft_check_map digests; /* (index, 0) -> of the state */
-    struct raft_check_map runs;    /* (index, 0) -> what was run and what it gave */
+    struct raft_check_map digests; /* (index, 0) -> digest of the app's state */
+    struct raft_check_map runs;    /* (index, 0) -> hash of the result; 0 = no command ran */
 };
 
 static void on_apply(struct raft_audit *audit, const struct raft_check_event *event)
@@ -18,7 +18,8 @@ static void on_apply(struct raft_audit *audit, const struct raft_check_event *ev
     struct applied_state *s = audit->state;
     const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     raft_index index = event->entry->index;
-    uint64_t run = event->ran ? raft_hash_words(1, event->result.data, event->result.bytes) : 0;
+    uint64_t result_hash =
+        event->ran ? raft_hash_words(1, event->result.data, event->result.bytes) : 0;
     if (index != node->applied + 1 || index > node->chain.count) {
         raft_audit_fail(audit, "n%u applies %llu after %llu", event->id, (ull)index,
                         (ull)node->applied);
@@ -32,14 +33,14 @@ static void on_apply(struct raft_audit *audit, const struct raft_check_event *ev
     if (!raft_check_map_note(&s->digests, index, 0, event->digest)) {
         raft_audit_fail(audit, "n%u has another state at %llu", event->id, (ull)index);
     }
-    if (!raft_check_map_note(&s->runs, index, 0, run)) {
+    if (!raft_check_map_note(&s->runs, index, 0, result_hash)) {
         raft_audit_fail(audit, "n%u ran entry %llu otherwise than another node", event->id,
                         (ull)index);
     }
 }
 
-/* The state of a snapshot is the one that others had at its index. */
-static void on_state(struct raft_audit *audit, const struct raft_check_event *event)
+/* A snapshot must have the state that other nodes had after the same index. */
+static void on_snapshot(struct raft_audit *audit, const struct raft_check_event *event)
 {
     struct applied_state *s = audit->state;
     uint64_t digest = event->digest;
@@ -70,8 +71,8 @@ const struct raft_check raft_check_state_machine = {
     .on =
         {
             [RAFT_ON_APPLY] = on_apply,
-            [RAFT_ON_START] = on_state,
-            [RAFT_ON_INSTALL] = on_state,
+            [RAFT_ON_START] = on_snapshot,
+            [RAFT_ON_INSTALL] = on_snapshot,
             [RAFT_ON_COMMIT] = on_commit,
         },
 };

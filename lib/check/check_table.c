@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * The list of all checkers, and masks of them as text. Bit i of a mask is raft_check_list[i]. In a
+ * text, a checker's name has - for each blank: "election-safety".
+ */
 #include <stdio.h>
 #include <string.h>
 

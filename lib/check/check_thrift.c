@@ -1,27 +1,28 @@
 /* SPDX-License-Identifier: MIT
  *
- * Thrift: a leader repeats entries when the peer refuses an append or stores only a part of it, or
- * when they seem lost, which cannot be known before the next heartbeat. So within one heartbeat
- * interval a peer gets the same entries only a few times without a refusal: else each stale answer
- * of a bad network would start a storm. After a first answer, a heartbeat refers only to entries
- * that the peer was sent: else the peer would refuse every one. And after a refusal the leader goes
- * back in the log instead of repeating the same request.
+ * Thrift: a leader sends no needless appends. There are three rules for each peer:
+ * 1. Within one heartbeat interval it repeats entries only a few times, unless the peer has refused
+ *    them or stored only a part. Else each stale reply of a bad network would start a storm.
+ * 2. After a refusal it goes back in the log, and does not repeat the same request many times.
+ * 3. After the first successful reply, a heartbeat refers only to entries that the peer was sent.
+ *    Else the peer would refuse every heartbeat.
  */
 #include "check/check.h"
 
-enum { AGAIN_MAX = 4, RETRIES_MAX = 8 };
+enum { REPEATS_MAX = 4, RETRIES_MAX = 8 };
 
+/* What one leader has sent to one peer in its term, and what the peer has replied. */
 struct link {
-    raft_index acked;   /* the peer has the leader's log up to there */
-    raft_index prev;    /* the newest append has the entries after this one .. */
-    raft_index sent;    /* .. up to this one */
-    raft_index most;    /* the highest entry of all appends */
-    raft_time since;    /* when the counted repetitions began */
-    uint32_t again;     /* without a refusal */
-    bool asked;         /* the peer has refused an append, or its rest */
-    raft_index refused; /* the newest refused index, until the leader went back; 0 = none */
+    raft_index acked; /* the peer has the leader's log up to there */
+    raft_index prev;  /* the newest append has the entries prev + 1 .. sent */
+    raft_index sent;
+    raft_index sent_max;     /* the highest entry of all appends */
+    raft_time repeats_since; /* when the counted repetitions began */
+    uint32_t repeats;        /* repetitions without a reason since then */
+    bool may_repeat;         /* the peer has refused an append, or stored only a part */
+    raft_index refused;      /* the newest refused index, until the leader went back; 0 = none */
     raft_time retries_since;
-    uint32_t retries; /* how often that or more was requested again */
+    uint32_t retries; /* appends since then that did not go back before `refused` */
 };
 
 struct thrift_state {
@@ -29,30 +30,30 @@ struct thrift_state {
     struct link links[RAFT_AUDIT_NODES_MAX][RAFT_AUDIT_NODES_MAX];
 };
 
-/* Counts an append that repeats entries, unless the peer has asked for it. */
-static void note_again(struct link *link, struct raft_audit *audit,
-                       const struct raft_check_event *event)
+/* Rule 1: counts an append that repeats entries, unless the peer's reply is a reason for it. */
+static void count_repeat(struct link *link, struct raft_audit *audit,
+                         const struct raft_check_event *event)
 {
-    bool asked = link->asked;
-    link->asked = false;
-    if (asked) {
+    bool may_repeat = link->may_repeat;
+    link->may_repeat = false;
+    if (may_repeat) {
         return;
     }
-    if (*audit->now - link->since >= audit->heartbeat) {
-        link->since = *audit->now;
-        link->again = 0;
+    if (*audit->now - link->repeats_since >= audit->heartbeat) {
+        link->repeats_since = *audit->now;
+        link->repeats = 0;
     }
-    if (++link->again > AGAIN_MAX) {
+    if (++link->repeats > REPEATS_MAX) {
         raft_audit_fail(audit,
                         "n%u sends n%u entries from %llu on again, %u times within a "
                         "heartbeat, without a reason",
-                        event->id, event->peer, (ull)event->index + 1, link->again);
+                        event->id, event->peer, (ull)event->index + 1, link->repeats);
     }
 }
 
-/* Raft paper 5.3: "After a rejection, the leader decrements nextIndex and retries". */
-static void note_retry(struct link *link, struct raft_audit *audit,
-                       const struct raft_check_event *event)
+/* Rule 2. Raft paper 5.3: "After a rejection, the leader decrements nextIndex and retries". */
+static void count_retry(struct link *link, struct raft_audit *audit,
+                        const struct raft_check_event *event)
 {
     if (event->index < link->refused || link->acked >= link->refused) {
         link->refused = 0;
@@ -80,15 +81,15 @@ static void on_sent(struct raft_audit *audit, const struct raft_check_event *eve
 {
     struct thrift_state *s = audit->state;
     struct link *link = &s->links[event->id - 1][event->peer - 1];
-    raft_index known = link->most > link->acked ? link->most : link->acked;
+    raft_index known = link->sent_max > link->acked ? link->sent_max : link->acked;
     if (event->term != s->term[event->id - 1] || has_lost(audit, event)) {
         return;
     }
     if (link->refused != 0) {
-        note_retry(link, audit, event);
+        count_retry(link, audit, event);
     }
     if (event->count == 0) {
-        /* A leader that finds a new disk begins again at the end of its log. */
+        /* Rule 3. After a wipe of the peer's disk, the leader starts at its log's end again. */
         if (link->acked > 0 && event->index > known &&
             raft_audit_node(audit, event->peer)->wipes == 0) {
             raft_audit_fail(audit, "n%u asks n%u for %llu, and has sent it only %llu", event->id,
@@ -97,11 +98,11 @@ static void on_sent(struct raft_audit *audit, const struct raft_check_event *eve
         return;
     }
     if (event->index < link->sent) {
-        note_again(link, audit, event);
+        count_repeat(link, audit, event);
     }
     link->prev = event->index;
     link->sent = event->index + event->count;
-    link->most = link->sent > link->most ? link->sent : link->most;
+    link->sent_max = link->sent > link->sent_max ? link->sent : link->sent_max;
 }
 
 static void on_answered(struct raft_audit *audit, const struct raft_check_event *event)
@@ -112,13 +113,14 @@ static void on_answered(struct raft_audit *audit, const struct raft_check_event 
         return;
     }
     if (!event->ok) {
-        link->asked = link->asked || event->index > link->acked;
+        link->may_repeat = link->may_repeat || event->index > link->acked;
         link->refused = event->index > link->acked ? event->index : link->refused;
         return;
     }
     if (event->index > link->acked) {
         link->acked = event->index;
-        link->asked = link->asked || (link->prev < link->acked && link->acked < link->sent);
+        link->may_repeat =
+            link->may_repeat || (link->prev < link->acked && link->acked < link->sent);
     }
 }
 
@@ -135,9 +137,9 @@ static void on_role(struct raft_audit *audit, const struct raft_check_event *eve
 static void on_append(struct raft_audit *audit, const struct raft_check_event *event)
 {
     struct thrift_state *s = audit->state;
-    struct link link = {.most = event->entry->index};
-    for (uint64_t new = raft_audit_newcomers(audit, event); new != 0; new &= new - 1) {
-        s->links[event->id - 1][__builtin_ctzll(new)] = link;
+    struct link link = {.sent_max = event->entry->index};
+    for (uint64_t added = raft_audit_newcomers(audit, event); added != 0; added &= added - 1) {
+        s->links[event->id - 1][__builtin_ctzll(added)] = link;
     }
 }
 

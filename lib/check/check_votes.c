@@ -6,7 +6,7 @@
 #include "check/check.h"
 
 struct votes_state {
-    struct raft_check_map votes; /* (term, disk and id) -> candidate */
+    struct raft_check_map votes; /* (term, number of wipes << 32 | id) -> candidate */
 };
 
 static void on_vote(struct raft_audit *audit, const struct raft_check_event *event)

@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Checks a real cluster by comparing each report with earlier ones (live.h). Terms, entries and
+ * applied entries are kept in rings, at term % TERMS and index % MARKS. A failure is recorded at
+ * once; raft_live_result() decides whether a check without a failure is ok, unknown or unchecked.
+ */
 #include "check/live.h"
 
 #include <stdarg.h>
@@ -18,7 +23,7 @@ typedef unsigned long long ull;
 struct term {
     raft_term term;
     raft_id leader;
-    raft_id votes[RAFT_NODES_MAX]; /* by place of the voter */
+    raft_id votes[RAFT_NODES_MAX]; /* by the voter's index in raft_live.nodes */
 };
 
 /* An entry that a node has. */
@@ -33,17 +38,17 @@ struct raft_live {
     struct raft_live_result results[RAFT_LIVE_COUNT];
     struct term terms[TERMS];
     struct mark entries[MARKS];
-    struct raft_live_applied applied[MARKS];     /* the first report of each */
-    struct raft_live_node nodes[RAFT_NODES_MAX]; /* as last seen; id 0 = free */
-    uint32_t lacks[RAFT_NODES_MAX];    /* their unknown fields, as last seen with a known one */
-    uint32_t knew[RAFT_NODES_MAX];     /* the fields that their earlier processes had at the end */
-    bool is_restarted[RAFT_NODES_MAX]; /* and has not shown since what it had promised */
+    struct raft_live_applied applied[MARKS];        /* the first report of each */
+    struct raft_live_node nodes[RAFT_NODES_MAX];    /* as last seen; id 0 = free */
+    uint32_t missing_fields[RAFT_NODES_MAX];        /* by node: unknown in its last useful report */
+    uint32_t fields_before_restart[RAFT_NODES_MAX]; /* by node: known in an earlier process */
+    bool awaits_promises[RAFT_NODES_MAX]; /* restarted, and its promises are not known yet */
     bool has_programs;
-    bool has_node; /* one has shown its state */
-    char unread[RAFT_LIVE_COUNT][RAFT_LIVE_WHY_BYTES];
-    uint64_t held[RAFT_LIVE_COUNT]; /* facts that an earlier command has compared */
-    uint64_t lost;
-    bool has_applied; /* the adapters compare it */
+    bool has_node; /* at least one node has reported its state */
+    char unchecked_reasons[RAFT_LIVE_COUNT][RAFT_LIVE_WHY_BYTES];
+    uint64_t held[RAFT_LIVE_COUNT]; /* comparisons of the last chaos */
+    uint64_t lost;                  /* events that were overwritten */
+    bool has_applied;               /* the adapters compare the applied commands */
     bool is_edited;
     bool is_remote;
 };
@@ -132,8 +137,8 @@ void raft_live_vote(struct raft_live *live, raft_id id, raft_id candidate, raft_
     *vote = candidate;
 }
 
-/* Counts a comparison. Returns false if the check needs one of the unknown fields. */
-static bool compare(struct raft_live *live, enum raft_live_check check, uint32_t unknown)
+/* Counts a comparison and returns true, unless the check needs one of the unknown fields. */
+static bool count_if_known(struct raft_live *live, enum raft_live_check check, uint32_t unknown)
 {
     bool is_known = (unknown & needs[check]) == 0;
     live->results[check].judged += is_known ? 1 : 0;
@@ -146,21 +151,21 @@ void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
     if (before == NULL) {
         return;
     }
-    /* What a restarted node has not shown yet does not undo what was checked. */
+    /* A field that was known before a restart does not make a check "not checked" after it. */
     size_t place = (size_t)(before - live->nodes);
     if (before->incarnation != 0 && before->incarnation != node->incarnation) {
-        live->knew[place] = ~live->lacks[place];
-        live->is_restarted[place] = (node->unknown & needs[RAFT_LIVE_PROMISES]) != 0;
-    } else if (live->is_restarted[place]) { /* Its adapter has compared them. */
-        live->is_restarted[place] = !compare(live, RAFT_LIVE_PROMISES, node->unknown);
+        live->fields_before_restart[place] = ~live->missing_fields[place];
+        live->awaits_promises[place] = (node->unknown & needs[RAFT_LIVE_PROMISES]) != 0;
+    } else if (live->awaits_promises[place]) { /* Its adapter has compared them. */
+        live->awaits_promises[place] = !count_if_known(live, RAFT_LIVE_PROMISES, node->unknown);
     }
     if (before->incarnation == 0 || node->unknown != RAFT_KNOWN_ALL) {
-        live->lacks[place] = node->unknown & ~live->knew[place];
+        live->missing_fields[place] = node->unknown & ~live->fields_before_restart[place];
     }
     if (before->incarnation != 0 && !live->is_remote) {
         judge_progress(live, before, node);
     }
-    (void)compare(live, RAFT_LIVE_SELF, node->unknown); /* The node has done it. */
+    (void)count_if_known(live, RAFT_LIVE_SELF, node->unknown); /* The node checks itself. */
     if (node->role == RAFT_ROLE_LEADER && (node->unknown & needs[RAFT_LIVE_ELECTION]) == 0 &&
         !live->is_remote) {
         raft_live_leader(live, node->id, node->term);
@@ -177,7 +182,7 @@ static void judge_progress(struct raft_live *live, const struct raft_live_node *
     bool is_same_process = before->incarnation == node->incarnation;
     bool is_same_term = node->term == before->term;
     uint32_t unknown = before->unknown | node->unknown;
-    bool has_indexes = compare(live, RAFT_LIVE_MONOTONE, unknown);
+    bool has_indexes = count_if_known(live, RAFT_LIVE_MONOTONE, unknown);
     if (is_same_process && (unknown & RAFT_KNOWN_TERM) == 0 && node->term < before->term) {
         fail(live, RAFT_LIVE_MONOTONE, "the term of n%u goes back from %llu to %llu", node->id,
              (ull)before->term, (ull)node->term);
@@ -187,7 +192,7 @@ static void judge_progress(struct raft_live *live, const struct raft_live_node *
              node->id, (ull)before->commit, (ull)node->commit);
     }
     if (is_same_process && is_same_term && before->role == RAFT_ROLE_LEADER &&
-        node->role == RAFT_ROLE_LEADER && compare(live, RAFT_LIVE_APPEND_ONLY, unknown) &&
+        node->role == RAFT_ROLE_LEADER && count_if_known(live, RAFT_LIVE_APPEND_ONLY, unknown) &&
         node->last < before->last && !live->has_programs) { /* A program's `last` is inferred. */
         fail(live, RAFT_LIVE_APPEND_ONLY, "the log of leader n%u shrinks from %llu to %llu",
              node->id, (ull)before->last, (ull)node->last);
@@ -195,7 +200,7 @@ static void judge_progress(struct raft_live *live, const struct raft_live_node *
     if (is_same_process || (node->boots != 0 && node->boots <= before->boots)) {
         return; /* A new store has promised nothing, and has no vote. */
     }
-    if (!compare(live, RAFT_LIVE_PROMISES, node->unknown)) {
+    if (!count_if_known(live, RAFT_LIVE_PROMISES, node->unknown)) {
         return;
     }
     bool is_vote_lost = node->term == before->promised_term && before->promised_vote != 0 &&
@@ -213,7 +218,7 @@ static void judge_progress(struct raft_live *live, const struct raft_live_node *
     }
 }
 
-/* Counts a comparison of two entries, and keeps their place until one breaks the check. */
+/* Counts a comparison of two entries. Keeps their index and terms, unless the check is broken. */
 static void count_pair(struct raft_live_result *result, raft_index index, raft_term one,
                        raft_term other)
 {
@@ -234,7 +239,7 @@ const char *raft_live_proof(const struct raft_live_result *result, const char *n
     return index != 0 && index == result->index && has_term && *rest == ' ' ? rest + 1 : NULL;
 }
 
-/* A program's entry of term 0 may stand only for a field that it has left at 0. */
+/* A user's program may show an entry of term 0 only because it has left a field at 0. */
 static bool is_assumed(const struct raft_live *live, raft_term term)
 {
     return live->has_programs && term == 0;
@@ -310,7 +315,8 @@ void raft_live_found(struct raft_live *live, enum raft_live_check check, const c
 
 void raft_live_unread(struct raft_live *live, enum raft_live_check check, const char *why)
 {
-    (void)snprintf(live->unread[check], sizeof live->unread[check], "%s", why != NULL ? why : "");
+    (void)snprintf(live->unchecked_reasons[check], sizeof live->unchecked_reasons[check], "%s",
+                   why != NULL ? why : "");
 }
 
 void raft_live_program(struct raft_live *live, bool has_applied)
@@ -340,7 +346,8 @@ void raft_live_edited(struct raft_live *live)
     live->is_edited = true;
 }
 
-/* Names the first field that a node lacked when it was last seen. */
+/* Makes an ok result "not checked" if an adapter cannot make the check, a node lacks a field that
+ * the check needs, or nothing was compared. */
 static void explain_unchecked(const struct raft_live *live, enum raft_live_check check,
                               struct raft_live_result *result)
 {
@@ -349,12 +356,12 @@ static void explain_unchecked(const struct raft_live *live, enum raft_live_check
         RAFT_KNOWN_FIELDS(X)
 #undef X
     };
-    if (result->state == RAFT_LIVE_OK && live->unread[check][0] != 0) {
+    if (result->state == RAFT_LIVE_OK && live->unchecked_reasons[check][0] != 0) {
         result->state = RAFT_LIVE_UNCHECKED;
-        (void)snprintf(result->text, sizeof result->text, "%s", live->unread[check]);
+        (void)snprintf(result->text, sizeof result->text, "%s", live->unchecked_reasons[check]);
     }
     for (uint32_t i = 0; i < RAFT_NODES_MAX && result->state == RAFT_LIVE_OK; i++) {
-        uint32_t lacked = live->lacks[i] & needs[check];
+        uint32_t lacked = live->missing_fields[i] & needs[check];
         lacked &= live->has_applied ? ~(uint32_t)RAFT_KNOWN_APPLIED : UINT32_MAX;
         if (lacked != 0) {
             result->state = RAFT_LIVE_UNCHECKED;
@@ -371,8 +378,8 @@ static void explain_unchecked(const struct raft_live *live, enum raft_live_check
 
 /* The logs of programs and servers are not seen. The text of a check that holds then says what was
  * compared, and is shown in place of its meaning. */
-static void explain_held(const struct raft_live *live, enum raft_live_check check,
-                         struct raft_live_result *result)
+static void explain_ok(const struct raft_live *live, enum raft_live_check check,
+                       struct raft_live_result *result)
 {
     static const char *const texts[RAFT_LIVE_COUNT] = {
         [RAFT_LIVE_APPEND_ONLY] = "no message shows that a leader removed entries",
@@ -405,9 +412,9 @@ void raft_live_result(const struct raft_live *live, enum raft_live_check check,
                        "%llu events were overwritten before they were read", (ull)live->lost);
     }
     explain_unchecked(live, check, result);
-    explain_held(live, check, result);
+    explain_ok(live, check, result);
     if (result->state == RAFT_LIVE_UNCHECKED && live->held[check] > 0 &&
-        live->unread[check][0] == 0) {
+        live->unchecked_reasons[check][0] == 0) {
         const struct raft_live_result present = *result;
         (void)snprintf(result->text, sizeof result->text,
                        "it held in the last chaos; not checked again: %.320s", present.text);
@@ -434,7 +441,7 @@ const char *raft_live_meaning(enum raft_live_check check)
     return meanings[check];
 }
 
-/* Returns the place of a node, a free one for an unknown node; NULL: there is none. */
+/* Returns the record of a node, and adds one for an unknown node; NULL = the table is full. */
 static struct raft_live_node *find_node(struct raft_live *live, raft_id id)
 {
     struct raft_live_node *free_place = NULL;

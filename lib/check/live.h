@@ -3,11 +3,11 @@
  * Judges a running cluster by what its nodes publish.
  *
  * A simulated world reports every event to the checkers of audit.h. A real cluster publishes less:
- * changes of roles, votes, the state of each node, and marks. A mark is one entry of a log, or the
- * digest of an app's state after one entry. These checks need no order between nodes and no
- * complete history, so events that were overwritten before they were read make a result weaker,
- * never wrong: its state is then "unknown". A check compares only fields that are known, and is
- * "not checked" while a node lacks one that it needs.
+ * changes of roles, votes, the state of each node, and marks. A mark describes one entry of a log
+ * (index, term, hash), or the digest of an app's state after one entry. These checks need no order
+ * between nodes and no complete history, so events that were overwritten before they were read make
+ * a result weaker, never wrong: its state is then "unknown". A check compares only fields that are
+ * known, and is "not checked" while a node lacks a field that the check needs.
  *
  * Memory is fixed: the newest terms and marks are remembered.
  */
@@ -55,8 +55,9 @@ struct raft_live_result {
     raft_term terms[2];
 };
 
-/* Takes a broken result and a note "INDEX TERM MESSAGE" of an adapter. Returns the message if that
- * entry is one of those that differ, else NULL. */
+/* An adapter (the process that runs a user's program) notes the message that first carried an
+ * entry, as "INDEX TERM MESSAGE". Returns the message if the result is about that entry, else
+ * NULL. */
 const char *raft_live_proof(const struct raft_live_result *result, const char *note);
 
 /* The state of one node, as it published it. */
@@ -83,8 +84,8 @@ void raft_live_destroy(struct raft_live **live); /* *live becomes NULL; NULL is 
 
 /* A node became leader of a term, so it has voted for itself. */
 void raft_live_leader(struct raft_live *live, raft_id id, raft_term term);
-/* The nodes may be restarted or restored unseen. So their states are not compared, and a second
- * leader of a term makes that check "not checked"; a proof must come through raft_live_found(). */
+/* Says that the nodes may be restarted or restored without notice. Then their states are not
+ * compared, and a second leader of a term makes that check "not checked" instead of broken. */
 void raft_live_remote(struct raft_live *live);
 /* The cluster may be another one from now on: forgets who led and voted in each term. */
 void raft_live_anew(struct raft_live *live);
@@ -105,15 +106,15 @@ struct raft_live_applied {
     raft_term present;
 };
 void raft_live_apply(struct raft_live *live, const struct raft_live_applied *applied);
-/* Somebody else has found a broken rule. The text replaces that of an earlier failure. */
+/* Marks a check as broken, for a finding of another process. Replaces an earlier failure's text. */
 void raft_live_found(struct raft_live *live, enum raft_live_check check, const char *text);
 /* An adapter cannot make its part of this check, for this reason; NULL = it can. */
 void raft_live_unread(struct raft_live *live, enum raft_live_check check, const char *why);
-/* A node is a user's program: a check that has compared nothing is "not checked". has_applied: its
- * adapter has compared what it applies with another node. */
+/* Says that a node is a user's program. Then a check that has compared nothing is "not checked".
+ * has_applied: its adapter has compared the commands that it applies with another node's. */
 void raft_live_program(struct raft_live *live, bool has_applied);
-/* The last chaos has compared so many facts without a failure. A check that cannot be made says
- * so, but stays "not checked": the cluster has gone on since. */
+/* Notes that the last `raftctl chaos` has made `judged` comparisons without a failure. A check that
+ * cannot be made now mentions this in its text, but stays "not checked". */
 void raft_live_held(struct raft_live *live, enum raft_live_check check, uint64_t judged);
 /* A node found a violated invariant in itself and ended. */
 void raft_live_stopped(struct raft_live *live, raft_id id);
