@@ -15,7 +15,7 @@
  * expectation fails or a checker fails. */
 bool raft_story_play(const char *text, FILE *out, char *message, size_t message_bytes);
 
-/* The same, but fails after more than steps_max steps. */
+/* Like raft_story_play(), but fails after more than steps_max steps of the simulation. */
 bool raft_story_play_within(const char *text, uint64_t steps_max, FILE *out, char *message,
                             size_t message_bytes);
 

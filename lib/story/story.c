@@ -129,7 +129,7 @@ bool raft_story_next(struct raft_story *story)
     }
 }
 
-void raft_story_settle(struct raft_story *story)
+void raft_story_run_due(struct raft_story *story)
 {
     struct raft_sim *sim = raft_story_world(story);
     while (!story->is_paced && raft_story_step(story, raft_sim_now(sim))) {
@@ -158,7 +158,7 @@ void raft_story_end_world(struct raft_story *story)
 
 static void reset_options(struct raft_story *story)
 {
-    raft_sim_options_init(&story->options, 3, 1);
+    raft_sim_options_init(&story->options, 3, 1); /* 3 nodes, seed 1 */
     story->limits = raft_limits_default();
     story->options.limits = &story->limits;
     story->options.line = write_line;
@@ -171,7 +171,8 @@ static void reset_options(struct raft_story *story)
     story->since = (struct raft_sim_counts){0};
 }
 
-/* Skips the lines of an old trace: the commands write a new one. */
+/* Plays the next line, or a whole loop, and moves *text behind it. Skips the lines of an old trace,
+ * which begin with [. */
 static bool play_line(struct raft_story *story, const char **text)
 {
     const char *line = *text;

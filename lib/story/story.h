@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * The inside of the story player. story.c reads lines and writes the copy, story_commands.c has the
- * table of commands, story_loop.c repeats lines, story_expect.c judges conditions, story_words.c
- * reads words, story_options.c options. The other files hold commands.
+ * The inside of the story player. A story is a text with one command in each line, which acts on a
+ * simulated cluster (the "world"). The player writes a copy of the story, with the trace after each
+ * command. story.c reads lines, story_commands.c has the table of commands, story_loop.c repeats
+ * lines, story_expect.c judges conditions, story_words.c and story_options.c parse.
+ *
+ * The other files hold commands. A command reads story->words. If it fails, it sets story->why with
+ * raft_story_fail() and returns false.
  */
 #ifndef RAFT_STORY_H
 #define RAFT_STORY_H
@@ -29,20 +33,20 @@ struct raft_story {
     unsigned commands;       /* lines with words */
     uint64_t steps_left;     /* until the story is too long */
     struct raft_words split; /* the present line */
-    char **words;            /* of it, options last */
+    char **words;            /* of that line, options last */
     unsigned words_count;
     char *arranged[2 * RAFT_STORY_WORDS_MAX];   /* what words points to */
     char options_text[2 * RAFT_STORY_LINE_MAX]; /* "--count 3" as "count=3" */
-    size_t options_used;                        /* bytes of it */
+    size_t options_used;                        /* bytes used in options_text */
     unsigned options_count;
-    struct raft_sim_counts since; /* at the last `count` */
+    struct raft_sim_counts since; /* the world's counts at the last command `count` */
     uint64_t injected;            /* ids of injected messages so far */
     uint64_t events;              /* of all its worlds, so far */
-    uint32_t worlds;              /* that have ended */
+    uint32_t worlds;              /* number of worlds that have ended */
     raft_id leader;               /* for `stable`; 0 = none */
     raft_term leader_term;
     raft_time leader_since;
-    raft_id sender;               /* of the message that the last `until` found */
+    raft_id sender;               /* the node whose action the last `until` has found */
     struct raft_story_asks *asks; /* of `ask`; owned; NULL = none yet */
     bool is_unmet;                /* the error: a condition does not hold */
     char why[900];                /* the error, empty = none */
@@ -84,7 +88,7 @@ bool raft_story_campaign(struct raft_story *story);
 bool raft_story_transfer(struct raft_story *story);
 
 /* story_data.c */
-bool raft_story_command(struct raft_story *story); /* put, get, del, cas */
+bool raft_story_kv_command(struct raft_story *story); /* put, get, del, cas */
 bool raft_story_snapshot(struct raft_story *story);
 
 /* story_aim.c. until, elect and verify run events, and change the world only by playing other
@@ -99,16 +103,16 @@ bool raft_story_clock(struct raft_story *story);
 enum { RAFT_STORY_KEYS = 9 };
 struct raft_story_asked {
     uint32_t count;                         /* of all requests */
-    uint32_t newest[RAFT_STORY_KEYS + 1];   /* by key: the number of a request; 0 = none */
-    uint32_t answered[RAFT_STORY_KEYS + 1]; /* by key: the newest read that got a result */
-    uint32_t written[RAFT_STORY_KEYS + 1];  /* by key: the newest write that was confirmed */
+    uint32_t newest[RAFT_STORY_KEYS + 1];   /* by key: number of the newest request; 0 = none */
+    uint32_t answered[RAFT_STORY_KEYS + 1]; /* by key: number of the newest read with a result */
+    uint32_t written[RAFT_STORY_KEYS + 1];  /* by key: number of the newest confirmed write */
     bool has_absent;                        /* a read has found no such key */
     bool has_leader_answered;
     struct raft_story_errors {
         uint32_t count;
-        raft_id leader; /* that has sent `last`; 0 = it was no leader */
-        char last[200]; /* of a leader, if one has sent any */
-    } errors[2];        /* of a program, to writes and to reads, since verify has cleared them */
+        raft_id leader; /* the node that sent `last`; 0 = it was no leader */
+        char last[200]; /* the newest error; that of a leader is preferred */
+    } errors[2];        /* a program's error replies: [0] to writes, [1] to reads */
 };
 bool raft_story_ask(struct raft_story *story);
 /* A program counts as leader only while it sends appends: it may step down unseen. id may be 0. */
@@ -119,7 +123,7 @@ struct raft_story_asked *raft_story_asked(struct raft_story *story);
 void raft_story_asks_finish(struct raft_story *story);
 
 /* story_pause.c */
-bool raft_story_input(struct raft_story *story);
+bool raft_story_step_command(struct raft_story *story);
 bool raft_story_break(struct raft_story *story);
 bool raft_story_poke(struct raft_story *story);
 bool raft_story_decay(struct raft_story *story);
@@ -128,7 +132,7 @@ bool raft_story_timer(struct raft_story *story);
 /* story_faults.c */
 bool raft_story_partition(struct raft_story *story);
 bool raft_story_cut(struct raft_story *story);
-bool raft_story_shape(struct raft_story *story);
+bool raft_story_link_quality(struct raft_story *story);
 bool raft_story_isolate(struct raft_story *story);
 bool raft_story_heal(struct raft_story *story);
 
@@ -160,15 +164,14 @@ bool raft_story_begins(const char *line, const char *word);
 /* Ends the world, if there is one, and resets the options. */
 void raft_story_end_world(struct raft_story *story);
 
-/* Runs the next event that is due by then. Returns false if there is none or the story has failed.
- */
+/* Runs the next event that is due by `until`. Returns false if there is none, or on a failure. */
 bool raft_story_step(struct raft_story *story, raft_time until);
 
 /* Runs the next event, whenever it is due. Returns false if there is none. */
 bool raft_story_next(struct raft_story *story);
 
-/* Runs what is due now, unless the story is paced. */
-void raft_story_settle(struct raft_story *story);
+/* Runs all events that are due now, unless story->is_paced. */
+void raft_story_run_due(struct raft_story *story);
 
 /* Returns the world; creates it with fixed, different timeouts if there is none. */
 struct raft_sim *raft_story_world(struct raft_story *story);

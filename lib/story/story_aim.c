@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * The commands of a story that follow what the nodes do: until, elect and verify. They work for
- * every kind of node, because they read only what its observers get. Only verify can fail.
+ * The commands of a story that react to what the nodes do. `until` runs until a node does
+ * something, such as voting. `elect` tries to make a node the leader, by cutting links and moving
+ * its clock. `verify` ends the faults and demands that requests succeed; only it can fail a run.
+ * They work for every kind of node, because they use only its observer.
  */
 #include <inttypes.h>
 #include <stdarg.h>
@@ -12,17 +14,17 @@
 #include "story/story.h"
 
 enum {
-    UNTIL_TIMEOUTS = 3, /* the default of within= */
-    ELECT_JUMPS = 20,
-    QUICK_JUMPS = 8, /* after these, time passes too: with pre-vote the voters must time out */
-    VERIFY_TIMEOUTS = 40,
-    QUICK_READS = 20
+    UNTIL_TIMEOUTS = 3,   /* the default of within= */
+    CLOCK_JUMPS_MAX = 20, /* of elect */
+    QUICK_JUMPS = 8, /* then elect waits T / 8 after each: with pre-vote the voters must time out */
+    VERIFY_TIMEOUTS = 40, /* the time limit of verify, in election timeouts */
+    QUICK_READS = 20      /* after so many tries, verify pauses longer between them */
 };
 
 enum event { CAMPAIGN, VOTE, LEAD, APPEND, CONFIRM, COMMIT, EVENTS };
 
-static const char *const names[EVENTS] = {"campaign", "vote",    "lead",
-                                          "append",   "confirm", "commit"};
+static const char *const event_names[EVENTS] = {"campaign", "vote",    "lead",
+                                                "append",   "confirm", "commit"};
 
 /* Observes one node during one wait. */
 struct watcher {
@@ -35,7 +37,7 @@ struct watcher {
 
 static raft_id wait_for(struct raft_story *story, enum event event, raft_id who,
                         raft_time duration);
-static bool play(struct raft_story *story, const char *format, ...)
+static bool play_command(struct raft_story *story, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Enough for a request and its reply, each with a write. */
@@ -50,7 +52,7 @@ bool raft_story_until(struct raft_story *story)
     const char *word = raft_story_value(story, "within");
     raft_time within = UNTIL_TIMEOUTS * story->options.election_timeout;
     enum event event = CAMPAIGN;
-    while (event < EVENTS && strcmp(story->words[1], names[event]) != 0) {
+    while (event < EVENTS && strcmp(story->words[1], event_names[event]) != 0) {
         event++;
     }
     if (event == EVENTS) {
@@ -63,7 +65,7 @@ bool raft_story_until(struct raft_story *story)
         return false;
     }
     raft_id sender = wait_for(story, event, 0, within);
-    return story->why[0] == '\0' && (sender == 0 || play(story, "sender n%u", sender));
+    return story->why[0] == '\0' && (sender == 0 || play_command(story, "sender n%u", sender));
 }
 
 bool raft_story_sender(struct raft_story *story)
@@ -113,29 +115,31 @@ bool raft_story_elect(struct raft_story *story)
                 raft_sim_process(sim, voter)->facts->term <= raft_sim_process(sim, id)->facts->term;
         }
     }
-    bool good = play(story, "partition n%u%s |", id, group);
-    for (unsigned i = 0; good && !leads && i < ELECT_JUMPS; i++) {
+    bool good = play_command(story, "partition n%u%s |", id, group);
+    for (unsigned i = 0; good && !leads && i < CLOCK_JUMPS_MAX; i++) {
         /* A long jump starts an election. The short ones are for a node that counts ticks. */
         raft_time jump = i % 4 == 0 ? 2 * timeout : timeout / 4;
         raft_time wait = i < QUICK_JUMPS ? round_trip(story) : timeout / 8;
         good = raft_sim_process(sim, id)->node != NULL &&
-               play(story, "clock n%u +%" PRIu64 "us", id, jump);
+               play_command(story, "clock n%u +%" PRIu64 "us", id, jump);
         leads = good && wait_for(story, LEAD, id, wait) != 0;
     }
     return story->why[0] == '\0';
 }
 
-/* Ends the faults. A minority may stay down: the others must work without it. */
+/* Ends the faults. Starts the nodes that are down only if no majority is up. */
 static bool end_faults(struct raft_story *story)
 {
     struct raft_sim *sim = story->sim;
     uint32_t up = 0;
-    bool good = play(story, "heal") && (!sim->has_breaks || play(story, "break rm all"));
+    bool good =
+        play_command(story, "heal") && (!sim->has_breaks || play_command(story, "break rm all"));
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         up += raft_sim_process(sim, id)->node != NULL;
-        good = good && (!raft_sim_process(sim, id)->paused || play(story, "resume n%u", id));
+        good =
+            good && (!raft_sim_process(sim, id)->paused || play_command(story, "resume n%u", id));
     }
-    return good && (up > story->options.nodes / 2 || play(story, "start down"));
+    return good && (up > story->options.nodes / 2 || play_command(story, "start down"));
 }
 
 static void describe_leader(struct raft_sim *sim, char *text, size_t bytes)
@@ -165,10 +169,10 @@ static const char *describe_faults(struct raft_sim *sim)
     return "without faults";
 }
 
-/* Reads or writes a key, again and again, until that succeeds. When the time is over, the run
- * fails. A program may answer the read of a missing key with any error. So such a key is written
- * too, but never one with a confirmed write: that would hide its loss. */
-static bool demand(struct raft_story *story, bool is_read, unsigned key, raft_time time)
+/* Reads or writes a key until that succeeds, at the leader and at each node in turn. Fails the run
+ * when the time is over. A program may answer the read of a missing key with any error. So such a
+ * key is written too, but never one with a confirmed write: that would hide its loss. */
+static bool demand_success(struct raft_story *story, bool is_read, unsigned key, raft_time time)
 {
     struct raft_story_asked *asked = raft_story_asked(story);
     struct raft_story_errors *errors = &asked->errors[is_read];
@@ -183,9 +187,9 @@ static bool demand(struct raft_story *story, bool is_read, unsigned key, raft_ti
         raft_time next = raft_sim_now(story->sim) + pause + (i < QUICK_READS ? 0 : time / 100);
         bool may_be_missing = asked->written[key] == 0 && errors->count > 0 &&
                               (errors->leader != 0 || i >= QUICK_READS);
-        if (next > until ||
-            ((!is_read || may_be_missing) && !play(story, "ask n%u write key=%u", id, key)) ||
-            (is_read && !play(story, "ask n%u read key=%u", id, key))) {
+        bool writes = !is_read || may_be_missing;
+        if (next > until || (writes && !play_command(story, "ask n%u write key=%u", id, key)) ||
+            (is_read && !play_command(story, "ask n%u read key=%u", id, key))) {
             break;
         }
         while (*newest <= before && raft_story_step(story, next)) {
@@ -199,16 +203,17 @@ static bool demand(struct raft_story *story, bool is_read, unsigned key, raft_ti
                              raft_story_leads(story->sim, errors->leader) ? " of a leader" : "",
                              errors->last);
         }
+        const char *no_read =
+            errors->count > 0 ? "read was answered with read_ok or error 20" : "read was answered";
         raft_sim_fail(story->sim, "liveness", "no %s in %.1f s %s, %s",
-                      !is_read            ? "write was confirmed with write_ok"
-                      : errors->count > 0 ? "read was answered with read_ok or error 20"
-                                          : "read was answered",
+                      is_read ? no_read : "write was confirmed with write_ok",
                       (double)(raft_sim_now(story->sim) + time - until) / 1e6,
                       describe_faults(story->sim), seen);
     }
     return *newest > before;
 }
 
+/* Reads key 1 and each key that the story has used. A program must also write key 1 and read it. */
 bool raft_story_verify(struct raft_story *story)
 {
     (void)raft_story_world(story); /* It creates the world. */
@@ -220,16 +225,16 @@ bool raft_story_verify(struct raft_story *story)
         VERIFY_TIMEOUTS * (timeout > 2 * beat ? timeout : 2 * beat) + 3 * beat * asked->count;
     bool good = end_faults(story);
     for (unsigned key = 1; good && key <= RAFT_STORY_KEYS; key++) {
-        good = (key > 1 && asked->newest[key] == 0) || demand(story, true, key, time);
+        good = (key > 1 && asked->newest[key] == 0) || demand_success(story, true, key, time);
     }
-    if (good && story->guest != NULL && demand(story, false, 1, time)) {
-        (void)demand(story, true, 1, time); /* It fails the run itself. */
+    if (good && story->guest != NULL && demand_success(story, false, 1, time)) {
+        (void)demand_success(story, true, 1, time); /* It fails the run itself. */
     }
     return story->why[0] == '\0';
 }
 
-/* Plays a command as a part of the present one, whose words are gone afterwards. */
-static bool play(struct raft_story *story, const char *format, ...)
+/* Plays another command. This replaces story->words, so the caller must have read them before. */
+static bool play_command(struct raft_story *story, const char *format, ...)
 {
     char line[RAFT_STORY_LINE_MAX];
     va_list arguments;
@@ -250,7 +255,7 @@ static void on_message(void *context, bool outgoing, const struct raft_message *
         watcher->offered = has_entries ? message->append.prev_index + 1 : watcher->offered;
         return;
     }
-    /* In both kinds of reply, hint_term says whether a program's result was read (raft/known.h). */
+    /* In both kinds of reply, hint_term is RAFT_UNREAD if a program's result is unknown. */
     const struct raft_append_reply *reply = &message->append_reply;
     const bool happened[EVENTS] = {
         [CAMPAIGN] = message->type == RAFT_MESSAGE_VOTE && !message->vote.pre,
@@ -300,8 +305,8 @@ static raft_id wait_for(struct raft_story *story, enum event event, raft_id who,
     raft_id found = 0;
     do {
         for (raft_id id = 1; id <= story->options.nodes; id++) {
-            bool is_wanted = who == 0 || who == id;
-            found = is_wanted && (watchers[id - 1].seen >> event & 1) != 0 ? id : found;
+            bool is_wanted_node = who == 0 || who == id;
+            found = is_wanted_node && (watchers[id - 1].seen >> event & 1) != 0 ? id : found;
             watch(&watchers[id - 1], raft_sim_process(sim, id));
         }
     } while (found == 0 && raft_story_step(story, until));

@@ -26,19 +26,19 @@ struct asked_request {
     bool is_read;
     raft_time sent;
     raft_time answered;
-    uint64_t call, answer;   /* moments; 0 = none */
+    uint64_t call, answer;   /* values of raft_story_asks.moment; 0 = none */
     char result[VALUE_TEXT]; /* "7", "nothing", "ok", a refusal; empty = none yet */
 };
 
 struct raft_story_asks {
     struct raft_story_asked asked;
     struct raft_history *history;
-    uint64_t moment; /* orders calls and answers of the same time */
+    uint64_t moment; /* logical clock: counts calls and answers */
     struct asked_request requests[REQUESTS_MAX];
 };
 
 static void send_request(struct raft_story *story, raft_id id, bool is_read, unsigned key);
-static void take_answer(void *context, enum raft_reply_status status, raft_index index,
+static void note_answer(void *context, enum raft_reply_status status, raft_index index,
                         struct raft_span bytes);
 static void check_key(const struct asked_request *read);
 
@@ -90,25 +90,29 @@ void raft_story_asks_finish(struct raft_story *story)
     }
 }
 
-/* A node that is down or paused gets nothing. */
+/* A node that is down or paused gets nothing. The history then has a read without a result, which
+ * has no effect. */
 static void send_request(struct raft_story *story, raft_id id, bool is_read, unsigned key)
 {
     struct raft_story_asks *asks = story->asks;
     struct raft_sim *sim = raft_story_world(story);
     struct raft_node *node = raft_sim_node_for_request(sim, id);
     struct asked_request *request = &asks->requests[asks->asked.count++];
-    *request = (struct asked_request){asks,    raft_sim_process(sim, id), asks->asked.count, key,
-                                      is_read, .sent = sim->elapsed};
+    *request = (struct asked_request){.asks = asks,
+                                      .process = raft_sim_process(sim, id),
+                                      .number = asks->asked.count,
+                                      .key = key,
+                                      .is_read = is_read,
+                                      .sent = sim->elapsed};
     request->call = ++asks->moment;
     asks->asked.newest[key] = request->number;
-    (void)raft_history_add(
-        asks->history, /* It returns request->number - 1. */
-        &(struct raft_history_operation){.call = request->call,
-                                         .done = RAFT_HISTORY_NEVER,
-                                         .object = key,
-                                         .action = is_read || node == NULL ? RAFT_HISTORY_GET
-                                                                           : RAFT_HISTORY_PUT,
-                                         .argument = is_read ? 0 : request->number});
+    struct raft_history_operation operation = {.call = request->call,
+                                               .done = RAFT_HISTORY_NEVER,
+                                               .object = key,
+                                               .action = is_read || node == NULL ? RAFT_HISTORY_GET
+                                                                                 : RAFT_HISTORY_PUT,
+                                               .argument = is_read ? 0 : request->number};
+    (void)raft_history_add(asks->history, &operation); /* It returns request->number - 1. */
     char digit = (char)('0' + key);
     char value[VALUE_TEXT] = "";
     uint8_t bytes[2 * VALUE_TEXT];
@@ -120,7 +124,7 @@ static void send_request(struct raft_story *story, raft_id id, bool is_read, uns
                                       .value = {value, strlen(value)}};
     struct raft_span encoded = {bytes, raft_kv_encode(&command, bytes, sizeof bytes)};
     if (node != NULL) {
-        (is_read ? raft_node_query : raft_node_submit)(node, encoded, take_answer, request);
+        (is_read ? raft_node_query : raft_node_submit)(node, encoded, note_answer, request);
     }
 }
 
@@ -155,8 +159,9 @@ static void note_error(struct raft_story_errors *errors, const struct raft_sim_p
     }
 }
 
-/* A refused request did nothing, so the history gets it as a read without a result. */
-static void take_answer(void *context, enum raft_reply_status status, raft_index index,
+/* Records an answer in the history and the trace, and checks the key after a read. A refused
+ * request did nothing, so the history gets it as a read without a result. */
+static void note_answer(void *context, enum raft_reply_status status, raft_index index,
                         struct raft_span bytes)
 {
     struct asked_request *request = context;
@@ -186,6 +191,7 @@ static void take_answer(void *context, enum raft_reply_status status, raft_index
     } else if (is_done && request->is_read) {
         raft_text_escape(result.value, request->result, sizeof request->result);
         bool is_number = raft_text_number(request->result, &operation->result);
+        /* UINT64_MAX stands for a value that no request has written. */
         operation->result = is_number && operation->result != 0 ? operation->result : UINT64_MAX;
     }
     describe(request, what, sizeof what);
@@ -216,7 +222,7 @@ static void check_key(const struct asked_request *read)
     if (report.verdict != RAFT_HISTORY_ILLEGAL) {
         return;
     }
-    /* Many things happen in one millisecond, so calls and answers are told in their order. */
+    /* Lists the calls and answers of the conflict in order: times in ms may be equal. */
     const struct asked_request *before = NULL;
     for (uint64_t moment = 1; moment <= read->asks->moment; moment++) {
         for (uint32_t i = 0; i < report.conflict_count && i < RAFT_HISTORY_CONFLICT_MAX; i++) {
@@ -225,19 +231,20 @@ static void check_key(const struct asked_request *read)
             if (!is_call && request->answer != moment) {
                 continue;
             }
-            const char *joint = request == before ? " and answered " : " with ";
+            const char *link_word = request == before ? " and answered " : " with ";
             if (request != before) {
                 raft_text_append(text, sizeof text, "%s n%u %s ", before != NULL ? "; then" : "",
                                  request->process->id, is_call ? "got" : "answered");
                 describe(request, text, sizeof text);
             }
-            raft_text_append(text, sizeof text, "%s%s at %" PRIu64 " ms", is_call ? "" : joint,
+            raft_text_append(text, sizeof text, "%s%s at %" PRIu64 " ms", is_call ? "" : link_word,
                              is_call ? "" : request->result,
                              (is_call ? request->sent : request->answered) / 1000);
             before = request;
         }
     }
     raft_text_append_more(text, sizeof text, "; ", raft_history_unlisted(&report));
+    /* Adds a remark if the read has returned the value of a refused write. */
     uint64_t value = raft_history_at(read->asks->history, read->number - 1)->result;
     const struct asked_request *write =
         value != 0 && value <= read->asks->asked.count ? &read->asks->requests[value - 1] : NULL;

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * The terms of a condition that only a simulator can evaluate: nodes and claims about their
- * state ("n1 n2 follower term=3"), counts, the hash of the run, and its own `converged`.
+ * Parses and evaluates the parts of a condition that only a simulator knows: nodes with claims
+ * about their state ("n1 n2 follower term=3"), counts, the hash of the run, and `converged`. Such a
+ * part is called a term of the condition (view/condition_term.h); it is not a Raft term.
+ *
+ * A judge_*() function returns false if the words are invalid; `holds` says whether they are true.
  */
 #include <string.h>
 
@@ -11,13 +14,13 @@
 
 enum { TERMS_MAX = 4096 };
 
-/* One word that one node must fulfil. */
+/* One word that must be true of one node, such as "follower" or "term=3". */
 struct claim {
     const char *word;
     raft_id id;
     const struct raft_node_status *status; /* NULL = it is down */
     bool holds;
-    char real[400]; /* the real state */
+    char actual[400]; /* the actual state, for the message */
 };
 
 static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end, bool *holds,
@@ -26,17 +29,17 @@ static bool judge_counts(struct raft_story *story, const char *word, bool *holds
                          size_t text_bytes);
 static bool judge_claim(struct raft_story *story, struct claim *claim);
 static bool judge_number(struct raft_story *story, struct claim *claim, const char *value,
-                         uint64_t real);
+                         uint64_t actual);
 static bool judge_node(struct raft_story *story, struct claim *claim, const char *value,
-                       raft_id real);
-static void judge_name(struct claim *claim, const char *value, const char *real);
+                       raft_id actual);
+static void judge_name(struct claim *claim, const char *value, const char *actual);
 static bool judge_members(struct raft_story *story, struct claim *claim, const char *value,
                           uint32_t flags);
 static bool judge_seen(struct raft_story *story, struct claim *claim, const char *value);
 static bool judge_log(struct raft_story *story, struct claim *claim, const char *value);
 static bool judge_value(struct raft_story *story, struct claim *claim, const char *value);
 
-static bool is_set(const char *word)
+static bool is_node_set(const char *word)
 {
     return (word[0] == 'n' && word[1] >= '0' && word[1] <= '9') ||
            strncmp(word, "leader,", 7) == 0 || strcmp(word, "all") == 0 || strcmp(word, "*") == 0;
@@ -60,32 +63,33 @@ static bool is_claim(const char *word)
  * condition instead, because no claim follows n2. */
 static bool is_claim_at(int argc, const char *const *argv, int at)
 {
-    bool takes_node = at + 1 < argc && is_set(argv[at + 1]) &&
+    bool takes_node = at + 1 < argc && is_node_set(argv[at + 1]) &&
                       (strcmp(argv[at], "up") == 0 || strcmp(argv[at], "down") == 0) &&
-                      (at + 2 == argc || !(is_set(argv[at + 2]) || is_claim(argv[at + 2])));
+                      (at + 2 == argc || !(is_node_set(argv[at + 2]) || is_claim(argv[at + 2])));
     return at < argc && is_claim(argv[at]) && !takes_node;
 }
 
-/* Counts the words of a term; 0 = it is none of these, negative = a claim is missing. */
+/* Returns the number of words of the term at argv[0]; 0 = this file does not know it. The number is
+ * negative if nodes are not followed by a claim. */
 int raft_story_measure_term(int argc, const char *const *argv)
 {
     static const char *const beginnings[] = {"hash=", "packets<=", "bytes<=", "installs>="};
     int end = 1;
     bool is_named = strcmp(argv[0], "leader") == 0 || strcmp(argv[0], "leader?") == 0 ||
                     strcmp(argv[0], "sender") == 0;
-    if (is_set(argv[0]) || (is_named && is_claim_at(argc, argv, 1))) {
-        while (end < argc && is_set(argv[end])) {
+    if (is_node_set(argv[0]) || (is_named && is_claim_at(argc, argv, 1))) {
+        while (end < argc && is_node_set(argv[end])) {
             end++;
         }
         while (is_claim_at(argc, argv, end)) {
             end++;
         }
-        /* A comparison is taken as a claim, and refused. As a separate term it would be about the
-         * whole cluster. */
+        /* A comparison such as "term>3" is counted in, so that it is refused later. As a separate
+         * term it would be about the whole cluster, not about these nodes. */
         bool compares =
             end < argc && (strncmp(argv[end], "term", 4) == 0 ||
                            (strncmp(argv[end], "commit", 6) == 0 && argv[end][6] != '+'));
-        if (is_set(argv[end - 1])) {
+        if (is_node_set(argv[end - 1])) {
             return end < argc ? -(end + 1) : -end;
         }
         return end + (compares ? 1 : 0);
@@ -110,23 +114,24 @@ bool raft_story_judge_term(struct raft_story *story, unsigned first, unsigned en
         return true;
     }
     if (strncmp(word, "hash=", 5) == 0) {
-        char real[20];
-        (void)snprintf(real, sizeof real, "%016llx", (unsigned long long)raft_sim_hash(sim));
-        *holds = strcmp(word + 5, real) == 0;
+        char actual[20];
+        (void)snprintf(actual, sizeof actual, "%016llx", (unsigned long long)raft_sim_hash(sim));
+        *holds = strcmp(word + 5, actual) == 0;
         raft_text_format(text, text_bytes, "the run differs from the recorded one: hash %s, not %s",
-                         real, word + 5);
+                         actual, word + 5);
         return true;
     }
-    if (end == first + 1 && !is_set(word)) {
+    if (end == first + 1 && !is_node_set(word)) {
         return judge_counts(story, word, holds, text, text_bytes);
     }
-    return is_claim(last)
-               ? judge_nodes(story, first, end, holds, text, text_bytes)
-               : raft_story_fail(
-                     story,
-                     "%s%s: a node is up, down, follower, candidate, leader, term=3, "
-                     "commit=3+, log=1,1,2 ..",
-                     is_set(last) ? "nothing is expected of " : "not understood: ", last);
+    if (is_claim(last)) {
+        return judge_nodes(story, first, end, holds, text, text_bytes);
+    }
+    return raft_story_fail(
+        story,
+        "%s%s: a node is up, down, follower, candidate, leader, term=3, "
+        "commit=3+, log=1,1,2 ..",
+        is_node_set(last) ? "nothing is expected of " : "not understood: ", last);
 }
 
 /* Is the claim about a field that the messages of a user's program do not show? */
@@ -154,7 +159,7 @@ static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end, 
                         char *text, size_t text_bytes)
 {
     raft_story_set set = 0;
-    for (; is_set(story->words[first]) || set == 0; first++) {
+    for (; is_node_set(story->words[first]) || set == 0; first++) {
         raft_story_set more;
         if (!raft_story_nodes(story, story->words[first], &more)) {
             return false;
@@ -179,7 +184,8 @@ static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end, 
                                  claim.word);
             } else if (*holds && !claim.holds) {
                 *holds = false;
-                raft_text_format(text, text_bytes, "n%u is not %s: %s", id, claim.word, claim.real);
+                raft_text_format(text, text_bytes, "n%u is not %s: %s", id, claim.word,
+                                 claim.actual);
             }
         }
     }
@@ -193,14 +199,17 @@ static bool judge_counts(struct raft_story *story, const char *word, bool *holds
     struct raft_sim_counts now;
     uint64_t wanted;
     raft_sim_counts(raft_story_world(story), &now);
-    uint64_t real = word[0] == 'p'   ? now.packets - story->since.packets
-                    : word[0] == 'b' ? now.bytes - story->since.bytes
-                                     : now.installs - story->since.installs;
+    uint64_t actual = now.installs - story->since.installs;
+    if (word[0] == 'p') {
+        actual = now.packets - story->since.packets;
+    } else if (word[0] == 'b') {
+        actual = now.bytes - story->since.bytes;
+    }
     if (!raft_story_number(story, strchr(word, '=') + 1, &wanted)) {
         return false;
     }
-    *holds = strchr(word, '<') != NULL ? real <= wanted : real >= wanted;
-    raft_text_format(text, text_bytes, "not true: %s (%llu)", word, (unsigned long long)real);
+    *holds = strchr(word, '<') != NULL ? actual <= wanted : actual >= wanted;
+    raft_text_format(text, text_bytes, "not true: %s (%llu)", word, (unsigned long long)actual);
     return true;
 }
 
@@ -209,7 +218,7 @@ static bool judge_claim(struct raft_story *story, struct claim *claim)
     const char *equals = strchr(claim->word, '=');
     if (strcmp(claim->word, "down") == 0 || strcmp(claim->word, "up") == 0) {
         claim->holds = (claim->status == NULL) == (claim->word[0] == 'd');
-        (void)snprintf(claim->real, sizeof claim->real, "%s",
+        (void)snprintf(claim->actual, sizeof claim->actual, "%s",
                        claim->status == NULL ? "down" : "up");
         return true;
     }
@@ -217,7 +226,7 @@ static bool judge_claim(struct raft_story *story, struct claim *claim)
         return judge_log(story, claim, claim->word + 4);
     }
     if (claim->status == NULL) {
-        (void)snprintf(claim->real, sizeof claim->real, "it is down");
+        (void)snprintf(claim->actual, sizeof claim->actual, "it is down");
         return true;
     }
     if (equals != NULL) {
@@ -234,7 +243,7 @@ static bool judge_value(struct raft_story *story, struct claim *claim, const cha
     (void)snprintf(key, sizeof key, "%.*s", (int)(value - claim->word - 1), claim->word);
     const struct {
         const char *name;
-        uint64_t real;
+        uint64_t actual;
     } numbers[] = {
         {"term", core->term},       {"commit", core->commit},
         {"last", core->last},       {"applied", claim->status->applied},
@@ -248,7 +257,7 @@ static bool judge_value(struct raft_story *story, struct claim *claim, const cha
                    {"learners", RAFT_MEMBER_LEARNER}};
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
         if (strcmp(key, numbers[i].name) == 0) {
-            return judge_number(story, claim, value, numbers[i].real);
+            return judge_number(story, claim, value, numbers[i].actual);
         }
     }
     for (size_t i = 0; i < sizeof members / sizeof members[0]; i++) {
@@ -271,36 +280,36 @@ static bool judge_value(struct raft_story *story, struct claim *claim, const cha
 
 /* "term=3", or "commit=3+" for at least 3. */
 static bool judge_number(struct raft_story *story, struct claim *claim, const char *value,
-                         uint64_t real)
+                         uint64_t actual)
 {
     const char *end = value;
     uint64_t wanted;
     bool good = raft_text_digits(&end, &wanted);
     bool or_more = strcmp(end, "+") == 0;
     if (!good || (!or_more && *end != '\0')) {
-        return raft_story_number(story, value, &wanted);
+        return raft_story_number(story, value, &wanted); /* It fails, and says why. */
     }
-    claim->holds = or_more ? real >= wanted : real == wanted;
-    (void)snprintf(claim->real, sizeof claim->real, "%llu", (unsigned long long)real);
+    claim->holds = or_more ? actual >= wanted : actual == wanted;
+    (void)snprintf(claim->actual, sizeof claim->actual, "%llu", (unsigned long long)actual);
     return true;
 }
 
 static bool judge_node(struct raft_story *story, struct claim *claim, const char *value,
-                       raft_id real)
+                       raft_id actual)
 {
     raft_id wanted = 0;
     if (strcmp(value, "none") != 0 && !raft_story_node(story, value, &wanted)) {
         return false;
     }
-    claim->holds = wanted == real;
-    (void)snprintf(claim->real, sizeof claim->real, "n%u", real);
+    claim->holds = wanted == actual;
+    (void)snprintf(claim->actual, sizeof claim->actual, "n%u", actual);
     return true;
 }
 
-static void judge_name(struct claim *claim, const char *value, const char *real)
+static void judge_name(struct claim *claim, const char *value, const char *actual)
 {
-    claim->holds = strcmp(value, real) == 0;
-    (void)snprintf(claim->real, sizeof claim->real, "%s", real);
+    claim->holds = strcmp(value, actual) == 0;
+    (void)snprintf(claim->actual, sizeof claim->actual, "%s", actual);
 }
 
 /* Compares the nodes that have a flag in the configuration in force. */
@@ -309,7 +318,7 @@ static bool judge_members(struct raft_story *story, struct claim *claim, const c
 {
     const struct raft_config *config = &claim->status->core.config;
     raft_story_set wanted = 0;
-    raft_story_set real = 0;
+    raft_story_set actual = 0;
     if (strcmp(value, "none") != 0 && !raft_story_nodes(story, value, &wanted)) {
         return false;
     }
@@ -318,12 +327,12 @@ static bool judge_members(struct raft_story *story, struct claim *claim, const c
         if ((member->flags & flags) == 0) {
             continue;
         }
-        raft_text_append(claim->real, sizeof claim->real, "%sn%u", real == 0 ? "" : ",",
+        raft_text_append(claim->actual, sizeof claim->actual, "%sn%u", actual == 0 ? "" : ",",
                          member->id);
-        real |= UINT64_C(1) << (member->id - 1);
+        actual |= UINT64_C(1) << (member->id - 1);
     }
-    raft_text_append(claim->real, sizeof claim->real, "%s", real == 0 ? "none" : "");
-    claim->holds = wanted == real;
+    raft_text_append(claim->actual, sizeof claim->actual, "%s", actual == 0 ? "none" : "");
+    claim->holds = wanted == actual;
     return true;
 }
 
@@ -336,7 +345,7 @@ static bool judge_seen(struct raft_story *story, struct claim *claim, const char
             continue;
         }
         claim->holds = (seen >> i & 1) != 0;
-        (void)snprintf(claim->real, sizeof claim->real, "it was not seen");
+        (void)snprintf(claim->actual, sizeof claim->actual, "it was not seen");
         return true;
     }
     return raft_story_fail(story, "no such substate: %s", value);
@@ -345,18 +354,18 @@ static bool judge_seen(struct raft_story *story, struct claim *claim, const char
 static bool judge_log(struct raft_story *story, struct claim *claim, const char *value)
 {
     static raft_term wanted[TERMS_MAX];
-    static raft_term real[TERMS_MAX];
+    static raft_term actual[TERMS_MAX];
     uint32_t wanted_count;
     if (!raft_story_terms(story, value, wanted, TERMS_MAX, &wanted_count)) {
         return false;
     }
-    uint32_t count = raft_sim_log(raft_story_world(story), claim->id, real, TERMS_MAX);
-    claim->holds = count == wanted_count && memcmp(wanted, real, count * sizeof *real) == 0;
+    uint32_t count = raft_sim_log(raft_story_world(story), claim->id, actual, TERMS_MAX);
+    claim->holds = count == wanted_count && memcmp(wanted, actual, count * sizeof *actual) == 0;
     size_t used = 0;
-    for (uint32_t i = 0; !claim->holds && i < count && used < sizeof claim->real; i++) {
-        used += (size_t)snprintf(claim->real + used, sizeof claim->real - used, "%s%llu",
-                                 i == 0 ? "" : ",", (unsigned long long)real[i]);
+    for (uint32_t i = 0; !claim->holds && i < count && used < sizeof claim->actual; i++) {
+        used += (size_t)snprintf(claim->actual + used, sizeof claim->actual - used, "%s%llu",
+                                 i == 0 ? "" : ",", (unsigned long long)actual[i]);
     }
-    raft_text_mark_cut(claim->real, sizeof claim->real);
+    raft_text_mark_cut(claim->actual, sizeof claim->actual);
     return true;
 }

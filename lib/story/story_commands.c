@@ -8,7 +8,7 @@
 
 enum {
     VALUE_BYTES_MAX = 200,
-    BEGINNINGS = 4 /* commands that can come before there is a world */
+    OPENING_COMMANDS = 4 /* the first rows of the table; they need no world */
 };
 
 /* In place of a list of options: the command reads its words itself. */
@@ -17,9 +17,9 @@ static const char free_words[] = "..";
 struct story_command {
     const char *name;
     const char *usage;
-    unsigned words_min;  /* the name included */
-    unsigned words_max;  /* with a fixed place; 0: all words without = */
-    const char *options; /* after them, as for raft_story_options */
+    unsigned words_min;  /* least number of words, the name included */
+    unsigned words_max;  /* words before the options; 0 = all up to the first with a = */
+    const char *options; /* the allowed options, as story_options.c describes */
     bool (*run)(struct raft_story *story);
 };
 
@@ -66,7 +66,7 @@ static const struct story_command commands[] = {
     {"freeze", "freeze [SET ..]", 1, 0, "", raft_story_each_node},
     {"thaw", "thaw [SET ..]", 1, 0, "", raft_story_each_node},
     {"continue", "continue", 1, 1, "", raft_story_each_node},
-    {"step", "step [n1] [count=K]", 1, 0, "-n:count=", raft_story_input},
+    {"step", "step [n1] [count=K]", 1, 0, "-n:count=", raft_story_step_command},
     {"break",
      "break add POINT [type=TYPE,..] [node=SET] [peer=SET] [if=CONDITION] [then=ACTION] [skip=K] "
      "[count=K] [once=1] | break rm b1|all",
@@ -85,10 +85,10 @@ static const struct story_command commands[] = {
     {"count", "count", 1, 1, "", run_count},
     {"propose", "propose n1 VALUE ..", 3, 0, free_words, run_propose},
     {"request", "request n1 c1 SEQ VALUE [known=INDEX]", 5, 5, "known=", raft_story_request},
-    {"put", "put KEY VALUE [at=n1]", 3, 3, "at= via=", raft_story_command},
-    {"get", "get KEY [at=n1]", 2, 2, "at= via=", raft_story_command},
-    {"del", "del KEY [at=n1]", 2, 2, "at= via=", raft_story_command},
-    {"cas", "cas KEY EXPECTED VALUE [at=n1]", 4, 4, "at= via=", raft_story_command},
+    {"put", "put KEY VALUE [at=n1]", 3, 3, "at= via=", raft_story_kv_command},
+    {"get", "get KEY [at=n1]", 2, 2, "at= via=", raft_story_kv_command},
+    {"del", "del KEY [at=n1]", 2, 2, "at= via=", raft_story_kv_command},
+    {"cas", "cas KEY EXPECTED VALUE [at=n1]", 4, 4, "at= via=", raft_story_kv_command},
     {"snapshot", "snapshot n1 [keep=K]", 2, 2, "keep=", raft_story_snapshot},
     {"campaign", "campaign n1 ..", 2, 0, "", raft_story_campaign},
     {"transfer", "transfer [n1 [n2]] [node=n1] [to=n2]", 1, 0, "node= to=", raft_story_transfer},
@@ -106,7 +106,7 @@ static const struct story_command commands[] = {
     {"isolate", "isolate SET ..", 2, 0, "", raft_story_isolate},
     {"link",
      "link LINK|SET .. loss=20% dup=5% reorder=10% corrupt=1% delay=80ms jitter=20ms [for=TIME]", 3,
-     0, ".. for=", raft_story_shape},
+     0, ".. for=", raft_story_link_quality},
     {"heal", "heal [f1|SET ..] [newest=1]", 1, 0, "all=1 newest=1", raft_story_heal},
     {"delay", "delay n1>n2|m17 20ms", 3, 3, "", raft_story_delay},
     {"hold", "hold n1>n2 [TYPE ..]", 2, 0, free_words, raft_story_hold},
@@ -129,7 +129,7 @@ static const struct {
     {"beats", RAFT_SIM_BEATS},     {"all", UINT32_MAX & ~(uint32_t)RAFT_SIM_BEATS},
 };
 
-/* Does the command change a node from inside, or need more of it than its messages? */
+/* Does the command work only with raftctl's own nodes, and not with a user's program? */
 static bool needs_own_nodes(const char *command)
 {
     static const char *const names[] = {"seed",     "replay",   "state",    "trouble", "calm",
@@ -152,7 +152,7 @@ bool raft_story_execute(struct raft_story *story)
         if (story->words_count < commands[i].words_min) {
             return raft_story_fail(story, "usage: %s", commands[i].usage);
         }
-        if (!story->described && i >= BEGINNINGS) {
+        if (!story->described && i >= OPENING_COMMANDS) {
             return raft_story_fail(story, "the first command must be nodes, seed or replay");
         }
         if (story->guest != NULL && needs_own_nodes(commands[i].name)) {
@@ -169,7 +169,10 @@ bool raft_story_execute(struct raft_story *story)
 /* Refuses a command of raftctl that stories lack, and names its replacement. */
 static bool refuse_command(struct raft_story *story)
 {
-    static const char *const others[][2] = {
+    static const struct {
+        const char *name;
+        const char *advice;
+    } others[] = {
         {"up", "a simulated cluster begins with nodes N"},
         {"down", "nothing remains of a simulated cluster: there is no down"},
         {"wait", "a story waits with run until CONDITION"},
@@ -178,8 +181,8 @@ static bool refuse_command(struct raft_story *story)
         {"load", "clients begin with trouble clients=K"},
     };
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
-        if (strcmp(story->words[0], others[i][0]) == 0) {
-            return raft_story_fail(story, "%s", others[i][1]);
+        if (strcmp(story->words[0], others[i].name) == 0) {
+            return raft_story_fail(story, "%s", others[i].advice);
         }
     }
     return raft_story_fail(story, "no such command: %s", story->words[0]);
@@ -288,7 +291,7 @@ static bool run_disk(struct raft_story *story)
     return true;
 }
 
-/* "trace off +roles": words from left to right. */
+/* "trace off +roles": applies the words from left to right. */
 static bool run_trace(struct raft_story *story)
 {
     uint32_t mask = story->options.topics;

@@ -50,7 +50,7 @@ static struct raft_span span_of(const char *word)
 }
 
 /* "put KEY VALUE", "get KEY", "del KEY", "cas KEY EXPECTED VALUE" */
-bool raft_story_command(struct raft_story *story)
+bool raft_story_kv_command(struct raft_story *story)
 {
     uint8_t bytes[2 * RAFT_STORY_LINE_MAX];
     char **words = story->words;

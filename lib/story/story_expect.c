@@ -15,12 +15,12 @@ enum { RUN_UNTIL_DEFAULT_US = 10 * 1000 * 1000, TEXT_BYTES = 800 };
 
 struct expectation {
     struct raft_story *story;
-    unsigned first; /* the word of the story at which the condition begins */
+    unsigned first; /* index in story->words of the condition's first word */
     struct raft_condition *condition;
     bool holds;
 };
 
-static struct raft_view view; /* large */
+static struct raft_view view; /* static because it is large */
 
 static bool parse(struct expectation *expectation, unsigned end)
 {
@@ -36,10 +36,11 @@ static bool parse(struct expectation *expectation, unsigned end)
     return true;
 }
 
-/* Evaluates a term of story_claims.c. For other terms it sets the facts that `wait` reads from
- * events. */
-static bool observe(const struct expectation *expectation, struct raft_condition_term *term,
-                    char text[TEXT_BYTES])
+/* Prepares one term (part) of the condition for raft_condition_holds(). Evaluates a term of
+ * story_claims.c. For a breakpoint or a substate, sets what `wait` would learn from events. Returns
+ * false if the term is invalid in a story. */
+static bool update_term(const struct expectation *expectation, struct raft_condition_term *term,
+                        char text[TEXT_BYTES])
 {
     struct raft_story *story = expectation->story;
     const struct raft_hit *hit = raft_sim_hit(story->sim);
@@ -65,7 +66,7 @@ static bool observe(const struct expectation *expectation, struct raft_condition
            raft_story_fail(story, "a story has no condition event: its trace shows what happens");
 }
 
-/* Returns false if the condition is wrong. */
+/* Sets expectation->holds. Returns false if the condition is invalid. */
 static bool evaluate(struct expectation *expectation)
 {
     struct raft_story *story = expectation->story;
@@ -74,7 +75,7 @@ static bool evaluate(struct expectation *expectation)
     bool needs_view = false;
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         needs_view |= condition->terms[i].kind != RAFT_CONDITION_EXTENSION;
-        if (!observe(expectation, &condition->terms[i], text)) {
+        if (!update_term(expectation, &condition->terms[i], text)) {
             return false;
         }
     }
@@ -89,7 +90,7 @@ static bool evaluate(struct expectation *expectation)
     return true;
 }
 
-/* Fails the story with the first term that does not hold. */
+/* Fails the story with the first term that does not hold. The message begins with `before`. */
 static bool fail_unmet(const struct expectation *expectation, const char *before)
 {
     struct raft_story *story = expectation->story;
@@ -99,7 +100,7 @@ static bool fail_unmet(const struct expectation *expectation, const char *before
         term++;
     }
     story->is_unmet = true;
-    if (!term->negated && observe(expectation, term, text) && text[0] != '\0') {
+    if (!term->negated && update_term(expectation, term, text) && text[0] != '\0') {
         return raft_story_fail(story, "%s%s", before, text);
     }
     FILE *file = fmemopen(text, sizeof text, "w");
@@ -131,7 +132,8 @@ bool raft_story_expect(struct raft_story *story)
     return good;
 }
 
-/* Runs the next event, or lets the time pass until `stable` becomes true. */
+/* Runs the next event, or lets time pass until `stable` becomes true. Fails the story if neither
+ * happens by `until`. */
 static bool advance(const struct expectation *expectation, raft_time until)
 {
     struct raft_story *story = expectation->story;

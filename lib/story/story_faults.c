@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * The commands of a story for faults of links: partition, cut, isolate, link and heal. Their faults
- * are those of a real cluster (faults/faults.h).
+ * are those of a real cluster (faults/faults.h): fault->row[a - 1] has bit b - 1 if it affects the
+ * link from node a to node b.
  */
 #include <stdio.h>
 #include <string.h>
@@ -53,22 +54,22 @@ static bool add_links(struct raft_story *story, const char *word, struct raft_fa
 }
 
 /* "partition n1,n2 | n3,n4": a node may be in several groups, and one in no group is alone. */
-static bool divide(struct raft_story *story, struct raft_fault *fault)
+static bool read_groups(struct raft_story *story, struct raft_fault *fault)
 {
     raft_story_set group = 0;
     unsigned end = raft_story_first_option(story);
     raft_story_set reachable[RAFT_NODES_MAX] = {0};
     for (unsigned i = 1; i <= end; i++) {
         raft_story_set set = 0;
-        bool is_bar = i == end || strcmp(story->words[i], "|") == 0;
-        if (!is_bar && !raft_story_nodes(story, story->words[i], &set)) {
+        bool ends_group = i == end || strcmp(story->words[i], "|") == 0;
+        if (!ends_group && !raft_story_nodes(story, story->words[i], &set)) {
             return false;
         }
         group |= set;
-        for (uint32_t slot = 0; is_bar && slot < story->options.nodes; slot++) {
+        for (uint32_t slot = 0; ends_group && slot < story->options.nodes; slot++) {
             reachable[slot] |= (group >> slot & 1) != 0 ? group : 0;
         }
-        group = is_bar ? 0 : group;
+        group = ends_group ? 0 : group;
     }
     for (uint32_t slot = 0; slot < story->options.nodes; slot++) {
         fault->row[slot] = all_nodes(story) & ~reachable[slot];
@@ -77,7 +78,7 @@ static bool divide(struct raft_story *story, struct raft_fault *fault)
 }
 
 /* "cut n1-n2 n3-n4", "one-way n1:n2", or the two sides of one: "cut 1,2 3,4" */
-static bool cut_links(struct raft_story *story, bool is_one_way, struct raft_fault *fault)
+static bool read_cut_links(struct raft_story *story, bool is_one_way, struct raft_fault *fault)
 {
     char link[RAFT_STORY_LINE_MAX];
     unsigned end = raft_story_first_option(story);
@@ -96,8 +97,8 @@ static bool cut_links(struct raft_story *story, bool is_one_way, struct raft_fau
 }
 
 /* "halves", "isolate n1", "groups n1,n2 n3", "star n2", .. */
-static bool shape_partition(struct raft_story *story, enum raft_partition kind, unsigned first,
-                            struct raft_fault *fault)
+static bool read_partition_shape(struct raft_story *story, enum raft_partition kind, unsigned first,
+                                 struct raft_fault *fault)
 {
     struct raft_random random;
     struct raft_partition_spec spec = {.kind = kind, .random = &random};
@@ -118,6 +119,7 @@ static bool shape_partition(struct raft_story *story, enum raft_partition kind, 
         if (spec.groups_count == RAFT_NODES_MAX) {
             return raft_story_fail(story, "more than %d groups", RAFT_NODES_MAX);
         }
+        /* With "groups" each word is a group. With other kinds all words make one group. */
         spec.groups_count += kind == RAFT_PARTITION_GROUPS || spec.groups_count == 0 ? 1 : 0;
         spec.groups[spec.groups_count - 1] |= set;
     }
@@ -132,10 +134,14 @@ bool raft_story_partition(struct raft_story *story)
     unsigned first = raft_partition_parse(story->words[1], &kind) ? 2 : 1;
     (void)snprintf(fault.kind, sizeof fault.kind, "%s", raft_partition_name(kind));
     bool is_one_way = kind == RAFT_PARTITION_ONE_WAY;
-    bool good = raft_story_has(story, "|") ? divide(story, &fault)
-                : is_one_way || kind == RAFT_PARTITION_CUT
-                    ? cut_links(story, is_one_way, &fault)
-                    : shape_partition(story, kind, first, &fault);
+    bool good;
+    if (raft_story_has(story, "|")) {
+        good = read_groups(story, &fault);
+    } else if (is_one_way || kind == RAFT_PARTITION_CUT) {
+        good = read_cut_links(story, is_one_way, &fault);
+    } else {
+        good = read_partition_shape(story, kind, first, &fault);
+    }
     return good && add_fault(story, &fault, first);
 }
 
@@ -166,7 +172,7 @@ static bool read_quality(struct raft_story *story, const char *word, struct raft
            raft_story_fail(story, "%s: expected %s", word, raft_link_quality_wanted(quality));
 }
 
-bool raft_story_shape(struct raft_story *story)
+bool raft_story_link_quality(struct raft_story *story)
 {
     struct raft_fault fault = {.kind = "link"};
     for (unsigned i = 1; i < story->words_count; i++) {

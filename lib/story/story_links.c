@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The commands of a story for single messages, and for those of a link.
+ * The commands of a story for the messages of a link ("hold n1>n2") or for one message ("lose
+ * m17"): delay, hold, release, deliver, lose, copy and drop. `inject` forges a message.
  */
 #include <string.h>
 
@@ -27,13 +28,13 @@ static const char *const inject_options[] = {
 typedef void link_action(struct raft_story *story, raft_id from, raft_id to);
 
 static bool each_link(struct raft_story *story, const char *word, link_action *action);
-static bool change_links(struct raft_story *story, const char *word, link_action *action);
+static bool each_link_then_run(struct raft_story *story, const char *word, link_action *action);
 static link_action delay_link;
 static link_action hold_link;
 static link_action release_link;
-static link_action decide_fate;
-static bool decide_message(struct raft_story *story);
-static enum raft_sim_fate name_fate(const char *verb);
+static link_action handle_held_message;
+static bool handle_one_message(struct raft_story *story);
+static enum raft_sim_fate parse_fate(const char *verb);
 static link_action drop_next;
 static bool read_body(struct raft_story *story, struct raft_message *message,
                       struct raft_entry *entries);
@@ -45,21 +46,21 @@ static bool read_append(struct raft_story *story, struct raft_append *append,
 bool raft_story_delay(struct raft_story *story)
 {
     if (story->words[1][0] == 'm') {
-        return decide_message(story);
+        return handle_one_message(story);
     }
     return each_link(story, story->words[1], delay_link);
 }
 
 bool raft_story_hold(struct raft_story *story)
 {
-    return change_links(story, story->words[1], hold_link);
+    return each_link_then_run(story, story->words[1], hold_link);
 }
 
 bool raft_story_release(struct raft_story *story)
 {
     bool good = true;
     for (unsigned i = 1; good && i < story->words_count; i++) {
-        good = change_links(story, story->words[i], release_link);
+        good = each_link_then_run(story, story->words[i], release_link);
     }
     return good;
 }
@@ -67,14 +68,14 @@ bool raft_story_release(struct raft_story *story)
 bool raft_story_fate(struct raft_story *story)
 {
     if (story->words[1][0] == 'm') {
-        return decide_message(story);
+        return handle_one_message(story);
     }
-    return change_links(story, story->words[1], decide_fate);
+    return each_link_then_run(story, story->words[1], handle_held_message);
 }
 
 bool raft_story_drop(struct raft_story *story)
 {
-    return change_links(story, story->words[1], drop_next);
+    return each_link_then_run(story, story->words[1], drop_next);
 }
 
 bool raft_story_inject(struct raft_story *story)
@@ -89,7 +90,7 @@ bool raft_story_inject(struct raft_story *story)
         !raft_story_options(story, 3, inject_options[message.type], inject_usage)) {
         return false;
     }
-    if (both || (from & (from - 1)) != 0 || (to & (to - 1)) != 0) {
+    if (both || __builtin_popcountll(from) > 1 || __builtin_popcountll(to) > 1) {
         return raft_story_fail(story, "a message has one sender and one receiver: %s",
                                story->words[1]);
     }
@@ -108,7 +109,7 @@ bool raft_story_inject(struct raft_story *story)
                                  .id = message.id,
                                  .message = message};
     raft_sim_inject(sim, &packet);
-    raft_story_settle(story); /* Delivers it. */
+    raft_story_run_due(story); /* Delivers it. */
     return true;
 }
 
@@ -139,11 +140,11 @@ static bool each_link(struct raft_story *story, const char *word, link_action *a
     return story->why[0] == '\0';
 }
 
-/* Released messages arrive now. */
-static bool change_links(struct raft_story *story, const char *word, link_action *action)
+/* Also runs the events that are due now, so that released messages arrive. */
+static bool each_link_then_run(struct raft_story *story, const char *word, link_action *action)
 {
     bool good = each_link(story, word, action);
-    raft_story_settle(story);
+    raft_story_run_due(story);
     return good;
 }
 
@@ -160,7 +161,7 @@ static void hold_link(struct raft_story *story, raft_id from, raft_id to)
     struct raft_sim *sim = raft_story_world(story);
     enum raft_message_type type;
     if (story->words_count == 2) {
-        raft_sim_link_hold(sim, from, to, (enum raft_message_type)0);
+        raft_sim_link_hold(sim, from, to, (enum raft_message_type)0); /* all types */
     }
     for (unsigned i = 2; i < story->words_count; i++) {
         if (raft_story_type(story, story->words[i], &type)) {
@@ -174,10 +175,11 @@ static void release_link(struct raft_story *story, raft_id from, raft_id to)
     raft_sim_link_release(raft_story_world(story), from, to);
 }
 
-static void decide_fate(struct raft_story *story, raft_id from, raft_id to)
+/* "deliver n1>n2 3", "lose n1>n2 all", "copy n1>n2": the nth held message of a link, or all. */
+static void handle_held_message(struct raft_story *story, raft_id from, raft_id to)
 {
     uint64_t nth = 1;
-    enum raft_sim_fate fate = name_fate(story->words[0]);
+    enum raft_sim_fate fate = parse_fate(story->words[0]);
     if (story->words_count > 2 && strcmp(story->words[2], "all") == 0 && fate != RAFT_SIM_COPY) {
         while (raft_sim_link_nth(raft_story_world(story), from, to, 1, fate)) {
         }
@@ -194,7 +196,7 @@ static void decide_fate(struct raft_story *story, raft_id from, raft_id to)
 }
 
 /* "deliver m17", "lose m17", "copy m17", "delay m17 20ms": one message on its way, held or not. */
-static bool decide_message(struct raft_story *story)
+static bool handle_one_message(struct raft_story *story)
 {
     struct raft_sim *sim = raft_story_world(story);
     const char *verb = story->words[0];
@@ -212,17 +214,18 @@ static bool decide_message(struct raft_story *story)
     } else if (story->words_count > 2) {
         return raft_story_fail(story, "one message at a time: %s %s", verb, story->words[1]);
     } else {
-        good = raft_sim_flight_fate(sim, number, name_fate(verb));
+        good = raft_sim_flight_fate(sim, number, parse_fate(verb));
     }
     return good ||
            raft_story_fail(story, "no message m%llu is on its way", (unsigned long long)number);
 }
 
-static enum raft_sim_fate name_fate(const char *verb)
+static enum raft_sim_fate parse_fate(const char *verb)
 {
-    return strcmp(verb, "lose") == 0   ? RAFT_SIM_LOSE
-           : strcmp(verb, "copy") == 0 ? RAFT_SIM_COPY
-                                       : RAFT_SIM_DELIVER;
+    if (strcmp(verb, "lose") == 0) {
+        return RAFT_SIM_LOSE;
+    }
+    return strcmp(verb, "copy") == 0 ? RAFT_SIM_COPY : RAFT_SIM_DELIVER;
 }
 
 static void drop_next(struct raft_story *story, raft_id from, raft_id to)

@@ -21,8 +21,8 @@ struct loop {
 static bool find_end(struct raft_story *story, struct loop *loop, const char **text);
 static bool play_value(struct raft_story *story, struct loop *loop, const char *value);
 static bool play_round(struct raft_story *story, struct loop *loop, const char *value);
-static bool replace(struct raft_story *story, const struct loop *loop, const char *value,
-                    const char *from, char line[RAFT_STORY_LINE_MAX]);
+static bool substitute(struct raft_story *story, const struct loop *loop, const char *value,
+                       const char *from, char line[RAFT_STORY_LINE_MAX]);
 
 bool raft_story_loop(struct raft_story *story, const char **text)
 {
@@ -42,7 +42,8 @@ bool raft_story_loop(struct raft_story *story, const char **text)
     return good;
 }
 
-/* Copies the lines of the loop to the output. */
+/* Finds the body and the line `end`, and moves *text behind them. Copies these lines to the output,
+ * except for those of an old trace, which begin with [. */
 static bool find_end(struct raft_story *story, struct loop *loop, const char **text)
 {
     loop->body = *text;
@@ -66,7 +67,7 @@ static bool find_end(struct raft_story *story, struct loop *loop, const char **t
     return raft_story_fail(story, "the end of a loop is missing");
 }
 
-/* "3..7" stands for each number. */
+/* Plays one round with the value, or one for each number of a range like "3..7". */
 static bool play_value(struct raft_story *story, struct loop *loop, const char *value)
 {
     const char *rest = value;
@@ -103,7 +104,7 @@ static bool play_round(struct raft_story *story, struct loop *loop, const char *
         if (bytes >= sizeof line) {
             return raft_story_fail(story, "the line is longer than %zu", sizeof line - 1);
         }
-        if (at[0] != '[' && (!replace(story, loop, value, at, line) ||
+        if (at[0] != '[' && (!substitute(story, loop, value, at, line) ||
                              !raft_story_play_line(story, line, strlen(line)))) {
             return false;
         }
@@ -113,8 +114,8 @@ static bool play_round(struct raft_story *story, struct loop *loop, const char *
 }
 
 /* Copies a line of the loop's body up to its \n, with the value in place of the name. */
-static bool replace(struct raft_story *story, const struct loop *loop, const char *value,
-                    const char *from, char line[RAFT_STORY_LINE_MAX])
+static bool substitute(struct raft_story *story, const struct loop *loop, const char *value,
+                       const char *from, char line[RAFT_STORY_LINE_MAX])
 {
     const char *name = loop->head.words[1];
     size_t name_bytes = strlen(name);

@@ -10,7 +10,7 @@
 
 typedef void node_action(struct raft_sim *sim, raft_id id);
 
-static void act(struct raft_story *story, raft_story_set set, node_action *action)
+static void apply_to_set(struct raft_story *story, raft_story_set set, node_action *action)
 {
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         if ((set >> (id - 1) & 1) != 0) {
@@ -19,13 +19,13 @@ static void act(struct raft_story *story, raft_story_set set, node_action *actio
     }
 }
 
-static bool each_node(struct raft_story *story, node_action *action)
+static bool apply_to_named(struct raft_story *story, node_action *action)
 {
     raft_story_set set;
     if (!raft_story_sets(story, 1, &set)) {
         return false;
     }
-    act(story, set, action);
+    apply_to_set(story, set, action);
     return true;
 }
 
@@ -58,11 +58,10 @@ bool raft_story_each_node(struct raft_story *story)
     if (story->words_count == 1) {
         commands[i].action(raft_story_world(story), RAFT_SIM_ALL);
     }
-    return story->words_count == 1 || each_node(story, commands[i].action);
+    return story->words_count == 1 || apply_to_named(story, commands[i].action);
 }
 
-/* Starts the named nodes that are down. If none is down, it stops and starts all of them. Older
- * stories use `restart` to mean `start`. */
+/* Starts the named nodes that are down. If none is down, stops and starts all of them. */
 bool raft_story_restart(struct raft_story *story)
 {
     raft_story_set set;
@@ -75,11 +74,11 @@ bool raft_story_restart(struct raft_story *story)
         any_down = any_down || ((set >> (id - 1) & 1) != 0 && !is_up);
     }
     bool is_killed = raft_story_value(story, "keep") != NULL;
-    if (!any_down && !(is_killed ? raft_story_kill(story) : each_node(story, stop_node))) {
+    if (!any_down && !(is_killed ? raft_story_kill(story) : apply_to_named(story, stop_node))) {
         return false;
     }
     /* Uses the set from before the stop, after which `leader` and `up` name other nodes. */
-    act(story, set, raft_sim_start);
+    apply_to_set(story, set, raft_sim_start);
     return true;
 }
 
@@ -98,7 +97,7 @@ bool raft_story_kill(struct raft_story *story)
         return raft_story_fail(story, "the simulator has the signals KILL and TERM, not %s",
                                signal);
     }
-    keep = is_term || keep > UINT32_MAX ? UINT32_MAX : keep; /* = all */
+    keep = is_term || keep > UINT32_MAX ? UINT32_MAX : keep; /* UINT32_MAX = all writes */
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         if ((set >> (id - 1) & 1) != 0) {
             raft_sim_crash(raft_story_world(story), id, (uint32_t)keep);
@@ -127,25 +126,26 @@ bool raft_story_transfer(struct raft_story *story)
     unsigned end = raft_story_first_option(story);
     const char *from = raft_story_value(story, "node");
     const char *to = raft_story_value(story, "to");
-    raft_id asked = 0;
-    raft_id next = 0;
+    raft_id from_id = 0;
+    raft_id to_id = 0;
     if ((end > 1 && from != NULL) || (end > 2 && to != NULL) || end > 3) {
         return raft_story_fail(story, "usage: transfer [n1 [n2]] [node=n1] [to=n2]");
     }
-    from = end > 1 ? story->words[1] : from != NULL ? from : "leader";
+    from = from != NULL ? from : "leader";
+    from = end > 1 ? story->words[1] : from;
     to = end > 2 ? story->words[2] : to;
-    if (!raft_story_node(story, from, &asked) ||
-        (to != NULL && !raft_story_node(story, to, &next))) {
+    if (!raft_story_node(story, from, &from_id) ||
+        (to != NULL && !raft_story_node(story, to, &to_id))) {
         return false;
     }
-    if (end == 2 && to == NULL && raft_sim_process(sim, asked)->facts->role != RAFT_ROLE_LEADER) {
-        next = asked;
-        asked = raft_sim_leader(sim);
+    if (end == 2 && to == NULL && raft_sim_process(sim, from_id)->facts->role != RAFT_ROLE_LEADER) {
+        to_id = from_id;
+        from_id = raft_sim_leader(sim);
     }
-    if (asked == 0) {
+    if (from_id == 0) {
         return raft_story_fail(story, "there is no leader");
     }
-    (void)raft_sim_transfer(sim, asked, next); /* The trace shows a refusal. */
+    (void)raft_sim_transfer(sim, from_id, to_id); /* The trace shows a refusal. */
     return true;
 }
 
@@ -257,7 +257,7 @@ bool raft_story_member(struct raft_story *story)
     }
     raft_node_status(raft_sim_node(sim, leader), &status);
     struct raft_config *config = &status.core.config;
-    bool is_new = i == 0;
+    bool is_new = i == 0; /* "add" */
     bool is_learner = raft_story_has(story, "learner=1");
     uint32_t flags = is_learner ? RAFT_MEMBER_LEARNER : changes[i].flags;
     if (is_learner && !is_new) {

@@ -2,10 +2,10 @@
  *
  * Options of a command: "count=3", or as for raftctl "--count 3" and "-n 3".
  *
- * A list of options is a text such as "-n:count= all=1 fresh". "count=" takes a value; "all=1" and
- * "fresh" do not, and are given as --all and --fresh. "-n:" names the letter of the option after
- * it. ".." at the beginning means that the command reads all other words itself; with ".." alone
- * no word is taken for an option.
+ * Each command lists its options in a text such as "-n:count= all=1 fresh". There, "count=" takes a
+ * value. "all=1" and "fresh" take none, and may be written --all and --fresh. "-n:" gives the short
+ * form of the option after it. A list that begins with ".." allows any other word too. If it is
+ * only "..", the words of the line are left as they are.
  */
 #include <ctype.h>
 #include <string.h>
@@ -15,12 +15,12 @@
 static const char free_words[] = "..";
 
 struct option {
-    char letter; /* 0 = none */
-    const char *text;
+    char letter;      /* 0 = none */
+    const char *text; /* "count=" in the list; not ended by a NUL */
     size_t bytes;
 };
 
-/* Reads the next option and moves *list behind it. Returns false at the end. */
+/* Reads the next option of a command's list and moves *list behind it. Returns false at the end. */
 static bool next_option(const char **list, struct option *option)
 {
     const char *at = *list + strspn(*list, " ");
@@ -42,8 +42,8 @@ static bool find_option(const char *options, const char *word, struct option *op
     bool is_long = word[1] == '-';
     size_t bytes = strcspn(word + 2, "=");
     while (next_option(&options, option)) {
-        size_t name = strcspn(option->text, "= ");
-        if (is_long ? name == bytes && strncmp(word + 2, option->text, bytes) == 0
+        size_t name_bytes = strcspn(option->text, "= ");
+        if (is_long ? name_bytes == bytes && strncmp(word + 2, option->text, bytes) == 0
                     : option->letter == word[1]) {
             return true;
         }
@@ -96,7 +96,8 @@ static bool add_option(struct raft_story *story, const struct option *option, co
 static bool read_option(struct raft_story *story, const struct option *option, unsigned *at)
 {
     const char *word = story->words[*at];
-    const char *value = word[2] != '\0' ? word + 1 : NULL; /* the character before the value */
+    /* Points one character before the value: at the n of "-n3", or the = of "--count=3". */
+    const char *value = word[2] != '\0' ? word + 1 : NULL;
     if (word[1] == '-') {
         value = strchr(word, '=');
     }

@@ -16,7 +16,7 @@ static bool read_log(struct raft_story *story, raft_id id, struct raft_edit *edi
                      raft_term terms[TERMS_MAX]);
 
 /* "step", "step n2 count=3" */
-bool raft_story_input(struct raft_story *story)
+bool raft_story_step_command(struct raft_story *story)
 {
     struct raft_sim *sim = raft_story_world(story);
     raft_id id = RAFT_SIM_ALL;
@@ -124,14 +124,15 @@ bool raft_story_decay(struct raft_story *story)
     return true;
 }
 
-/* Reads the terms of all entries, or of those from an index on. Entries that stay the same are
- * kept. */
+/* Turns "log=1,1,2", or "log=4:2,2" (from index 4 on), into an edit. The edit keeps the entries
+ * that have these terms already, truncates the rest and appends the others. Without term=, it
+ * raises the node's term to that of the last entry. */
 static bool read_log(struct raft_story *story, raft_id id, struct raft_edit *edit,
                      raft_term terms[TERMS_MAX])
 {
     const char *value = raft_story_value(story, "log");
     const char *list = value;
-    raft_term present;
+    raft_term existing_term;
     uint64_t first = 1;
     uint32_t count = 0;
     if (value == NULL) {
@@ -148,16 +149,16 @@ static bool read_log(struct raft_story *story, raft_id id, struct raft_edit *edi
         return false;
     }
     struct raft_sim *sim = raft_story_world(story);
-    if (first > 1 && raft_sim_log_part(sim, id, first - 1, &present, 1) == 0) {
+    if (first > 1 && raft_sim_log_part(sim, id, first - 1, &existing_term, 1) == 0) {
         return raft_story_fail(story, "n%u has no entry %llu before them", id,
                                (unsigned long long)first - 1);
     }
     uint32_t same = 0;
-    while (same < count && raft_sim_log_part(sim, id, first + same, &present, 1) == 1 &&
-           present == terms[same]) {
+    while (same < count && raft_sim_log_part(sim, id, first + same, &existing_term, 1) == 1 &&
+           existing_term == terms[same]) {
         same++;
     }
-    bool has_other_entries = raft_sim_log_part(sim, id, first + same, &present, 1) == 1;
+    bool has_other_entries = raft_sim_log_part(sim, id, first + same, &existing_term, 1) == 1;
     edit->truncate = has_other_entries ? first + same : 0;
     edit->append = terms + same;
     edit->append_count = count - same;

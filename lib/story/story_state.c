@@ -24,7 +24,7 @@ static bool read_state(struct raft_story *story, struct given_state *given);
 static bool is_possible(const struct given_state *given);
 static bool read_role(struct raft_story *story, raft_story_set set, struct given_state *given);
 static bool read_peers(struct raft_story *story, const char *key, struct given_state *given);
-static struct raft_known_peer *find_peer(struct given_state *given, raft_id id);
+static struct raft_known_peer *find_or_add_peer(struct given_state *given, raft_id id);
 
 bool raft_story_state(struct raft_story *story)
 {
@@ -98,14 +98,15 @@ static bool read_role(struct raft_story *story, raft_story_set set, struct given
                 raft_story_value(story, "match") == NULL) ||
                raft_story_fail(story, "next and match are what a leader believes: add role=leader");
     }
-    while ((set & 1) == 0) {
+    while ((set & 1) == 0) { /* Finds the lowest id. If it is the only one, set becomes 1. */
         set >>= 1;
         self++;
     }
-    given->role = strcmp(role, "leader") == 0      ? RAFT_ROLE_LEADER
-                  : strcmp(role, "candidate") == 0 ? RAFT_ROLE_CANDIDATE
-                                                   : RAFT_ROLE_FOLLOWER;
-    if (given->role == RAFT_ROLE_FOLLOWER) {
+    if (strcmp(role, "leader") == 0) {
+        given->role = RAFT_ROLE_LEADER;
+    } else if (strcmp(role, "candidate") == 0) {
+        given->role = RAFT_ROLE_CANDIDATE;
+    } else {
         return raft_story_fail(story, "a role is leader or candidate");
     }
     if (set != 1 || given->state.term == 0 || given->state.vote != self) {
@@ -125,7 +126,7 @@ static bool read_role(struct raft_story *story, raft_story_set set, struct given
     return true;
 }
 
-/* "n2:6,n3:1" */
+/* Reads "next=n2:6,n3:1" or "match=n2:5"; key says which. */
 static bool read_peers(struct raft_story *story, const char *key, struct given_state *given)
 {
     char text[RAFT_STORY_LINE_MAX];
@@ -147,13 +148,13 @@ static bool read_peers(struct raft_story *story, const char *key, struct given_s
         if (!raft_story_node(story, word, &id) || !raft_story_number(story, colon + 1, &index)) {
             return false;
         }
-        struct raft_known_peer *peer = find_peer(given, id);
+        struct raft_known_peer *peer = find_or_add_peer(given, id);
         *(key[0] == 'n' ? &peer->next : &peer->match) = index;
     }
     return true;
 }
 
-static struct raft_known_peer *find_peer(struct given_state *given, raft_id id)
+static struct raft_known_peer *find_or_add_peer(struct given_state *given, raft_id id)
 {
     for (uint32_t i = 0; i < given->peers_count; i++) {
         if (given->peers[i].id == id) {

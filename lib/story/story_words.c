@@ -55,8 +55,8 @@ bool raft_story_node(struct raft_story *story, const char *word, raft_id *id)
            raft_story_fail(story, "no such node: %s", word);
 }
 
-/* Finds the nodes of a word that describes them; false = it is another word. */
-static bool find_kind(struct raft_story *story, const char *word, raft_story_set *set)
+/* Reads a word that selects nodes by their state, such as "up". Returns false for other words. */
+static bool read_state_word(struct raft_story *story, const char *word, raft_story_set *set)
 {
     static const char *const kinds[] = {"all", "*", "up", "down", "paused", "followers"};
     size_t kind = 0;
@@ -71,6 +71,7 @@ static bool find_kind(struct raft_story *story, const char *word, raft_story_set
         const struct raft_sim_process *process = raft_sim_process(raft_story_world(story), id);
         bool is_up = process->node != NULL && !process->paused;
         bool is_follower = is_up && process->facts->role == RAFT_ROLE_FOLLOWER;
+        /* In the order of `kinds`. */
         const bool belongs[] = {true,       true, is_up, process->node == NULL, process->paused,
                                 is_follower};
         *set |= (uint64_t)belongs[kind] << (id - 1);
@@ -85,7 +86,7 @@ static bool read_part(struct raft_story *story, const char *word, raft_story_set
     raft_id from = 0;
     raft_id to = 0;
     size_t length = strcspn(word, "-");
-    if (find_kind(story, word, set)) {
+    if (read_state_word(story, word, set)) {
         return true;
     }
     (void)snprintf(first, sizeof first, "%.*s", (int)length, word);
@@ -100,7 +101,7 @@ static bool read_part(struct raft_story *story, const char *word, raft_story_set
         return raft_story_fail(story, "%s: the smaller one comes first", word);
     }
     ASSERT(from >= 1 && to <= RAFT_NODES_MAX);
-    *set = ((UINT64_C(2) << (to - 1)) - 1) & ~((UINT64_C(1) << (from - 1)) - 1);
+    *set = ((UINT64_C(2) << (to - 1)) - 1) & ~((UINT64_C(1) << (from - 1)) - 1); /* from..to */
     return true;
 }
 
@@ -116,9 +117,10 @@ bool raft_story_nodes(struct raft_story *story, const char *word, raft_story_set
         if (length >= sizeof part || !read_part(story, part, &nodes)) {
             return raft_story_fail(story, "no such node: %s", word);
         }
-        *set = !leaves_out
-                   ? *set | nodes
-                   : (at == word ? (UINT64_C(1) << story->options.nodes) - 1 : *set) & ~nodes;
+        if (leaves_out && at == word) {
+            *set = (UINT64_C(1) << story->options.nodes) - 1;
+        }
+        *set = leaves_out ? *set & ~nodes : *set | nodes;
         at += length + (at[length] == ',');
     }
     return *set != 0 || raft_story_fail(story, "no node is named");

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The commands of a story that describe the world: its nodes, their timers, and random faults.
+ * `request` sends a client's command. `seed` and `replay` begin a world of `raftctl sim`.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +14,7 @@
 enum { CLIENT_TIMEOUT_US = 200 * 1000 };
 
 static bool read_times(struct raft_story *story);
-static bool read_sizes(struct raft_story *story);
+static bool read_number_options(struct raft_story *story);
 static bool read_duration_option(struct raft_story *story, const char *key, raft_time *value);
 static bool read_switch_option(struct raft_story *story, const char *key, bool *value);
 static bool read_workload(struct raft_story *story, const char *word,
@@ -36,7 +37,8 @@ bool raft_story_nodes_command(struct raft_story *story)
     options->fresh = raft_story_has(story, "fresh");
     story->described = true;
     return read_times(story) && read_switch_option(story, "prevote", &options->pre_vote) &&
-           read_switch_option(story, "checkquorum", &options->check_quorum) && read_sizes(story);
+           read_switch_option(story, "checkquorum", &options->check_quorum) &&
+           read_number_options(story);
 }
 
 static bool read_times(struct raft_story *story)
@@ -55,7 +57,7 @@ static bool read_times(struct raft_story *story)
     return good;
 }
 
-static bool read_sizes(struct raft_story *story)
+static bool read_number_options(struct raft_story *story)
 {
     struct raft_sim_options *options = &story->options;
     uint32_t tail = 0;
@@ -64,7 +66,7 @@ static bool read_sizes(struct raft_story *story)
         uint32_t *to;
         uint32_t least;
         uint32_t most;
-    } sizes[] = {
+    } numbers[] = {
         {"batch", &story->limits.batch_max, 1, UINT32_MAX},
         {"inflight", &story->limits.inflight_max, 1, 4096},
         {"voters", &options->voters, 1, options->nodes},
@@ -77,19 +79,19 @@ static bool read_sizes(struct raft_story *story)
         {"twice", &options->duplicate_permille, 0, 1000},
         {"late", &options->far_permille, 0, 1000},
     };
-    for (size_t i = 0; i < sizeof sizes / sizeof sizes[0]; i++) {
-        const char *word = raft_story_value(story, sizes[i].key);
-        uint64_t size = *sizes[i].to;
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+        const char *word = raft_story_value(story, numbers[i].key);
+        uint64_t size = *numbers[i].to;
         if (word != NULL && !raft_story_number(story, word, &size)) {
             return false;
         }
-        if (word != NULL && size < sizes[i].least) {
-            return raft_story_fail(story, "not a size: %s=%s", sizes[i].key, word);
+        if (word != NULL && size < numbers[i].least) {
+            return raft_story_fail(story, "not a size: %s=%s", numbers[i].key, word);
         }
-        if (size > sizes[i].most) {
-            return raft_story_fail(story, "%s is at most %u", sizes[i].key, sizes[i].most);
+        if (size > numbers[i].most) {
+            return raft_story_fail(story, "%s is at most %u", numbers[i].key, numbers[i].most);
         }
-        *sizes[i].to = (uint32_t)size;
+        *numbers[i].to = (uint32_t)size;
     }
     options->tail_bytes_max = tail;
     bool good = raft_story_number_option(story, "seed", &options->seed);
@@ -222,7 +224,7 @@ bool raft_story_request(struct raft_story *story)
 
 /* -- seed and replay ----------------------------------------------------------------------------*/
 
-/* They begin with the cluster of `raftctl sim`, with its clients and faults. */
+/* These commands begin the world of a trial (sim/trial.h), with its clients and faults. */
 
 enum { CHOICES_BYTES_MAX = 64 * 1024 * 1024 };
 

@@ -7,7 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* ahead: how far the world's clock is ahead of the node's, modulo 2^64. */
+/* Copies the core's status. Adding `ahead` (modulo 2^64) turns the node's times into the
+ * world's. */
 static void fill_core(struct raft_shm_node *record, const struct raft_status *core, raft_time ahead)
 {
     record->role = core->role;
@@ -102,11 +103,10 @@ void raft_story_correct_view(struct raft_sim *sim, struct raft_view *view)
 
 static void read_node(struct raft_sim_process *process, struct raft_view_node *node)
 {
+    enum raft_shm_process up = process->paused ? RAFT_SHM_PROCESS_PAUSED : RAFT_SHM_PROCESS_UP;
     *node = (struct raft_view_node){.id = process->id,
                                     .slot = process->id - 1,
-                                    .process = process->node == NULL ? RAFT_SHM_PROCESS_DOWN
-                                               : process->paused     ? RAFT_SHM_PROCESS_PAUSED
-                                                                     : RAFT_SHM_PROCESS_UP,
+                                    .process = process->node == NULL ? RAFT_SHM_PROCESS_DOWN : up,
                                     .has_record = true,
                                     .frozen = raft_sim_is_frozen(process->sim, process->id),
                                     .service = {.incarnation = process->lives},
@@ -123,7 +123,8 @@ static void read_node(struct raft_sim_process *process, struct raft_view_node *n
 
 void raft_story_view(struct raft_sim *sim, struct raft_view *view)
 {
-    memset(view, 0, offsetof(struct raft_view, nodes)); /* It is large, and filled at each step. */
+    memset(view, 0,
+           offsetof(struct raft_view, nodes)); /* `nodes` is large; read_node() fills it. */
     (void)snprintf(view->name, sizeof view->name, "sim");
     view->now = sim->now;
     view->frozen = raft_sim_is_frozen(sim, RAFT_SIM_ALL);
