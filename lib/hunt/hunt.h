@@ -3,10 +3,11 @@
  * Writes stories (raftctl-story(7)) that search for bugs, and shrinks one that has found a bug.
  *
  * A written story begins with a head, `nodes ..` and `start all`. Each later line is a step. Every
- * step is valid in every state of the cluster, so any step can be left out. The steps know nothing
- * of the kind of node: the same story runs our Raft and a user's program.
+ * step is valid in every state of the cluster, so any step can be left out. The steps do not depend
+ * on the kind of node: the same story runs our Raft and a user's program.
  *
- * All here is text in, text out. The caller plays the stories. No clock and no I/O.
+ * These functions only take and return text, and use no clock and no I/O. The caller plays the
+ * stories.
  */
 #ifndef RAFT_HUNT_HUNT_H
 #define RAFT_HUNT_HUNT_H
@@ -16,7 +17,7 @@
 /* The generators. */
 #define RAFT_HUNT_KINDS(X)                                                                         \
     X(MIXED, "mixed")   /* the seed chooses one of the others */                                   \
-    X(BLIND, "blind")   /* faults by the clock, under load */                                      \
+    X(BLIND, "blind")   /* faults at random times, with requests */                                \
     X(AIMED, "aimed")   /* each fault follows a message and hits its sender */                     \
     X(REIGNS, "reigns") /* short terms with chosen leaders and voters; rival candidates */         \
     X(SEESAW, "seesaw") /* two nodes lead in turn, as in figure 8 of the Raft paper */
@@ -54,11 +55,11 @@ struct raft_hunt_shrink {
     bool (*fails)(void *context, const char *story);
     void *context;
     uint32_t runs_max; /* calls of fails; 0 = 1000 */
-    uint32_t played;   /* the line at which the first story failed; 0 = unknown */
+    uint32_t played;   /* the line at which the given story has failed; 0 = unknown */
     /* Results. */
     uint32_t runs;
     uint32_t steps_before;
-    uint32_t steps;
+    uint32_t steps; /* of the returned story */
 };
 
 /* Returns a story with fewer and plainer steps that still fails; the caller frees it. */

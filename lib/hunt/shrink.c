@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Shrinks a story: leaves out ever smaller spans of steps, then simplifies single steps.
+ * Shrinks a failing story: leaves out shorter and shorter spans of steps, then simplifies single
+ * steps. Keeps each edit after which the story still fails, and repeats this until nothing changes.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,8 +14,9 @@
 #include "base/text.h"
 #include "hunt/hunt.h"
 
-enum { HEAD_LINES = 2, RUNS_DEFAULT = 1000, STEPS_FEW = 10, SEEDS = 3, LINE_BYTES = 512 };
-enum { SHORT_LINES = 24 };
+enum { HEAD_LINES = 2, RUNS_DEFAULT = 1000, LINE_BYTES = 512 };
+enum { STEPS_FEW = 10, SEEDS = 3 }; /* With more steps left, SEEDS rounds try other seeds. */
+enum { SHORT_LINES = 24 };          /* see leave_out() */
 
 struct shrinker {
     struct raft_hunt_shrink *shrink;
@@ -46,7 +48,8 @@ static bool try_edit(struct shrinker *shrinker, uint32_t first, uint32_t count, 
                    line != NULL ? line : "", line != NULL ? "\n" : "", find_line(cut, count));
     char *seed = shrinker->round > 0 ? strstr(story, " seed=") : NULL;
     if (seed != NULL) { /* Replaces the last digit of the seed. */
-        seed[5 + strspn(seed + 6, "0123456789")] = (char)('0' + shrink->runs % 10);
+        char *digits = strchr(seed, '=') + 1;
+        *(digits + strspn(digits, "0123456789") - 1) = (char)('0' + shrink->runs % 10);
     }
     uint64_t hash = raft_hash_words(RAFT_HASH_SEED, story, strlen(story));
     bool should_play = shrink->runs < (shrink->runs_max != 0 ? shrink->runs_max : RUNS_DEFAULT);
@@ -69,7 +72,9 @@ static bool try_edit(struct shrinker *shrinker, uint32_t first, uint32_t count, 
     return false;
 }
 
-/* In a short story the spans overlap: a step often has no effect without its neighbour. */
+/* Tries to leave out spans of steps, from half of the story down to one step. Returns true if the
+ * story has become shorter. In a short story the spans overlap, because a step often has no effect
+ * without its neighbour. */
 static bool leave_out(struct shrinker *shrinker)
 {
     uint32_t before = shrinker->lines;
@@ -135,12 +140,13 @@ char *raft_hunt_shrink(struct raft_hunt_shrink *shrink, const char *story)
     shrink->runs = 0;
     shrink->steps_before = shrinker.lines - HEAD_LINES;
     if (shrink->played >= HEAD_LINES && shrink->played < shrinker.lines) {
-        /* If the rest stays, it is left out below. */
+        /* Drops the lines after the failure. If that does not work, leave_out() tries again. */
         (void)try_edit(&shrinker, shrink->played, shrinker.lines - shrink->played, NULL);
     }
-    /* On bad links a needless step shifts the random losses and seems needed: try other seeds. */
-    for (bool has_changed = true;
-         has_changed || (shrinker.lines > HEAD_LINES + STEPS_FEW && shrinker.round++ < SEEDS);) {
+    /* On bad links, removing a needless step changes which packets are lost, so the step seems
+     * needed. If many steps remain, further rounds try other seeds. */
+    bool has_changed = true;
+    while (has_changed || (shrinker.lines > HEAD_LINES + STEPS_FEW && shrinker.round++ < SEEDS)) {
         has_changed = leave_out(&shrinker);
         for (uint32_t place = 0; place < shrinker.lines; place++) {
             while (simplify(&shrinker, place)) {
