@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * sim: the same node code in virtual time. One seed, many, a recorded run again, or a story.
+ * raftctl sim: runs the real node code in virtual time. This file chooses the mode from the
+ * options, and runs one seed, a range of seeds, a choice log (the recorded random choices of a run)
+ * or a story. sim_search.h searches for bugs; sim_open.h shows a run with --top, --svg or --report.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -136,6 +138,8 @@ static struct crash_note {
     const struct raft_sim_result *result;
 } crash_note;
 
+static int run_trials(struct call *call, struct raft_sim_trial *trial, const char *replay,
+                      const char *seeds);
 static int read_trial(struct call *call, struct raft_sim_trial *trial);
 static int run_one(struct call *call, struct raft_sim_trial *trial);
 static int run_seeds(struct call *call, struct raft_sim_trial *trial, const char *range);
@@ -166,15 +170,14 @@ static int run_sim(struct call *call)
     } else if (call->argc > 0 && !is_search) {
         return sim_stories_report(call, options_text(options, "report", NULL));
     }
-    if ((story != NULL) + (replay != NULL) + (seeds != NULL) + (from != NULL) +
-            options_given(options, "seed") >
-        1) {
+    bool has_seed = options_given(options, "seed");
+    if ((story != NULL) + (replay != NULL) + (seeds != NULL) + (from != NULL) + has_seed > 1) {
         return complain(call, EXIT_USAGE,
                         "only one of --seed, --seeds, --replay, --story and --from");
     }
-    bool is_one = story != NULL || options_given(options, "seed");
-    if ((is_search ? is_shown && is_one : story != NULL || from != NULL || is_shown) &&
-        call->json) {
+    bool lacks_json = is_search ? is_shown && (story != NULL || has_seed)
+                                : story != NULL || from != NULL || is_shown;
+    if (lacks_json && call->json) {
         return complain(call, EXIT_USAGE, "a story has no answer in JSON: leave --json out");
     }
     if (is_shown && !is_search && (seeds != NULL || options_given(options, "minimise"))) {
@@ -200,13 +203,23 @@ static int run_sim(struct call *call)
     if (is_shown && replay == NULL) {
         return sim_open_trial(call, &trial);
     }
-    crash_note.trial = &trial;
-    crash_note.minimise = options_text(options, "minimise", NULL);
+    return run_trials(call, &trial, replay, seeds);
+}
+
+/* Runs a choice log, a range of seeds or one seed. note_crash() reports a failed assertion. */
+static int run_trials(struct call *call, struct raft_sim_trial *trial, const char *replay,
+                      const char *seeds)
+{
+    int code;
+    crash_note.trial = trial;
+    crash_note.minimise = options_text(&call->options, "minimise", NULL);
     crash_note.replay = replay;
     raft_assert_hook former = raft_assert_set_hook(note_crash);
-    code = replay != NULL  ? run_replay(call, &trial, replay)
-           : seeds != NULL ? run_seeds(call, &trial, seeds)
-                           : run_one(call, &trial);
+    if (replay != NULL) {
+        code = run_replay(call, trial, replay);
+    } else {
+        code = seeds != NULL ? run_seeds(call, trial, seeds) : run_one(call, trial);
+    }
     (void)raft_assert_set_hook(former);
     crash_note = (struct crash_note){.trial = NULL};
     return code;
@@ -403,7 +416,7 @@ static int play_story(const struct call *call, const char *text, const char *nam
     return good ? EXIT_DONE : complain(call, EXIT_FALSE, "%s:%s", name, message);
 }
 
-/* Without --top it runs for --time. */
+/* Plays the state of a frozen cluster as a story. Without --top, the story runs for --time. */
 static int run_from(struct call *call, const char *cluster)
 {
     char *story = sim_from(call, cluster);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The report of a simulated cluster: `raftctl sim --report FILE`.
+ * `raftctl sim --report FILE`: plays a simulated cluster from its beginning, samples its status
+ * table on the way, and writes the HTML page. The page is also written after a failed assertion.
  */
 
 #include <stdlib.h>
@@ -14,13 +15,13 @@
 #include "simulate/sim_open.h"
 #include "simulate/sim_search.h"
 
-/* Election timeouts that a story without events of its own runs for. */
+/* A story in which no time passes runs on for so many election timeouts. */
 enum { IDLE_TIMEOUTS = 10 };
 
 /* Steps of a seed between two reads of the table, which are slow. */
 enum { STEPS_AT_ONCE = 50 };
 
-static void read_table(struct record_sim *sim, struct raft_view *view)
+static void sample_table(struct record_sim *sim, struct raft_view *view)
 {
     uint64_t life;
     raft_view_read(raft_player_table(sim->player, &life), view);
@@ -28,8 +29,8 @@ static void read_table(struct record_sim *sim, struct raft_view *view)
     record_sim_step(sim, view);
 }
 
-/* All checkers of the simulator watch the run; the first failure ends it. Of a program only that
- * failure is listed, because its messages may not show enough for the other checks. */
+/* Lists the failed checker, if any, and all others as "held". For a user's program it lists only
+ * the failure, because its messages may not show enough for the other checks. */
 static struct raft_json *list_checks(const struct raft_player *player,
                                      const struct raft_guest *guest)
 {
@@ -118,17 +119,17 @@ int report_sim(const struct call *call, struct raft_player *player, const struct
            raft_player_next(player)) {
         uint64_t steps = raft_player_is_trial(player) ? STEPS_AT_ONCE : 1;
         if (raft_player_position(player) % steps == 0) {
-            read_table(&page.sim, view);
+            sample_table(&page.sim, view);
         }
     }
-    read_table(&page.sim, view);
+    sample_table(&page.sim, view);
     const char *check;
     raft_time time;
     raft_time idle = raft_player_verdict(player, &check, &time) == NULL && time == 0
                          ? (raft_time)IDLE_TIMEOUTS * view->cluster.election_timeout
                          : 0;
     while (raft_player_time(player) < idle && raft_player_next(player)) {
-        read_table(&page.sim, view);
+        sample_table(&page.sim, view);
     }
     return save();
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Minimising a run that ends in a failed assertion: no second run can follow it in this process, so
- * a child runs each candidate, and its exit code shows whether that crashes too.
+ * Minimises a run that ends in a failed assertion. This process cannot run anything after that, so
+ * a child process replays each candidate. Its exit code shows whether the candidate crashes too.
  */
 
 #include <limits.h>
@@ -46,6 +46,7 @@ static bool crashes(void *path, const struct raft_sim_recording *recording)
            code == EXIT_CRASHED;
 }
 
+/* Runs `raftctl sim --replay PATH` and copies its output to out. Returns true if *code is set. */
 static bool run_child(const char *path, bool trace, FILE *out, int *code)
 {
     char message[200];

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The message sequence diagram of a simulated cluster (diagram.h).
+ * `raftctl sim --svg`: the message sequence diagram of a simulated cluster (record/diagram.h).
+ * First it runs the player and collects roles, commits, comments and messages. A "flow" is one
+ * message with its times of sending and arrival. Then it chooses a part of them and draws that.
  */
 
 #include <inttypes.h>
@@ -26,8 +28,8 @@ struct note {
 struct drawing {
     struct raft_player *player;
     size_t wanted;  /* messages; SIZE_MAX = all of the story */
-    raft_time now;  /* of the last thing that happened .. */
-    uint64_t order; /* .. and its place among those of the same time */
+    raft_time now;  /* time of the last recorded event */
+    uint64_t order; /* its position among the events of that time */
     struct raft_timeline timeline;
     struct raft_flows flows; /* hidden: heartbeats that changed nothing */
     size_t arrived;          /* 1 + the flow that arrived in this step; 0 = none */
@@ -40,18 +42,18 @@ struct drawing {
 
 /* The part that is drawn. */
 struct drawn_part {
-    size_t first; /* flow */
+    size_t first; /* the flows [first, end) */
     size_t end;
-    uint64_t begin; /* time: what happened before is the state at the top */
+    uint64_t begin; /* time; earlier events only give the state at the top */
     uint64_t until;
-    size_t comment; /* 1 + its note; 0 = all comments */
+    size_t comment; /* 1 + index of the note that is its title; 0 = all comments */
 };
 
 static void note_message(void *context, bool outgoing, const struct raft_message *message);
 static void note_commit(void *context, raft_id id, raft_index commit);
 static void note_event(void *context, const struct raft_shm_event *event);
 static void run_player(struct drawing *drawing);
-static struct drawn_part choose_part(const struct drawing *drawing, bool is_end);
+static struct drawn_part choose_part(const struct drawing *drawing, bool from_end);
 static uint64_t find_part(const struct drawing *drawing, uint64_t number, struct drawn_part *part);
 static struct diagram *make_diagram(struct drawing *drawing, const struct drawn_part *part,
                                     const char *title);
@@ -127,7 +129,7 @@ static void note_commit(void *context, raft_id id, raft_index commit)
 {
     struct drawing *drawing = context;
     if (commit <= drawing->commits[id - 1]) {
-        return; /* Its entries were applied. */
+        return; /* The commit index has not advanced. */
     }
     drawing->commits[id - 1] = commit;
     if (drawing->arrived > 0) {
@@ -136,7 +138,7 @@ static void note_commit(void *context, raft_id id, raft_index commit)
     add_note(drawing, (struct note){.id = id, .commit = commit});
 }
 
-/* An append without entries is hidden with its reply, unless that refuses it. */
+/* Hides a heartbeat and its reply, unless the reply is a refusal. */
 static void note_message(void *context, bool outgoing, const struct raft_message *message)
 {
     struct drawing *drawing = context;
@@ -176,14 +178,15 @@ static raft_time find_idle_limit(struct raft_player *player)
     return raft_player_is_trial(player) ? UINT64_MAX : IDLE_TIMEOUTS * cluster.election_timeout;
 }
 
-/* A story runs to its end, a seed to the end of its trial. */
+/* Runs a story to its end. If it has sent no message by then, it runs on until it is idle for a
+ * while. A seed runs on to the end of its trial. */
 static void run_player(struct drawing *drawing)
 {
     struct raft_player *player = drawing->player;
     uint64_t end = raft_player_end(player);
     bool has_end = true;
     size_t shown = 0;
-    size_t seen = 0;
+    size_t counted_flows = 0;
     raft_time last = 0;
     raft_time idle_limit = UINT64_MAX;
     begin_timeline(drawing);
@@ -203,8 +206,8 @@ static void run_player(struct drawing *drawing)
             const char *text = command + 1 + strspn(command + 1, " ");
             add_note(drawing, (struct note){.comment = raft_strdup(text)});
         }
-        for (; seen < drawing->flows.count && shown < drawing->wanted; seen++) {
-            bool is_shown = !drawing->flows.list[seen].is_hidden;
+        for (; counted_flows < drawing->flows.count && shown < drawing->wanted; counted_flows++) {
+            bool is_shown = !drawing->flows.list[counted_flows].is_hidden;
             shown += is_shown ? 1 : 0;
             last = is_shown ? raft_player_time(player) : last;
         }
@@ -226,22 +229,22 @@ static void run_player(struct drawing *drawing)
 
 /* -- drawing ------------------------------------------------------------------------------------*/
 
-/* Chooses the first messages, or the last ones. */
-static struct drawn_part choose_part(const struct drawing *drawing, bool is_end)
+/* Chooses the first `wanted` visible messages, or with from_end the last ones. */
+static struct drawn_part choose_part(const struct drawing *drawing, bool from_end)
 {
     struct drawn_part part = {.end = drawing->flows.count, .until = UINT64_MAX};
     size_t shown = 0;
     for (size_t i = 0; i < drawing->flows.count; i++) {
-        size_t place = is_end ? drawing->flows.count - 1 - i : i;
+        size_t place = from_end ? drawing->flows.count - 1 - i : i;
         shown += drawing->flows.list[place].is_hidden ? 0 : 1;
         if (shown > drawing->wanted) {
-            part.first = is_end ? place + 1 : 0;
-            part.end = is_end ? part.end : place;
-            part.until = is_end ? part.until : drawing->flows.list[place].sent;
+            part.first = from_end ? place + 1 : 0;
+            part.end = from_end ? part.end : place;
+            part.until = from_end ? part.until : drawing->flows.list[place].sent;
             break;
         }
     }
-    if (part.first > 0) {
+    if (part.first > 0) { /* Both times are rounded to whole microseconds. */
         part.begin = drawing->flows.list[part.first].sent / 1000 * 1000;
     } else {
         part.begin = (drawing->timeline.begin / 1000 + 1) * 1000;
@@ -269,13 +272,10 @@ static uint64_t find_part(const struct drawing *drawing, uint64_t number, struct
         }
         if (comment < drawing->notes_count && shown > 0) {
             uint64_t begin = drawing->notes[comment].time;
+            begin = begin < 1000 ? 1000 : begin; /* After 1 us the nodes have started. */
             parts++;
-            *part = (struct drawn_part){.first = first,
-                                        .end = flow,
-                                        .begin = begin < 1000 ? 1000
-                                                              : begin, /* The nodes have started. */
-                                        .until = time,
-                                        .comment = comment + 1};
+            *part = (struct drawn_part){
+                .first = first, .end = flow, .begin = begin, .until = time, .comment = comment + 1};
         }
         comment = i;
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The end of a search: shrinks a finding, saves it as a story and a page, and prints the result.
+ * The end of a search: shrinks a finding, saves it as a story and a page, and prints the result. A
+ * finding is a run that shows a bug; search->worst is the run that is reported.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -17,7 +18,7 @@
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
 
-enum { FEW_RUNS = 200 }; /* A pass with fewer proves little. */
+enum { FEW_RUNS = 200 }; /* A search with fewer runs and no finding proves little. */
 enum { SHRINK_SECONDS = 60, HEAD_LINES = 2, FILES_MAX = 1000, ERROR_LINES = 30, PATH_BYTES = 100 };
 
 #define OWN_FOLDER                                                                                 \
@@ -42,7 +43,7 @@ struct finding {
     uint32_t steps;
     char path[PATH_BYTES]; /* "" = it was not written */
     char page[PATH_MAX];
-    char again[2 * PATH_MAX];
+    char again[2 * PATH_MAX]; /* the command that plays the story again */
 };
 
 /* Prints at most `most` lines of the program or of a story, each with a margin. */
@@ -89,8 +90,8 @@ static bool is_same_rule(const struct sim_run *one, const struct sim_run *other)
            strcmp(one->checker, other->checker) == 0;
 }
 
-/* search->worst becomes the run of the smallest story. */
-static bool fails(void *context, const char *story)
+/* Plays a candidate of the shrinker. If it breaks the same rule, its run becomes search->worst. */
+static bool still_fails(void *context, const char *story)
 {
     struct finding *finding = context;
     struct sim_search *search = finding->search;
@@ -109,13 +110,13 @@ static bool fails(void *context, const char *story)
     return is_same;
 }
 
-/* Returns false if the small story does not fail again in the same way. */
+/* Sets finding->story. Returns false if a replay of it does not fail in exactly the same way. */
 static bool shrink(struct finding *finding, const char *story)
 {
     struct sim_search *search = finding->search;
     const struct call *call = search->call;
     struct raft_hunt_shrink how = {
-        .fails = fails, .context = finding, .played = search->worst.line};
+        .fails = still_fails, .context = finding, .played = search->worst.line};
     bool is_traced = options_given(&call->options, "trace") && !search->is_traced;
     struct sim_run again;
     finding->shrink_end = sim_report_clock() + SHRINK_SECONDS;
@@ -125,7 +126,8 @@ static bool shrink(struct finding *finding, const char *story)
     if (sim_report_clock() > finding->shrink_end || raft_guest_is_interrupted) {
         say(call, "the story may have needless steps: shrinking ended early");
     }
-    sim_play(search, finding->story, !is_traced ? NULL : call->json ? stderr : stdout, &again);
+    FILE *trace = call->json ? stderr : stdout;
+    sim_play(search, finding->story, is_traced ? trace : NULL, &again);
     return raft_guest_is_interrupted ||
            (is_same_rule(&again, &search->worst) && again.counts.hash == search->worst.counts.hash);
 }
@@ -149,7 +151,8 @@ static bool choose_names(struct finding *finding)
     return false;
 }
 
-/* Each step gets itself as a comment, which the page shows as the title of a part. */
+/* Writes the HTML page. Repeats each step as a comment before it, which the page shows as a
+ * title. */
 static bool write_page(const struct finding *finding)
 {
     const struct sim_search *search = finding->search;
@@ -168,7 +171,7 @@ static bool write_page(const struct finding *finding)
     bool is_written =
         player != NULL && !raft_guest_is_interrupted &&
         report_sim(&quiet, player, search->guest, finding->path, finding->page) == EXIT_DONE;
-    if (is_written && raft_guest_is_interrupted) { /* Its run may be cut off. */
+    if (is_written && raft_guest_is_interrupted) { /* The page may show only a part of the run. */
         (void)unlink(finding->page);
     }
     raft_player_close(&player);
@@ -176,7 +179,7 @@ static bool write_page(const struct finding *finding)
     return is_written && !raft_guest_is_interrupted;
 }
 
-/* The page is played before any file is made: a program may look into this folder. */
+/* Writes the page before the story file, because a program may look into this folder as it runs. */
 static void save(struct finding *finding)
 {
     const struct sim_search *search = finding->search;
@@ -221,9 +224,10 @@ static void print_hints(const struct sim_search *search, const char *story)
     if (run->verdict == SIM_NOT_LIVE && raft_guest_is_silent(search->guest)) {
         printf("  hint:    a node must send request_vote when its election timer runs out; see man "
                "raftctl-own-nodes\n");
-    } else if (search->failed_basic_run && run->verdict == SIM_NOT_LIVE && search->lack != NULL) {
+    } else if (search->failed_without_faults && run->verdict == SIM_NOT_LIVE &&
+               search->lack != NULL) {
         printf("  hint:    %s; see man raftctl-own-nodes\n", search->lack);
-    } else if (search->failed_basic_run && run->verdict == SIM_CRASHED &&
+    } else if (search->failed_without_faults && run->verdict == SIM_CRASHED &&
                strcasestr(find_report(search)->errors, "no such file") != NULL) {
         printf("  hint:    " OWN_FOLDER "\n");
     }
@@ -232,8 +236,8 @@ static void print_hints(const struct sim_search *search, const char *story)
                       run->rule != 1 + RAFT_PROGRAM_RULE_LOG_CUT;
     bool has_file = search->has_file || raft_guest_has_file(search->guest);
     const char *killed = strstr(story, "\nkill ");
-    if (!has_file && (strstr(story, "\nrestart ") ||
-                      (killed && (bad_answer || lost_state || strstr(killed, "\nstart "))))) {
+    bool kill_matters = killed && (bad_answer || lost_state || strstr(killed, "\nstart "));
+    if (!has_file && (strstr(story, "\nrestart ") || kill_matters)) {
         printf("  hint:    if the program stores nothing yet, add --faults all,-crash\n");
     }
     if (bad_answer && !find_report(search)->has_logged_read &&
@@ -275,7 +279,7 @@ static void print_finding(const struct finding *finding)
     print_lines(stdout, "Again: ", finding->path[0] != '\0' ? finding->again : "", 1);
 }
 
-/* Returns what a pass does not show, as a list of texts. */
+/* Lists what the search has not checked, as texts. Adjacent checks with one reason share a text. */
 static struct raft_json *list_unchecked(const struct sim_search *search)
 {
     struct raft_json *list = raft_json_array();
@@ -319,7 +323,7 @@ static void print_counts(const struct sim_search *search)
 {
     const struct sim_counts *counts = &search->counts;
     uint64_t failed = counts->runs - search->verdicts[SIM_HELD] - search->verdicts[SIM_CUT];
-    double minutes = (double)counts->time / 6e7;
+    double minutes = (double)counts->time / 60e6;
     if (failed > 0) {
         printf("%" PRIu64 " of %" PRIu64 " runs failed", failed, counts->runs);
     } else {
@@ -401,26 +405,27 @@ int sim_conclude(struct sim_search *search, const char *story)
     struct finding finding = {.search = search, .found_after = sim_report_clock() - search->begin};
     struct sim_run *worst = &search->worst;
     struct sim_run run;
-    bool would_crash_us = search->guest == NULL && worst->verdict == SIM_CRASHED;
-    bool is_shrunk = sim_is_finding(worst->verdict) && !search->is_interrupted && !would_crash_us;
+    bool would_crash_raftctl = search->guest == NULL && worst->verdict == SIM_CRASHED;
+    bool should_shrink =
+        sim_is_finding(worst->verdict) && !search->is_interrupted && !would_crash_raftctl;
     const struct sigaction action = {.sa_handler = sim_note_interrupt, .sa_flags = SA_RESTART};
     (void)sigaction(SIGINT, &action, NULL);
     (void)fflush(stdout); /* The seeds that have failed come first. */
-    if (is_shrunk) {
+    if (should_shrink) {
         say(search->call,
-            search->failed_basic_run ? "the run without faults fails"
-                                     : "seed %" PRIu64
-                                       " fails; shrinking its story for at most %d s",
+            search->failed_without_faults ? "the run without faults fails"
+                                          : "seed %" PRIu64
+                                            " fails; shrinking its story for at most %d s",
             worst->seed, SHRINK_SECONDS);
     }
     char *drawn =
-        is_shrunk && story == NULL ? sim_play_seed(search, worst->seed, NULL, &run) : NULL;
+        should_shrink && story == NULL ? sim_play_seed(search, worst->seed, NULL, &run) : NULL;
     /* With --time the story grows while it is played, so an interrupt can cut it. */
     story = drawn != NULL && (search->time == 0 || !raft_guest_is_interrupted) ? drawn : story;
-    is_shrunk = is_shrunk && story != NULL && story[0] != '\0';
-    if (is_shrunk && shrink(&finding, story)) {
+    should_shrink = should_shrink && story != NULL && story[0] != '\0';
+    if (should_shrink && shrink(&finding, story)) {
         save(&finding);
-    } else if (is_shrunk) {
+    } else if (should_shrink) {
         run = *worst;
         *worst = (struct sim_run){.seed = run.seed, .verdict = SIM_REFUSED};
         append(worst->text, sizeof worst->text, SIM_UNREPEATABLE "\nseen once: %s", run.text);
@@ -446,10 +451,10 @@ int sim_conclude(struct sim_search *search, const char *story)
     if (worst->verdict != SIM_HELD && !sim_is_finding(worst->verdict)) {
         (void)sim_refuse(search, worst->verdict == SIM_CUT ? SIM_REFUSED : worst->verdict,
                          worst->text);
-        if (!search->failed_basic_run && worst->verdict != SIM_UNSEEN) {
+        if (!search->failed_without_faults && worst->verdict != SIM_UNSEEN) {
             say(search->call, "this was the run of --seed %" PRIu64, worst->seed);
         }
-    } else if (!search->call->json && !search->failed_basic_run) {
+    } else if (!search->call->json && !search->failed_without_faults) {
         print_counts(search);
     }
     free(finding.story);

@@ -64,7 +64,7 @@ char *sim_from(struct call *call, const char *cluster)
     return story;
 }
 
-/* The nodes of a simulated cluster are n1 to nN, and the first ones are its voters. */
+/* Ends the program unless the cluster is frozen, and its members are n1 to nN, all voters. */
 static void check_cluster(const struct call *call)
 {
     const struct raft_view *view = call->view;
@@ -161,23 +161,24 @@ static bool copy_log(const struct raft_view *view, uint32_t place, struct node_l
 static void fill_gaps(const struct raft_view *view, struct node_logs *logs)
 {
     bool matches[RAFT_NODES_MAX] = {false}; /* This log has the committed entries up to `index`. */
-    raft_term committed = 0;
+    raft_term committed_term = 0;
     raft_index highest = MIN(view->commit, logs->common + ENTRIES_AFTER_COMMON_MAX);
     for (raft_index index = highest; index > logs->common; index--) {
         raft_index at = index - logs->common - 1;
         for (uint32_t i = 0; i < view->nodes_count; i++) {
             matches[i] |= index <= view->nodes[i].node.commit;
             if (matches[i] && logs->nodes[i].terms[at] != 0) {
-                committed = logs->nodes[i].terms[at];
+                committed_term = logs->nodes[i].terms[at];
             }
         }
         for (uint32_t i = 0; i < view->nodes_count; i++) {
             raft_term *term = &logs->nodes[i].terms[at];
-            *term = *term == 0 && index <= logs->nodes[i].last ? committed : *term;
-            matches[i] |= *term == committed && committed != 0;
+            *term = *term == 0 && index <= logs->nodes[i].last ? committed_term : *term;
+            matches[i] |= *term == committed_term && committed_term != 0;
         }
     }
-    /* The log of a node that is down may be shorter than its record says. */
+    /* Gives each entry that is still unknown the term before it. The log of a node that is down may
+     * be shorter than its record says. */
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         raft_term previous = logs->common_term > 0 ? logs->common_term : 1;
         for (raft_index at = 0; logs->common + at < logs->nodes[i].last; at++) {
@@ -297,7 +298,8 @@ static void write_starts(const struct raft_view *view, FILE *out)
     }
 }
 
-/* The links of all cuts become one matrix; each bad link keeps its quality. */
+/* Writes "link" commands for each fault with a quality, and "cut" commands for all cuts
+ * together. */
 static void write_faults(const struct raft_view *view, FILE *out)
 {
     uint64_t cut[RAFT_NODES_MAX] = {0};

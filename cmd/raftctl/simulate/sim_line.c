@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * Runs the command lines that the dashboard sends to a simulated cluster.
+ * Runs the command lines that the dashboard sends to a simulated cluster. Those in `verbs` move the
+ * player (player/player.h) or show its state; all others are commands of a story. The player's
+ * position counts its steps. A story command at an earlier position begins another branch of the
+ * run.
  */
 #include "simulate/sim_line.h"
 
@@ -66,7 +69,7 @@ static const struct line_verb verbs[] = {
 };
 
 static int run_words(struct sim_line *line, char **words);
-static int run_change(struct sim_line *line, char **words);
+static int run_as_story_command(struct sim_line *line, char **words);
 static int fail(struct sim_line *line, int code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 static int print_position(struct sim_line *line, const char *what);
@@ -87,7 +90,7 @@ int sim_line_run(struct sim_line *line, const char *text)
         while (*step != NULL) {
             step++;
         }
-        step++; /* behind the end of the step */
+        step++; /* A NULL ends each command; a second NULL ends the line. */
     }
     return code;
 }
@@ -106,7 +109,7 @@ static int run_words(struct sim_line *line, char **words)
                    ? verbs[i].run(line, words)
                    : fail(line, EXIT_USAGE, "usage: %s %s", verbs[i].name, verbs[i].usage);
     }
-    return run_change(line, words);
+    return run_as_story_command(line, words);
 }
 
 /* Runs a command of a story, and prints the new position or the error. */
@@ -120,7 +123,7 @@ static int run_command(struct sim_line *line, const char *command)
 }
 
 /* Runs any other line as a command of a story, which has the same syntax as in raftctl. */
-static int run_change(struct sim_line *line, char **words)
+static int run_as_story_command(struct sim_line *line, char **words)
 {
     char command[RAFT_PLAYER_TEXT] = "";
     for (size_t used = 0; *words != NULL; words++) {
@@ -140,13 +143,17 @@ static int run_change(struct sim_line *line, char **words)
     return run_command(line, command);
 }
 
-static int run_search(struct sim_line *line, const char *condition)
+/* Runs `step --until CONDITION`, or `step --all` if condition is NULL. */
+static int step_until(struct sim_line *line, const char *condition)
 {
     char message[256] = "messages are on their way all the time";
     raft_player_wake(line->player);
-    int code = condition != NULL ? sim_until(line->player, condition, message, sizeof message)
-               : sim_until_quiet(line->player) ? EXIT_DONE
-                                               : EXIT_FALSE;
+    int code;
+    if (condition != NULL) {
+        code = sim_until(line->player, condition, message, sizeof message);
+    } else {
+        code = sim_until_quiet(line->player) ? EXIT_DONE : EXIT_FALSE;
+    }
     if (code != EXIT_DONE) {
         return fail(line, code, "%s%s", message,
                     code == EXIT_USAGE ? " (raftctl help wait lists the conditions)" : "");
@@ -160,7 +167,7 @@ static int run_step(struct sim_line *line, char **words)
     const char *option = words[1] != NULL ? words[1] : "";
     if ((strcmp(option, "--until") == 0 && words[2] != NULL) ||
         (strcmp(option, "--all") == 0 && words[2] == NULL)) {
-        return run_search(line, words[2]);
+        return step_until(line, words[2]);
     }
     bool is_back = words[1] != NULL && strcmp(words[1], "--back") == 0;
     const char *number = words[is_back ? 2 : 1];
@@ -180,6 +187,7 @@ static int run_step(struct sim_line *line, char **words)
         return print_position(line, NULL);
     }
     raft_player_wake(line->player);
+    /* Stops at a breakpoint, but not before the first event, while text is still empty. */
     for (; count > 0 && (text[0] == '\0' || raft_player_hit(line->player) == NULL); count--) {
         raft_player_next_text(line->player, text, sizeof text);
         if (!raft_player_next(line->player)) {
@@ -256,11 +264,11 @@ static int run_seek(struct sim_line *line, char **words)
             describe_found(line->player, marks[i].mark, found, sizeof found);
             return print_position(line, found[0] != '\0' ? found : NULL);
         }
+        const char *ahead = marks[i].mark == RAFT_PLAYER_COMMENT
+                                ? "after this"
+                                : "within the next minute of the cluster's time";
         return fail(line, EXIT_FALSE, "no %s %s", marks[i].name,
-                    !is_forward ? "before this"
-                    : marks[i].mark == RAFT_PLAYER_COMMENT
-                        ? "after this"
-                        : "within the next minute of the cluster's time");
+                    is_forward ? ahead : "before this");
     }
     return fail(line, EXIT_USAGE, "usage: %s election|commit|comment", words[0]);
 }
@@ -268,7 +276,7 @@ static int run_seek(struct sim_line *line, char **words)
 static int run_time(struct sim_line *line, char **words)
 {
     if (words[1] != NULL) {
-        return run_change(line, words); /* of some nodes */
+        return run_as_story_command(line, words); /* of some nodes */
     }
     line->goes = strcmp(words[0], "freeze") != 0;
     if (line->goes) {
@@ -291,22 +299,26 @@ static int run_rate(struct sim_line *line, char **words)
 
 static int run_held(struct sim_line *line, char **words)
 {
-    static const char *const fates[][2] = {
-        {"deliver", "deliver"}, {"drop", "lose"}, {"copy", "copy"}};
+    static const struct {
+        const char *word;
+        const char *story_command;
+    } fates[] = {{"deliver", "deliver"}, {"drop", "lose"}, {"copy", "copy"}};
     char command[80];
     if (words[1] == NULL) {
         print_flights(line);
         return EXIT_DONE;
     }
     const char *number = words[2] != NULL ? strrchr(words[2], '.') : NULL;
-    number = number != NULL                           ? number + 1
-             : words[2] != NULL && words[2][0] == 'm' ? words[2] + 1
-                                                      : NULL;
+    if (number != NULL) { /* "n2.7" */
+        number++;
+    } else if (words[2] != NULL && words[2][0] == 'm') { /* "m7" */
+        number = words[2] + 1;
+    }
     for (size_t i = 0; number != NULL && i < sizeof fates / sizeof fates[0]; i++) {
-        if (strcmp(words[1], fates[i][0]) != 0) {
+        if (strcmp(words[1], fates[i].word) != 0) {
             continue;
         }
-        (void)snprintf(command, sizeof command, "%s m%.20s", fates[i][1], number);
+        (void)snprintf(command, sizeof command, "%s m%.20s", fates[i].story_command, number);
         return run_command(line, command);
     }
     return fail(line, EXIT_USAGE, "usage: held [deliver|drop|copy n2.7]");
@@ -437,11 +449,10 @@ static int print_position(struct sim_line *line, const char *what)
     bool is_next = what == NULL && last == NULL;
     if (is_next) {
         raft_player_next_text(line->player, next, sizeof next);
+        what = next;
     }
     (void)fprintf(line->out, "#%" PRIu64 " %.3f ms %s%s\n", raft_player_position(line->player),
                   (double)raft_player_time(line->player) / 1000, is_next ? "next: " : "",
-                  what != NULL ? what
-                  : is_next    ? next
-                               : last);
+                  what != NULL ? what : last);
     return EXIT_DONE;
 }

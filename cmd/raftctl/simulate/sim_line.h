@@ -15,11 +15,11 @@
 struct sim_line {
     struct raft_player *player;
     double rate; /* of the world's time to real time; 0 = it stands */
-    bool goes;   /* time goes on by itself */
+    bool goes;   /* time passes without commands */
     FILE *out;   /* gets the answer */
 };
 
-/* Runs a line, which may have steps separated by "; ". Returns an exit code. */
+/* Runs a line, which may have several commands separated by "; ". Returns an exit code. */
 int sim_line_run(struct sim_line *line, const char *text);
 
 /* -- sim_until.c: the searches of step --until and step --all -----------------------------------*/
@@ -33,7 +33,7 @@ void sim_view_read(struct raft_player *player, struct raft_view *view);
 int sim_until(struct raft_player *player, const char *condition, char *message,
               size_t message_bytes);
 
-/* Goes forward until no message is on its way. False: that does not happen. */
+/* Goes forward until no message is on its way. Returns false if that does not happen. */
 bool sim_until_quiet(struct raft_player *player);
 
 #endif

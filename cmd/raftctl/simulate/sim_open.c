@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Makes a player of a seed, a choice log or a story, and hands it to what shows it.
+ * Opens a seed, a choice log or a story in a player (player/player.h), and shows it as a page, a
+ * diagram or in the dashboard. A seed or a choice log is first turned into a story of one line.
  */
 #include "simulate/sim_open.h"
 
@@ -19,7 +20,7 @@
 /* For the message after a failed assertion. */
 static const struct raft_player *open_player;
 
-/* The code of a node may fail while it is played. */
+/* Runs after a failed assertion in a node: restores the terminal, reports it and exits. */
 static void note_crash(const char *file, int line, const char *text)
 {
     end_without_memory(text);

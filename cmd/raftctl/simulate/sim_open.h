@@ -12,10 +12,12 @@
 
 /* Is --top, --svg or --report given? */
 bool sim_is_opened(const struct call *call);
-/* Complains if these options and their companions do not fit together. */
+/* Prints an error and returns EXIT_USAGE if these options conflict with --at, --count or --part, or
+ * with each other. */
 int sim_check_opened(const struct call *call);
 
-/* The world of a seed. */
+/* Each of these three shows a world as the options say, and returns an exit code. This one shows
+ * the world of a seed. */
 int sim_open_trial(const struct call *call, const struct raft_sim_trial *trial);
 /* The world of a choice log. */
 int sim_open_replay(const struct call *call, const char *path);

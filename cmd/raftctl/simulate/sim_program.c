@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Prepares a search: its options, the program, and a run without faults that measures its timers.
+ * Prepares and starts a search for bugs. Reads the options and starts the user's program, if there
+ * is one. A first run without faults checks that the program works and is repeatable; then its
+ * timers are measured. At last it plays a story, one seed, or many seeds.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -40,38 +42,54 @@ bool sim_is_search(const struct call *call)
 
 /* -- options ----------------------------------------------------------------------------------- */
 
-static int check_options(const struct call *call)
+/* Returns the message for the first options that do not fit together, or NULL. */
+static const char *find_conflict(const struct call *call)
 {
-    static const char *const others[] = {"replay", "from", "churn", "choices", "minimise"};
     const struct options *options = &call->options;
     bool is_lab = options_given(options, "lab");
     bool is_story = options_given(options, "story");
     bool is_many = options_given(options, "seeds") || options_given(options, "for");
+    if (options->plain > 0) {
+        return "a PROGRAM stands after --, and a story for it after --story";
+    }
+    if (is_lab && options->argc > 0) {
+        return "--lab makes the program itself: leave out the words after --";
+    }
+    if (has_program(call) && options_given(options, "without")) {
+        return "--without names checkers of raftctl's own nodes; all rules hold for a PROGRAM";
+    }
+    if (!has_program(call) && options_given(options, "fields")) {
+        return "--fields needs a PROGRAM";
+    }
+    if ((is_story || !has_program(call)) && options_given(options, "snapshot-every")) {
+        return "--snapshot-every needs a PROGRAM; a story has snapshot=N in its first line";
+    }
+    if ((is_lab || !has_program(call)) && options_given(options, "folder")) {
+        return "--folder needs a PROGRAM";
+    }
+    if (is_story && (is_many || options_given(options, "nodes") || options_given(options, "time") ||
+                     options_given(options, "faults"))) {
+        return "a story has its own nodes and faults: leave out --seeds, --for, --nodes, --time "
+               "and "
+               "--faults";
+    }
+    bool is_one_run = !is_many && (is_story || options_given(options, "seed"));
+    if ((options_given(options, "top") || options_given(options, "svg")) && !is_one_run) {
+        return "--top and --svg want one --seed or --story";
+    }
+    return NULL;
+}
+
+static int check_options(const struct call *call)
+{
+    static const char *const others[] = {"replay", "from", "churn", "choices", "minimise"};
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
-        if (options_given(options, others[i])) {
+        if (options_given(&call->options, others[i])) {
             return complain(call, EXIT_USAGE, "--%s does not go with a PROGRAM, --lab or --for",
                             others[i]);
         }
     }
-    const char *wrong =
-        options->plain > 0 ? "a PROGRAM stands after --, and a story for it after --story"
-        : is_lab && options->argc > 0
-            ? "--lab makes the program itself: leave out the words after --"
-        : has_program(call) && options_given(options, "without")
-            ? "--without names checkers of raftctl's own nodes; all rules hold for a PROGRAM"
-        : !has_program(call) && options_given(options, "fields") ? "--fields needs a PROGRAM"
-        : (is_story || !has_program(call)) && options_given(options, "snapshot-every")
-            ? "--snapshot-every needs a PROGRAM; a story has snapshot=N in its first line"
-        : (is_lab || !has_program(call)) && options_given(options, "folder")
-            ? "--folder needs a PROGRAM"
-        : is_story && (is_many || options_given(options, "nodes") ||
-                       options_given(options, "time") || options_given(options, "faults"))
-            ? "a story has its own nodes and faults: leave out --seeds, --for, --nodes, --time and "
-              "--faults"
-        : (options_given(options, "top") || options_given(options, "svg")) &&
-                (is_many || !(is_story || options_given(options, "seed")))
-            ? "--top and --svg want one --seed or --story"
-            : NULL;
+    const char *wrong = find_conflict(call);
     return wrong != NULL ? complain(call, EXIT_USAGE, "%s", wrong) : EXIT_DONE;
 }
 
@@ -114,7 +132,8 @@ static void add_word(struct sim_search *search, const char *before, const char *
     append(search->words, sizeof search->words, "%s %s", before, quoted);
 }
 
-/* The files of a finding are named after the last word that is a file: "python3 my_raft.py". */
+/* Sets search->words, and search->name for the files of a finding. The name comes from the last
+ * word that is a file: "python3 my_raft.py" gives "my_raft". */
 static void name_program(struct sim_search *search)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
@@ -181,8 +200,9 @@ static void print_notices(const struct sim_search *search)
     }
 }
 
-/* Cuts all links, and waits until each node has asked for votes a few times. Timeouts are mostly
- * drawn from [T, 2T); a shorter silence may be a repeated request. */
+/* Estimates the program's shortest election timeout T. Cuts all links, and measures the silences
+ * between the vote requests of each node. Timeouts are mostly drawn from [T, 2T), so a silence
+ * below half of the longest one may come from a repeated request. */
 static raft_time measure_timeout(struct sim_search *search)
 {
     const struct raft_guest_report *report = raft_guest_report(search->guest);
@@ -199,9 +219,9 @@ static raft_time measure_timeout(struct sim_search *search)
     return timeout > least ? timeout : least;
 }
 
-/* Names the first step from an election to an answer that was not seen. A single node sends no
- * message, so its steps cannot be seen. */
-static const char *find_lack(const struct sim_search *search, const struct sim_run *run)
+/* Returns a hint about the first step from an election to an answer that the run did not show; NULL
+ * = it showed all. A single node sends no message, so only its answer counts. */
+static const char *find_missing_step(const struct sim_search *search, const struct sim_run *run)
 {
     const struct raft_guest_report *report = raft_guest_report(search->guest);
     if (run->has_leader_answered && (search->plan.nodes == 1 || report->has_commit)) {
@@ -222,9 +242,9 @@ static const char *find_lack(const struct sim_search *search, const struct sim_r
 }
 
 /* Does a story that has failed hold with more processors and the real /proc and /sys? */
-static bool needs_more(struct sim_search *search, const char *story)
+static bool holds_without_limits(struct sim_search *search, const char *story)
 {
-    struct raft_guest *hiding = search->guest;
+    struct raft_guest *limited_guest = search->guest;
     struct raft_virtual_end end;
     struct sim_run run = {.verdict = SIM_FAILED};
     raft_virtual_lift_limits(search->program, true);
@@ -234,11 +254,11 @@ static bool needs_more(struct sim_search *search, const char *story)
     }
     raft_guest_close(&search->guest);
     raft_virtual_lift_limits(search->program, false);
-    search->guest = hiding;
+    search->guest = limited_guest;
     return run.verdict == SIM_HELD;
 }
 
-/* Its T=1s only limits the waits. */
+/* T=1s only sets the time limits of the story; the program has its own timers. */
 static void write_story_without_faults(const struct raft_hunt_plan *plan, char *story, size_t bytes)
 {
     append(story, bytes, "nodes %u T=1s beat=250ms", plan->nodes);
@@ -270,12 +290,12 @@ static bool run_without_faults(struct sim_search *search, int *code)
     if (run.verdict == SIM_HELD) {
         sim_play(search, story, NULL, &again);
     } else if (run.verdict != SIM_UNSAFE && run.verdict != SIM_REFUSED && run.verdict != SIM_CUT &&
-               needs_more(search, story)) {
+               holds_without_limits(search, story)) {
         again = run = (struct sim_run){.verdict = SIM_REFUSED, .text = RAFT_VIRTUAL_NEEDS_MORE};
     }
     alarm(0);
     search->has_file = raft_guest_has_file(search->guest);
-    search->lack = find_lack(search, &run);
+    search->lack = find_missing_step(search, &run);
     search->lacks_absent = run.verdict == SIM_HELD && !run.has_absent;
     sim_show_progress(search, "");
     print_notices(search);
@@ -291,7 +311,7 @@ static bool run_without_faults(struct sim_search *search, int *code)
         run = (struct sim_run){.verdict = SIM_REFUSED, .text = SIM_UNREPEATABLE};
     }
     if (run.verdict != SIM_HELD) {
-        search->failed_basic_run = true;
+        search->failed_without_faults = true;
         sim_count(search, &run);
         *code = sim_conclude(search, story);
         return false;
@@ -313,7 +333,8 @@ static bool run_without_faults(struct sim_search *search, int *code)
 /* -- what is played ---------------------------------------------------------------------------- */
 
 /* The order of a program's threads changes with a print, or with the environment. So a story that
- * holds is played with the next seeds too. A step that cannot be done with one is no finding. */
+ * holds is played with the next seeds too. If a step of the story is impossible with another seed,
+ * that is no finding. */
 static void try_other_seeds(struct sim_search *search, const char *story, FILE *out)
 {
     const struct sim_run first = search->worst;
@@ -394,6 +415,7 @@ static int run_seeds(struct sim_search *search)
         return run_seed(search, first);
     }
     uint64_t ms = options_number(options, "for", range != NULL ? 0 : FOR_DEFAULT_MS);
+    /* 0 seconds means no limit, so the tiny addend keeps --for 0 a limit. */
     sim_play_seeds(search, first, last - first + 1,
                    range != NULL && ms == 0 ? 0 : ((double)ms + 1e-3) / MS);
     return sim_conclude(search, NULL);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * What `raftctl sim` says about a trial, for people and as JSON, and the files it leaves behind:
- * the choice log of a failing run, and the readable trace of a minimised one.
+ * Prints the results of trials of `raftctl sim`, as text or JSON. Also writes the choice log (the
+ * recorded random choices, sim/choices.h) of a run, and minimises a run that crashes.
  */
 #ifndef RAFTCTL_SIM_REPORT_H
 #define RAFTCTL_SIM_REPORT_H
@@ -27,7 +27,7 @@ void sim_sum_add(struct sim_sum *sum, const struct raft_sim_trial *trial,
                  const struct raft_sim_result *result);
 void sim_sum_print(struct call *call, const struct sim_sum *sum, uint64_t first, uint64_t last);
 
-/* One trial; choices is the file that its choice log was written to, or NULL. */
+/* Prints one trial; choices is the file that its choice log was written to, or NULL. */
 void sim_report_print(struct call *call, const struct raft_sim_trial *trial,
                       const struct raft_sim_result *result, double real_s, const char *choices);
 

@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: MIT */
-/* Plays the stories of a search in one worker process for each core, and counts the results. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Plays the stories of a search and counts the results. Many seeds are played by one worker process
+ * for each core. A worker writes each result (struct sim_run) to its pipe, which the parent polls.
+ */
 #include "simulate/sim_search.h"
 
 #include <errno.h>
@@ -18,7 +21,7 @@
 #include "supervisor/spawn.h"
 
 enum { WORKERS_MAX = 64, POLL_MS = 200, PARTS_MAX = 1000 };
-#define WORKER_BYTES (UINT64_C(1) << 30) /* of memory for each: it keeps many processes */
+#define WORKER_BYTES (UINT64_C(1) << 30) /* memory for one worker and its many processes */
 
 _Static_assert(sizeof(struct sim_run) <= PIPE_BUF, "a pipe passes a run in one piece");
 
@@ -91,7 +94,7 @@ static void end_story(const struct sim_search *search, struct raft_story *story,
 void sim_play(struct sim_search *search, const char *story, FILE *out, struct sim_run *run)
 {
     struct raft_story *playing = begin_story(search, out);
-    (void)raft_story_play_lines(playing, story); /* It keeps the error. */
+    (void)raft_story_play_lines(playing, story); /* end_story() reads the error. */
     end_story(search, playing, run);
 }
 
@@ -106,7 +109,7 @@ char *sim_play_seed(struct sim_search *search, uint64_t seed, FILE *out, struct 
     bool goes_on = true;
     ASSERT(all != NULL);
     for (uint64_t part = 0; goes_on && part < PARTS_MAX; part++) {
-        plan.seed = seed + (part << 40);
+        plan.seed = seed + (part << 40); /* far from the seeds of other runs */
         char *written = raft_hunt_write(&plan);
         const char *lines = part == 0 ? written : strchr(written, '\n') + 1;
         (void)fputs(lines, all); /* fclose() reports an error. */
@@ -117,18 +120,18 @@ char *sim_play_seed(struct sim_search *search, uint64_t seed, FILE *out, struct 
     ASSERT(closed == 0);
     end_story(search, story, run);
     if (run->verdict == SIM_FAILED && run->checker[0] == '\0') {
-        run->verdict = SIM_CUT; /* It has met a limit of stories. */
+        run->verdict = SIM_CUT; /* A generated story is valid, so it has hit a size limit. */
     }
     return text;
 }
 
-/* A finding counts more than a refusal, because it was seen. */
+/* Orders verdicts; the highest is reported. A finding ranks above a run that could not be made. */
 static int rank(enum sim_verdict verdict)
 {
-    return verdict == SIM_UNSAFE     ? 4
-           : sim_is_finding(verdict) ? 3
-           : verdict > SIM_CUT       ? 2
-                                     : verdict == SIM_CUT;
+    static const int ranks[] = {
+        [SIM_HELD] = 0,   [SIM_CUT] = 1,      [SIM_UNSEEN] = 2,  [SIM_REFUSED] = 2,
+        [SIM_FAILED] = 2, [SIM_NOT_LIVE] = 3, [SIM_CRASHED] = 3, [SIM_UNSAFE] = 4};
+    return ranks[verdict];
 }
 
 void sim_count(struct sim_search *search, const struct sim_run *run)
@@ -178,9 +181,10 @@ void sim_pin(size_t core)
     cpu_set_t own;
     CPU_ZERO(&own);
     CPU_SET(core, &own);
-    (void)sched_setaffinity(0, sizeof own, &own); /* Else it is slower. */
+    (void)sched_setaffinity(0, sizeof own, &own); /* A failure only costs speed. */
 }
 
+/* Runs in the child. At the fork, workers->running is the index of this worker. */
 static _Noreturn void run_worker(struct sim_search *search, const struct workers *workers,
                                  size_t core, int out)
 {
@@ -228,7 +232,7 @@ static bool start_workers(struct sim_search *search, struct workers *workers)
     most = most < workers->seeds ? most : workers->seeds;
     workers->count =
         (uint32_t)((uint64_t)CPU_COUNT(&cores) < most ? (uint64_t)CPU_COUNT(&cores) : most);
-    (void)fflush(NULL); /* Else a worker could write it again. */
+    (void)fflush(NULL); /* Else a worker could print the buffered output again. */
     for (size_t core = 0; workers->running < workers->count; core++) {
         if (CPU_ISSET(core, &cores) && !start_worker(search, workers, core)) {
             return false;
@@ -272,13 +276,13 @@ static void show_progress(const struct sim_search *search, double seconds)
     append(text, sizeof text, seconds > 0 ? "%.0f of %.0f" : "%.0f",
            sim_report_clock() - search->begin, seconds);
     append(text, sizeof text, " s: %" PRIu64 " runs, %.0f virtual minutes, %" PRIu64 " failed",
-           search->counts.runs, (double)search->counts.time / 6e7, findings);
+           search->counts.runs, (double)search->counts.time / 60e6, findings);
     sim_show_progress(search, text);
 }
 
 static bool is_over(const struct sim_search *search, double seconds)
 {
-    /* A pass needs one whole run, however long that takes. */
+    /* The time limit counts only after the first run has ended. */
     bool is_late = sim_report_clock() - search->begin >= seconds && search->counts.runs > 0;
     return raft_guest_is_interrupted ||
            search->verdicts[SIM_REFUSED] + search->verdicts[SIM_FAILED] > 0 ||

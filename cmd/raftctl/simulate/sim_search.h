@@ -4,7 +4,8 @@
  * lib/hunt.
  *
  * sim_program.c reads the options, starts the program and measures its timers. sim_search.c plays
- * seeds, on all cores. sim_finding.c shrinks and saves a finding, and prints the result.
+ * seeds, on all cores. sim_finding.c shrinks and saves a finding, and prints the result. A finding
+ * is a run that shows a bug. A run "holds" if it shows none. "Our Raft" is raftctl's own.
  */
 #ifndef RAFTCTL_SIM_SEARCH_H
 #define RAFTCTL_SIM_SEARCH_H
@@ -18,7 +19,7 @@
 /* Name in JSON, word for people, exit code. Those from UNSAFE to CRASHED are findings. */
 #define SIM_VERDICTS(X)                                                                            \
     X(HELD, "held", "held", DONE)                                                                  \
-    X(CUT, "inconclusive", "cut short", INCONCLUSIVE) /* it has used up its work */                \
+    X(CUT, "inconclusive", "cut short", INCONCLUSIVE) /* the run has hit a limit of work */        \
     X(UNSAFE, "unsafe", "UNSAFE", VIOLATED)                                                        \
     X(NOT_LIVE, "not live", "NOT LIVE", NOT_LIVE)                                                  \
     X(CRASHED, "crashed", "CRASHED", CRASHED)                                                      \
@@ -43,10 +44,10 @@ struct sim_counts {
     uint64_t elections;
     uint64_t crashes;
     uint64_t requests;
-    uint64_t hash; /* the sum of those of the runs, so their order does not matter */
+    uint64_t hash; /* the sum of the runs' hashes, so their order does not matter */
 };
 
-/* The result of one story. It is smaller than PIPE_BUF, because workers send it. */
+/* The result of one story. It must fit into PIPE_BUF bytes, because workers send it in a pipe. */
 struct sim_run {
     uint64_t seed;
     enum sim_verdict verdict;
@@ -70,8 +71,8 @@ struct sim_search {
     uint32_t without;     /* our Raft: checkers that do not run */
     uint32_t seed_offset; /* as in struct raft_story */
     char name[64];        /* of the files of a finding */
-    char words[PATH_MAX]; /* end a command that runs the same nodes */
-    size_t fields_bytes;  /* of them, for --fields */
+    char words[PATH_MAX]; /* the arguments that run the same nodes again */
+    size_t fields_bytes;  /* length of the --fields part at the start of words */
     char unchecked[RAFT_LIVE_COUNT]
                   [RAFT_LIVE_WHY_BYTES]; /* why a check cannot be made; "" = it can */
     cpu_set_t cores;                     /* that the command may use */
@@ -79,12 +80,12 @@ struct sim_search {
     double begin; /* sim_report_clock() */
     struct sim_counts counts;
     uint64_t verdicts[SIM_FAILED + 1];
-    struct sim_run worst;  /* of the runs with the worst verdict, that with the lowest seed */
-    bool failed_basic_run; /* the one without faults */
-    bool has_file;         /* a program has written one in that run */
-    bool lacks_absent;     /* no read has found a missing key in that run */
-    const char *lack;      /* the hint about the first step that it has not shown; NULL = none */
-    bool is_traced;        /* --trace has been printed */
+    struct sim_run worst;       /* of the runs with the worst verdict, that with the lowest seed */
+    bool failed_without_faults; /* the run without faults has failed */
+    bool has_file;              /* the program has written a file in that run */
+    bool lacks_absent;          /* no read has found a missing key in that run */
+    const char *lack;           /* hint: the first step of Raft missing in that run; NULL = none */
+    bool is_traced;             /* --trace has been printed */
     bool is_interrupted;
 };
 
@@ -102,7 +103,7 @@ void sim_play(struct sim_search *search, const char *story, FILE *out, struct si
 char *sim_play_seed(struct sim_search *search, uint64_t seed, FILE *out, struct sim_run *run);
 /* Adds a run to the counts, and keeps it if it is the worst one. */
 void sim_count(struct sim_search *search, const struct sim_run *run);
-/* Keeps this process and its later programs on one core: then their turns change much faster. */
+/* Pins this process and its later children to one core: switching between them is faster there. */
 void sim_pin(size_t core);
 void sim_note_interrupt(int number); /* for SIGINT: sets raft_guest_is_interrupted */
 /* Replaces the line of progress, if stderr is a terminal. "" removes it. */
@@ -120,7 +121,7 @@ static inline bool sim_is_finding(enum sim_verdict verdict)
 /* Shrinks and saves search->worst if it is a finding with this story (NULL = that of its seed),
  * and prints the result. Returns the exit code. */
 int sim_conclude(struct sim_search *search, const char *story);
-/* Prints the result of a story of the user, which was the newest one to be played. */
+/* Prints the result of a user's story, which must be the last one played. Returns the exit code. */
 int sim_conclude_story(struct sim_search *search, const char *name);
 /* Complains that the program cannot run here. Later lines of the text are its stderr. */
 int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const char *text);

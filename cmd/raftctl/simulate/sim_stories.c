@@ -18,12 +18,12 @@
 
 enum { STORY_BYTES_MAX = 4 * 1024 * 1024, LINE_BYTES = 400, NAME_COLUMNS = 36, TEXT_COLUMNS = 90 };
 
-static const char ending[] = ".story";
+static const char suffix[] = ".story";
 
-static bool has_ending(const char *name)
+static bool has_suffix(const char *name)
 {
     size_t length = strlen(name);
-    return length >= sizeof ending && strcmp(name + length - strlen(ending), ending) == 0;
+    return length >= sizeof suffix && strcmp(name + length - strlen(suffix), suffix) == 0;
 }
 
 /* Finds the folder beside the program: in a checkout, or where it was installed. */
@@ -48,7 +48,8 @@ static bool find_folder(char *folder, size_t bytes)
     return false;
 }
 
-/* Writes the path of a story, or the name if no story has it. */
+/* Writes the path of the story that comes with raftctl under this name. Writes the name itself if
+ * it has a /, is an existing file, or names no such story. */
 static void find_story(const char *name, char *path, size_t bytes)
 {
     char folder[PATH_MAX];
@@ -57,7 +58,7 @@ static void find_story(const char *name, char *path, size_t bytes)
         !find_folder(folder, sizeof folder)) {
         return;
     }
-    int used = snprintf(path, bytes, "%s/%s%s", folder, name, has_ending(name) ? "" : ending);
+    int used = snprintf(path, bytes, "%s/%s%s", folder, name, has_suffix(name) ? "" : suffix);
     if (used < 0 || (size_t)used >= bytes || access(path, R_OK) != 0) {
         (void)snprintf(path, bytes, "%s", name);
     }
@@ -67,7 +68,7 @@ bool sim_is_story(const char *word)
 {
     char path[PATH_MAX];
     find_story(word, path, sizeof path);
-    return has_ending(path);
+    return has_suffix(path);
 }
 
 int sim_read_text(const struct call *call, const char *path, size_t bytes_max, char **text)
@@ -127,7 +128,7 @@ static void read_title(const char *path, char *title, size_t bytes)
 
 static int is_story(const struct dirent *entry)
 {
-    return has_ending(entry->d_name);
+    return has_suffix(entry->d_name);
 }
 
 int sim_stories_list(const struct call *call)
@@ -146,7 +147,7 @@ int sim_stories_list(const struct call *call)
         char *name = entries[i]->d_name;
         (void)snprintf(path, sizeof path, "%s/%s", folder, name);
         read_title(path, title, sizeof title);
-        name[strlen(name) - (sizeof ending - 1)] = '\0';
+        name[strlen(name) - (sizeof suffix - 1)] = '\0';
         printf("%-*s  %s\n", NAME_COLUMNS, name, title);
         free(entries[i]);
     }
@@ -156,8 +157,8 @@ int sim_stories_list(const struct call *call)
 
 /* -- several in one page ------------------------------------------------------------------------*/
 
-static int record(const struct call *call, const char *name, size_t bytes_max,
-                  struct raft_json *recordings)
+static int record_story(const struct call *call, const char *name, size_t bytes_max,
+                        struct raft_json *recordings)
 {
     char message[1024];
     char *text = NULL;
@@ -190,9 +191,10 @@ int sim_stories_report(struct call *call, const char *page)
     }
     struct raft_json *recordings = raft_json_array();
     size_t count = (size_t)call->argc + (first != NULL ? 1 : 0);
-    int code = first != NULL ? record(call, first, RECORDING_BYTES / count, recordings) : EXIT_DONE;
+    int code =
+        first != NULL ? record_story(call, first, RECORDING_BYTES / count, recordings) : EXIT_DONE;
     for (int i = 0; i < call->argc && code == EXIT_DONE; i++) {
-        code = record(call, call->argv[i], RECORDING_BYTES / count, recordings);
+        code = record_story(call, call->argv[i], RECORDING_BYTES / count, recordings);
     }
     if (code != EXIT_DONE) {
         raft_json_free(&recordings);

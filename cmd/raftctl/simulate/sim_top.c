@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The dashboard on a simulated cluster: a player (player/player.h) as the source of top/top.h.
+ * `raftctl sim --top`: makes a player (player/player.h) the source of the dashboard (top/top.h).
+ * The dashboard calls read_world() for its data and add_line() to queue a command line. It calls
+ * work() again and again, which runs the queued lines, or else lets simulated time pass.
  */
 
 #include <stdlib.h>
@@ -19,7 +21,7 @@ enum { LINES_MAX = 16, STEPS_AT_ONCE = 20000, FLIGHTS_MAX = TOP_HELD_MAX + 1 };
 
 struct sim_top {
     struct sim_line line;
-    char waiting[LINES_MAX][TOP_COMMAND_BYTES];
+    char waiting[LINES_MAX][TOP_COMMAND_BYTES]; /* queued command lines */
     uint32_t waiting_count;
     char command[TOP_COMMAND_BYTES]; /* the one that ended last */
     char *output;
@@ -27,9 +29,9 @@ struct sim_top {
     int exit_code;
     bool has_started; /* the first waiting line was reported */
     bool has_changed;
-    uint64_t life; /* of the status table */
+    uint64_t life; /* changes when the player replaces its status table */
     struct raft_shm_cursor cursor;
-    uint64_t clock_ms; /* real time of the last advance */
+    uint64_t clock_ms; /* real time of the last advance; 0 = start again from the player's time */
     double time;       /* simulated time at that moment, in microseconds */
 };
 

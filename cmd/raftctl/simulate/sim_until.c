@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Searches of `step --until` and `step --all` in a simulated cluster.
+ * Runs a simulated cluster forward until a condition holds (`step --until`), or until no message is
+ * in flight (`step --all`).
  */
 
 #include <stdio.h>
@@ -51,10 +52,9 @@ int sim_until(struct raft_player *player, const char *condition, char *message,
     if (error == RAFT_OK) {
         error = raft_condition_check(search.condition, &search.view, message, message_bytes);
     }
-    int code = error != RAFT_OK                                             ? EXIT_USAGE
-               : holds(&search) || raft_player_find(player, holds, &search) ? EXIT_DONE
-                                                                            : EXIT_FALSE;
-    if (code == EXIT_FALSE) {
+    int code = error == RAFT_OK ? EXIT_DONE : EXIT_USAGE;
+    if (error == RAFT_OK && !holds(&search) && !raft_player_find(player, holds, &search)) {
+        code = EXIT_FALSE;
         (void)snprintf(message, message_bytes,
                        "not true within the next minute of the cluster's time");
     }
