@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The features that the nodes of a cluster may have. The field `lacks` of the cluster's record
- * lists the missing ones. Commands check for a feature, never for the
- * kind of node.
+ * lists the missing ones. Commands check for a feature, never for the kind of node.
  */
 #ifndef RAFT_SHM_ABILITIES_H
 #define RAFT_SHM_ABILITIES_H
@@ -20,8 +19,8 @@ enum raft_ability {
     RAFT_CAN_CUT = 1 << 8,         /* faults of links need no filter of socket calls */
     RAFT_CAN_SHOW_ROLE = 1 << 9,   /* it can become known which node leads */
     RAFT_CAN_CONTROL = 1 << 10,    /* they run here: raftctl has their processes, links and clock */
-    RAFT_CAN_ASK_LEADER = 1 << 11, /* without that: member and transfer work by REST */
-    RAFT_CAN_SHOW_VOTERS = 1 << 12, /* without that, all nodes count as voters */
+    RAFT_CAN_ASK_LEADER = 1 << 11, /* lacking CONTROL, member and transfer work by REST */
+    RAFT_CAN_SHOW_VOTERS = 1 << 12, /* they show who votes; else all count as voters */
     RAFT_CAN_ALL = 2 * RAFT_CAN_SHOW_VOTERS - 1
 };
 

@@ -76,7 +76,7 @@ void raft_shm_disk_read(const struct raft_shm *shm, uint32_t slot, struct raft_s
         return;
     }
     disk->age = elapsed_us(load(&cell->ended), now);
-    disk->last = load(&cell->took[(count - 1) % RAFT_SHM_WRITES]) / 1000 + 1;
+    disk->last = load(&cell->took[(count - 1) % RAFT_SHM_WRITES]) / 1000 + 1; /* never 0 */
     disk->least = count < RAFT_SHM_WRITES ? 0 : disk->last;
     for (uint32_t i = 0; i < RAFT_SHM_WRITES && disk->least != 0; i++) {
         uint64_t took = load(&cell->took[i]) / 1000 + 1;
@@ -111,6 +111,7 @@ static const char *advise_network(uint32_t number)
     }
 }
 
+/* A disk that hangs replaces any other cause. A slow disk counts only if there is no other. */
 static void diagnose_disk(const struct raft_shm *shm, uint32_t slot,
                           const struct raft_shm_node *record, struct raft_shm_cause *cause)
 {

@@ -29,10 +29,10 @@ enum raft_shm_cause_kind {
     RAFT_SHM_CAUSE_COUNT
 };
 
-/* Special value of the time `waiting`: the data folder is new or a copy, and has no vote yet.
- * Earlier versions read it as a time in the far future. */
+/* Special values of the field `waiting` of a node's record, which is otherwise a time. Earlier
+ * versions read them as times in the far future. FOR_VOTE: the data folder has no vote yet. */
 #define RAFT_SHM_WAITS_FOR_VOTE (UINT64_C(1) << 62)
-#define RAFT_SHM_WAITS_FOREIGN  (RAFT_SHM_WAITS_FOR_VOTE + 1) /* the same for another founding */
+#define RAFT_SHM_WAITS_FOREIGN  (RAFT_SHM_WAITS_FOR_VOTE + 1) /* it hears another founding */
 #define RAFT_SHM_WAITS_AS_COPY  (RAFT_SHM_WAITS_FOR_VOTE + 2) /* it votes only if all members do */
 
 static inline bool raft_shm_lacks_vote(const struct raft_shm_node *record)
@@ -40,20 +40,20 @@ static inline bool raft_shm_lacks_vote(const struct raft_shm_node *record)
     return record->waiting == RAFT_SHM_WAITS_FOR_VOTE || record->waiting == RAFT_SHM_WAITS_AS_COPY;
 }
 
-/* A bit of the mask `unknown` that is no field: the server does not answer, so its record is old.
- */
+/* The next bits of the mask `unknown` stand for no field; they describe a probed server. SILENT:
+ * the server does not answer, so its record is old. */
 #define RAFT_SHM_SILENT (UINT32_C(1) << 31)
-/* In the same mask: the role is read from time to time, and may be unknown between two reads. */
+/* The role is read from time to time, and may be unknown between two reads. */
 #define RAFT_SHM_POLLED (UINT32_C(1) << 30)
-/* In the same mask: this leader's term may be an earlier one. It is shown, but proves nothing. */
+/* This leader's term may be an earlier one. It is shown, but proves nothing. */
 #define RAFT_SHM_LOOSE_TERM (UINT32_C(1) << 29)
-/* In the same mask: the server has voters that are no nodes, so majorities are unknown. */
+/* The server has voters that are no nodes, so majorities are unknown. */
 #define RAFT_SHM_OTHER_VOTERS (UINT32_C(1) << 28)
-/* In the same mask: a probe has read a value, even if that makes no field known. */
+/* A probe has read a value, even if that makes no field known. */
 #define RAFT_SHM_ANSWERED (UINT32_C(1) << 27)
-/* In the same mask: nodes of another founding answer, and may have the data that counts. */
+/* Nodes of another founding answer, and may have the data that counts. */
 #define RAFT_SHM_OTHER_FOUNDING (UINT32_C(1) << 26)
-/* In the same mask: the rule `voters` gives no usable list. The configuration has all nodes. */
+/* The rule `voters` gives no usable list. The configuration has all nodes. */
 #define RAFT_SHM_NO_VOTERS (UINT32_C(1) << 25)
 
 /* Special value of the field exit_reason: a breakpoint has killed the node with SIGKILL. */
@@ -64,8 +64,7 @@ enum { RAFT_SHM_CAUSE_TEXT = 192 };
 struct raft_shm_cause {
     enum raft_shm_cause_kind kind;
     char text[RAFT_SHM_CAUSE_TEXT]; /* about the node, without its name; "" = none */
-    char
-        more[RAFT_SHM_CAUSE_TEXT]; /* what it means or what helps, where there is room; "" = none */
+    char more[RAFT_SHM_CAUSE_TEXT]; /* what it means or what helps; "" = none */
 };
 
 /* Finds what keeps the node in this slot from its work; `record` is its last one. */
@@ -84,7 +83,7 @@ struct raft_shm_disk {
 
 void raft_shm_disk_read(const struct raft_shm *shm, uint32_t slot, struct raft_shm_disk *disk);
 
-/* Around each write of the node; one at a time, from any thread. */
+/* Call them before and after each write of the node; one write at a time, from any thread. */
 void raft_shm_disk_begin(struct raft_shm *shm, uint32_t slot);
 void raft_shm_disk_end(struct raft_shm *shm, uint32_t slot);
 

@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "shm/layout.h"
 
-/* Q32.32 times nanoseconds needs more than 64 bits within minutes. */
+/* The rate is a fixed-point number with 32 fraction bits. Its product with ns needs 128 bits. */
 __extension__ typedef unsigned __int128 wide;
 
 enum {
@@ -31,7 +31,7 @@ uint64_t raft_shm_realtime(void)
     return raft_clock_read(CLOCK_REALTIME);
 }
 
-/* CLOCK_REALTIME - CLOCK_BOOTTIME. Of several tries the quickest is the most exact. */
+/* Returns CLOCK_REALTIME - CLOCK_BOOTTIME. The quickest of several tries is the most exact. */
 static uint64_t read_offset(void)
 {
     uint64_t least = UINT64_MAX;
@@ -131,7 +131,7 @@ static uint64_t read_moment(const struct raft_shm *shm, struct raft_shm_clock *c
 
 /* Keeps the time from going back. A read during a freeze can be a little ahead of the frozen time;
  * then this time is returned until the clock has reached it. */
-static raft_time never_back(const struct raft_shm *shm, raft_time now)
+static raft_time keep_monotonic(const struct raft_shm *shm, raft_time now)
 {
     uint64_t latest = atomic_load_explicit(shm->latest, memory_order_relaxed);
     while (latest < now &&
@@ -146,7 +146,7 @@ raft_time raft_shm_now(const struct raft_shm *shm)
     struct raft_shm_clock clock;
     uint64_t real;
     uint64_t frozen = read_moment(shm, &clock, &real);
-    return never_back(shm, frozen != 0 ? frozen : raft_shm_clock_at(&clock, real));
+    return keep_monotonic(shm, frozen != 0 ? frozen : raft_shm_clock_at(&clock, real));
 }
 
 uint64_t raft_shm_real_until(const struct raft_shm *shm, raft_time deadline)

@@ -17,11 +17,11 @@
  * takes a number, so a reader that misses a number knows whether it can still come. */
 #define WRITING UINT64_MAX
 
-/* Limits how often a read is repeated that writers disturb. */
+/* A read that a writer disturbs is repeated at most so often. */
 enum { TRIES_MAX = 1000 };
 
-/* A record with a part of an event's data. A reader that knows no data skips it, because it has the
- * seq of the record before. */
+/* The `data` of an event follows its first record in "parts": records with the type PART_TYPE and
+ * the same seq. A reader that does not know parts skips them, because their seq is not higher. */
 enum { PART_TYPE = 255, PART_BYTES = 144, RECORD_BYTES = offsetof(struct raft_shm_event, data) };
 enum { DATA_BYTES = sizeof(struct raft_shm_event_data), PARTS_MAX = DATA_BYTES / PART_BYTES + 1 };
 
@@ -172,15 +172,15 @@ static bool is_after_gap(const struct raft_shm_ring_cell *ring, uint64_t head, u
     return seq == 0 || seq > read_seq(ring, head - 1);
 }
 
-/* False if the ring was overwritten during the search. */
+/* Adds what one ring has to the result. Returns false if it was overwritten during the search. */
 static bool search_one_ring(const struct raft_shm *shm, uint32_t ring, uint64_t next,
-                            struct search_result *search_result)
+                            struct search_result *result)
 {
     const struct raft_shm_ring_cell *cell = &shm->table->rings[ring];
     uint64_t head = read_head(cell);
     uint64_t newest = head == 0 ? 0 : read_seq(cell, head - 1);
     if (newest < next) {
-        search_result->behind_mask |= UINT64_C(1) << ring;
+        result->behind_mask |= UINT64_C(1) << ring;
         return head == 0 || newest != 0;
     }
     uint64_t ordinal = search_ring(cell, head, next);
@@ -188,12 +188,11 @@ static bool search_one_ring(const struct raft_shm *shm, uint32_t ring, uint64_t 
     if (seq < next || seq > newest) {
         return false;
     }
-    search_result->is_overrun =
-        search_result->is_overrun || (seq > next && is_after_gap(cell, head, ordinal));
-    if (seq < search_result->found) {
-        search_result->found = seq;
-        search_result->ring = ring;
-        search_result->ordinal = ordinal;
+    result->is_overrun = result->is_overrun || (seq > next && is_after_gap(cell, head, ordinal));
+    if (seq < result->found) {
+        result->found = seq;
+        result->ring = ring;
+        result->ordinal = ordinal;
     }
     return true;
 }
@@ -202,14 +201,14 @@ static bool search_one_ring(const struct raft_shm *shm, uint32_t ring, uint64_t 
  */
 static struct search_result search_all_rings(const struct raft_shm *shm, uint64_t next)
 {
-    struct search_result search_result = {.found = UINT64_MAX};
+    struct search_result result = {.found = UINT64_MAX};
     for (uint32_t ring = 0; ring < RAFT_SHM_RINGS; ring++) {
         bool seen = false;
         for (uint32_t try = 0; !seen && try < TRIES_MAX; try++) {
-            seen = search_one_ring(shm, ring, next, &search_result);
+            seen = search_one_ring(shm, ring, next, &result);
         }
     }
-    return search_result;
+    return result;
 }
 
 static bool is_process_alive(uint32_t pid)
@@ -255,44 +254,42 @@ static void clamp_sides(struct raft_sides *sides)
 }
 
 /* False if the event was overwritten in the meantime. Its parts are overwritten after it. */
-static bool copy_event(const struct raft_shm *shm, const struct search_result *search_result,
+static bool copy_event(const struct raft_shm *shm, const struct search_result *result,
                        struct raft_shm_event *event)
 {
-    const struct raft_shm_ring_cell *ring = &shm->table->rings[search_result->ring];
+    const struct raft_shm_ring_cell *ring = &shm->table->rings[result->ring];
     struct part part;
-    raft_shm_words_load(ring->records[search_result->ordinal % RAFT_SHM_RING_EVENTS], event,
-                        RECORD_BYTES);
+    raft_shm_words_load(ring->records[result->ordinal % RAFT_SHM_RING_EVENTS], event, RECORD_BYTES);
     memset(&event->data, 0, sizeof event->data);
-    for (uint32_t i = 1;
-         i <= PARTS_MAX && read_seq(ring, search_result->ordinal + i) == search_result->found;
+    for (uint32_t i = 1; i <= PARTS_MAX && read_seq(ring, result->ordinal + i) == result->found;
          i++) {
-        raft_shm_words_load(ring->records[(search_result->ordinal + i) % RAFT_SHM_RING_EVENTS],
-                            &part, sizeof part);
+        raft_shm_words_load(ring->records[(result->ordinal + i) % RAFT_SHM_RING_EVENTS], &part,
+                            sizeof part);
         if (part.offset < DATA_BYTES) {
             memcpy((char *)&event->data + part.offset, part.bytes, part_bytes(part.offset));
         }
     }
     atomic_thread_fence(memory_order_acquire);
-    event->seq = search_result->found;
+    event->seq = result->found;
     event->real = raft_shm_wall_load(shm, event->real);
     event->text[RAFT_SHM_TEXT - 1] = '\0';
     event->data.kind[RAFT_FAULT_KIND - 1] = '\0';
     event->data.detail[RAFT_SHM_DETAIL - 1] = '\0';
     clamp_sides(&event->data.nodes);
     clamp_sides(&event->data.network);
-    return read_seq(ring, search_result->ordinal) == search_result->found;
+    return read_seq(ring, result->ordinal) == result->found;
 }
 
 /* Waits for the bell if the missing number may be written now, up to the deadline, which the first
  * call sets. False: it will not come. */
-static bool wait_for_number(const struct raft_shm *shm, const struct search_result *search_result,
+static bool wait_for_number(const struct raft_shm *shm, const struct search_result *result,
                             uint32_t bell, uint64_t *deadline)
 {
     uint64_t now = raft_shm_boottime();
     if (*deadline == 0) {
         *deadline = now + OVERDUE_NS;
     }
-    if (now >= *deadline || !is_event_coming(shm, search_result->behind_mask)) {
+    if (now >= *deadline || !is_event_coming(shm, result->behind_mask)) {
         return false;
     }
     (void)raft_shm_bell_wait(shm, bell, *deadline - now); /* the caller searches again */
@@ -307,19 +304,19 @@ bool raft_shm_event_next(const struct raft_shm *shm, struct raft_shm_cursor *cur
     cursor->next = cursor->next == 0 ? 1 : cursor->next;
     for (uint32_t try = 0; raft_shm_seq(shm) >= cursor->next && try < TRIES_MAX; try++) {
         uint32_t bell = raft_shm_bell(shm);
-        struct search_result search_result = search_all_rings(shm, cursor->next);
-        if (search_result.found == UINT64_MAX) {
+        struct search_result result = search_all_rings(shm, cursor->next);
+        if (result.found == UINT64_MAX) {
             return false;
         }
-        if (search_result.found > cursor->next && !search_result.is_overrun && !given_up) {
-            given_up = !wait_for_number(shm, &search_result, bell, &deadline);
+        if (result.found > cursor->next && !result.is_overrun && !given_up) {
+            given_up = !wait_for_number(shm, &result, bell, &deadline);
             continue;
         }
-        if (!copy_event(shm, &search_result, event)) {
+        if (!copy_event(shm, &result, event)) {
             continue;
         }
-        cursor->lost += search_result.is_overrun ? search_result.found - cursor->next : 0;
-        cursor->next = search_result.found + 1;
+        cursor->lost += result.is_overrun ? result.found - cursor->next : 0;
+        cursor->next = result.found + 1;
         if (event->type != PART_TYPE) {
             return true;
         }

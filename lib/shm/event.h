@@ -14,10 +14,10 @@ enum { RAFT_SHM_TEXT = 120, RAFT_SHM_DETAIL = 512, RAFT_SHM_PROOFS = 2 };
 
 /* The comment of each type explains its numbers a to d. */
 #define RAFT_SHM_EVENTS(X)                                                                         \
-    X(ROLE, "role")         /* a: from, b: to, c: term */                                          \
+    X(ROLE, "role")         /* a: from, b: to, c: term, d: 1 = the term is not known */            \
     X(SUBSTATE, "substate") /* a: substate, b: role, c: term, d: times it was omitted before */    \
     X(LEADER, "leader")     /* a: leader id or 0, c: term; as this node sees it. b: 1 = its role   \
-                               is not known, 2 + role = it is known again */                       \
+                               is not known, 2 + role = it is known again. d: as for ROLE */       \
     X(TRACE, "trace")       /* a: enum raft_trace_code, b: peer, c, d: its numbers. The trace      \
                                TIMEOUT has more in b and d, VOTE_REFUSED in the upper half of      \
                                c: see timers.h */                                                  \
@@ -69,7 +69,7 @@ enum raft_shm_change {
 #undef X
         RAFT_SHM_CHANGE_COUNT
 };
-/* These are apart, because the count is in the binary interface. */
+/* More changes. They are outside the table above, because its count is part of the ABI. */
 enum {
     RAFT_SHM_CHANGE_WATCHER = 64, /* PROCESS: it is the process that probes the node */
     RAFT_SHM_CHANGE_ANEW,         /* CLUSTER: earlier terms may be those of another cluster */

@@ -7,6 +7,9 @@
 
 #include "shm/event.h"
 
+/* LEADER: b is 0, or it reports that the node's role has become unknown or is known again. */
+enum { RAFT_SHM_ROLE_UNKNOWN = 1, RAFT_SHM_ROLE_BASE = 2 /* + enum raft_role */ };
+
 /* ROLE, SUBSTATE, LEADER, a verdict, and the traces of terms, elections and granted votes */
 static inline raft_term raft_shm_term_of(const struct raft_shm_event *event)
 {

@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: MIT */
-/* Formats events as sentences, and builds the events of faults and breakpoints. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Formats events as sentences, and builds the events of faults and breakpoints. event.h explains
+ * the fields a to d of each type of event.
+ */
 #include "shm/event_text.h"
 
 #include <inttypes.h>
@@ -8,6 +11,7 @@
 
 #include "base/text.h"
 #include "faults/split.h"
+#include "shm/event_fields.h"
 
 static const struct {
     const char *name;
@@ -62,7 +66,7 @@ struct raft_shm_event raft_shm_event_of_fault(const struct raft_faults *faults, 
     raft_sides_of_fault(fault, faults->ids, &event.data.nodes);
     event.data.has_cuts = raft_sides_of_network(faults, now, &event.data.network);
     if (event.data.has_cuts != 0 && event.data.network.count == 0) {
-        event.data.has_cuts = 2;
+        event.data.has_cuts = 2; /* More links are cut than the sides show. */
         raft_sides_apart(faults, now, &event.data.network);
     }
     return event;
@@ -128,38 +132,51 @@ static void describe_change(const struct raft_shm_event *event, char *text, size
     }
 }
 
-void raft_shm_event_text(const struct raft_shm_event *event, char *text, size_t bytes)
+static void describe_role(const struct raft_shm_event *event, char *text, size_t bytes)
 {
-    text[0] = '\0';
     /* The term of a new candidate may still be the one before its election. */
     bool begins = event->b == RAFT_ROLE_CANDIDATE && event->a != event->b;
     bool lacks_term = event->d != 0 || event->c == 0;
-    if (event->type == RAFT_SHM_EVENT_ROLE && event->a == event->b && lacks_term) {
+    if (event->a == event->b && lacks_term) {
         SAY("%s", name_role(event->b));
-    } else if (event->type == RAFT_SHM_EVENT_ROLE && (event->d != 0 || begins)) {
+    } else if (event->d != 0 || begins) {
         SAY("%s -> %s", name_role(event->a), name_role(event->b));
-    } else if (event->type == RAFT_SHM_EVENT_LEADER && event->b != 0) {
-        SAY("its role is %s", event->b == 1 ? "not known" : name_role(event->b - 2));
-    } else if (event->type == RAFT_SHM_EVENT_LEADER && event->d != 0) {
-        bool follows = event->a != 0 && event->a != event->node;
-        SAY("%s%.0" PRIu64,
-            follows         ? "follows n"
-            : event->a != 0 ? "leads"
-                            : "no leader",
-            follows ? event->a : 0);
-    } else if (event->type == RAFT_SHM_EVENT_ROLE && event->a == event->b) { /* from a probe */
+    } else if (event->a == event->b) { /* from a probe */
         SAY("%s in term %" PRIu64, name_role(event->b), event->c);
-    } else if (event->type == RAFT_SHM_EVENT_ROLE) {
+    } else {
         SAY("%s -> %s in term %" PRIu64, name_role(event->a), name_role(event->b), event->c);
+    }
+}
+
+static void describe_leader(const struct raft_shm_event *event, char *text, size_t bytes)
+{
+    bool follows = event->a != 0 && event->a != event->node;
+    if (event->b != 0) {
+        SAY("its role is %s", event->b == RAFT_SHM_ROLE_UNKNOWN
+                                  ? "not known"
+                                  : name_role(event->b - RAFT_SHM_ROLE_BASE));
+    } else if (event->d != 0) { /* The term is unknown. The precision 0 prints nothing for 0. */
+        const char *own = event->a != 0 ? "leads" : "no leader";
+        SAY("%s%.0" PRIu64, follows ? "follows n" : own, follows ? event->a : 0);
+    } else if (follows) {
+        SAY("follows n%" PRIu64 " in term %" PRIu64, event->a, event->c);
+    } else {
+        SAY("%s term %" PRIu64, event->a != 0 ? "leads" : "no leader in", event->c);
+    }
+}
+
+void raft_shm_event_text(const struct raft_shm_event *event, char *text, size_t bytes)
+{
+    text[0] = '\0';
+    if (event->type == RAFT_SHM_EVENT_ROLE) {
+        describe_role(event, text, bytes);
+    } else if (event->type == RAFT_SHM_EVENT_LEADER) {
+        describe_leader(event, text, bytes);
     } else if (event->type == RAFT_SHM_EVENT_SUBSTATE && event->a < RAFT_SUBSTATE_COUNT) {
         SAY("%s", raft_substate_name((enum raft_substate)event->a));
         if (event->d > 0) {
             SAY(" (%" PRIu64 " more before it)", event->d);
         }
-    } else if (event->type == RAFT_SHM_EVENT_LEADER && event->a != 0 && event->a != event->node) {
-        SAY("follows n%" PRIu64 " in term %" PRIu64, event->a, event->c);
-    } else if (event->type == RAFT_SHM_EVENT_LEADER) {
-        SAY("%s term %" PRIu64, event->a != 0 ? "leads" : "no leader in", event->c);
     } else if (event->data.change != 0 && event->data.change < RAFT_SHM_CHANGE_COUNT) {
         describe_change(event, text, bytes);
     }

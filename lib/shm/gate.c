@@ -7,6 +7,7 @@
  * to publish it was suspended, and writes it again, so that the cluster's time does not jump. */
 enum { LATE_NS = 50000, TRIES_MAX = 1000 };
 
+/* The clock stores its rate with 32 fraction bits; callers use parts per million. */
 enum { PPM = 1000000, RATE_SHIFT = 32 };
 
 static void change_epoch(struct raft_shm *shm)

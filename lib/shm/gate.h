@@ -6,9 +6,10 @@
  * parked between two inputs. Any process that can write the table may freeze; only the supervisor
  * thaws, because it owns the clock. Single nodes can be frozen too; the clock goes on then.
  *
- * A node that is gated and has no input under way writes raft_shm_gate_epoch() into `parked`, again
- * whenever the epoch has changed (SIGUSR1 makes it look), and 0 when it goes on. A node that was
- * parked in an earlier freeze and did not notice the thaw is told apart by this number.
+ * A node is "gated" while it or the cluster is frozen. When it has finished its present input, it
+ * writes raft_shm_gate_epoch() into `parked` of its record. It repeats this when the epoch changes
+ * (SIGUSR1 wakes it), and writes 0 when it goes on. So an old number reveals a node that parked in
+ * an earlier freeze and has not noticed the thaw.
  */
 #ifndef RAFT_SHM_GATE_H
 #define RAFT_SHM_GATE_H
@@ -18,8 +19,8 @@
 struct raft_shm;
 struct raft_shm_node;
 
-/* Stops the cluster's clock. Returns false if it stood already. One thaw ends all freezes that were
- * made before it; a freeze during a thaw lasts. */
+/* Stops the cluster's clock. Returns false if it was stopped already. One thaw ends all earlier
+ * freezes; a freeze during a thaw stays in effect. */
 bool raft_shm_freeze(struct raft_shm *shm);
 /* Lets the clock go on from where it stopped. Supervisor only. */
 void raft_shm_thaw(struct raft_shm *shm);
@@ -38,7 +39,7 @@ uint64_t raft_shm_frozen_slots(const struct raft_shm *shm);
 bool raft_shm_is_frozen(const struct raft_shm *shm);
 /* Must the node in this slot be parked? Costs two loads. */
 bool raft_shm_is_gated(const struct raft_shm *shm, uint32_t slot);
-/* Has the node that wrote this record parked since it must be? */
+/* Is the node gated, and has it parked since its last thaw? */
 bool raft_shm_is_parked(const struct raft_shm *shm, uint32_t slot,
                         const struct raft_shm_node *record);
 /* When the node in this slot last began to hold its inputs, by raft_clock_ns(); 0 = never. */

@@ -4,6 +4,8 @@
 
 #include "shm/layout.h"
 
+enum { COLUMN, COMMIT }; /* the two words of a cell */
+
 static uint64_t read_column(const struct raft_shm *shm)
 {
     return raft_shm_wall_stored(shm) / 1000000 / RAFT_SHM_HISTORY_MS;
@@ -14,8 +16,8 @@ void raft_shm_history_write(struct raft_shm *shm, uint64_t commit)
 {
     uint64_t column = read_column(shm);
     raft_shm_word *cell = shm->table->history[column % RAFT_SHM_HISTORY];
-    atomic_store_explicit(&cell[1], commit, memory_order_relaxed);
-    atomic_store_explicit(&cell[0], column, memory_order_release);
+    atomic_store_explicit(&cell[COMMIT], commit, memory_order_relaxed);
+    atomic_store_explicit(&cell[COLUMN], column, memory_order_release);
 }
 
 uint32_t raft_shm_history_read(const struct raft_shm *shm,
@@ -27,9 +29,10 @@ uint32_t raft_shm_history_read(const struct raft_shm *shm,
     for (uint64_t age = RAFT_SHM_HISTORY; age > 0; age--) {
         uint64_t column = now + 1 - age;
         const raft_shm_word *cell = shm->table->history[column % RAFT_SHM_HISTORY];
-        if (atomic_load_explicit(&cell[0], memory_order_acquire) == column) {
+        if (atomic_load_explicit(&cell[COLUMN], memory_order_acquire) == column) {
             list[count++] = (struct raft_shm_commit_sample){
-                column + (uint64_t)shift, atomic_load_explicit(&cell[1], memory_order_relaxed)};
+                column + (uint64_t)shift,
+                atomic_load_explicit(&cell[COMMIT], memory_order_relaxed)};
         }
     }
     return count;

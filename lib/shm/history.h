@@ -11,8 +11,8 @@
 enum { RAFT_SHM_HISTORY = 256, RAFT_SHM_HISTORY_MS = 500 };
 
 struct raft_shm_commit_sample {
-    uint64_t column; /* raft_shm_wall() in ms / RAFT_SHM_HISTORY_MS */
-    uint64_t commit; /* the last one in this time */
+    uint64_t column; /* the half second: raft_shm_wall() in ms / RAFT_SHM_HISTORY_MS */
+    uint64_t commit; /* the last commit index in this time */
 };
 
 /* Called by raft_shm_node_write(). */

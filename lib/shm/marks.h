@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Samples with which other programs compare the nodes of a cluster (check/live.h): the last 16 of
- * each kind, and the last 16 whose index is a multiple of 64 and of 4096.
+ * A mark is a sample of a node's log, state or votes. Other programs use marks to compare the nodes
+ * (check/live.h). Of each kind the table keeps three levels: the last 16 marks, the last 16 whose
+ * index is a multiple of 64, and the last 16 whose index is a multiple of 4096.
  */
 #ifndef RAFT_SHM_MARKS_H
 #define RAFT_SHM_MARKS_H

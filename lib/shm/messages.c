@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "shm/layout.h"
 
-#define WANTED_NS UINT64_C(1000000000)
+#define WANTED_NS UINT64_C(1000000000) /* how long a reader's request for all messages lasts */
 
 void raft_shm_messages_want(struct raft_shm *shm)
 {
@@ -18,6 +18,7 @@ bool raft_shm_messages_wanted(const struct raft_shm *shm)
     return until != 0 && raft_shm_boottime() < until;
 }
 
+/* The first word of a record is its number. It is 0 during the write, and is published last. */
 static void write_record(struct raft_shm *shm, uint32_t slot, struct raft_shm_message *record)
 {
     ASSERT(shm->writable && slot < RAFT_NODES_MAX);

@@ -11,7 +11,8 @@
 #include "base/hash.h"
 #include "shm/layout.h"
 
-enum { SLOTS = 64 };
+/* A stored note is an 8-byte checksum, the text and a NUL. */
+enum { SLOTS = 64 }; /* notes of each kind, except the small kinds */
 
 static size_t find_size(enum raft_shm_note_kind kind)
 {

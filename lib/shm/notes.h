@@ -4,8 +4,8 @@
  * by newer ones and last as long as the status table.
  *
  * They lie after the table in its file, each at a fixed offset, and take no space until they are
- * written. Any process may write one, without a lock. A checksum hides a note that is being
- * written. A private table has no notes.
+ * written. Any process may write one, without a lock. Readers ignore a note with a wrong checksum,
+ * such as one that is being written. A private table has no notes.
  */
 #ifndef RAFT_SHM_NOTES_H
 #define RAFT_SHM_NOTES_H
@@ -18,11 +18,11 @@ enum raft_shm_note_kind {
     RAFT_SHM_NOTE_FOUND,   /* a check: its first violation that a raftctl command saw */
     RAFT_SHM_NOTE_CHECKED, /* a node's slot: the checks that lack facts, and when the node led */
     RAFT_SHM_NOTE_APPLIED, /* a log index: the first command that any node applied there */
-    /* A node's slot: what its probes have read. The applied notes take the room of four kinds. */
+    /* A node's slot: what its probes have read. The + 4 leaves room for the many APPLIED notes. */
     RAFT_SHM_NOTE_PROBED = RAFT_SHM_NOTE_APPLIED + 4,
     /* The hash of an entry: "INDEX TERM MESSAGE", with an append that has carried it. */
     RAFT_SHM_NOTE_ENTRY,
-    /* A node's slot: its relay's first report of each kind. The entries take four kinds too. */
+    /* A node's slot: its relay's first report of each kind. The + 4 leaves room for ENTRY. */
     RAFT_SHM_NOTE_MISSED = RAFT_SHM_NOTE_ENTRY + 4
 };
 

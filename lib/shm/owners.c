@@ -5,6 +5,7 @@
 
 #include "shm/layout.h"
 
+/* The claims are a sparse array with the indexes [place][slot][protocol][16-bit port number]. */
 static off_t find_offset(uint32_t slot, const struct raft_shm_port *port, uint32_t place)
 {
     size_t row = ((size_t)place * RAFT_NODES_MAX + slot) * RAFT_SHM_PROTOCOLS + port->protocol;
@@ -29,7 +30,7 @@ bool raft_shm_claim_write(const struct raft_shm *shm, uint32_t slot,
 {
     struct raft_shm_claim stored = *claim;
     stored.ip = port->ip;
-    stored.made += stored.made == 0; /* The place stays in use. */
+    stored.made += stored.made == 0; /* 0 would mark the place as unused. */
     off_t offset = find_offset(slot, port, find_place(shm, slot, port));
     return pwrite(shm->fd, &stored, sizeof stored, offset) == (ssize_t)sizeof stored;
 }

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * The ports that the program of each node has opened. Each slot has a claim for each port, which
- * only its node writes. The claims lie in the file of the status table, after the notes, and take
- * no space until they are written. A private table has none.
+ * Records which node's program has opened which port. Such a record is a "claim". Each slot has
+ * room for a claim on each port, and only its node writes there. The claims lie in the file of the
+ * status table, after the notes, and take no space until they are written. A private table has
+ * none.
  *
- * A node can have one port number on several addresses. Each address takes the next place for that
- * number, and keeps it when its claim ends.
+ * A node can have one port number on several addresses. Each address gets the next `place` (0, 1,
+ * ..) for that number, and keeps it when its claim ends.
  */
 #ifndef RAFT_SHM_OWNERS_H
 #define RAFT_SHM_OWNERS_H

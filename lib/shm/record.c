@@ -37,7 +37,7 @@ void raft_shm_pair_write(struct raft_shm_pair *pair, raft_shm_word *words, const
     uint64_t second = atomic_load_explicit(&pair->version[1], memory_order_relaxed);
     uint32_t copy = first > second ? 1 : 0; /* the older one */
     uint64_t newest = first > second ? first : second;
-    uint64_t version = ((newest >> 1) + 1) << 1 | (exists ? 1 : 0);
+    uint64_t version = ((newest >> 1) + 1) << 1 | (exists ? 1 : 0); /* lowest bit: it exists */
     atomic_store_explicit(&pair->version[copy], 0, memory_order_relaxed);
     atomic_thread_fence(memory_order_release);
     raft_shm_words_store(words + copy * (bytes / sizeof(uint64_t)), payload, bytes);
@@ -68,7 +68,7 @@ uint64_t raft_shm_pair_read(const struct raft_shm_pair *pair, const raft_shm_wor
         raft_shm_words_load(words + copy * (bytes / sizeof(uint64_t)), payload, bytes);
         atomic_thread_fence(memory_order_acquire);
         if (atomic_load_explicit(&pair->version[copy], memory_order_relaxed) == version) {
-            if ((version & 1) == 0) {
+            if ((version & 1) == 0) { /* The record was cleared. */
                 break;
             }
             return version;
@@ -91,9 +91,9 @@ void raft_shm_node_write(struct raft_shm *shm, uint32_t slot, const struct raft_
     if (record->role == RAFT_ROLE_LEADER) {
         raft_shm_history_write(shm, record->commit);
     }
-    raft_shm_word *told = &shm->table->gate.told[slot];
-    if (atomic_load_explicit(told, memory_order_relaxed) != gate) {
-        atomic_store_explicit(told, gate, memory_order_relaxed);
+    raft_shm_word *last_rung = &shm->table->gate.told[slot];
+    if (atomic_load_explicit(last_rung, memory_order_relaxed) != gate) {
+        atomic_store_explicit(last_rung, gate, memory_order_relaxed);
         raft_shm_ring_now(shm);
     }
 }

@@ -217,9 +217,9 @@ raft_time raft_shm_now(const struct raft_shm *shm);
 /* Real nanoseconds until that cluster time; UINT64_MAX if frozen or never. */
 uint64_t raft_shm_real_until(const struct raft_shm *shm, raft_time deadline);
 uint64_t raft_shm_realtime(void); /* CLOCK_REALTIME ns */
-/* The time of events, for people, in ns: the wall clock as it was when this process mapped the
- * table, and going on evenly. It orders and measures, because it does not follow a wall clock that
- * is set. All times in records, events and messages are of this clock. */
+/* Returns the real time of events, in ns. It starts from the wall clock as it was when this process
+ * mapped the table, and does not jump when the wall clock is set. So it can order events and
+ * measure durations. All real times in records, events and messages are of this clock. */
 uint64_t raft_shm_wall(const struct raft_shm *shm);
 
 /* -- faults -------------------------------------------------------------------------------------*/

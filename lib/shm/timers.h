@@ -13,14 +13,12 @@
 
 #include "shm/shm.h"
 
-/* The election timeout of the node in this slot has ended: adds to its event which voter's one
- * would have ended next, and when (shm.h). Adds nothing if another voter is a
- * candidate. */
+/* Adds the fields b and d to the TIMEOUT event of the node in this slot, as described above. */
 void raft_shm_add_next_timer(const struct raft_shm *shm, uint32_t slot,
                              struct raft_shm_event *event);
 
-/* The node refuses a vote, now: adds when it heard its leader (0 = never). Both in microseconds of
- * one clock. */
+/* Adds to a VOTE_REFUSED event how long ago the node heard its leader. `now` and `heard` are
+ * microseconds of one clock; heard 0 = never. */
 void raft_shm_add_heard(struct raft_shm_event *event, raft_time now, raft_time heard);
 
 static inline uint32_t raft_shm_vote_reason(const struct raft_shm_event *event)
