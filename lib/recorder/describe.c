@@ -1,34 +1,35 @@
 /* SPDX-License-Identifier: MIT
  *
- * The sentences of a recording: what happened, then why or what follows.
+ * Writes the sentence of a step (see describe.h): selects the function for the kind of its facts.
+ * SAY appends to the sentence, WHY to the reason after it.
  */
 #include "recorder/describe.h"
 #include "base/text.h"
 
 /* Quotes the failed check. For a program that leads with too few votes, names the missing ones. */
-static void describe_broken(const struct raft_recording *recording, struct raft_describe *tell)
+static void describe_broken(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_scene *scene = &recording->past;
     const struct raft_scene_node *leader = raft_scene_leader(scene);
     uint64_t places = 0;
-    *tell = recording->verdict;
+    *out = recording->verdict;
     if (leader == NULL || scene->is_joint || raft_scene_knows(leader, RAFT_KNOWN_TIMER) ||
-        (uint32_t)__builtin_popcountll(leader->ballots) >= raft_scene_quorum(scene)) {
+        (uint32_t)__builtin_popcountll(leader->counted_votes) >= raft_scene_quorum(scene)) {
         return;
     }
     for (uint32_t i = 0; i < scene->count; i++) {
         bool has_voted = scene->nodes[i].term == leader->term && scene->nodes[i].vote == leader->id;
-        places |= ((uint64_t)has_voted << i) & ~leader->ballots;
+        places |= ((uint64_t)has_voted << i) & ~leader->counted_votes;
     }
-    struct raft_scene_group late = raft_scene_group(scene, places);
-    if (late.count > 0) {
-        WHY(late.count == 1 ? " The vote of %s was not seen to reach n%u."
-                            : " The votes of %s were not seen to reach n%u.",
-            late.names, leader->id);
+    struct raft_scene_group uncounted = raft_scene_group(scene, places);
+    if (uncounted.count > 0) {
+        WHY(uncounted.count == 1 ? " The vote of %s was not seen to reach n%u."
+                                 : " The votes of %s were not seen to reach n%u.",
+            uncounted.names, leader->id);
     }
 }
 
-static void describe_drop(const struct raft_recording *recording, struct raft_describe *tell)
+static void describe_drop(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     if (recording->facts.count > 1) {
@@ -41,14 +42,15 @@ static void describe_drop(const struct raft_recording *recording, struct raft_de
     WHY("A network may lose any message, and does not tell its sender.");
 }
 
-static void describe_probed(const struct raft_recording *recording, struct raft_describe *tell)
+static void describe_probed(const struct raft_recording *recording, struct raft_describe *out)
 {
     SAY("From here on, only probes show the state of %s.", raft_describe_nodes(recording).names);
     WHY("Probes show no votes and no entries, so the picture leaves them out.");
 }
 
-/* Only a node that reports its timer reports its log too. Of others, all is inferred. */
-static void name_source(const struct raft_recording *recording, struct raft_describe *tell)
+/* For a step about logs, says whether it is inferred from messages or probes, and whether changes
+ * may be missing. Only a node that reports its timer reports its log too. */
+static void describe_source(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     const struct raft_scene_node *node = raft_scene_find(&recording->past, fact->node);
@@ -69,7 +71,7 @@ static void name_source(const struct raft_recording *recording, struct raft_desc
     }
 }
 
-bool raft_describe_step(const struct raft_recording *recording, struct raft_describe *tell)
+bool raft_describe_step(const struct raft_recording *recording, struct raft_describe *out)
 {
     static raft_describe_function *const functions[] = {
         [RAFT_FACT_START] = raft_describe_start,       [RAFT_FACT_PROCESS] = raft_describe_process,
@@ -85,18 +87,18 @@ bool raft_describe_step(const struct raft_recording *recording, struct raft_desc
         [RAFT_FACT_LOSS] = raft_describe_loss,         [RAFT_FACT_DROP] = describe_drop,
         [RAFT_FACT_PROBED] = describe_probed,
     };
-    *tell = (struct raft_describe){.text = ""};
-    name_source(recording, tell);
-    functions[recording->facts.list[0].kind](recording, tell);
-    raft_text_mark_cut(tell->text, sizeof tell->text);
-    raft_text_mark_cut(tell->why.text, sizeof tell->why.text);
-    return tell->text[0] != '\0';
+    *out = (struct raft_describe){.text = ""};
+    describe_source(recording, out);
+    functions[recording->facts.list[0].kind](recording, out);
+    raft_text_mark_cut(out->text, sizeof out->text);
+    raft_text_mark_cut(out->why.text, sizeof out->why.text);
+    return out->text[0] != '\0';
 }
 
 uint64_t raft_describe_bit(const struct raft_recording *recording, raft_id id)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->past, id);
-    return node != NULL ? UINT64_C(1) << raft_scene_slot(&recording->past, node) : 0;
+    return node != NULL ? UINT64_C(1) << raft_scene_place(&recording->past, node) : 0;
 }
 
 struct raft_scene_group raft_describe_nodes(const struct raft_recording *recording)

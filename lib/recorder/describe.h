@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * What the files with sentences share. Each kind of step has a function. It gets the facts of the
- * step and the state after it, and says only what both prove: one fact, and a reason that belongs
- * to it. What a node will do is never predicted, only what Raft requires of it.
+ * Shared by the files describe*.c, which write the sentence of a step. Each kind of step has a
+ * function. It reads the facts of the step (recording->facts) and the state after the step
+ * (recording->past), and writes only what they prove: what has happened, and one reason for it. It
+ * never predicts what a node will do; it may say what Raft requires.
  */
 #ifndef RAFT_RECORDER_DESCRIBE_H
 #define RAFT_RECORDER_DESCRIBE_H
@@ -11,7 +12,7 @@
 #include "recorder/recording_internal.h"
 
 typedef void raft_describe_function(const struct raft_recording *recording,
-                                    struct raft_describe *tell);
+                                    struct raft_describe *out);
 /* describe_cluster.c */
 raft_describe_function raft_describe_start, raft_describe_process, raft_describe_network,
     raft_describe_members, raft_describe_time;
@@ -23,9 +24,9 @@ raft_describe_function raft_describe_write, raft_describe_misfit, raft_describe_
     raft_describe_store, raft_describe_commit, raft_describe_learn, raft_describe_snapshot,
     raft_describe_busy, raft_describe_loss;
 
-/* Add to the sentence, or to the reason after it. */
-#define SAY(...) raft_text_append(tell->text, sizeof tell->text, __VA_ARGS__)
-#define WHY(...) raft_text_append(tell->why.text, sizeof tell->why.text, __VA_ARGS__)
+/* SAY appends to the sentence, WHY to the reason after it. Both need a variable `out`. */
+#define SAY(...) raft_text_append(out->text, sizeof out->text, __VA_ARGS__)
+#define WHY(...) raft_text_append(out->why.text, sizeof out->why.text, __VA_ARGS__)
 
 /* Returns the nodes of all facts of the step. */
 struct raft_scene_group raft_describe_nodes(const struct raft_recording *recording);

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * Sentences about processes, the network and the members.
+ * Sentences for steps about processes, the network, the members and frozen time. SAY appends to the
+ * sentence, WHY to the reason after it. describe.h explains what the functions read.
  */
 #include <inttypes.h>
 #include <string.h>
 
 #include "recorder/describe.h"
 
-void raft_describe_start(const struct raft_recording *recording, struct raft_describe *tell)
+void raft_describe_start(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_terms *log = &recording->past.nodes[0].log;
     struct raft_scene_group group = raft_describe_nodes(recording);
@@ -19,24 +20,26 @@ void raft_describe_start(const struct raft_recording *recording, struct raft_des
     }
     for (uint32_t i = 0; i < recording->past.count; i++) {
         const struct raft_terms *other = &recording->past.nodes[i].log;
-        is_known &= raft_scene_is_seen(&recording->past.nodes[i]);
+        is_known &= raft_scene_reports_log(&recording->past.nodes[i]);
         is_same &=
             other->last == log->last && raft_scene_common(log, other, log->last) == log->last;
     }
-    SAY("%u node%s%s.", group.count, group.count == 1 ? " starts" : "s start",
-        !is_known || group.count == 1 ? ""
-        : !is_same                    ? " with different logs"
-        : log->last == 0              ? " with empty logs"
-                                      : " with equal logs");
+    const char *logs = "";
+    if (is_known && group.count != 1) {
+        const char *same = log->last == 0 ? " with empty logs" : " with equal logs";
+        logs = is_same ? same : " with different logs";
+    }
+    SAY("%u node%s%s.", group.count, group.count == 1 ? " starts" : "s start", logs);
     if (is_known && raft_scene_leader(&recording->past) == NULL) {
         WHY("There is no leader yet. A node that hears no heartbeat for a random time asks for "
             "votes.");
     }
 }
 
-void raft_describe_process(const struct raft_recording *recording, struct raft_describe *tell)
+void raft_describe_process(const struct raft_recording *recording, struct raft_describe *out)
 {
     static const char *const verbs[][2] = {
+        /* singular, plural */
         [RAFT_FACT_STARTS] = {"starts", "start"},
         [RAFT_FACT_RESTARTS] = {"starts again", "start again"},
         [RAFT_FACT_REBOOTS] = {"goes down and starts again", "go down and start again"},
@@ -44,50 +47,52 @@ void raft_describe_process(const struct raft_recording *recording, struct raft_d
         [RAFT_FACT_PAUSED] = {"is paused", "are paused"},
         [RAFT_FACT_DOWN] = {"goes down", "go down"},
         [RAFT_FACT_KILLED] = {"is killed", "are killed"}};
-    uint32_t way = recording->facts.list[0].process;
+    uint32_t process = recording->facts.list[0].process;
     struct raft_scene_group group = raft_describe_nodes(recording);
-    bool led = false;
+    bool has_led = false;
     for (uint32_t i = 0; i < recording->facts.count; i++) {
         const struct raft_fact *fact = &recording->facts.list[i];
-        led |= fact->has_led != 0;
-        if (fact->text[0] != '\0' && tell->why.text[0] == '\0') {
+        has_led |= fact->has_led != 0;
+        if (fact->text[0] != '\0' && out->why.text[0] == '\0') {
             WHY("n%u has ended with an error: “%s%s”. ", fact->node, fact->text,
                 strlen(fact->text) + 1 == sizeof fact->text ? ".." : "");
         }
     }
-    SAY("%s %s.", group.names, verbs[way][group.count > 1]);
-    if (way == RAFT_FACT_RESTARTS || way == RAFT_FACT_REBOOTS) {
+    SAY("%s %s.", group.names, verbs[process][group.count > 1]);
+    if (process == RAFT_FACT_RESTARTS || process == RAFT_FACT_REBOOTS) {
         WHY("A node must keep its term, its vote and its log on its disk. ");
-    } else if (led && raft_scene_leader(&recording->past) == NULL) {
+    } else if (has_led && raft_scene_leader(&recording->past) == NULL) {
         WHY("The heartbeats of the leader end. ");
     }
-    raft_scene_explain_majority(&recording->past, &tell->why);
+    raft_scene_explain_majority(&recording->past, &out->why);
 }
 
-/* Returns the places of the nodes that are down. is_gone: only those that are no members. */
-static uint64_t find_down(const struct raft_scene *scene, bool is_gone)
+/* Returns the mask of the nodes that are down. skips_members: leaves out voters and learners. */
+static uint64_t find_down(const struct raft_scene *scene, bool skips_members)
 {
     uint64_t places = 0;
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
-        bool counts = node->role == RAFT_SCENE_DOWN && !(is_gone && (node->votes || node->learns));
+        bool counts =
+            node->role == RAFT_SCENE_DOWN && !(skips_members && (node->votes || node->learns));
         places |= counts ? UINT64_C(1) << i : 0;
     }
     return places;
 }
 
-void raft_describe_network(const struct raft_recording *recording, struct raft_describe *tell)
+/* A fact with a text names a fault. A fact without a text means that the sides have changed. */
+void raft_describe_network(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *split = NULL;
     for (uint32_t i = 0; i < recording->facts.count; i++) {
         const struct raft_fact *fact = &recording->facts.list[i];
         split = fact->text[0] == '\0' ? fact : split;
         if (fact->text[0] != '\0') {
-            SAY("%s%s: %s.", tell->text[0] != '\0' ? " " : "",
+            SAY("%s%s: %s.", out->text[0] != '\0' ? " " : "",
                 fact->has_ended ? "A fault of the network ends" : "The network gets a fault",
                 fact->text);
         }
-        if (fact->text[0] != '\0' && fact->has_hidden_cuts && tell->why.text[0] == '\0') {
+        if (fact->text[0] != '\0' && fact->has_hidden_cuts && out->why.text[0] == '\0') {
             WHY("Single links are cut, which the picture does not show: a node may reach "
                 "only some of the others. man raftctl-faults explains each kind. ");
         }
@@ -95,7 +100,7 @@ void raft_describe_network(const struct raft_recording *recording, struct raft_d
     if (split == NULL) {
         return;
     }
-    SAY("%s", tell->text[0] != '\0' ? " " : "");
+    SAY("%s", out->text[0] != '\0' ? " " : "");
     const struct raft_scene *scene = &recording->past;
     uint32_t count = 0;
     char sides[RAFT_SCENE_TEXT] = "";
@@ -115,11 +120,11 @@ void raft_describe_network(const struct raft_recording *recording, struct raft_d
     } else {
         SAY("The network is whole again.");
     }
-    raft_scene_explain_majority(scene, &tell->why);
+    raft_scene_explain_majority(scene, &out->why);
 }
 
-/* What has become of single nodes. */
-static void describe_member(const struct raft_recording *recording, struct raft_describe *tell)
+/* Says for each node of the step what kind of member it has become. */
+static void describe_member(const struct raft_recording *recording, struct raft_describe *out)
 {
     for (uint32_t i = 0; i < recording->facts.count; i++) {
         const struct raft_fact *fact = &recording->facts.list[i];
@@ -131,7 +136,7 @@ static void describe_member(const struct raft_recording *recording, struct raft_
     }
 }
 
-void raft_describe_members(const struct raft_recording *recording, struct raft_describe *tell)
+void raft_describe_members(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[recording->facts.count - 1];
     uint64_t voting = 0;
@@ -143,7 +148,7 @@ void raft_describe_members(const struct raft_recording *recording, struct raft_d
     struct raft_scene_group voters = raft_scene_group(&recording->past, voting);
     struct raft_scene_group learners = raft_scene_group(&recording->past, learning);
     if (fact->member > 0) {
-        describe_member(recording, tell);
+        describe_member(recording, out);
         if (!recording->past.is_joint) {
             WHY("Now %s %s, and a majority is %u of %u.", voters.names,
                 voters.count == 1 ? "votes" : "vote", raft_scene_quorum(&recording->past),
@@ -165,7 +170,7 @@ void raft_describe_members(const struct raft_recording *recording, struct raft_d
     WHY("A node uses the newest members in its log, also before their entry is committed.");
 }
 
-void raft_describe_time(const struct raft_recording *recording, struct raft_describe *tell)
+void raft_describe_time(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     struct raft_scene_group group = raft_describe_nodes(recording);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Sentences about elections.
+ * Sentences for steps about elections. SAY appends to the sentence, WHY to the reason after it.
+ * describe.h explains what the functions read, and fact.h the fields of a fact.
  */
 #include <inttypes.h>
 
@@ -14,8 +15,9 @@ static bool reports_reasons(const struct raft_scene_node *node)
     return raft_scene_knows(node, RAFT_KNOWN_TIMER);
 }
 
-/* Mentions the timer of the rival only if both nodes were on one side, which had no leader. */
-static void explain_timer(const struct raft_recording *recording, struct raft_describe *tell)
+/* Explains a timeout. The rival is the node whose timer would have ended next. It is mentioned only
+ * if both nodes were on one side of the network, and this side had no leader. */
+static void explain_timer(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     const struct raft_scene_node *rival = raft_scene_find(&recording->past, fact->peer);
@@ -31,28 +33,28 @@ static void explain_timer(const struct raft_recording *recording, struct raft_de
     if (fact->earlier_candidate != 0) {
         WHY("It had timed out before n%" PRIu64 " asked. ", fact->earlier_candidate);
     } else if (is_race) {
-        tell->why.claim = RAFT_CLAIM_RACE;
-        tell->why.places = raft_describe_bit(recording, fact->peer);
+        out->why.claim = RAFT_CLAIM_RACE;
+        out->why.places = raft_describe_bit(recording, fact->peer);
         WHY("The timer of n%u had %" PRIu64 " ms left. ", fact->peer, fact->rival_left_ms);
     }
 }
 
-void raft_describe_ask(const struct raft_recording *recording, struct raft_describe *tell)
+void raft_describe_ask(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     struct raft_scene_group group = raft_describe_nodes(recording);
-    const char *s = group.count == 1 ? "s" : "";
+    const char *verb_ending = group.count == 1 ? "s" : "";
     SAY("%s ", group.names);
     if (fact->cause == RAFT_FACT_TIMER) {
-        SAY("time%s out and ", s);
+        SAY("time%s out and ", verb_ending);
     }
     if (fact->is_pre) {
-        SAY("ask%s for pre-votes.", s);
+        SAY("ask%s for pre-votes.", verb_ending);
     } else {
-        SAY("begin%s an election for term %" PRIu64 ".", s, fact->term);
+        SAY("begin%s an election for term %" PRIu64 ".", verb_ending, fact->term);
     }
     if (fact->cause == RAFT_FACT_TIMER && recording->facts.count == 1) {
-        explain_timer(recording, tell);
+        explain_timer(recording, out);
     } else if (fact->cause == RAFT_FACT_COMMAND) {
         WHY("%s has ended the election timer early. ",
             recording->is_simulated ? "The simulator" : "The command raftctl campaign");
@@ -74,7 +76,7 @@ void raft_describe_ask(const struct raft_recording *recording, struct raft_descr
 
 /* Compares the ends of the logs of voter and candidate (Raft paper 5.4.1). */
 static void compare_logs(const struct raft_fact *fact, const struct raft_scene_node *candidate,
-                         const char *whose, struct raft_describe *tell)
+                         const char *whose, struct raft_describe *out)
 {
     static const char *const ends[] = {
         [RAFT_FACT_NOT_LONGER] = "has the same last term, and no more entries.",
@@ -94,8 +96,8 @@ static void compare_logs(const struct raft_fact *fact, const struct raft_scene_n
     }
 }
 
-/* Adds nothing for a program, which does not tell why it refuses. */
-static void explain_refusal(const struct raft_fact *fact, bool is_one, struct raft_describe *tell)
+/* Adds nothing for a user's program, which reports no reason for a refusal. */
+static void explain_refusal(const struct raft_fact *fact, bool is_one, struct raft_describe *out)
 {
     const char *who = is_one ? "It has" : "They have";
     switch ((enum raft_vote_reason)(fact->refusal - 1)) {
@@ -125,16 +127,19 @@ static void explain_refusal(const struct raft_fact *fact, bool is_one, struct ra
     }
 }
 
-void raft_describe_answer(const struct raft_recording *recording, struct raft_describe *tell)
+void raft_describe_answer(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     const struct raft_scene_node *candidate = raft_scene_find(&recording->past, fact->peer);
     struct raft_scene_group group = raft_describe_nodes(recording);
     bool is_one = group.count == 1;
     bool is_yes = fact->refusal == 0;
-    const char *verb = fact->is_pre ? (is_yes ? "would vote" : "would not vote")
-                       : is_yes     ? (is_one ? "votes" : "vote")
-                                    : (is_one ? "refuses to vote" : "refuse to vote");
+    const char *verb = is_yes ? "would vote" : "would not vote";
+    if (!fact->is_pre && is_yes) {
+        verb = is_one ? "votes" : "vote";
+    } else if (!fact->is_pre) {
+        verb = is_one ? "refuses to vote" : "refuse to vote";
+    }
     bool is_vote = is_yes && !fact->is_pre; /* A refusal does not name its term. */
     SAY("%s %s for n%u", group.names, verb, fact->peer);
     SAY(is_vote && fact->term != 0 ? " in term %" PRIu64 "." : ".", fact->term);
@@ -142,18 +147,18 @@ void raft_describe_answer(const struct raft_recording *recording, struct raft_de
         WHY("These answers are not votes, and promise nothing.");
     } else if (fact->refusal != 1 + RAFT_VOTE_REASON_VOTED &&
                fact->logs != RAFT_FACT_LOGS_UNKNOWN) {
-        compare_logs(fact, candidate, is_one ? "The voter’s" : "Each voter’s", tell);
+        compare_logs(fact, candidate, is_one ? "The voter’s" : "Each voter’s", out);
     } else if (fact->refusal == 1 + RAFT_VOTE_REASON_LEADER && is_one &&
                raft_scene_find(&recording->past, fact->node)->role == RAFT_SCENE_LEADER) {
         WHY("It is a leader itself.");
     } else if (fact->refusal == 1 + RAFT_VOTE_REASON_LEADER && is_one && fact->leader_heard > 0) {
         WHY("It has heard its leader %" PRIu64 " ms ago.", fact->leader_heard - 1);
     } else if (!is_yes) {
-        explain_refusal(fact, is_one, tell);
+        explain_refusal(fact, is_one, out);
     }
 }
 
-void raft_describe_split(const struct raft_recording *recording, struct raft_describe *tell)
+void raft_describe_split(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_scene *scene = &recording->past;
     raft_term term = recording->facts.list[0].term;
@@ -179,7 +184,7 @@ void raft_describe_split(const struct raft_recording *recording, struct raft_des
               "one of them is likely to begin the next term alone");
 }
 
-void raft_describe_won(const struct raft_recording *recording, struct raft_describe *tell)
+void raft_describe_won(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     bool is_majority = fact->votes > fact->voters / 2;
@@ -196,7 +201,7 @@ void raft_describe_won(const struct raft_recording *recording, struct raft_descr
         fact->votes, fact->voters);
 }
 
-void raft_describe_leave(const struct raft_recording *recording, struct raft_describe *tell)
+void raft_describe_leave(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     bool knows_why = reports_reasons(raft_scene_find(&recording->past, fact->node));
@@ -205,7 +210,7 @@ void raft_describe_leave(const struct raft_recording *recording, struct raft_des
     WHY("%s", knows_why ? raft_reasons_step_down(fact->step_down) : "It was not seen when or why.");
 }
 
-void raft_describe_role(const struct raft_recording *recording, struct raft_describe *tell)
+void raft_describe_role(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     struct raft_scene_group group = raft_describe_nodes(recording);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Describes and explains the steps of log replication in a recorded run.
+ * Sentences for steps of log replication. SAY appends to the sentence, WHY to the reason after it.
+ * describe.h explains what the functions read, and fact.h the fields of a fact.
  */
 #include <inttypes.h>
 
@@ -10,37 +11,43 @@
 static const struct raft_scene_node *find_leader(const struct raft_recording *recording,
                                                  const struct raft_scene_node *node)
 {
-    for (uint32_t i = 0; i < recording->past.count && raft_scene_is_seen(node); i++) {
-        const struct raft_scene_node *one = &recording->past.nodes[i];
-        if (one->role == RAFT_SCENE_LEADER && one->term == node->term && raft_scene_is_seen(one)) {
-            return one;
+    for (uint32_t i = 0; i < recording->past.count && raft_scene_reports_log(node); i++) {
+        const struct raft_scene_node *other_node = &recording->past.nodes[i];
+        if (other_node->role == RAFT_SCENE_LEADER && other_node->term == node->term &&
+            raft_scene_reports_log(other_node)) {
+            return other_node;
         }
     }
     return NULL;
 }
 
-void raft_describe_write(const struct raft_recording *recording, struct raft_describe *tell)
+void raft_describe_write(const struct raft_recording *recording, struct raft_describe *out)
 {
     char text[RAFT_SCENE_ENTRIES];
     const struct raft_fact *fact = &recording->facts.list[0];
     const struct raft_scene_node *node = raft_scene_find(&recording->past, fact->node);
     bool is_empty = fact->entry_type == 1 + RAFT_ENTRY_NOOP;
+    const char *what = "an entry";
+    if (fact->first < fact->last) {
+        what = "entries";
+    } else if (is_empty) {
+        what = "an empty entry";
+    } else if (fact->entry_type == 1 + RAFT_ENTRY_CONFIG) {
+        what = "the members";
+    }
     SAY("%sn%u appends %s at %s.",
-        fact->entry_type == 1 + RAFT_ENTRY_COMMAND ? "A client writes: " : "", fact->node,
-        fact->first < fact->last                    ? "entries"
-        : is_empty                                  ? "an empty entry"
-        : fact->entry_type == 1 + RAFT_ENTRY_CONFIG ? "the members"
-                                                    : "an entry",
+        fact->entry_type == 1 + RAFT_ENTRY_COMMAND ? "A client writes: " : "", fact->node, what,
         raft_scene_entries(&node->log, fact->first, fact->last, text));
     WHY("AppendEntries carries new entries to the followers. ");
-    if (is_empty && !raft_scene_explain_conflict(&recording->past, node, &tell->why)) {
+    if (is_empty && !raft_scene_explain_conflict(&recording->past, node, &out->why)) {
         WHY("A new leader needs an entry of its own term before it can commit.");
-    } else if (!is_empty && raft_scene_is_seen(node)) {
-        (void)raft_scene_explain_entry(&recording->past, node, fact->last, &tell->why);
+    } else if (!is_empty && raft_scene_reports_log(node)) {
+        (void)raft_scene_explain_entry(&recording->past, node, fact->last, &out->why);
     }
 }
 
-void raft_describe_misfit(const struct raft_recording *recording, struct raft_describe *tell)
+/* Followers reject an AppendEntries, because they lack the entry before its entries. */
+void raft_describe_misfit(const struct raft_recording *recording, struct raft_describe *out)
 {
     char text[RAFT_SCENE_ENTRIES];
     const struct raft_fact *fact = &recording->facts.list[0];
@@ -53,15 +60,15 @@ void raft_describe_misfit(const struct raft_recording *recording, struct raft_de
         WHY("The message names index %" PRIu64 " as the entry before the new ones.", fact->first);
         return;
     }
-    tell->why.focus = (struct raft_scene_focus){.index = fact->first,
-                                                .term = raft_terms_at(&leader->log, fact->first)};
+    out->why.focus = (struct raft_scene_focus){.index = fact->first,
+                                               .term = raft_terms_at(&leader->log, fact->first)};
     WHY("A follower must have the entry before the new ones: %s. %s it, so n%u must try an "
         "earlier index.",
         raft_scene_entries(&leader->log, fact->first, fact->first, text),
         group.count == 1 ? "This one lacks" : "These lack", fact->peer);
 }
 
-void raft_describe_delete(const struct raft_recording *recording, struct raft_describe *tell)
+void raft_describe_delete(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     const struct raft_scene_node *node = raft_scene_find(&recording->past, fact->node);
@@ -69,9 +76,9 @@ void raft_describe_delete(const struct raft_recording *recording, struct raft_de
     raft_term other = leader != NULL ? raft_terms_at(&leader->log, fact->first) : 0;
     bool is_one = fact->first == fact->last;
     SAY("n%u deletes its %s at %s.", fact->node, is_one ? "entry" : "entries", fact->text);
-    tell->why.focus = (struct raft_scene_focus){fact->first, fact->term, .is_doomed = true};
+    out->why.focus = (struct raft_scene_focus){fact->first, fact->term, .is_doomed = true};
     if (fact->was_committed == RAFT_SCENE_YES) {
-        tell->why.claim = RAFT_CLAIM_COMMITTED;
+        out->why.claim = RAFT_CLAIM_COMMITTED;
         WHY("Index %" PRIu64 " was committed. Raft must never delete such an entry.", fact->first);
         return;
     }
@@ -80,17 +87,16 @@ void raft_describe_delete(const struct raft_recording *recording, struct raft_de
             fact->first);
     }
     if (fact->was_committed == RAFT_SCENE_NO) {
-        tell->why.claim = RAFT_CLAIM_UNCOMMITTED;
+        out->why.claim = RAFT_CLAIM_UNCOMMITTED;
+        bool had_majority = fact->copies >= raft_scene_quorum(&recording->past);
+        const char *subject = is_one ? "The deleted entry was" : "The deleted entries were";
         WHY("%s never committed, so no client was told that %s safe.",
-            fact->copies >= raft_scene_quorum(&recording->past)
-                ? "A majority had stored the deleted entry, but it was"
-            : is_one ? "The deleted entry was"
-                     : "The deleted entries were",
-            is_one || fact->copies >= raft_scene_quorum(&recording->past) ? "it is" : "they are");
+            had_majority ? "A majority had stored the deleted entry, but it was" : subject,
+            is_one || had_majority ? "it is" : "they are");
     }
 }
 
-void raft_describe_loss(const struct raft_recording *recording, struct raft_describe *tell)
+void raft_describe_loss(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     SAY("n%u has lost its %s at %s.", fact->node, fact->first == fact->last ? "entry" : "entries",
@@ -100,7 +106,7 @@ void raft_describe_loss(const struct raft_recording *recording, struct raft_desc
 }
 
 /* Returns the last index that all facts of the step have reached. */
-static raft_index find_last(const struct raft_recording *recording)
+static raft_index find_lowest_last(const struct raft_recording *recording)
 {
     raft_index last = RAFT_INDEX_MAX;
     for (uint32_t i = 0; i < recording->facts.count; i++) {
@@ -111,7 +117,7 @@ static raft_index find_last(const struct raft_recording *recording)
 
 /* Names the nodes of the step that have got further than this index. */
 static void say_further(const struct raft_recording *recording, raft_index last,
-                        struct raft_describe *tell)
+                        struct raft_describe *out)
 {
     for (uint32_t i = 0; i < recording->facts.count; i++) {
         const struct raft_fact *fact = &recording->facts.list[i];
@@ -122,32 +128,32 @@ static void say_further(const struct raft_recording *recording, raft_index last,
     }
 }
 
-void raft_describe_store(const struct raft_recording *recording, struct raft_describe *tell)
+void raft_describe_store(const struct raft_recording *recording, struct raft_describe *out)
 {
     char text[RAFT_SCENE_ENTRIES];
     const struct raft_fact *fact = &recording->facts.list[0];
     const struct raft_scene_node *node = raft_scene_find(&recording->past, fact->node);
     const struct raft_scene_node *leader = find_leader(recording, node);
-    raft_index last = find_last(recording);
+    raft_index last = find_lowest_last(recording);
     struct raft_scene_group group = raft_describe_nodes(recording);
     /* A real node reports an entry before it is on its disk; a program's reply comes after. */
-    bool is_early = !recording->is_simulated && raft_scene_is_seen(node);
-    SAY("%s %s%s the %s at %s.", group.names, is_early ? "append" : "store",
+    bool may_be_in_memory = !recording->is_simulated && raft_scene_reports_log(node);
+    SAY("%s %s%s the %s at %s.", group.names, may_be_in_memory ? "append" : "store",
         group.count == 1 ? "s" : "", fact->first < last ? "entries" : "entry",
         raft_scene_entries(&node->log, fact->first, last, text));
-    say_further(recording, last, tell);
+    say_further(recording, last, out);
     if (leader != NULL && raft_scene_common(&leader->log, &node->log, last) == last) {
-        (void)raft_scene_explain_entry(&recording->past, leader, last, &tell->why);
+        (void)raft_scene_explain_entry(&recording->past, leader, last, &out->why);
     }
 }
 
 /* The first commit index that a server shows after its start may come from its disk. */
-static bool may_be_old(const struct raft_recording *recording)
+static bool may_be_from_disk(const struct raft_recording *recording)
 {
     return recording->has_servers && recording->facts.list[0].first == 1;
 }
 
-void raft_describe_commit(const struct raft_recording *recording, struct raft_describe *tell)
+void raft_describe_commit(const struct raft_recording *recording, struct raft_describe *out)
 {
     char text[RAFT_SCENE_ENTRIES];
     const struct raft_fact *fact = &recording->facts.list[0];
@@ -155,30 +161,30 @@ void raft_describe_commit(const struct raft_recording *recording, struct raft_de
     raft_term term = raft_terms_at(&leader->log, fact->last);
     uint32_t copies =
         (uint32_t)__builtin_popcountll(raft_scene_holders(&recording->past, fact->last, term));
-    if (may_be_old(recording) && (term == 0 || term != leader->term)) {
+    if (may_be_from_disk(recording) && (term == 0 || term != leader->term)) {
         SAY("n%u has the commit index %" PRIu64 ".", fact->node, fact->last);
         return;
     }
     SAY("n%u commits its log up to %s.", fact->node,
         raft_scene_entries(&leader->log, fact->last, fact->last, text));
-    if (!raft_scene_is_seen(leader) || term == 0 || term != leader->term ||
+    if (!raft_scene_reports_log(leader) || term == 0 || term != leader->term ||
         recording->past.is_joint || copies < raft_scene_quorum(&recording->past)) {
         return;
     }
-    tell->why.focus = (struct raft_scene_focus){.index = fact->last, .term = term};
-    tell->why.claim = RAFT_CLAIM_COMMITTED;
+    out->why.focus = (struct raft_scene_focus){.index = fact->last, .term = term};
+    out->why.claim = RAFT_CLAIM_COMMITTED;
     WHY("A majority has that entry, and it is of the leader’s own term. n%u may apply the "
         "committed entries to its state machine, and every later leader must have them.",
         fact->node);
 }
 
-void raft_describe_learn(const struct raft_recording *recording, struct raft_describe *tell)
+void raft_describe_learn(const struct raft_recording *recording, struct raft_describe *out)
 {
     struct raft_scene_group group = raft_describe_nodes(recording);
     SAY("%s %s%s that the log is committed up to index %" PRIu64 ".", group.names,
-        may_be_old(recording) ? "know" : "learn", group.count == 1 ? "s" : "",
-        find_last(recording));
-    say_further(recording, find_last(recording), tell);
+        may_be_from_disk(recording) ? "know" : "learn", group.count == 1 ? "s" : "",
+        find_lowest_last(recording));
+    say_further(recording, find_lowest_last(recording), out);
     if (!raft_scene_knows(raft_scene_find(&recording->past, recording->facts.list[0].node),
                           RAFT_KNOWN_LOG | RAFT_KNOWN_ROLE | RAFT_KNOWN_TIMER)) {
         return;
@@ -187,20 +193,21 @@ void raft_describe_learn(const struct raft_recording *recording, struct raft_des
         "apply the entries up to there to its state machine.");
 }
 
-void raft_describe_snapshot(const struct raft_recording *recording, struct raft_describe *tell)
+void raft_describe_snapshot(const struct raft_recording *recording, struct raft_describe *out)
 {
     struct raft_scene_group group = raft_describe_nodes(recording);
     SAY("%s get%s a snapshot of everything up to index %" PRIu64 ".", group.names,
-        group.count == 1 ? "s" : "", find_last(recording));
+        group.count == 1 ? "s" : "", find_lowest_last(recording));
     WHY("A leader sends InstallSnapshot if it does not have the needed entries any more.");
 }
 
-void raft_describe_busy(const struct raft_recording *recording, struct raft_describe *tell)
+/* Describes many entries as one step. The sentence may have begun with "According to ..". */
+void raft_describe_busy(const struct raft_recording *recording, struct raft_describe *out)
 {
     char text[RAFT_SCENE_ENTRIES];
     const struct raft_scene_node *node =
         raft_scene_find(&recording->past, recording->facts.list[0].node);
-    SAY("%s ", tell->text[0] == '\0' ? "The" : "the");
+    SAY("%s ", out->text[0] == '\0' ? "The" : "the");
     if (node->log.last == 0) {
         SAY("commit index of n%u grows to %" PRIu64 ".", node->id, node->commit);
         return;

@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Builds the list of candidacies from events. Each take_*() function handles one kind of event. A
+ * request for votes begins a candidacy; a win, another role or the end of the process ends it. Both
+ * the voter and the candidate report an answer, and note_answer() merges the two reports.
+ */
 #include "recorder/elections.h"
 
 #include <stdio.h>
@@ -11,7 +16,7 @@
 #include "shm/event_text.h"
 #include "shm/timers.h"
 
-/* A timeout so soon after the command `campaign` is its effect. */
+/* A timeout within this time after the command `campaign` counts as caused by the command. */
 #define COMMAND_NS UINT64_C(1000000000)
 
 void raft_elections_free(struct raft_elections *elections)
@@ -34,8 +39,8 @@ static struct raft_candidacy *find_last(const struct raft_elections *elections, 
     return NULL;
 }
 
-/* A pause may be followed by another ending. */
-static bool is_open(const struct raft_ending *ending)
+/* Can this ending still be replaced? That is so if there is none, or it is only a pause. */
+static bool can_replace(const struct raft_ending *ending)
 {
     return ending->kind == RAFT_ENDING_NONE || ending->kind == RAFT_ENDING_PAUSED;
 }
@@ -45,12 +50,12 @@ static void end_last(struct raft_elections *elections, raft_id id, uint64_t time
                      const struct raft_ending *ending)
 {
     struct raft_candidacy *last = find_last(elections, id);
-    if (last != NULL && is_open(&last->ending)) {
-        *(last->is_elected ? &last->until : &last->end) =
-            ending->kind != RAFT_ENDING_NONE ? time : 0;
+    if (last != NULL && can_replace(&last->ending)) {
+        uint64_t *end_time = last->is_elected ? &last->until : &last->end;
+        *end_time = ending->kind != RAFT_ENDING_NONE ? time : 0;
         last->ending = *ending;
     }
-    if (elections->leader.id == id && is_open(&elections->leader.ending)) {
+    if (elections->leader.id == id && can_replace(&elections->leader.ending)) {
         elections->has_timeout &= ending->kind == RAFT_ENDING_NONE;
         elections->leader.ending = *ending;
     }
@@ -106,9 +111,9 @@ static void take_role_known(struct raft_elections *elections, const struct raft_
 {
     struct raft_candidacy *last = find_last(elections, event->node);
     struct raft_elected *leader = &elections->leader;
-    bool leads = event->b == 2 + RAFT_ROLE_LEADER;
+    bool leads = event->b == RAFT_SHM_ROLE_BASE + RAFT_ROLE_LEADER;
     raft_term term = raft_shm_term_of(event);
-    if (event->b == 1) {
+    if (event->b == RAFT_SHM_ROLE_UNKNOWN) {
         end_last(elections, event->node, time, &(struct raft_ending){.kind = RAFT_ENDING_UNKNOWN});
     }
     /* A leader of the same term has led all the time. */
@@ -136,7 +141,7 @@ static struct raft_candidacy *append_candidacy(struct raft_elections *elections)
 }
 
 /* The result is valid until a call with another id. */
-static struct raft_elections_node *node_of(struct raft_elections *elections, raft_id id)
+static struct raft_elections_node *find_or_add_node(struct raft_elections *elections, raft_id id)
 {
     for (size_t i = 0; i < elections->nodes_count; i++) {
         if (elections->nodes[i].id == id) {
@@ -152,62 +157,63 @@ static struct raft_elections_node *node_of(struct raft_elections *elections, raf
 static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
                                               const struct raft_shm_event *event, uint64_t time)
 {
-    struct raft_elections_node *node = node_of(elections, event->node);
-    struct raft_candidacy *one = find_last(elections, event->node);
-    if (one == NULL || one->term != raft_shm_term_of(event) || one->is_elected) {
-        const struct raft_ending ending = {
-            .kind = one == NULL || one->is_elected ? RAFT_ENDING_UNSEEN : RAFT_ENDING_AGAIN};
+    struct raft_elections_node *node = find_or_add_node(elections, event->node);
+    struct raft_candidacy *candidacy = find_last(elections, event->node);
+    if (candidacy == NULL || candidacy->term != raft_shm_term_of(event) || candidacy->is_elected) {
+        const struct raft_ending ending = {.kind = candidacy == NULL || candidacy->is_elected
+                                                       ? RAFT_ENDING_UNSEEN
+                                                       : RAFT_ENDING_AGAIN};
         end_last(elections, event->node, time, &ending);
-        one = append_candidacy(elections);
-        *one = (struct raft_candidacy){.id = event->node,
-                                       .term = raft_shm_term_of(event),
-                                       .begin = time,
-                                       .former = elections->leader,
-                                       .trigger = node->trigger};
+        candidacy = append_candidacy(elections);
+        *candidacy = (struct raft_candidacy){.id = event->node,
+                                             .term = raft_shm_term_of(event),
+                                             .begin = time,
+                                             .former = elections->leader,
+                                             .trigger = node->trigger};
     }
     node->trigger = (struct raft_trigger){.kind = RAFT_TRIGGER_UNSEEN};
-    one->asked = time;
-    one->end = 0;
-    one->ending = (struct raft_ending){.kind = RAFT_ENDING_NONE};
-    one->is_after_change = elections->has_changed;
-    return one;
+    candidacy->asked = time;
+    candidacy->end = 0;
+    candidacy->ending = (struct raft_ending){.kind = RAFT_ENDING_NONE};
+    candidacy->is_after_change = elections->has_changed;
+    return candidacy;
 }
 
 /* -- answers ------------------------------------------------------------------------------------*/
 
-const struct raft_answered *raft_elections_answer(const struct raft_candidacy *one, raft_id voter,
-                                                  bool is_pre)
+const struct raft_answered *raft_elections_answer(const struct raft_candidacy *candidacy,
+                                                  raft_id voter, bool is_pre)
 {
     uint32_t i = 0;
-    while (i < one->answers_count &&
-           (one->answers[i].voter != voter || one->answers[i].is_pre != is_pre)) {
+    while (i < candidacy->answers_count &&
+           (candidacy->answers[i].voter != voter || candidacy->answers[i].is_pre != is_pre)) {
         i++;
     }
-    return i < one->answers_count ? &one->answers[i] : NULL;
+    return i < candidacy->answers_count ? &candidacy->answers[i] : NULL;
 }
 
-/* Notes an answer, which the voter and then the candidate report. A vote may be given again. */
-static void note_answer(struct raft_candidacy *one, const struct raft_answered *answer)
+/* Stores an answer. The voter reports it first, then the candidate. It may come twice. */
+static void note_answer(struct raft_candidacy *candidacy, const struct raft_answered *answer)
 {
     struct raft_answered *stored =
-        (struct raft_answered *)raft_elections_answer(one, answer->voter, answer->is_pre);
-    if (stored == NULL && one->answers_count < RAFT_ELECTIONS_ANSWERS) {
-        stored = &one->answers[one->answers_count++];
+        (struct raft_answered *)raft_elections_answer(candidacy, answer->voter, answer->is_pre);
+    if (stored == NULL && candidacy->answers_count < RAFT_ELECTIONS_ANSWERS) {
+        stored = &candidacy->answers[candidacy->answers_count++];
         *stored = (struct raft_answered){.answer = RAFT_ANSWER_NONE};
     }
     if (stored == NULL || stored->answer == RAFT_ANSWER_COUNTED ||
         (stored->answer == RAFT_ANSWER_GRANTED && answer->answer == RAFT_ANSWER_REFUSED)) {
-        return; /* Refusing a copy of the request takes no vote back. */
+        return; /* A refusal of a repeated request does not undo a vote. */
     }
     if (answer->answer == RAFT_ANSWER_REFUSED && stored->answer == RAFT_ANSWER_REFUSED &&
         !answer->has_reason) {
-        stored->has_arrived = true; /* The voter has told the reason. */
+        stored->has_arrived = true; /* Keeps the reason that the voter has reported. */
         return;
     }
     *stored = *answer;
 }
 
-/* What a candidate reports: its own vote, and the answers that reach it. */
+/* Handles a candidate's report that an answer has reached it. */
 static void take_count(struct raft_candidacy *own, const struct raft_shm_event *event)
 {
     bool is_pre = raft_shm_is_pre_vote(event);
@@ -219,9 +225,9 @@ static void take_count(struct raft_candidacy *own, const struct raft_shm_event *
                                                               : RAFT_ANSWER_REFUSED};
     /* A refusal with a lower term answers an older request, and is ignored. But a program may
      * refuse without raising its term: it counts if the voter has reported it too. */
-    const struct raft_answered *told = raft_elections_answer(own, answer.voter, is_pre);
+    const struct raft_answered *reported = raft_elections_answer(own, answer.voter, is_pre);
     if (is_granted || is_pre || raft_shm_term_of(event) >= own->term ||
-        (told != NULL && told->answer == RAFT_ANSWER_REFUSED)) {
+        (reported != NULL && reported->answer == RAFT_ANSWER_REFUSED)) {
         note_answer(own, &answer);
     }
     if (is_granted && !is_pre) {
@@ -230,37 +236,39 @@ static void take_count(struct raft_candidacy *own, const struct raft_shm_event *
 }
 
 /* A refusal does not name the term of its request. Can it be meant for this candidacy? */
-static bool can_answer(const struct raft_candidacy *one, const struct raft_answered *refusal,
+static bool can_answer(const struct raft_candidacy *candidacy, const struct raft_answered *refusal,
                        raft_term voter_term)
 {
-    if (refusal->is_pre == one->has_requested_votes) {
+    if (refusal->is_pre == candidacy->has_requested_votes) {
         return false;
     }
     if (refusal->reason == RAFT_VOTE_REASON_TERM) {
-        return voter_term > one->term || (refusal->is_pre && voter_term == one->term);
+        return voter_term > candidacy->term || (refusal->is_pre && voter_term == candidacy->term);
     }
-    return refusal->reason != RAFT_VOTE_REASON_VOTED || voter_term == 0 || voter_term == one->term;
+    return refusal->reason != RAFT_VOTE_REASON_VOTED || voter_term == 0 ||
+           voter_term == candidacy->term;
 }
 
-/* A vote, and the refusal of a program, name the term of their request. It may be an old one. */
+/* Stores an answer in the candidacy of this term, which may be an old one. Votes, and the refusals
+ * of a user's program, name the term of their request. */
 static void note_in_term(struct raft_elections *elections, raft_id id, uint32_t term,
                          const struct raft_answered *answer)
 {
     for (size_t i = elections->count; i > 0; i--) {
-        struct raft_candidacy *one = &elections->list[i - 1];
-        if (one->id == id && (uint32_t)one->term == term) {
-            note_answer(one, answer);
+        struct raft_candidacy *candidacy = &elections->list[i - 1];
+        if (candidacy->id == id && (uint32_t)candidacy->term == term) {
+            note_answer(candidacy, answer);
             return;
         }
     }
 }
 
-/* What a voter reports. */
+/* Handles a voter's report that it has granted or refused its vote. */
 static void take_answer(struct raft_elections *elections, const struct raft_shm_event *event)
 {
     struct raft_candidacy *candidate = find_last(elections, raft_shm_peer_of(event));
     const struct raft_candidacy *own = find_last(elections, event->node);
-    struct raft_elections_node *voter = node_of(elections, event->node);
+    struct raft_elections_node *voter = find_or_add_node(elections, event->node);
     struct raft_answered answer = {.voter = event->node, .is_pre = raft_shm_is_pre_vote(event)};
     if (raft_shm_trace_of(event) == RAFT_TRACE_VOTE_GRANTED) {
         answer.answer = RAFT_ANSWER_GRANTED;
@@ -278,8 +286,8 @@ static void take_answer(struct raft_elections *elections, const struct raft_shm_
     answer.has_reason = true;
     answer.reason = (enum raft_vote_reason)raft_shm_vote_reason(event);
     /* The end of a pause may be reported after the first answers. */
-    answer.leads = (own != NULL && own->is_elected && is_open(&own->ending)) ||
-                   (elections->leader.id == event->node && is_open(&elections->leader.ending));
+    answer.leads = (own != NULL && own->is_elected && can_replace(&own->ending)) ||
+                   (elections->leader.id == event->node && can_replace(&elections->leader.ending));
     answer.heard = raft_shm_leader_heard(event);
     if (candidate != NULL && can_answer(candidate, &answer, voter->term)) {
         note_answer(candidate, &answer);
@@ -304,7 +312,7 @@ static void take_request(struct raft_elections *elections, const struct raft_shm
 static void take_timeout(struct raft_elections *elections, const struct raft_shm_event *event,
                          uint64_t time)
 {
-    struct raft_elections_node *node = node_of(elections, event->node);
+    struct raft_elections_node *node = find_or_add_node(elections, event->node);
     bool is_command = node->commanded != 0 && time - node->commanded < COMMAND_NS;
     node->trigger = (struct raft_trigger){
         .kind = is_command ? RAFT_TRIGGER_COMMAND : RAFT_TRIGGER_TIMEOUT,
@@ -315,12 +323,12 @@ static void take_timeout(struct raft_elections *elections, const struct raft_shm
     elections->has_timeout = true;
 }
 
-/* Returns the newest candidacy of a node, unless the node has shown a later term. The beginning of
- * its present candidacy was then not seen. */
+/* Returns the newest candidacy of a node. Returns NULL if the node has shown a later term: the
+ * beginning of its present candidacy was then not seen. */
 static struct raft_candidacy *find_present(struct raft_elections *elections, raft_id id)
 {
     struct raft_candidacy *last = find_last(elections, id);
-    return last != NULL && last->term >= node_of(elections, id)->term ? last : NULL;
+    return last != NULL && last->term >= find_or_add_node(elections, id)->term ? last : NULL;
 }
 
 static void take_win(struct raft_elections *elections, struct raft_candidacy *own,
@@ -355,7 +363,7 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
         take_timeout(elections, event, time);
         break;
     case RAFT_TRACE_TRANSFER_ASKED:
-        node_of(elections, event->node)->trigger =
+        find_or_add_node(elections, event->node)->trigger =
             (struct raft_trigger){.kind = RAFT_TRIGGER_TRANSFER, .leader = raft_shm_peer_of(event)};
         break;
     case RAFT_TRACE_PRE_VOTE_STARTED:
@@ -380,7 +388,7 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
         take_win(elections, own, event, time);
         break;
     case RAFT_TRACE_TERM_SEEN:
-        node_of(elections, event->node)->term = raft_shm_term_of(event);
+        find_or_add_node(elections, event->node)->term = raft_shm_term_of(event);
         break;
     case RAFT_TRACE_STEPPED_DOWN:
         end_last(elections, event->node, time, &ending);
@@ -393,7 +401,7 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
 void raft_elections_event(struct raft_elections *elections, const struct raft_shm_event *event,
                           uint64_t time)
 {
-    struct raft_elections_node *node = node_of(elections, event->node);
+    struct raft_elections_node *node = find_or_add_node(elections, event->node);
     bool is_role = event->type == RAFT_SHM_EVENT_ROLE;
     /* After lost events, the next timeout may not be the first one. */
     elections->has_timeout |= event->seq > elections->seq + 1;

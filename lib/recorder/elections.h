@@ -15,16 +15,17 @@
 
 enum raft_answer {
     RAFT_ANSWER_NONE,
-    RAFT_ANSWER_GRANTED, /* the vote has not reached the candidate */
+    RAFT_ANSWER_GRANTED, /* the vote was given, but has not reached the candidate */
     RAFT_ANSWER_COUNTED,
     RAFT_ANSWER_REFUSED
 };
 
+/* The answer of one voter to one candidacy. */
 struct raft_answered {
     raft_id voter;
     bool is_pre;
     bool has_arrived;
-    bool has_reason; /* the voter told it, not only the candidate */
+    bool has_reason; /* the voter has reported `reason` */
     enum raft_answer answer;
     enum raft_vote_reason reason; /* refused */
     bool leads;                   /* refused because it led itself */
@@ -40,10 +41,10 @@ struct raft_trigger {
         RAFT_TRIGGER_TRANSFER
     } kind;
     uint64_t silence_ms; /* since it had heard a leader; 0 = it never had */
-    raft_id next;        /* whose timeout would have ended next; 0 = unknown, or it was not the
-                            first one without a leader */
-    uint64_t next_ms;    /* that were left */
-    raft_id leader;      /* that handed over */
+    raft_id next; /* the node whose timeout would have ended next; 0 = unknown, or this was not the
+                     first timeout without a leader */
+    uint64_t next_ms; /* the time that `next` had left */
+    raft_id leader;   /* TRANSFER: the leader that handed over */
 };
 
 /* Why a candidacy or the time of a leader ended. */
@@ -79,16 +80,16 @@ struct raft_candidacy {
     uint64_t begin;
     uint64_t asked;           /* when its last round of votes or pre-votes began */
     uint64_t end;             /* 0 = it still lasts */
-    uint64_t until;           /* of an elected one: when it no longer led; 0 = it still leads */
+    uint64_t until;           /* if elected: when it stopped leading; 0 = it still leads */
     uint32_t tries;           /* rounds of pre-votes */
     bool has_requested_votes; /* real votes were asked for: the term had begun */
     bool is_elected;
-    bool is_after_change;       /* of the members: which ones it used is not known */
-    struct raft_elected former; /* at its beginning */
+    bool is_after_change;       /* the members had changed, so its voters are not known */
+    struct raft_elected former; /* the last leader before it began */
     struct raft_trigger trigger;
     struct raft_ending ending;
-    uint32_t counted; /* real votes, as the candidate counted them last. Its own one is no vote if
-                         it removes itself from the members. 0 = it got no answer */
+    uint32_t counted; /* the candidate's last count of real votes; 0 = it got no answer. Its own
+                         vote does not count if it removes itself from the members */
     uint32_t answers_count;
     struct raft_answered answers[RAFT_ELECTIONS_ANSWERS];
 };
@@ -99,7 +100,7 @@ struct raft_elections {
     struct raft_candidacy *list; /* by their beginning */
     struct raft_elected leader;
     uint64_t seq;     /* of the last event */
-    bool has_timeout; /* one has ended since a leader was elected or ended, or events are lost */
+    bool has_timeout; /* the next timeout is not known to be the first without a leader */
     bool has_changed; /* a change of the members was seen */
     bool has_unread;  /* a program was elected by votes that could not be read */
     uint32_t voters;  /* before the first change of the members; 0 = unknown */
@@ -129,19 +130,20 @@ struct raft_round {
     const struct raft_candidacy *list[RAFT_NODES_MAX]; /* by their beginning */
 };
 
-/* Starts with {0}. Events come in the order of seq. */
+/* Adds an event. `elections` must start as {0}. Events come in the order of seq. */
 void raft_elections_event(struct raft_elections *elections, const struct raft_shm_event *event,
                           uint64_t time);
 void raft_elections_free(struct raft_elections *elections); /* leaves it all 0 */
 
-/* False if `until` is only the time at which the node was seen in another state, or in none. */
-bool raft_elections_saw_end(const struct raft_candidacy *one);
+/* Was the end itself seen? If not, `until` is only the time at which the node was next seen in
+ * another state, or at which its role became unknown. */
+bool raft_elections_saw_end(const struct raft_candidacy *candidacy);
 
 /* Did another node ask for votes of this term at the same time, before a later term was won? */
 bool raft_elections_has_rival(const struct raft_elections *elections,
-                              const struct raft_candidacy *one);
+                              const struct raft_candidacy *candidacy);
 
-/* Describes a term. `voters` counts if no event has told their number. */
+/* Finds the candidacies and the result of a term. Uses `voters` if no event gave their number. */
 void raft_elections_round(const struct raft_elections *elections, raft_term term, uint32_t voters,
                           struct raft_round *round);
 
@@ -155,14 +157,15 @@ uint32_t raft_elections_newest(const struct raft_elections *elections,
                                const struct raft_candidacy *list[RAFT_NODES_MAX]);
 
 /* Returns what a node answered; NULL = nothing is known. */
-const struct raft_answered *raft_elections_answer(const struct raft_candidacy *one, raft_id voter,
-                                                  bool is_pre);
+const struct raft_answered *raft_elections_answer(const struct raft_candidacy *candidacy,
+                                                  raft_id voter, bool is_pre);
 
-/* The same for the present moment: the vote in a node's record counts too, if no event told it. */
-enum raft_answer raft_elections_vote(const struct raft_candidacy *one,
+/* Returns a node's answer in the present round of votes or pre-votes. If the candidate has not
+ * counted it, a vote in the node's record decides. */
+enum raft_answer raft_elections_vote(const struct raft_candidacy *candidacy,
                                      const struct raft_view_node *voter);
 
 /* Returns the votes or pre-votes that have reached the candidate. */
-uint32_t raft_elections_votes(const struct raft_candidacy *one, bool is_pre);
+uint32_t raft_elections_votes(const struct raft_candidacy *candidacy, bool is_pre);
 
 #endif

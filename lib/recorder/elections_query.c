@@ -4,27 +4,30 @@
  */
 #include "recorder/elections.h"
 
-enum raft_answer raft_elections_vote(const struct raft_candidacy *one,
+enum raft_answer raft_elections_vote(const struct raft_candidacy *candidacy,
                                      const struct raft_view_node *voter)
 {
     const struct raft_answered *answer =
-        raft_elections_answer(one, voter->id, !one->has_requested_votes);
-    raft_id vote = one->has_requested_votes && voter->has_record && voter->node.term == one->term
-                       ? voter->node.vote
-                       : 0;
+        raft_elections_answer(candidacy, voter->id, !candidacy->has_requested_votes);
+    raft_id vote =
+        candidacy->has_requested_votes && voter->has_record && voter->node.term == candidacy->term
+            ? voter->node.vote
+            : 0;
     bool is_counted = answer != NULL && answer->answer == RAFT_ANSWER_COUNTED;
-    return vote == 0 || is_counted ? (answer != NULL ? answer->answer : RAFT_ANSWER_NONE)
-           : vote == one->id       ? RAFT_ANSWER_GRANTED
-                                   : RAFT_ANSWER_REFUSED;
+    if (vote == 0 || is_counted) {
+        return answer != NULL ? answer->answer : RAFT_ANSWER_NONE;
+    }
+    return vote == candidacy->id ? RAFT_ANSWER_GRANTED : RAFT_ANSWER_REFUSED;
 }
 
-uint32_t raft_elections_votes(const struct raft_candidacy *one, bool is_pre)
+uint32_t raft_elections_votes(const struct raft_candidacy *candidacy, bool is_pre)
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < one->answers_count; i++) {
-        count += one->answers[i].is_pre == is_pre && one->answers[i].answer == RAFT_ANSWER_COUNTED;
+    for (uint32_t i = 0; i < candidacy->answers_count; i++) {
+        count += candidacy->answers[i].is_pre == is_pre &&
+                 candidacy->answers[i].answer == RAFT_ANSWER_COUNTED;
     }
-    return !is_pre && one->counted != 0 ? one->counted : count;
+    return !is_pre && candidacy->counted != 0 ? candidacy->counted : count;
 }
 
 /* Lists the candidacies of a term by their beginning. */
@@ -40,38 +43,41 @@ static uint32_t list_term(const struct raft_elections *elections, raft_term term
     return count;
 }
 
-bool raft_elections_saw_end(const struct raft_candidacy *one)
+bool raft_elections_saw_end(const struct raft_candidacy *candidacy)
 {
-    return one->ending.kind != RAFT_ENDING_UNKNOWN && one->ending.kind != RAFT_ENDING_UNSEEN &&
-           one->ending.kind != RAFT_ENDING_UNELECTED;
+    return candidacy->ending.kind != RAFT_ENDING_UNKNOWN &&
+           candidacy->ending.kind != RAFT_ENDING_UNSEEN &&
+           candidacy->ending.kind != RAFT_ENDING_UNELECTED;
 }
 
 bool raft_elections_has_rival(const struct raft_elections *elections,
-                              const struct raft_candidacy *one)
+                              const struct raft_candidacy *candidacy)
 {
     bool has_rival = false;
-    for (size_t i = 0; i < elections->count && one->has_requested_votes; i++) {
+    for (size_t i = 0; i < elections->count && candidacy->has_requested_votes; i++) {
         const struct raft_candidacy *other = &elections->list[i];
-        if (other->term > one->term && other->is_elected && other->end <= one->asked) {
+        if (other->term > candidacy->term && other->is_elected && other->end <= candidacy->asked) {
             return false;
         }
-        has_rival |= other->id != one->id && other->term == one->term &&
-                     other->has_requested_votes && (other->end == 0 || other->end >= one->asked) &&
-                     (one->end == 0 || one->end >= other->asked);
+        bool overlaps = (other->end == 0 || other->end >= candidacy->asked) &&
+                        (candidacy->end == 0 || candidacy->end >= other->asked);
+        has_rival |= other->id != candidacy->id && other->term == candidacy->term &&
+                     other->has_requested_votes && overlaps;
     }
     return has_rival;
 }
 
 /* Counts the voters that refused a candidate although they were not seen to vote for another. */
-static uint32_t count_withheld(const struct raft_round *round, const struct raft_candidacy *one)
+static uint32_t count_withheld(const struct raft_round *round,
+                               const struct raft_candidacy *candidacy)
 {
     uint32_t count = 0;
-    for (const struct raft_answered *no = one->answers; no < one->answers + one->answers_count;
-         no++) {
-        bool is_withheld = !no->is_pre && no->answer == RAFT_ANSWER_REFUSED;
+    for (const struct raft_answered *answer = candidacy->answers;
+         answer < candidacy->answers + candidacy->answers_count; answer++) {
+        bool is_withheld = !answer->is_pre && answer->answer == RAFT_ANSWER_REFUSED;
         for (uint32_t i = 0; i < round->count; i++) {
             const struct raft_answered *vote =
-                raft_elections_answer(round->list[i], no->voter, false);
+                raft_elections_answer(round->list[i], answer->voter, false);
             is_withheld &= vote == NULL || vote->answer == RAFT_ANSWER_REFUSED;
         }
         count += is_withheld ? 1 : 0;
@@ -85,22 +91,22 @@ void raft_elections_round(const struct raft_elections *elections, raft_term term
     uint32_t candidates = 0;
     uint32_t rivals = 0;
     uint32_t votes = 0; /* for the rivals */
-    uint32_t most = 0;  /* of one candidate: its votes, and refusals by nodes that had one left */
+    uint32_t most = 0;  /* highest sum of a candidate's votes and count_withheld() */
     bool is_elected = false;
     bool is_known = elections->voters != 0 || !elections->has_changed;
     *round = (struct raft_round){.term = term};
     round->count = list_term(elections, term, round->list);
     for (uint32_t i = 0; i < round->count; i++) {
-        const struct raft_candidacy *one = round->list[i];
-        uint32_t own = one->has_requested_votes ? raft_elections_votes(one, false) : 0;
-        is_elected |= one->is_elected;
-        is_known &= !one->is_after_change;
-        candidates += one->has_requested_votes ? 1 : 0;
-        if (raft_elections_has_rival(elections, one)) {
+        const struct raft_candidacy *candidacy = round->list[i];
+        uint32_t own = candidacy->has_requested_votes ? raft_elections_votes(candidacy, false) : 0;
+        is_elected |= candidacy->is_elected;
+        is_known &= !candidacy->is_after_change;
+        candidates += candidacy->has_requested_votes ? 1 : 0;
+        if (raft_elections_has_rival(elections, candidacy)) {
             rivals++;
             votes += own;
         }
-        own += count_withheld(round, one);
+        own += count_withheld(round, candidacy);
         most = own > most ? own : most;
     }
     voters = is_known && elections->voters != 0 ? elections->voters : voters;
@@ -117,9 +123,10 @@ raft_term raft_elections_next_term(const struct raft_elections *elections, raft_
 {
     raft_term next = UINT64_MAX;
     for (size_t i = 0; i < elections->count; i++) {
-        const struct raft_candidacy *one = &elections->list[i];
-        bool is_inside = one->begin >= begin && one->begin < end;
-        next = is_inside && one->term > term && one->term < next ? one->term : next;
+        const struct raft_candidacy *candidacy = &elections->list[i];
+        bool is_inside = candidacy->begin >= begin && candidacy->begin < end;
+        next =
+            is_inside && candidacy->term > term && candidacy->term < next ? candidacy->term : next;
     }
     return next != UINT64_MAX ? next : 0;
 }
@@ -129,17 +136,17 @@ uint32_t raft_elections_newest(const struct raft_elections *elections,
 {
     const struct raft_candidacy *newest = NULL;
     for (size_t i = 0; i < elections->count; i++) {
-        const struct raft_candidacy *one = &elections->list[i];
-        newest = newest == NULL || one->asked >= newest->asked ? one : newest;
+        const struct raft_candidacy *candidacy = &elections->list[i];
+        newest = newest == NULL || candidacy->asked >= newest->asked ? candidacy : newest;
     }
     uint32_t count = newest != NULL ? list_term(elections, newest->term, list) : 0;
-    for (uint32_t i = 1; i < count; i++) {
-        const struct raft_candidacy *one = list[i];
+    for (uint32_t i = 1; i < count; i++) { /* insertion sort by `asked`, descending */
+        const struct raft_candidacy *candidacy = list[i];
         uint32_t place = i;
-        for (; place > 0 && list[place - 1]->asked <= one->asked; place--) {
+        for (; place > 0 && list[place - 1]->asked <= candidacy->asked; place--) {
             list[place] = list[place - 1];
         }
-        list[place] = one;
+        list[place] = candidacy;
     }
     return count;
 }

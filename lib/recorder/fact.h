@@ -7,8 +7,8 @@
 
 #include "recorder/scene.h"
 
-/* What a step is about, with its name in JSON. A step has one fact, or the same one of several
- * nodes. */
+/* The kinds of facts, with their names in JSON. All facts of one step have the same kind. The order
+ * matters: some code tests for a range of kinds. */
 #define RAFT_FACT_KINDS(X)                                                                         \
     X(START, "start")                                                                              \
     X(PROCESS, "process")                                                                          \
@@ -16,20 +16,20 @@
     X(ASK, "ask")         /* a candidate asks for votes */                                         \
     X(ANSWER, "answer")   /* to the candidate `peer` */                                            \
     X(SPLIT, "split")                                                                              \
-    X(WON, "won") /* with a peer, its election was not seen */                                     \
-    X(LEAVE, "leave")                                                                              \
-    X(WRITE, "write")                                                                              \
+    X(WON, "won")       /* peer != 0: its election was not seen */                                 \
+    X(LEAVE, "leave")   /* a leader steps down */                                                  \
+    X(WRITE, "write")   /* a leader appends entries */                                             \
     X(MISFIT, "reject") /* a follower lacks the entry before the new ones */                       \
     X(DELETE, "delete")                                                                            \
-    X(LOSS, "loss") /* a node has started without entries that it had */                           \
-    X(STORE, "store")                                                                              \
+    X(LOSS, "loss")   /* a node has started without entries that it had */                         \
+    X(STORE, "store") /* a follower appends entries */                                             \
     X(COMMIT, "commit")                                                                            \
     X(LEARN, "learn") /* a follower learns what is committed */                                    \
     X(MEMBERS, "members")                                                                          \
-    X(TIME, "time")                                                                                \
+    X(TIME, "time") /* a node is frozen or thawed */                                               \
     X(SNAPSHOT, "snapshot")                                                                        \
     X(BROKEN, "broken") /* a check has failed; the recording has its words */                      \
-    X(BUSY, "busy")                                                                                \
+    X(BUSY, "busy")     /* much replication, shown as one step */                                  \
     X(ROLE, "role")     /* only the state was seen */                                              \
     X(DROP, "drop")     /* a held message from `peer` to `node`; 0 = a client */                   \
     X(PROBED, "probed") /* probes take the place of a node's messages */
@@ -69,17 +69,17 @@ enum raft_fact_logs {
     RAFT_FACT_HIGHER_TERM
 };
 
-/* The kinds share four fields. Code that is the same for all kinds uses the first name of each. */
+/* The meaning of each union depends on the kind. Code for all kinds uses the first member. */
 struct raft_fact {
     enum raft_fact_kind kind;
     bool is_pre;            /* ASK, ANSWER: of a pre-vote */
-    bool has_other_members; /* ASK: it may use other ones than the scene has */
+    bool has_other_members; /* ASK: the node may use other members than the scene has */
     raft_id node;
     raft_id peer;
     raft_term term;
-    raft_index last;
+    raft_index last; /* the fact is about the entries from `first` to `last` */
     union {
-        uint32_t way;
+        uint32_t way;           /* the variant of its kind */
         uint32_t process;       /* PROCESS: enum raft_fact_process */
         uint32_t cause;         /* ASK: enum raft_fact_cause */
         uint32_t voted_for;     /* ANSWER, if it has voted already; 0 = not known */
@@ -102,8 +102,9 @@ struct raft_fact {
         uint64_t step_down;       /* LEAVE: 1 + enum raft_step_down_reason; 0 = not known */
         uint64_t entry_type;      /* WRITE: 1 + enum raft_entry_type; 0 = not known */
         uint64_t copies;          /* DELETE: of the first entry */
-        uint64_t member;          /* MEMBERS: 1 + enum raft_recording_member; 0 = all, at `first` */
-        uint64_t is_frozen;       /* TIME */
+        uint64_t member;    /* MEMBERS: 1 + enum raft_recording_member of `node`; 0 = the whole
+                               configuration of index `first` */
+        uint64_t is_frozen; /* TIME */
     };
     union {
         uint64_t limit;
@@ -112,7 +113,7 @@ struct raft_fact {
         uint64_t rival_left_ms; /* ASK: of the timer of `peer` */
         uint64_t leader_heard;  /* ANSWER: 1 + the ms since it heard its leader; 0 = not known */
         uint64_t voters;        /* WON */
-        uint64_t breakpoint;    /* TIME: the one that has stopped it, or 0 */
+        uint64_t breakpoint;    /* TIME: id of the breakpoint that was hit, or 0 */
     };
     char text[RAFT_SCENE_ENTRIES]; /* NETWORK: a fault; PROCESS: an error; DELETE, LOSS: entries */
 };

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * A fact is one act of a node, such as a vote. Facts that belong together become one step with one
- * sentence. A place is an index into the changes of the recording.
+ * Groups facts into steps. A fact is one act of a node, such as a vote. The open step collects
+ * facts while one sentence fits them all. Another fact ends the step: describe.c writes its
+ * sentence, which is inserted among the changes. A `place` is an index into these changes.
+ *
+ * Routine facts are those of log replication. When `routine_left` is used up, they are merged into
+ * one BUSY step. recording_internal.h describes the public functions.
  */
 #include <ctype.h>
 #include <stdio.h>
@@ -11,8 +15,8 @@
 #include "base/assert.h"
 #include "recorder/recording_internal.h"
 
-/* Steps of replication in a row that are told one by one after something else was told. */
-enum { ROUTINE_AGAIN = 8 };
+/* After a step of another kind, at least so many routine steps are shown singly. */
+enum { ROUTINE_STEPS = 8 };
 
 /* Processes that start or end within this time are one step. */
 #define TOGETHER_NS UINT64_C(50000000)
@@ -21,8 +25,8 @@ enum { ROUTINE_AGAIN = 8 };
 /* The same for roles: each node is probed at its own moment. */
 #define PROBED_NS UINT64_C(1000000000)
 
-static bool joins_last(const struct raft_recording *recording, const struct raft_fact *fact);
-static bool extends_own_fact(struct raft_recording *recording, const struct raft_fact *fact);
+static bool fits_open_step(const struct raft_recording *recording, const struct raft_fact *fact);
+static bool merge_into_open_step(struct raft_recording *recording, const struct raft_fact *fact);
 static void insert_sentence(struct raft_recording *recording, size_t place);
 
 static bool is_routine(const struct raft_fact *fact)
@@ -37,30 +41,30 @@ bool raft_facts_are_busy(const struct raft_recording *recording)
 }
 
 /* Returns the place of the message or timeout that has led to a fact: its step begins there. */
-static size_t find_place(struct raft_recording *recording, const struct raft_fact *fact)
+static size_t find_step_begin(struct raft_recording *recording, const struct raft_fact *fact)
 {
-    const struct raft_recording_seat *seat =
-        fact->node != 0 ? raft_recording_seat(recording, fact->node) : NULL;
+    const struct raft_recording_info *info =
+        fact->node != 0 ? raft_recording_info(recording, fact->node) : NULL;
     bool is_input =
-        seat != NULL && seat->input >= recording->facts_end && seat->input >= recording->told;
-    return is_input ? seat->input : recording->count;
+        info != NULL && info->input >= recording->facts_end && info->input >= recording->told;
+    return is_input ? info->input : recording->count;
 }
 
 void raft_facts_add(struct raft_recording *recording, const struct raft_fact *fact)
 {
     struct raft_recording_facts *facts = &recording->facts;
     bool is_busy = raft_facts_are_busy(recording);
-    if ((is_busy && is_routine(fact)) || extends_own_fact(recording, fact)) {
+    if ((is_busy && is_routine(fact)) || merge_into_open_step(recording, fact)) {
         return;
     }
-    if (facts->count > 0 && (is_busy || !joins_last(recording, fact))) {
-        raft_facts_describe(recording, find_place(recording, fact));
+    if (facts->count > 0 && (is_busy || !fits_open_step(recording, fact))) {
+        raft_facts_end_step(recording, find_step_begin(recording, fact));
     }
     facts->list[facts->count] = *fact;
     const struct raft_scene_node *node = raft_scene_find(&recording->present, fact->node);
     bool begins_write = fact->kind == RAFT_FACT_WRITE ||
                         (is_routine(fact) && node->log.last == 0 && fact->kind != RAFT_FACT_STORE);
-    if (facts->count == 0 && begins_write && recording->routine == 0) {
+    if (facts->count == 0 && begins_write && recording->routine_left == 0) {
         facts->list[0].kind = RAFT_FACT_BUSY;
     }
     recording->facts_begin = facts->count == 0 ? recording->now : recording->facts_begin;
@@ -71,7 +75,7 @@ void raft_recording_fail(struct raft_recording *recording,
                          const struct raft_recording_failure *failure)
 {
     struct raft_recording_facts *facts = &recording->facts;
-    struct raft_describe *tell = &recording->verdict;
+    struct raft_describe *out = &recording->verdict;
     const struct raft_fact fact = {.kind = RAFT_FACT_BROKEN,
                                    .node = failure->node,
                                    .term = failure->term,
@@ -80,23 +84,23 @@ void raft_recording_fail(struct raft_recording *recording,
     raft_recording_advance(recording, failure->found);
     if (facts->count > 0 && facts->list[0].kind == RAFT_FACT_WON &&
         facts->list[0].node == fact.node) {
-        facts->count = 0; /* One message has shown both. */
+        facts->count = 0; /* The failure replaces the step of this win. */
     }
     raft_facts_add(recording, &fact);
     length -= length > 0 && strchr(".:", failure->text[length - 1]) != NULL;
-    (void)snprintf(tell->text, sizeof tell->text, "%.*s.", length, failure->text);
-    const int capital = toupper((unsigned char)tell->text[0]);
-    if (!isdigit((unsigned char)tell->text[1])) { /* "n1" stays. */
-        tell->text[0] = (char)capital;
+    (void)snprintf(out->text, sizeof out->text, "%.*s.", length, failure->text);
+    const int capital = toupper((unsigned char)out->text[0]);
+    if (!isdigit((unsigned char)out->text[1])) { /* A name like "n1" gets no capital. */
+        out->text[0] = (char)capital;
     }
-    (void)snprintf(tell->why.text, sizeof tell->why.text, "Broken rule: %s.", failure->rule);
-    raft_facts_more(recording);
+    (void)snprintf(out->why.text, sizeof out->why.text, "Broken rule: %s.", failure->rule);
+    raft_facts_mark_end(recording);
     if (failure->time != 0) { /* No act of a node follows. */
-        raft_facts_describe(recording, recording->count);
+        raft_facts_end_step(recording, recording->count);
     }
 }
 
-void raft_facts_more(struct raft_recording *recording)
+void raft_facts_mark_end(struct raft_recording *recording)
 {
     recording->facts_end = recording->count;
     recording->facts_last = recording->now;
@@ -109,15 +113,15 @@ void raft_facts_record(struct raft_recording *recording, const struct raft_fact 
     if (change != NULL) {
         raft_recording_change(recording, change);
     }
-    raft_facts_more(recording);
+    raft_facts_mark_end(recording);
 }
 
-void raft_facts_outdate(struct raft_recording *recording, raft_id id)
+void raft_facts_end_step_of(struct raft_recording *recording, raft_id id)
 {
     for (uint32_t i = 0; i < recording->facts.count; i++) {
         const struct raft_fact *fact = &recording->facts.list[i];
         if (fact->node == id && fact->kind >= RAFT_FACT_ASK && fact->kind <= RAFT_FACT_COMMIT) {
-            raft_facts_describe(recording, find_place(recording, fact));
+            raft_facts_end_step(recording, find_step_begin(recording, fact));
         }
     }
 }
@@ -127,14 +131,14 @@ void raft_facts_expire(struct raft_recording *recording, uint64_t time)
     enum raft_fact_kind kind = recording->facts.list[0].kind;
     /* The first step waits for the logs that the nodes load, if these are seen. */
     bool waits = kind == RAFT_FACT_BUSY || kind == RAFT_FACT_BROKEN ||
-                 (kind == RAFT_FACT_START && raft_scene_is_seen(&recording->present.nodes[0]));
+                 (kind == RAFT_FACT_START && raft_scene_reports_log(&recording->present.nodes[0]));
     if (!waits && !recording->is_simulated && time > recording->facts_begin + PROBED_NS) {
-        raft_facts_describe(recording, recording->facts_end);
+        raft_facts_end_step(recording, recording->facts_end);
     }
 }
 
 /* Do the sentence and the reason of the last fact fit this one too? */
-static bool joins_last(const struct raft_recording *recording, const struct raft_fact *fact)
+static bool fits_open_step(const struct raft_recording *recording, const struct raft_fact *fact)
 {
     const struct raft_fact *last = &recording->facts.list[recording->facts.count - 1];
     uint64_t age = recording->now - recording->facts_begin;
@@ -173,11 +177,12 @@ static bool joins_last(const struct raft_recording *recording, const struct raft
     }
 }
 
-/* Does it continue what the same node has just done? Then it is one fact. */
-static bool extends_own_fact(struct raft_recording *recording, const struct raft_fact *fact)
+/* Merges the fact into one of the same node that it continues. Returns whether it did. */
+static bool merge_into_open_step(struct raft_recording *recording, const struct raft_fact *fact)
 {
     const struct raft_fact *first = &recording->facts.list[0];
-    if (recording->facts.count > 0 && first->kind == RAFT_FACT_BROKEN) { /* It is the wrong act. */
+    /* The step of a failed check includes the act of the node that has broken the rule. */
+    if (recording->facts.count > 0 && first->kind == RAFT_FACT_BROKEN) {
         bool is_later =
             fact->kind <= RAFT_FACT_ANSWER && first->term != 0 && fact->term > first->term;
         return first->node == fact->node && !is_later && fact->kind >= RAFT_FACT_ASK &&
@@ -205,15 +210,15 @@ static bool is_probed(const struct raft_recording *recording)
     return node != NULL && (node->unknown & RAFT_SHM_POLLED) != 0;
 }
 
-void raft_facts_describe(struct raft_recording *recording, size_t place)
+void raft_facts_end_step(struct raft_recording *recording, size_t place)
 {
     if (recording->facts.count == 0) {
         return;
     }
     if (raft_facts_are_busy(recording)) {
         for (uint32_t i = 0; i < recording->present.count; i++) {
-            raft_recording_match(recording, &recording->past.nodes[i], &recording->present.nodes[i],
-                                 true);
+            raft_recording_add_log_diff(recording, &recording->past.nodes[i],
+                                        &recording->present.nodes[i], true);
         }
         place = recording->count;
     } else if (is_probed(recording) && place > recording->facts_end) {
@@ -222,57 +227,59 @@ void raft_facts_describe(struct raft_recording *recording, size_t place)
     while (recording->told < place) {
         raft_recording_apply(&recording->past, &recording->changes[recording->told++]);
     }
-    bool is_one_of_many = is_routine(&recording->facts.list[0]);
+    bool was_routine = is_routine(&recording->facts.list[0]);
     insert_sentence(recording, place);
     recording->facts.count = 0;
     recording->facts_end = recording->told;
-    if (is_one_of_many) {
-        recording->routine -= recording->routine > 0 ? 1 : 0;
+    if (was_routine) {
+        recording->routine_left -= recording->routine_left > 0 ? 1 : 0;
     } else {
-        recording->routine =
-            recording->routine > ROUTINE_AGAIN ? recording->routine : ROUTINE_AGAIN;
+        recording->routine_left =
+            recording->routine_left > ROUTINE_STEPS ? recording->routine_left : ROUTINE_STEPS;
     }
 }
 
-/* Adds the election timeouts that have begun anew since the last step. */
+/* Inserts the election timers that changed since the last step. Returns the next place. */
 static size_t add_timers(struct raft_recording *recording, size_t place, uint64_t time)
 {
     for (uint32_t i = 0; i < recording->past.count; i++) {
-        struct raft_recording_seat *seat = &recording->seats[i];
+        struct raft_recording_info *info = &recording->infos[i];
         const struct raft_scene_node *node = &recording->past.nodes[i];
         bool runs = node->role == RAFT_SCENE_FOLLOWER || node->role == RAFT_SCENE_CANDIDATE;
-        uint64_t end = runs ? seat->timer : 0;
+        uint64_t end = runs ? info->timer : 0;
         const struct raft_recording_change timer = {.time = time,
                                                     .kind = RAFT_RECORDING_TIMER,
                                                     .node = node->id,
                                                     .a = end > time ? end - time : 0};
-        if (end != seat->timer_told) {
-            seat->timer_told = end;
+        if (end != info->timer_told) {
+            info->timer_told = end;
             raft_recording_insert(recording, place++, &timer);
         }
     }
     return place;
 }
 
+/* Returns a copy without a final space, or NULL for an empty text. */
 static char *copy_trimmed(const char *text)
 {
     size_t bytes = strlen(text);
-    char *mine = bytes > 0 ? strndup(text, bytes - (text[bytes - 1] == ' ')) : NULL;
-    ASSERT(mine != NULL || text[0] == '\0');
-    return mine;
+    char *copy = bytes > 0 ? strndup(text, bytes - (text[bytes - 1] == ' ')) : NULL;
+    ASSERT(copy != NULL || text[0] == '\0');
+    return copy;
 }
 
 /* Inserts the sentence of the present step at this place, if there is one. */
 static void insert_sentence(struct raft_recording *recording, size_t place)
 {
-    struct raft_describe tell;
-    if (!raft_describe_step(recording, &tell)) {
+    struct raft_describe out;
+    if (!raft_describe_step(recording, &out)) {
         return;
     }
     uint64_t time = place > 0 ? recording->changes[place - 1].time : recording->now;
     const struct raft_fact *fact = &recording->facts.list[0];
-    time = time > recording->facts_begin ? time : recording->facts_begin; /* It changed nothing. */
-    const struct raft_scene_focus *focus = &tell.why.focus;
+    /* A step without changes gets the time of its first fact. */
+    time = time > recording->facts_begin ? time : recording->facts_begin;
+    const struct raft_scene_focus *focus = &out.why.focus;
     bool is_broken = fact->kind == RAFT_FACT_BROKEN;
     bool is_error = false;
     for (uint32_t i = 0; i < recording->facts.count && fact->kind == RAFT_FACT_PROCESS; i++) {
@@ -282,8 +289,8 @@ static void insert_sentence(struct raft_recording *recording, size_t place)
     const struct raft_recording_change sentence = {.time = time,
                                                    .kind = RAFT_RECORDING_SAY,
                                                    .node = fact->node,
-                                                   .text = copy_trimmed(tell.text),
-                                                   .why = copy_trimmed(tell.why.text),
+                                                   .text = copy_trimmed(out.text),
+                                                   .why = copy_trimmed(out.why.text),
                                                    .a = focus->index,
                                                    .b = is_broken ? fact->failed_at : focus->term,
                                                    .c = focus->is_doomed || is_error ? 1 : 0,
@@ -293,6 +300,6 @@ static void insert_sentence(struct raft_recording *recording, size_t place)
     recording->told = place + 1;
     recording->steps++;
     if (recording->watch != NULL) {
-        recording->watch(recording, &tell);
+        recording->watch(recording, &out);
     }
 }

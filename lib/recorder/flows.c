@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Matches the records of sent and received messages, and decides which messages are lost.
+ */
 #include "recorder/flows.h"
 
 #include <stdlib.h>
@@ -6,7 +9,10 @@
 
 #include "base/array.h"
 
-enum { AT_ONCE = 256, SEARCH_MAX = 65536 };
+enum {
+    BATCH = 256 /* records of one read */,
+    SEARCH_MAX = 65536 /* flows that a search looks at */
+};
 
 /* Orders by time. At equal times sending precedes receiving, and one node keeps its order. */
 static int compare_records(const void *a, const void *b)
@@ -25,12 +31,12 @@ static int compare_records(const void *a, const void *b)
 void raft_flows_fetch(struct raft_flows_reader *reader, const struct raft_shm *shm)
 {
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-        uint32_t count = AT_ONCE;
-        for (uint32_t read = 0; count == AT_ONCE && read < RAFT_SHM_MESSAGES; read += count) {
-            reader->list = raft_array_reserve(reader->list, &reader->room, reader->count + AT_ONCE,
+        uint32_t count = BATCH;
+        for (uint32_t read = 0; count == BATCH && read < RAFT_SHM_MESSAGES; read += count) {
+            reader->list = raft_array_reserve(reader->list, &reader->room, reader->count + BATCH,
                                               sizeof *reader->list);
             count = raft_shm_messages_read(shm, slot, &reader->cursor, reader->list + reader->count,
-                                           AT_ONCE);
+                                           BATCH);
             reader->count += count;
         }
     }
@@ -44,8 +50,8 @@ void raft_flows_drop(struct raft_flows_reader *reader, size_t count)
 }
 
 /* Finds the newest flow of a message, if possible one that has not arrived. */
-static struct raft_message_flow *find(const struct raft_flows *flows,
-                                      const struct raft_message *message)
+static struct raft_message_flow *find_flow(const struct raft_flows *flows,
+                                           const struct raft_message *message)
 {
     struct raft_message_flow *found = NULL;
     for (size_t i = flows->count; i > 0 && flows->count - i < SEARCH_MAX; i--) {
@@ -65,8 +71,8 @@ struct raft_message_flow *raft_flows_add(struct raft_flows *flows, bool is_outgo
 {
     flows->list =
         raft_array_reserve(flows->list, &flows->room, flows->count + 1, sizeof *flows->list);
-    struct raft_message_flow *flow = is_outgoing ? NULL : find(flows, message);
-    if (flow == NULL || flow->received != 0) {
+    struct raft_message_flow *flow = is_outgoing ? NULL : find_flow(flows, message);
+    if (flow == NULL || flow->received != 0) { /* A second arrival becomes a copy. */
         flows->list[flows->count] =
             flow != NULL ? *flow : (struct raft_message_flow){.message = *message};
         flows->list[flows->count].is_copy = flow != NULL;
@@ -104,7 +110,7 @@ static bool is_holding(const struct raft_view_node *node)
             node->node.held_in + node->node.held_out > 0);
 }
 
-/* The relay of a server stalls a stream during a cut, and delivers its bytes later. */
+/* Does a cut only delay messages? A server's relay stalls a stream, and delivers it later. */
 static bool can_stall(const struct raft_view *view)
 {
     return !raft_view_can(view, RAFT_CAN_CUT);
@@ -120,10 +126,10 @@ bool raft_flows_is_dropped(const struct raft_flows_wait *wait, const struct raft
     }
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX && !can_stall(view); i++) {
         const struct raft_fault *fault = &view->faults.list[i];
-        if (fault->id != 0 && fault->made <= wait->sent_time &&
-            (fault->row[from->slot] >> to->slot & 1) != 0 &&
-            (!raft_link_is_shaped(&fault->link) ||
-             fault->link.quality[RAFT_LINK_LOSS] == RAFT_LINK_SHARE_MAX)) {
+        bool is_on_link = (fault->row[from->slot] >> to->slot & 1) != 0;
+        bool drops_all = !raft_link_is_shaped(&fault->link) ||
+                         fault->link.quality[RAFT_LINK_LOSS] == RAFT_LINK_SHARE_MAX;
+        if (fault->id != 0 && fault->made <= wait->sent_time && is_on_link && drops_all) {
             return true;
         }
     }
@@ -166,9 +172,9 @@ static bool is_overtaken(const struct raft_flows *flows, const struct raft_messa
     return false;
 }
 
-/* Decides about a message that has not arrived. False: the wait for it goes on. */
-static bool judge(const struct raft_flows *flows, struct raft_message_flow *flow,
-                  const struct raft_view *view, enum raft_flows_end end, uint64_t now)
+/* Sets is_unknown of a message that has not arrived. Returns false if it is too early to decide. */
+static bool decide_fate(const struct raft_flows *flows, struct raft_message_flow *flow,
+                        const struct raft_view *view, enum raft_flows_end end, uint64_t now)
 {
     const struct raft_message *message = &flow->message;
     bool is_overdue = raft_flows_is_overdue(&flow->wait, message, view, now);
@@ -204,11 +210,11 @@ void raft_flows_read(struct raft_flows *flows, const struct raft_flows_source *s
         }
     }
     raft_flows_drop(&flows->reader, count);
-    count = 0;
+    count = 0; /* From here on it counts the flows that are kept. */
     for (size_t i = 0; i < flows->count; i++) {
         struct raft_message_flow *flow = &flows->list[i];
         flow->has_gap |= flows->reader.cursor.lost != overwritten;
-        if (flow->received == 0 && judge(flows, flow, source->view, end, now)) {
+        if (flow->received == 0 && decide_fate(flows, flow, source->view, end, now)) {
             source->handler(source->context, flow);
         } else if (flow->received == 0 || flow->received + RAFT_FLOWS_OVERDUE_NS > now) {
             flows->list[count++] = *flow; /* It may still arrive, or a copy of it. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The messages of a run, each with the times at which it was sent and received. They come from the
- * status table of a real cluster, or one by one from a simulated one. Times are in ns.
+ * A flow is a message with the times at which it was sent and received, in ns. The messages come
+ * from the status table of a real cluster, or one by one from a simulated cluster.
  *
  * No node records that it drops a message, and silence proves nothing. So a message that has not
  * arrived is lost only if its link was cut or its receiver was down when it was sent, or if it is
@@ -27,18 +27,18 @@ void raft_flows_fetch(struct raft_flows_reader *reader, const struct raft_shm *s
 /* Removes the first records. */
 void raft_flows_drop(struct raft_flows_reader *reader, size_t count);
 
-/* The wait for a message of a real cluster. Starts with the times of its record. */
+/* What is known about a message of a real cluster that has not arrived yet. */
 struct raft_flows_wait {
     uint64_t sent;
     raft_time sent_time; /* on the cluster's clock */
-    uint64_t held;       /* when it was last seen that something may hold it; 0 = never */
-    uint64_t delay;      /* the longest one that its link has had */
+    uint64_t held;       /* the last time at which something may have held it; 0 = never */
+    uint64_t delay;      /* the longest delay that its link has had */
 };
 
 /* Notes what may hold or delay a message that has not arrived. Returns whether it is overdue. */
 bool raft_flows_is_overdue(struct raft_flows_wait *wait, const struct raft_message *message,
                            const struct raft_view *view, uint64_t now);
-/* Does the view show a cut or a dead receiver that has met this message? */
+/* Was its link cut, or its receiver down, when the message was sent? */
 bool raft_flows_is_dropped(const struct raft_flows_wait *wait, const struct raft_message *message,
                            const struct raft_view *view);
 
@@ -46,7 +46,7 @@ struct raft_message_flow {
     uint64_t sent;     /* 0 = unknown: it was before the first record */
     uint64_t received; /* 0 = it has not arrived */
     bool is_copy;      /* a fault has repeated it */
-    bool is_hidden;    /* for the caller; a copy takes it over */
+    bool is_hidden;    /* free for the caller's use; a copy inherits it */
     bool is_unknown;   /* it has not arrived, but nothing shows that it is lost */
     bool has_gap;      /* the record of its arrival may be missing */
     struct raft_flows_wait wait;
@@ -72,7 +72,7 @@ void raft_flows_free(struct raft_flows *flows);
 
 enum raft_flows_end {
     RAFT_FLOWS_MORE, /* another call follows */
-    RAFT_FLOWS_PAST, /* the only call, for what the nodes wrote while no reader asked for all */
+    RAFT_FLOWS_PAST, /* the only call; the nodes may have left out records (shm/messages.h) */
     RAFT_FLOWS_LAST  /* the last call */
 };
 

@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Finds the gaps, which are the times without a leader, between the spans of the timeline in which
+ * a node led. Each explain_*() function then adds at most one sentence to a gap.
+ */
 #include "recorder/leaderless.h"
 
 #include <inttypes.h>
@@ -12,21 +16,21 @@
 #include "faults/split.h"
 #include "recorder/reasons.h"
 
-/* A gap is a time without a leader. What lasted for less than 1/SHARE of it is not named. */
-enum { FAULTS_NAMED = 3, FAULT_BYTES = 150, SHARE = 5 };
+enum { FAULTS_NAMED = 3, FAULT_BYTES = 150 }; /* limits of the sentence about faults */
+enum { SHARE = 5 }; /* A cause that lasted for less than 1/SHARE of a gap is not named. */
 
-struct gap {
+struct interval {
     uint64_t begin;
     uint64_t end;
 };
 
-static size_t find_gaps(const struct raft_timeline *timeline, struct gap *gaps);
+static size_t find_gaps(const struct raft_timeline *timeline, struct interval *gaps);
 static void explain(const struct raft_leaderless_run *run, struct raft_leaderless *gap);
 
 uint32_t raft_leaderless_find(const struct raft_leaderless_run *run,
                               struct raft_leaderless list[RAFT_LEADERLESS_MAX])
 {
-    struct gap gaps[RAFT_LEADERLESS_MAX];
+    struct interval gaps[RAFT_LEADERLESS_MAX];
     size_t count = find_gaps(run->timeline, gaps);
     for (size_t i = 0; i < count; i++) {
         list[i] = (struct raft_leaderless){.begin = gaps[i].begin, .end = gaps[i].end};
@@ -45,15 +49,15 @@ static uint64_t end_of(const struct raft_timeline *timeline, const struct raft_t
 
 static int compare_begins(const void *a, const void *b)
 {
-    const struct gap *one = a;
-    const struct gap *other = b;
+    const struct interval *one = a;
+    const struct interval *other = b;
     return (one->begin > other->begin) - (one->begin < other->begin);
 }
 
-/* Lists when a node led or may have led, by the beginning. The caller frees the list. */
-static struct gap *list_leads(const struct raft_timeline *timeline, size_t *count)
+/* Lists when a node led or may have led, sorted by begin. The caller frees the list. */
+static struct interval *list_leads(const struct raft_timeline *timeline, size_t *count)
 {
-    struct gap *leads = NULL;
+    struct interval *leads = NULL;
     size_t room = 0;
     *count = 0;
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
@@ -62,8 +66,8 @@ static struct gap *list_leads(const struct raft_timeline *timeline, size_t *coun
             if (node->spans[s].state == RAFT_TIMELINE_LEADER ||
                 node->spans[s].state == RAFT_TIMELINE_UNKNOWN) {
                 leads = raft_array_reserve(leads, &room, *count + 1, sizeof *leads);
-                leads[(*count)++] =
-                    (struct gap){.begin = node->spans[s].begin, .end = end_of(timeline, node, s)};
+                leads[(*count)++] = (struct interval){.begin = node->spans[s].begin,
+                                                      .end = end_of(timeline, node, s)};
             }
         }
     }
@@ -74,7 +78,7 @@ static struct gap *list_leads(const struct raft_timeline *timeline, size_t *coun
 }
 
 /* Keeps the longest gaps, the longest first. */
-static void keep(struct gap *gaps, size_t *count, struct gap gap)
+static void keep_longest(struct interval *gaps, size_t *count, struct interval gap)
 {
     uint64_t length = gap.end - gap.begin;
     size_t place = *count;
@@ -90,18 +94,18 @@ static void keep(struct gap *gaps, size_t *count, struct gap gap)
     *count += *count < RAFT_LEADERLESS_MAX ? 1 : 0;
 }
 
-static size_t find_gaps(const struct raft_timeline *timeline, struct gap *gaps)
+static size_t find_gaps(const struct raft_timeline *timeline, struct interval *gaps)
 {
     size_t leads_count = 0;
-    struct gap *leads = list_leads(timeline, &leads_count);
-    uint64_t reached = timeline->begin;
+    struct interval *leads = list_leads(timeline, &leads_count);
+    uint64_t led_until = timeline->begin;
     size_t count = 0;
     for (size_t i = 0; i <= leads_count; i++) {
         uint64_t begin = i < leads_count ? leads[i].begin : timeline->end;
-        if (begin > reached) {
-            keep(gaps, &count, (struct gap){.begin = reached, .end = begin});
+        if (begin > led_until) {
+            keep_longest(gaps, &count, (struct interval){.begin = led_until, .end = begin});
         }
-        reached = i < leads_count && leads[i].end > reached ? leads[i].end : reached;
+        led_until = i < leads_count && leads[i].end > led_until ? leads[i].end : led_until;
     }
     free(leads);
     return count;
@@ -130,14 +134,15 @@ static const char *find_ending(const struct raft_elections *elections, raft_id i
                        : next->state == RAFT_TIMELINE_STALE  ? "no majority was seen to follow it"
                                                              : "";
     for (size_t i = 0; i < elections->count; i++) {
-        const struct raft_candidacy *one = &elections->list[i];
-        bool is_it = one->id == id && one->until > next[-1].begin && one->until <= next->begin;
-        text = is_it ? raft_reasons_end(&one->ending) : text;
+        const struct raft_candidacy *candidacy = &elections->list[i];
+        bool ends_here = candidacy->id == id && candidacy->until > next[-1].begin &&
+                         candidacy->until <= next->begin;
+        text = ends_here ? raft_reasons_end(&candidacy->ending) : text;
     }
     return text;
 }
 
-/* Tells how the leader ended whose time ends at the gap. */
+/* Says how the last leader before the gap ended. */
 static void explain_former(const struct raft_leaderless_run *run, struct raft_leaderless *gap)
 {
     for (uint32_t i = 0; i < run->timeline->nodes_count; i++) {
@@ -164,7 +169,7 @@ static bool runs_at(const struct raft_timeline_node *node, uint64_t time)
            node->spans[0].begin <= time;
 }
 
-/* Counts the nodes that run and do not only learn. */
+/* Counts the running nodes, except those that the view shows as non-voters. */
 static uint32_t count_running(const struct raft_timeline *timeline, const struct raft_view *view,
                               uint64_t time)
 {
@@ -179,8 +184,8 @@ static uint32_t count_running(const struct raft_timeline *timeline, const struct
 }
 
 /* The time after `from` at which a node stopped or started; the end of the gap if there is none. */
-static uint64_t find_change(const struct raft_timeline *timeline, const struct raft_leaderless *gap,
-                            uint64_t from)
+static uint64_t find_start_or_stop(const struct raft_timeline *timeline,
+                                   const struct raft_leaderless *gap, uint64_t from)
 {
     uint64_t next = gap->end;
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
@@ -193,16 +198,16 @@ static uint64_t find_change(const struct raft_timeline *timeline, const struct r
     return next;
 }
 
-/* Tells if too few nodes ran for a good part of the gap. Names the number that lasted longest. */
-static void explain_few(const struct raft_leaderless_run *run, uint32_t voters,
-                        struct raft_leaderless *gap)
+/* Says if too few nodes ran for 1/SHARE of the gap or more. Names the longest-lasting count. */
+static void explain_too_few_nodes(const struct raft_leaderless_run *run, uint32_t voters,
+                                  struct raft_leaderless *gap)
 {
-    uint64_t times[RAFT_NODES_MAX + 1] = {0}; /* by the number of nodes, if that is too low */
+    uint64_t times[RAFT_NODES_MAX + 1] = {0}; /* by the count of running nodes, below a quorum */
     uint32_t usual = 0;
     uint64_t sum = 0;
     bool has_none = false;
     for (uint64_t at = gap->begin; at < gap->end;) {
-        uint64_t next = find_change(run->timeline, gap, at);
+        uint64_t next = find_start_or_stop(run->timeline, gap, at);
         uint32_t running = count_running(run->timeline, run->view, at);
         if (running <= voters / 2) {
             sum += next - at;
@@ -270,10 +275,10 @@ static void cut_to_gap(struct raft_round *round, const struct raft_leaderless *g
     uint32_t count = 0;
     bool has_requested_votes = false;
     for (uint32_t i = 0; i < round->count; i++) {
-        const struct raft_candidacy *one = round->list[i];
-        if (one->begin >= gap->begin && one->begin < gap->end) {
-            round->list[count++] = one;
-            has_requested_votes |= one->has_requested_votes;
+        const struct raft_candidacy *candidacy = round->list[i];
+        if (candidacy->begin >= gap->begin && candidacy->begin < gap->end) {
+            round->list[count++] = candidacy;
+            has_requested_votes |= candidacy->has_requested_votes;
         }
     }
     if (count < round->count) {
@@ -282,13 +287,13 @@ static void cut_to_gap(struct raft_round *round, const struct raft_leaderless *g
     round->count = count;
 }
 
-/* Explains the first term that got no leader, and counts the others. One that did not begin, for
- * want of pre-votes, is told only if there is no other. */
+/* Explains the first term that got no leader, and counts the others. A term that failed in the
+ * pre-vote is explained only if there is no other. */
 static void explain_elections(const struct raft_leaderless_run *run, struct raft_leaderless *gap)
 {
     const struct raft_elections *elections = run->elections;
     char text[RAFT_LEADERLESS_TEXT / 2] = "";
-    char early[RAFT_LEADERLESS_TEXT / 2] = "";
+    char pre_vote_text[RAFT_LEADERLESS_TEXT / 2] = "";
     uint32_t count = 0;
     raft_term term = 0;
     while ((term = raft_elections_next_term(elections, term, gap->begin, gap->end)) != 0) {
@@ -298,7 +303,7 @@ static void explain_elections(const struct raft_leaderless_run *run, struct raft
             continue;
         }
         cut_to_gap(&round, gap);
-        char *place = round.result != RAFT_RESULT_NOT_STARTED ? text : early;
+        char *place = round.result != RAFT_RESULT_NOT_STARTED ? text : pre_vote_text;
         count += place == text ? 1 : 0;
         if (place[0] == '\0') {
             raft_reasons_round(elections, &round, place, RAFT_LEADERLESS_TEXT / 2);
@@ -307,20 +312,20 @@ static void explain_elections(const struct raft_leaderless_run *run, struct raft
     if (count > 1) {
         add_reason(gap, "%s In %u more term%s no leader was seen.", text, count - 1,
                    count == 2 ? "" : "s");
-    } else if (count == 1 || early[0] != '\0') {
-        add_reason(gap, "%s", count == 1 ? text : early);
+    } else if (count == 1 || pre_vote_text[0] != '\0') {
+        add_reason(gap, "%s", count == 1 ? text : pre_vote_text);
     }
 }
 
-/* Whose election timeout ended first, if this is known. */
+/* Says whose election timeout ended first, if this is known. */
 static void explain_timer(const struct raft_elections *elections, raft_id id, raft_term term,
                           struct raft_leaderless *gap)
 {
     char text[RAFT_REASONS_TEXT] = "";
     for (size_t i = 0; i < elections->count; i++) {
-        const struct raft_candidacy *one = &elections->list[i];
-        if (one->id == id && one->term == term && one->begin >= gap->begin) {
-            raft_reasons_timer(one, text, sizeof text);
+        const struct raft_candidacy *candidacy = &elections->list[i];
+        if (candidacy->id == id && candidacy->term == term && candidacy->begin >= gap->begin) {
+            raft_reasons_timer(candidacy, text, sizeof text);
         }
     }
     if (text[0] != '\0') {
@@ -328,7 +333,7 @@ static void explain_timer(const struct raft_elections *elections, raft_id id, ra
     }
 }
 
-/* Tells who led afterwards. */
+/* Says who led after the gap. */
 static void explain_end(const struct raft_leaderless_run *run, struct raft_leaderless *gap)
 {
     for (uint32_t i = 0; i < run->timeline->nodes_count; i++) {
@@ -355,12 +360,12 @@ static void explain_end(const struct raft_leaderless_run *run, struct raft_leade
 
 static void explain(const struct raft_leaderless_run *run, struct raft_leaderless *gap)
 {
-    /* The view has the members of the end only. */
+    /* The view shows only the members at the end of the run. */
     bool is_known = !run->elections->has_changed && raft_view_knows_voters(run->view);
     uint32_t voters = is_known ? run->view->voters : 0;
     explain_former(run, gap);
     if (voters != 0) {
-        explain_few(run, voters, gap);
+        explain_too_few_nodes(run, voters, gap);
     }
     explain_faults(run, voters, gap);
     explain_elections(run, gap);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Why there is no leader at this moment, from the newest election.
+ * Explains why there is no leader at this moment. raft_reasons_find() tries the explain_*()
+ * functions in turn; most of them look at the newest election. SAY appends to the first sentence of
+ * the reason, MORE to the second.
  */
 #include "recorder/reasons.h"
 
@@ -10,7 +12,7 @@
 #include "base/text.h"
 #include "view/contact.h"
 
-/* Deadlines after it never come. */
+/* A deadline from this time on means that no timer runs. */
 #define NEVER (UINT64_MAX / 2)
 
 #define SAY(...)  raft_text_append(reason->text, sizeof reason->text, __VA_ARGS__)
@@ -48,7 +50,8 @@ static bool is_up(const struct raft_view_node *node)
     return node->process == RAFT_SHM_PROCESS_UP;
 }
 
-/* `sent` does not tell: it counts the greetings between the adapters too. */
+/* Has no message passed between the nodes? The field `sent` is of no use here: it also counts the
+ * hello messages between the adapters. */
 static bool are_all_silent(const struct raft_view *view)
 {
     bool is_silent = !view->frozen;
@@ -78,7 +81,7 @@ static bool explain_foundings(const struct raft_view *view, struct raft_reason *
 }
 
 /* Does a follower name a leader that does not answer? */
-static bool names_silent(const struct raft_view *view)
+static bool names_silent_leader(const struct raft_view *view)
 {
     bool is_found = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -109,18 +112,18 @@ static bool explain_probes(const struct raft_view *view, struct raft_reason *rea
                        answering, view->nodes_count, answering == 1 ? "gives" : "give");
         return true;
     }
-    if (raft_view_can(view, RAFT_CAN_CUT)) { /* The nodes are no servers. */
+    if (raft_view_can(view, RAFT_CAN_CUT)) { /* Only servers with ports lack this ability. */
         return false;
     }
     *reason = (struct raft_reason){.kind = RAFT_REASON_STARTING,
                                    .more = "raftctl config shows what the probes read."};
     (void)snprintf(reason->text, sizeof reason->text, "It is not known who leads: %s.",
-                   names_other          ? "the named leader matches no node"
-                   : leaders > 1        ? "several nodes say that they lead"
-                   : names_silent(view) ? "the named leader does not answer"
-                   : answering == 0     ? "no node gives a usable answer"
-                   : lacks_voters       ? "the voters are not known"
-                                        : "no probe shows it");
+                   names_other                 ? "the named leader matches no node"
+                   : leaders > 1               ? "several nodes say that they lead"
+                   : names_silent_leader(view) ? "the named leader does not answer"
+                   : answering == 0            ? "no node gives a usable answer"
+                   : lacks_voters              ? "the voters are not known"
+                                               : "no probe shows it");
     return true;
 }
 
@@ -156,18 +159,18 @@ static bool explain_unknown(const struct present *present, struct raft_reason *r
         }
         if (present->count > 0 || node->node.promised_vote != 0 ||
             present->view->now < 2 * present->view->cluster.election_timeout) {
-            reason->more[0] = 0; /* Votes were read before, or are not due. */
+            reason->more[0] = 0; /* Omits the advice: votes were seen, or are not due yet. */
         }
     }
     return true;
 }
 
 /* Counts the votes that a candidate has got, also those whose messages have not arrived. */
-static uint32_t count_given(const struct raft_view *view, const struct raft_candidacy *one)
+static uint32_t count_given(const struct raft_view *view, const struct raft_candidacy *candidacy)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        enum raft_answer answer = raft_elections_vote(one, &view->nodes[i]);
+        enum raft_answer answer = raft_elections_vote(candidacy, &view->nodes[i]);
         count += answer == RAFT_ANSWER_GRANTED || answer == RAFT_ANSWER_COUNTED ? 1 : 0;
     }
     return count;
@@ -189,17 +192,17 @@ static uint32_t count_left(const struct present *present)
     return left;
 }
 
-/* The votes are split if nobody can get a majority with those that are left. */
+/* The votes are split if no candidate can get a majority, even with all remaining votes. */
 static bool explain_split(const struct present *present, struct raft_reason *reason)
 {
     const struct raft_view *view = present->view;
     uint32_t most = 0;
     uint32_t votes[RAFT_NODES_MAX];
     for (uint32_t i = 0; i < present->count; i++) {
-        const struct raft_candidacy *one = present->list[i];
-        votes[i] = count_given(view, one);
-        if (!raft_elections_has_rival(present->elections, one) || one->is_elected ||
-            one->term != view->term) {
+        const struct raft_candidacy *candidacy = present->list[i];
+        votes[i] = count_given(view, candidacy);
+        if (!raft_elections_has_rival(present->elections, candidacy) || candidacy->is_elected ||
+            candidacy->term != view->term) {
             return false;
         }
         most = votes[i] > most ? votes[i] : most;
@@ -213,52 +216,54 @@ static bool explain_split(const struct present *present, struct raft_reason *rea
     return true;
 }
 
-/* Returns the votes that a candidate has counted. Its record knows them best: its own vote counts
- * only when it is on disk. */
-static uint32_t count_counted(const struct raft_view_node *node, const struct raft_candidacy *one)
+/* Returns the votes that a candidate has counted. Prefers its record to the events, because its own
+ * vote counts only when it is on disk. */
+static uint32_t count_counted(const struct raft_view_node *node,
+                              const struct raft_candidacy *candidacy)
 {
     const struct raft_shm_node *record = &node->node;
     bool is_same = record->role == RAFT_ROLE_CANDIDATE &&
-                   (one->has_requested_votes
-                        ? record->substate == RAFT_SUBSTATE_VOTING && record->term == one->term
-                        : record->substate == RAFT_SUBSTATE_PRE_VOTE);
+                   (candidacy->has_requested_votes ? record->substate == RAFT_SUBSTATE_VOTING &&
+                                                         record->term == candidacy->term
+                                                   : record->substate == RAFT_SUBSTATE_PRE_VOTE);
     return is_same ? (uint32_t)__builtin_popcountll(record->votes_granted)
-                   : raft_elections_votes(one, !one->has_requested_votes);
+                   : raft_elections_votes(candidacy, !candidacy->has_requested_votes);
 }
 
 /* Counts the answers that a node has sent and the candidate has not got. */
-static uint32_t count_sent(const struct raft_view *view, const struct raft_candidacy *one)
+static uint32_t count_in_flight(const struct raft_view *view,
+                                const struct raft_candidacy *candidacy)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         raft_id id = view->nodes[i].id;
         const struct raft_answered *answer =
-            raft_elections_answer(one, id, !one->has_requested_votes);
+            raft_elections_answer(candidacy, id, !candidacy->has_requested_votes);
         bool is_refusal = answer != NULL && answer->answer == RAFT_ANSWER_REFUSED;
-        bool is_missing = is_refusal
-                              ? !answer->has_arrived
-                              : raft_elections_vote(one, &view->nodes[i]) == RAFT_ANSWER_GRANTED;
-        count += id != one->id && is_missing ? 1 : 0;
+        bool is_missing =
+            is_refusal ? !answer->has_arrived
+                       : raft_elections_vote(candidacy, &view->nodes[i]) == RAFT_ANSWER_GRANTED;
+        count += id != candidacy->id && is_missing ? 1 : 0;
     }
     return count;
 }
 
-static void write_candidate(const struct present *present, const struct raft_candidacy *one,
+static void write_candidate(const struct present *present, const struct raft_candidacy *candidacy,
                             struct raft_reason *reason)
 {
     const struct raft_view *view = present->view;
-    uint32_t counted = count_counted(raft_view_find(view, one->id), one);
-    uint32_t sent = count_sent(view, one);
-    const char *pre = one->has_requested_votes ? "" : "pre-";
+    uint32_t counted = count_counted(raft_view_find(view, candidacy->id), candidacy);
+    uint32_t sent = count_in_flight(view, candidacy);
+    const char *pre = candidacy->has_requested_votes ? "" : "pre-";
     reason->kind = RAFT_REASON_VOTES;
     if (sent > 0) {
-        SAY("n%u has %u of %u %svotes for term %" PRIu64 ", %u answer%s not arrived.", one->id,
-            counted, view->quorum, pre, one->term, sent, sent == 1 ? "" : "s");
+        SAY("n%u has %u of %u %svotes for term %" PRIu64 ", %u answer%s not arrived.",
+            candidacy->id, counted, view->quorum, pre, candidacy->term, sent, sent == 1 ? "" : "s");
     } else {
-        SAY("n%u asks for %svotes in term %" PRIu64 ": it has %u, %u needed.", one->id, pre,
-            one->term, counted, view->quorum);
+        SAY("n%u asks for %svotes in term %" PRIu64 ": it has %u, %u needed.", candidacy->id, pre,
+            candidacy->term, counted, view->quorum);
     }
-    if (!one->has_requested_votes) {
+    if (!candidacy->has_requested_votes) {
         MORE("Pre-vote: would a majority vote for it? Only then the term begins.");
     } else if (counted == 0) {
         MORE("Its own vote counts when it is on its disk.");
@@ -270,12 +275,12 @@ static bool explain_candidate(const struct present *present, struct raft_reason 
     const struct raft_candidacy *best = NULL;
     uint32_t most = 0;
     for (uint32_t i = 0; i < present->count; i++) {
-        const struct raft_candidacy *one = present->list[i];
-        const struct raft_view_node *node = raft_view_find(present->view, one->id);
-        uint32_t given = count_given(present->view, one);
+        const struct raft_candidacy *candidacy = present->list[i];
+        const struct raft_view_node *node = raft_view_find(present->view, candidacy->id);
+        uint32_t given = count_given(present->view, candidacy);
         if (node != NULL && is_up(node) && raft_view_knows(node, RAFT_KNOWN_VOTE) &&
-            one->end == 0 && given > most) {
-            best = one;
+            candidacy->end == 0 && given > most) {
+            best = candidacy;
             most = given;
         }
     }
@@ -294,6 +299,7 @@ const char *raft_reasons_step_down(uint64_t reason)
         [RAFT_STEP_DOWN_DISK] = "Its disk is full.",
         [RAFT_STEP_DOWN_REMOVED] = "It is not a voter any more.",
         [RAFT_STEP_DOWN_DISK_HANGS] = "Its disk does not answer."};
+    /* For the reason 0 the subtraction wraps around. */
     return reason - 1 < sizeof texts / sizeof texts[0] ? texts[reason - 1] : "";
 }
 
@@ -311,6 +317,7 @@ static void explain_former(const struct raft_elected *leader, struct raft_reason
     }
 }
 
+/* Names the voter whose election timer ends first. This explanation always applies. */
 static bool explain_timeout(const struct present *present, struct raft_reason *reason)
 {
     const struct raft_view *view = present->view;

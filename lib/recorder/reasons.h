@@ -3,19 +3,19 @@
  * Why something happened in a cluster, in words. Every command and the dashboard take their
  * sentences from here, so all say the same about one moment.
  *
- * The reader may know only the Raft paper.
+ * The sentences are written for a reader who knows only the Raft paper.
  */
 #ifndef RAFT_RECORDER_REASONS_H
 #define RAFT_RECORDER_REASONS_H
 
 #include "recorder/elections.h"
 
-enum { RAFT_REASONS_TEXT = RAFT_SHM_CAUSE_TEXT + 64 }; /* three nodes and their cause */
+enum { RAFT_REASONS_TEXT = RAFT_SHM_CAUSE_TEXT + 64 }; /* room for three node names and a cause */
 
 enum raft_reason_kind {
     RAFT_REASON_NONE,
     RAFT_REASON_DOWN,     /* too few nodes are up */
-    RAFT_REASON_NODES,    /* disks or networks of too many nodes */
+    RAFT_REASON_NODES,    /* too many nodes have trouble with disk or network */
     RAFT_REASON_CUT,      /* no majority reaches each other */
     RAFT_REASON_SPLIT,    /* the votes of a term are divided */
     RAFT_REASON_VOTES,    /* a candidate lacks votes */
@@ -59,14 +59,15 @@ void raft_reasons_split(const struct raft_candidacy *const list[], const uint32_
                         uint32_t count, uint32_t quorum, char text[RAFT_REASONS_TEXT]);
 
 /* Writes why a node became a candidate: "it had heard no leader for 516 ms"; "" = not seen. */
-void raft_reasons_start(const struct raft_candidacy *one, char *text, size_t bytes);
+void raft_reasons_start(const struct raft_candidacy *candidacy, char *text, size_t bytes);
 
 /* Writes whose election timeout ended first, and how close it was: "n5's timer ended first, after
  * 516 ms without a leader; n2 had 90 ms left."; "" = this is not known. */
-void raft_reasons_timer(const struct raft_candidacy *one, char *text, size_t bytes);
+void raft_reasons_timer(const struct raft_candidacy *candidacy, char *text, size_t bytes);
 
 /* Writes why a voter refused: "it heard its leader 1 ms ago"; "" = it did not, or nobody knows. */
-void raft_reasons_refusal(const struct raft_elections *elections, const struct raft_candidacy *one,
+void raft_reasons_refusal(const struct raft_elections *elections,
+                          const struct raft_candidacy *candidacy,
                           const struct raft_answered *answer, char *text, size_t bytes);
 
 /* Writes why a term got no leader, with the reasons of the voters who refused. */
@@ -77,6 +78,6 @@ void raft_reasons_round(const struct raft_elections *elections, const struct raf
 const char *raft_reasons_end(const struct raft_ending *ending);
 
 /* Writes what had become of the last leader before a candidacy. */
-void raft_reasons_former(const struct raft_candidacy *one, char *text, size_t bytes);
+void raft_reasons_former(const struct raft_candidacy *candidacy, char *text, size_t bytes);
 
 #endif

@@ -9,9 +9,9 @@
 #include "base/text.h"
 #include "recorder/reasons.h"
 
-void raft_reasons_start(const struct raft_candidacy *one, char *text, size_t bytes)
+void raft_reasons_start(const struct raft_candidacy *candidacy, char *text, size_t bytes)
 {
-    const struct raft_trigger *trigger = &one->trigger;
+    const struct raft_trigger *trigger = &candidacy->trigger;
     text[0] = '\0';
     if (trigger->kind == RAFT_TRIGGER_TRANSFER) {
         (void)snprintf(text, bytes, "n%u asked it to take over", trigger->leader);
@@ -25,9 +25,9 @@ void raft_reasons_start(const struct raft_candidacy *one, char *text, size_t byt
     }
 }
 
-void raft_reasons_timer(const struct raft_candidacy *one, char *text, size_t bytes)
+void raft_reasons_timer(const struct raft_candidacy *candidacy, char *text, size_t bytes)
 {
-    const struct raft_trigger *trigger = &one->trigger;
+    const struct raft_trigger *trigger = &candidacy->trigger;
     char after[64] = "";
     text[0] = '\0';
     if (trigger->next == 0) {
@@ -37,29 +37,30 @@ void raft_reasons_timer(const struct raft_candidacy *one, char *text, size_t byt
         (void)snprintf(after, sizeof after, ", after %" PRIu64 " ms without a leader",
                        trigger->silence_ms);
     }
-    (void)snprintf(text, bytes, "n%u's timer ended first%s; n%u had %" PRIu64 " ms left.", one->id,
-                   after, trigger->next, trigger->next_ms);
+    (void)snprintf(text, bytes, "n%u's timer ended first%s; n%u had %" PRIu64 " ms left.",
+                   candidacy->id, after, trigger->next, trigger->next_ms);
 }
 
 /* Returns whom a node voted for in a term; 0 = unknown. */
 static raft_id find_chosen(const struct raft_elections *elections, raft_term term, raft_id voter)
 {
     for (size_t i = elections->count; i > 0; i--) {
-        const struct raft_candidacy *one = &elections->list[i - 1];
+        const struct raft_candidacy *candidacy = &elections->list[i - 1];
         const struct raft_answered *answer =
-            one->term == term ? raft_elections_answer(one, voter, false) : NULL;
+            candidacy->term == term ? raft_elections_answer(candidacy, voter, false) : NULL;
         if (answer != NULL &&
             (answer->answer == RAFT_ANSWER_GRANTED || answer->answer == RAFT_ANSWER_COUNTED)) {
-            return one->id;
+            return candidacy->id;
         }
     }
     return 0;
 }
 
-void raft_reasons_refusal(const struct raft_elections *elections, const struct raft_candidacy *one,
+void raft_reasons_refusal(const struct raft_elections *elections,
+                          const struct raft_candidacy *candidacy,
                           const struct raft_answered *answer, char *text, size_t bytes)
 {
-    raft_id chosen = find_chosen(elections, one->term, answer->voter);
+    raft_id chosen = find_chosen(elections, candidacy->term, answer->voter);
     text[0] = '\0';
     if (answer->answer != RAFT_ANSWER_REFUSED || !answer->has_reason) {
         return;
@@ -78,7 +79,7 @@ void raft_reasons_refusal(const struct raft_elections *elections, const struct r
         }
         break;
     case RAFT_VOTE_REASON_LOG:
-        (void)snprintf(text, bytes, "its log was newer than that of n%u", one->id);
+        (void)snprintf(text, bytes, "its log was newer than that of n%u", candidacy->id);
         break;
     case RAFT_VOTE_REASON_LEADER:
         if (answer->leads) {
@@ -90,7 +91,8 @@ void raft_reasons_refusal(const struct raft_elections *elections, const struct r
         }
         break;
     case RAFT_VOTE_REASON_REPAIRING:
-        (void)snprintf(text, bytes, "its disk had lost entries that n%u does not have", one->id);
+        (void)snprintf(text, bytes, "its disk had lost entries that n%u does not have",
+                       candidacy->id);
         break;
     }
 }
@@ -113,14 +115,15 @@ void raft_reasons_split(const struct raft_candidacy *const list[], const uint32_
 }
 
 /* Adds "n3 refused: it had voted for n2." for each refusal. */
-static void add_refusals(const struct raft_elections *elections, const struct raft_candidacy *one,
-                         char *text, size_t bytes)
+static void add_refusals(const struct raft_elections *elections,
+                         const struct raft_candidacy *candidacy, char *text, size_t bytes)
 {
-    for (uint32_t i = 0; i < one->answers_count; i++) {
-        const struct raft_answered *answer = &one->answers[i];
+    for (uint32_t i = 0; i < candidacy->answers_count; i++) {
+        const struct raft_answered *answer = &candidacy->answers[i];
         char why[RAFT_REASONS_TEXT];
-        raft_reasons_refusal(elections, one, answer, why, sizeof why);
-        if (answer->is_pre != one->has_requested_votes && why[0] != '\0') {
+        raft_reasons_refusal(elections, candidacy, answer, why, sizeof why);
+        bool is_of_last_round = answer->is_pre != candidacy->has_requested_votes;
+        if (is_of_last_round && why[0] != '\0') {
             raft_text_append(text, bytes, " n%u refused: %s.", answer->voter, why);
         }
     }
@@ -137,11 +140,11 @@ void raft_reasons_round(const struct raft_elections *elections, const struct raf
     uint32_t quorum = round->voters != 0 ? round->voters / 2 + 1 : 0;
     text[0] = '\0';
     for (uint32_t i = 0; i < round->count; i++) {
-        const struct raft_candidacy *one = round->list[i];
-        if (one->has_requested_votes || round->result == RAFT_RESULT_NOT_STARTED) {
-            candidates[count] = one;
-            votes[count] = raft_elections_votes(one, !one->has_requested_votes);
-            best = best == NULL || votes[count] > most ? one : best;
+        const struct raft_candidacy *candidacy = round->list[i];
+        if (candidacy->has_requested_votes || round->result == RAFT_RESULT_NOT_STARTED) {
+            candidates[count] = candidacy;
+            votes[count] = raft_elections_votes(candidacy, !candidacy->has_requested_votes);
+            best = best == NULL || votes[count] > most ? candidacy : best;
             most = votes[count] > most ? votes[count] : most;
             count++;
         }
@@ -191,9 +194,9 @@ const char *raft_reasons_end(const struct raft_ending *ending)
                                                     : texts[ending->kind];
 }
 
-void raft_reasons_former(const struct raft_candidacy *one, char *text, size_t bytes)
+void raft_reasons_former(const struct raft_candidacy *candidacy, char *text, size_t bytes)
 {
-    const struct raft_elected *former = &one->former;
+    const struct raft_elected *former = &candidacy->former;
     if (former->id == 0) {
         (void)snprintf(text, bytes, "No leader before it is recorded.");
     } else if (former->ending.kind == RAFT_ENDING_NONE) {

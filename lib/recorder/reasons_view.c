@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Explains from a view alone why a cluster cannot work, or which node has trouble (reasons.h).
+ * raft_reasons_view() tries the explain_*() functions in turn, and the first that applies wins.
+ */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -36,6 +40,7 @@ bool raft_reasons_frozen(const struct raft_view *view, struct raft_reason *reaso
     return true;
 }
 
+/* Always returns true, so that an explain function can return its result. */
 __attribute__((format(printf, 3, 4))) static bool
 set_reason(struct raft_reason *reason, enum raft_reason_kind kind, const char *format, ...)
 {
@@ -47,7 +52,7 @@ set_reason(struct raft_reason *reason, enum raft_reason_kind kind, const char *f
     return true;
 }
 
-static void advise(struct raft_reason *reason, const char *more)
+static void set_advice(struct raft_reason *reason, const char *more)
 {
     (void)snprintf(reason->more, sizeof reason->more, "%s", more);
 }
@@ -60,41 +65,45 @@ static bool is_up(const struct raft_view_node *node)
 /* Names a voter that is up but has no vote, if the quorum is missing. */
 static bool explain_lost_data(const struct raft_view *view, struct raft_reason *reason)
 {
-    raft_id emptied = 0;
+    raft_id voteless = 0;
     uint32_t able = 0;
     bool can_return = false;
     bool has_silent = false;
     for (uint32_t i = 0; i < view->nodes_count && !view->has_quorum; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (raft_view_is_voter(node)) {
-            emptied = emptied == 0 && raft_view_lacks_vote(node) ? node->id : emptied;
+            voteless = voteless == 0 && raft_view_lacks_vote(node) ? node->id : voteless;
             able += is_up(node) && !raft_view_lacks_vote(node) ? 1 : 0;
             has_silent |= node->is_silent;
             can_return |= !is_up(node) && node->service.exit_code != RAFT_SHM_EXIT_CORRUPT;
         }
     }
-    if (emptied == 0) {
+    if (voteless == 0) {
         return false;
     }
-    bool is_copy = raft_view_find(view, emptied)->node.waiting == RAFT_SHM_WAITS_AS_COPY;
-    advise(reason,
-           is_copy ? "Start all nodes, or see COPIES in raftctl-hosts(7)."
-           : can_return
-               ? "The other voters must elect a leader: bring them back."
-               : "See LOST DISKS and COPIES in raftctl-hosts(7), and raftctl-troubleshooting(7).");
+    bool is_copy = raft_view_find(view, voteless)->node.waiting == RAFT_SHM_WAITS_AS_COPY;
+    if (is_copy) {
+        set_advice(reason, "Start all nodes, or see COPIES in raftctl-hosts(7).");
+    } else if (can_return) {
+        set_advice(reason, "The other voters must elect a leader: bring them back.");
+    } else {
+        set_advice(
+            reason,
+            "See LOST DISKS and COPIES in raftctl-hosts(7), and raftctl-troubleshooting(7).");
+    }
     return set_reason(
         reason, RAFT_REASON_DOWN,
-        "n%u has no vote (its data is lost, or may be a copy): %s%u can vote, %u needed.", emptied,
+        "n%u has no vote (its data is lost, or may be a copy): %s%u can vote, %u needed.", voteless,
         has_silent ? "at most " : "", able, view->quorum);
 }
 
-/* Names why a voter did not start or ended. */
+/* Says that too few nodes are up, and quotes why one voter did not start or has ended. */
 static bool explain_down(const struct raft_view *view, struct raft_reason *reason)
 {
-    bool is_open = raft_view_has_unknown_voters(view);
-    if (is_open ? view->up > view->nodes_count / 2 ||
-                      (view->up > 0 && view->health != RAFT_HEALTH_NO_LEADER)
-                : view->has_quorum) {
+    bool has_unknown_voters = raft_view_has_unknown_voters(view);
+    bool may_have_quorum =
+        view->up > view->nodes_count / 2 || (view->up > 0 && view->health != RAFT_HEALTH_NO_LEADER);
+    if (has_unknown_voters ? may_have_quorum : view->has_quorum) {
         return false;
     }
     for (uint32_t i = 0; i < view->nodes_count && reason->more[0] == '\0'; i++) {
@@ -105,7 +114,7 @@ static bool explain_down(const struct raft_view *view, struct raft_reason *reaso
             reason->node = node->id;
         }
     }
-    if (is_open) {
+    if (has_unknown_voters) {
         return set_reason(reason, RAFT_REASON_DOWN,
                           "%u of %u nodes are up, and the quorum is not known.", view->up,
                           view->nodes_count);
@@ -118,8 +127,8 @@ static bool explain_down(const struct raft_view *view, struct raft_reason *reaso
 
 /* -- disks and networks -------------------------------------------------------------------------*/
 
-/* Does this trouble keep a voter from its part in an election or a commit? A slow disk does so in
- * elections only: commits are slow. */
+/* Does the node's trouble keep it out of an election or a commit? A slow disk counts only while
+ * there is no leader, because it only delays commits. */
 static bool is_unable(const struct raft_view *view, const struct raft_view_node *node)
 {
     switch (node->cause.kind) {
@@ -144,9 +153,9 @@ static bool is_unable(const struct raft_view *view, const struct raft_view_node 
     return false;
 }
 
-/* Writes the nodes that have the worst trouble of all, and the sentence of the first one. */
-static bool name_nodes(const struct raft_view *view, enum raft_reason_kind kind,
-                       struct raft_reason *reason)
+/* Names up to three nodes that share the worst cause, and quotes the cause of the first one. */
+static bool describe_worst_cause(const struct raft_view *view, enum raft_reason_kind kind,
+                                 struct raft_reason *reason)
 {
     const struct raft_view_node *worst = NULL;
     char names[64] = "";
@@ -172,7 +181,7 @@ static bool name_nodes(const struct raft_view *view, enum raft_reason_kind kind,
     if (worst == NULL) {
         return false;
     }
-    advise(reason, worst->cause.more);
+    set_advice(reason, worst->cause.more);
     reason->node = worst->id;
     return set_reason(reason, kind, "%s%s: %s", names, count > 3 ? " .." : "", worst->cause.text);
 }
@@ -184,14 +193,14 @@ static bool explain_unable_majority(const struct raft_view *view, struct raft_re
         const struct raft_view_node *node = &view->nodes[i];
         able += is_up(node) && raft_view_is_voter(node) && !is_unable(view, node) ? 1 : 0;
     }
-    return able < view->quorum && name_nodes(view, RAFT_REASON_NODES, reason);
+    return able < view->quorum && describe_worst_cause(view, RAFT_REASON_NODES, reason);
 }
 
 /* For servers whose members have changed, or may have changed unseen. */
 static bool explain_voters(const struct raft_view *view, struct raft_reason *reason)
 {
     if (raft_view_has_different_voters(view)) {
-        advise(reason, "raftctl config shows what the probes read.");
+        set_advice(reason, "raftctl config shows what the probes read.");
         return set_reason(reason, RAFT_REASON_STARTING,
                           "The nodes show different voters, so the quorum is not known.");
     }
@@ -208,12 +217,12 @@ static bool explain_voters(const struct raft_view *view, struct raft_reason *rea
 
 static bool explain_other_trouble(const struct raft_view *view, struct raft_reason *reason)
 {
-    return view->leader != 0 && name_nodes(view, RAFT_REASON_NODE, reason);
+    return view->leader != 0 && describe_worst_cause(view, RAFT_REASON_NODE, reason);
 }
 
 /* -- links --------------------------------------------------------------------------------------*/
 
-/* A node that is frozen alone processes nothing. */
+/* Is the node frozen while the cluster's clock runs? It then processes nothing. */
 static bool is_frozen_alone(const struct raft_view *view, const struct raft_view_node *node)
 {
     return node->frozen && !view->frozen;
@@ -249,7 +258,8 @@ static bool reaches_majority(const struct raft_view *view, const struct raft_vie
 }
 
 /* Names the majority that is missing. A joint configuration needs two. */
-static bool name_cut(const struct raft_view *view, const char *ways, struct raft_reason *reason)
+static bool describe_missing_majority(const struct raft_view *view, const char *ways,
+                                      struct raft_reason *reason)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     const char *noun = view->nodes_count != view->voters ? "voters" : "nodes";
@@ -306,5 +316,5 @@ static bool explain_cut(const struct raft_view *view, struct raft_reason *reason
                        running < view->quorum ? "Only " : "", running, view->voters,
                        running == 1 ? "s" : "");
     }
-    return name_cut(view, is_one_way ? " both ways" : "", reason);
+    return describe_missing_majority(view, is_one_way ? " both ways" : "", reason);
 }

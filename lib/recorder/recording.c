@@ -1,5 +1,9 @@
-/* SPDX-License-Identifier: MIT */
-/* recording_internal.h explains the fields a, b and c of each change, and the seats. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Stores a recording as an array of changes, and applies them to three scenes: `base` is the state
+ * before the first change, `past` the state after the last step that has its sentence, and
+ * `present` the state after all changes. recording_internal.h explains a, b and c of each change.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,20 +12,20 @@
 #include "base/assert.h"
 #include "recorder/recording_internal.h"
 
-/* Beyond one of these, the first half of a recording is dropped. */
+/* If a recording exceeds one of these limits, its older half is dropped. */
 enum { STEPS_MAX = 4000, CHANGES_MAX = 400000 };
 
 /* A step is over when nothing has happened for so long. */
-#define REST_NS UINT64_C(300000000)
+#define IDLE_NS UINT64_C(300000000)
 
-/* Steps of replication that are told one by one at the beginning. */
+/* At the beginning, so many steps of replication are shown singly. Later ones are merged. */
 enum { ROUTINE_FIRST = 16 };
 
 struct raft_recording *raft_recording_create(bool is_simulated)
 {
     struct raft_recording *recording = raft_calloc(1, sizeof *recording);
     recording->is_simulated = is_simulated;
-    recording->routine = ROUTINE_FIRST;
+    recording->routine_left = ROUTINE_FIRST;
     return recording;
 }
 
@@ -53,10 +57,13 @@ void raft_recording_free(struct raft_recording **recording)
 static void apply_role(struct raft_scene *scene, struct raft_scene_node *node,
                        const struct raft_recording_change *change)
 {
-    bool is_new = node->term != change->b || node->role < RAFT_SCENE_CANDIDATE;
+    bool is_new_candidacy = node->term != change->b || node->role < RAFT_SCENE_CANDIDATE;
     enum raft_scene_role role = (enum raft_scene_role)change->a;
-    uint64_t own = UINT64_C(1) << raft_scene_slot(scene, node);
-    node->ballots = role < RAFT_SCENE_CANDIDATE ? 0 : is_new ? own : node->ballots;
+    if (role < RAFT_SCENE_CANDIDATE) {
+        node->counted_votes = 0;
+    } else if (is_new_candidacy) {
+        node->counted_votes = UINT64_C(1) << raft_scene_place(scene, node); /* its own vote */
+    }
     node->role = role;
     node->is_pre = change->count != 0;
     node->term = change->b;
@@ -76,7 +83,7 @@ void raft_recording_apply(struct raft_scene *scene, const struct raft_recording_
         break;
     case RAFT_RECORDING_VOTES: {
         const struct raft_scene_node *voter = raft_scene_find(scene, (raft_id)change->a);
-        node->ballots |= voter != NULL ? UINT64_C(1) << raft_scene_slot(scene, voter) : 0;
+        node->counted_votes |= voter != NULL ? UINT64_C(1) << raft_scene_place(scene, voter) : 0;
         break;
     }
     case RAFT_RECORDING_LOG:
@@ -136,21 +143,21 @@ void raft_recording_insert(struct raft_recording *recording, size_t place,
     bool is_last = place + 1 == recording->count;
     recording->facts_end += recording->facts_end > place ? 1 : 0;
     for (uint32_t i = 0; i < recording->present.count && !is_last; i++) {
-        recording->seats[i].input += recording->seats[i].input >= place ? 1 : 0;
+        recording->infos[i].input += recording->infos[i].input >= place ? 1 : 0;
     }
 }
 
 void raft_recording_change(struct raft_recording *recording,
                            const struct raft_recording_change *change)
 {
-    struct raft_recording_change mine = *change;
-    mine.time = recording->now;
-    raft_recording_apply(&recording->present, &mine);
-    bool is_detail = mine.kind >= RAFT_RECORDING_LOG && mine.kind <= RAFT_RECORDING_GONE;
+    struct raft_recording_change copy = *change;
+    copy.time = recording->now;
+    raft_recording_apply(&recording->present, &copy);
+    bool is_detail = copy.kind >= RAFT_RECORDING_LOG && copy.kind <= RAFT_RECORDING_GONE;
     if (is_detail && raft_facts_are_busy(recording)) {
-        return; /* The end of the step shows the state. */
+        return; /* The end of a busy step adds the resulting logs. */
     }
-    raft_recording_insert(recording, recording->count, &mine);
+    raft_recording_insert(recording, recording->count, &copy);
 }
 
 void raft_recording_set(struct raft_recording *recording, enum raft_recording_kind kind, raft_id id,
@@ -160,11 +167,11 @@ void raft_recording_set(struct raft_recording *recording, enum raft_recording_ki
     raft_recording_change(recording, &change);
 }
 
-struct raft_recording_seat *raft_recording_seat(struct raft_recording *recording, raft_id id)
+struct raft_recording_info *raft_recording_info(struct raft_recording *recording, raft_id id)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
     if (node != NULL) {
-        return &recording->seats[raft_scene_slot(&recording->present, node)];
+        return &recording->infos[raft_scene_place(&recording->present, node)];
     }
     uint32_t count = recording->present.count;
     node = raft_scene_take(&recording->present, id);
@@ -179,17 +186,17 @@ struct raft_recording_seat *raft_recording_seat(struct raft_recording *recording
     raft_recording_apply(&recording->present, &member);
     raft_recording_apply(&recording->past, &member);
     raft_recording_apply(&recording->base, &member);
-    uint32_t place = raft_scene_slot(&recording->present, node);
-    struct raft_recording_seat *seat = &recording->seats[place];
-    memmove(seat + 1, seat, (count - place) * sizeof *seat);
-    *seat = (struct raft_recording_seat){.id = id, .input = recording->count};
-    return seat;
+    uint32_t place = raft_scene_place(&recording->present, node);
+    struct raft_recording_info *info = &recording->infos[place];
+    memmove(info + 1, info, (count - place) * sizeof *info);
+    *info = (struct raft_recording_info){.id = id, .input = recording->count};
+    return info;
 }
 
-struct raft_recording_peer *raft_recording_peer(struct raft_recording_seat *seat, raft_id id)
+struct raft_recording_peer *raft_recording_peer(struct raft_recording_info *info, raft_id id)
 {
-    struct raft_recording_peer *peer = seat->peers;
-    while (peer->id != id && peer->id != 0 && peer < &seat->peers[RAFT_NODES_MAX - 1]) {
+    struct raft_recording_peer *peer = info->peers;
+    while (peer->id != id && peer->id != 0 && peer < &info->peers[RAFT_NODES_MAX - 1]) {
         peer++;
     }
     if (peer->id != id) {
@@ -216,7 +223,7 @@ static void drop_older_half(struct raft_recording *recording)
     memmove(recording->changes, recording->changes + dropped,
             recording->count * sizeof *recording->changes);
     for (uint32_t i = 0; i < recording->present.count; i++) {
-        size_t *input = &recording->seats[i].input;
+        size_t *input = &recording->infos[i].input;
         *input -= *input > dropped ? dropped : *input;
     }
 }
@@ -233,30 +240,32 @@ void raft_recording_advance(struct raft_recording *recording, uint64_t time)
 
 /* -- what the nodes do --------------------------------------------------------------------------*/
 
+/* is_applied: the present scene has the change already, so it is only stored. */
 static void add_change(struct raft_recording *recording, const struct raft_recording_change *change,
                        bool is_applied)
 {
-    struct raft_recording_change mine = *change;
-    mine.time = recording->now;
+    struct raft_recording_change copy = *change;
+    copy.time = recording->now;
     if (is_applied) {
-        raft_recording_insert(recording, recording->count, &mine);
+        raft_recording_insert(recording, recording->count, &copy);
     } else {
-        raft_recording_change(recording, &mine);
+        raft_recording_change(recording, &copy);
     }
 }
 
-void raft_recording_match(struct raft_recording *recording, const struct raft_scene_node *from,
-                          const struct raft_scene_node *to, bool is_applied)
+void raft_recording_add_log_diff(struct raft_recording *recording,
+                                 const struct raft_scene_node *from,
+                                 const struct raft_scene_node *to, bool is_applied)
 {
     raft_index common = raft_scene_common(&from->log, &to->log, to->log.last);
     struct raft_recording_change change = {
         .kind = RAFT_RECORDING_SNAPSHOT, .node = to->id, .a = to->log.base, .b = to->log.base_term};
-    raft_index known = to->log.count > 0 ? to->log.runs[0].first : to->log.last + 1;
-    if (common + 1 < known) {
-        change.a = known - 1;
-        change.b = raft_terms_at(&to->log, known - 1);
+    raft_index first_known = to->log.count > 0 ? to->log.runs[0].first : to->log.last + 1;
+    if (common + 1 < first_known) { /* A snapshot stands for the entries with unknown terms. */
+        change.a = first_known - 1;
+        change.b = raft_terms_at(&to->log, first_known - 1);
         add_change(recording, &change, is_applied);
-        common = known - 1;
+        common = first_known - 1;
     } else if (common < from->log.last) {
         change = (struct raft_recording_change){
             .kind = RAFT_RECORDING_CUT, .node = to->id, .a = common + 1};
@@ -286,7 +295,7 @@ void raft_recording_load(struct raft_recording *recording, const struct raft_sce
                          uint64_t time)
 {
     raft_recording_advance(recording, time);
-    if (raft_recording_seat(recording, node->id) == NULL) {
+    if (raft_recording_info(recording, node->id) == NULL) {
         return;
     }
     const struct raft_scene_node *present = raft_scene_find(&recording->present, node->id);
@@ -296,8 +305,9 @@ void raft_recording_load(struct raft_recording *recording, const struct raft_sce
                                                .b = node->term,
                                                .c = node->vote};
     bool is_new = present->log.last == 0;
-    raft_recording_seat(recording, node->id)->input = recording->count; /* Its start shows this. */
-    raft_recording_match(recording, present, node, false);
+    /* The step of the node's start begins here. */
+    raft_recording_info(recording, node->id)->input = recording->count;
+    raft_recording_add_log_diff(recording, present, node, false);
     if (is_new) {
         raft_recording_set(recording, RAFT_RECORDING_OLD, node->id, 0);
     }
@@ -314,7 +324,7 @@ void raft_recording_hide_majorities(struct raft_recording *recording, bool hide)
         recording->past.is_joint = hide;
         recording->present.is_joint = hide;
     } else if (recording->present.is_joint != hide) {
-        raft_recording_set(recording, RAFT_RECORDING_JOINT, recording->seats[0].id, hide ? 1 : 0);
+        raft_recording_set(recording, RAFT_RECORDING_JOINT, recording->infos[0].id, hide ? 1 : 0);
     }
 }
 
@@ -322,14 +332,14 @@ void raft_recording_unknown(struct raft_recording *recording, raft_id id, uint32
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
     if (node != NULL) {
-        const struct raft_recording_seat *seat =
-            &recording->seats[raft_scene_slot(&recording->present, node)];
-        unknown &= seat->has_role ? ~(uint32_t)RAFT_KNOWN_ROLE : UINT32_MAX;
-        unknown |= seat->lacks_role ? RAFT_KNOWN_ROLE : 0;
-        unknown |= seat->is_probed ? RAFT_SHM_POLLED | RAFT_KNOWN_VOTE | RAFT_KNOWN_LOG : 0;
+        const struct raft_recording_info *info =
+            &recording->infos[raft_scene_place(&recording->present, node)];
+        unknown &= info->has_role ? ~(uint32_t)RAFT_KNOWN_ROLE : UINT32_MAX;
+        unknown |= info->lacks_role ? RAFT_KNOWN_ROLE : 0;
+        unknown |= info->is_probed ? RAFT_SHM_POLLED | RAFT_KNOWN_VOTE | RAFT_KNOWN_LOG : 0;
     }
     if (unknown != (node != NULL ? node->unknown : 0) &&
-        raft_recording_seat(recording, id) != NULL) {
+        raft_recording_info(recording, id) != NULL) {
         raft_recording_set(recording, RAFT_RECORDING_UNKNOWN, id, unknown);
     }
 }
@@ -341,13 +351,13 @@ void raft_recording_timers(struct raft_recording *recording, const struct raft_v
         const struct raft_view_node *node = raft_view_find(view, recording->present.nodes[i].id);
         uint64_t end = node != NULL ? node->node.election_deadline : 0;
         bool runs = end > view->now || (end != 0 && recording->is_simulated);
-        recording->seats[i].timer =
-            runs ? time + (end > view->now ? end - view->now : 0) * 1000 : 0;
+        uint64_t left_us = end > view->now ? end - view->now : 0;
+        recording->infos[i].timer = runs ? time + left_us * 1000 : 0;
     }
 }
 
 /* Appends to a text on the heap, with a space between. */
-static void extend(char **text, const char *more)
+static void append_text(char **text, const char *more)
 {
     size_t used = *text != NULL ? strlen(*text) : 0;
     size_t bytes = used + strlen(more) + 2;
@@ -358,35 +368,35 @@ static void extend(char **text, const char *more)
 
 void raft_recording_about(struct raft_recording *recording, const char *text)
 {
-    extend(&recording->about, text);
+    append_text(&recording->about, text);
 }
 
 void raft_recording_part(struct raft_recording *recording, const char *text, uint64_t time)
 {
     struct raft_recording_change part = {.kind = RAFT_RECORDING_PART};
     raft_recording_advance(recording, time);
-    raft_facts_describe(recording, recording->count);
+    raft_facts_end_step(recording, recording->count);
     struct raft_recording_change *last =
         recording->count > 0 ? &recording->changes[recording->count - 1] : NULL;
     if (last != NULL && last->kind == RAFT_RECORDING_PART) {
-        extend(&last->text, text);
+        append_text(&last->text, text);
     } else {
-        extend(&part.text, text);
+        append_text(&part.text, text);
         raft_recording_change(recording, &part);
     }
 }
 
-void raft_recording_rest(struct raft_recording *recording, uint64_t time)
+void raft_recording_end_idle_step(struct raft_recording *recording, uint64_t time)
 {
-    if (recording->facts.count > 0 && time > recording->facts_last + REST_NS) {
-        raft_facts_describe(recording, recording->count);
+    if (recording->facts.count > 0 && time > recording->facts_last + IDLE_NS) {
+        raft_facts_end_step(recording, recording->count);
     }
 }
 
 void raft_recording_end(struct raft_recording *recording, uint64_t time)
 {
     raft_recording_advance(recording, time);
-    raft_facts_describe(recording, recording->count);
+    raft_facts_end_step(recording, recording->count);
     size_t end = recording->count;
     while (end > recording->told && recording->changes[end - 1].kind != RAFT_RECORDING_PART) {
         end--;

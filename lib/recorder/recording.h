@@ -9,7 +9,7 @@
  * picture agree.
  *
  * Steady replication of a busy cluster is one step, without single messages. Elections, faults and
- * conflicts are told in full. Of a very long run the last part is kept. Times are in ns and start
+ * conflicts are shown in full. A very long run keeps only its last part. Times are in ns and start
  * anywhere.
  */
 #ifndef RAFT_RECORDER_RECORDING_H
@@ -21,21 +21,21 @@
 
 struct raft_recording;
 
-/* is_simulated: nothing is missing before the first event, and all timers are known. */
+/* is_simulated: no event is missing at the beginning, and all timers are known. */
 struct raft_recording *raft_recording_create(bool is_simulated);
 void raft_recording_free(struct raft_recording **recording); /* NULL is fine */
 
-/* What is known of a node at the beginning, or what its disk contains when it starts again. */
+/* Sets the state of a node: at the beginning, or from its disk when it starts again. */
 void raft_recording_load(struct raft_recording *recording, const struct raft_scene_node *node,
                          uint64_t time);
 
-/* While it is not known who votes, nothing is said about majorities. */
+/* With `hide`, the sentences do not count majorities. Use it while the voters are not known. */
 void raft_recording_hide_majorities(struct raft_recording *recording, bool hide);
 
 void raft_recording_event(struct raft_recording *recording, const struct raft_shm_event *event,
                           uint64_t time);
 
-/* An entry that a node has added to its log, or `count` of one term from there on. */
+/* A node has appended `count` entries of one term, beginning with `first`. */
 void raft_recording_append(struct raft_recording *recording, raft_id id,
                            const struct raft_entry *first, uint64_t count, uint64_t time);
 void raft_recording_truncate(struct raft_recording *recording, raft_id id, raft_index first,
@@ -52,16 +52,17 @@ void raft_recording_config(struct raft_recording *recording, raft_id id, raft_in
 /* A message that a node has sent or received. Entries need no data. */
 void raft_recording_message(struct raft_recording *recording, bool is_outgoing,
                             const struct raft_message *message, uint64_t time);
-/* The messages that were sent and not received: returns NULL after the last one. */
-const struct raft_message *raft_recording_open(const struct raft_recording *recording, size_t i);
-/* Returns the open message with this number in the recording; NULL = there is none. */
+/* Returns the message i of those in flight: sent, and not yet received or lost. NULL = no more. */
+const struct raft_message *raft_recording_in_flight(const struct raft_recording *recording,
+                                                    size_t i);
+/* Returns the message in flight that has this number in the recording; NULL = there is none. */
 const struct raft_message *raft_recording_find(const struct raft_recording *recording,
                                                uint64_t number);
 /* UNSEEN: it is overdue, but nothing shows that it is lost. */
 enum raft_recording_fate { RAFT_RECORDING_HELD, RAFT_RECORDING_LOST, RAFT_RECORDING_UNSEEN };
-/* Of the open message i. Only a held one stays open. */
-void raft_recording_fate(struct raft_recording *recording, size_t i, enum raft_recording_fate fate,
-                         uint64_t time);
+/* Records what has become of the message i in flight. Only a held message stays in flight. */
+void raft_recording_set_fate(struct raft_recording *recording, size_t i,
+                             enum raft_recording_fate fate, uint64_t time);
 
 /* Whether a node is frozen: it processes nothing, and its timer stands still. */
 void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is_frozen,
@@ -89,14 +90,14 @@ void raft_recording_fail(struct raft_recording *recording,
 
 /* Adds a sentence about the whole run. */
 void raft_recording_about(struct raft_recording *recording, const char *text);
-/* A comment of the story: the steps after it belong to it. Comments in a row are one. One after
- * the last step is a step itself. */
+/* Adds a comment of the story as the heading of the next steps. Consecutive comments are joined. A
+ * comment after the last step becomes a step itself. */
 void raft_recording_part(struct raft_recording *recording, const char *text, uint64_t time);
 
-/* Tells the last step if nothing has belonged to it for a while. */
-void raft_recording_rest(struct raft_recording *recording, uint64_t time);
+/* Ends the last step and writes its sentence, if it has got no fact for a while. */
+void raft_recording_end_idle_step(struct raft_recording *recording, uint64_t time);
 
-/* Tells what is left. */
+/* Ends the last step. Call it at the end of the run. */
 void raft_recording_end(struct raft_recording *recording, uint64_t time);
 
 /* The number of steps so far. */
@@ -105,12 +106,12 @@ size_t raft_recording_steps(const struct raft_recording *recording);
 const struct raft_scene *raft_recording_present(const struct raft_recording *recording);
 
 /* Makes {"schema": "raftctl.recording/1", ..}. from: the command that shows this run; may be NULL.
- * Of a long run the last part is taken that needs about so many bytes. */
+ * Leaves out the oldest steps if the JSON would be larger than about bytes_max. */
 struct raft_json *raft_recording_json(const struct raft_recording *recording, const char *title,
                                       const char *from, size_t bytes_max);
 
-/* The same as a list that grows with the run. Each item is the head again, after the nodes have
- * changed, or an event. */
+/* The same as a list that grows with the run. An item is an event, or the head: the object without
+ * its events. The head is sent again when the nodes change or unread changes were dropped. */
 struct raft_recording_stream;
 struct raft_recording_stream *raft_recording_stream_create(const struct raft_recording *recording,
                                                            const char *title);

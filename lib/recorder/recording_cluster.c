@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Faults, frozen nodes and members: what happens to a cluster from outside.
+ * Records what happens to the cluster as a whole: network faults, frozen nodes, dropped messages
+ * and changes of the members. shm/event.h explains the fields a to d of each event, and
+ * recording_internal.h the facts and changes that are made of them.
  */
 #include "faults/split.h"
 #include "raft/config.h"
@@ -11,7 +13,7 @@
 
 /* -- faults -------------------------------------------------------------------------------------*/
 
-void raft_recording_take_sides(struct raft_recording *recording)
+void raft_recording_update_sides(struct raft_recording *recording)
 {
     const struct raft_scene *scene = &recording->present;
     const struct raft_fact fact = {.kind = RAFT_FACT_NETWORK,
@@ -35,23 +37,24 @@ void raft_recording_take_sides(struct raft_recording *recording)
     for (uint32_t i = 0; i < scene->count; i++) {
         raft_recording_set(recording, RAFT_RECORDING_SIDE, scene->nodes[i].id, sides[i]);
     }
-    raft_facts_more(recording);
+    raft_facts_mark_end(recording);
 }
 
-/* Records the text of a fault that the sides cannot show. A simulation of our own Raft needs none:
- * the comments of its story describe the fault. */
+/* Records the sides after a fault begins or ends. If they cannot show the fault, records its text
+ * too. A simulation of our own Raft needs no text: the comments of its story describe the fault. */
 static void take_fault(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_shm_event_data *data = &event->data;
     bool is_made = event->b == 1;
     struct raft_fact fact = {.kind = RAFT_FACT_NETWORK, .has_ended = !is_made};
     bool has_sides = data->network.count > 0;
-    bool has_hidden_cuts = has_sides ? data->has_cuts == 2 : data->has_cuts != 0; /* shm/event.h */
+    /* Are links cut that the sides do not show? has_cuts is 2 if they show only some cuts. */
+    bool has_hidden_cuts = has_sides ? data->has_cuts == 2 : data->has_cuts != 0;
     bool needs_text =
         data->nodes.count == 0 || has_hidden_cuts || (!is_made && recording->has_hidden_cuts);
     recording->sides = data->network;
     recording->has_hidden_cuts = has_hidden_cuts;
-    raft_recording_take_sides(recording);
+    raft_recording_update_sides(recording);
     bool may_describe = !recording->is_simulated ||
                         (data->detail[0] != '\0' && recording->present.count > 0 &&
                          !raft_scene_knows(&recording->present.nodes[0], RAFT_KNOWN_TIMER));
@@ -105,14 +108,14 @@ static void take_drop(struct raft_recording *recording, const struct raft_shm_ev
         const struct raft_message *one = &recording->flights[i].message;
         if (one->from == fact.peer && one->to == fact.node && one->id == message_id &&
             one->type == event->data.action) {
-            raft_recording_fate(recording, i, RAFT_RECORDING_LOST, recording->now);
+            raft_recording_set_fate(recording, i, RAFT_RECORDING_LOST, recording->now);
             break;
         }
     }
-    raft_facts_more(recording);
+    raft_facts_mark_end(recording);
 }
 
-/* A breakpoint freezes the cluster, or does something else. */
+/* Records the hit of a breakpoint, if its action is to freeze the cluster. */
 static void take_hit(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     if (event->data.action != RAFT_BREAK_FREEZE) {
@@ -157,17 +160,17 @@ static void note_other_voters(struct raft_recording *recording)
 static void take_probed(struct raft_recording *recording, raft_id id)
 {
     const struct raft_fact fact = {.kind = RAFT_FACT_PROBED, .node = id};
-    struct raft_recording_seat *seat = raft_recording_seat(recording, id);
-    if (seat == NULL) {
+    struct raft_recording_info *info = raft_recording_info(recording, id);
+    if (info == NULL) {
         return;
     }
     raft_facts_add(recording, &fact);
-    seat->is_probed = true;
-    seat->has_traces = false;
+    info->is_probed = true;
+    info->has_traces = false;
     raft_recording_unknown(recording, id, raft_scene_find(&recording->present, id)->unknown);
     raft_recording_set(recording, RAFT_RECORDING_CUT, id, 1);
     raft_recording_set(recording, RAFT_RECORDING_LATE, id, 0);
-    raft_facts_more(recording);
+    raft_facts_mark_end(recording);
 }
 
 static bool has_probed_node(const struct raft_scene *scene)
@@ -179,8 +182,8 @@ static bool has_probed_node(const struct raft_scene *scene)
     return is_found;
 }
 
-/* The scene shows a change when its entry is appended, and the supervisor reports it after the
- * commit. Skips the step if the members have changed again. */
+/* Records that a change of a member is committed. The scene has shown the change since its entry
+ * was appended. Adds no step if the members have changed again since. */
 static void take_member(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
@@ -194,19 +197,21 @@ static void take_member(struct raft_recording *recording, const struct raft_shm_
         set_member(recording, node, member);
     }
     if (node != NULL && node->votes == (member == RAFT_RECORDING_VOTER) &&
-        (!is_joining || node->votes)) { /* A joining learner is told when it is promoted. */
+        (!is_joining || node->votes)) { /* A joining learner gets its step when it is promoted. */
         raft_facts_record(recording, &fact, NULL);
     }
 }
 
-void raft_recording_adopt(struct raft_recording *recording, const struct raft_shm_event *event)
+void raft_recording_config_event(struct raft_recording *recording,
+                                 const struct raft_shm_event *event)
 {
     const struct raft_sides *members = &event->data.nodes;
     struct raft_config config = {.count = 0};
     for (uint32_t i = 0; i < members->nodes_count; i++) {
-        (void)raft_config_set(&config, members->ids[i], members->sides[i]); /* All have room. */
+        /* In this event `sides` holds the member flags. All members have room. */
+        (void)raft_config_set(&config, members->ids[i], members->sides[i]);
     }
-    if (config.count == 0 && raft_shm_index_of(event) > recording->config) {
+    if (config.count == 0 && raft_shm_index_of(event) > recording->config_index) {
         raft_recording_hide_majorities(recording, true);
     }
     raft_recording_config(recording, event->node, raft_shm_index_of(event), &config,
@@ -220,9 +225,9 @@ void raft_recording_config(struct raft_recording *recording, raft_id id, raft_in
 {
     raft_recording_advance(recording, time);
     const struct raft_scene_node *leader = raft_scene_leader(&recording->present);
-    bool is_first = recording->config == 0 && index == 0;
-    bool is_current =
-        leader != NULL ? leader->id == id && index != recording->config : index > recording->config;
+    bool is_first = recording->config_index == 0 && index == 0;
+    bool is_current = leader != NULL ? leader->id == id && index != recording->config_index
+                                     : index > recording->config_index;
     const struct raft_fact fact = {.kind = RAFT_FACT_MEMBERS, .node = id, .first = index};
     if (config->count == 0 || (!is_first && !is_current)) {
         return;
@@ -236,9 +241,9 @@ void raft_recording_config(struct raft_recording *recording, raft_id id, raft_in
     } else if (needs_step) {
         raft_facts_add(recording, &fact);
     }
-    recording->config = index;
+    recording->config_index = index;
     for (uint32_t i = 0; i < config->count && !is_first; i++) {
-        (void)raft_recording_seat(recording, config->members[i].id); /* It may not run yet. */
+        (void)raft_recording_info(recording, config->members[i].id); /* It may not run yet. */
     }
     for (uint32_t i = 0; i < recording->present.count; i++) {
         const struct raft_scene_node *node = &recording->present.nodes[i];
@@ -246,7 +251,7 @@ void raft_recording_config(struct raft_recording *recording, raft_id id, raft_in
     }
     raft_recording_hide_majorities(recording, raft_config_is_joint(config));
     if (needs_step) {
-        raft_facts_more(recording);
+        raft_facts_mark_end(recording);
     }
 }
 

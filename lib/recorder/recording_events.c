@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads the events of the status table into a recording. recording_internal.h explains the facts,
- * changes and seats that are made of them.
+ * Turns the events of the status table into the facts and changes of a recording (see
+ * recording_internal.h). This file handles roles and processes; it passes the other events to
+ * recording_cluster.c and recording_traces.c. shm/event.h explains the fields a to d of an event.
  */
 #include <signal.h>
 #include <stdlib.h>
@@ -15,6 +16,7 @@
 static void take_state(struct raft_recording *recording, const struct raft_shm_event *event);
 static void take_process(struct raft_recording *recording, const struct raft_shm_event *event);
 
+/* Stores a line that a simulated program has printed. */
 static void take_print(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     struct raft_recording_change *print =
@@ -33,18 +35,18 @@ void raft_recording_event(struct raft_recording *recording, const struct raft_sh
     recording->is_whole |= event->seq == 1;
     if (event->type != RAFT_SHM_EVENT_PROCESS &&
         recording->sides_nodes != recording->present.count) {
-        raft_recording_take_sides(recording); /* New nodes have started. */
+        raft_recording_update_sides(recording); /* New nodes have started. */
     }
     raft_recording_cluster_event(recording, event);
     if (event->type == RAFT_SHM_EVENT_PROGRAM && recording->is_simulated) {
         take_print(recording, event);
         return;
     }
-    if (event->node == 0 || raft_recording_seat(recording, event->node) == NULL) {
+    if (event->node == 0 || raft_recording_info(recording, event->node) == NULL) {
         return;
     }
     if (event->data.change == RAFT_SHM_CHANGE_CAMPAIGN) {
-        raft_recording_seat(recording, event->node)->commanded = recording->now;
+        raft_recording_info(recording, event->node)->commanded = recording->now;
     }
     switch (event->type) {
     case RAFT_SHM_EVENT_ROLE:
@@ -63,7 +65,7 @@ void raft_recording_event(struct raft_recording *recording, const struct raft_sh
     }
 }
 
-static const struct raft_scene_node *find(struct raft_recording *recording, raft_id id)
+static const struct raft_scene_node *find_node(struct raft_recording *recording, raft_id id)
 {
     return raft_scene_find(&recording->present, id);
 }
@@ -71,10 +73,10 @@ static const struct raft_scene_node *find(struct raft_recording *recording, raft
 void raft_recording_set_node(struct raft_recording *recording, raft_id id,
                              enum raft_scene_role role, raft_term term, raft_id vote)
 {
-    const struct raft_scene_node *node = find(recording, id);
-    struct raft_recording_seat *seat = raft_recording_seat(recording, id);
-    seat->is_asking &= role == RAFT_SCENE_CANDIDATE || role == RAFT_SCENE_PAUSED;
-    bool is_pre = seat->is_asking && role == RAFT_SCENE_CANDIDATE;
+    const struct raft_scene_node *node = find_node(recording, id);
+    struct raft_recording_info *info = raft_recording_info(recording, id);
+    info->is_pre_voting &= role == RAFT_SCENE_CANDIDATE || role == RAFT_SCENE_PAUSED;
+    bool is_pre = info->is_pre_voting && role == RAFT_SCENE_CANDIDATE;
     const struct raft_recording_change change = {
         .kind = RAFT_RECORDING_NODE, .node = id, .a = role, .b = term, .c = vote, .count = is_pre};
     if (node->role != role || node->term != term || node->vote != vote || node->is_pre != is_pre) {
@@ -86,9 +88,9 @@ void raft_recording_set_node(struct raft_recording *recording, raft_id id,
 static void set_role(struct raft_recording *recording, raft_id id, enum raft_scene_role role,
                      raft_term term)
 {
-    const struct raft_scene_node *node = find(recording, id);
+    const struct raft_scene_node *node = find_node(recording, id);
     if (term > node->term || role != node->role) {
-        raft_facts_outdate(recording, id);
+        raft_facts_end_step_of(recording, id);
         raft_recording_set_node(recording, id, role, term > node->term ? term : node->term,
                                 term > node->term ? 0 : node->vote);
     }
@@ -96,7 +98,7 @@ static void set_role(struct raft_recording *recording, raft_id id, enum raft_sce
 
 void raft_recording_set_term(struct raft_recording *recording, raft_id id, raft_term term)
 {
-    const struct raft_scene_node *node = find(recording, id);
+    const struct raft_scene_node *node = find_node(recording, id);
     const struct raft_fact leave = {.kind = RAFT_FACT_LEAVE,
                                     .node = id,
                                     .term = node->term,
@@ -104,7 +106,7 @@ void raft_recording_set_term(struct raft_recording *recording, raft_id id, raft_
     if (term > node->term && node->role == RAFT_SCENE_LEADER) {
         raft_facts_add(recording, &leave);
         raft_recording_set_node(recording, id, RAFT_SCENE_FOLLOWER, term, 0);
-        raft_facts_more(recording);
+        raft_facts_mark_end(recording);
     } else if (term > node->term) {
         set_role(recording, id, RAFT_SCENE_FOLLOWER, term);
     }
@@ -121,87 +123,97 @@ static enum raft_scene_role role_of(uint64_t role)
 
 static void take_role(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    const struct raft_scene_node *node = find(recording, event->node);
-    struct raft_recording_seat *seat = raft_recording_seat(recording, event->node);
+    const struct raft_scene_node *node = find_node(recording, event->node);
+    struct raft_recording_info *info = raft_recording_info(recording, event->node);
     enum raft_scene_role role = role_of(raft_shm_role_of(event));
     raft_term term = raft_shm_term_of(event) > node->term ? raft_shm_term_of(event) : node->term;
     raft_id vote = term == node->term ? node->vote : 0;
     bool leads = role == RAFT_SCENE_LEADER;
-    if (leads ? seat->unelected != 0 : node->role == RAFT_SCENE_LEADER) {
+    bool wins_unelected = leads && info->unelected != 0;
+    bool steps_down = !leads && node->role == RAFT_SCENE_LEADER;
+    if (wins_unelected || steps_down) {
         const struct raft_fact leave = {.kind = RAFT_FACT_LEAVE,
                                         .node = node->id,
                                         .term = node->term,
-                                        .step_down = seat->leave};
+                                        .step_down = info->leave};
         const struct raft_fact win = {
-            .kind = RAFT_FACT_WON, .node = node->id, .peer = seat->unelected, .term = term};
+            .kind = RAFT_FACT_WON, .node = node->id, .peer = info->unelected, .term = term};
         raft_facts_add(recording, leads ? &win : &leave);
         raft_recording_set_node(recording, event->node, role, term, vote);
-        raft_facts_more(recording);
-        seat->leave = 0;
-        seat->unelected = 0;
-    } else if (role != RAFT_SCENE_CANDIDATE || seat->timeout.cause == RAFT_FACT_UNSEEN) {
-        /* Only etcd shows a new candidate whose term has not risen without a timeout. */
-        seat->is_asking |= role == RAFT_SCENE_CANDIDATE && node->role == RAFT_SCENE_FOLLOWER &&
-                           recording->has_servers && term == node->term;
-        set_role(recording, event->node, role, term); /* Else a trace of its request follows. */
+        raft_facts_mark_end(recording);
+        info->leave = 0;
+        info->unelected = 0;
+    } else if (role != RAFT_SCENE_CANDIDATE || info->timeout.cause == RAFT_FACT_UNSEEN) {
+        /* A candidate that has timed out is skipped, because the trace of its request follows. Only
+         * etcd shows a new candidate without a timeout and without a higher term: a pre-vote. */
+        info->is_pre_voting |= role == RAFT_SCENE_CANDIDATE && node->role == RAFT_SCENE_FOLLOWER &&
+                               recording->has_servers && term == node->term;
+        set_role(recording, event->node, role, term);
     }
 }
 
-/* For a node whose votes are not seen. shm/event.h explains b of the event LEADER. */
+/* Records the role of a node whose votes are not seen, or a role that becomes unknown or known. */
 static void take_role_without_reason(struct raft_recording *recording,
                                      const struct raft_shm_event *event)
 {
-    const struct raft_scene_node *node = find(recording, event->node);
-    struct raft_recording_seat *seat = raft_recording_seat(recording, event->node);
-    bool is_leader = event->type == RAFT_SHM_EVENT_LEADER;
-    bool has_role = !is_leader || event->b != 0;
-    bool is_lost = is_leader && event->b == 1;
-    enum raft_scene_role role = !has_role ? node->role
-                                : is_lost ? RAFT_SCENE_FOLLOWER
-                                          : role_of(event->b - (is_leader ? 2 : 0));
-    bool is_known = has_role ? !is_lost : event->a != 0 || raft_scene_knows(node, RAFT_KNOWN_ROLE);
+    const struct raft_scene_node *node = find_node(recording, event->node);
+    struct raft_recording_info *info = raft_recording_info(recording, event->node);
+    bool is_leader_event = event->type == RAFT_SHM_EVENT_LEADER;
+    raft_term term = raft_shm_term_of(event);
+    bool has_role = !is_leader_event || event->b != 0;
+    bool loses_role = is_leader_event && event->b == RAFT_SHM_ROLE_UNKNOWN;
+    enum raft_scene_role role = node->role;
+    if (loses_role) {
+        role = RAFT_SCENE_FOLLOWER;
+    } else if (has_role) {
+        role = role_of(event->b - (is_leader_event ? RAFT_SHM_ROLE_BASE : 0));
+    }
+    bool is_known =
+        has_role ? !loses_role : event->a != 0 || raft_scene_knows(node, RAFT_KNOWN_ROLE);
     const struct raft_fact fact = {.kind = RAFT_FACT_ROLE,
                                    .role = is_known ? role : 0,
                                    .node = node->id,
-                                   .term = is_lost ? 0 : event->c};
-    bool is_new =
-        role != node->role ||
-        (has_role && is_lost != seat->lacks_role && (is_lost || !seat->has_traces)) ||
-        (event->c != node->term && event->c != 0 && (has_role || role == RAFT_SCENE_FOLLOWER));
-    if (node->role < RAFT_SCENE_FOLLOWER || (!has_role && seat->lacks_role)) {
+                                   .term = loses_role ? 0 : term};
+    bool changes_known =
+        has_role && loses_role != info->lacks_role && (loses_role || !info->has_traces);
+    bool changes_term =
+        term != node->term && term != 0 && (has_role || role == RAFT_SCENE_FOLLOWER);
+    bool is_new = role != node->role || changes_known || changes_term;
+    if (node->role < RAFT_SCENE_FOLLOWER || (!has_role && info->lacks_role)) {
         return;
     }
     if (is_new) {
         raft_facts_add(recording, &fact);
     }
-    seat->has_role |= is_known;
-    seat->lacks_role = is_lost;
+    info->has_role |= is_known;
+    info->lacks_role = loses_role;
     raft_recording_unknown(recording, node->id, node->unknown);
     if (is_new) {
-        raft_recording_set_node(recording, node->id, role, event->c,
-                                event->c == node->term ? node->vote : 0);
-        raft_facts_more(recording);
+        raft_recording_set_node(recording, node->id, role, term,
+                                term == node->term ? node->vote : 0);
+        raft_facts_mark_end(recording);
     }
 }
 
-/* A substate matters only while the role is not known: earlier events may be overwritten. */
+/* Handles the events ROLE, LEADER and SUBSTATE. A substate is used only while no event has shown
+ * the role, because earlier events may be overwritten. */
 static void take_state(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    const struct raft_scene_node *node = find(recording, event->node);
-    struct raft_recording_seat *seat = raft_recording_seat(recording, event->node);
-    bool is_leader = event->type == RAFT_SHM_EVENT_LEADER;
+    const struct raft_scene_node *node = find_node(recording, event->node);
+    struct raft_recording_info *info = raft_recording_info(recording, event->node);
+    bool is_leader_event = event->type == RAFT_SHM_EVENT_LEADER;
     if (event->type == RAFT_SHM_EVENT_SUBSTATE &&
-        (recording->is_simulated || seat->has_role || event->c == 0)) {
+        (recording->is_simulated || info->has_role || event->c == 0)) {
         return;
     }
-    if ((!seat->has_traces && !raft_scene_knows(node, RAFT_KNOWN_VOTE)) ||
-        (is_leader && event->b != 0)) {
+    if ((!info->has_traces && !raft_scene_knows(node, RAFT_KNOWN_VOTE)) ||
+        (is_leader_event && event->b != 0)) {
         take_role_without_reason(recording, event);
         return;
     }
-    seat->has_role |= !is_leader || event->a != 0;
+    info->has_role |= !is_leader_event || event->a != 0;
     raft_recording_unknown(recording, node->id, node->unknown);
-    if (!is_leader) {
+    if (!is_leader_event) {
         take_role(recording, event);
         return;
     }
@@ -214,8 +226,8 @@ static void take_state(struct raft_recording *recording, const struct raft_shm_e
 
 static void take_process(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    const struct raft_scene_node *node = find(recording, event->node);
-    struct raft_recording_seat *seat = raft_recording_seat(recording, event->node);
+    const struct raft_scene_node *node = find_node(recording, event->node);
+    struct raft_recording_info *info = raft_recording_info(recording, event->node);
     bool sends_heartbeats = node->role == RAFT_SCENE_LEADER && !node->is_frozen &&
                             raft_scene_knows(node, RAFT_KNOWN_TIMER);
     struct raft_fact fact = {
@@ -223,38 +235,40 @@ static void take_process(struct raft_recording *recording, const struct raft_shm
     enum raft_scene_role role = node->role;
     uint64_t process = raft_shm_process_of(event);
     bool is_up = process == RAFT_SHM_PROCESS_STARTING || process == RAFT_SHM_PROCESS_UP;
-    if (event->data.change == RAFT_SHM_CHANGE_WATCHER) { /* It shows nothing of the node. */
+    if (event->data.change == RAFT_SHM_CHANGE_WATCHER) { /* The process only probes the node. */
         bool begins = is_up && role == RAFT_SCENE_DOWN;
         role = begins ? RAFT_SCENE_FOLLOWER : role;
-        seat->lacks_role |= begins;
+        info->lacks_role |= begins;
         raft_recording_unknown(recording, node->id, node->unknown);
         fact = (struct raft_fact){.kind = RAFT_FACT_START, .node = event->node, .is_watched = 1};
     } else if (is_up && role == RAFT_SCENE_PAUSED) {
-        role = seat->paused >= RAFT_SCENE_FOLLOWER ? seat->paused : RAFT_SCENE_FOLLOWER;
+        role = info->paused >= RAFT_SCENE_FOLLOWER ? info->paused : RAFT_SCENE_FOLLOWER;
         fact.process = RAFT_FACT_RESUMES;
     } else if (is_up && role == RAFT_SCENE_DOWN) {
         bool is_first = (recording->is_simulated || recording->is_whole) && recording->steps == 0;
         role = RAFT_SCENE_FOLLOWER;
-        seat->lacks_role = (node->unknown & RAFT_SHM_POLLED) != 0; /* until a probe shows it */
+        info->lacks_role = (node->unknown & RAFT_SHM_POLLED) != 0; /* until a probe shows it */
         raft_recording_unknown(recording, node->id, node->unknown);
         fact.kind = is_first ? RAFT_FACT_START : fact.kind;
         fact.process = node->term > 0 && !is_first ? RAFT_FACT_RESTARTS : RAFT_FACT_STARTS;
         /* A simulated restart has no event for the end of the former process. */
         fact.process = recording->is_simulated && event->c != 0 ? RAFT_FACT_REBOOTS : fact.process;
     } else if (process == RAFT_SHM_PROCESS_PAUSED) {
-        seat->paused = role != RAFT_SCENE_PAUSED ? role : seat->paused;
+        info->paused = role != RAFT_SCENE_PAUSED ? role : info->paused;
         role = RAFT_SCENE_PAUSED;
         fact.process = RAFT_FACT_PAUSED;
     } else if (process == RAFT_SHM_PROCESS_DOWN || process == RAFT_SHM_PROCESS_BACKOFF) {
         role = RAFT_SCENE_DOWN;
-        fact.process = event->d != 0 ? RAFT_FACT_KILLED : RAFT_FACT_DOWN;
-        if (event->d != 0 ? event->d != SIGKILL && event->d != SIGTERM : (int64_t)event->c > 0) {
+        uint64_t exit_signal = event->d;
+        int64_t exit_code = (int64_t)event->c;
+        fact.process = exit_signal != 0 ? RAFT_FACT_KILLED : RAFT_FACT_DOWN;
+        if (exit_signal != 0 ? exit_signal != SIGKILL && exit_signal != SIGTERM : exit_code > 0) {
             raft_shm_event_text(event, fact.text, sizeof fact.text);
         }
     }
     if (role != node->role) {
         raft_facts_add(recording, &fact);
         raft_recording_set_node(recording, event->node, role, node->term, node->vote);
-        raft_facts_more(recording);
+        raft_facts_mark_end(recording);
     }
 }

@@ -2,8 +2,10 @@
  *
  * The inside of a recording, for the files of lib/recorder only.
  *
- * A change is one edit of the scene. One or more facts (fact.h) make a step. A step is
- * "told" when its sentence has been written.
+ * A change is one edit of the scene (scene.h). One or more facts (fact.h) make a step. A step is
+ * "open" while it collects facts, and "told" when its sentence has been written. The sentence is
+ * stored as a change too. Here a `place` is an index into the array `changes`. A flight is a
+ * message that was sent, and is not yet received or lost.
  */
 #ifndef RAFT_RECORDER_RECORDING_INTERNAL_H
 #define RAFT_RECORDER_RECORDING_INTERNAL_H
@@ -13,31 +15,32 @@
 #include "recorder/fact.h"
 #include "recorder/flows.h"
 
-/* The numbers a, b and c of each change are explained behind it. */
+/* The comment of each kind explains the fields that it uses in struct raft_recording_change. */
 enum raft_recording_kind {
     RAFT_RECORDING_NODE,     /* a: role, b: term, c: vote, count: 1 = it asks for pre-votes */
-    RAFT_RECORDING_VOTES,    /* a: id of a voter; it is counted */
+    RAFT_RECORDING_VOTES,    /* a: id of a voter whose vote the node has counted */
     RAFT_RECORDING_LOG,      /* a: first index, b: term, c: count */
     RAFT_RECORDING_CUT,      /* a: first removed index */
-    RAFT_RECORDING_SNAPSHOT, /* a: index, b: term, c: 1 = what follows stays */
+    RAFT_RECORDING_SNAPSHOT, /* a: index, b: term, c: 1 = later entries stay */
     RAFT_RECORDING_COMMIT,   /* a: index */
     RAFT_RECORDING_TIMER,    /* a: ns until it ends; 0 = none */
     RAFT_RECORDING_SEND,     /* a: number, b: to, term; text, or c: first index and count */
     RAFT_RECORDING_GOT,      /* a: number */
     RAFT_RECORDING_WAITS,    /* a: number; it is held back */
-    RAFT_RECORDING_GONE,     /* a: number; it is lost. b: 1 = that is not known */
+    RAFT_RECORDING_GONE,     /* a: number; b: 0 = it is lost, 1 = it is only overdue */
     RAFT_RECORDING_SIDE,     /* a: side */
     RAFT_RECORDING_MEMBER,   /* a: enum raft_recording_member */
     RAFT_RECORDING_FROZEN,   /* a: 1 = it is frozen */
-    RAFT_RECORDING_JOINT,    /* a: 1 = majorities of two halves are needed; node: any */
+    RAFT_RECORDING_JOINT,    /* a: the field is_joint of the scene; node: any */
     RAFT_RECORDING_OLD,      /* its entries are from before the recording */
     RAFT_RECORDING_UNKNOWN,  /* a: mask of fields */
     RAFT_RECORDING_LATE,     /* a: 1 = its log may be longer than shown */
-    RAFT_RECORDING_PART,     /* text */
-    RAFT_RECORDING_SAY /* text, why; the entry that it is about: a: index, b: term, c: 1 = it is or
-                     will be deleted. BROKEN has its time or 0 in b; PROCESS has 1 in c after an
-                     error. node, term, count: node, term and kind + 1 of its first fact
-                   */
+    RAFT_RECORDING_PART,     /* text: a heading for the steps that follow */
+    /* The sentence that ends a step: text and why. node, term and count are the node, the term and
+     * 1 + the kind of its first fact. a and b are the index and the term of the entry that it is
+     * about; c: 1 = this entry is or will be deleted. Exceptions: the fact BROKEN has its time or 0
+     * in b, and PROCESS has 1 in c after an error. */
+    RAFT_RECORDING_SAY
 };
 
 enum raft_recording_member {
@@ -71,37 +74,38 @@ struct raft_recording_flight {
     bool is_held;
 };
 
-/* What is remembered of a node besides the scene. It has the same index as in the present scene. */
-struct raft_recording_seat {
+/* What the recording knows about a node beyond the scene. The array `infos` has the same order as
+ * the nodes of the present scene. */
+struct raft_recording_info {
     raft_id id;
-    size_t input;                /* where its present input begins, as a place in `changes` */
-    uint64_t timer;              /* when it ends; 0 = none */
+    size_t input;                /* place of the last input that it got */
+    uint64_t timer;              /* when its election timer ends; 0 = none */
     uint64_t timer_told;         /* the same, as the last step showed it */
     struct raft_fact timeout;    /* why it will ask for votes next */
-    struct raft_fact answer;     /* its last one to a candidate */
-    bool lacks_role;             /* an event has said that it is not known */
-    bool has_role;               /* an event has shown it */
-    bool has_traces;             /* it tells why it acts */
+    struct raft_fact answer;     /* its last answer to a candidate */
+    bool lacks_role;             /* an event has said that its role is not known */
+    bool has_role;               /* an event has shown its role */
+    bool has_traces;             /* it reports why it acts */
     bool is_probed;              /* probes have taken the place of its messages */
-    bool is_asking;              /* for pre-votes, which always come before the votes */
+    bool is_pre_voting;          /* it asks for pre-votes */
     enum raft_scene_role paused; /* its role before a pause */
     raft_term voted;             /* the last term in which a step has told its vote */
     raft_term won;               /* the last term that it was seen to win */
-    raft_id unelected;           /* its append went to this node with no election seen; or 0 */
+    raft_id unelected;           /* a peer that got its append without an election; or 0 */
     raft_index deleted;          /* the first entry that it was last seen to delete */
-    raft_index config;           /* the last entry that has changed its members */
+    raft_index config_index;     /* the last entry that has changed its members */
     uint64_t commanded;          /* when a person last told it to campaign; 0 = never */
-    uint64_t record;             /* the number of the last one from its ring of messages */
+    uint64_t record;             /* number of the last record from its ring of messages */
     raft_index acked;            /* it has acknowledged this entry, which the scene lacked; or 0 */
-    uint64_t leave;              /* reason + 1 of the last step down */
+    uint64_t leave;              /* 1 + the reason for its last step down; 0 = none */
     struct raft_recording_peer {
-        raft_id id;        /* 0 = the place is free */
-        raft_index commit; /* the last one that it has sent */
-        raft_index first;  /* of the entries that it has sent last .. */
+        raft_id id;        /* 0 = this element is unused */
+        raft_index commit; /* the last commit index sent to the peer */
+        raft_index first;  /* the last entries sent to the peer are first to last */
         raft_index last;
         uint64_t asked;          /* 2 * term + pre of the last request for a vote */
-        struct raft_fact answer; /* the last one, if that peer has not asked anew since */
-        uint64_t processed;      /* id of the last request from there that is shown */
+        struct raft_fact answer; /* the last answer, until the peer asks again */
+        uint64_t processed;      /* id of the peer's last message that is shown */
     } peers[RAFT_NODES_MAX];     /* see raft_recording_peer() */
 };
 
@@ -117,17 +121,17 @@ struct raft_recording {
     bool is_simulated;
     /* For tests. Gets each step when it is told: `facts` and `past` are those of the step. NULL =
      * none. */
-    void (*watch)(const struct raft_recording *recording, const struct raft_describe *tell);
+    void (*watch)(const struct raft_recording *recording, const struct raft_describe *out);
     char *about;                /* owned; NULL = nothing */
     bool is_whole;              /* it has the first event of the cluster */
     struct raft_config members; /* at the beginning; count 0 = all nodes vote */
-    bool has_other_voters;      /* a server has shown some, at a time that is not exact */
+    bool has_other_voters;      /* a server has shown other voters, at an inexact time */
     bool has_servers; /* the nodes are servers with ports, so messages are those of etcd */
     bool is_cut;      /* the beginning was left out */
     bool lacks_nodes; /* the scene had no room for a node */
     uint64_t begin;
     uint64_t now;
-    raft_index config;            /* of the members in the present scene */
+    raft_index config_index;      /* index of the members of the present scene */
     uint64_t hit;                 /* the breakpoint that has stopped time; 0 = none */
     struct raft_describe verdict; /* of the fact BROKEN */
     /* The newest lines of simulated programs, a ring: time, node and text. */
@@ -136,22 +140,22 @@ struct raft_recording {
     size_t count;
     size_t room;
     struct raft_recording_change *changes;
-    uint64_t dropped; /* changes before the present first one */
-    size_t told;      /* changes that the steps so far contain */
+    uint64_t dropped; /* number of old changes that were removed */
+    size_t told;      /* number of changes that belong to told steps */
     size_t steps;
     struct raft_scene base; /* before changes[0] */
     struct raft_scene past; /* after changes[told - 1] */
     struct raft_scene present;
-    struct raft_recording_seat seats[RAFT_NODES_MAX];
-    struct raft_recording_facts facts; /* of the step that is not told yet */
+    struct raft_recording_info infos[RAFT_NODES_MAX];
+    struct raft_recording_facts facts; /* of the open step */
     uint64_t facts_begin;              /* time of the first one */
     uint64_t facts_last;               /* .. and of the last one */
     size_t facts_end;                  /* place after the last change that belongs to them */
-    uint32_t routine; /* steps of steady replication that may still be told one by one */
+    uint32_t routine_left; /* steps of steady replication that may still be told one by one */
     size_t flights_count;
     size_t flights_room;
     struct raft_recording_flight *flights;
-    uint64_t flights_last;   /* number of the newest one */
+    uint64_t flights_last;   /* number of the newest flight */
     raft_term split;         /* a split vote was told for this term */
     struct raft_sides sides; /* of the network, after its last change */
     uint32_t sides_nodes;    /* nodes of the present scene when they were given their sides */
@@ -159,6 +163,7 @@ struct raft_recording {
 };
 
 /* recording.c */
+/* Moves `now` forward to this time. May end an old step, and drop the older half of the changes. */
 void raft_recording_advance(struct raft_recording *recording, uint64_t time);
 /* Adds a change, and applies it to the present scene. */
 void raft_recording_change(struct raft_recording *recording,
@@ -170,13 +175,15 @@ void raft_recording_apply(struct raft_scene *scene, const struct raft_recording_
 /* Inserts a change at a place that no step contains yet. */
 void raft_recording_insert(struct raft_recording *recording, size_t place,
                            const struct raft_recording_change *change);
-/* Adds the changes that make `from` the same as `to`, apart from its role. is_applied: the present
+/* Adds the changes that give `from` the log and the commit index of `to`. is_applied: the present
  * scene has them already. */
-void raft_recording_match(struct raft_recording *recording, const struct raft_scene_node *from,
-                          const struct raft_scene_node *to, bool is_applied);
-struct raft_recording_seat *raft_recording_seat(struct raft_recording *recording, raft_id id);
-/* Returns what a seat remembers of a peer. If there is no room, another peer is forgotten. */
-struct raft_recording_peer *raft_recording_peer(struct raft_recording_seat *seat, raft_id id);
+void raft_recording_add_log_diff(struct raft_recording *recording,
+                                 const struct raft_scene_node *from,
+                                 const struct raft_scene_node *to, bool is_applied);
+/* Adds the node to the scenes if it is missing. Returns NULL if they have no room. */
+struct raft_recording_info *raft_recording_info(struct raft_recording *recording, raft_id id);
+/* Returns what is known about a peer of the node. If there is no room, forgets another peer. */
+struct raft_recording_peer *raft_recording_peer(struct raft_recording_info *info, raft_id id);
 
 /* recording_events.c */
 /* Changes role, term and vote of a node, if they differ. */
@@ -191,33 +198,34 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
 /* recording_cluster.c */
 enum raft_recording_member raft_recording_member(const struct raft_config *config, raft_id id);
 /* Puts each node on its side of the network. */
-void raft_recording_take_sides(struct raft_recording *recording);
-/* Takes faults and frozen nodes. */
+void raft_recording_update_sides(struct raft_recording *recording);
+/* Records an event about faults, frozen nodes, dropped messages or members. Ignores others. */
 void raft_recording_cluster_event(struct raft_recording *recording,
                                   const struct raft_shm_event *event);
-/* Takes the event of a real node that uses other members. */
-void raft_recording_adopt(struct raft_recording *recording, const struct raft_shm_event *event);
+/* Records the trace event of a real node that has changed its members. */
+void raft_recording_config_event(struct raft_recording *recording,
+                                 const struct raft_shm_event *event);
 
 /* facts.c */
-/* Adds a fact. One of another kind ends the step before it. Call it before the changes that the
- * fact is about, and raft_facts_more() after them. */
+/* To record a fact, call raft_facts_add(), add the changes of the fact, and call
+ * raft_facts_mark_end(). A fact that does not fit the open step ends that step. */
 void raft_facts_add(struct raft_recording *recording, const struct raft_fact *fact);
-void raft_facts_more(struct raft_recording *recording);
+void raft_facts_mark_end(struct raft_recording *recording);
 /* Does all three for a fact with one change, or with none (NULL). */
 void raft_facts_record(struct raft_recording *recording, const struct raft_fact *fact,
                        const struct raft_recording_change *change);
-/* Role, term or log of a node change without a fact: ends a step whose picture needs the former
- * ones. */
-void raft_facts_outdate(struct raft_recording *recording, raft_id id);
-/* Ends a step of a real run that no fact at this time could join, so that it keeps its own time. */
+/* Call it before a node's role, term or log changes without a fact. Ends the open step if that step
+ * must show the former state of the node. */
+void raft_facts_end_step_of(struct raft_recording *recording, raft_id id);
+/* Ends the open step of a real run if it is too old for more facts. So it keeps its time. */
 void raft_facts_expire(struct raft_recording *recording, uint64_t time);
-/* Ends the present step before this place. */
-void raft_facts_describe(struct raft_recording *recording, size_t place);
+/* Ends the open step, and inserts its sentence at this place. */
+void raft_facts_end_step(struct raft_recording *recording, size_t place);
 /* Is the cluster too busy to tell each message? */
 bool raft_facts_are_busy(const struct raft_recording *recording);
 
 /* describe.c: writes the sentences of a step, from the facts and the state after it. Returns false
  * if there is nothing to tell. */
-bool raft_describe_step(const struct raft_recording *recording, struct raft_describe *tell);
+bool raft_describe_step(const struct raft_recording *recording, struct raft_describe *out);
 
 #endif

@@ -27,7 +27,7 @@
 #include "base/assert.h"
 #include "recorder/recording_writer.h"
 
-enum { STEPS_SHOWN = 2000, CHANGE_BYTES = 34 };
+enum { STEPS_SHOWN = 2000, CHANGE_BYTES = 34 /* estimated size of one change in JSON */ };
 
 /* -- the whole ----------------------------------------------------------------------------------*/
 
@@ -63,6 +63,7 @@ static void begin_term(struct raft_recording_writer *writer, size_t first)
     while (say->kind != RAFT_RECORDING_SAY) {
         say++;
     }
+    /* The count of a sentence is 1 + the kind of its first fact. */
     bool is_election = say->count == 1 + RAFT_FACT_ASK || say->count == 1 + RAFT_FACT_WON ||
                        say->count == 1 + RAFT_FACT_ROLE;
     if (is_election && say->term > writer->part) {
@@ -112,6 +113,7 @@ static void write_events(struct raft_recording_writer *writer, size_t begin)
     }
 }
 
+/* Makes the object without its events. begins: a note on a missing beginning, or NULL. */
 static struct raft_json *write_head(const struct raft_recording *recording, const char *title,
                                     const char *from, const char *begins)
 {
@@ -146,7 +148,7 @@ static struct raft_scene *copy_base(const struct raft_recording *recording)
 {
     struct raft_scene *scene = raft_malloc(sizeof *scene);
     *scene = recording->base;
-    raft_scene_connect(scene);
+    raft_scene_repoint_runs(scene);
     return scene;
 }
 
@@ -195,9 +197,9 @@ struct raft_json *raft_recording_json(const struct raft_recording *recording, co
 struct raft_recording_stream {
     struct raft_recording_writer writer;
     char *title;
-    uint32_t nodes;   /* in the last head */
+    uint32_t nodes;   /* number of nodes in the last head */
     bool lacks_nodes; /* as the last head said */
-    uint64_t next;    /* change, counted from the beginning of the run */
+    uint64_t next;    /* the next change to write, counted from the beginning of the run */
 };
 
 struct raft_recording_stream *raft_recording_stream_create(const struct raft_recording *recording,

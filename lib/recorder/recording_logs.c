@@ -1,34 +1,36 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads the changes of logs into a recording.
+ * Records how the logs of the nodes change: appends, truncations, snapshots and commits. The log of
+ * a user's program is inferred from its messages, which may repeat entries or have gaps.
  */
 #include "recorder/recording_internal.h"
 
-/* Returns the type of the entries + 1; 0 = it is not known. The table has no types, but
- * the first entry after an election is empty. */
+/* Returns 1 + the type of a leader's new entries; 0 = it is not known. The status table has no
+ * types, but the first entry after an election is empty. */
 static uint64_t find_type(struct raft_recording *recording, const struct raft_scene_node *leader,
                           const struct raft_entry *first, uint64_t count)
 {
-    const struct raft_recording_seat *seat = raft_recording_seat(recording, leader->id);
-    if (seat->config >= first->index && seat->config < first->index + count) {
+    const struct raft_recording_info *info = raft_recording_info(recording, leader->id);
+    if (info->config_index >= first->index && info->config_index < first->index + count) {
         return 1 + RAFT_ENTRY_CONFIG;
     }
     bool is_first = !recording->is_simulated && raft_terms_last(&leader->log) < leader->term;
-    return !raft_scene_is_seen(leader) || (is_first && (count > 1 || seat->won != leader->term)) ? 0
-           : is_first ? 1 + RAFT_ENTRY_NOOP
-                      : 1 + (uint64_t)first->type;
+    if (!raft_scene_reports_log(leader) || (is_first && (count > 1 || info->won != leader->term))) {
+        return 0;
+    }
+    return is_first ? 1 + RAFT_ENTRY_NOOP : 1 + (uint64_t)first->type;
 }
 
-/* After a restart, the messages of a program show entries again that the scene has already. These
- * leave its later entries in place. One of another term replaces them, which is a step. */
-static bool is_repeated(struct raft_recording *recording, const struct raft_scene_node *node,
-                        const struct raft_entry *first, raft_index last, uint64_t time)
+/* Returns true if the scene has these entries already, as happens after a program restarts. If a
+ * follower has an entry of another term among them, records the deletion and returns false. */
+static bool reconcile_entries(struct raft_recording *recording, const struct raft_scene_node *node,
+                              const struct raft_entry *first, raft_index last, uint64_t time)
 {
     for (raft_index i = first->index; i <= last && i <= node->log.last; i++) {
         raft_term term = raft_terms_at(&node->log, i);
         if (term != 0 && term != first->term) {
             if (node->role == RAFT_SCENE_FOLLOWER) {
-                raft_recording_seat(recording, node->id)->deleted = i;
+                raft_recording_info(recording, node->id)->deleted = i;
                 raft_recording_truncate(recording, node->id, i, time);
             }
             return false;
@@ -42,12 +44,12 @@ void raft_recording_append(struct raft_recording *recording, raft_id id,
                            const struct raft_entry *first, uint64_t count, uint64_t time)
 {
     raft_recording_advance(recording, time);
-    if (raft_recording_seat(recording, id) == NULL) {
+    if (raft_recording_info(recording, id) == NULL) {
         return;
     }
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
     if (!raft_scene_knows(node, RAFT_KNOWN_TIMER) &&
-        is_repeated(recording, node, first, first->index + count - 1, time)) {
+        reconcile_entries(recording, node, first, first->index + count - 1, time)) {
         return;
     }
     const struct raft_recording_change change = {
@@ -60,17 +62,17 @@ void raft_recording_append(struct raft_recording *recording, raft_id id,
                                    .entry_type =
                                        leads ? find_type(recording, node, first, count) : 0};
     if (node->role == RAFT_SCENE_CANDIDATE || (leads && first->term != node->term)) {
-        raft_facts_outdate(recording, id);
+        raft_facts_end_step_of(recording, id);
         if (!leads && first->term == node->term) { /* It has won, which is the next step. */
-            raft_facts_describe(recording, recording->count);
+            raft_facts_end_step(recording, recording->count);
         }
-        raft_recording_change(recording, &change); /* A message shows what a program has had. */
+        raft_recording_change(recording, &change); /* No step: a program had them before. */
         return;
     }
     raft_facts_record(recording, &fact, &change);
 }
 
-/* Yes only if a node knows it, no only if the logs prove it. */
+/* Returns YES only if some node knows of the commit, and NO only if the logs exclude it. */
 static enum raft_scene_answer was_committed(const struct raft_scene *scene,
                                             const struct raft_scene_node *node, raft_index index)
 {
@@ -81,7 +83,7 @@ static enum raft_scene_answer was_committed(const struct raft_scene *scene,
             return RAFT_SCENE_YES;
         }
     }
-    return raft_scene_is_seen(node) && raft_scene_can_count(scene, index) &&
+    return raft_scene_reports_log(node) && raft_scene_can_count(scene, index) &&
                    raft_scene_is_committed(scene, node, index) == RAFT_SCENE_NO
                ? RAFT_SCENE_NO
                : RAFT_SCENE_UNKNOWN;
@@ -91,11 +93,11 @@ void raft_recording_truncate(struct raft_recording *recording, raft_id id, raft_
                              uint64_t time)
 {
     raft_recording_advance(recording, time);
-    struct raft_recording_seat *seat = raft_recording_seat(recording, id);
+    struct raft_recording_info *info = raft_recording_info(recording, id);
     const struct raft_scene *scene = &recording->present;
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
-    if (seat == NULL || first > node->log.last ||
-        (seat->deleted != first && !raft_scene_is_seen(node))) {
+    if (info == NULL || first > node->log.last ||
+        (info->deleted != first && !raft_scene_reports_log(node))) {
         return; /* The log of a program also ends where its messages have a gap. */
     }
     raft_term term = raft_terms_at(&node->log, first);
@@ -110,7 +112,7 @@ void raft_recording_truncate(struct raft_recording *recording, raft_id id, raft_
         .last = node->log.last,
         .copies = (uint64_t)__builtin_popcountll(raft_scene_holders(scene, first, term))};
     (void)raft_scene_entries(&node->log, first, node->log.last, fact.text);
-    seat->deleted = 0;
+    info->deleted = 0;
     raft_facts_record(recording, &fact, &change);
 }
 
@@ -124,7 +126,7 @@ void raft_recording_install(struct raft_recording *recording, raft_id id,
                                                  .b = snapshot->term,
                                                  .c = keep_suffix ? 1 : 0};
     raft_recording_advance(recording, time);
-    if (raft_recording_seat(recording, id) != NULL) {
+    if (raft_recording_info(recording, id) != NULL) {
         raft_facts_record(recording, &fact, &change);
     }
 }
@@ -133,7 +135,7 @@ void raft_recording_commit(struct raft_recording *recording, raft_id id, raft_in
                            uint64_t time)
 {
     raft_recording_advance(recording, time);
-    if (raft_recording_seat(recording, id) == NULL ||
+    if (raft_recording_info(recording, id) == NULL ||
         raft_scene_find(&recording->present, id)->commit >= commit) {
         return;
     }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The messages of a recording. A flight is one that is sent and not yet received or lost.
+ * Records messages. A flight is a message that was sent, and is not yet received or lost.
  * Heartbeats without news, their replies and repeated requests are left out.
  */
 #include <inttypes.h>
@@ -14,15 +14,15 @@
 #include "recorder/recording_internal.h"
 #include "shm/messages.h"
 
-static bool is_shown(struct raft_recording_seat *from, const struct raft_message *message);
-static void describe(const struct raft_message *message, char *text, size_t bytes);
+static bool note_if_new(struct raft_recording_info *from, const struct raft_message *message);
+static void write_label(const struct raft_message *message, char *text, size_t bytes);
 
-static void send(struct raft_recording *recording, const struct raft_message *message)
+static void record_send(struct raft_recording *recording, const struct raft_message *message)
 {
     char text[48];
     bool has_entries = message->type == RAFT_MESSAGE_APPEND && message->append.count > 0;
-    struct raft_recording_seat *from = raft_recording_seat(recording, message->from);
-    if (from == NULL || !is_shown(from, message) || raft_facts_are_busy(recording)) {
+    struct raft_recording_info *from = raft_recording_info(recording, message->from);
+    if (from == NULL || !note_if_new(from, message) || raft_facts_are_busy(recording)) {
         return;
     }
     recording->flights =
@@ -39,7 +39,7 @@ static void send(struct raft_recording *recording, const struct raft_message *me
         change.c = message->append.prev_index + 1;
         change.count = message->append.count;
     } else {
-        describe(message, text, sizeof text);
+        write_label(message, text, sizeof text);
         change.text = raft_strdup(text);
     }
     raft_recording_change(recording, &change);
@@ -52,9 +52,9 @@ static void end_flight(struct raft_recording *recording, size_t i)
             (recording->flights_count - i) * sizeof *recording->flights);
 }
 
-static void receive(struct raft_recording *recording, const struct raft_message *message)
+static void record_receive(struct raft_recording *recording, const struct raft_message *message)
 {
-    struct raft_recording_seat *to = raft_recording_seat(recording, message->to);
+    struct raft_recording_info *to = raft_recording_info(recording, message->to);
     if (to == NULL) {
         return;
     }
@@ -70,14 +70,15 @@ static void receive(struct raft_recording *recording, const struct raft_message 
     }
 }
 
-/* A request of a program shows an entry of its log, which it may never have sent or got. A request
- * for votes also shows that the log ends there, or one entry earlier: some give its length. */
-static void follow_log(struct raft_recording *recording, const struct raft_message *message)
+/* Corrects the log of a user's program from a request that it sends. The request names an entry of
+ * its log, which no earlier message may have carried. A request for votes also shows that the log
+ * ends there, or one entry earlier: some programs send the length of the log. */
+static void infer_log(struct raft_recording *recording, const struct raft_message *message)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, message->from);
-    bool is_end = message->type == RAFT_MESSAGE_VOTE;
+    bool shows_end = message->type == RAFT_MESSAGE_VOTE;
     struct raft_last shown = {0, RAFT_UNREAD};
-    if (is_end && !message->vote.pre) {
+    if (shows_end && !message->vote.pre) {
         shown = (struct raft_last){message->vote.last_index, message->vote.last_term};
     } else if (message->type == RAFT_MESSAGE_APPEND) {
         shown = (struct raft_last){message->append.prev_index, message->append.prev_term};
@@ -86,10 +87,10 @@ static void follow_log(struct raft_recording *recording, const struct raft_messa
     }
     if (node == NULL || raft_scene_knows(node, RAFT_KNOWN_TIMER) || shown.term == RAFT_UNREAD ||
         (node->unknown & RAFT_SHM_POLLED) != 0 || message->term < node->term ||
-        (is_end && node->role != RAFT_SCENE_CANDIDATE)) {
+        (shows_end && node->role != RAFT_SCENE_CANDIDATE)) {
         return;
     }
-    bool may_be_length = is_end && !recording->has_servers;
+    bool may_be_length = shows_end && !recording->has_servers;
     if (may_be_length && shown.index == node->log.last + 1) {
         return;
     }
@@ -99,9 +100,9 @@ static void follow_log(struct raft_recording *recording, const struct raft_messa
     const struct raft_recording_change change = {
         .kind = RAFT_RECORDING_LOG, .node = node->id, .a = shown.index, .b = shown.term, .c = 1};
     if (shown.index > node->log.last ||
-        (is_end && shown.index > 0 && raft_terms_at(&node->log, shown.index) != shown.term)) {
+        (shows_end && shown.index > 0 && raft_terms_at(&node->log, shown.index) != shown.term)) {
         raft_recording_change(recording, &change);
-    } else if (is_end && shown.index < node->log.last) {
+    } else if (shows_end && shown.index < node->log.last) {
         raft_recording_set(recording, RAFT_RECORDING_CUT, node->id, shown.index + 1);
     }
 }
@@ -111,14 +112,15 @@ void raft_recording_message(struct raft_recording *recording, bool is_outgoing,
 {
     raft_recording_advance(recording, time);
     if (is_outgoing) {
-        follow_log(recording, message);
-        send(recording, message);
+        infer_log(recording, message);
+        record_send(recording, message);
     } else {
-        receive(recording, message);
+        record_receive(recording, message);
     }
 }
 
-const struct raft_message *raft_recording_open(const struct raft_recording *recording, size_t i)
+const struct raft_message *raft_recording_in_flight(const struct raft_recording *recording,
+                                                    size_t i)
 {
     return i < recording->flights_count ? &recording->flights[i].message : NULL;
 }
@@ -134,8 +136,8 @@ const struct raft_message *raft_recording_find(const struct raft_recording *reco
     return NULL;
 }
 
-void raft_recording_fate(struct raft_recording *recording, size_t i, enum raft_recording_fate fate,
-                         uint64_t time)
+void raft_recording_set_fate(struct raft_recording *recording, size_t i,
+                             enum raft_recording_fate fate, uint64_t time)
 {
     struct raft_recording_flight *flight = &recording->flights[i];
     raft_recording_advance(recording, time);
@@ -150,8 +152,8 @@ void raft_recording_fate(struct raft_recording *recording, size_t i, enum raft_r
     }
 }
 
-/* Entries that are sent again because no answer came are not shown again. */
-static bool is_new_append(struct raft_recording_peer *peer, const struct raft_append *append)
+/* Remembers an append. Returns false if it only repeats the last entries and commit index. */
+static bool note_if_new_append(struct raft_recording_peer *peer, const struct raft_append *append)
 {
     raft_index first = append->prev_index + 1;
     raft_index last = append->prev_index + append->count;
@@ -163,19 +165,20 @@ static bool is_new_append(struct raft_recording_peer *peer, const struct raft_ap
     return has_news;
 }
 
-static bool is_shown(struct raft_recording_seat *from, const struct raft_message *message)
+/* Remembers what was sent to the receiver. Returns whether the message is worth showing. */
+static bool note_if_new(struct raft_recording_info *from, const struct raft_message *message)
 {
     struct raft_recording_peer *peer = raft_recording_peer(from, message->to);
-    uint64_t question = 2 * message->term;
+    uint64_t request = 2 * message->term;
     bool is_new = false;
     switch (message->type) {
     case RAFT_MESSAGE_VOTE:
-        question += message->vote.pre ? 1 : 0;
-        is_new = peer->asked != question;
-        peer->asked = question;
+        request += message->vote.pre ? 1 : 0;
+        is_new = peer->asked != request;
+        peer->asked = request;
         return is_new;
     case RAFT_MESSAGE_APPEND:
-        return is_new_append(peer, &message->append);
+        return note_if_new_append(peer, &message->append);
     case RAFT_MESSAGE_APPEND_REPLY:
         return peer->processed == message->id;
     case RAFT_MESSAGE_VOTE_REPLY:
@@ -189,9 +192,11 @@ static bool is_shown(struct raft_recording_seat *from, const struct raft_message
     return false;
 }
 
-static void describe(const struct raft_message *message, char *text, size_t bytes)
+/* Writes the short text with which the page draws a message without entries. */
+static void write_label(const struct raft_message *message, char *text, size_t bytes)
 {
     const char *word = "";
+    /* For both kinds of reply, this marks a result that was not read (raft/known.h). */
     bool is_unread = message->append_reply.hint_term == RAFT_UNREAD;
     switch (message->type) {
     case RAFT_MESSAGE_VOTE:

@@ -1,5 +1,9 @@
-/* SPDX-License-Identifier: MIT */
-/* shm/event.h explains the fields a to d of each event. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Merges the events and the message records of the status table by time, and passes them to the
+ * recording. Old records may be overwritten, so the first read infers the members and the running
+ * nodes at the beginning. shm/event.h explains the fields a to d of each event.
+ */
 #include "recorder/recording_table.h"
 
 #include <stdlib.h>
@@ -17,7 +21,7 @@ void raft_recording_table_begin(struct raft_recording_table *table, const struct
     *table = (struct raft_recording_table){
         .recording = raft_recording_create(false), .shm = shm, .events_cursor = {.next = 1}};
     table->recording->members = view->config;
-    table->recording->config = view->config_index;
+    table->recording->config_index = view->config_index;
     table->recording->has_servers = !raft_view_can(view, RAFT_CAN_CUT);
     table->recording->past.assumes_voters = !raft_view_can(view, RAFT_CAN_SHOW_VOTERS);
 }
@@ -53,7 +57,7 @@ static void find_committed_members(const struct raft_view *view, struct raft_con
 }
 
 /* Is there a change of the members that is not in the recording yet? */
-static bool has_changes(const struct raft_recording_table *table)
+static bool has_pending_config(const struct raft_recording_table *table)
 {
     bool has_change = false;
     for (size_t i = 0; i < table->events_count; i++) {
@@ -64,7 +68,7 @@ static bool has_changes(const struct raft_recording_table *table)
     return has_change;
 }
 
-/* Finds who voted at the beginning: takes back the changes that are recorded. */
+/* Finds the members at the beginning, by undoing the changes that the events report. */
 static void find_first_members(struct raft_recording_table *table, const struct raft_view *view)
 {
     struct raft_config config;
@@ -79,12 +83,12 @@ static void find_first_members(struct raft_recording_table *table, const struct 
         is_all |= event->data.change == RAFT_SHM_CHANGE_VOTERS && view->config_index == 0;
     }
     table->recording->members = is_all ? (struct raft_config){.count = 0} : config;
-    table->recording->config = has_changes(table) ? 0 : view->config_index;
+    table->recording->config_index = has_pending_config(table) ? 0 : view->config_index;
 }
 
 /* The event of a start may be overwritten. The node ran at the beginning if its first process event
  * is no start, or if it has none and runs at present. */
-static void find_running(struct raft_recording_table *table, const struct raft_view_node *node)
+static void record_if_running(struct raft_recording_table *table, const struct raft_view_node *node)
 {
     struct raft_recording_change change = {.kind = RAFT_RECORDING_NODE, .node = node->id};
     change.a = node->process == RAFT_SHM_PROCESS_UP       ? RAFT_SCENE_FOLLOWER
@@ -97,26 +101,28 @@ static void find_running(struct raft_recording_table *table, const struct raft_v
             change.a = starts ? RAFT_SCENE_DOWN : RAFT_SCENE_FOLLOWER;
         }
     }
-    if (change.a != RAFT_SCENE_DOWN && raft_recording_seat(table->recording, node->id) != NULL) {
+    if (change.a != RAFT_SCENE_DOWN && raft_recording_info(table->recording, node->id) != NULL) {
         raft_recording_change(table->recording, &change);
     }
 }
 
-static void fetch(struct raft_recording_table *table)
+static void fetch_new(struct raft_recording_table *table)
 {
     struct raft_shm_event event;
     while (raft_shm_event_next(table->shm, &table->events_cursor, &event)) {
         table->events = raft_array_reserve(table->events, &table->events_room,
                                            table->events_count + 1, sizeof event);
         table->events[table->events_count] = event;
-        table->events_count +=
-            event.type != RAFT_SHM_EVENT_SUBSTATE || table->events_cursor.lost > 0;
+        /* A substate is kept only if events were lost: it also shows role and term. */
+        if (event.type != RAFT_SHM_EVENT_SUBSTATE || table->events_cursor.lost > 0) {
+            table->events_count++;
+        }
     }
     raft_flows_fetch(&table->messages, table->shm);
 }
 
 /* A node that acts is not paused. The supervisor may notice that later. */
-static void resume(struct raft_recording_table *table, raft_id id, uint64_t time)
+static void resume_if_paused(struct raft_recording_table *table, raft_id id, uint64_t time)
 {
     const struct raft_scene_node *node = raft_scene_find(&table->recording->present, id);
     if (node != NULL && node->role == RAFT_SCENE_PAUSED) {
@@ -126,7 +132,7 @@ static void resume(struct raft_recording_table *table, raft_id id, uint64_t time
     }
 }
 
-/* A node has started without its entries from this one on. Of a program that is not known. */
+/* Records that a node has started without its entries from `first` on. Skips a user's program. */
 static void take_loss(struct raft_recording *recording, const struct raft_scene_node *node,
                       raft_index first)
 {
@@ -134,15 +140,15 @@ static void take_loss(struct raft_recording *recording, const struct raft_scene_
         .kind = RAFT_RECORDING_CUT, .node = node->id, .a = first};
     struct raft_fact fact = {
         .kind = RAFT_FACT_LOSS, .node = node->id, .first = first, .last = node->log.last};
-    if (first <= node->log.last && raft_scene_is_seen(node)) {
+    if (first <= node->log.last && raft_scene_reports_log(node)) {
         (void)raft_scene_entries(&node->log, first, node->log.last, fact.text);
         raft_facts_record(recording, &fact, &cut);
     }
 }
 
-/* Entries that a node had before it started; the scene may have them already. */
-static void take_kept(struct raft_recording *recording, const struct raft_scene_node *node,
-                      const struct raft_shm_log_change *run)
+/* Records entries that a node had before it started, unless the scene has them already. */
+static void take_kept_entries(struct raft_recording *recording, const struct raft_scene_node *node,
+                              const struct raft_shm_log_change *run)
 {
     const struct raft_recording_change change = {.kind = RAFT_RECORDING_LOG,
                                                  .node = node->id,
@@ -160,14 +166,14 @@ static void take_kept(struct raft_recording *recording, const struct raft_scene_
             take_loss(recording, node, i);
         }
     }
-    if (run->last < node->log.last && raft_scene_is_seen(node)) {
+    if (run->last < node->log.last && raft_scene_reports_log(node)) {
         return; /* The scene has these entries without their terms, and later ones. */
     }
     raft_recording_change(recording, &change);
     raft_recording_set(recording, RAFT_RECORDING_OLD, node->id, 0);
 }
 
-/* What a node has found on its disk. After its data was lost, that is less than before. */
+/* Records what a node has loaded from its disk. After a loss of data, that is less than before. */
 static void take_loaded(struct raft_recording *recording, const struct raft_scene_node *node,
                         const struct raft_shm_log_change *found)
 {
@@ -183,13 +189,14 @@ static void take_loaded(struct raft_recording *recording, const struct raft_scen
     }
 }
 
-/* After its start, the log of a program is not known until a message shows it. A log that lacks
- * records, or entries that the node has acknowledged, is not known until a change shows its end. */
-static void take_late(struct raft_recording *recording, const struct raft_scene_node *node,
-                      const struct raft_shm_log_change *change)
+/* Sets or clears is_late, which means that the node's log may be longer than the scene shows. The
+ * flag is cleared only when the scene has all entries that the node has reported or acknowledged.
+ * The empty log of a program does not count: no message has shown that log yet. */
+static void update_late(struct raft_recording *recording, const struct raft_scene_node *node,
+                        const struct raft_shm_log_change *change)
 {
     bool is_shown = node->log.last >= change->last &&
-                    node->log.last >= raft_recording_seat(recording, node->id)->acked &&
+                    node->log.last >= raft_recording_info(recording, node->id)->acked &&
                     (change->last > 0 || raft_scene_knows(node, RAFT_KNOWN_TIMER));
     bool has_log = (node->unknown & RAFT_SHM_POLLED) == 0;
     if (has_log && node->is_late != change->is_late && (change->is_late || is_shown)) {
@@ -212,8 +219,8 @@ static void take_message(struct raft_recording_table *table, const struct raft_s
 {
     const struct raft_shm_log_change *change = &record->change;
     raft_recording_advance(table->recording, record->real);
-    struct raft_recording_seat *seat = raft_recording_seat(table->recording, record->node);
-    if (seat == NULL) {
+    struct raft_recording_info *info = raft_recording_info(table->recording, record->node);
+    if (info == NULL) {
         return;
     }
     const struct raft_scene_node *node = raft_scene_find(&table->recording->present, record->node);
@@ -221,16 +228,16 @@ static void take_message(struct raft_recording_table *table, const struct raft_s
     bool is_yes = sent != NULL && sent->type == RAFT_MESSAGE_APPEND_REPLY && sent->append_reply.ok;
     bool has_more = is_yes && sent->append_reply.index > node->log.last;
     bool is_unread = is_yes && sent->append_reply.hint_term == RAFT_UNREAD;
-    seat->acked = has_more ? sent->append_reply.index : node->is_late ? seat->acked : 0;
-    if (has_more || is_unread || record->number > seat->record + 1) {
-        take_late(table->recording, node, &(struct raft_shm_log_change){.is_late = true});
+    info->acked = has_more ? sent->append_reply.index : node->is_late ? info->acked : 0;
+    if (has_more || is_unread || record->number > info->record + 1) {
+        update_late(table->recording, node, &(struct raft_shm_log_change){.is_late = true});
     }
-    seat->record = record->number;
+    info->record = record->number;
     if (record->kind == RAFT_SHM_KEPT || record->kind == RAFT_SHM_LOADED) {
-        take_kept(table->recording, node, change);
+        take_kept_entries(table->recording, node, change);
         if (record->kind == RAFT_SHM_LOADED) {
             take_loaded(table->recording, node, change);
-            take_late(table->recording, node, change);
+            update_late(table->recording, node, change);
         }
         return;
     }
@@ -250,12 +257,13 @@ static void take_message(struct raft_recording_table *table, const struct raft_s
         raft_recording_truncate(table->recording, record->node, change->first, record->real);
     }
     raft_recording_commit(table->recording, record->node, change->commit, record->real);
-    take_late(table->recording, node, change);
+    update_late(table->recording, node, change);
 }
 
-/* Adds the failures that were found before this cluster time, in microseconds. One that a node's
- * messages prove has an event, which gives the exact place unless it was overwritten. Wrong answers
- * stand where the last of them came, which is compared with the real time. */
+/* Adds a step for each failed check whose moment has come. `time` is cluster time in microseconds,
+ * `real` is that of raft_shm_wall(). A failure by wrong answers to clients is placed after the last
+ * of these answers. A failure that a node's messages prove is placed at its event, or
+ * EVENT_WITHIN_MS later if that event was overwritten. Others are placed where they were found. */
 static void take_failures(struct raft_recording_table *table, const struct raft_shm_event *event,
                           uint64_t time, uint64_t real)
 {
@@ -277,16 +285,16 @@ static void take_failures(struct raft_recording_table *table, const struct raft_
             .rule = raft_json_string(verdict, "rule", raft_live_meaning(i)),
             .time = end,
             .found = end};
-        if (end != 0 ? real > end
-                     : is_event || time / 1000 > found + (is_proved ? EVENT_WITHIN_MS : 0)) {
+        bool is_overdue = time / 1000 > found + (is_proved ? EVENT_WITHIN_MS : 0);
+        if (end != 0 ? real > end : is_event || is_overdue) {
             table->failed |= UINT32_C(1) << i;
             raft_recording_fail(table->recording, &failure);
         }
     }
 }
 
-/* Ends the flights that are overdue. Here and in hold_all() the mark has the time of the last
- * record: that of the read would become the time of a step. */
+/* Ends the flights that are overdue. Here and in hold_all() the time 0 keeps the time of the last
+ * record. Otherwise the time of this read would become the time of a step. */
 static void end_overdue(struct raft_recording *recording, const struct raft_view *view,
                         uint64_t now)
 {
@@ -294,23 +302,23 @@ static void end_overdue(struct raft_recording *recording, const struct raft_view
         struct raft_recording_flight *flight = &recording->flights[i];
         if (raft_flows_is_overdue(&flight->wait, &flight->message, view, now)) {
             bool is_lost = raft_flows_is_dropped(&flight->wait, &flight->message, view);
-            raft_recording_fate(recording, i, is_lost ? RAFT_RECORDING_LOST : RAFT_RECORDING_UNSEEN,
-                                0);
+            raft_recording_set_fate(recording, i,
+                                    is_lost ? RAFT_RECORDING_LOST : RAFT_RECORDING_UNSEEN, 0);
         } else {
             i++;
         }
     }
 }
 
-/* What was not received waits at its receiver. */
+/* Marks all messages in flight as held, for a frozen cluster. */
 static void hold_all(struct raft_recording_table *table)
 {
-    for (size_t i = 0; raft_recording_open(table->recording, i) != NULL; i++) {
-        raft_recording_fate(table->recording, i, RAFT_RECORDING_HELD, 0);
+    for (size_t i = 0; raft_recording_in_flight(table->recording, i) != NULL; i++) {
+        raft_recording_set_fate(table->recording, i, RAFT_RECORDING_HELD, 0);
     }
 }
 
-/* Returns the mask that a node has before the events that are not in the recording yet. */
+/* Returns a node's mask `unknown` before the pending events; `last` is the mask after them. */
 static uint32_t find_unknown(const struct raft_recording_table *table, raft_id id, uint32_t last)
 {
     for (size_t i = 0; i < table->events_count; i++) {
@@ -332,17 +340,17 @@ static uint32_t find_overwritten(const struct raft_recording_table *table)
 static bool has_records(struct raft_recording_table *table, raft_id id)
 {
     bool is_found = raft_scene_find(&table->recording->present, id) != NULL &&
-                    raft_recording_seat(table->recording, id)->record > 0;
+                    raft_recording_info(table->recording, id)->record > 0;
     for (size_t i = 0; i < table->messages.count && !is_found; i++) {
         is_found = table->messages.list[i].node == id;
     }
     return is_found;
 }
 
-/* Nothing is known of a process that has not reported yet. That says nothing about the kind of the
- * node, nor about what an earlier process of one of our nodes has reported. */
-static uint32_t find_blank(struct raft_recording_table *table, const struct raft_view *view,
-                           raft_id id)
+/* Returns the mask `unknown` for a process that has not reported yet: all fields, unless it is a
+ * node of our own Raft whose ring already has records. */
+static uint32_t find_blank_mask(struct raft_recording_table *table, const struct raft_view *view,
+                                raft_id id)
 {
     bool is_polled = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -362,7 +370,7 @@ static void take_unknown(struct raft_recording_table *table, const struct raft_v
         const struct raft_view_node *node = &view->nodes[i];
         bool is_blank = node->has_record ? node->node.unknown == RAFT_KNOWN_ALL
                                          : node->service.incarnation != 0;
-        uint32_t last = is_blank ? find_blank(table, view, node->id) : node->node.unknown;
+        uint32_t last = is_blank ? find_blank_mask(table, view, node->id) : node->node.unknown;
         uint32_t unknown = find_unknown(table, node->id, last);
         raft_recording_unknown(table->recording, node->id, unknown | lost);
         of_any |= is_blank && raft_view_can(view, RAFT_CAN_MANAGE) ? 0 : unknown;
@@ -376,48 +384,57 @@ static void take_unknown(struct raft_recording_table *table, const struct raft_v
     }
 }
 
+/* Moves the pending events and records up to the time `settled` into the recording. */
+static void take_in_time_order(struct raft_recording_table *table, uint64_t settled)
+{
+    size_t events_done = 0;
+    size_t records_done = 0;
+    for (;;) {
+        const struct raft_shm_event *event =
+            events_done < table->events_count ? &table->events[events_done] : NULL;
+        const struct raft_shm_message *record =
+            records_done < table->messages.count ? &table->messages.list[records_done] : NULL;
+        bool is_event = event != NULL && (record == NULL || event->real <= record->real);
+        if ((event == NULL && record == NULL) ||
+            (is_event ? event->real : record->real) > settled) {
+            break;
+        }
+        if (is_event) {
+            resume_if_paused(table, event->type <= RAFT_SHM_EVENT_TRACE ? event->node : 0,
+                             event->real);
+            take_failures(table, event, event->time, event->real);
+            raft_recording_event(table->recording, event, event->real);
+            events_done++;
+        } else {
+            resume_if_paused(table, record->node, record->real);
+            take_failures(table, NULL, record->time, record->real);
+            take_message(table, record);
+            records_done++;
+        }
+    }
+    table->events_count -= events_done;
+    if (events_done > 0) {
+        memmove(table->events, table->events + events_done,
+                table->events_count * sizeof *table->events);
+    }
+    raft_flows_drop(&table->messages, records_done);
+}
+
 void raft_recording_table_read(struct raft_recording_table *table, const struct raft_view *view,
                                bool is_last)
 {
     uint64_t now = raft_shm_wall(table->shm);
     uint64_t settled = is_last ? UINT64_MAX : now - RAFT_FLOWS_WRITTEN_NS;
-    size_t event = 0;
-    size_t message = 0;
-    fetch(table);
+    fetch_new(table);
     ASSERT(table->events_count == 0 || table->events != NULL);
     if (raft_recording_present(table->recording)->count == 0) {
         find_first_members(table, view);
         for (uint32_t i = 0; i < view->nodes_count && table->events_cursor.lost > 0; i++) {
-            find_running(table, &view->nodes[i]);
+            record_if_running(table, &view->nodes[i]);
         }
     }
     take_unknown(table, view);
-    for (;;) {
-        const struct raft_shm_event *one =
-            event < table->events_count ? &table->events[event] : NULL;
-        const struct raft_shm_message *other =
-            message < table->messages.count ? &table->messages.list[message] : NULL;
-        bool is_event = one != NULL && (other == NULL || one->real <= other->real);
-        if ((one == NULL && other == NULL) || (is_event ? one->real : other->real) > settled) {
-            break;
-        }
-        if (is_event) {
-            resume(table, one->type <= RAFT_SHM_EVENT_TRACE ? one->node : 0, one->real);
-            take_failures(table, one, one->time, one->real);
-            raft_recording_event(table->recording, one, one->real);
-            event++;
-        } else {
-            resume(table, other->node, other->real);
-            take_failures(table, NULL, other->time, other->real);
-            take_message(table, other);
-            message++;
-        }
-    }
-    table->events_count -= event;
-    if (event > 0) {
-        memmove(table->events, table->events + event, table->events_count * sizeof *table->events);
-    }
-    raft_flows_drop(&table->messages, message);
+    take_in_time_order(table, settled);
     if (table->events_count == 0 && table->messages.count == 0) { /* A quiet cluster. */
         take_failures(table, NULL, view->frozen ? UINT64_MAX : view->now, now);
     }
@@ -425,15 +442,15 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
     if (view->frozen) {
         hold_all(table);
     }
-    bool is_new = view->config_index > table->recording->config ||
+    bool is_new = view->config_index > table->recording->config_index ||
                   view->seq + 1 >= table->events_cursor.next; /* The view was read first. */
-    if (view->leader != 0 && is_new && !has_changes(table)) {
+    if (view->leader != 0 && is_new && !has_pending_config(table)) {
         raft_recording_hide_majorities(table->recording, view->joint);
         raft_recording_config(table->recording, view->leader, view->config_index, &view->config,
                               now);
     }
     raft_recording_timers(table->recording, view, now);
-    raft_recording_rest(table->recording, now);
+    raft_recording_end_idle_step(table->recording, now);
     if (is_last) {
         take_failures(table, NULL, UINT64_MAX, UINT64_MAX);
         raft_recording_end(table->recording, now);

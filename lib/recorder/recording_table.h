@@ -22,12 +22,12 @@ struct raft_recording_table {
     uint32_t failed;                       /* mask of the checks that have their step */
 };
 
-/* Begins with the oldest that the table has. */
+/* Begins with the oldest events and messages that the table still has. */
 void raft_recording_table_begin(struct raft_recording_table *table, const struct raft_shm *shm,
                                 const struct raft_view *view);
 
-/* Adds what is new. The view is that of the table. is_last: also what was written just now, and
- * whose order is not certain. */
+/* Records the new events and messages. `view` must be read from the same table. With is_last, also
+ * records the newest ones, whose order is not yet certain, and ends the recording. */
 void raft_recording_table_read(struct raft_recording_table *table, const struct raft_view *view,
                                bool is_last);
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads the trace events of nodes into a recording: why they campaign, vote, win and step down.
+ * Records the trace events of nodes: why they campaign, vote, win and step down. A trace has the
+ * numbers a and b of raft/effect.h in the fields c and d of its event. recording_internal.h
+ * explains the facts and what is remembered of each node.
  */
 #include "raft/config.h"
 #include "raft/effect.h"
@@ -8,10 +10,10 @@
 #include "shm/event_fields.h"
 #include "shm/timers.h"
 
-/* A timeout so soon after the command `campaign` is its effect. */
+/* A timeout within this time after the command `campaign` counts as caused by the command. */
 #define COMMAND_NS UINT64_C(1000000000)
 
-static const struct raft_scene_node *find(struct raft_recording *recording, raft_id id)
+static const struct raft_scene_node *find_node(struct raft_recording *recording, raft_id id)
 {
     return raft_scene_find(&recording->present, id);
 }
@@ -22,30 +24,30 @@ static const struct raft_scene_node *find(struct raft_recording *recording, raft
 static void take_request(struct raft_recording *recording, const struct raft_shm_event *event,
                          bool is_pre)
 {
-    struct raft_recording_seat *seat = raft_recording_seat(recording, event->node);
-    const struct raft_scene_node *node = find(recording, event->node);
-    struct raft_fact fact = seat->timeout;
+    struct raft_recording_info *info = raft_recording_info(recording, event->node);
+    const struct raft_scene_node *node = find_node(recording, event->node);
+    struct raft_fact fact = info->timeout;
     fact.kind = RAFT_FACT_ASK;
     fact.is_pre = is_pre;
     fact.node = event->node;
     fact.term = raft_shm_term_of(event);
-    fact.has_other_members = seat->config != recording->config;
+    fact.has_other_members = info->config_index != recording->config_index;
     fact.cause =
-        fact.cause == RAFT_FACT_UNSEEN && seat->is_asking ? RAFT_FACT_PRE_VOTES : fact.cause;
-    seat->timeout = (struct raft_fact){.cause = RAFT_FACT_UNSEEN};
-    seat->is_asking = is_pre;
+        fact.cause == RAFT_FACT_UNSEEN && info->is_pre_voting ? RAFT_FACT_PRE_VOTES : fact.cause;
+    info->timeout = (struct raft_fact){.cause = RAFT_FACT_UNSEEN};
+    info->is_pre_voting = is_pre;
     for (uint32_t i = 0; i < recording->present.count; i++) {
-        struct raft_fact *timeout = &recording->seats[i].timeout;
+        struct raft_fact *timeout = &recording->infos[i].timeout;
         timeout->earlier_candidate = timeout->cause == RAFT_FACT_TIMER ? event->node : 0;
-        raft_recording_peer(&recording->seats[i], event->node)->answer.peer = 0;
+        raft_recording_peer(&recording->infos[i], event->node)->answer.peer = 0; /* cleared */
     }
     raft_facts_add(recording, &fact);
     raft_recording_set_node(recording, event->node, RAFT_SCENE_CANDIDATE,
                             is_pre ? node->term : fact.term, is_pre ? node->vote : event->node);
-    raft_facts_more(recording);
+    raft_facts_mark_end(recording);
 }
 
-/* Returns why a voter has answered so, if the scene shows it: see RAFT_FACT_ANSWER. */
+/* Returns the field `voted_for` or `logs` of an ANSWER (fact.h), as far as the scene shows it. */
 static uint32_t explain_answer(const struct raft_fact *fact, const struct raft_scene_node *voter,
                                const struct raft_scene_node *candidate)
 {
@@ -53,7 +55,7 @@ static uint32_t explain_answer(const struct raft_fact *fact, const struct raft_s
         return voter->term == fact->term && voter->vote != fact->peer ? voter->vote : 0;
     }
     /* After its election a node may have another log than its request described. */
-    if (candidate == NULL || !raft_scene_is_seen(voter) || !raft_scene_is_seen(candidate) ||
+    if (candidate == NULL || !raft_scene_reports_log(voter) || !raft_scene_reports_log(candidate) ||
         (candidate->role != RAFT_SCENE_CANDIDATE &&
          raft_terms_last(&candidate->log) >= fact->term)) {
         return RAFT_FACT_LOGS_UNKNOWN;
@@ -61,14 +63,16 @@ static uint32_t explain_answer(const struct raft_fact *fact, const struct raft_s
     raft_term own = raft_terms_last(&voter->log);
     raft_term other = raft_terms_last(&candidate->log);
     bool is_longer = voter->log.last > candidate->log.last;
-    enum raft_fact_logs logs =
-        own > other   ? RAFT_FACT_HIGHER_TERM
-        : own < other ? (is_longer ? RAFT_FACT_LOWER_TERM_LONGER : RAFT_FACT_LOWER_TERM)
-                      : (is_longer ? RAFT_FACT_LONGER : RAFT_FACT_NOT_LONGER);
-    bool fits = fact->refusal == (logs >= RAFT_FACT_LONGER ? 1 + RAFT_VOTE_REASON_LOG : 0);
-    return fits && (own != 0 || voter->log.last == 0) && (other != 0 || candidate->log.last == 0)
-               ? logs
-               : RAFT_FACT_LOGS_UNKNOWN;
+    enum raft_fact_logs logs = is_longer ? RAFT_FACT_LONGER : RAFT_FACT_NOT_LONGER;
+    if (own > other) {
+        logs = RAFT_FACT_HIGHER_TERM;
+    } else if (own < other) {
+        logs = is_longer ? RAFT_FACT_LOWER_TERM_LONGER : RAFT_FACT_LOWER_TERM;
+    }
+    bool fits_answer = fact->refusal == (logs >= RAFT_FACT_LONGER ? 1 + RAFT_VOTE_REASON_LOG : 0);
+    bool knows_terms =
+        (own != 0 || voter->log.last == 0) && (other != 0 || candidate->log.last == 0);
+    return fits_answer && knows_terms ? logs : RAFT_FACT_LOGS_UNKNOWN;
 }
 
 static bool is_repeated(const struct raft_fact *before, const struct raft_fact *answer)
@@ -77,26 +81,28 @@ static bool is_repeated(const struct raft_fact *before, const struct raft_fact *
            before->refusal == answer->refusal && before->is_pre == answer->is_pre;
 }
 
-/* An answer that a voter gave in the round before is told only with the same answer of another
- * voter, so that the sentence names all of them. `last` marks the answers that were told. */
-static bool tell_answers(struct raft_recording *recording, const struct raft_fact *answer,
-                         bool is_news)
+/* Records this answer, and the equal answers of other voters that are not recorded yet. is_news is
+ * false if the voter only repeats its last answer. Such an answer is recorded only together with an
+ * equal answer of another voter, so that the sentence names all of them. In an answer, `last` = 1
+ * means "recorded". Returns false if the answer is held back. */
+static bool record_answers(struct raft_recording *recording, const struct raft_fact *answer,
+                           bool is_news)
 {
-    const struct raft_scene_node *candidate = find(recording, answer->peer);
+    const struct raft_scene_node *candidate = find_node(recording, answer->peer);
     for (uint32_t i = 0; i < recording->present.count; i++) {
         const struct raft_fact *fact =
-            &raft_recording_peer(&recording->seats[i], answer->peer)->answer;
+            &raft_recording_peer(&recording->infos[i], answer->peer)->answer;
         is_news |= is_repeated(fact, answer) && fact->last != 0;
     }
     for (uint32_t i = 0; i < recording->present.count && is_news; i++) {
-        struct raft_fact *fact = &raft_recording_peer(&recording->seats[i], answer->peer)->answer;
+        struct raft_fact *fact = &raft_recording_peer(&recording->infos[i], answer->peer)->answer;
         const struct raft_scene_node *voter = &recording->present.nodes[i];
         bool leads =
             voter->role == RAFT_SCENE_LEADER && fact->refusal == 1 + RAFT_VOTE_REASON_LEADER;
         if (is_repeated(fact, answer) && fact->last == 0 &&
             (voter->id == answer->node || voter->role >= RAFT_SCENE_FOLLOWER)) {
             fact->way = explain_answer(fact, voter, candidate);
-            fact->first = leads ? voter->id : 0; /* Its reason is its own, and so is its step. */
+            fact->first = leads ? voter->id : 0; /* A leader gets a step of its own. */
             raft_facts_record(recording, fact, NULL);
             fact->last = 1;
         }
@@ -107,8 +113,8 @@ static bool tell_answers(struct raft_recording *recording, const struct raft_fac
 static void take_answer(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     raft_id id = raft_shm_peer_of(event); /* of the candidate */
-    const struct raft_scene_node *node = find(recording, event->node);
-    const struct raft_scene_node *candidate = find(recording, id);
+    const struct raft_scene_node *node = find_node(recording, event->node);
+    const struct raft_scene_node *candidate = find_node(recording, id);
     bool is_yes = raft_shm_trace_of(event) == RAFT_TRACE_VOTE_GRANTED;
     struct raft_fact fact = {.kind = RAFT_FACT_ANSWER,
                              .is_pre = raft_shm_is_pre_vote(event),
@@ -119,17 +125,17 @@ static void take_answer(struct raft_recording *recording, const struct raft_shm_
                                                          : node->term,
                              .refusal = is_yes ? 0 : 1 + (uint64_t)raft_shm_vote_reason(event),
                              .leader_heard = is_yes ? 0 : raft_shm_leader_heard(event)};
-    struct raft_recording_seat *seat = raft_recording_seat(recording, event->node);
-    struct raft_fact *queued = &raft_recording_peer(seat, id)->answer;
+    struct raft_recording_info *info = raft_recording_info(recording, event->node);
+    struct raft_fact *queued = &raft_recording_peer(info, id)->answer;
     if (is_repeated(queued, &fact) ||
-        (is_yes && !fact.is_pre && seat->voted == fact.term && node->vote == id)) {
-        return; /* to a repeated question */
+        (is_yes && !fact.is_pre && info->voted == fact.term && node->vote == id)) {
+        return; /* It answers a repeated request. */
     }
-    bool is_news = !is_repeated(&seat->answer, &fact);
-    seat->answer = fact;
-    seat->voted = is_yes && !fact.is_pre ? fact.term : seat->voted;
+    bool is_news = !is_repeated(&info->answer, &fact);
+    info->answer = fact;
+    info->voted = is_yes && !fact.is_pre ? fact.term : info->voted;
     *queued = fact;
-    if (!tell_answers(recording, &fact, is_news)) {
+    if (!record_answers(recording, &fact, is_news)) {
         return;
     }
     if (is_yes && !fact.is_pre && fact.term >= node->term) { /* A program may print it late. */
@@ -137,7 +143,7 @@ static void take_answer(struct raft_recording *recording, const struct raft_shm_
         raft_recording_set_node(recording, event->node,
                                 still_asks ? node->role : RAFT_SCENE_FOLLOWER, fact.term, id);
     }
-    raft_facts_more(recording);
+    raft_facts_mark_end(recording);
 }
 
 /* Returns whether no candidate of a term can get a majority with the votes that are left. */
@@ -155,16 +161,15 @@ static bool is_split(const struct raft_scene *scene, raft_term term)
             votes[v] += scene->nodes[v].id == node->vote ? 1 : 0;
             most = votes[v] > most ? votes[v] : most;
         }
-        candidates +=
-            node->term == term && node->vote == node->id && node->role == RAFT_SCENE_CANDIDATE ? 1
-                                                                                               : 0;
+        bool has_own_vote = node->term == term && node->vote == node->id;
+        candidates += has_own_vote && node->role == RAFT_SCENE_CANDIDATE ? 1 : 0;
     }
     return candidates > 1 && most + left < raft_scene_quorum(scene) && !scene->is_joint;
 }
 
 static void count_vote(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    raft_term term = find(recording, event->node)->term;
+    raft_term term = find_node(recording, event->node)->term;
     const struct raft_fact split = {.kind = RAFT_FACT_SPLIT, .term = term};
     if (raft_shm_is_pre_vote(event)) {
         return;
@@ -175,7 +180,7 @@ static void count_vote(struct raft_recording *recording, const struct raft_shm_e
     }
     if (raft_shm_trace_of(event) == RAFT_TRACE_VOTE_RECEIVED) {
         raft_recording_set(recording, RAFT_RECORDING_VOTES, event->node, raft_shm_peer_of(event));
-        raft_facts_more(recording);
+        raft_facts_mark_end(recording);
     }
 }
 
@@ -183,13 +188,13 @@ static void take_win(struct raft_recording *recording, const struct raft_shm_eve
 {
     const struct raft_fact fact = {.kind = RAFT_FACT_WON,
                                    .node = event->node,
-                                   .term = find(recording, event->node)->term,
+                                   .term = find_node(recording, event->node)->term,
                                    .votes = event->c,
                                    .voters = event->d};
     raft_facts_add(recording, &fact);
-    raft_recording_seat(recording, event->node)->won = fact.term;
+    raft_recording_info(recording, event->node)->won = fact.term;
     raft_recording_set_node(recording, event->node, RAFT_SCENE_LEADER, fact.term, event->node);
-    raft_facts_more(recording);
+    raft_facts_mark_end(recording);
 }
 
 /* -- traces -------------------------------------------------------------------------------------*/
@@ -197,24 +202,23 @@ static void take_win(struct raft_recording *recording, const struct raft_shm_eve
 void raft_recording_trace(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     raft_id peer = raft_shm_peer_of(event);
-    struct raft_recording_seat *seat = raft_recording_seat(recording, event->node);
+    struct raft_recording_info *info = raft_recording_info(recording, event->node);
     const struct raft_fact misfit = {.kind = RAFT_FACT_MISFIT,
                                      .node = event->node,
                                      .peer = peer,
                                      .first = raft_shm_index_of(event)};
-    bool is_told = seat->commanded != 0 && recording->now < seat->commanded + COMMAND_NS;
-    seat->has_traces = true;
+    bool by_command = info->commanded != 0 && recording->now < info->commanded + COMMAND_NS;
+    info->has_traces = true;
     switch (raft_shm_trace_of(event)) {
     case RAFT_TRACE_TIMEOUT:
-        seat->input = recording->count;
-        seat->timeout = (struct raft_fact){.cause = is_told ? RAFT_FACT_COMMAND : RAFT_FACT_TIMER,
-                                           .peer = peer,
-                                           .silence_ms = event->c,
-                                           .rival_left_ms = event->d};
-        seat->commanded = 0;
+        info->input = recording->count;
+        info->timeout =
+            (struct raft_fact){.peer = peer, .silence_ms = event->c, .rival_left_ms = event->d};
+        info->timeout.cause = by_command ? RAFT_FACT_COMMAND : RAFT_FACT_TIMER;
+        info->commanded = 0;
         break;
     case RAFT_TRACE_TRANSFER_ASKED:
-        seat->timeout = (struct raft_fact){.peer = peer, .cause = RAFT_FACT_TRANSFER};
+        info->timeout = (struct raft_fact){.peer = peer, .cause = RAFT_FACT_TRANSFER};
         break;
     case RAFT_TRACE_PRE_VOTE_STARTED:
     case RAFT_TRACE_ELECTION_STARTED:
@@ -229,7 +233,7 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
         count_vote(recording, event);
         break;
     case RAFT_TRACE_WON:
-        seat->unelected = peer; /* Then only the event of its role has the term. */
+        info->unelected = peer; /* With a peer, the event ROLE records the win. */
         if (peer == 0) {
             take_win(recording, event);
         }
@@ -238,19 +242,19 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
         raft_recording_set_term(recording, event->node, raft_shm_term_of(event));
         break;
     case RAFT_TRACE_STEPPED_DOWN:
-        seat->leave = event->c + 1;
+        info->leave = event->c + 1;
         break;
     case RAFT_TRACE_APPEND_REFUSED:
         raft_facts_record(recording, &misfit, NULL);
         break;
     case RAFT_TRACE_TRUNCATED:
-        seat->deleted = raft_shm_index_of(event);
+        info->deleted = raft_shm_index_of(event);
         break;
     case RAFT_TRACE_CONFIG_ADOPTED:
     case RAFT_TRACE_CONFIG_DROPPED:
-        seat->config = raft_shm_index_of(event);
+        info->config_index = raft_shm_index_of(event);
         if (!recording->is_simulated) {
-            raft_recording_adopt(recording, event);
+            raft_recording_config_event(recording, event);
         }
         break;
     default:

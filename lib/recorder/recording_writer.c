@@ -25,9 +25,10 @@ static void add_node(const struct raft_recording_writer *writer, struct raft_jso
                      raft_id id)
 {
     const struct raft_scene_node *node = raft_scene_find(writer->scene, id);
-    raft_json_add_count(event, NULL, node != NULL ? raft_scene_slot(writer->scene, node) + 1 : 0);
+    raft_json_add_count(event, NULL, node != NULL ? raft_scene_place(writer->scene, node) + 1 : 0);
 }
 
+/* Adds the numbers of the nodes in a mask. */
 static void add_places(struct raft_json *to, uint64_t places)
 {
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
@@ -71,7 +72,7 @@ static void write_snapshot(const struct raft_recording_writer *writer, uint64_t 
     raft_json_add_count(event, NULL, term);
 }
 
-/* Of many entries only the last ones are written. */
+/* Writes entries of one term. If there are too many, a snapshot stands for the older ones. */
 static void write_log(const struct raft_recording_writer *writer, uint64_t time, raft_id id,
                       raft_index first, raft_term term, uint64_t count)
 {
@@ -112,7 +113,7 @@ static void write_votes(const struct raft_recording_writer *writer,
                         const struct raft_recording_change *change)
 {
     struct raft_json *event = add_node_event(writer, change->time, "votes", change->node);
-    add_places(event, raft_scene_find(writer->scene, change->node)->ballots);
+    add_places(event, raft_scene_find(writer->scene, change->node)->counted_votes);
 }
 
 static void write_timer(const struct raft_recording_writer *writer,
@@ -133,15 +134,15 @@ static void write_send(const struct raft_recording_writer *writer,
     add_node(writer, event, change->node);
     add_node(writer, event, (raft_id)change->b);
     raft_json_add_count(event, NULL, change->term);
-    struct raft_json *load = raft_json_add_object(event, NULL);
+    struct raft_json *payload = raft_json_add_object(event, NULL);
     if (change->text != NULL) {
-        raft_json_add_string(load, "text", change->text);
+        raft_json_add_string(payload, "text", change->text);
     } else if (change->count > RAFT_RECORDING_ENTRIES_SHOWN / 4) {
         (void)snprintf(text, sizeof text, "%u entries", change->count);
-        raft_json_add_string(load, "text", text);
+        raft_json_add_string(payload, "text", text);
     } else {
-        raft_json_add_count(load, "from", change->c);
-        struct raft_json *terms = raft_json_add_array(load, "terms");
+        raft_json_add_count(payload, "from", change->c);
+        struct raft_json *terms = raft_json_add_array(payload, "terms");
         for (uint32_t i = 0; i < change->count; i++) {
             raft_json_add_count(terms, NULL, raft_terms_at(&sender->log, change->c + i));
         }
@@ -160,7 +161,7 @@ static void write_flight(const struct raft_recording_writer *writer,
     raft_json_add_count(event, NULL, change->a);
 }
 
-/* An empty list: all nodes reach each other. */
+/* Writes the sides of the network. An empty list means that all nodes reach each other. */
 static void write_sides(struct raft_recording_writer *writer)
 {
     const struct raft_scene *scene = writer->scene;
@@ -190,7 +191,7 @@ void raft_recording_write_members(const struct raft_recording_writer *writer, ui
     }
 }
 
-/* Whether all nodes are frozen, and which ones are. */
+/* Writes whether all nodes are frozen, and the list of the frozen ones. */
 static void write_frozen(const struct raft_recording_writer *writer, uint64_t time)
 {
     const struct raft_scene *scene = writer->scene;
@@ -212,6 +213,7 @@ static void write_frozen(const struct raft_recording_writer *writer, uint64_t ti
     raft_json_add(event, NULL, nodes);
 }
 
+/* Writes the events "fact" and "say". change->count is 1 + the fact's kind; 0 = a comment. */
 static void write_say(const struct raft_recording_writer *writer,
                       const struct raft_recording_change *change)
 {

@@ -7,15 +7,15 @@
 
 #include "recorder/recording_internal.h"
 
-enum { RAFT_RECORDING_ENTRIES_SHOWN = 40 }; /* the last ones of many */
+enum { RAFT_RECORDING_ENTRIES_SHOWN = 40 }; /* of a longer run, only the last ones are written */
 
 struct raft_recording_writer {
     const struct raft_recording *recording;
     struct raft_scene *scene; /* after the changes so far */
     struct raft_json *events;
-    uint64_t begin;
-    uint64_t sides_at; /* changes of sides that were not written yet; 0 = none */
-    raft_term part;    /* the last one whose part has begun */
+    uint64_t begin;    /* the time that is written as 0 */
+    uint64_t sides_at; /* time of a change of sides that is not written yet; 0 = none */
+    raft_term part;    /* the term of the last heading "Term N" */
 };
 
 void raft_recording_write_change(struct raft_recording_writer *writer,

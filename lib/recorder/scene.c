@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Keeps the nodes and logs of a scene, and counts majorities. scene_explain.c has the sentences.
+ */
 #include "recorder/scene.h"
 
 #include <stdio.h>
@@ -32,24 +35,24 @@ bool raft_scene_knows(const struct raft_scene_node *node, uint32_t fields)
     return (node->unknown & fields & ~shown) == 0;
 }
 
-bool raft_scene_is_seen(const struct raft_scene_node *node)
+bool raft_scene_reports_log(const struct raft_scene_node *node)
 {
     return raft_scene_knows(node, RAFT_KNOWN_TIMER | RAFT_KNOWN_LOG);
 }
 
 /* Points the term tables of a node to its own arrays; needed after the node was copied. */
-static void connect(struct raft_scene_node *node)
+static void repoint_runs(struct raft_scene_node *node)
 {
     node->log.runs = node->runs[0];
-    node->taken.runs = node->runs[1];
+    node->stored_in.runs = node->runs[1];
     node->log.runs_max = RAFT_SCENE_RUNS;
-    node->taken.runs_max = RAFT_SCENE_RUNS;
+    node->stored_in.runs_max = RAFT_SCENE_RUNS;
 }
 
-void raft_scene_connect(struct raft_scene *scene)
+void raft_scene_repoint_runs(struct raft_scene *scene)
 {
     for (uint32_t i = 0; i < scene->count; i++) {
-        connect(&scene->nodes[i]);
+        repoint_runs(&scene->nodes[i]);
     }
 }
 
@@ -62,20 +65,21 @@ struct raft_scene_node *raft_scene_take(struct raft_scene *scene, raft_id id)
     uint32_t place = scene->count++;
     while (place > 0 && scene->nodes[place - 1].id > id) {
         scene->nodes[place] = scene->nodes[place - 1];
-        connect(&scene->nodes[place]);
+        repoint_runs(&scene->nodes[place]);
         place--;
     }
     scene->nodes[place] = (struct raft_scene_node){.id = id, .votes = true};
-    connect(&scene->nodes[place]);
+    repoint_runs(&scene->nodes[place]);
+    /* The later nodes have moved up by one place, so their bits move too. */
     uint64_t before = (UINT64_C(1) << place) - 1;
     for (uint32_t i = 0; i < scene->count; i++) {
-        uint64_t ballots = scene->nodes[i].ballots;
-        scene->nodes[i].ballots = (ballots & before) | (ballots & ~before) << 1;
+        uint64_t counted_votes = scene->nodes[i].counted_votes;
+        scene->nodes[i].counted_votes = (counted_votes & before) | (counted_votes & ~before) << 1;
     }
     return &scene->nodes[place];
 }
 
-uint32_t raft_scene_slot(const struct raft_scene *scene, const struct raft_scene_node *node)
+uint32_t raft_scene_place(const struct raft_scene *scene, const struct raft_scene_node *node)
 {
     return (uint32_t)(node - scene->nodes);
 }
@@ -83,7 +87,7 @@ uint32_t raft_scene_slot(const struct raft_scene *scene, const struct raft_scene
 /* -- logs ---------------------------------------------------------------------------------------*/
 
 /* Replaces a log by one that ends at this index, and whose terms are all unknown. */
-static void forget(struct raft_terms *log_terms, raft_index last)
+static void forget_all_terms(struct raft_terms *log_terms, raft_index last)
 {
     log_terms->count = 0;
     log_terms->base = last;
@@ -91,24 +95,25 @@ static void forget(struct raft_terms *log_terms, raft_index last)
     log_terms->last = last;
 }
 
-static void cut(struct raft_terms *log_terms, raft_index first)
+static void truncate_terms(struct raft_terms *log_terms, raft_index first)
 {
     if (first > log_terms->last) {
         return;
     }
     if (log_terms->count == 0 || first < log_terms->runs[0].first) {
-        forget(log_terms, first - 1);
+        forget_all_terms(log_terms, first - 1);
     } else {
         raft_terms_truncate(log_terms, first);
     }
 }
 
 /* Adds entries after the last one. If there are too many runs, the oldest becomes unknown. */
-static void extend(struct raft_terms *log_terms, raft_term term, uint64_t count)
+static void append_terms(struct raft_terms *log_terms, raft_term term, uint64_t count)
 {
     if (term < raft_terms_last(log_terms)) { /* A person has edited the node. */
-        forget(log_terms, log_terms->last);
+        forget_all_terms(log_terms, log_terms->last);
     }
+    /* raft_terms_append() drops only committed runs, so the oldest is passed as committed. */
     raft_index committed = log_terms->count > 1 ? log_terms->runs[1].first : log_terms->last;
     if (count > 0 && raft_terms_append(log_terms, term, committed)) {
         log_terms->last += count - 1;
@@ -117,13 +122,13 @@ static void extend(struct raft_terms *log_terms, raft_term term, uint64_t count)
 
 void raft_scene_truncate(struct raft_scene_node *node, raft_index first)
 {
-    cut(&node->log, first);
-    cut(&node->taken, first);
+    truncate_terms(&node->log, first);
+    truncate_terms(&node->stored_in, first);
 }
 
 void raft_scene_forget_terms(struct raft_scene_node *node)
 {
-    forget(&node->taken, node->log.last);
+    forget_all_terms(&node->stored_in, node->log.last);
 }
 
 void raft_scene_append(struct raft_scene_node *node, raft_index first, raft_term term,
@@ -131,19 +136,19 @@ void raft_scene_append(struct raft_scene_node *node, raft_index first, raft_term
 {
     raft_scene_truncate(node, first);
     if (node->log.last + 1 < first) {
-        forget(&node->log, first - 1);
-        forget(&node->taken, first - 1);
+        forget_all_terms(&node->log, first - 1);
+        forget_all_terms(&node->stored_in, first - 1);
     }
-    extend(&node->log, term, count);
-    extend(&node->taken, node->term > term ? node->term : term, count);
+    append_terms(&node->log, term, count);
+    append_terms(&node->stored_in, node->term > term ? node->term : term, count);
 }
 
 void raft_scene_install(struct raft_scene_node *node, const struct raft_snapshot *snapshot,
                         bool keep_suffix)
 {
     if (!keep_suffix || node->log.last < snapshot->index) {
-        forget(&node->log, snapshot->index);
-        forget(&node->taken, snapshot->index);
+        forget_all_terms(&node->log, snapshot->index);
+        forget_all_terms(&node->stored_in, snapshot->index);
     }
     raft_terms_set_base(&node->log, snapshot);
     node->commit = node->commit > snapshot->index ? node->commit : snapshot->index;
@@ -206,9 +211,9 @@ bool raft_scene_can_count(const struct raft_scene *scene, raft_index index)
     bool can = !scene->is_joint;
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
-        can &= !node->votes ||
-               (raft_scene_knows(node, RAFT_KNOWN_LOG) &&
-                (index > node->log.last ? !node->is_late : raft_terms_at(&node->log, index) != 0));
+        bool knows_entry =
+            index > node->log.last ? !node->is_late : raft_terms_at(&node->log, index) != 0;
+        can &= !node->votes || (raft_scene_knows(node, RAFT_KNOWN_LOG) && knows_entry);
     }
     return can;
 }
@@ -219,30 +224,31 @@ raft_index raft_scene_common(const struct raft_terms *one, const struct raft_ter
     index = index < one->last ? index : one->last;
     index = index < other->last ? index : other->last;
     raft_term term = raft_terms_at(one, index);
-    raft_term second = raft_terms_at(other, index);
-    while (term != second && term != 0 && second != 0) {
-        if (index == (term > second ? one : other)->base) {
+    raft_term other_term = raft_terms_at(other, index);
+    while (term != other_term && term != 0 && other_term != 0) {
+        if (index == (term > other_term ? one : other)->base) {
             return 0; /* They differ at the end of a snapshot, which hides where they agree. */
         }
-        index = term > second ? raft_terms_find(one, index, second)
-                              : raft_terms_find(other, index, term);
+        index = term > other_term ? raft_terms_find(one, index, other_term)
+                                  : raft_terms_find(other, index, term);
         term = raft_terms_at(one, index);
-        second = raft_terms_at(other, index);
+        other_term = raft_terms_at(other, index);
     }
     return index;
 }
 
-/* Returns the last entry of this term that a node has stored while the term was its own; 0 = none.
- * With may_be, entries count too of which that is unknown. */
-static raft_index find_stored(const struct raft_scene_node *node, raft_term term, bool may_be)
+/* Returns the last entry of this term that the node stored while it was in this term; 0 = none.
+ * With counts_unknown, an entry also counts if it is not known when the node stored it. */
+static raft_index find_stored(const struct raft_scene_node *node, raft_term term,
+                              bool counts_unknown)
 {
     raft_index last = raft_terms_find(&node->log, node->log.last, term);
-    raft_index stored = raft_terms_find(&node->taken, last, term);
-    raft_term taken = raft_terms_at(&node->taken, stored);
-    return has_entry(node, stored, term) && (taken != 0 || may_be) ? stored : 0;
+    raft_index stored = raft_terms_find(&node->stored_in, last, term);
+    raft_term stored_in = raft_terms_at(&node->stored_in, stored);
+    return has_entry(node, stored, term) && (stored_in != 0 || counts_unknown) ? stored : 0;
 }
 
-static int compare_down(const void *a, const void *b)
+static int compare_descending(const void *a, const void *b)
 {
     const raft_index *one = a;
     const raft_index *other = b;
@@ -250,16 +256,16 @@ static int compare_down(const void *a, const void *b)
 }
 
 /* Returns the last entry of a term that a majority has stored in that term. */
-static raft_index find_majority(const struct raft_scene *scene, raft_term term, bool may_be)
+static raft_index find_majority(const struct raft_scene *scene, raft_term term, bool counts_unknown)
 {
     raft_index stored[RAFT_NODES_MAX];
     uint32_t count = 0;
     for (uint32_t i = 0; i < scene->count; i++) {
         if (scene->nodes[i].votes) {
-            stored[count++] = find_stored(&scene->nodes[i], term, may_be);
+            stored[count++] = find_stored(&scene->nodes[i], term, counts_unknown);
         }
     }
-    qsort(stored, count, sizeof stored[0], compare_down);
+    qsort(stored, count, sizeof stored[0], compare_descending);
     return count > 0 ? stored[count / 2] : 0;
 }
 
@@ -275,10 +281,10 @@ enum raft_scene_answer raft_scene_is_committed(const struct raft_scene *scene,
     for (uint32_t i = 0; i < node->log.count && answer != RAFT_SCENE_YES; i++) {
         raft_term term = node->log.runs[i].term;
         raft_index sure = find_majority(scene, term, false);
-        raft_index may_be = find_majority(scene, term, true);
+        raft_index possible = find_majority(scene, term, true);
         if (sure >= index && has_entry(node, sure, term)) {
             answer = RAFT_SCENE_YES;
-        } else if (may_be >= index && has_entry(node, may_be, term)) {
+        } else if (possible >= index && has_entry(node, possible, term)) {
             answer = RAFT_SCENE_UNKNOWN;
         }
     }

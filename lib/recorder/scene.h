@@ -3,9 +3,9 @@
  * What is true in a cluster at one moment: the role, term, vote and log of each node; and sentences
  * that follow from it.
  *
- * Logs are known as terms without contents (raft/terms.h). Of a long one only the newest runs of
- * equal terms are kept. All sentences end with a full stop. The place of a node is its index in
- * the scene, and `places` is a mask with one bit for each place.
+ * Logs are known as terms without contents (raft/terms.h). A long log keeps only its newest runs of
+ * equal terms. All sentences end with a full stop. The place of a node is its index in the scene,
+ * and `places` is a mask with one bit for each place.
  */
 #ifndef RAFT_RECORDER_SCENE_H
 #define RAFT_RECORDER_SCENE_H
@@ -32,19 +32,19 @@ struct raft_scene_node {
     bool learns;      /* .. or a learner; else it is no member */
     bool is_frozen;   /* it processes nothing, and its timer stands still */
     bool is_late;     /* its log and its commit index may have grown since they were reported */
-    uint32_t unknown; /* mask of fields in its record; see raft_scene_knows() */
+    uint32_t unknown; /* mask of the unknown fields; see raft_scene_knows() */
     raft_term term;
-    raft_id vote;      /* in this term; 0 = none */
-    uint32_t side;     /* of a partition; nodes with different numbers do not reach each other */
-    uint64_t ballots;  /* of a candidate: places of the nodes whose votes it has counted */
-    raft_index commit; /* as far as this node knows */
+    raft_id vote;  /* in this term; 0 = none */
+    uint32_t side; /* of a partition; nodes with different numbers do not reach each other */
+    uint64_t counted_votes; /* of a candidate: places of the nodes whose votes it has counted */
+    raft_index commit;      /* as far as this node knows */
     struct raft_terms log;
-    struct raft_terms taken; /* the node's own term when it stored each entry, as far as known */
-    struct raft_run runs[2][RAFT_SCENE_RUNS];
+    struct raft_terms stored_in; /* the node's term when it stored each entry, if known */
+    struct raft_run runs[2][RAFT_SCENE_RUNS]; /* storage of the two tables above */
 };
 
 struct raft_scene {
-    bool is_joint;       /* majorities of two halves are needed: nothing is counted */
+    bool is_joint;       /* majorities are not counted: a joint configuration, or unknown voters */
     bool assumes_voters; /* a server does not show its voters, so all nodes count */
     uint32_t count;
     struct raft_scene_node nodes[RAFT_NODES_MAX]; /* ascending by id */
@@ -76,24 +76,24 @@ struct raft_scene_sentence {
 };
 
 /* After a scene was copied: points the term tables of its nodes to their own runs. */
-void raft_scene_connect(struct raft_scene *scene);
+void raft_scene_repoint_runs(struct raft_scene *scene);
 
 /* Returns the node, which is added if it is new: down, with an empty log. NULL: there is no room.
  */
 struct raft_scene_node *raft_scene_take(struct raft_scene *scene, raft_id id);
 /* Returns NULL if there is none. */
 struct raft_scene_node *raft_scene_find(const struct raft_scene *scene, raft_id id);
-uint32_t raft_scene_slot(const struct raft_scene *scene, const struct raft_scene_node *node);
+uint32_t raft_scene_place(const struct raft_scene *scene, const struct raft_scene_node *node);
 
 /* Are these fields known? A term, log or commit index that the run has shown is known, even if the
  * present record of the node lacks it. */
 bool raft_scene_knows(const struct raft_scene_node *node, uint32_t fields);
 
-/* Does the node itself report its log and its timer? Of a program only messages are seen: its log
- * may have changed since, and it may break any rule. */
-bool raft_scene_is_seen(const struct raft_scene_node *node);
+/* Does the node itself report its log and its timer? A user's program does not: only its messages
+ * are seen, its log may have changed since, and it may break any rule. */
+bool raft_scene_reports_log(const struct raft_scene_node *node);
 
-/* The node has had its entries since before the recording. */
+/* Forgets in which terms the node stored its entries, because they are older than the recording. */
 void raft_scene_forget_terms(struct raft_scene_node *node);
 
 /* Adds entries of one term at this index, which the node stores in its present term. What was there
@@ -104,12 +104,13 @@ void raft_scene_truncate(struct raft_scene_node *node, raft_index first);
 void raft_scene_install(struct raft_scene_node *node, const struct raft_snapshot *snapshot,
                         bool keep_suffix);
 
-/* Returns the last index up to this one at which two logs have the same entry. What is unknown is
- * old, and the same. */
+/* Returns the last index up to `index` at which two logs have the same entry. An entry with an
+ * unknown term counts as equal. */
 raft_index raft_scene_common(const struct raft_terms *one, const struct raft_terms *other,
                              raft_index index);
 
-/* Returns the places of the nodes on the side of this one; 0 unless it is the first of them. */
+/* Returns the mask of the nodes on the same side of the network as this node. Returns 0 unless the
+ * node is the first of its side, so a loop over all nodes gets each side once. */
 uint64_t raft_scene_side(const struct raft_scene *scene, uint32_t place);
 uint32_t raft_scene_voters(const struct raft_scene *scene);
 uint32_t raft_scene_quorum(const struct raft_scene *scene);
@@ -120,8 +121,8 @@ uint64_t raft_scene_holders(const struct raft_scene *scene, raft_index index, ra
 /* Is it known who votes, and which entry each voter has at this index? */
 bool raft_scene_can_count(const struct raft_scene *scene, raft_index index);
 
-/* Is this entry of a node's log committed? It is if a majority has stored it, or a later one, in
- * the term that the entry is of (Raft paper 5.3 and 5.4.2). The leader may not know that yet. */
+/* Is this entry of a node's log committed? It is if a majority has stored it, or a later entry, in
+ * that entry's own term (Raft paper 5.3 and 5.4.2). The leader may not know that yet. */
 enum raft_scene_answer { RAFT_SCENE_NO, RAFT_SCENE_UNKNOWN, RAFT_SCENE_YES };
 enum raft_scene_answer raft_scene_is_committed(const struct raft_scene *scene,
                                                const struct raft_scene_node *node,
@@ -133,7 +134,7 @@ enum raft_scene_answer raft_scene_is_committed(const struct raft_scene *scene,
  * far as roles and sides tell. */
 void raft_scene_explain(const struct raft_scene *scene, struct raft_scene_sentence *sentence);
 
-/* Parts of that. Each adds to the sentence, or returns false if it does not apply. */
+/* Parts of raft_scene_explain(). Each appends to the sentence; false = it does not apply. */
 bool raft_scene_explain_entry(const struct raft_scene *scene, const struct raft_scene_node *leader,
                               raft_index index, struct raft_scene_sentence *sentence);
 bool raft_scene_explain_conflict(const struct raft_scene *scene,

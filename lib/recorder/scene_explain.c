@@ -44,7 +44,8 @@ struct raft_scene_group raft_scene_group(const struct raft_scene *scene, uint64_
     struct raft_scene_group group = {.places = places};
     for (uint32_t i = 0; i < scene->count; i++) {
         if ((places >> i & 1) != 0) {
-            const char *before = group.count++ == 0 ? "" : places >> i == 1 ? " and " : ", ";
+            const char *separator = places >> i == 1 ? " and " : ", "; /* "and" before the last */
+            const char *before = group.count++ == 0 ? "" : separator;
             raft_text_append(group.names, sizeof group.names, "%sn%u", before, scene->nodes[i].id);
         }
     }
@@ -76,7 +77,7 @@ const char *raft_scene_entries(const struct raft_terms *log, raft_index first, r
     return text;
 }
 
-/* Returns the places of the voters that run on a side. A node that is frozen alone does not. */
+/* Returns the mask of the voters that run on a side. Frozen nodes count only if all are frozen. */
 static uint64_t find_running(const struct raft_scene *scene, uint32_t side)
 {
     uint64_t running = 0;
@@ -143,7 +144,7 @@ bool raft_scene_explain_entry(const struct raft_scene *scene, const struct raft_
         return false;
     }
     sentence->focus = (struct raft_scene_focus){.index = index, .term = term};
-    WRITE("I%s ", raft_scene_entries(&leader->log, index, index, entry) + 1);
+    WRITE("I%s ", raft_scene_entries(&leader->log, index, index, entry) + 1); /* "Index 3 .." */
     if (index <= leader->commit) {
         sentence->claim = RAFT_CLAIM_COMMITTED;
         WRITE("is already committed.");
@@ -163,6 +164,7 @@ bool raft_scene_explain_entry(const struct raft_scene *scene, const struct raft_
     return true;
 }
 
+/* Explains an entry of an older term that a majority has, but that the leader has not committed. */
 static bool explain_old_term(const struct raft_scene *scene, const struct raft_scene_node *leader,
                              struct raft_scene_sentence *sentence)
 {
@@ -196,32 +198,32 @@ static raft_index find_conflict(const struct raft_scene_node *leader,
     return 0;
 }
 
-/* A node of a later term may have the better log. */
+/* Skips nodes of a later term than the leader's: their log may be the better one. */
 bool raft_scene_explain_conflict(const struct raft_scene *scene,
                                  const struct raft_scene_node *leader,
                                  struct raft_scene_sentence *sentence)
 {
     struct raft_scene_focus first = {.is_doomed = true};
     bool is_same = true;
-    uint64_t losers = 0;
+    uint64_t conflicting = 0;
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
         bool counts = node->role != RAFT_SCENE_DOWN && node->term <= leader->term;
         raft_index index = counts ? find_conflict(leader, node) : 0;
         raft_term term = raft_terms_at(&node->log, index);
         if (index != 0) {
-            is_same &= losers == 0 || (index == first.index && term == first.term);
+            is_same &= conflicting == 0 || (index == first.index && term == first.term);
             first.index = index;
             first.term = term;
-            losers |= UINT64_C(1) << i;
+            conflicting |= UINT64_C(1) << i;
         }
     }
-    if (losers == 0) {
+    if (conflicting == 0) {
         return false;
     }
-    struct raft_scene_group group = raft_scene_group(scene, losers);
+    struct raft_scene_group group = raft_scene_group(scene, conflicting);
     sentence->claim = RAFT_CLAIM_CONFLICT;
-    sentence->places = losers;
+    sentence->places = conflicting;
     if (is_same) {
         sentence->focus = first;
         WRITE("%s %s a conflict at index %" PRIu64 " (term %" PRIu64 "): ", group.names,
@@ -234,7 +236,7 @@ bool raft_scene_explain_conflict(const struct raft_scene *scene,
     return true;
 }
 
-/* The first entry of the leader's own term that is not committed. */
+/* Explains the first entry of the leader's own term that is not committed. */
 static bool explain_waiting(const struct raft_scene *scene, const struct raft_scene_node *leader,
                             struct raft_scene_sentence *sentence)
 {
@@ -243,24 +245,26 @@ static bool explain_waiting(const struct raft_scene *scene, const struct raft_sc
     return index <= leader->log.last && raft_scene_explain_entry(scene, leader, index, sentence);
 }
 
+/* Names nodes whose commit index is behind the leader's: those that are cut off, else those that
+ * lack entries, else the others. */
 static bool explain_behind(const struct raft_scene *scene, const struct raft_scene_node *leader,
                            struct raft_scene_sentence *sentence)
 {
-    uint64_t apart = 0;
+    uint64_t cut_off = 0;
     uint64_t lacking = 0;
     uint64_t behind = 0;
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
-        uint64_t *group = !reaches(leader, node)            ? &apart
+        uint64_t *group = !reaches(leader, node)            ? &cut_off
                           : node->log.last < leader->commit ? &lacking
                                                             : &behind;
         bool gets_log = node->role >= RAFT_SCENE_FOLLOWER && (node->votes || node->learns);
         *group |= gets_log && node->commit < leader->commit ? UINT64_C(1) << i : 0;
     }
-    uint64_t places = apart != 0 ? apart : lacking != 0 ? lacking : behind;
+    uint64_t places = cut_off != 0 ? cut_off : lacking != 0 ? lacking : behind;
     struct raft_scene_group group = raft_scene_group(scene, places);
     bool is_one = group.count == 1;
-    if (apart != 0) {
+    if (cut_off != 0) {
         WRITE("%s %s cut off, and %s not know that index %" PRIu64 " is committed.", group.names,
               is_one ? "is" : "are", is_one ? "does" : "do", leader->commit);
     } else if (lacking != 0) {

@@ -1,5 +1,9 @@
-/* SPDX-License-Identifier: MIT */
-/* shm/event.h explains the fields a to d of each event. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Builds each node's list of spans from events and samples. A span is a time with one state and
+ * term. The comparison `>= RAFT_TIMELINE_STALE` means "has the role leader", stale or not.
+ * shm/event.h explains the fields a to d of each event.
+ */
 #include "recorder/timeline.h"
 
 #include <stdlib.h>
@@ -7,8 +11,9 @@
 
 #include "base/array.h"
 #include "raft/effect.h"
+#include "shm/event_fields.h"
 
-/* A candidate first asks for pre-votes. */
+/* A candidate counts as asking for pre-votes unless its substate is VOTING. */
 static enum raft_timeline_state state_of_role(uint64_t role, uint64_t substate)
 {
     if (role == RAFT_ROLE_LEADER) {
@@ -81,7 +86,7 @@ static void forget_node(struct raft_timeline *timeline)
     memmove(old, old + 1, (size_t)(&timeline->nodes[--timeline->nodes_count] - old) * sizeof *old);
 }
 
-static struct raft_timeline_node *take_node(struct raft_timeline *timeline, raft_id id)
+static struct raft_timeline_node *ensure_node(struct raft_timeline *timeline, raft_id id)
 {
     if (raft_timeline_find(timeline, id) != NULL) {
         return &timeline->nodes[find_place(timeline, id)];
@@ -102,8 +107,8 @@ static raft_term last_term(const struct raft_timeline_node *node)
     return node->count > 0 ? node->spans[node->count - 1].term : 0;
 }
 
-/* The term of a state that is seen without one. A new leader's term is not that of the past. */
-static raft_term keep_term(const struct raft_timeline_node *node, enum raft_timeline_state state)
+/* Returns the term for a state that is seen without a term: the last one, or 0 for a new leader. */
+static raft_term infer_term(const struct raft_timeline_node *node, enum raft_timeline_state state)
 {
     bool was_leader =
         last_state(node) >= RAFT_TIMELINE_STALE ||
@@ -111,7 +116,7 @@ static raft_term keep_term(const struct raft_timeline_node *node, enum raft_time
     return state >= RAFT_TIMELINE_STALE && !was_leader ? 0 : last_term(node);
 }
 
-static bool is_asking(const struct raft_timeline_node *node)
+static bool is_candidate(const struct raft_timeline_node *node)
 {
     return last_state(node) == RAFT_TIMELINE_PRE_VOTE ||
            last_state(node) == RAFT_TIMELINE_CANDIDATE;
@@ -133,7 +138,9 @@ static void add_span(struct raft_timeline_node *node, uint64_t time, enum raft_t
                      raft_term term)
 {
     bool has_led = last_state(node) == RAFT_TIMELINE_LEADER && state == RAFT_TIMELINE_DOWN;
-    node->count -= node->count > 0 && node->spans[node->count - 1].begin == time && !has_led;
+    if (node->count > 0 && node->spans[node->count - 1].begin == time && !has_led) {
+        node->count--;
+    }
     if (node->count > 0 && last_state(node) == state && last_term(node) == term) {
         return;
     }
@@ -142,8 +149,8 @@ static void add_span(struct raft_timeline_node *node, uint64_t time, enum raft_t
         (struct raft_timeline_span){.begin = time, .state = state, .term = term};
 }
 
-/* The state that an event tells. A candidate that begins anew has not asked for pre-votes yet, and
- * may ask for votes at once. */
+/* Returns the state for an event SUBSTATE. A candidate that has asked for votes keeps this state,
+ * unless the event says that it asks for pre-votes. */
 static enum raft_timeline_state read_state(const struct raft_timeline_node *node, uint64_t role,
                                            uint64_t substate)
 {
@@ -174,8 +181,8 @@ static void add_role(struct raft_timeline *timeline, struct raft_timeline_node *
 }
 
 /* Without terms, the node that became leader last makes the others stale. */
-static void outdate_others(struct raft_timeline *timeline, const struct raft_timeline_node *node,
-                           uint64_t time)
+static void make_others_stale(struct raft_timeline *timeline, const struct raft_timeline_node *node,
+                              uint64_t time)
 {
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         struct raft_timeline_node *other = &timeline->nodes[i];
@@ -200,7 +207,7 @@ static void follow_majority(struct raft_timeline *timeline, uint64_t time)
         }
         if (is_outdated && count > timeline->nodes_count / 2) {
             add_span(node, time, RAFT_TIMELINE_LEADER, 0);
-            outdate_others(timeline, node, time);
+            make_others_stale(timeline, node, time);
         }
     }
 }
@@ -230,7 +237,7 @@ static void take_process(struct raft_timeline *timeline, struct raft_timeline_no
     }
 }
 
-/* After a start, a node is assumed to follow until its first event. This takes that back. */
+/* A node that starts is assumed to be a follower. Changes this assumed role to unknown. */
 static void forget_assumed_role(struct raft_timeline_node *node)
 {
     if (last_state(node) == RAFT_TIMELINE_FOLLOWER &&
@@ -249,23 +256,24 @@ void raft_timeline_note_lost(struct raft_timeline *timeline, uint64_t lost)
     timeline->is_complete = lost == 0;
 }
 
-/* A node whose role is unknown and that knows a leader follows it, or leads. */
+/* Handles the event LEADER. For a node of unknown role, the named leader shows the role. */
 static void take_leader(struct raft_timeline *timeline, struct raft_timeline_node *node,
                         const struct raft_shm_event *event, uint64_t time)
 {
     enum raft_timeline_state state = last_state(node);
-    node->lacks_role = event->b != 0 ? event->b == 1 : node->lacks_role;
-    if (event->b == 1) {
+    bool loses_role = event->b == RAFT_SHM_ROLE_UNKNOWN;
+    node->lacks_role = event->b != 0 ? loses_role : node->lacks_role;
+    if (loses_role) {
         forget_assumed_role(node);
     }
     if (event->b != 0 && state != RAFT_TIMELINE_DOWN && state != RAFT_TIMELINE_PAUSED) {
-        state = event->b == 1 ? RAFT_TIMELINE_UNKNOWN
-                              : state_of_role(event->b - 2, RAFT_SUBSTATE_VOTING);
+        state = loses_role ? RAFT_TIMELINE_UNKNOWN
+                           : state_of_role(event->b - RAFT_SHM_ROLE_BASE, RAFT_SUBSTATE_VOTING);
     } else if (state == RAFT_TIMELINE_UNKNOWN && event->a != 0) {
         state = event->a == node->id ? RAFT_TIMELINE_LEADER : RAFT_TIMELINE_FOLLOWER;
     }
     if (node->count > 0) {
-        add_role(timeline, node, time, state, event->d != 0 ? keep_term(node, state) : event->c);
+        add_role(timeline, node, time, state, event->d != 0 ? infer_term(node, state) : event->c);
     }
 }
 
@@ -313,10 +321,10 @@ static void note_election(struct raft_timeline *timeline, const struct raft_shm_
                           uint64_t time)
 {
     bool is_role = event->type == RAFT_SHM_EVENT_ROLE;
-    if (is_role && event->b != RAFT_ROLE_FOLLOWER && timeline->contested == 0) {
+    if (is_role && raft_shm_role_of(event) != RAFT_ROLE_FOLLOWER && timeline->contested == 0) {
         timeline->contested = time;
     }
-    if (is_role && event->b == RAFT_ROLE_LEADER) {
+    if (is_role && raft_shm_role_of(event) == RAFT_ROLE_LEADER) {
         timeline->won =
             (struct raft_timeline_election){timeline->contested, time, event->node, event->c};
         timeline->contested = 0;
@@ -341,7 +349,7 @@ uint64_t raft_timeline_order(const struct raft_timeline *timeline, uint64_t time
 void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_event *event,
                          uint64_t time)
 {
-    struct raft_timeline_node *node = event->node != 0 ? take_node(timeline, event->node) : NULL;
+    struct raft_timeline_node *node = event->node != 0 ? ensure_node(timeline, event->node) : NULL;
     time = raft_timeline_order(timeline, time);
     timeline->begin = timeline->begin == 0 ? time : timeline->begin;
     timeline->end = time;
@@ -367,7 +375,7 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
             event->b == RAFT_ROLE_CANDIDATE && last_state(node) != RAFT_TIMELINE_CANDIDATE;
         add_role(timeline, node, time, state_of_role(event->b, RAFT_SUBSTATE_VOTING), event->c);
         if (event->d != 0 && event->b == RAFT_ROLE_LEADER && !timeline->is_watched) {
-            outdate_others(timeline, node, time);
+            make_others_stale(timeline, node, time);
         }
         follow_majority(timeline, time);
         note_election(timeline, event, time);
@@ -378,10 +386,10 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
         }
         node->is_undecided = false;
         add_role(timeline, node, time, read_state(node, event->b, event->a),
-                 is_asking(node) && last_term(node) > event->c ? last_term(node) : event->c);
+                 is_candidate(node) && last_term(node) > event->c ? last_term(node) : event->c);
         break;
     case RAFT_SHM_EVENT_TRACE: /* The substate that follows may still have the old term. */
-        if (event->a == RAFT_TRACE_ELECTION_STARTED && is_asking(node)) {
+        if (event->a == RAFT_TRACE_ELECTION_STARTED && is_candidate(node)) {
             add_span(node, time, RAFT_TIMELINE_CANDIDATE, event->c);
         }
         break;
@@ -425,15 +433,16 @@ void raft_timeline_sample(struct raft_timeline *timeline, const struct raft_view
     time = raft_timeline_order(timeline, time);
     for (uint32_t i = 0; i < view->nodes_count && view->seq >= timeline->seq; i++) {
         const struct raft_view_node *seen = &view->nodes[i];
-        struct raft_timeline_node *node = is_spare(seen) ? NULL : take_node(timeline, seen->id);
-        if (node != NULL && seen->process != RAFT_SHM_PROCESS_STARTING) { /* Its event tells. */
+        struct raft_timeline_node *node = is_spare(seen) ? NULL : ensure_node(timeline, seen->id);
+        /* A start is recorded from its event. */
+        if (node != NULL && seen->process != RAFT_SHM_PROCESS_STARTING) {
             enum raft_timeline_state state = raft_timeline_state(seen);
             if (state == RAFT_TIMELINE_PAUSED && last_state(node) != RAFT_TIMELINE_PAUSED) {
                 node->role = last_state(node);
             }
             add_span(node, time, state,
                      raft_view_knows(seen, RAFT_KNOWN_TERM) ? seen->node.term
-                                                            : keep_term(node, state));
+                                                            : infer_term(node, state));
         }
     }
     timeline->begin = timeline->begin == 0 ? time : timeline->begin;
@@ -455,12 +464,12 @@ void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *v
     timeline->begin = timeline->begin == 0 ? time : timeline->begin;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *seen = &view->nodes[i];
-        struct raft_timeline_node *node = is_spare(seen) ? NULL : take_node(timeline, seen->id);
+        struct raft_timeline_node *node = is_spare(seen) ? NULL : ensure_node(timeline, seen->id);
         if (node != NULL && node->count == 0) {
             add_span(node, timeline->begin, raft_timeline_state(seen),
                      raft_view_knows(seen, RAFT_KNOWN_TERM) ? seen->node.term : 0);
         }
-        /* A start alone does not show that a program follows, if it has never shown a term. */
+        /* A program that has never shown a term or a role is not known to be a follower. */
         bool is_silent = node != NULL && !raft_view_is_polled(seen) &&
                          !raft_view_knows(seen, RAFT_KNOWN_ROLE) && !has_shown_term(node);
         for (uint32_t s = 0; is_silent && s < node->count; s++) {

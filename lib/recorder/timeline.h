@@ -12,8 +12,8 @@
 
 #include "view/view.h"
 
-/* Each state, and the role for readers that need no more. The one that matters most comes last: it
- * stands for a time in which there were several. */
+/* Each state with its name, and the plain role for readers that need no detail. The states are in
+ * the order of importance: a time with several states is shown as the last of them. */
 #define RAFT_TIMELINE_STATES(X)                                                                    \
     X(UNKNOWN, "unknown", "unknown")                                                               \
     X(FOLLOWER, "follower", "follower")                                                            \
@@ -37,7 +37,7 @@ const char *raft_timeline_role_name(enum raft_timeline_state state);  /* "candid
 /* Returns the present state of a node. */
 enum raft_timeline_state raft_timeline_state(const struct raft_view_node *node);
 
-/* It ends where the next one begins. */
+/* A time in which a node has one state and term. It ends where the node's next span begins. */
 struct raft_timeline_span {
     uint64_t begin;
     enum raft_timeline_state state;
@@ -50,11 +50,11 @@ struct raft_timeline_node {
     raft_id id;
     enum raft_timeline_state role; /* while it is paused: its state before */
     bool is_undecided; /* a new candidate; its next substate tells whether it asks for pre-votes */
-    bool lacks_role;   /* an event of this process has said that it is not known */
-    bool lacks_majority; /* an event has said this of its present time as leader */
-    bool is_unsure;      /* the same for a majority that is not known */
+    bool lacks_role;   /* an event of this process has said that its role is unknown */
+    bool lacks_majority; /* an event has said that no majority follows this leader */
+    bool is_unsure;      /* an event has said that this is not known */
     raft_id leader;      /* the one that it has named last; 0 = none */
-    bool has_forgotten;  /* spans before the first one */
+    bool has_forgotten;  /* older spans were dropped */
     uint32_t count;
     size_t room;
     struct raft_timeline_span *spans;
@@ -71,13 +71,13 @@ struct raft_timeline {
     bool is_complete;   /* no event is missing, so a node that starts is a follower */
     bool is_watched;    /* the nodes run elsewhere */
     bool has_voters;    /* a server has shown other voters than all nodes */
-    bool has_others;    /* one of them was no node */
+    bool has_others;    /* one of these voters was no node of the cluster */
     uint64_t begin;     /* of the first event */
     uint64_t end;       /* of the last one, or raft_timeline_end() */
     uint64_t seq;       /* of the last event */
     raft_term term;     /* of the newest leader */
     uint64_t contested; /* since when there are candidates; 0 = a leader was alone since */
-    struct raft_timeline_election won; /* the last one */
+    struct raft_timeline_election won; /* the last election that was won */
     uint64_t forgotten; /* last change of the nodes that made room for others; 0 = none did */
     uint32_t nodes_count;
     struct raft_timeline_node nodes[RAFT_NODES_MAX]; /* ascending by id */
@@ -121,7 +121,7 @@ const struct raft_timeline_node *raft_timeline_find(const struct raft_timeline *
 /* Returns a node that was seen to lead this term; 0 = none. */
 raft_id raft_timeline_leader(const struct raft_timeline *timeline, raft_term term);
 
-/* Finds the state that matters most in [from, to). */
+/* Returns the span with the most important state in [from, to). */
 struct raft_timeline_span raft_timeline_summarize(const struct raft_timeline_node *node,
                                                   uint64_t from, uint64_t to);
 

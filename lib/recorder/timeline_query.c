@@ -60,7 +60,7 @@ struct raft_timeline_span raft_timeline_summarize(const struct raft_timeline_nod
                                                   uint64_t from, uint64_t to)
 {
     struct raft_timeline_span best = {.begin = from, .state = RAFT_TIMELINE_UNKNOWN};
-    uint32_t low = 0;
+    uint32_t low = 0; /* Binary search for the first span that begins after `from`. */
     uint32_t high = node->count;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
