@@ -10,18 +10,19 @@
 #include "story/story.h"
 
 struct raft_player_command {
-    uint64_t at;    /* its position is reached before it runs */
+    uint64_t at;    /* the position at which it runs */
     raft_time time; /* in the trace */
     bool waits;     /* time passes without events before it */
     char *text;     /* owned */
 };
 
-/* A step with marks, for a search backwards. */
+/* A step that has marks (enum raft_player_mark). A search backwards uses them. */
 struct raft_player_place {
     uint64_t at; /* after the step */
     uint32_t marks;
 };
 
+/* One branch: its commands, and the steps that have marks. */
 struct raft_player_script {
     struct raft_player_command *commands;
     size_t count;
@@ -36,7 +37,7 @@ struct raft_player_script {
 struct raft_player_node {
     struct raft_player *player;
     raft_id id;
-    uint64_t lives;   /* of the process that is observed; 0 = none */
+    uint64_t lives;   /* number of starts, up to the observed process; 0 = it is down */
     uint64_t started; /* ns of the world + 1; 0 = never */
     uint64_t ended;
     raft_time timer; /* when its next timer was due after the last step, by its own clock */
@@ -50,10 +51,10 @@ struct raft_player {
     struct raft_story story;
     struct raft_sim_guest guest; /* a copy; without a kind: our Raft */
     uint64_t position;
-    size_t next; /* command */
+    size_t next; /* index of the next command in the script */
     struct raft_player_script scripts[RAFT_PLAYER_BRANCHES_MAX];
     uint32_t scripts_count;
-    uint32_t present;
+    uint32_t present;   /* index of the script that is played */
     uint64_t elections; /* before the present step */
     uint64_t committed;
     uint32_t marks; /* of the last step: enum raft_player_mark */
@@ -63,10 +64,10 @@ struct raft_player {
     raft_time verdict_time;
 
     struct raft_shm *shm;
-    uint64_t life;
+    uint64_t life; /* counts the tables: each step back makes another */
     bool is_quiet; /* the steps write no events */
     struct raft_player_node nodes[RAFT_NODES_MAX];
-    struct raft_fault faults[RAFT_FAULTS_MAX];   /* those that have had an event, by place */
+    struct raft_fault faults[RAFT_FAULTS_MAX];   /* those that have had an event, by index */
     uint32_t shown_world;                        /* the cluster of the story that `nodes` shows */
     uint32_t slots;                              /* of the table that are in use */
     uint64_t start_ticks;                        /* when this process started, in clock ticks */
@@ -76,7 +77,7 @@ struct raft_player {
 /* script.c */
 void raft_player_script_push(struct raft_player_script *script, uint64_t at, raft_time time,
                              const char *text);
-/* Copies what comes before a position and a command. */
+/* Copies the first `count` commands, and the marks up to the position `at`. */
 void raft_player_script_copy(struct raft_player_script *to, const struct raft_player_script *from,
                              uint64_t at, size_t count);
 void raft_player_script_mark(struct raft_player_script *script, uint64_t at, uint32_t marks);
@@ -87,6 +88,7 @@ struct raft_player_script *raft_player_script(struct raft_player *player);
 void raft_player_table_begin(struct raft_player *player);
 /* Writes what the last step did; command = its text, or NULL. */
 void raft_player_table_step(struct raft_player *player, const char *command);
+/* Writes a line that a program has printed as an event. */
 void raft_player_table_print(void *player, raft_id id, const char *text);
 
 #endif

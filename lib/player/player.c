@@ -11,7 +11,8 @@
 #include "base/text.h"
 #include "shm/messages.h"
 
-enum { HISTORY_STEPS = 2000, SEARCH_US = 60 * 1000 * 1000 };
+enum { HISTORY_STEPS = 2000 };         /* In a jump, only so many last steps write events. */
+enum { SEARCH_US = 60 * 1000 * 1000 }; /* how far a search plays, in the world's time */
 
 static void record_command(void *player, const char *line);
 static bool begins_with_any(const char *line, const char *const *words);
@@ -33,31 +34,33 @@ struct raft_player *raft_player_open_guest(const char *story, const struct raft_
                                            char *message, size_t message_bytes)
 {
     struct raft_player *player = raft_calloc(1, sizeof *player);
-    struct raft_story *first = &player->story;
+    struct raft_story *first_play = &player->story;
     player->scripts_count = 1;
     message[0] = '\0';
-    raft_story_init(first);
-    first->options.topics = 0;
-    first->guest = guest;
-    first->player = player;
-    first->command = record_command;
-    bool good = raft_story_play_lines(first, story);
-    bool has_failed = first->is_unmet || (first->sim != NULL && raft_sim_failure(first->sim));
+    raft_story_init(first_play);
+    first_play->options.topics = 0;
+    first_play->guest = guest;
+    first_play->player = player;
+    first_play->command = record_command;
+    bool good = raft_story_play_lines(first_play, story);
+    bool has_failed =
+        first_play->is_unmet || (first_play->sim != NULL && raft_sim_failure(first_play->sim));
     if (!good) {
-        raft_text_format(message, message_bytes, "%u: %s", first->line, first->why);
+        raft_text_format(message, message_bytes, "%u: %s", first_play->line, first_play->why);
     }
     if (has_failed) {
-        const struct raft_sim *sim = raft_story_world(first);
+        const struct raft_sim *sim = raft_story_world(first_play);
         const char *failure = raft_sim_failure(sim);
-        char unmet[sizeof first->why + 64];
-        (void)snprintf(unmet, sizeof unmet, "line %u of the story: %s", first->line, first->why);
+        char unmet[sizeof first_play->why + 64];
+        (void)snprintf(unmet, sizeof unmet, "line %u of the story: %s", first_play->line,
+                       first_play->why);
         player->verdict = raft_strdup(failure != NULL ? failure + sim->audit->finding : unmet);
         player->verdict_time = sim->elapsed;
         (void)snprintf(player->checker, sizeof player->checker, "%s",
                        failure != NULL ? raft_sim_failure_check(sim) : "story");
     }
-    player->scripts[0].end = first->events + player->scripts[0].count;
-    raft_story_finish(first);
+    player->scripts[0].end = first_play->events + player->scripts[0].count;
+    raft_story_finish(first_play);
     if (guest != NULL) {
         player->guest = *guest;
         player->guest.printed = raft_player_table_print;
@@ -118,6 +121,7 @@ struct raft_sim *raft_player_world(struct raft_player *player)
 const char *raft_player_finding(const struct raft_player *player)
 {
     const char *failure = raft_player_failure(player);
+    /* `finding` is the offset behind the time and the checker's name. */
     return failure != NULL ? failure + player->story.sim->audit->finding : NULL;
 }
 
@@ -278,8 +282,8 @@ bool raft_player_find(struct raft_player *player, raft_player_test is_found, voi
             return true;
         }
     }
-    (void)raft_player_go(player, start); /* It was there before. */
-    /* Forgets the steps that were passed: a command that is given here leads to others. */
+    (void)raft_player_go(player, start); /* This position was reached before. */
+    /* Forgets the steps of the search: a command that is added here would lead to other steps. */
     script->end = end;
     script->places_count = places_count;
     return false;
@@ -349,7 +353,7 @@ bool raft_player_do(struct raft_player *player, const char *command, char *messa
     return true;
 }
 
-/* Keeps what followed here as a branch of its own. */
+/* If steps follow this position, leaves them in their branch and starts another branch. */
 static void fork_here(struct raft_player *player)
 {
     struct raft_player_script *script = raft_player_script(player);
@@ -361,7 +365,7 @@ static void fork_here(struct raft_player *player)
     player->present = player->scripts_count++;
 }
 
-/* Notes a command of the story at the position that it will have. */
+/* During the first play, adds a command of the story to the script, with its position. */
 static void record_command(void *context, const char *line)
 {
     static const char *const without_effect[] = {"run",   "expect", "count",  "trace", "stepwise",
@@ -441,7 +445,7 @@ static void run_command(struct raft_player *player, struct raft_player_command *
         command->waits = true;
     }
     bool good = raft_story_play_line(story, command->text, strlen(command->text));
-    ASSERT(good || raft_player_failure(player) != NULL); /* It ran before. */
+    ASSERT(good || raft_player_failure(player) != NULL); /* It has succeeded before. */
 }
 
 /* Counts a step, marks it and shows it. command NULL = it was an event. */

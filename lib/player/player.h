@@ -7,9 +7,8 @@
  * of steps since the beginning. Going back plays the story again up to an earlier position: the
  * same steps lead to the same state.
  *
- * Commands can be added by hand at any position. If steps followed there before, they stay in a
- * branch of their own, which can be reached again. The way to a position is saved as a story that
- * leads to the same state.
+ * A user can add a command at any position. The steps that followed this position stay as another
+ * branch, to which the user can return. The steps up to a position can be saved as a story.
  *
  * For a display, the player fills a status table (shm/shm.h) as a real cluster does. One thread.
  */
@@ -50,8 +49,9 @@ struct raft_sim *raft_player_world(struct raft_player *player);
 const char *raft_player_failure(const struct raft_player *player);
 /* The same without the time and the checker's name. */
 const char *raft_player_finding(const struct raft_player *player);
-/* The same, or else why the whole story has failed: `verify` and `expect` are not played again.
- * NULL = it has not. *check gets the name of the checker, or "story" for an expectation. */
+/* Returns raft_player_finding(), or else why the story failed when it was first played: `verify`
+ * and `expect` are not played again. NULL = no failure. *check gets the name of the checker, or
+ * "story" for an expectation. */
 const char *raft_player_verdict(const struct raft_player *player, const char **check,
                                 raft_time *time);
 /* When a message arrives: UINT64_MAX = it is held, 0 = it is not on its way. */
@@ -74,8 +74,8 @@ const char *raft_player_comment(const struct raft_player *player);
 void raft_player_next_text(struct raft_player *player, char *text, size_t bytes);
 /* When the next step happens; UINT64_MAX = never. */
 raft_time raft_player_next_time(struct raft_player *player);
-/* Goes to a position. Returns false if there is none, or none within a minute of the world's time
- * after the end: then it is at the last one. */
+/* Goes to a position. Beyond the end of the branch, it plays at most a minute of the world's time,
+ * except in a trial. Returns false if it stops before the position. */
 bool raft_player_go(struct raft_player *player, uint64_t position);
 /* Goes to the last position at or before this time. */
 void raft_player_go_time(struct raft_player *player, raft_time time);

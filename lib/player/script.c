@@ -42,7 +42,7 @@ void raft_player_script_copy(struct raft_player_script *to, const struct raft_pl
     }
 }
 
-/* Steps that were made before are marked already. */
+/* Ignores a step that is played again: it has its marks already. */
 void raft_player_script_mark(struct raft_player_script *script, uint64_t at, uint32_t marks)
 {
     size_t count = script->places_count;
@@ -86,12 +86,12 @@ void raft_player_switch(struct raft_player *player, uint32_t number)
     struct raft_player_branch branch;
     raft_player_branch(player, number, &branch);
     if (branch.from < player->position) {
-        (void)raft_player_go(player, branch.from); /* It was there before. */
+        (void)raft_player_go(player, branch.from); /* This position was reached before. */
     }
     player->present = number - 1;
 }
 
-/* Returns the position up to which both are the same, and the first command that is not in both. */
+/* Returns the position at which two branches part. *command gets the first differing index. */
 static uint64_t find_fork(const struct raft_player_script *one,
                           const struct raft_player_script *other, size_t *command)
 {

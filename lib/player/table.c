@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The status table of a simulated cluster: its records as supervisor and nodes write them.
+ * Fills a status table for a simulated cluster, as the supervisor and the nodes of a real one do.
+ * The note_*() functions are the callbacks of each node: they write events (see shm/event.h for the
+ * fields a to d), or pass the call on to the player's observer.
  */
 #include <signal.h>
 #include <stdio.h>
@@ -15,7 +17,7 @@
 #include "shm/timers.h"
 #include "story/view.h"
 
-/* A line of the dashboard with 80 columns has room for so much. */
+/* So much of a command fits into one line of a dashboard with 80 columns. */
 enum { COMMAND_BYTES = 52 };
 
 static void add_event(struct raft_player *player, struct raft_shm_event event);
@@ -217,7 +219,8 @@ static void note_leader(void *context, raft_id leader, raft_term term)
                                                      .d = term == 0});
 }
 
-/* Adds what some traces tell about timers (shm.h). */
+/* Adds timer information to a trace event (shm/timers.h). A timeout before the node's timer was due
+ * comes from the command `campaign`. */
 static void add_times(const struct raft_player_node *shown, struct raft_shm_event *event)
 {
     struct raft_player *player = shown->player;
@@ -246,12 +249,15 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
                        uint64_t b)
 {
     const struct raft_player_node *shown = context;
-    a = code == RAFT_TRACE_TIMEOUT && shown->has_led ? 0 : a; /* It counts from its election. */
+    if (code == RAFT_TRACE_TIMEOUT && shown->has_led) {
+        a = 0; /* For a former leader, the time without a leader would count from its election. */
+    }
     struct raft_shm_event event = {
         .type = RAFT_SHM_EVENT_TRACE, .node = shown->id, .a = code, .b = peer, .c = a, .d = b};
     if (!shown->player->is_quiet) {
         add_times(shown, &event);
-        b = code == RAFT_TRACE_TIMEOUT ? event.data.change == RAFT_SHM_CHANGE_CAMPAIGN : b;
+        bool is_commanded = event.data.change == RAFT_SHM_CHANGE_CAMPAIGN;
+        b = code == RAFT_TRACE_TIMEOUT ? is_commanded : b;
         raft_node_trace_text(code, peer, a, b, event.text, sizeof event.text);
         add_event(shown->player, event);
     }
