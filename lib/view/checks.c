@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Each read passes the records, marks and events of the nodes to the checks (check/live.h). A
+ * verdict is the first failure of a check; it is stored as a note in the status table.
+ */
 #include "view/checks.h"
 
 #include <stdlib.h>
@@ -82,7 +86,8 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
     }
 }
 
-/* The note of an adapter has, under the name of a check, why it cannot be made. */
+/* Reads the notes of the adapters, which say under the name of a check why it cannot be made. Then
+ * loads or stores the verdict of each check. */
 static void take_notes(struct raft_view_checks *checks, const struct raft_shm *shm)
 {
     static const struct raft_view_rule rules[RAFT_LIVE_COUNT] = {
@@ -118,26 +123,27 @@ static void take_notes(struct raft_view_checks *checks, const struct raft_shm *s
 
 void raft_view_checks_keep(const struct raft_view_checks *checks, const struct raft_shm *shm)
 {
-    struct raft_json *held = raft_json_object();
+    struct raft_json *passed = raft_json_object();
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         struct raft_live_result result;
         raft_live_result(checks->live, check, &result);
-        raft_json_add_count(held, raft_live_name(check),
+        raft_json_add_count(passed, raft_live_name(check),
                             result.state == RAFT_LIVE_OK ? result.judged : 0);
     }
-    char *note = raft_json_text(held);
+    char *note = raft_json_text(passed);
     (void)raft_shm_note_write(shm, RAFT_SHM_NOTE_FOUND, RAFT_LIVE_COUNT, note);
     free(note);
-    raft_json_free(&held);
+    raft_json_free(&passed);
 }
 
-static void take_held(struct raft_live *live, const struct raft_shm *shm)
+/* Reads the note of raft_view_checks_keep(). Its number comes after those of all checks. */
+static void load_passed_counts(struct raft_live *live, const struct raft_shm *shm)
 {
-    struct raft_json *held = raft_view_note(shm, RAFT_SHM_NOTE_FOUND, RAFT_LIVE_COUNT);
+    struct raft_json *passed = raft_view_note(shm, RAFT_SHM_NOTE_FOUND, RAFT_LIVE_COUNT);
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        raft_live_held(live, check, (uint64_t)raft_json_integer(held, raft_live_name(check), 0));
+        raft_live_held(live, check, (uint64_t)raft_json_integer(passed, raft_live_name(check), 0));
     }
-    raft_json_free(&held);
+    raft_json_free(&passed);
 }
 
 static bool is_remote(const struct raft_shm *shm)
@@ -161,7 +167,8 @@ static raft_term read_led_term(const struct raft_shm *shm, uint32_t slot, raft_i
     return node.term;
 }
 
-/* When the checks begin anew, a watched node that goes on leading has no new event. */
+/* Reports two nodes that lead the same term, from their records. After the checks begin anew, a
+ * watched node that goes on leading writes no event. */
 static void take_leaders_of_one_term(struct raft_live *live, const struct raft_shm *shm)
 {
     raft_id ids[RAFT_NODES_MAX] = {0};
@@ -192,7 +199,7 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
     }
     if (!checks->is_reading) {
         take_notes(checks, shm); /* They tell whether the nodes are programs. */
-        take_held(checks->live, shm);
+        load_passed_counts(checks->live, shm);
     }
     for (uint32_t i = 0; i < count; i++) {
         take_node(checks->live, shm, i % RAFT_NODES_MAX);
@@ -201,7 +208,7 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
          checks->cursor.next <= end && raft_shm_event_next(shm, &checks->cursor, &event);
          missed = checks->cursor.lost) {
         if (event.data.change == RAFT_SHM_CHANGE_ANEW ||
-            (checks->cursor.lost > missed && is_remote(shm))) { /* It may be among the lost. */
+            (checks->cursor.lost > missed && is_remote(shm))) { /* ANEW may be lost. */
             raft_live_anew(checks->live);
         }
         take_event(checks->live, &event);
@@ -284,7 +291,7 @@ static void take_node(struct raft_live *live, const struct raft_shm *shm, uint32
         node.incarnation != service.incarnation || node.written == 0) {
         return;
     }
-    /* Such a term must not go back, but it may not be the one that the node leads. */
+    /* A loose term (shm/cause.h) may not be the one that the node leads: ignores the role. */
     node.role = (node.unknown & RAFT_SHM_LOOSE_TERM) != 0 ? RAFT_ROLE_FOLLOWER : node.role;
     const struct raft_live_node seen = {.id = node.id,
                                         .incarnation = node.incarnation,

@@ -27,13 +27,13 @@ struct raft_view_checks {
 void raft_view_checks_init(struct raft_view_checks *checks);
 void raft_view_checks_finish(struct raft_view_checks *checks);
 
-/* Takes everything that was published since the last call. */
+/* Reads everything that was published since the last call. */
 void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_shm *shm);
 
-/* Keeps for later readers which checks have held. The note follows those of the failures. */
+/* Writes a note for later readers, with the number of facts that each check has passed. */
 void raft_view_checks_keep(const struct raft_view_checks *checks, const struct raft_shm *shm);
 
-/* A rule that says more than the meaning of its check, and the usual causes of breaking it. */
+/* Details of a failure: the broken rule in words, and the usual causes. */
 struct raft_view_rule {
     const char *words;
     const char *causes;
@@ -42,7 +42,8 @@ struct raft_view_rule {
     uint64_t end_us;  /* of its last answer */
 };
 
-/* Fails a check, unless it has failed before. rule may be NULL. */
+/* Fails a check with this text, unless it has failed before. With text NULL, only loads a stored
+ * verdict. rule may be NULL. */
 void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_shm *shm,
                              enum raft_live_check check, const char *text,
                              const struct raft_view_rule *rule);

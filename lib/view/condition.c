@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Evaluates a parsed condition (condition_term.h). Here a `term` is one part of a condition, such
+ * as `leader=n3`. Events update what a term has seen. raft_condition_holds() asks for each term
+ * whether its value is known, evaluates it on the view, and joins the results.
+ */
 #include "view/condition.h"
 
 #include <string.h>
@@ -34,9 +39,9 @@ static void note_break(struct raft_condition *condition, const struct raft_shm_e
     }
 }
 
-/* Notes the last leader and since when it leads. The event of its election may be overwritten. Then
- * the first event that shows it as the leader of its term gives a time since which it has led. The
- * same holds for a server that a probe has not seen in another role before. */
+/* Notes the last leader and since when it leads. The event of its election may be overwritten, or a
+ * server may be a leader at its first probe. The first event that shows it as the leader then gives
+ * the time, and is_role_older says that it may have led before. */
 static void note_role(struct raft_condition *condition, const struct raft_shm_event *event)
 {
     bool is_election = event->type == RAFT_SHM_EVENT_ROLE && event->b == RAFT_ROLE_LEADER;
@@ -114,18 +119,19 @@ raft_time raft_condition_deadline(const struct raft_condition *condition)
     return condition->deadline;
 }
 
-/* All clauses must hold. A clause is runs joined by |, and a run is terms joined by &. is_early:
- * a leader is enough for `stable`. counts_unknown: a term that is not known counts as true. */
-static bool join_terms(const struct raft_condition *condition, bool is_early, bool counts_unknown)
+/* All clauses must hold. A clause is runs joined by |, and a run is terms joined by &.
+ * skips_hold: any leader counts as `stable`. counts_unknown: an unknown term counts as true. */
+static bool join_terms(const struct raft_condition *condition, bool skips_hold, bool counts_unknown)
 {
     bool all = true;  /* the clauses before this one */
     bool any = false; /* the runs of this clause before this one */
     bool run = true;  /* the terms of this run so far */
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         const struct raft_condition_term *term = &condition->terms[i];
-        bool is_begun =
+        bool has_leader =
             term->kind == RAFT_CONDITION_STABLE && !term->negated && condition->leader != 0;
-        bool value = term->holds || (is_early && is_begun) || (counts_unknown && term->is_unknown);
+        bool value =
+            term->holds || (skips_hold && has_leader) || (counts_unknown && term->is_unknown);
         if (i == 0 || term->join == RAFT_CONDITION_AND) {
             run = run && value;
         } else if (term->join == RAFT_CONDITION_OR) {
@@ -222,14 +228,15 @@ static bool is_leader_wanted(const struct raft_condition_term *term, const struc
  * index as far as they are known. */
 static bool agrees_by_probe(const struct raft_view_node *node, const struct raft_view_node *leader)
 {
-    const struct raft_shm_node *mine = &node->node;
-    return node == leader ||
-           (raft_view_has_role(node, RAFT_ROLE_FOLLOWER) &&
-            (mine->leader == leader->id || !raft_view_knows(node, RAFT_KNOWN_LEADER)) &&
-            (mine->term == leader->node.term ||
-             ((mine->unknown | leader->node.unknown) & RAFT_KNOWN_TERM) != 0) &&
-            (!raft_view_knows(leader, RAFT_KNOWN_COMMIT) ||
-             (raft_view_knows(node, RAFT_KNOWN_COMMIT) && mine->commit == leader->node.commit)));
+    const struct raft_shm_node *record = &node->node;
+    bool leader_fits = record->leader == leader->id || !raft_view_knows(node, RAFT_KNOWN_LEADER);
+    bool term_fits = record->term == leader->node.term ||
+                     ((record->unknown | leader->node.unknown) & RAFT_KNOWN_TERM) != 0;
+    bool commit_fits =
+        !raft_view_knows(leader, RAFT_KNOWN_COMMIT) ||
+        (raft_view_knows(node, RAFT_KNOWN_COMMIT) && record->commit == leader->node.commit);
+    return node == leader || (raft_view_has_role(node, RAFT_ROLE_FOLLOWER) && leader_fits &&
+                              term_fits && commit_fits);
 }
 
 /* Do all running voters have the same term, leader and commit index, and where they are known the
@@ -257,12 +264,14 @@ static bool is_converged(const struct raft_view *view)
             }
             continue;
         }
-        const struct raft_shm_node *mine = &node->node;
+        const struct raft_shm_node *record = &node->node;
         bool has_state = raft_view_knows(node, RAFT_KNOWN_APPLIED) &&
                          raft_view_knows(leader, RAFT_KNOWN_APPLIED);
-        if (!raft_view_is_current(node) || mine->term != leader->node.term ||
-            (node != leader && mine->leader != leader->id) || mine->commit != leader->node.commit ||
-            (has_state && (mine->commit != mine->applied || mine->digest != leader->node.digest))) {
+        if (!raft_view_is_current(node) || record->term != leader->node.term ||
+            (node != leader && record->leader != leader->id) ||
+            record->commit != leader->node.commit ||
+            (has_state &&
+             (record->commit != record->applied || record->digest != leader->node.digest))) {
             return false;
         }
     }
@@ -392,14 +401,13 @@ static bool is_known(const struct raft_condition_term *term, const struct raft_v
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     uint32_t cluster = needs[term->kind].cluster;
     uint32_t fields = needs[term->kind].nodes;
-    bool is_agreement = term->kind == RAFT_CONDITION_CONVERGED;
+    bool is_converged_term = term->kind == RAFT_CONDITION_CONVERGED;
     bool is_last = term->kind == RAFT_CONDITION_LAST; /* A node that is down has a log too. */
-    if (is_agreement && leader != NULL && raft_view_is_polled(leader)) {
+    if (is_converged_term && leader != NULL && raft_view_is_polled(leader)) {
         fields = RAFT_KNOWN_ROLE | (RAFT_KNOWN_COMMIT & ~leader->node.unknown);
     }
-    if (is_agreement ? view->voters > 1
-                     : term->target[0] != 0 && term->kind != RAFT_CONDITION_LEADER) {
-        /* A single voter always agrees. */
+    bool names_nodes = term->target[0] != 0 && term->kind != RAFT_CONDITION_LEADER;
+    if (is_converged_term ? view->voters > 1 : names_nodes) { /* A single voter always agrees. */
         const char *text = term->target[0] != 0 ? term->target : "voters";
         if (raft_target_parse(text, view, NULL, &target, message, sizeof message) != RAFT_OK) {
             return view->health != RAFT_HEALTH_UNKNOWN; /* The target may need unknown roles. */
@@ -414,10 +422,10 @@ static bool is_known(const struct raft_condition_term *term, const struct raft_v
             return false;
         }
     }
+    bool is_comparison = (cluster & (RAFT_KNOWN_TERM | RAFT_KNOWN_COMMIT)) != 0;
     return (view->unknown & cluster) == 0 &&
            (term->kind != RAFT_CONDITION_QUORUM || view->has_quorum == view->has_seen_quorum) &&
-           ((cluster & (RAFT_KNOWN_TERM | RAFT_KNOWN_COMMIT)) == 0 ||
-            is_decided(term, view, cluster));
+           (!is_comparison || is_decided(term, view, cluster));
 }
 
 static bool evaluate(struct raft_condition *condition, struct raft_condition_term *term,

@@ -52,10 +52,10 @@ raft_time raft_condition_deadline(const struct raft_condition *condition);
 /* Is it true now? The first call sets the base of commit+N. */
 bool raft_condition_holds(struct raft_condition *condition, const struct raft_view *view);
 
-/* Was it true at the last look, if `stable` needs only a leader? A hold counts from then on. */
+/* Did it hold at the last raft_condition_holds(), if any leader counts as `stable`? */
 bool raft_condition_is_holding(const struct raft_condition *condition);
 
-/* After a look at which it did not hold: is that only because something is not known? */
+/* After raft_condition_holds() returned false: is that only because something is not known? */
 bool raft_condition_may_hold(const struct raft_condition *condition);
 
 /* Prints the value of each term on a line: "leader: none (term 7, n4 candidate)". */

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Prints the present value of each term of a condition, such as `leader=n3` (condition_term.h).
+ */
 #include <inttypes.h>
 
 #include "view/condition_term.h"

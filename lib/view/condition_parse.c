@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Parses the words of a condition (condition.h) into a list of terms (condition_term.h). An
+ * argument may hold several words. A parse_*() function returns false after it has written an error
+ * message. An extension lets the caller add kinds of terms.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,6 +14,7 @@
 
 enum { WORD_BYTES = RAFT_CONDITION_TEXT - 16 }; /* The text of a term also has its name. */
 
+/* What follows the name of a term. */
 enum follows {
     NOTHING,
     COMPARISON,
@@ -117,6 +123,7 @@ static bool next_word(struct parser *parser)
     return false;
 }
 
+/* Skips `&` or `|`, which may be doubled. */
 static bool take_symbol(struct parser *parser, char symbol)
 {
     if (*parser->at != symbol) {
@@ -268,7 +275,7 @@ static int measure_extension(const struct parser *parser)
                : 0;
 }
 
-/* Is the next word a node, not another condition? Without an extension leader is a node here. */
+/* Is the next word a node, not another term? Without an extension, `leader` is a node here. */
 static bool is_node_next(const struct parser *parser)
 {
     struct parser ahead = *parser; /* next_word() moves it */
@@ -329,7 +336,7 @@ static bool parse_regex(struct parser *parser, struct raft_condition_term *term)
 
 static bool parse_term(struct parser *parser, struct raft_condition_term *term)
 {
-    int count = abs(measure_extension(parser));
+    int count = abs(measure_extension(parser)); /* It is negative for an incomplete term. */
     if (count > 0) {
         term->kind = RAFT_CONDITION_EXTENSION;
         term->first = parser->argument;

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * The data of a condition: its terms in the order in which they were written.
+ * The data of a condition: its terms in the order in which they were written. Here a "term" is one
+ * part of a condition, such as `leader=n3`. A "look" is a call of raft_condition_holds().
  *
  * Each term has the word that joins it to the one before: a new clause (the next argument), `&` or
- * `|`. All clauses must be true. Within a clause `|` separates runs of terms; one run must be true,
- * with all its terms. condition_parse.c fills the list, condition.c evaluates it.
+ * `|`. All clauses must be true. Within a clause, `&` binds more tightly than `|`.
+ * condition_parse.c fills the list, condition.c evaluates it.
  */
 #ifndef RAFT_VIEW_CONDITION_TERM_H
 #define RAFT_VIEW_CONDITION_TERM_H
@@ -14,7 +15,7 @@
 #include "faults/compare.h"
 #include "view/condition.h"
 
-/* With an extension there may be a term for each word of a line. */
+/* EXTENDED_MAX is the limit with an extension (see below): each word of a line may be a term. */
 enum {
     RAFT_CONDITION_TERMS_MAX = 32,
     RAFT_CONDITION_EXTENDED_MAX = 128,

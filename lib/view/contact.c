@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Decides which voters are in contact with a node that claims to lead. Our own nodes record when
+ * they heard the leader. For a server that is only probed, contact is inferred from role, term and
+ * faults. A "watched" server runs elsewhere (no RAFT_CAN_CONTROL), and may belong to another
+ * cluster, so a higher term proves less there.
+ */
 #include "view/contact.h"
 
 #include <stdio.h>
@@ -60,9 +66,9 @@ bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft
 
 void raft_view_judge_quorum(struct raft_view *view)
 {
-    bool is_open = raft_view_has_unknown_voters(view);
-    view->has_quorum = is_open || has_majorities_up(view, &view->config, true);
-    view->has_seen_quorum = !is_open && has_majorities_up(view, &view->config, false) &&
+    bool has_unknown_voters = raft_view_has_unknown_voters(view);
+    view->has_quorum = has_unknown_voters || has_majorities_up(view, &view->config, true);
+    view->has_seen_quorum = !has_unknown_voters && has_majorities_up(view, &view->config, false) &&
                             (raft_view_knows_voters(view) || view->leader != 0);
 }
 
@@ -86,8 +92,8 @@ bool raft_view_is_contested(const struct raft_view *view)
            (count > 1 || is_split || raft_view_has_outside_voters(view));
 }
 
-/* Could the voter follow another node that says that it leads? Elsewhere the higher term may be
- * that of another cluster, so only the voter's own term excludes a leader. */
+/* Could the voter follow another node that claims to lead? A local rival is excluded by a lower
+ * term than the leader's. A watched rival is excluded only by another term than the voter's. */
 static bool has_rival(const struct raft_view *view, const struct raft_view_node *leader,
                       const struct raft_view_node *voter)
 {
@@ -111,21 +117,23 @@ static bool has_rival(const struct raft_view *view, const struct raft_view_node 
 static bool follows_by_probe(const struct raft_view *view, const struct raft_view_node *leader,
                              const struct raft_view_node *voter)
 {
-    /* A lower term may be an old reading. But elsewhere it may be that of another cluster. */
-    bool is_apart = has_sure_term(voter) && has_sure_term(leader) &&
-                    (raft_view_can(view, RAFT_CAN_CONTROL) ? voter->node.term > leader->node.term
-                                                           : voter->node.term != leader->node.term);
+    /* A lower term may be an old reading. But for a watched server it may be another cluster's. */
+    bool has_foreign_term =
+        has_sure_term(voter) && has_sure_term(leader) &&
+        (raft_view_can(view, RAFT_CAN_CONTROL) ? voter->node.term > leader->node.term
+                                               : voter->node.term != leader->node.term);
     bool may_follow = voter->process == RAFT_SHM_PROCESS_UP && raft_view_is_current(voter) &&
                       !voter->is_silent &&
                       ((voter->node.unknown & RAFT_SHM_SILENT) == 0 || has_sure_term(leader)) &&
                       !raft_view_knows(voter, RAFT_KNOWN_ROLE) && !has_rival(view, leader, voter);
+    bool term_decides = has_sure_term(leader) && raft_view_can(view, RAFT_CAN_CONTROL);
     bool is_this_leader = raft_view_knows(voter, RAFT_KNOWN_LEADER)
                               ? voter->node.leader == leader->id
-                              : (has_sure_term(leader) && raft_view_can(view, RAFT_CAN_CONTROL)) ||
-                                    !has_rival(view, leader, voter);
+                              : term_decides || !has_rival(view, leader, voter);
     return raft_view_is_polled(voter) &&
            (raft_view_has_role(voter, RAFT_ROLE_FOLLOWER) || may_follow) && is_this_leader &&
-           !is_apart && !raft_faults_is_cut(&view->faults, view->now, leader->id, voter->id);
+           !has_foreign_term &&
+           !raft_faults_is_cut(&view->faults, view->now, leader->id, voter->id);
 }
 
 /* Returns the cluster time of the last known contact of a voter with the leader; 0 = never. */
@@ -190,16 +198,16 @@ bool raft_view_has_second_group(const struct raft_view *view)
     return is_found;
 }
 
-/* A server that runs elsewhere may belong to another cluster, so its followers count first. */
+/* Has `a` a better claim to lead? For watched servers, a majority counts before the term. */
 static bool has_better_claim(const struct raft_view *view, const struct raft_view_node *a,
                              const struct raft_view_node *b)
 {
     raft_time heard_a = raft_view_majority_heard(view, a, RAFT_MEMBER_VOTER);
     raft_time heard_b = raft_view_majority_heard(view, b, RAFT_MEMBER_VOTER);
     bool is_remote = raft_view_is_polled(a) && !raft_view_can(view, RAFT_CAN_CONTROL);
-    return has_sure_term(a) && has_sure_term(b) && (!is_remote || (heard_a == 0) == (heard_b == 0))
-               ? a->node.term > b->node.term
-               : heard_a > heard_b;
+    bool term_decides =
+        has_sure_term(a) && has_sure_term(b) && (!is_remote || (heard_a == 0) == (heard_b == 0));
+    return term_decides ? a->node.term > b->node.term : heard_a > heard_b;
 }
 
 const struct raft_view_node *raft_view_claimant(const struct raft_view *view)
@@ -215,7 +223,7 @@ const struct raft_view_node *raft_view_claimant(const struct raft_view *view)
     return best;
 }
 
-void raft_view_read_told(const struct raft_shm *shm, struct raft_view_node *node)
+void raft_view_read_probe_note(const struct raft_shm *shm, struct raft_view_node *node)
 {
     bool is_silent = node->cause.kind == RAFT_SHM_CAUSE_SILENT;
     if (raft_view_is_polled(node) && (node->cause.kind == RAFT_SHM_CAUSE_NONE || is_silent)) {
@@ -223,12 +231,12 @@ void raft_view_read_told(const struct raft_shm *shm, struct raft_view_node *node
         if (!raft_view_knows(node, RAFT_VIEW_VOTER_DOUBTS)) {
             node->needed = (uint32_t)raft_json_integer(note, "needed", RAFT_NODES_MAX);
         }
-        const char *told = raft_json_string(note, "cause", "");
+        const char *cause = raft_json_string(note, "cause", "");
         const char *trouble = raft_json_string(note, "trouble", "");
         const char *other = raft_json_string(note, "other_leader", "");
-        if (told[0] != 0) {
+        if (cause[0] != 0) {
             node->cause.kind = is_silent ? RAFT_SHM_CAUSE_SILENT : RAFT_SHM_CAUSE_TOLD;
-            snprintf(node->cause.text, sizeof node->cause.text, "%s", told);
+            snprintf(node->cause.text, sizeof node->cause.text, "%s", cause);
         } else if (trouble[0] != 0 && !raft_view_knows(node, RAFT_KNOWN_ROLE) && !is_silent) {
             node->cause.kind = RAFT_SHM_CAUSE_APART;
             snprintf(node->cause.text, sizeof node->cause.text, "%s", trouble);

@@ -20,6 +20,7 @@ static raft_field_function print_transport, print_faults, print_held, print_caus
     .bytes = sizeof((struct raft_view_node *)0)->member
 #define NEEDS(field) .needs = RAFT_KNOWN_##field
 
+/* A row begins with the key in JSON, then the name for `status -o`, if the field has one. */
 static const struct raft_field fields[] = {
     {"id", "id", COLUMN(1, "ID", ALWAYS), VALUE(NODE, id)},
     {"name", "name", COLUMN(2, "NAME", NAMED), .print = print_name, .add = raft_field_add_name},
@@ -111,7 +112,7 @@ bool raft_field_is_number(const struct raft_field *field)
     return field->kind == RAFT_FIELD_COUNT || field->kind == RAFT_FIELD_I64;
 }
 
-/* Reads the value whatever its size. */
+/* Reads a value of 8 or 4 bytes, or a bool. Returns 0 for a field without VALUE(). */
 static uint64_t read_value(const struct raft_field *field, const struct raft_view_node *node)
 {
     const void *at = (const char *)node + field->offset;
@@ -120,7 +121,7 @@ static uint64_t read_value(const struct raft_field *field, const struct raft_vie
                                               : field->bytes != 0 && *(const bool *)at;
 }
 
-/* The fields that a node writes are unknown if it has no record. */
+/* A field that the node writes is unknown if it has no record. The offset identifies the field. */
 static bool is_known(const struct raft_field *field, const struct raft_view_node *node)
 {
     bool is_in_record = field->needs != 0 || field->offset >= offsetof(struct raft_view_node, node);
@@ -130,8 +131,7 @@ static bool is_known(const struct raft_field *field, const struct raft_view_node
     return !is_missing && (!is_in_record || raft_view_knows(node, field->needs));
 }
 
-/* -- text ----------------------------------------------------------------------------------------
- */
+/* -- text ---------------------------------------------------------------------------------------*/
 
 void raft_field_print(const struct raft_field *field, const struct raft_view *view,
                       const struct raft_view_node *node, char *text, size_t bytes)
@@ -249,10 +249,10 @@ static void print_state(const struct raft_field_cell *cell)
         name = "stale leader";
     } else if (node->node.role == RAFT_ROLE_FOLLOWER && !raft_view_is_voter(node) &&
                raft_view_knows_voters(cell->view)) {
-        name = node->member != 0 ? raft_view_member_name(node->member)
-               : raft_view_is_polled(node) && raft_view_can(cell->view, RAFT_CAN_CONTROL)
-                   ? "no vote"
-                   : "no member";
+        bool is_local_server =
+            raft_view_is_polled(node) && raft_view_can(cell->view, RAFT_CAN_CONTROL);
+        const char *non_member = is_local_server ? "no vote" : "no member";
+        name = node->member != 0 ? raft_view_member_name(node->member) : non_member;
     }
     write_text(cell, "%s", name);
 }
@@ -361,8 +361,7 @@ static void print_faults(const struct raft_field_cell *cell)
     }
 }
 
-/* -- JSON ----------------------------------------------------------------------------------------
- */
+/* -- JSON ---------------------------------------------------------------------------------------*/
 
 static void add_field(const struct raft_field *field, struct raft_json *json,
                       const struct raft_view *view, const struct raft_view_node *node)

@@ -51,7 +51,7 @@ struct raft_field {
     enum raft_field_kind kind;
     size_t offset;              /* of the value in struct raft_view_node */
     size_t bytes;               /* of the value: 1, 4 or 8 */
-    uint32_t needs;             /* it is unknown if one of these is (raft/known.h) */
+    uint32_t needs;             /* mask of the fields that must be known (raft/known.h) */
     bool is_extra;              /* in the JSON of `inspect` only */
     raft_field_function *print; /* NULL: the text follows from the kind */
     raft_field_function *add;   /* NULL: the JSON value follows from the kind */
@@ -91,8 +91,8 @@ bool raft_field_has_fault(const struct raft_fault *fault, uint32_t slot);
 void raft_fields_add(struct raft_json *json, const struct raft_view *view,
                      const struct raft_view_node *node, bool is_extra);
 
-/* -- fields_json.c -----------------------------------------------------------------------------
- */
+/* -- fields_json.c
+ * ------------------------------------------------------------------------------ */
 
 /* The values that do not follow from the kind of their field. */
 raft_field_function raft_field_add_name, raft_field_add_process, raft_field_add_state;

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Makes the JSON values of the fields that need their own code. fields.c has the table.
+ */
 #include <math.h>
 
 #include "view/fields.h"

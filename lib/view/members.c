@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Chooses the node whose configuration the view uses. A probed server may show no voters, or voters
+ * that are no nodes: these are "doubts", which are bits of its mask `unknown`.
+ * raft_view_knows(node, BIT) is true if the bit is clear.
+ */
 #include "view/members.h"
 
 #include "raft/config.h"

@@ -7,13 +7,13 @@
 
 #include "view/view.h"
 
-/* The bits of the mask `unknown` with which a server's list does not tell who votes. */
+/* The bits of the mask `unknown` for a server whose list of voters is missing or unusable. */
 #define RAFT_VIEW_VOTER_DOUBTS (RAFT_SHM_OTHER_VOTERS | RAFT_SHM_NO_VOTERS)
 
 /* Sets the configuration of the view and what follows from it. Without any, all nodes vote. */
 void raft_view_find_members(struct raft_view *view);
 
-/* Does this server list other voters than the view has, while it is open which list is newer? */
+/* Does this server list other voters than the view, with the same configuration index? */
 bool raft_view_lists_other_voters(const struct raft_view *view, const struct raft_view_node *node);
 
 /* Does a server list a voter that is no node of this cluster? */

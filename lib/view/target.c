@@ -23,14 +23,14 @@ static const char *const words[] = {
 
 /* One part between commas. */
 struct item {
-    bool minus; /* it begins with !, and removes its nodes */
+    bool removes; /* it begins with ! */
     enum word word;
     raft_id first;
     raft_id last;
     char text[64];
 };
 
-/* The nodes that are chosen so far. */
+/* The nodes that are chosen so far: in[i] stands for view->nodes[i]. */
 struct choice {
     const struct raft_view *view;
     struct raft_random *random;
@@ -111,9 +111,10 @@ enum raft_error raft_target_parse(const char *text, const struct raft_view *view
             return error;
         }
         bool is_all = item.word == WORD_ALL;
-        target->later = item.minus ? (first || target->later) && !is_all : target->later || is_all;
+        target->later =
+            item.removes ? (first || target->later) && !is_all : target->later || is_all;
         for (uint32_t i = 0; i < view->nodes_count; i++) {
-            choice.in[i] = item.minus ? (first || choice.in[i]) && !in[i] : choice.in[i] || in[i];
+            choice.in[i] = item.removes ? (first || choice.in[i]) && !in[i] : choice.in[i] || in[i];
         }
         if (*text == 0) {
             break;
@@ -167,8 +168,8 @@ static bool read_item(const char **text, struct item *item)
 {
     memset(item, 0, sizeof *item);
     const char *from = *text;
-    item->minus = *from == '!';
-    from += item->minus ? 1 : 0;
+    item->removes = *from == '!';
+    from += item->removes ? 1 : 0;
     size_t bytes = strcspn(from, ",");
     if (bytes == 0 || bytes >= sizeof item->text) {
         return false;
@@ -240,7 +241,7 @@ static bool is_in(const struct raft_view *view, uint32_t i, const struct item *i
     return false;
 }
 
-static enum raft_error check_range(struct choice *choice, const struct item *item)
+static enum raft_error check_ids_exist(struct choice *choice, const struct item *item)
 {
     for (raft_id id = item->first; id <= item->last; id++) {
         if (raft_view_find(choice->view, id) == NULL) {
@@ -281,7 +282,7 @@ static const char *explain_empty(enum word word)
 static enum raft_error resolve_item(struct choice *choice, const struct item *item,
                                     bool in[RAFT_NODES_MAX])
 {
-    if (item->word == WORD_RANGE && check_range(choice, item) != RAFT_OK) {
+    if (item->word == WORD_RANGE && check_ids_exist(choice, item) != RAFT_OK) {
         return RAFT_NOT_FOUND;
     }
     bool random =
@@ -306,7 +307,7 @@ static enum raft_error resolve_item(struct choice *choice, const struct item *it
     }
     if (count == 0 || (random && wanted == 0)) {
         memset(in, 0, RAFT_NODES_MAX * sizeof *in);
-        return item->minus ? RAFT_OK : refuse(choice, RAFT_NOT_FOUND, explain_empty(item->word));
+        return item->removes ? RAFT_OK : refuse(choice, RAFT_NOT_FOUND, explain_empty(item->word));
     }
     if (random) {
         pick(choice, in, count, wanted);

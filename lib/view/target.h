@@ -2,9 +2,10 @@
  *
  * Targets: the nodes that a command is about ("leader", "n1", "1-3", "!n2", ..).
  *
- * n1, or its name if it has one, 1 1,3 1-3 all leader followers follower candidate minority
- * majority up down paused voters learners; a comma joins, a leading ! removes nodes from all (or
- * from those that were named before it). "follower", "minority" and "majority" are random choices.
+ * A target is a list of items with commas between them. An item is an id (n1 or 1), a range (1-3),
+ * a node's name, or a word: all, leader, followers, follower, candidate, minority, majority, up,
+ * down, paused, voters, learners. "follower", "minority" and "majority" are random choices. An item
+ * with a leading ! removes its nodes from those before it, or from all nodes if it is the first.
  */
 #ifndef RAFT_VIEW_TARGET_H
 #define RAFT_VIEW_TARGET_H

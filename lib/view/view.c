@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * raft_view_read() copies the records from the status table. raft_view_judge() derives the rest in
+ * this order: members (members.c), leader and quorum (contact.c), each node's state, health. A
+ * "polled" node is a server whose state comes only from probes. A "watched" server runs elsewhere:
+ * its cluster lacks RAFT_CAN_CONTROL.
+ */
 #include "view/view.h"
 
 #include <stdio.h>
@@ -11,7 +17,7 @@
 #include "view/members.h"
 
 /* Until its heartbeats are measured, a leader may be silent for so many configured timeouts. */
-enum { UNMEASURED = 4 };
+enum { UNMEASURED_TIMEOUTS = 4 };
 
 static void read_nodes(const struct raft_shm *shm, struct raft_view *view);
 static int compare_nodes(const void *left, const void *right);
@@ -208,7 +214,7 @@ static void find_timing(struct raft_view *view, const struct raft_view_node *lea
                                                                   : measured;
     view->cluster.election_timeout = measured != 0 ? measured : view->cluster.election_timeout;
     view->patience =
-        view->cluster.election_timeout * (is_estimated && measured == 0 ? UNMEASURED : 1);
+        view->cluster.election_timeout * (is_estimated && measured == 0 ? UNMEASURED_TIMEOUTS : 1);
 }
 
 /* The node that claims to lead is the leader only if a majority has heard it lately. */
@@ -280,15 +286,17 @@ static void find_highest(struct raft_view *view)
     }
 }
 
-/* A server or a program that runs may still take no part, and does not say so. */
-static void judge_following(struct raft_view *view, struct raft_view_node *node)
+/* Sets the cause APART for a server that is not seen to follow the leader, and for a program that
+ * refuses the leader's appends. Such nodes do not report this themselves. */
+static void note_if_not_following(struct raft_view *view, struct raft_view_node *node)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     bool refuses =
         node->node.substate == RAFT_SUBSTATE_OUT_OF_SYNC && !raft_view_can(view, RAFT_CAN_DIGEST);
+    bool is_server = !raft_view_can(view, RAFT_CAN_CUT);
     if (leader != NULL && node != leader && node->process == RAFT_SHM_PROCESS_UP &&
         node->cause.kind == RAFT_SHM_CAUSE_NONE &&
-        (raft_view_follows(leader, node) ? refuses : !raft_view_can(view, RAFT_CAN_CUT))) {
+        (raft_view_follows(leader, node) ? refuses : is_server)) {
         bool is_known =
             raft_view_knows(node, RAFT_KNOWN_ROLE) || raft_view_knows(node, RAFT_KNOWN_LEADER);
         node->cause.kind = RAFT_SHM_CAUSE_APART;
@@ -305,8 +313,8 @@ static void judge_nodes(struct raft_view *view)
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_view_node *node = &view->nodes[i];
         bool leads = raft_view_has_role(node, RAFT_ROLE_LEADER);
-        judge_following(view, node);
-        /* A program whose role is not known may follow it, and so may a silent node elsewhere. */
+        note_if_not_following(view, node);
+        /* A leader of the highest term is not stale while nodes of unknown role may follow it. */
         bool may_lead = (view->unknown & RAFT_KNOWN_LEADER) != 0 && node->node.term == view->term &&
                         (!raft_view_is_polled(node) || !raft_view_can(view, RAFT_CAN_CONTROL));
         node->stale_leader =
@@ -345,7 +353,7 @@ static void read_faults(const struct raft_shm *shm, struct raft_view *view)
     }
 }
 
-/* A disk that hangs writes no event: looks again after a heartbeat. */
+/* Reads each node's cause. A disk that hangs makes no event: look again after a heartbeat. */
 static void read_causes(const struct raft_shm *shm, struct raft_view *view)
 {
     for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -355,14 +363,14 @@ static void read_causes(const struct raft_shm *shm, struct raft_view *view)
         }
         raft_shm_disk_read(shm, node->slot, &node->disk);
         raft_shm_cause(shm, node->slot, &node->node, &node->cause);
-        raft_view_read_told(shm, node);
+        raft_view_read_probe_note(shm, node);
         if (node->disk.present != 0 || node->cause.kind != RAFT_SHM_CAUSE_NONE) {
             expect_change_at(view, view->now + view->cluster.heartbeat_interval);
         }
     }
 }
 
-/* Reads how time goes and where it will stop. */
+/* Reads the clock, the breakpoints, and which nodes are frozen or edited. */
 static void read_time(const struct raft_shm *shm, struct raft_view *view)
 {
     uint64_t epoch = UINT64_MAX;
@@ -379,7 +387,7 @@ static void read_time(const struct raft_shm *shm, struct raft_view *view)
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_view_node *node = &view->nodes[i];
         view->edited |= node->has_record && node->node.edited != 0;
-        bool runs = view->supervised || !raft_view_is_down(node); /* The gates outlast `down`. */
+        bool runs = view->supervised || !raft_view_is_down(node); /* A freeze outlasts `down`. */
         view->frozen |= runs && is_frozen;
         node->frozen = runs && raft_shm_is_gated(shm, node->slot);
         node->parked = node->process == RAFT_SHM_PROCESS_UP && raft_view_is_current(node) &&

@@ -4,12 +4,14 @@
  *
  * Any process can read it from shared memory; no node or supervisor has to answer. The kernel tells
  * whether a node is up, paused or gone (pid with the recorded start time; state T is paused, Z is
- * dead). Several nodes may have the role leader. The leader of the view is the one with the highest
- * term, if a majority of the voters (while the members change: of both halves) was in contact with
- * it within the election timeout T: a peer counts if it follows this leader and heard from it, or
- * if its answer reached the leader. While the cluster is frozen, its vote counts too, because a new
- * leader may have sent nothing yet. Any other node in the role leader is a stale leader. A paused
- * node is not the leader.
+ * dead).
+ *
+ * Several nodes may have the role leader. The one with the highest term is the leader of the view,
+ * if a majority of the voters was in contact with it within the election timeout T. A joint
+ * configuration needs a majority of both halves: the old and the new voters. A peer is in contact
+ * if it follows this leader and heard from it, or if its answer reached the leader. While the
+ * cluster is frozen, the peer's vote counts too, because a new leader may have sent nothing yet.
+ * Any other node in the role leader is a stale leader. A paused node is not the leader.
  *
  * Some of this changes with time alone, without an event: changes_at is the time to read again.
  */
@@ -38,10 +40,10 @@ struct raft_view_node {
     uint32_t needed;  /* nodes that must follow it, if its voters are unknown; 0 = a majority */
     struct raft_shm_service service;
     struct raft_shm_node node;
-    int64_t heartbeat_age_ms; /* since the leader was heard, real-rate cluster time; -1 = unknown or
-                                 itself */
-    bool overdue;             /* age above T, not a leader, process up */
-    int64_t lag;              /* commit behind the highest commit known; -1 = unknown */
+    int64_t
+        heartbeat_age_ms; /* cluster time since it heard the leader; -1 = unknown, or it leads */
+    bool overdue;         /* it is up, and that age is above the view's `patience` */
+    int64_t lag;          /* commit behind the highest commit known; -1 = unknown */
     struct raft_shm_disk disk;
     struct raft_shm_cause cause; /* what keeps it from its work while it is up */
 };

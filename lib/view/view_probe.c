@@ -81,7 +81,7 @@ static void take_spec(const struct raft_paths *paths, struct raft_view *view)
     }
 }
 
-static struct raft_view_node *find_node(struct raft_view *view, raft_id id)
+static struct raft_view_node *find_or_add_node(struct raft_view *view, raft_id id)
 {
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (view->nodes[i].id == id) {
@@ -100,13 +100,13 @@ static struct raft_view_node *find_node(struct raft_view *view, raft_id id)
 
 static void take_process(struct raft_view *view, const struct raft_cluster_process *process)
 {
-    if (process->id == 0) {
+    if (process->id == 0) { /* the supervisor */
         view->supervised = true;
         view->cluster.supervisor_pid = process->pid;
         view->cluster.supervisor_start_ticks = process->start_ticks;
         return;
     }
-    struct raft_view_node *node = find_node(view, process->id);
+    struct raft_view_node *node = find_or_add_node(view, process->id);
     if (node != NULL) {
         bool is_stopped = process->state == 'T' || process->state == 't';
         node->process = is_stopped ? RAFT_SHM_PROCESS_PAUSED : RAFT_SHM_PROCESS_UP;
@@ -160,7 +160,7 @@ static void read_config(const struct raft_json *answer, struct raft_shm_node *re
         const char *as = raft_json_string(member, "as", "");
         for (size_t k = 0; k < sizeof kinds / sizeof kinds[0]; k++) {
             if (strcmp(as, kinds[k].name) == 0) {
-                uint32_t flags = kinds[k].flags | (k == 0 ? both : 0);
+                uint32_t flags = kinds[k].flags | (kinds[k].flags == RAFT_MEMBER_VOTER ? both : 0);
                 (void)raft_config_set(&record->config,
                                       raft_text_node(raft_json_string(member, "id", "")), flags);
             }
