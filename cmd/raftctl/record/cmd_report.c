@@ -62,17 +62,17 @@ static struct raft_json *list_checks(const struct raft_view_checks *checks)
     for (uint32_t i = 0; i < RAFT_LIVE_COUNT; i++) {
         struct raft_live_result result;
         raft_live_result(checks->live, (enum raft_live_check)i, &result);
-        bool has_own = result.state == RAFT_LIVE_OK && result.text[0] != 0;
+        bool has_text = result.state == RAFT_LIVE_OK && result.text[0] != 0;
         raft_json_add_string(raft_json_at(list, i), "meaning",
-                             has_own ? result.text : raft_live_meaning((enum raft_live_check)i));
+                             has_text ? result.text : raft_live_meaning((enum raft_live_check)i));
         raft_json_add_integer(raft_json_at(list, i), "zero_us",
                               raft_json_integer(checks->verdicts[i], "zero_us", 0));
     }
     return list;
 }
 
-/* Finds out before a long watch that the file cannot be written. */
-static void try_file(const struct call *call, const char *path)
+/* Ends the program if the file cannot be written, so that a long watch is not wasted. */
+static void require_writable(const struct call *call, const char *path)
 {
     FILE *file = fopen(path, "ae");
     if (file == NULL || fclose(file) != 0) {
@@ -92,7 +92,7 @@ static int run_report(struct call *call)
         return call_stopped(call);
     }
     if (strcmp(call->argv[0], "-") != 0) {
-        try_file(call, call->argv[0]);
+        require_writable(call, call->argv[0]);
     }
     report_begin(&report, false);
     raft_recording_table_begin(&recording, call->shm, call->view);

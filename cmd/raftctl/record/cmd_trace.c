@@ -50,10 +50,10 @@ struct trace {
     struct raft_fault links;                /* its rows are the wanted links; kind "" = all */
     raft_id ids[RAFT_NODES_MAX];            /* the nodes that the links were made for, by slot */
     uint32_t types;                         /* mask of 1 << type; 0 = all */
-    uint64_t left;                          /* messages to print */
-    uint64_t end;                           /* later messages are left out; 0 = not yet */
-    bool is_empty;                          /* none came yet */
-    bool hides;                             /* but heartbeats did, which are hidden */
+    uint64_t messages_left;                 /* messages to print */
+    uint64_t end;                           /* the time at which the trace ends; 0 = it goes on */
+    bool is_empty;                          /* no message was shown yet */
+    bool has_hidden;                        /* heartbeats or their replies came, and were hidden */
     struct diagram *diagram;                /* NULL = print */
     struct raft_timeline_election election; /* --election */
     uint64_t reached; /* --election: bit id % 64 = the new leader has sent to this node */
@@ -73,7 +73,7 @@ static bool is_on_link(const struct trace *trace, const struct raft_message *mes
            (from != NULL && to != NULL && (trace->links.row[from->slot] >> to->slot & 1) != 0);
 }
 
-/* Reads the view. The links follow when nodes come or leave. */
+/* Reads the view. Updates the wanted links when nodes join or leave. */
 static void refresh_view(struct trace *trace)
 {
     call_refresh(trace->call);
@@ -125,6 +125,7 @@ static void print_flow(const struct call *call, const struct raft_message_flow *
            text);
 }
 
+/* Prints or draws a message, if the options select it. */
 static void take_flow(void *context, const struct raft_message_flow *flow)
 {
     struct trace *trace = context;
@@ -133,15 +134,15 @@ static void take_flow(void *context, const struct raft_message_flow *flow)
     bool is_type = trace->types == 0 || (trace->types >> message->type & 1) != 0;
     bool is_hidden = is_heartbeat_or_ack(message) && !options_given(&trace->call->options, "all");
     bool is_later = trace->end != 0 && (flow->sent != 0 ? flow->sent : flow->received) > trace->end;
-    if (trace->left == 0 || is_later || !is_type || !is_on_link(trace, message)) {
+    if (trace->messages_left == 0 || is_later || !is_type || !is_on_link(trace, message)) {
         return;
     }
     if (is_hidden) {
-        trace->hides = true;
+        trace->has_hidden = true;
         return;
     }
     trace->is_empty = false;
-    trace->left--;
+    trace->messages_left--;
     raft_gate_message_text(message, text, sizeof text);
     struct raft_message_flow shown = *flow;
     shown.sent = flow->is_copy ? 0 : flow->sent; /* A copy has no travel time of its own. */
@@ -154,8 +155,9 @@ static void take_flow(void *context, const struct raft_message_flow *flow)
     }
 }
 
-/* Takes the messages of the election. The last ones are the first entries of the new leader. */
-static void take_past(void *context, const struct raft_message_flow *flow)
+/* Selects the messages of the election: those before the win, late votes, and the first append of
+ * the new leader to each node. */
+static void take_election(void *context, const struct raft_message_flow *flow)
 {
     enum { SAME_STEP_NS = 2000000 }; /* between a message and an event of one step */
     struct trace *trace = context;
@@ -182,7 +184,8 @@ static void read_election(struct trace *trace, struct raft_flows *flows,
 {
     raft_timeline_read(timeline, trace->call->shm);
     trace->election = raft_timeline_election(timeline);
-    const struct raft_flows_source source = {trace->call->shm, trace->call->view, take_past, trace};
+    const struct raft_flows_source source = {trace->call->shm, trace->call->view, take_election,
+                                             trace};
     raft_flows_read(flows, &source, RAFT_FLOWS_PAST);
     if (trace->is_empty) {
         fatal(trace->call, EXIT_FALSE, "%s (raftctl %s starts an election)",
@@ -209,13 +212,13 @@ static bool explain_silence(const struct trace *trace, bool is_last)
     const char *more = trace->diagram != NULL ? "; ^C draws what came until then" : "";
     if (trace->call->view->frozen) {
         say(trace->call, "time stands still, so no message arrives: raftctl thaw lets it go on");
-    } else if (trace->hides) {
+    } else if (trace->has_hidden) {
         say(trace->call, "only heartbeats so far, which are hidden: -a shows them%s",
             is_last ? "" : more);
     } else if (is_last) {
         say(trace->call, "no such message came");
     }
-    return trace->call->view->frozen || trace->hides || is_last;
+    return trace->call->view->frozen || trace->has_hidden || is_last;
 }
 
 /* Is a message from before the end of the trace still on its way? */
@@ -228,8 +231,8 @@ static bool awaits_message(const struct trace *trace, const struct raft_flows *f
     return awaits && !trace->call->view->frozen;
 }
 
-/* Until enough messages came, the time is over, the cluster stops or the output is closed; a
- * diagram also ends with ^C. */
+/* Shows messages until enough came, the time is over, the cluster stops or the output is closed. A
+ * diagram also ends with ^C. After trace->end it waits for the messages still in flight. */
 static void follow(struct trace *trace, struct raft_flows *flows, struct raft_shm *shm)
 {
     uint64_t explain_ms = raft_clock_ms() + SILENCE_MS;
@@ -251,8 +254,8 @@ static void follow(struct trace *trace, struct raft_flows *flows, struct raft_sh
         raft_shm_messages_want(shm);
         const struct raft_flows_source source = {shm, trace->call->view, take_flow, trace};
         raft_flows_read(flows, &source, is_last ? RAFT_FLOWS_LAST : RAFT_FLOWS_MORE);
-        is_last = is_last || trace->left == 0 || ends[0].revents != 0 || fflush(stdout) != 0 ||
-                  (trace->end != 0 && !awaits_message(trace, flows));
+        is_last = is_last || trace->messages_left == 0 || ends[0].revents != 0 ||
+                  fflush(stdout) != 0 || (trace->end != 0 && !awaits_message(trace, flows));
         if (trace->is_empty && explain_ms != UINT64_MAX &&
             (is_last || raft_clock_ms() >= explain_ms)) {
             explain_ms = explain_silence(trace, is_last) ? UINT64_MAX : explain_ms;
@@ -276,8 +279,8 @@ static int run_trace(struct call *call)
     char path[PATH_MAX];
     char message[PATH_MAX + 128];
     bool is_past = options_given(&call->options, "election");
-    trace.left = options_number(&call->options, "count",
-                                svg != NULL && !is_past ? DIAGRAM_MESSAGES : UINT64_MAX);
+    trace.messages_left = options_number(&call->options, "count",
+                                         svg != NULL && !is_past ? DIAGRAM_MESSAGES : UINT64_MAX);
     if (is_past && options_given(&call->options, "for")) {
         fatal(call, EXIT_USAGE, "--election ends by itself: leave --for out");
     }

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Collects the items and arrows of a diagram (diagram_internal.h); diagram_write.c draws them.
+ */
 #include "record/diagram_internal.h"
 
 #include <errno.h>
@@ -63,6 +66,7 @@ static struct drawn_item *add_item(struct diagram *diagram, uint64_t time, enum 
     return item;
 }
 
+/* Adds an item before an append that carries a higher commit index than the last one. */
 static void note_commit(struct diagram *diagram, const struct raft_message_flow *flow,
                         uint32_t lane)
 {
@@ -77,9 +81,9 @@ static void note_commit(struct diagram *diagram, const struct raft_message_flow 
     diagram->commits[lane] = commit;
 }
 
-/* Counts a lost message that equals the one before, and returns true. */
-static bool is_repeated(struct diagram *diagram, const struct raft_message_flow *flow,
-                        const char *text)
+/* If a lost message equals the last arrow, counts it in that arrow and returns true. */
+static bool merge_repeated_loss(struct diagram *diagram, const struct raft_message_flow *flow,
+                                const char *text)
 {
     uint32_t count = diagram->arrows_count;
     struct arrow *last = count > 0 ? &diagram->arrows[count - 1] : NULL;
@@ -100,7 +104,7 @@ void diagram_add_message(struct diagram *diagram, const struct raft_message_flow
     uint32_t from = find_lane(diagram, flow->message.from);
     uint32_t to = find_lane(diagram, flow->message.to);
     if (from == diagram->lanes || to == diagram->lanes || flow->sent == 0 ||
-        is_repeated(diagram, flow, text)) {
+        merge_repeated_loss(diagram, flow, text)) {
         return;
     }
     if (flow->message.type == RAFT_MESSAGE_APPEND && !diagram->has_commits) {

@@ -13,10 +13,10 @@ enum {
     LANE = 230,
     TOP = 96,
     ROW = 26,
-    ROW_LEAST = 16,
+    ROW_LEAST = 16, /* the lowest height of a row */
     MARGIN = 40,
-    CROSS = 5,
-    LETTER = 7
+    CROSS = 5, /* half of the cross at a lost message; also the gap beside a line */
+    LETTER = 7 /* the width of a character */
 };
 /* The height of all rows of a diagram that fits a screen, or a sheet of paper. */
 enum { PAGE = 1080 - TOP - MARGIN };
@@ -60,7 +60,7 @@ struct diagram {
     enum raft_role roles[RAFT_NODES_MAX]; /* at the beginning */
     bool is_down[RAFT_NODES_MAX];         /* at the beginning */
     raft_index commits[RAFT_NODES_MAX];   /* highest that was sent */
-    bool has_commits;                     /* they were added by themselves */
+    bool has_commits;                     /* diagram_add_commit() was called */
     struct drawn_item *items;
     uint32_t items_count;
     size_t items_room;
@@ -68,7 +68,7 @@ struct diagram {
     uint32_t arrows_count;
     size_t arrows_room;
     uint32_t row_height;
-    bool is_tight; /* on one line, messages can come in and then others go out in one row */
+    bool is_tight; /* a node may receive messages and then send others in one row */
 };
 
 /* Writes the SVG. */

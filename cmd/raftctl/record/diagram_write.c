@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Draws a diagram as SVG: sorts its items by time, packs them into rows, and writes the line of
+ * each node, the arrows and the texts. diagram_internal.h has the sizes in pixels.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -39,6 +43,8 @@ static const struct drawn_item **find_gap(const struct diagram *diagram, struct 
     return &row->gaps[item->lane + (is_left ? 0 : 1)];
 }
 
+/* Does the item fit into this row, whose number is `place`? A message must arrive in a later row
+ * than that in which it was sent. */
 static bool has_room(const struct diagram *diagram, struct row *row, uint32_t place,
                      const struct drawn_item *item)
 {
@@ -176,7 +182,8 @@ static void write_lane(const struct diagram *diagram, uint32_t lane, uint32_t ro
     for (uint32_t i = 0; i <= diagram->items_count; i++) {
         const struct drawn_item *item = i < diagram->items_count ? &diagram->items[i] : NULL;
         bool is_role = item != NULL && (item->kind == ROLE || item->kind == END);
-        bool is_up_again = item != NULL && is_down && item->kind <= RECEIVED;
+        bool is_up_again =
+            item != NULL && is_down && (item->kind == SENT || item->kind == RECEIVED);
         if (item != NULL && (item->lane != lane || (!is_role && !is_up_again))) {
             continue;
         }
@@ -205,7 +212,7 @@ static void write_arrow(const struct diagram *diagram, const struct arrow *arrow
     int y2 = (int)row_y(diagram, arrow->end);
     x1 += side * CROSS;
     x2 -= side * CROSS;
-    if (arrow->is_lost) {
+    if (arrow->is_lost) { /* It ends after 3/5 of the way. */
         x2 = x1 + (x2 - x1) * 3 / 5;
         y2 = y1 + ROW / 2;
     }

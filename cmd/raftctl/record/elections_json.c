@@ -19,7 +19,7 @@ static void add_ms(struct raft_json *json, const char *key, uint64_t time, uint6
 
 /* Lists what each voter answered. */
 static struct raft_json *list_votes(const struct raft_elections *elections,
-                                    const struct raft_candidacy *one,
+                                    const struct raft_candidacy *candidacy,
                                     const struct raft_target *voters, bool is_pre)
 {
     static const char *const answers[] = {[RAFT_ANSWER_NONE] = "silent",
@@ -28,7 +28,7 @@ static struct raft_json *list_votes(const struct raft_elections *elections,
                                           [RAFT_ANSWER_REFUSED] = "no"};
     struct raft_json *votes = raft_json_array();
     for (uint32_t i = 0; i < voters->count; i++) {
-        const struct raft_answered *vote = raft_elections_answer(one, voters->ids[i], is_pre);
+        const struct raft_answered *vote = raft_elections_answer(candidacy, voters->ids[i], is_pre);
         enum raft_answer answer = vote != NULL ? vote->answer : RAFT_ANSWER_NONE;
         struct raft_json *json = raft_json_add_object(votes, NULL);
         char why[TEXT];
@@ -37,39 +37,39 @@ static struct raft_json *list_votes(const struct raft_elections *elections,
         if (answer == RAFT_ANSWER_REFUSED) {
             raft_json_add_string(
                 json, "reason", vote->has_reason ? raft_vote_reason_text(vote->reason) : "unknown");
-            raft_reasons_refusal(elections, one, vote, why, sizeof why);
+            raft_reasons_refusal(elections, candidacy, vote, why, sizeof why);
             raft_json_add_string(json, "why", why[0] != '\0' ? why : NULL);
         }
     }
     return votes;
 }
 
-static struct raft_json *describe_one(const struct raft_elections *elections,
-                                      const struct raft_candidacy *one,
-                                      const struct raft_target *voters, uint64_t begin)
+static struct raft_json *describe_candidacy(const struct raft_elections *elections,
+                                            const struct raft_candidacy *candidacy,
+                                            const struct raft_target *voters, uint64_t begin)
 {
     struct raft_json *json = raft_json_object();
     char why[TEXT];
     char timer[TEXT];
     char former[TEXT];
-    raft_reasons_start(one, why, sizeof why);
-    raft_reasons_timer(one, timer, sizeof timer);
-    raft_reasons_former(one, former, sizeof former);
-    raft_json_add_id(json, "node", 'n', one->id);
-    add_ms(json, "begin_ms", one->begin, begin);
-    add_ms(json, "end_ms", one->end, begin);
-    add_ms(json, "until_ms", raft_elections_saw_end(one) ? one->until : 0, begin);
+    raft_reasons_start(candidacy, why, sizeof why);
+    raft_reasons_timer(candidacy, timer, sizeof timer);
+    raft_reasons_former(candidacy, former, sizeof former);
+    raft_json_add_id(json, "node", 'n', candidacy->id);
+    add_ms(json, "begin_ms", candidacy->begin, begin);
+    add_ms(json, "end_ms", candidacy->end, begin);
+    add_ms(json, "until_ms", raft_elections_saw_end(candidacy) ? candidacy->until : 0, begin);
     raft_json_add_string(json, "why", why);
     raft_json_add_string(json, "timer", timer[0] != '\0' ? timer : NULL);
     raft_json_add_string(json, "former", former);
-    raft_json_add_integer(json, "tries", one->tries);
-    raft_json_add_bool(json, "elected", one->is_elected);
-    raft_json_add_string(json, "ending", raft_reasons_end(&one->ending));
-    if (one->tries > 0) {
-        raft_json_add(json, "pre_votes", list_votes(elections, one, voters, true));
+    raft_json_add_integer(json, "tries", candidacy->tries);
+    raft_json_add_bool(json, "elected", candidacy->is_elected);
+    raft_json_add_string(json, "ending", raft_reasons_end(&candidacy->ending));
+    if (candidacy->tries > 0) {
+        raft_json_add(json, "pre_votes", list_votes(elections, candidacy, voters, true));
     }
-    if (one->has_requested_votes) {
-        raft_json_add(json, "votes", list_votes(elections, one, voters, false));
+    if (candidacy->has_requested_votes) {
+        raft_json_add(json, "votes", list_votes(elections, candidacy, voters, false));
     }
     return json;
 }
@@ -92,8 +92,8 @@ static void write_title(const struct raft_round *round, raft_id leader, char *te
     }
 }
 
-/* "n1 got 2 votes, n2 got 2 votes. A leader needs 3 of 4 votes." Without real votes it counts
- * pre-votes. */
+/* Writes "n1 got 2 votes, n2 got 2 votes. A leader needs 3 of 4 votes." Without real votes it
+ * counts pre-votes. has_unread: some votes could not be read, so a count may be too low. */
 static void write_counts(const struct raft_round *round, bool has_unread, char *text, size_t bytes)
 {
     bool has_requested_votes = false;
@@ -102,27 +102,28 @@ static void write_counts(const struct raft_round *round, bool has_unread, char *
     }
     text[0] = '\0';
     for (uint32_t i = 0; i < round->count; i++) {
-        const struct raft_candidacy *one = round->list[i];
-        uint32_t votes = raft_elections_votes(one, !has_requested_votes);
+        const struct raft_candidacy *candidacy = round->list[i];
+        uint32_t votes = raft_elections_votes(candidacy, !has_requested_votes);
         const char *comma = text[0] != '\0' ? ", " : "";
-        if (has_requested_votes && one->has_requested_votes) {
-            append(text, bytes, "%sn%u got %s%u vote%s", comma, one->id,
+        if (has_requested_votes && candidacy->has_requested_votes) {
+            append(text, bytes, "%sn%u got %s%u vote%s", comma, candidacy->id,
                    has_unread && votes != round->voters ? "at least " : "", votes,
                    votes == 1 ? "" : "s");
         } else if (!has_requested_votes) {
-            append(text, bytes, "%s%u would vote for n%u", comma, votes, one->id);
+            append(text, bytes, "%s%u would vote for n%u", comma, votes, candidacy->id);
         }
     }
     append(text, bytes, round->voters != 0 ? ". A leader needs %u of %u votes." : ".",
            round->voters / 2 + 1, round->voters);
     for (uint32_t i = 0; i < round->count; i++) {
-        const struct raft_candidacy *one = round->list[i];
-        bool has_more = false;
-        for (uint32_t a = 0; a < one->answers_count && one->is_elected; a++) {
-            has_more |= !one->answers[a].is_pre && one->answers[a].answer == RAFT_ANSWER_GRANTED;
+        const struct raft_candidacy *candidacy = round->list[i];
+        bool has_late_votes = false;
+        for (uint32_t a = 0; a < candidacy->answers_count && candidacy->is_elected; a++) {
+            has_late_votes |= !candidacy->answers[a].is_pre &&
+                              candidacy->answers[a].answer == RAFT_ANSWER_GRANTED;
         }
-        if (has_more) {
-            append(text, bytes, " n%u won before the other votes for it arrived.", one->id);
+        if (has_late_votes) {
+            append(text, bytes, " n%u won before the other votes for it arrived.", candidacy->id);
         }
     }
 }
@@ -167,7 +168,7 @@ static bool has_voted(const struct raft_elections *elections, raft_id id)
     return false;
 }
 
-/* Finds the nodes that were there and vote, or voted at another time. */
+/* Finds the nodes that existed at this time, and that are voters or have voted at any time. */
 static void find_voters(const struct raft_elections *elections, const struct raft_view *view,
                         const struct raft_timeline *timeline, uint64_t time,
                         struct raft_target *voters)
@@ -199,12 +200,13 @@ struct raft_json *elections_json(const struct raft_elections *elections,
         struct raft_round round;
         raft_elections_round(elections, term, view->voters, &round);
         for (uint32_t i = 0; i < round.count; i++) {
-            const struct raft_candidacy *one = round.list[i];
+            const struct raft_candidacy *candidacy = round.list[i];
             if (voters.count == 0) {
-                find_voters(elections, view, timeline, one->begin, &voters);
+                find_voters(elections, view, timeline, candidacy->begin, &voters);
             }
-            if (one->begin >= begin) {
-                raft_json_add(candidates, NULL, describe_one(elections, one, &voters, begin));
+            if (candidacy->begin >= begin) {
+                raft_json_add(candidates, NULL,
+                              describe_candidacy(elections, candidacy, &voters, begin));
             }
         }
         raft_id leader = raft_timeline_leader(timeline, term);

@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * The note_*() callbacks pass what the simulated nodes do to the recording. After each step of the
+ * player, record_sim_step() adds comments, frozen nodes, timers, and lost or held messages.
+ */
 #include "record/record_sim.h"
 
 #include <stdio.h>
@@ -21,7 +25,7 @@ static uint64_t follow_cluster(struct record_sim *sim)
     bool is_new = raft_player_clusters(sim->player) != sim->cluster;
     if (is_new && raft_recording_present(sim->recording)->count > 0) {
         raft_recording_end(sim->recording, sim->now);
-        if (sim->count == RECORD_SIM_MAX) { /* The last place is for the newest one. */
+        if (sim->count == RECORD_SIM_MAX) { /* Replaces the last recording. */
             raft_recording_free(&sim->recordings[--sim->count]);
         }
         sim->recording = raft_recording_create(true);
@@ -44,7 +48,7 @@ static void note_event(void *context, const struct raft_shm_event *event)
     }
 }
 
-/* The node is down until its event comes. */
+/* Loads the state of a node that starts. The scene shows it as down until its event PROCESS. */
 static void note_start(void *context, const struct raft_player_start *start)
 {
     static struct raft_scene_node node;
@@ -210,13 +214,15 @@ static void note_lost_and_held(struct record_sim *sim)
     const struct raft_message *message;
     uint64_t now = record_sim_time(sim->player);
     size_t i = 0;
-    while ((message = raft_recording_open(sim->recording, i)) != NULL) {
+    while ((message = raft_recording_in_flight(sim->recording, i)) != NULL) {
         raft_time arrival = raft_player_arrival(sim->player, message);
-        if (arrival == 0 || arrival == UINT64_MAX) {
-            raft_recording_fate(sim->recording, i,
-                                arrival == 0 ? RAFT_RECORDING_LOST : RAFT_RECORDING_HELD, now);
+        bool is_lost = arrival == 0;
+        bool is_held = arrival == UINT64_MAX;
+        if (is_lost || is_held) {
+            raft_recording_set_fate(sim->recording, i,
+                                    is_lost ? RAFT_RECORDING_LOST : RAFT_RECORDING_HELD, now);
         }
-        i += arrival != 0 ? 1 : 0;
+        i += is_lost ? 0 : 1; /* A lost message has left the list. */
     }
 }
 

@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: MIT */
-/* shm/event.h explains the fields a to d of each event. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Collects the events and samples of a run, converts them to JSON, and writes this JSON into the
+ * HTML page. shm/event.h explains the fields a to d of each event.
+ */
 #include "record/report.h"
 
 #include <errno.h>
@@ -46,13 +49,14 @@ void report_free(struct report *report)
     *report = (struct report){.interval = 0};
 }
 
+/* Ends the fault with the id of the event. If the event makes a fault, adds that one. */
 static void take_fault(struct report *report, const struct raft_shm_event *event, uint64_t time)
 {
     for (size_t i = 0; i < report->faults_count; i++) {
         struct raft_leaderless_fault *fault = &report->faults[i];
         fault->end = fault->id == event->a && fault->end == 0 ? time : fault->end;
     }
-    /* A story may cut only links of spare nodes that never ran. */
+    /* Skips a simulated fault without a description: it cuts only spare nodes that never ran. */
     if (event->b == 1 && (!report->is_simulated || event->data.detail[0] != '\0')) {
         report->faults = raft_array_reserve(report->faults, &report->faults_room,
                                             report->faults_count + 1, sizeof *report->faults);
@@ -104,9 +108,12 @@ void report_event(struct report *report, const struct raft_shm_event *event, uin
         char text[RAFT_SHM_SENTENCE];
         raft_shm_event_text(event, text, sizeof text);
         free(kept->text);
-        *kept = (struct report_event){
-            event->seq,       time, event->type, event->node, is_failure(report, event),
-            raft_strdup(text)};
+        *kept = (struct report_event){.seq = event->seq,
+                                      .time = time,
+                                      .type = event->type,
+                                      .node = event->node,
+                                      .is_failure = is_failure(report, event),
+                                      .text = raft_strdup(text)};
     }
 }
 
@@ -300,8 +307,8 @@ static bool is_watched(const struct report *report, const struct raft_view *view
     return !report->is_simulated && !raft_view_can(view, RAFT_CAN_CONTROL);
 }
 
-/* Each watched node is asked at its own moment. So a handover can look like a gap of the time
- * between two probes, 250 ms, and that of an answer. */
+/* Returns the shortest time without a leader that is listed. Each watched node is probed at its own
+ * moment, every 250 ms. So a handover can look like a gap of this time plus that of an answer. */
 static double find_shortest_gap_ms(const struct report *report, const struct raft_view *view)
 {
     return is_watched(report, view) ? 500 : 0;
@@ -369,7 +376,7 @@ static struct raft_json *make_data(const struct report *report, const struct raf
 
 /* -- the page -----------------------------------------------------------------------------------*/
 
-/* Writes JSON for a script element: without "<" no text can end it. */
+/* Writes JSON for a script element. Escapes "<", so that no text can end the element. */
 static void write_data(const char *text, FILE *file)
 {
     while (*text != 0) {

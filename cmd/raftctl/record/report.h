@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
  * A report: one HTML page about a run of a real or simulated cluster. The folder page/ has its
- * parts; the data is added as JSON. The page needs no network, and texts of users stay texts.
+ * parts; the data is added as JSON. The page needs no network, and escapes the texts of users.
  *
- * Events and samples may be added for hours: the newest events are kept, those that matter for
- * longer, and samples get further apart.
+ * Events and samples may be added for hours. Only the newest events are kept, in separate rings for
+ * notable and routine events. When there are too many samples, their interval doubles.
  */
 #ifndef RAFTCTL_REPORT_H
 #define RAFTCTL_REPORT_H
@@ -31,7 +31,7 @@ struct report_sample {
 
 /* A ring: the newest events are kept. */
 struct report_events {
-    size_t count; /* also of the former ones */
+    size_t count; /* of all events so far, also the overwritten ones */
     struct report_event {
         uint64_t seq;
         uint64_t time;
