@@ -13,7 +13,7 @@
 #include "exit_watcher.h"
 #include "page/web.h"
 
-enum { POLL_MS = 30, BACKLOG = 64, OWN_FDS = 3 };
+enum { POLL_MS = 30, BACKLOG = 64, OWN_FDS = 3 /* for signals, and the two listeners */ };
 
 static int run_web(struct call *call);
 
@@ -75,13 +75,13 @@ static void make_key(char key[WEB_KEY_BYTES])
 static void open_web(struct web *web)
 {
     const struct options *options = &web->call->options;
-    const char *text = options_text(options, "share-on", NULL);
+    const char *share_on = options_text(options, "share-on", NULL);
     const char *own_text = options_text(options, "listen", "127.0.0.1");
     struct in_addr shared = {.s_addr = htonl(INADDR_ANY)};
     struct in_addr own;
     uint16_t own_port = (uint16_t)options_number(options, "port", 0);
-    if (text != NULL && inet_pton(AF_INET, text, &shared) != 1) {
-        fatal(web->call, EXIT_USAGE, "--share-on: \"%s\" is no IPv4 address", text);
+    if (share_on != NULL && inet_pton(AF_INET, share_on, &shared) != 1) {
+        fatal(web->call, EXIT_USAGE, "--share-on: \"%s\" is no IPv4 address", share_on);
     }
     if (inet_pton(AF_INET, own_text, &own) != 1) {
         fatal(web->call, EXIT_USAGE, "--listen: \"%s\" is no IPv4 address", own_text);
@@ -92,14 +92,14 @@ static void open_web(struct web *web)
               strerror(errno));
     }
     printf("http://%s:%u/#key=%s\n", own.s_addr != 0 ? own_text : "127.0.0.1", own_port, web->key);
-    if (text != NULL || options_given(options, "share")) {
+    if (share_on != NULL || options_given(options, "share")) {
         uint16_t port = 0;
         web->shared = listen_on(ntohl(shared.s_addr), &port);
         if (web->shared < 0) {
             fatal(web->call, exit_of_errno(errno), "cannot listen for viewers: %s",
                   strerror(errno));
         }
-        printf("http://%s:%u/\n", text != NULL ? text : "ADDRESS-OF-THIS-MACHINE", port);
+        printf("http://%s:%u/\n", share_on != NULL ? share_on : "ADDRESS-OF-THIS-MACHINE", port);
         say(web->call, "anybody on the network can watch under the second address, without "
                        "commands and values");
     }

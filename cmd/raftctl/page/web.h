@@ -11,10 +11,10 @@
  * The page repeats GET /now and keeps no connection open: a browser has only six for all its tabs,
  * and proxies hold back an answer that does not end.
  *
- * A browser may send requests here for any web site, so a command or a viewer needs a key,
- * which is in the printed address only. It is no cookie: a browser never adds it by itself. So a
- * request with the key may have any Host and Origin, as it has behind a tunnel or a proxy. With
- * --share other machines can watch, but they cannot send commands.
+ * Any web site can make a browser send requests here. So commands and the recording need a key,
+ * which only the printed address has. The key is not a cookie, so a browser never adds it by
+ * itself. A request with the key may therefore have any Host and Origin, as behind a tunnel or a
+ * proxy. With --share, other machines can watch without the key, but cannot send commands.
  *
  * cmd_web.c runs the loop, web_connections.c keeps the clients, web_stream.c one buffer of lines
  * for all of them, web_present.c describes the present, web_act.c runs commands.
@@ -43,7 +43,7 @@ enum {
 struct web_stream {
     struct top_table file;                   /* the status table; each `up` makes a new one */
     char current[RAFT_CLUSTER_NAME_MAX + 1]; /* the current cluster at the last read */
-    uint64_t run;                            /* names this recording */
+    uint64_t run;                            /* id of this recording */
     struct raft_recording_table table;
     struct raft_view_checks checks; /* of that table; live is NULL before the first one */
     struct raft_recording_stream *lines;
@@ -53,13 +53,13 @@ struct web_stream {
     size_t *offsets; /* of each line that is not empty */
     size_t offsets_count;
     size_t offsets_room;
-    uint64_t beat;     /* raft_clock_ms() of the last line */
-    raft_index commit; /* of the cluster at that time */
+    uint64_t last_line_ms; /* raft_clock_ms() of the last line */
+    raft_index commit;     /* of the cluster at that time */
 };
 
 /* Adds what has happened, and renews call->view. Returns true if it has begun a new recording. */
 bool web_stream_read(struct web_stream *stream, struct call *call);
-/* Returns where to begin for a client that has so many lines. */
+/* Returns the offset in `data` for a client that has so many lines already. */
 size_t web_stream_find(const struct web_stream *stream, uint64_t lines);
 void web_stream_close(struct web_stream *stream);
 
@@ -82,12 +82,12 @@ struct web_connection {
     char *out; /* owned */
     size_t out_bytes;
     size_t out_sent;
-    size_t next;    /* of the stream */
+    size_t next;    /* offset of the next byte of the stream to send */
     bool is_finite; /* it is closed when it has got the whole stream */
 };
 
-/* The command of a button, while it runs and after. A write to a frozen cluster waits while others
- * go on. */
+/* An "act" is the command of a button, while it runs and afterwards. Several can run at once,
+ * because a write to a frozen cluster waits. */
 struct web_act {
     uint64_t number; /* from 1; 0 = the place was never used */
     bool is_running;
@@ -111,7 +111,7 @@ struct web {
     uint64_t acts_count;     /* so far */
     uint64_t writes;         /* counts the writes, so that each has a new value */
     struct raft_json *nodes; /* owned; the present state of each one */
-    uint64_t nodes_valid_ms; /* raft_clock_ms() until which it is used again */
+    uint64_t nodes_valid_ms; /* raft_clock_ms() until which `nodes` is reused */
 };
 
 /* Accepts the clients that wait. */
@@ -140,7 +140,7 @@ void web_act_continue(struct web *web);
 void web_act_list(const struct web *web, struct raft_json *list);
 /* Ends the commands that still run. */
 void web_act_end(struct web *web);
-/* The client gets no answer any more. */
+/* Detaches a client from its command, which goes on running. */
 void web_act_leave(struct web *web, const struct web_connection *client);
 
 #endif

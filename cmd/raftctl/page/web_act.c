@@ -65,7 +65,8 @@ static bool find_message(struct web *web, uint64_t number, char *name, size_t by
     return is_found;
 }
 
-/* Is it "n2", or with commas "n2,n3", or with a dot "n2.7"? It cannot be taken for an option. */
+/* Is it a name like "n2", "n2,n3" or "n2.7"? Only `letters` may follow the n, and the first number
+ * has at most 8 digits. Such a name cannot be mistaken for an option. */
 static bool is_name(const char *text, const char *letters)
 {
     return text[0] == 'n' && text[1] != '\0' && strspn(text + 1, "0123456789") < 9 &&
@@ -110,7 +111,7 @@ static const char *read_request(struct web *web, struct web_act *act,
     return NULL;
 }
 
-static bool start(struct web *web, struct web_act *act, char *message, size_t message_bytes)
+static bool spawn_command(struct web *web, struct web_act *act, char *message, size_t message_bytes)
 {
     char line[sizeof act->command];
     char *argv[WORDS_MAX + 1] = {"raftctl", "-c", web->call->paths.name};
@@ -135,8 +136,9 @@ static struct raft_json *render(const struct web_act *act)
     return json;
 }
 
-/* Returns the place of the oldest command that has ended; NULL = too many run. */
-static struct web_act *find_place(struct web *web, bool is_write)
+/* Returns an unused place, or that of the oldest command that has ended; NULL = too many run.
+ * Writes get only half of the places: they wait in a frozen cluster, and `thaw` needs a place. */
+static struct web_act *find_free_act(struct web *web, bool is_write)
 {
     struct web_act *oldest = NULL;
     uint32_t writes = 0;
@@ -145,7 +147,7 @@ static struct web_act *find_place(struct web *web, bool is_write)
         oldest =
             !act->is_running && (oldest == NULL || act->number < oldest->number) ? act : oldest;
     }
-    return is_write && writes >= WEB_ACTS_MAX / 2 ? NULL : oldest; /* Thaw must find a place. */
+    return is_write && writes >= WEB_ACTS_MAX / 2 ? NULL : oldest;
 }
 
 void web_act_begin(struct web *web, struct web_connection *connection)
@@ -159,13 +161,13 @@ void web_act_begin(struct web *web, struct web_connection *connection)
         web_refuse(connection, "400 Bad Request", message);
         return;
     }
-    const char *wrong = read_request(web, &act, request);
-    struct web_act *place = find_place(web, act.is_write);
+    const char *error = read_request(web, &act, request);
+    struct web_act *place = find_free_act(web, act.is_write);
     act.client = raft_json_bool(request, "wait", true) ? connection : NULL;
     raft_json_free(&request);
-    wrong = wrong == NULL && place == NULL ? "too many commands wait already" : wrong;
-    if (wrong != NULL || !start(web, &act, message, sizeof message)) {
-        web_refuse(connection, "400 Bad Request", wrong != NULL ? wrong : message);
+    error = error == NULL && place == NULL ? "too many commands wait already" : error;
+    if (error != NULL || !spawn_command(web, &act, message, sizeof message)) {
+        web_refuse(connection, "400 Bad Request", error != NULL ? error : message);
         return;
     }
     *place = act;

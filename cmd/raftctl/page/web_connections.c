@@ -23,7 +23,7 @@ void web_close(struct web *web, struct web_connection *connection)
     *connection = (struct web_connection){.phase = WEB_FREE};
 }
 
-/* Returns a free slot, or that of the longest idle client. */
+/* Returns a free connection. If there is none, closes the one that has been idle longest. */
 static struct web_connection *find_place(struct web *web)
 {
     struct web_connection *oldest = NULL;
@@ -98,18 +98,19 @@ static uint64_t find_number(const struct web_connection *connection, const char 
     return found != NULL ? strtoull(found + strlen(name), NULL, 10) : 0;
 }
 
+/* Answers /now or /recording. Only /now begins with a line for the present state. */
 static void begin_stream(struct web *web, struct web_connection *connection, bool has_key)
 {
     char *present = connection->is_finite ? web_present(web, has_key) : NULL;
     size_t bytes = present != NULL ? strlen(present) + 1 : 0;
-    bool is_same = present == NULL || find_number(connection, "run=") == web->stream.run;
+    bool is_same_run = present == NULL || find_number(connection, "run=") == web->stream.run;
     if (present != NULL) {
-        present[bytes - 1] = '\n';
+        present[bytes - 1] = '\n'; /* replaces the NUL */
     }
     begin_answer(connection, "200 OK", "application/x-ndjson", present, bytes);
     free(present);
     connection->next =
-        is_same ? web_stream_find(&web->stream, find_number(connection, "from=")) : 0;
+        is_same_run ? web_stream_find(&web->stream, find_number(connection, "from=")) : 0;
     connection->phase = WEB_STREAMING;
 }
 
@@ -124,7 +125,7 @@ static void route(struct web *web, struct web_connection *connection)
 {
     const struct raft_http_reader *reader = &connection->reader;
     bool has_key = !connection->is_shared && raft_http_has_token(reader, web->key);
-    /* The owner of a web site can point its name to 127.0.0.1. */
+    /* A viewer needs no key. The check of the host name protects against DNS rebinding. */
     bool is_viewer = web->shared >= 0 && !raft_http_is_from_page(reader) &&
                      (connection->is_shared || raft_http_is_local_name(reader->host));
     connection->is_finite = is_request(reader, "GET", "/now");
@@ -176,8 +177,8 @@ static bool receive(struct web *web, struct web_connection *connection)
 /* -- sending ------------------------------------------------------------------------------------*/
 
 /* Returns what is to be sent next. */
-static const char *find_rest(const struct web *web, const struct web_connection *connection,
-                             size_t *bytes)
+static const char *find_unsent(const struct web *web, const struct web_connection *connection,
+                               size_t *bytes)
 {
     if (connection->out_sent < connection->out_bytes) {
         *bytes = connection->out_bytes - connection->out_sent;
@@ -190,7 +191,7 @@ static const char *find_rest(const struct web *web, const struct web_connection 
 static void transmit(struct web *web, struct web_connection *connection)
 {
     size_t bytes;
-    const char *rest = find_rest(web, connection, &bytes);
+    const char *rest = find_unsent(web, connection, &bytes);
     bool is_head = connection->out_sent < connection->out_bytes;
     ssize_t sent = bytes > 0 ? send(connection->fd, rest, bytes, MSG_NOSIGNAL) : 0;
     if (sent < 0 && errno != EAGAIN && errno != EINTR) {
@@ -201,7 +202,7 @@ static void transmit(struct web *web, struct web_connection *connection)
         connection->active = raft_clock_ms();
         *(is_head ? &connection->out_sent : &connection->next) += (size_t)sent;
     }
-    (void)find_rest(web, connection, &bytes);
+    (void)find_unsent(web, connection, &bytes);
     if (bytes == 0 && (connection->phase == WEB_ANSWERING || connection->is_finite)) {
         (void)shutdown(connection->fd, SHUT_WR); /* The client may have left. */
         web_close(web, connection);
@@ -212,7 +213,7 @@ short web_events(const struct web *web, const struct web_connection *connection)
 {
     size_t bytes = 0;
     if (connection->phase == WEB_ANSWERING || connection->phase == WEB_STREAMING) {
-        (void)find_rest(web, connection, &bytes);
+        (void)find_unsent(web, connection, &bytes);
     }
     return (short)(POLLIN | (bytes > 0 ? POLLOUT : 0));
 }

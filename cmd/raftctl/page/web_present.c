@@ -6,9 +6,9 @@
 #include "control/control.h"
 #include "page/web.h"
 
-enum { VALID_MS = 100, HELD_TIMEOUT_MS = 1000 };
+enum { VALID_MS = 100 /* so long web->nodes is reused */, HELD_TIMEOUT_MS = 1000 };
 
-/* Adds the answer of a node to `held`, without what may contain values. */
+/* Adds the inputs that a node holds, without the parts that may show values. */
 static void add_held(const struct call *call, raft_id id, struct raft_json *node)
 {
     char path[PATH_MAX];
@@ -68,7 +68,7 @@ char *web_present(struct web *web, bool has_key)
         web_act_list(web, raft_json_add_array(json, "acts"));
     }
     char *text = raft_json_text(json);
-    web->nodes = raft_json_take(json, "nodes");
+    web->nodes = raft_json_take(json, "nodes"); /* Keeps it for the next call. */
     raft_json_free(&json);
     return text;
 }

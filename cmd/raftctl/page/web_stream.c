@@ -10,7 +10,7 @@
 #include "cluster/clusters.h"
 #include "page/web.h"
 
-enum { BEAT_MS = 10000 }; /* Sending an empty line detects closed connections. */
+enum { KEEPALIVE_MS = 10000 }; /* After so long, an empty line detects closed connections. */
 
 /* Steady writes would be one endless step. It is ended after this time and this many commits. */
 enum { BUSY_MS = 1000, BUSY_ENTRIES = 3 };
@@ -40,19 +40,19 @@ static void add_line(struct web_stream *stream, const char *text)
         stream->offsets[stream->offsets_count++] = stream->bytes;
     }
     stream->bytes += bytes + 1;
-    stream->beat = raft_clock_ms();
+    stream->last_line_ms = raft_clock_ms();
 }
 
-static void add_news(struct web_stream *stream, const struct raft_view *view, bool is_last)
+static void add_new_lines(struct web_stream *stream, const struct raft_view *view, bool is_last)
 {
-    bool is_busy =
-        view->commit > stream->commit + BUSY_ENTRIES && raft_clock_ms() > stream->beat + BUSY_MS;
+    bool is_busy = view->commit > stream->commit + BUSY_ENTRIES &&
+                   raft_clock_ms() > stream->last_line_ms + BUSY_MS;
     if (stream->table.shm != NULL) {
         raft_view_checks_read(&stream->checks, stream->table.shm);
         raft_recording_table_read(&stream->table, view, is_last || !view_runs(view));
     }
     if (is_busy || stream->table.shm == NULL) {
-        raft_recording_rest(stream->table.recording, UINT64_MAX);
+        raft_recording_end_idle_step(stream->table.recording, UINT64_MAX); /* ends it at once */
     }
     struct raft_json *news = raft_recording_stream_read(stream->lines);
     for (size_t i = 0; i < raft_json_count(news); i++) {
@@ -62,7 +62,7 @@ static void add_news(struct web_stream *stream, const struct raft_view *view, bo
         free(text);
     }
     raft_json_free(&news);
-    if (raft_clock_ms() > stream->beat + BEAT_MS) {
+    if (raft_clock_ms() > stream->last_line_ms + KEEPALIVE_MS) {
         add_line(stream, "");
     }
 }
@@ -89,14 +89,14 @@ bool web_stream_read(struct web_stream *stream, struct call *call)
 {
     struct top_table *file = &stream->file;
     follow_exercise(stream, call);
-    bool is_same = top_table_is_current(file); /* If not, this read of it is the last one. */
+    bool is_same_table = top_table_is_current(file); /* Else this is its last read. */
     if (file->shm != NULL) {
         raft_view_read(file->shm, call->view);
     }
     if (stream->lines != NULL) {
-        add_news(stream, call->view, !is_same);
+        add_new_lines(stream, call->view, !is_same_table);
     }
-    if (!is_same) {
+    if (!is_same_table) {
         top_table_check(file);
         stream->table.shm = NULL;
     }
