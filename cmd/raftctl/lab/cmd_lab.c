@@ -55,7 +55,7 @@ struct lab {
     const struct call *call;
     const struct raft_tree *exercise;
     char cluster[32];
-    char raftctl[48]; /* what a command for the cluster begins with, in this folder */
+    char raftctl[48]; /* "raftctl", with -c if `use` cannot choose the cluster */
     struct script_child child;
     struct script_variables variables;
 };
@@ -84,7 +84,7 @@ static const struct raft_tree *get_first(const struct raft_tree *exercise, const
     return field != NULL ? field->first : NULL;
 }
 
-/* Adds [index, term, key, value], since a recording has no values. Members have the key "". */
+/* Adds [index, term, key, value] of a put; a recording has no values. Members get the key "". */
 static void note_value(void *values, raft_id id, const struct raft_entry *entry)
 {
     struct raft_kv_command command = {.key = {"", 0}, .value = {"", 0}};
@@ -99,6 +99,7 @@ static void note_value(void *values, raft_id id, const struct raft_entry *entry)
     }
 }
 
+/* Plays the story of an exercise twice: to collect the written values, and to record it. */
 static void add_lesson(struct raft_json *lessons, const struct raft_tree *exercise,
                        struct raft_player *player)
 {
@@ -161,9 +162,11 @@ static int run_line(struct lab *lab, const char *line)
     if (lab->child.signal == 0 &&
         script_split(line, &lab->variables, &words, message, sizeof message)) {
         memcpy(argv + 3, words.words, words.count * sizeof *argv);
-        code = strcmp(argv[3], "expect") != 0
-                   ? script_child_run(&lab->child, argv, message, sizeof message)
-                   : !script_expect(&words, &seen, message, sizeof message);
+        if (strcmp(argv[3], "expect") == 0) { /* It tests the output of the line before. */
+            code = script_expect(&words, &seen, message, sizeof message) ? 0 : 1;
+        } else {
+            code = script_child_run(&lab->child, argv, message, sizeof message);
+        }
         raft_words_finish(&words);
     }
     return code >= 0 || message[0] == '\0' ? code : complain(lab->call, -1, "%s", message);
@@ -220,6 +223,7 @@ static void print_exercise(const struct lab *lab)
            number, number, number, lab->raftctl, lab->raftctl);
 }
 
+/* Deletes the clusters of all exercises, sets this one up, and makes it the current cluster. */
 static int set_up(struct lab *lab, const char *folder)
 {
     char line[64];
@@ -247,7 +251,7 @@ static int set_up(struct lab *lab, const char *folder)
     return EXIT_DONE;
 }
 
-static int check(struct lab *lab)
+static int check_goals(struct lab *lab)
 {
     uint32_t number = lab->exercise->position + 1;
     int code = run_line(lab, "assert frozen"); /* Only to see whether the cluster runs. */
@@ -297,13 +301,14 @@ static int run_exercise(const struct call *call, const struct course *course,
     }
     script_set(&lab.variables, "here", course->folder);
     script_child_open(call, &lab.child);
-    int code = options_given(&call->options, "check") ? check(&lab) : set_up(&lab, course->folder);
+    int code =
+        options_given(&call->options, "check") ? check_goals(&lab) : set_up(&lab, course->folder);
     script_child_close(&lab.child);
     script_variables_finish(&lab.variables);
     return lab.child.signal != 0 ? EXIT_SIGNAL + lab.child.signal : code;
 }
 
-static int choose(const struct call *call, const struct course *course)
+static int list_or_run(const struct call *call, const struct course *course)
 {
     for (const struct raft_tree *one = course->exercises->first; one != NULL; one = one->next) {
         char number[16];
@@ -329,6 +334,7 @@ static int run_lab(struct call *call)
     const char *page = options_text(options, "page", NULL);
     int modes = options_given(options, "check") + options_given(options, "answers") +
                 options_given(options, "text");
+    /* At most one mode is allowed, and it needs N. */
     if (modes > call->argc || (page != NULL && call->argc > 0)) {
         return complain(call, EXIT_USAGE,
                         "usage: lab N [--check | --answers | --text], or lab --page FILE");
@@ -336,7 +342,7 @@ static int run_lab(struct call *call)
     struct course course = {.exercises = NULL};
     int code = read_course(call, &course);
     if (code == EXIT_DONE) {
-        code = page != NULL ? save_course(call, &course, page) : choose(call, &course);
+        code = page != NULL ? save_course(call, &course, page) : list_or_run(call, &course);
     }
     raft_tree_free(&course.exercises);
     return code;
