@@ -14,7 +14,8 @@
 struct raft_node_address {
     raft_id id;
     union raft_socket_address address;
-    uint64_t ours; /* with a key, for a client: the tokens of its pairing (seal.h) */
+    /* Only for a client, and only with a key: the two tokens of its pairing (seal.h). */
+    uint64_t ours;
     uint64_t theirs;
 };
 
@@ -24,7 +25,7 @@ enum { RAFT_ADDRESS_LIST_BYTES_MAX = RAFT_NODES_MAX * (4 + 1 + 16 + 2) };
 size_t raft_address_list_write(const struct raft_node_address *list, uint32_t count,
                                uint8_t *buffer);
 
-/* Reads into list[RAFT_NODES_MAX]. Returns their number, 0 if the bytes are malformed. */
+/* Reads into list[RAFT_NODES_MAX]. Returns the number of nodes, 0 if the bytes are malformed. */
 uint32_t raft_address_list_read(struct raft_span bytes, struct raft_node_address *list);
 
 #endif

@@ -25,7 +25,7 @@ struct raft_bulk *raft_bulk_create(const struct raft_bulk_options *options)
     return bulk;
 }
 
-static bool is_same(const struct raft_node_address *one, const struct raft_node_address *other)
+static bool is_same_peer(const struct raft_node_address *one, const struct raft_node_address *other)
 {
     return one->id == other->id &&
            (one->id != 0 || raft_endpoint_equals(&one->address, &other->address));
@@ -35,7 +35,7 @@ struct raft_bulk_link *raft_bulk_find(const struct raft_bulk *bulk,
                                       const struct raft_node_address *peer)
 {
     for (uint32_t i = 0; i < bulk->count; i++) {
-        if (is_same(&bulk->links[i]->peer, peer)) {
+        if (is_same_peer(&bulk->links[i]->peer, peer)) {
             return bulk->links[i];
         }
     }
@@ -58,19 +58,19 @@ static void drop_link(struct raft_bulk *bulk, uint32_t at)
     bulk->links[at] = bulk->links[--bulk->count];
 }
 
-/* True if the state of this client can be dropped without loss. A complete packet may still be in
- * use. */
+/* Whether the link belongs to a client that has no packet in progress, or has been silent for long.
+ * The body of a complete packet counts as in progress: the caller may still use it. */
 static bool is_replaceable(const struct raft_bulk *bulk, const struct raft_bulk_link *link)
 {
     bool is_busy = link->queue != NULL || link->in.body != NULL;
     return link->peer.id == 0 && (!is_busy || bulk->now - link->used >= REPLACEABLE_US);
 }
 
-/* Makes room for one more client if there are too many. */
-static bool make_room(struct raft_bulk *bulk)
+/* Returns whether one more client fits. At the limit it drops the oldest replaceable client. */
+static bool make_room_for_client(struct raft_bulk *bulk)
 {
     uint32_t clients = 0;
-    uint32_t oldest = RAFT_BULK_LINKS_MAX;
+    uint32_t oldest = RAFT_BULK_LINKS_MAX; /* none yet */
     for (uint32_t i = 0; i < bulk->count; i++) {
         clients += bulk->links[i]->peer.id == 0;
         if (is_replaceable(bulk, bulk->links[i]) &&
@@ -85,14 +85,15 @@ static bool make_room(struct raft_bulk *bulk)
     return clients < RAFT_BULK_CLIENTS_MAX;
 }
 
-struct raft_bulk_link *raft_bulk_need(struct raft_bulk *bulk, const struct raft_node_address *peer)
+struct raft_bulk_link *raft_bulk_find_or_add(struct raft_bulk *bulk,
+                                             const struct raft_node_address *peer)
 {
     struct raft_bulk_link *link = raft_bulk_find(bulk, peer);
     if (link != NULL) {
         link->peer = *peer;
         return link;
     }
-    if ((peer->id == 0 && !make_room(bulk)) || bulk->count == RAFT_BULK_LINKS_MAX) {
+    if ((peer->id == 0 && !make_room_for_client(bulk)) || bulk->count == RAFT_BULK_LINKS_MAX) {
         return NULL;
     }
     link = calloc(1, sizeof *link);
@@ -181,7 +182,7 @@ enum raft_bulk_taken raft_bulk_take(struct raft_bulk *bulk, const struct raft_no
                             RAFT_PACKET_BYTES_MAX - RAFT_HEADER_BYTES, &fragment)) {
         return RAFT_BULK_MALFORMED;
     }
-    struct raft_bulk_link *link = raft_bulk_need(bulk, from);
+    struct raft_bulk_link *link = raft_bulk_find_or_add(bulk, from);
     if (link == NULL) {
         return RAFT_BULK_FULL;
     }

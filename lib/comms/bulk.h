@@ -3,16 +3,16 @@
  * Sends and receives packets that need more than one datagram (fragment.h), for all nodes and
  * clients. A "report" is the receiver's selective acknowledgement.
  *
- * Each receiver has a queue, from which one packet after the other is sent. Small packets do not
- * enter it, so votes and heartbeats overtake bulk. Appends are an exception: one that overtook an
- * earlier append would be refused. So while an append with entries waits, later ones wait behind
- * it, and heartbeats refer to what comes before it.
+ * Each receiver has a queue. Its packets are sent one at a time. Small packets bypass the queue, so
+ * votes and heartbeats overtake large packets. Appends must stay in order, because a follower would
+ * reject an append that arrives too early. So while an append with entries is queued, later appends
+ * with entries are queued too, and heartbeats refer to the log position before the queued entries.
  *
- * A path may silently drop packets above some size. So if fragments go unanswered, they are cut
- * again, to a size that every IPv6 path carries. The full size is tried again after
- * RAFT_BULK_NARROW_US.
+ * A path may silently drop datagrams above some size. If fragments are not acknowledged, the path
+ * counts as "narrow", and packets are split again into parts that every IPv6 path carries. The full
+ * size is tried again after RAFT_BULK_NARROW_US.
  *
- * Memory: none for packets until one comes. Then at most RAFT_BULK_QUEUE_BYTES_MAX for each
+ * Memory for packets is allocated on demand: at most RAFT_BULK_QUEUE_BYTES_MAX for each
  * receiver and one packet from each sender; a new packet of a sender replaces an unfinished one. At
  * most RAFT_BULK_CLIENTS_MAX clients are served at a time; others must repeat their packets.
  *
@@ -51,8 +51,9 @@ struct raft_bulk_append raft_bulk_entries(const struct raft_packet *packet);
 /* Whether all entries of `part` are among `all`. */
 bool raft_bulk_contains(const struct raft_bulk_append *all, const struct raft_bulk_append *part);
 
-/* Makes a heartbeat of an append. It refers to none of the entries that still wait, because the
- * receiver would refuse it. */
+/* Turns an append into a heartbeat. If its prev_index is an entry that is still queued, the
+ * heartbeat refers to the position before the queued entries: the receiver would reject it
+ * otherwise. */
 void raft_bulk_make_heartbeat(const struct raft_bulk_append *waiting, struct raft_packet *append);
 
 /* A packet to send: the header of its datagrams, and its encoded body. */
@@ -66,7 +67,7 @@ struct raft_bulk_packet {
 
 struct raft_bulk_options {
     void *context;
-    uint32_t seed; /* other processes with the same address use other numbers */
+    uint32_t seed; /* first packet number; must differ between processes with one address */
     /* Sends a datagram. Its body consists of head and part. */
     void (*send)(void *context, const struct raft_node_address *to,
                  const struct raft_datagram_header *header, struct raft_span head,
@@ -84,30 +85,30 @@ void raft_bulk_destroy(struct raft_bulk **bulk); /* *bulk becomes NULL; NULL is 
 bool raft_bulk_put(struct raft_bulk *bulk, const struct raft_node_address *to,
                    const struct raft_bulk_packet *packet);
 
-/* Whether a packet is on its way to this node, which still reports what it gets. */
+/* Whether a packet is being sent to this node, and the node still acknowledges fragments. */
 bool raft_bulk_is_sending(const struct raft_bulk *bulk, raft_id to);
 
 /* Whether the path to this node has lately dropped fragments of the full size. */
 bool raft_bulk_is_narrow(const struct raft_bulk *bulk, raft_id to);
 
-/* Returns the first append with entries that waits for this node; its term is 0 if there is none.
- */
+/* Returns the entries of the first queued append to this node; term 0 = there is none. */
 struct raft_bulk_append raft_bulk_waiting(const struct raft_bulk *bulk, raft_id to);
 
 enum raft_bulk_taken {
-    RAFT_BULK_PART,      /* others are missing */
+    RAFT_BULK_PART,      /* no packet was completed */
     RAFT_BULK_WHOLE,     /* the packet is complete */
     RAFT_BULK_MALFORMED, /* not a fragment */
     RAFT_BULK_FULL       /* dropped: there is no room */
 };
 
-/* Takes a fragment, *body of its datagram. If the packet is complete with it, *body becomes that of
- * the packet. It is valid until the next call for this sender, or until raft_bulk_answer(). */
+/* Stores a fragment; *body is the body of its datagram. If the fragment completes a packet, *body
+ * becomes the packet's body. It is valid until the next call for this sender, or until
+ * raft_bulk_answer(). */
 enum raft_bulk_taken raft_bulk_take(struct raft_bulk *bulk, const struct raft_node_address *from,
                                     const struct raft_datagram_header *header,
                                     struct raft_span *body);
 
-/* Takes a report, and sends what it makes room for. */
+/* Processes a received report, and sends more fragments if the window has room. */
 void raft_bulk_report(struct raft_bulk *bulk, const struct raft_node_address *from,
                       struct raft_span report);
 

@@ -24,18 +24,20 @@ struct raft_bulk_queued {
 /* What is on its way to and from one node or client. */
 struct raft_bulk_link {
     struct raft_node_address peer;
-    raft_time used; /* when it last sent or received something new */
+    raft_time used; /* time of the last activity in either direction */
 
+    /* Sending. */
     struct raft_bulk_queued *queue;
     uint32_t packets;
     size_t bytes;  /* of all bodies */
-    raft_time due; /* until then a report is expected */
+    raft_time due; /* fragments are sent again if no report has come by then */
     struct raft_rto rto;
-    uint32_t timeouts; /* consecutive ones */
+    uint32_t timeouts; /* in a row for the first packet; a new packet can lower the count */
     uint32_t silences; /* timeouts since the last report */
     bool may_drop_large;
     raft_time narrow_until; /* parts have RAFT_BULK_NARROW_BYTES until then */
 
+    /* Receiving. */
     struct raft_fragment_in in;
     uint64_t incarnation; /* of the sender */
     bool must_report;
@@ -44,8 +46,8 @@ struct raft_bulk_link {
 struct raft_bulk {
     struct raft_bulk_options options;
     raft_time now;
-    uint32_t transfer;   /* of the last packet sent */
-    uint32_t generation; /* of the last packet received */
+    uint32_t transfer;   /* number of the last packet that was queued */
+    uint32_t generation; /* of the last packet whose reassembly began (fragment.h) */
     uint32_t packets;    /* in all queues */
     bool must_answer;    /* a report is due, or a body can be freed */
     uint32_t count;
@@ -56,13 +58,15 @@ struct raft_bulk {
 struct raft_bulk_link *raft_bulk_find(const struct raft_bulk *bulk,
                                       const struct raft_node_address *peer);
 
-/* Finds or makes it. Returns NULL if there is no room. */
-struct raft_bulk_link *raft_bulk_need(struct raft_bulk *bulk, const struct raft_node_address *peer);
+/* Returns the link to a peer, and creates it if necessary. Returns NULL if there is no room. */
+struct raft_bulk_link *raft_bulk_find_or_add(struct raft_bulk *bulk,
+                                             const struct raft_node_address *peer);
 
 /* Drops all packets that are not sent yet. */
 void raft_bulk_queue_drop(struct raft_bulk *bulk, struct raft_bulk_link *link);
 
-/* Sends again what was not reported until link->due. Drops the queue of a receiver that is gone. */
+/* Handles a timeout: sends the unacknowledged fragments again. Drops the queue after too many
+ * timeouts. */
 void raft_bulk_queue_repeat(struct raft_bulk *bulk, struct raft_bulk_link *link);
 
 #endif

@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: MIT */
-/* Sends large packets as fragments within a window, and retransmits lost ones. */
+/* The sending half of bulk.h. Sends the first packet of each queue as fragments within a window,
+ * and retransmits the fragments that no report (acknowledgement) covers. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "comms/bulk_link.h"
 
 enum {
-    WINDOW_BYTES = 180000, /* on their way to one receiver: fits into a default socket */
+    WINDOW_BYTES = 180000, /* in flight to one receiver: fits into a default socket buffer */
     WINDOW_MIN = 2,        /* fragments */
     WINDOW_MAX = 128,
     TIMEOUTS_SLOW = 2,   /* in a row; then one fragment at a time is tried */
-    SILENCES_MIDWAY = 8, /* then a packet is cut again although full parts of it have arrived */
+    SILENCES_MIDWAY = 8, /* timeouts; then even a partly received packet is split again */
     TIMEOUTS_MAX = 12    /* in a row; then the receiver's queue is dropped */
 };
 
@@ -35,8 +36,9 @@ void raft_bulk_queue_drop(struct raft_bulk *bulk, struct raft_bulk_link *link)
     }
 }
 
-static bool makes_superfluous(const struct raft_bulk_queued *packet,
-                              const struct raft_bulk_packet *other)
+/* Whether a queued packet already has the entries, or the same body, as the other packet. */
+static bool already_covers(const struct raft_bulk_queued *packet,
+                           const struct raft_bulk_packet *other)
 {
     if (other->append.term != 0) {
         return raft_bulk_contains(&packet->append, &other->append);
@@ -45,9 +47,10 @@ static bool makes_superfluous(const struct raft_bulk_queued *packet,
            memcmp(packet->out.body, other->body.data, other->body.bytes) == 0;
 }
 
-/* A packet of one part gets no report. So it must have a size that is certain to pass. */
-static uint32_t choose_part(const struct raft_bulk *bulk, const struct raft_bulk_link *link,
-                            const struct raft_bulk_packet *packet)
+/* A packet of one part is never acknowledged, so its loss would go unnoticed. Such a packet gets
+ * the part size that passes every path. */
+static uint32_t choose_part_bytes(const struct raft_bulk *bulk, const struct raft_bulk_link *link,
+                                  const struct raft_bulk_packet *packet)
 {
     bool is_narrow = bulk->now < link->narrow_until || packet->body.bytes <= packet->part_bytes;
     return packet->may_drop_large && is_narrow ? RAFT_BULK_NARROW_BYTES : packet->part_bytes;
@@ -67,7 +70,7 @@ static struct raft_bulk_queued *copy_packet(struct raft_bulk *bulk,
     memcpy(body, from->body.data, from->body.bytes);
     *packet = (struct raft_bulk_queued){.header = from->header, .append = from->append};
     if (!raft_fragment_out_init(&packet->out, ++bulk->transfer, body, (uint32_t)from->body.bytes,
-                                choose_part(bulk, link, from))) {
+                                choose_part_bytes(bulk, link, from))) {
         free(packet);
         return NULL;
     }
@@ -87,14 +90,14 @@ static void shorten_backoff(const struct raft_bulk *bulk, struct raft_bulk_link 
 bool raft_bulk_put(struct raft_bulk *bulk, const struct raft_node_address *to,
                    const struct raft_bulk_packet *packet)
 {
-    struct raft_bulk_link *link = raft_bulk_need(bulk, to);
+    struct raft_bulk_link *link = raft_bulk_find_or_add(bulk, to);
     if (link == NULL) {
         return false;
     }
     shorten_backoff(bulk, link);
     struct raft_bulk_queued **end = &link->queue;
     for (; *end != NULL; end = &(*end)->next) {
-        if (makes_superfluous(*end, packet)) {
+        if (already_covers(*end, packet)) {
             return true;
         }
     }
@@ -171,7 +174,8 @@ static void send_fragments(struct raft_bulk *bulk, struct raft_bulk_link *link)
     struct raft_bulk_queued *packet = link->queue;
     struct raft_fragment_out *out = &packet->out;
     uint32_t window = WINDOW_BYTES / out->part_bytes;
-    window = window < WINDOW_MIN ? WINDOW_MIN : window > WINDOW_MAX ? WINDOW_MAX : window;
+    window = window < WINDOW_MIN ? WINDOW_MIN : window;
+    window = window > WINDOW_MAX ? WINDOW_MAX : window;
     window = link->timeouts < TIMEOUTS_SLOW ? window : 1;
     packet->header.fragments = (uint16_t)out->count;
     for (;;) {
@@ -205,7 +209,7 @@ static void fill_window(struct raft_bulk *bulk, struct raft_bulk_link *link)
     }
 }
 
-/* Marks the fragments as lost whose report is overdue. */
+/* Marks a fragment as lost if its report is overdue. */
 static void expire(const struct raft_bulk *bulk, struct raft_bulk_link *link)
 {
     if (bulk->now > link->rto.wait_us) {
@@ -238,17 +242,18 @@ void raft_bulk_report(struct raft_bulk *bulk, const struct raft_node_address *fr
     fill_window(bulk, link);
 }
 
-/* True if the parts may be lost because of their size. The last part is shorter, and may pass. */
+/* Whether the parts may be lost because of their size. One acknowledged part proves nothing: it may
+ * be the last part, which is shorter. */
 static bool exceeds_path_mtu(const struct raft_bulk_link *link)
 {
     const struct raft_fragment_out *out = &link->queue->out;
-    bool has_begun = out->count - out->missing > 1;
+    bool has_full_part_arrived = out->count - out->missing > 1;
     return link->may_drop_large && out->part_bytes > RAFT_BULK_NARROW_BYTES &&
-           link->silences >= (has_begun ? SILENCES_MIDWAY : TIMEOUTS_SLOW);
+           link->silences >= (has_full_part_arrived ? SILENCES_MIDWAY : TIMEOUTS_SLOW);
 }
 
-/* Cuts all packets again. Each gets a new number, because a receiver ignores older ones. Returns
- * false without memory. */
+/* Splits all queued packets into smaller parts. Each packet gets a new number, because a receiver
+ * ignores older numbers. Returns false if there is no memory. */
 static bool split_queue_smaller(struct raft_bulk *bulk, struct raft_bulk_link *link)
 {
     link->narrow_until = bulk->now + RAFT_BULK_NARROW_US;

@@ -9,8 +9,8 @@
 #include "base/bytes.h"
 
 enum {
-    BLOCK_BYTES = 64, /* of the stream; the first one has the key of the tag */
-    TEXT_BYTES = RAFT_CIPHER_STREAM_BYTES - BLOCK_BYTES
+    BLOCK_BYTES = 64, /* of the key stream; block 0 holds the one-time key of the tag */
+    TEXT_BYTES = RAFT_CIPHER_STREAM_BYTES - BLOCK_BYTES /* precomputed key stream for the body */
 };
 
 _Static_assert(crypto_aead_xchacha20poly1305_ietf_NPUBBYTES == RAFT_CIPHER_NONCE_BYTES &&
@@ -25,7 +25,7 @@ _Static_assert(crypto_core_hchacha20_KEYBYTES == RAFT_KEY_BYTES &&
                "size of the keys");
 _Static_assert(crypto_onetimeauth_BYTES == RAFT_CIPHER_TAG_BYTES, "size of the tag");
 
-static void prepare(void)
+static void init_sodium(void)
 {
     int status = sodium_init();
     ASSERT(status >= 0);
@@ -33,7 +33,7 @@ static void prepare(void)
 
 void raft_cipher_make_key(uint8_t key[RAFT_KEY_BYTES])
 {
-    prepare();
+    init_sodium();
     randombytes_buf(key, RAFT_KEY_BYTES);
 }
 
@@ -42,7 +42,7 @@ void raft_cipher_init(struct raft_cipher *cipher, uint64_t cluster,
 {
     uint8_t id[8];
     (void)raft_bytes_put(id, cluster, sizeof id);
-    prepare();
+    init_sodium();
     *cipher = (struct raft_cipher){.key = {0}};
     int status =
         crypto_generichash(cipher->key, sizeof cipher->key, id, sizeof id, key, RAFT_KEY_BYTES);
@@ -59,7 +59,8 @@ void raft_cipher_wipe(struct raft_cipher *ciphers, size_t count)
     sodium_memzero(ciphers, count * sizeof *ciphers);
 }
 
-/* Finds the key for two processes (tokens: seal.h) in a small hash table, or derives it there. */
+/* Returns the subkey for a pair of processes, which their tokens identify (seal.h). The cache is a
+ * table with a multiplicative hash; on a miss the subkey is derived and replaces the slot. */
 static const struct raft_cipher_pair *find_pair(struct raft_cipher *cipher, const uint8_t *tokens)
 {
     uint64_t mix = 3 * raft_bytes_get(tokens, 8) + raft_bytes_get(tokens + 8, 8);
@@ -97,7 +98,7 @@ void raft_cipher_apply(const struct raft_cipher_stream *stream, uint8_t *body, s
 }
 
 /* The tag of RFC 8439, with all bytes as associated data and an empty ciphertext: after the data
- * come zeros up to a whole block, and the sizes of both, little-endian. */
+ * come zeros up to a multiple of 16 bytes, then both sizes (8 bytes each, little-endian). */
 void raft_cipher_sign(const struct raft_cipher_stream *stream, struct raft_span data,
                       uint8_t tag[RAFT_CIPHER_TAG_BYTES])
 {
@@ -117,7 +118,7 @@ void raft_cipher_sign(const struct raft_cipher_stream *stream, struct raft_span 
 bool raft_cipher_check(const struct raft_cipher_stream *stream, struct raft_span data,
                        const uint8_t tag[RAFT_CIPHER_TAG_BYTES])
 {
-    uint8_t right[RAFT_CIPHER_TAG_BYTES];
-    raft_cipher_sign(stream, data, right);
-    return crypto_verify_16(right, tag) == 0;
+    uint8_t expected[RAFT_CIPHER_TAG_BYTES];
+    raft_cipher_sign(stream, data, expected);
+    return crypto_verify_16(expected, tag) == 0;
 }

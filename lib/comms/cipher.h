@@ -15,8 +15,8 @@
 enum {
     RAFT_CIPHER_NONCE_BYTES = 24,
     RAFT_CIPHER_TAG_BYTES = 16,
-    RAFT_CIPHER_TOKENS_BYTES = 16, /* the beginning of a nonce: the same for two processes */
-    RAFT_CIPHER_PAIRS = 64,
+    RAFT_CIPHER_TOKENS_BYTES = 16, /* start of a nonce: constant for a pair of processes */
+    RAFT_CIPHER_PAIRS = 64,        /* subkeys in the cache */
     RAFT_CIPHER_STREAM_BYTES = 512
 };
 
@@ -32,7 +32,7 @@ struct raft_cipher {
     struct raft_cipher_pair pairs[RAFT_CIPHER_PAIRS];
 };
 
-/* For one datagram. */
+/* The start of the key stream for one datagram. */
 struct raft_cipher_stream {
     const struct raft_cipher_pair *pair;
     const uint8_t *number; /* the rest of the nonce */
@@ -55,6 +55,7 @@ void raft_cipher_begin(struct raft_cipher *cipher, const uint8_t nonce[RAFT_CIPH
 /* Encrypts a body, or decrypts it. */
 void raft_cipher_apply(const struct raft_cipher_stream *stream, uint8_t *body, size_t bytes);
 
+/* sign computes the tag of the data. check returns whether a received tag is correct. */
 void raft_cipher_sign(const struct raft_cipher_stream *stream, struct raft_span data,
                       uint8_t tag[RAFT_CIPHER_TAG_BYTES]);
 bool raft_cipher_check(const struct raft_cipher_stream *stream, struct raft_span data,

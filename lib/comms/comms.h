@@ -25,7 +25,7 @@ struct raft_address {
 /* The address of a node. */
 struct raft_endpoint {
     raft_id id;
-    char host[64]; /* numeric IPv4 or IPv6 address; a name only where that is said */
+    char host[64]; /* numeric IPv4 or IPv6 address; a name only if a function allows it */
     uint16_t port;
 };
 
@@ -57,7 +57,7 @@ enum raft_transport {
     X(KEY, "key")                 /* one side has a key, and the other has none */                 \
     X(FORGED, "forged")           /* made without the key of this cluster */                       \
     X(REPEATED, "repeated")       /* received before */                                            \
-    X(STALE, "stale")             /* from a former process, or for one */                          \
+    X(STALE, "stale")             /* from or to a process that has ended */                        \
     X(CUT, "cut")                 /* fault: the link is cut */                                     \
     X(LOST, "lost")               /* fault: the link loses datagrams */                            \
     X(HELD, "held")               /* fault: too many are delayed */                                \
@@ -72,7 +72,7 @@ enum raft_drop {
         RAFT_DROP_COUNT
 };
 
-/* Faults of datagrams that were sent all the same, with one counter each. */
+/* Faults that change or delay a datagram but do not drop it, with one counter each. */
 #define RAFT_SHAPES(X)                                                                             \
     X(DELAYED, "delayed")       /* sent later */                                                   \
     X(DUPLICATED, "duplicated") /* sent twice */                                                   \
@@ -102,7 +102,7 @@ struct raft_comms_counters {
     struct raft_comms_other_version other_version;
     uint64_t refused; /* datagrams that did not leave because the system refuses to send */
     int refusal;      /* errno of the last one, such as ENETUNREACH or EPERM */
-    raft_id moved;    /* the last node that has sent from another host than its own; 0 = none */
+    raft_id moved;    /* the last node that sent from an unexpected host; 0 = none */
 };
 
 /* Called for each valid packet, which is borrowed. */
@@ -111,8 +111,8 @@ typedef void (*raft_comms_receiver)(void *context, const struct raft_packet *pac
 
 struct raft_comms;
 
-/* A key that all nodes and clients of a cluster have: random bytes (seal.h). While it is exchanged
- * for another one there are two of them, the newest first. */
+/* A key that all nodes and clients of a cluster have: random bytes (seal.h). During a key rotation
+ * there are two keys, the newest first. */
 enum { RAFT_KEY_BYTES = 32, RAFT_KEYS_MAX = 2 };
 
 struct raft_keys {
@@ -146,7 +146,7 @@ struct raft_comms_ops {
     void (*destroy)(struct raft_comms *comms);
     /* Does what is due at this time, such as sending again what was lost. May be NULL. */
     void (*run)(struct raft_comms *comms, raft_time now);
-    /* When to run next; UINT64_MAX = never. NULL if run is. */
+    /* When to run next; UINT64_MAX = never. May be NULL only if run is NULL. */
     raft_time (*due)(const struct raft_comms *comms);
     /* Replaces the keys. May be NULL. */
     enum raft_error (*change_keys)(struct raft_comms *comms,
@@ -168,7 +168,7 @@ enum raft_error raft_comms_start(struct raft_comms *comms, raft_comms_receiver r
 void raft_comms_send(struct raft_comms *comms, const struct raft_packet *packet,
                      const struct raft_address *address);
 
-/* Returns false if the adapter cannot do this. */
+/* Sends a packet with flipped bits. Returns false if the adapter cannot do this. */
 bool raft_comms_spoil(struct raft_comms *comms, const struct raft_packet *packet, uint64_t dice);
 
 /* Adds a node or changes its address. RAFT_INVALID if it is this node or has no numeric address of
@@ -257,11 +257,12 @@ struct raft_comms_fault_options {
     raft_id self;
     const struct raft_faults *faults;
     const raft_time *now;
-    uint64_t seed;                            /* of all chances */
+    uint64_t seed;                            /* of all random choices */
     const struct raft_serializer *serializer; /* NULL: no message is delayed */
     /* For a simulated network; all may be NULL. The functions get `context`. */
     const struct raft_link *quality; /* of all links; faults make it worse. Read for each message */
-    uint64_t (*draw)(void *context, uint64_t below); /* replaces the seed; 0 is the plainest case */
+    /* Returns a random number in [0, below), in place of the seed. 0 gives the mildest fault. */
+    uint64_t (*draw)(void *context, uint64_t below);
     /* Delays a message, or damages it if dice is not 0: a random number that chooses the bits. */
     void (*carry)(void *context, const struct raft_packet *packet, raft_time wait, uint64_t dice);
     void *context;

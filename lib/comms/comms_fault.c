@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* A comms wrapper that drops, delays, duplicates, reorders and corrupts packets. */
+/* A comms wrapper that drops, delays, duplicates, reorders and corrupts packets. See
+ * raft_comms_fault_create() in comms.h. Delayed packets wait, encoded, in a queue (delayed.h). */
 #include <stdlib.h>
 
 #include "base/assert.h"
@@ -9,13 +10,13 @@
 #include "comms/delayed.h"
 #include "faults/faults.h"
 
-/* How long a datagram waits for a later one, in cluster time. */
+/* A reordered datagram waits at most this long for a later one to overtake it (cluster time). */
 enum { OVERTAKE_US_MAX = 100000 };
 
-/* Half of the copies of a program's messages come up to so much later, after newer messages. */
-enum { COPY_US_MAX = 1000000 };
+/* Half of the duplicates of a user program's messages get an extra delay of up to this time. */
+enum { DUPLICATE_US_MAX = 1000000 };
 
-/* Made when the first datagram is delayed. */
+/* The delayed datagrams, and buffers to encode and decode one. Allocated at the first delay. */
 struct store {
     struct raft_delayed delayed;
     struct raft_entry entries[RAFT_PACKET_ENTRIES_MAX];
@@ -31,21 +32,21 @@ struct fault_comms {
     void *receiver_context;
     uint64_t dropped[RAFT_DROP_COUNT]; /* by faults */
     uint64_t shaped[RAFT_SHAPE_COUNT];
-    uint64_t order;     /* of the last packet on a bad link */
+    uint64_t order;     /* counts the packets sent on bad links */
     uint64_t seen_used; /* faults->used and next_id at the last check */
     uint64_t seen_next;
     struct store *store; /* NULL = not needed yet */
 };
 
-static void run_queue(struct fault_comms *self);
+static void send_due_packets(struct fault_comms *self);
 
 static struct fault_comms *cast_comms(struct raft_comms *comms)
 {
     return (struct fault_comms *)comms;
 }
 
-/* Whether a fault cuts this link. Clients (0) have no links. */
-static bool is_cut(struct fault_comms *self, raft_id from, raft_id to)
+/* Returns true and counts a drop if a fault cuts this link. Clients (id 0) are never cut off. */
+static bool drop_if_cut(struct fault_comms *self, raft_id from, raft_id to)
 {
     const struct raft_comms_fault_options *options = &self->options;
     if (from == 0 || to == 0 || !raft_faults_is_cut(options->faults, *options->now, from, to)) {
@@ -57,8 +58,8 @@ static bool is_cut(struct fault_comms *self, raft_id from, raft_id to)
 
 /* -- bad links ----------------------------------------------------------------------------------*/
 
-/* Returns false if the link is perfect. */
-static bool find_link(const struct fault_comms *self, raft_id to, struct raft_link *link)
+/* Gets the delay, loss and other faults of the link to a node. Returns false if it has none. */
+static bool find_bad_link(const struct fault_comms *self, raft_id to, struct raft_link *link)
 {
     const struct raft_comms_fault_options *options = &self->options;
     bool is_bad = raft_faults_link(options->faults, *options->now, options->self, to, link);
@@ -93,13 +94,13 @@ static raft_time draw_wait(struct fault_comms *self, const struct raft_link *lin
     return drawn > jitter ? drawn - jitter : 0;
 }
 
-static bool corrupt(struct fault_comms *self, const struct raft_packet *packet)
+static bool send_corrupted(struct fault_comms *self, const struct raft_packet *packet)
 {
-    uint64_t dice = draw(self, UINT64_MAX);
+    uint64_t random_bits = draw(self, UINT64_MAX);
     if (self->options.carry == NULL) {
-        return raft_comms_spoil(self->inner, packet, dice);
+        return raft_comms_spoil(self->inner, packet, random_bits);
     }
-    self->options.carry(self->options.context, packet, 0, dice);
+    self->options.carry(self->options.context, packet, 0, random_bits);
     return true;
 }
 
@@ -107,7 +108,7 @@ static void send_now(struct fault_comms *self, const struct raft_packet *packet,
 {
     if (!is_damaged) {
         raft_comms_send(self->inner, packet, NULL);
-    } else if (corrupt(self, packet)) {
+    } else if (send_corrupted(self, packet)) {
         self->shaped[RAFT_SHAPE_CORRUPTED]++;
     } else {
         self->dropped[RAFT_DROP_LOST]++;
@@ -132,9 +133,9 @@ static bool store_packet(struct fault_comms *self, const struct raft_packet *pac
 
 /* Sends one copy of a packet, now or later. */
 static void send_copy(struct fault_comms *self, const struct raft_packet *packet,
-                      const struct raft_link *link, raft_time later)
+                      const struct raft_link *link, raft_time extra_delay)
 {
-    raft_time wait = draw_wait(self, link) + later;
+    raft_time wait = draw_wait(self, link) + extra_delay;
     struct raft_delayed_item item = {.order = self->order, .to = packet->to};
     item.is_damaged = draw_share(self, link->quality[RAFT_LINK_CORRUPT]);
     item.waits_for_next =
@@ -166,14 +167,14 @@ static void send_with_faults(struct fault_comms *self, const struct raft_packet 
         self->dropped[RAFT_DROP_LOST]++;
         return;
     }
-    bool is_double = draw_share(self, link->quality[RAFT_LINK_DUP]);
-    self->shaped[RAFT_SHAPE_DUPLICATED] += is_double;
+    bool is_duplicated = draw_share(self, link->quality[RAFT_LINK_DUP]);
+    self->shaped[RAFT_SHAPE_DUPLICATED] += is_duplicated;
     send_copy(self, packet, link, 0);
-    if (is_double) {
+    if (is_duplicated) {
         bool is_late = packet->kind == RAFT_PACKET_LINE && draw(self, 2) != 0;
-        send_copy(self, packet, link, is_late ? draw(self, COPY_US_MAX) : 0);
+        send_copy(self, packet, link, is_late ? draw(self, DUPLICATE_US_MAX) : 0);
     }
-    run_queue(self);
+    send_due_packets(self);
 }
 
 /* -- what is delayed ----------------------------------------------------------------------------*/
@@ -190,7 +191,7 @@ static void release_healed(struct fault_comms *self)
     self->seen_next = faults->next_id;
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         raft_id to = faults->ids[slot];
-        if (to != 0 && !find_link(self, to, &link)) {
+        if (to != 0 && !find_bad_link(self, to, &link)) {
             raft_delayed_make_due(&self->store->delayed, *self->options.now, to);
         }
     }
@@ -209,7 +210,7 @@ static void unpack(struct fault_comms *self, size_t bytes, struct raft_packet *p
     ASSERT(drop == RAFT_DROP_NONE);
 }
 
-static void run_queue(struct fault_comms *self)
+static void send_due_packets(struct fault_comms *self)
 {
     raft_time now = *self->options.now;
     struct raft_delayed_item item;
@@ -228,7 +229,7 @@ void raft_comms_fault_run(struct raft_comms *comms)
     raft_comms_run(self->inner, *self->options.now);
     if (self->store != NULL) {
         release_healed(self);
-        run_queue(self);
+        send_due_packets(self);
     }
 }
 
@@ -244,7 +245,7 @@ static void receive_packet(void *context, const struct raft_packet *packet,
                            const struct raft_address *from)
 {
     struct fault_comms *self = context;
-    if (!is_cut(self, packet->from, self->options.self)) {
+    if (!drop_if_cut(self, packet->from, self->options.self)) {
         self->receiver(self->receiver_context, packet, from);
     }
 }
@@ -266,10 +267,10 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
 {
     struct fault_comms *self = cast_comms(comms);
     struct raft_link link;
-    if (is_cut(self, self->options.self, packet->to)) {
+    if (drop_if_cut(self, self->options.self, packet->to)) {
         return;
     }
-    if (packet->to != 0 && find_link(self, packet->to, &link)) {
+    if (packet->to != 0 && find_bad_link(self, packet->to, &link)) {
         send_with_faults(self, packet, &link);
     } else {
         raft_comms_send(self->inner, packet, address);

@@ -49,7 +49,7 @@ static enum raft_error introduce_node(struct raft_comms *comms,
     return endpoint->id == 0 || endpoint->id == cast_comms(comms)->self ? RAFT_INVALID : RAFT_OK;
 }
 
-/* The network knows all nodes. */
+/* This adapter keeps no list of nodes. */
 static void forget_node(struct raft_comms *comms, raft_id id)
 {
     (void)comms;
@@ -61,7 +61,7 @@ static void copy_counters(const struct raft_comms *comms, struct raft_comms_coun
     *counters = ((const struct memory_comms *)comms)->counters;
 }
 
-/* The network calls raft_comms_memory_deliver(). */
+/* There is nothing to poll: packets arrive through raft_comms_memory_deliver(). */
 static int get_fd(const struct raft_comms *comms)
 {
     (void)comms;

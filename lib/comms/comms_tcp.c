@@ -2,16 +2,18 @@
  *
  * Comms over TCP, for networks that drop or limit UDP.
  *
- * Messages between nodes go from the node that connected (tcp_links.h) to the one that accepted
- * (tcp_listener.h). A client sends its requests on one connection and gets the replies there. So
- * does a node whose address is not known, or that has moved and is not reached at the known one.
+ * A node sends on the connections that it has opened, its "links" (tcp_links.h), and receives on
+ * the "inbound" connections that it has accepted (tcp_listener.h). Replies to a client go back on
+ * its inbound connection. So do messages to a node that has no connected link, for example because
+ * its address is unknown or has changed. With a key, peers first exchange greetings: the handshake
+ * of seal.h.
  *
  * All descriptors are in one epoll descriptor, which the host's loop watches. The timer in it wakes
  * the loop in two cases: a read has left datagrams in memory, or it is time to accept connections
  * again after the system refused to.
  *
- * Each connection gets a share of a read, so that one that brings thousands of datagrams does not
- * delay the others.
+ * A read serves the connections in rounds, so that a connection with thousands of datagrams does
+ * not delay the others.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -29,13 +31,13 @@
 
 enum {
     EVENTS_MAX = 64,
-    ROUNDS_MAX = 16, /* of events in one read */
-    SHARE = 16       /* datagrams of one connection in each round */
+    ROUNDS_MAX = 16,         /* of events in one read */
+    DATAGRAMS_PER_ROUND = 16 /* datagrams of one connection in each round */
 };
 
 /* What an event of epoll belongs to. Lower tags are those of the links. */
 enum {
-    TAG_LISTENER = RAFT_TCP_MARKS,
+    TAG_LISTENER = RAFT_TCP_LINK_TAGS,
     TAG_INBOUND = TAG_LISTENER + 1,
     TAG_TIMER = TAG_INBOUND + RAFT_TCP_INBOUND_MAX
 };
@@ -48,8 +50,8 @@ struct tcp_comms {
     int epoll;
     int timer;
     bool is_timer_set;
-    uint32_t turn;    /* slot in the listener's list that is served first */
-    bool has_greeted; /* the other nodes (seal.h) */
+    uint32_t next_slot; /* slot in the listener's list that is served first */
+    bool has_greeted;   /* greet_nodes() has run */
     uint8_t outgoing[RAFT_PACKET_BYTES_MAX + RAFT_SEAL_BYTES];
     uint8_t incoming[RAFT_STREAM_FRAME_MAX]; /* from a link */
 };
@@ -61,9 +63,10 @@ static struct tcp_comms *cast_comms(struct raft_comms *comms)
 
 /* -- sending ------------------------------------------------------------------------------------*/
 
-/* Sends what prepare() has written; 0 bytes are counted as lost. address: a connection on which the
- * receiver can be answered; NULL = the one that a node has used last. */
-static void send_prepared(struct tcp_comms *self, const struct raft_packet *packet,
+/* Sends self->outgoing on the link to the receiver. If no link is connected, it is also sent on an
+ * inbound connection: `address`, or for NULL the one that the node used last. bytes = 0 counts as
+ * lost. */
+static void send_outgoing(struct tcp_comms *self, const struct raft_packet *packet,
                           const struct raft_address *address, size_t bytes)
 {
     const struct raft_node_address *node = raft_peers_find(&self->net.peers, packet->to);
@@ -86,8 +89,8 @@ static void send_prepared(struct tcp_comms *self, const struct raft_packet *pack
 }
 
 /* Writes a packet to self->outgoing. Returns its size, or 0 if that is impossible. */
-static size_t prepare(struct tcp_comms *self, const struct raft_packet *packet,
-                      const struct raft_address *address)
+static size_t encode_outgoing(struct tcp_comms *self, const struct raft_packet *packet,
+                              const struct raft_address *address)
 {
     struct raft_node_address to = {.id = packet->to};
     size_t bytes = 0;
@@ -98,7 +101,7 @@ static size_t prepare(struct tcp_comms *self, const struct raft_packet *packet,
         bytes = raft_peers_encode(&self->net.peers, packet, self->outgoing, RAFT_PACKET_BYTES_MAX);
     }
     if (bytes > 0) {
-        bool is_queued = raft_tcp_links_is_long(packet);
+        bool is_queued = raft_tcp_links_is_bulk(packet);
         bytes = raft_peers_finish(&self->net.peers, &to, is_queued, self->outgoing, bytes);
     }
     return bytes;
@@ -110,29 +113,33 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
     struct tcp_comms *self = cast_comms(comms);
     if (raft_bulk_is_append(packet) && packet->to != 0 &&
         raft_tcp_links_is_busy(&self->links, packet->to)) {
+        /* The entries must wait in the queue, so a heartbeat goes ahead on the urgent lane. */
         struct raft_packet heartbeat = *packet;
         struct raft_bulk_append waiting = raft_tcp_links_waiting(&self->links, packet->to);
         const struct raft_bulk_append entries = raft_bulk_entries(packet);
         raft_bulk_make_heartbeat(&waiting, &heartbeat);
-        send_prepared(self, &heartbeat, NULL, prepare(self, &heartbeat, NULL));
-        /* Sending may have changed what waits. */
+        send_outgoing(self, &heartbeat, NULL, encode_outgoing(self, &heartbeat, NULL));
+        /* Sending the heartbeat may have changed the queue. */
         waiting = raft_tcp_links_waiting(&self->links, packet->to);
         if (packet->message.append.count == 0 || raft_bulk_contains(&waiting, &entries)) {
             return;
         }
     }
-    send_prepared(self, packet, packet->to == 0 ? address : NULL, prepare(self, packet, address));
+    send_outgoing(self, packet, packet->to == 0 ? address : NULL,
+                  encode_outgoing(self, packet, address));
 }
 
-static void spoil_packet(struct raft_comms *comms, const struct raft_packet *packet, uint64_t dice)
+static void spoil_packet(struct raft_comms *comms, const struct raft_packet *packet,
+                         uint64_t random_bits)
 {
     struct tcp_comms *self = cast_comms(comms);
-    size_t bytes = prepare(self, packet, NULL);
+    size_t bytes = encode_outgoing(self, packet, NULL);
     if (bytes > 0) {
-        raft_datagram_damage(self->outgoing, bytes, (dice >> 8) % (8 * bytes),
-                             1 + (dice & UINT8_MAX) % RAFT_DATAGRAM_FLIPS_MAX);
+        uint64_t first_bit = (random_bits >> 8) % (8 * bytes);
+        uint64_t flips = 1 + (random_bits & UINT8_MAX) % RAFT_DATAGRAM_FLIPS_MAX;
+        raft_datagram_damage(self->outgoing, bytes, first_bit, flips);
     }
-    send_prepared(self, packet, NULL, bytes);
+    send_outgoing(self, packet, NULL, bytes);
 }
 
 /* -- nodes and counters -------------------------------------------------------------------------*/
@@ -171,7 +178,8 @@ static bool verify_datagram(struct tcp_comms *self, const struct raft_tcp_inboun
 {
     enum raft_drop drop = raft_peers_verify(&self->net.peers, datagram, header);
     if (inbound != NULL && drop == RAFT_DROP_NONE) {
-        (void)raft_peers_follow(&self->net.peers, header, &inbound->source); /* It has no link. */
+        /* An evicted sender needs no cleanup here. */
+        (void)raft_peers_follow(&self->net.peers, header, &inbound->source);
     }
     size_t bytes = raft_sealed_answer(self->net.peers.seal, header, self->net.peers.incarnation,
                                       &self->net.peers.verdict, self->outgoing);
@@ -180,20 +188,21 @@ static bool verify_datagram(struct tcp_comms *self, const struct raft_tcp_inboun
         const struct raft_packet answer = {
             .kind = RAFT_PACKET_MESSAGE, .to = header->from, .message.type = RAFT_MESSAGE_VOTE};
         const struct raft_node_address *node = raft_peers_find(&self->net.peers, header->from);
-        struct raft_address back = {.bytes = 0};
+        struct raft_address reply_address = {.bytes = 0};
         if (inbound != NULL &&
             (node == NULL || !raft_endpoint_has_host(&node->address, &inbound->source))) {
-            back = make_reply_address(self, inbound); /* Its link may lead to another node. */
+            /* The node is unknown or has moved: its old address may belong to another node. */
+            reply_address = make_reply_address(self, inbound);
         } else if (header->from != 0) {
             raft_tcp_links_reset_backoff(&self->links, header->from);
         }
-        send_prepared(self, &answer, &back, bytes);
+        send_outgoing(self, &answer, &reply_address, bytes);
     }
     return drop == RAFT_DROP_NONE && header->type != RAFT_DATAGRAM_GREETING;
 }
 
-/* Connects to all nodes and sends them a greeting when the first message shows that the cluster
- * runs. So the first vote request to a node needs neither. */
+/* With a key, connects to all nodes and sends one greeting for each key. A later vote request then
+ * does not have to wait for a connection and a handshake. */
 static void greet_nodes(struct tcp_comms *self)
 {
     self->has_greeted = true;
@@ -203,7 +212,7 @@ static void greet_nodes(struct tcp_comms *self)
             .kind = RAFT_PACKET_MESSAGE, .to = node.id, .message.type = RAFT_MESSAGE_VOTE};
         size_t bytes = raft_peers_greet(&self->net.peers, &node, i % RAFT_KEYS_MAX, self->outgoing);
         if (bytes > 0) {
-            send_prepared(self, &greeting, NULL, bytes);
+            send_outgoing(self, &greeting, NULL, bytes);
         }
     }
 }
@@ -219,8 +228,9 @@ static enum raft_error change_keys(struct raft_comms *comms, const struct raft_k
     return RAFT_OK;
 }
 
-/* inbound is NULL for a datagram on a connection that this node opened. No client uses those.
- * Returns false if an intact datagram is for another node, which may have had this address. */
+/* Checks a datagram and passes its packet to the receiver. inbound is NULL if it came on a link,
+ * which no client uses. Returns false only for an intact datagram that is addressed to another node
+ * or cluster, for example to a former owner of this address. */
 static bool receive_datagram(struct tcp_comms *self, struct raft_tcp_inbound *inbound,
                              const union raft_socket_address *source, struct raft_span datagram)
 {
@@ -233,8 +243,8 @@ static bool receive_datagram(struct tcp_comms *self, struct raft_tcp_inbound *in
         !verify_datagram(self, inbound, datagram, &header) ||
         raft_peers_read(&self->net.peers, raft_datagram_body(datagram), &header, &packet) !=
             RAFT_DROP_NONE) {
-        return (drop != RAFT_DROP_RECEIVER && drop != RAFT_DROP_CLUSTER) ||
-               raft_datagram_verify(datagram) != RAFT_DROP_NONE;
+        bool is_misaddressed = drop == RAFT_DROP_RECEIVER || drop == RAFT_DROP_CLUSTER;
+        return !is_misaddressed || raft_datagram_verify(datagram) != RAFT_DROP_NONE;
     }
     bool is_first = inbound != NULL && raft_tcp_listener_prove(&self->listener, inbound);
     if (packet.from == 0) {
@@ -251,21 +261,23 @@ static bool receive_datagram(struct tcp_comms *self, struct raft_tcp_inbound *in
     return true;
 }
 
-/* Passes on datagrams in memory, as far as the budget and the share of a connection allow. Returns
- * false if the connection must be closed. */
-static bool take_datagrams(struct tcp_comms *self, struct raft_tcp_inbound *inbound,
-                           uint32_t *budget)
+/* Delivers the buffered datagrams of a connection, up to the budget and DATAGRAMS_PER_ROUND.
+ * Returns false if the connection must be closed. */
+static bool deliver_buffered(struct tcp_comms *self, struct raft_tcp_inbound *inbound,
+                             uint32_t *budget)
 {
     struct raft_span datagram;
     enum raft_stream_next next = RAFT_STREAM_DATAGRAM;
-    uint32_t left = *budget > SHARE ? *budget - SHARE : 0;
-    while (*budget > left && self->net.receiver != NULL && next == RAFT_STREAM_DATAGRAM) {
+    uint32_t budget_after_share = *budget > DATAGRAMS_PER_ROUND ? *budget - DATAGRAMS_PER_ROUND : 0;
+    while (*budget > budget_after_share && self->net.receiver != NULL &&
+           next == RAFT_STREAM_DATAGRAM) {
         next = raft_stream_next(&inbound->stream, &datagram);
         if (next == RAFT_STREAM_DATAGRAM) {
             (*budget)--;
             if (!receive_datagram(self, inbound, &inbound->source, datagram) &&
                 !inbound->is_proven) {
-                return false; /* Without it, the sender answers where that node has connected. */
+                /* Closing makes the sender use the connection that the intended node opened. */
+                return false;
             }
         }
     }
@@ -295,21 +307,21 @@ static bool read_inbound(struct tcp_comms *self, struct raft_tcp_inbound *inboun
         return false;
     }
     enum raft_stream_state state = raft_stream_fill(&inbound->stream);
-    bool is_fine = take_datagrams(self, inbound, budget) &&
-                   (inbound->has_buffered || is_header_acceptable(self, inbound));
-    /* epoll reports the end again when the rest is taken. */
-    if (!is_fine || (state == RAFT_STREAM_ENDED && !inbound->has_buffered)) {
+    bool may_stay_open = deliver_buffered(self, inbound, budget) &&
+                         (inbound->has_buffered || is_header_acceptable(self, inbound));
+    /* An ended connection stays until its buffer is empty; epoll reports the end again. */
+    if (!may_stay_open || (state == RAFT_STREAM_ENDED && !inbound->has_buffered)) {
         raft_tcp_listener_drop(&self->listener, inbound);
     }
     return state == RAFT_STREAM_MORE;
 }
 
 /* Processes all datagrams of one read, because epoll does not report those left in memory. */
-static void read_link(struct tcp_comms *self, uint32_t mark, uint32_t *budget)
+static void read_link(struct tcp_comms *self, uint32_t tag, uint32_t *budget)
 {
     union raft_socket_address source;
     size_t bytes;
-    while ((bytes = raft_tcp_links_take(&self->links, mark, self->incoming, &source)) > 0) {
+    while ((bytes = raft_tcp_links_take(&self->links, tag, self->incoming, &source)) > 0) {
         if (self->net.receiver != NULL) {
             (void)receive_datagram(self, NULL, &source, (struct raft_span){self->incoming, bytes});
         }
@@ -320,24 +332,24 @@ static void read_link(struct tcp_comms *self, uint32_t mark, uint32_t *budget)
 /* Returns whether there may be more events at once. */
 static bool handle_event(struct tcp_comms *self, const struct epoll_event *event, uint32_t *budget)
 {
-    uint32_t mark = event->data.u32;
-    if (mark < TAG_LISTENER) {
-        raft_tcp_links_run(&self->links, mark, event->events);
-        read_link(self, mark, budget);
+    uint32_t tag = event->data.u32;
+    if (tag < TAG_LISTENER) {
+        raft_tcp_links_run(&self->links, tag, event->events);
+        read_link(self, tag, budget);
         return false;
     }
-    if (mark == TAG_TIMER) {
+    if (tag == TAG_TIMER) {
         uint64_t times;
         (void)!read(self->timer, &times, sizeof times); /* read_comms() does what is due. */
         return false;
     }
-    struct raft_tcp_inbound *inbound = mark == TAG_LISTENER
+    struct raft_tcp_inbound *inbound = tag == TAG_LISTENER
                                            ? raft_tcp_listener_accept(&self->listener)
-                                           : &self->listener.list[mark - TAG_INBOUND];
+                                           : &self->listener.list[tag - TAG_INBOUND];
     if (inbound != NULL && inbound->stream.fd >= 0 && (event->events & EPOLLOUT) != 0) {
         raft_tcp_listener_flush(&self->listener, inbound);
     }
-    bool has_more = mark == TAG_LISTENER && inbound != NULL;
+    bool has_more = tag == TAG_LISTENER && inbound != NULL;
     if (inbound != NULL && inbound->stream.fd >= 0 && (event->events & ~(uint32_t)EPOLLOUT) != 0) {
         has_more |= read_inbound(self, inbound, budget);
     }
@@ -364,9 +376,9 @@ static void read_buffered(struct tcp_comms *self, uint32_t *budget)
 {
     for (uint32_t i = 0;
          self->listener.buffered_count > 0 && *budget > 0 && i < RAFT_TCP_INBOUND_MAX; i++) {
-        struct raft_tcp_inbound *inbound = &self->listener.list[self->turn];
-        self->turn = (self->turn + 1) % RAFT_TCP_INBOUND_MAX;
-        if (inbound->has_buffered && !take_datagrams(self, inbound, budget)) {
+        struct raft_tcp_inbound *inbound = &self->listener.list[self->next_slot];
+        self->next_slot = (self->next_slot + 1) % RAFT_TCP_INBOUND_MAX;
+        if (inbound->has_buffered && !deliver_buffered(self, inbound, budget)) {
             raft_tcp_listener_drop(&self->listener, inbound);
         }
     }

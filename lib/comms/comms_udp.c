@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The comms adapter for UDP. Large packets are sent as fragments (bulk.h). */
+/* The comms adapter for UDP. A packet is sent as one datagram if possible, and otherwise as
+ * fragments (bulk.h). peers.h encodes and checks the datagrams. With a key, peers first exchange
+ * greetings: the handshake of seal.h. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -20,8 +22,8 @@
 
 enum {
     BATCH = 16, /* datagrams in one recvmmsg */
-    /* What the body of a datagram may hold on its way to this machine, and on a real network. There
-     * a larger one would be cut up by IP, and lost with any of its pieces. */
+    /* The size of a fragment's part on loopback, and on a real network. On a real network IP would
+     * split a larger datagram, and one lost piece would lose all of it. */
     LOOPBACK_PART_BYTES = RAFT_DATAGRAM_BYTES_MAX - RAFT_HEADER_BYTES - RAFT_FRAGMENT_HEAD_BYTES,
     NETWORK_PART_BYTES = 1280
 };
@@ -51,8 +53,7 @@ static struct udp_comms *cast_comms(struct raft_comms *comms)
 static void send_outgoing(struct udp_comms *self, size_t bytes,
                           const struct raft_node_address *target);
 
-/* With a key, pairs with all nodes (seal.h). Else a first vote request takes a round trip longer.
- */
+/* With a key, sends greetings to all nodes. This saves the first vote request a round trip. */
 static void greet_nodes(struct udp_comms *self)
 {
     uint32_t count = self->net.peers.self != 0 ? self->net.peers.count : 0;
@@ -135,7 +136,7 @@ static void send_part(void *context, const struct raft_node_address *to,
     send_outgoing(self, bytes, to);
 }
 
-/* Queues a packet that needs more than one datagram, or must wait behind such a one. */
+/* Queues a packet that needs more than one datagram, or must wait behind a queued append. */
 static bool send_bulk(struct udp_comms *self, const struct raft_packet *packet,
                       const struct raft_node_address *target)
 {
@@ -166,9 +167,9 @@ static bool needs_fragments(struct udp_comms *self, const struct raft_packet *pa
            raft_mtu_loss_note(&self->mtu_loss, packet);
 }
 
-/* Returns the size of the datagram; 0 if it would be too large. */
-static size_t prepare(struct udp_comms *self, const struct raft_packet *packet,
-                      const struct raft_node_address *target)
+/* Writes a packet to self->outgoing as one datagram. Returns its size; 0 = it needs fragments. */
+static size_t encode_outgoing(struct udp_comms *self, const struct raft_packet *packet,
+                              const struct raft_node_address *target)
 {
     size_t bytes =
         raft_peers_encode(&self->net.peers, packet, self->outgoing, RAFT_DATAGRAM_BYTES_MAX);
@@ -189,7 +190,7 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
     }
     const struct raft_bulk_append waiting = raft_bulk_waiting(self->bulk, target.id);
     bool must_wait = waiting.term != 0 && raft_bulk_is_append(packet);
-    size_t bytes = must_wait ? 0 : prepare(self, packet, &target);
+    size_t bytes = must_wait ? 0 : encode_outgoing(self, packet, &target);
     if (bytes > 0) {
         send_outgoing(self, bytes, &target);
         return;
@@ -197,7 +198,7 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
     if (raft_bulk_is_append(packet)) { /* A heartbeat goes ahead of entries that must wait. */
         struct raft_packet heartbeat = *packet;
         raft_bulk_make_heartbeat(&waiting, &heartbeat);
-        send_outgoing(self, prepare(self, &heartbeat, &target), &target);
+        send_outgoing(self, encode_outgoing(self, &heartbeat, &target), &target);
         if (packet->message.append.count == 0) {
             return;
         }
@@ -207,19 +208,21 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
     }
 }
 
-/* A large packet is lost instead: it is more than one datagram. */
-static void spoil_packet(struct raft_comms *comms, const struct raft_packet *packet, uint64_t dice)
+/* Sends a packet with flipped bits. A packet that needs fragments is dropped instead. */
+static void spoil_packet(struct raft_comms *comms, const struct raft_packet *packet,
+                         uint64_t random_bits)
 {
     struct udp_comms *self = cast_comms(comms);
     struct raft_node_address target;
     bool is_known = self->net.receiver != NULL && find_target(self, packet, NULL, &target);
-    size_t bytes = is_known ? prepare(self, packet, &target) : 0;
+    size_t bytes = is_known ? encode_outgoing(self, packet, &target) : 0;
     if (bytes == 0) {
         self->net.peers.counters.dropped[RAFT_DROP_SEND]++;
         return;
     }
-    raft_datagram_damage(self->outgoing, bytes, (dice >> 8) % (8 * bytes),
-                         1 + (dice & UINT8_MAX) % RAFT_DATAGRAM_FLIPS_MAX);
+    uint64_t first_bit = (random_bits >> 8) % (8 * bytes);
+    uint64_t flips = 1 + (random_bits & UINT8_MAX) % RAFT_DATAGRAM_FLIPS_MAX;
+    raft_datagram_damage(self->outgoing, bytes, first_bit, flips);
     send_outgoing(self, bytes, &target);
 }
 
@@ -281,9 +284,11 @@ static const struct raft_comms_ops udp_ops = {
     .change_keys = change_keys,
 };
 
-/* Takes a report or a fragment. Returns true if body is now that of a whole packet. */
-static bool take_part(struct udp_comms *self, const struct raft_datagram_header *header,
-                      const union raft_socket_address *source, struct raft_span *body)
+/* Returns true if a fragment completes a packet; *body is then the body of the whole packet. */
+static bool receive_fragment_or_report(struct udp_comms *self,
+                                       const struct raft_datagram_header *header,
+                                       const union raft_socket_address *source,
+                                       struct raft_span *body)
 {
     struct raft_node_address from = {.id = header->from, .address = *source};
     if (header->from == 0) {
@@ -316,15 +321,16 @@ static void receive_datagram(struct udp_comms *self, uint32_t slot)
         return;
     }
     enum raft_drop drop = raft_peers_verify(&self->net.peers, datagram, &header);
-    raft_id replaced =
+    raft_id evicted =
         drop == RAFT_DROP_NONE ? raft_peers_follow(&self->net.peers, &header, source) : 0;
-    if (replaced != 0) {
-        forget_node(&self->net.base, replaced);
+    if (evicted != 0) {
+        forget_node(&self->net.base, evicted);
     }
-    size_t answer = raft_sealed_answer(self->net.peers.seal, &header, self->net.peers.incarnation,
-                                       &self->net.peers.verdict, self->outgoing);
-    if (answer > 0) {
-        send_outgoing(self, answer, &(struct raft_node_address){.address = *source});
+    size_t answer_bytes =
+        raft_sealed_answer(self->net.peers.seal, &header, self->net.peers.incarnation,
+                           &self->net.peers.verdict, self->outgoing);
+    if (answer_bytes > 0) {
+        send_outgoing(self, answer_bytes, &(struct raft_node_address){.address = *source});
     }
     if (drop != RAFT_DROP_NONE || header.type == RAFT_DATAGRAM_GREETING) {
         return;
@@ -332,7 +338,7 @@ static void receive_datagram(struct udp_comms *self, uint32_t slot)
     struct raft_span body = raft_datagram_body(datagram);
     bool is_whole = header.fragments == 1 && header.type != RAFT_DATAGRAM_REPORT;
     counters->bytes_received += message->msg_len;
-    if ((!is_whole && !take_part(self, &header, source, &body)) ||
+    if ((!is_whole && !receive_fragment_or_report(self, &header, source, &body)) ||
         raft_peers_read(&self->net.peers, body, &header, &packet) != RAFT_DROP_NONE) {
         return;
     }

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 
+/* Offsets of the fields in the header. */
 enum {
     AT_MAGIC = 0,
     AT_VERSION = 4,

@@ -29,7 +29,8 @@ struct raft_datagram_header {
 /* The type of a report on fragments. It has no packet: its body is that of fragment.h. */
 enum { RAFT_DATAGRAM_REPORT = 128 };
 
-/* The type of a greeting (seal.h). It has no body, and its id is the number that it refuses. */
+/* The type of a greeting, the handshake datagram of seal.h. It has no body. Its id is the number of
+ * the datagram that was refused, or 0. */
 enum { RAFT_DATAGRAM_GREETING = 129 };
 
 /* A datagram here is a whole packet, up to RAFT_PACKET_BYTES_MAX. Returns RAFT_DROP_NONE if the
@@ -52,7 +53,8 @@ enum raft_drop raft_datagram_decode(const struct raft_serializer *serializer,
                                     struct raft_packet *packet,
                                     struct raft_entry entries[RAFT_PACKET_ENTRIES_MAX]);
 
-/* The two halves of it. A fragment is verified alone, and its packet is read when it is whole. */
+/* The two steps of raft_datagram_decode(): verify checks the checksum, read decodes the body. Each
+ * fragment is verified alone; the body is read when all fragments have arrived. */
 enum raft_drop raft_datagram_verify(struct raft_span datagram);
 enum raft_drop raft_datagram_read(const struct raft_serializer *serializer, struct raft_span body,
                                   const struct raft_datagram_header *header,
@@ -61,7 +63,7 @@ enum raft_drop raft_datagram_read(const struct raft_serializer *serializer, stru
 
 struct raft_span raft_datagram_body(struct raft_span datagram);
 
-/* Writes header and body into buffer, which has this room. Returns the size, 0 if it does not fit.
+/* Writes header and body into a buffer of `room` bytes. Returns the size, 0 if it does not fit.
  * The id of a protocol message is message.id, else packet->id. */
 size_t raft_datagram_encode(const struct raft_serializer *serializer, uint64_t cluster,
                             const struct raft_packet *packet, uint8_t *buffer, size_t room);

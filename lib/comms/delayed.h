@@ -4,7 +4,7 @@
  * the caller drops the datagram. Datagrams with equal times keep their order.
  *
  * A datagram may also wait until a later one to the same node was sent, which reorders the two. Its
- * time then only limits the wait.
+ * due time is then only an upper limit.
  */
 #ifndef RAFT_COMMS_DELAYED_H
 #define RAFT_COMMS_DELAYED_H
@@ -16,7 +16,7 @@ enum { RAFT_DELAYED_MAX = 1024, RAFT_DELAYED_BYTES_MAX = 8 << 20 };
 
 struct raft_delayed_item {
     raft_time due;
-    uint64_t order; /* in which it was sent; equal for copies */
+    uint64_t order; /* position in the order of sending; equal for duplicates */
     raft_id to;
     bool is_damaged;     /* flip bits when it is sent */
     bool waits_for_next; /* send it after the next one to the same node */

@@ -106,7 +106,7 @@ bool raft_endpoint_is_name(const char *text)
     static const char others[] = "0123456789-_.";
     size_t bytes = strlen(text);
     size_t end = bytes > 0 && text[bytes - 1] == '.' ? bytes - 1 : bytes; /* "db1.example.org." */
-    size_t label = end;
+    size_t label = end; /* becomes the start of the part after the last dot */
     for (size_t i = 0; i < bytes; i++) {
         if (strchr(letters, text[i]) == NULL && strchr(others, text[i]) == NULL) {
             return false;
@@ -115,14 +115,15 @@ bool raft_endpoint_is_name(const char *text)
     while (label > 0 && text[label - 1] != '.') {
         label--;
     }
-    return end > 0 && bytes < sizeof((struct raft_endpoint *)0)->host && text[0] != '-' &&
-           text[0] != '.' && strstr(text, "..") == NULL &&
-           label + strcspn(text + label, letters) < end;
+    bool last_label_has_letter = label + strcspn(text + label, letters) < end;
+    bool fits = bytes < sizeof((struct raft_endpoint *)0)->host;
+    return end > 0 && fits && text[0] != '-' && text[0] != '.' && strstr(text, "..") == NULL &&
+           last_label_has_letter;
 }
 
 enum raft_error raft_endpoint_read_name(const char *text, struct raft_endpoint *endpoint)
 {
-    struct raft_endpoint read = {.id = endpoint->id};
+    struct raft_endpoint parsed = {.id = endpoint->id};
     const char *colon = strrchr(text, ':');
     if (raft_endpoint_read(text, endpoint) == RAFT_OK) {
         return RAFT_OK;
@@ -130,40 +131,40 @@ enum raft_error raft_endpoint_read_name(const char *text, struct raft_endpoint *
     if (colon == NULL || text[0] == '[' || memchr(text, ':', (size_t)(colon - text)) != NULL) {
         return RAFT_INVALID;
     }
-    if ((size_t)(colon - text) >= sizeof read.host) {
+    if ((size_t)(colon - text) >= sizeof parsed.host) {
         return RAFT_TOO_LARGE;
     }
-    memcpy(read.host, text, (size_t)(colon - text));
-    read.port = read_port(colon + 1);
-    if (read.port == 0 || !raft_endpoint_is_name(read.host)) {
+    memcpy(parsed.host, text, (size_t)(colon - text));
+    parsed.port = read_port(colon + 1);
+    if (parsed.port == 0 || !raft_endpoint_is_name(parsed.host)) {
         return RAFT_INVALID;
     }
-    *endpoint = read;
+    *endpoint = parsed;
     return RAFT_OK;
 }
 
 enum raft_error raft_endpoint_read(const char *text, struct raft_endpoint *endpoint)
 {
-    struct raft_endpoint read = {.id = endpoint->id};
+    struct raft_endpoint parsed = {.id = endpoint->id};
     union raft_socket_address address;
     bool is_bracketed = text[0] == '[';
     const char *host = is_bracketed ? text + 1 : text;
     const char *end = is_bracketed ? strchr(host, ']') : strrchr(host, ':');
     const char *colon = is_bracketed && end != NULL ? end + 1 : end;
-    if (end == NULL || *colon != ':' || (size_t)(end - host) >= sizeof read.host) {
+    if (end == NULL || *colon != ':' || (size_t)(end - host) >= sizeof parsed.host) {
         return RAFT_INVALID;
     }
-    memcpy(read.host, host, (size_t)(end - host));
-    if (strcmp(read.host, "localhost") == 0) {
-        snprintf(read.host, sizeof read.host, "127.0.0.1");
+    memcpy(parsed.host, host, (size_t)(end - host));
+    if (strcmp(parsed.host, "localhost") == 0) {
+        snprintf(parsed.host, sizeof parsed.host, "127.0.0.1");
     }
-    read.port = read_port(colon + 1);
+    parsed.port = read_port(colon + 1);
     /* IPv6 addresses need brackets, IPv4 addresses must have none. */
-    bool is_v6 = strchr(read.host, ':') != NULL;
-    if (read.port == 0 || is_v6 != is_bracketed ||
-        raft_endpoint_parse(&read, &address) != RAFT_OK) {
+    bool is_v6 = strchr(parsed.host, ':') != NULL;
+    if (parsed.port == 0 || is_v6 != is_bracketed ||
+        raft_endpoint_parse(&parsed, &address) != RAFT_OK) {
         return RAFT_INVALID;
     }
-    *endpoint = read;
+    *endpoint = parsed;
     return RAFT_OK;
 }

@@ -7,7 +7,7 @@ enum {
     PIECES = 16,              /* in a window, if they have no other limit */
     SAMPLE_PIECES = 32,       /* a sample ends after this many pieces, */
     SAMPLE_ROUNDS = 4,        /* or after this many round trips */
-    SAMPLE_US_MIN = 5 * 1000, /* a process may have to wait for its turn */
+    SAMPLE_US_MIN = 5 * 1000, /* scheduling delays would distort a shorter sample */
     REST_MAX = 16             /* samples between two trials */
 };
 
@@ -15,11 +15,13 @@ enum {
 static const struct {
     uint32_t window;
     uint32_t piece;
-    uint32_t wanted;
+    uint32_t rate;
 } trials[RAFT_FLOW_TRIALS] = {
-    [RAFT_FLOW_BOTH_LARGER] = {200, 200, 125},  [RAFT_FLOW_WIDER] = {200, 100, 125},
-    [RAFT_FLOW_NARROWER] = {70, 100, 92},       [RAFT_FLOW_SMALLER_PIECES] = {100, 50, 115},
-    [RAFT_FLOW_LARGER_PIECES] = {100, 200, 92},
+    [RAFT_FLOW_BOTH_LARGER] = {.window = 200, .piece = 200, .rate = 125},
+    [RAFT_FLOW_WIDER] = {.window = 200, .piece = 100, .rate = 125},
+    [RAFT_FLOW_NARROWER] = {.window = 70, .piece = 100, .rate = 92},
+    [RAFT_FLOW_SMALLER_PIECES] = {.window = 100, .piece = 50, .rate = 115},
+    [RAFT_FLOW_LARGER_PIECES] = {.window = 100, .piece = 200, .rate = 92},
 };
 
 void raft_flow_init(struct raft_flow *flow, raft_time now)
@@ -28,14 +30,14 @@ void raft_flow_init(struct raft_flow *flow, raft_time now)
     flow->proven = flow->size;
 }
 
-static uint32_t limit(uint32_t value, uint32_t min, uint32_t max)
+static uint32_t clamp(uint32_t value, uint32_t min, uint32_t max)
 {
     return value < min ? min : value > max ? max : value;
 }
 
 static uint32_t choose_piece(const struct raft_flow_size *size)
 {
-    uint32_t piece = limit(size->window / PIECES, RAFT_FLOW_PIECE_MIN, size->piece_max);
+    uint32_t piece = clamp(size->window / PIECES, RAFT_FLOW_PIECE_MIN, size->piece_max);
     return piece - piece % RAFT_FLOW_PIECE_MIN;
 }
 
@@ -47,8 +49,8 @@ uint32_t raft_flow_piece(const struct raft_flow *flow)
 void raft_flow_halve(struct raft_flow *flow, raft_time now)
 {
     const struct raft_flow_size size = {
-        limit(flow->proven.window / 2, WINDOW_FIRST, RAFT_FLOW_WINDOW_MAX),
-        limit(choose_piece(&flow->proven) / 2, RAFT_FLOW_PIECE_MIN, RAFT_FLOW_PIECE_MAX),
+        clamp(flow->proven.window / 2, WINDOW_FIRST, RAFT_FLOW_WINDOW_MAX),
+        clamp(choose_piece(&flow->proven) / 2, RAFT_FLOW_PIECE_MIN, RAFT_FLOW_PIECE_MAX),
     };
     *flow = (struct raft_flow){.size = size, .proven = size, .changed = now};
 }
@@ -59,10 +61,10 @@ static bool begin_trial(struct raft_flow *flow)
     const struct raft_flow_size *old = &flow->proven;
     struct raft_flow_size size = *old;
     uint32_t piece = choose_piece(old);
-    size.window = limit((uint32_t)((uint64_t)old->window * trials[flow->trial].window / 100),
+    size.window = clamp((uint32_t)((uint64_t)old->window * trials[flow->trial].window / 100),
                         RAFT_FLOW_WINDOW_MIN, RAFT_FLOW_WINDOW_MAX);
     if (trials[flow->trial].piece != 100) {
-        size.piece_max = limit(piece * trials[flow->trial].piece / 100, RAFT_FLOW_PIECE_MIN,
+        size.piece_max = clamp(piece * trials[flow->trial].piece / 100, RAFT_FLOW_PIECE_MIN,
                                RAFT_FLOW_PIECE_MAX);
     }
     flow->is_trying = size.window != old->window || choose_piece(&size) != piece;
@@ -81,8 +83,8 @@ static void try_next(struct raft_flow *flow)
 /* Ends a trial. After a successful one, the next trial is of the same kind. */
 static void end_trial(struct raft_flow *flow, uint64_t rate)
 {
-    uint64_t wanted = flow->rate * trials[flow->trial].wanted;
-    bool must_gain = trials[flow->trial].wanted > 100;
+    uint64_t wanted = flow->rate * trials[flow->trial].rate;
+    bool must_gain = trials[flow->trial].rate > 100;
     flow->is_trying = false;
     if (100 * rate > wanted || (100 * rate == wanted && !must_gain)) {
         flow->proven = flow->size;
@@ -105,7 +107,7 @@ static void end_sample(struct raft_flow *flow, uint64_t rate)
     }
     if (rate < flow->rate / 2) { /* The link has become slower: adapt without a trial. */
         uint32_t window = (uint32_t)(flow->proven.window * rate / flow->rate);
-        flow->proven.window = limit(window, RAFT_FLOW_WINDOW_MIN, RAFT_FLOW_WINDOW_MAX);
+        flow->proven.window = clamp(window, RAFT_FLOW_WINDOW_MIN, RAFT_FLOW_WINDOW_MAX);
         flow->size = flow->proven;
         flow->failures = 0;
         flow->rest = 0;
@@ -118,8 +120,8 @@ static void end_sample(struct raft_flow *flow, uint64_t rate)
     }
 }
 
-/* Answers often come in bursts, one in each round trip. So a sample has whole round trips: each
- * ends with the first answer to a request that was sent since it began. */
+/* Answers often come in bursts, one in each round trip. So a sample covers whole round trips. A
+ * round trip ends with the first answer to a request that was sent after the round trip began. */
 void raft_flow_note(struct raft_flow *flow, uint32_t bytes, raft_time sent, raft_time now)
 {
     if (sent < flow->changed) {
@@ -137,11 +139,12 @@ void raft_flow_note(struct raft_flow *flow, uint32_t bytes, raft_time sent, raft
     }
     flow->round = now;
     flow->rounds++;
-    raft_time passed = now - flow->begin;
-    if ((flow->pieces < SAMPLE_PIECES && flow->rounds < SAMPLE_ROUNDS) || passed < SAMPLE_US_MIN) {
+    raft_time elapsed_us = now - flow->begin;
+    if ((flow->pieces < SAMPLE_PIECES && flow->rounds < SAMPLE_ROUNDS) ||
+        elapsed_us < SAMPLE_US_MIN) {
         return;
     }
-    end_sample(flow, flow->bytes * 1000000 / passed);
+    end_sample(flow, flow->bytes * 1000000 / elapsed_us);
     flow->changed = now;
     flow->begin = 0;
     flow->rounds = 0;

@@ -7,11 +7,11 @@
  * changed for some round trips, and the change stays if it helps. A larger window must raise the
  * rate clearly; a smaller one must not lower it.
  *
- * - Random loss hits every window alike, so it does not make the window small.
- * - A full link brings the same with a larger window, so its queue does not grow, and votes and
- *   heartbeats pass.
- * - A real network cuts large pieces up and loses all of a piece with any part of it. Then smaller
- *   ones bring more.
+ * - Random loss affects all window sizes equally, so it does not shrink the window.
+ * - On a saturated link a larger window gives no higher rate. So the link's queue does not grow,
+ *   and votes and heartbeats still pass.
+ * - IP fragments a large piece, and one lost fragment loses the whole piece. On such a network
+ *   smaller pieces give a higher rate.
  *
  * The trials never end, so the values follow a link that changes.
  */
@@ -30,9 +30,9 @@ enum {
 };
 
 enum raft_flow_trial {
-    RAFT_FLOW_BOTH_LARGER,
-    RAFT_FLOW_WIDER,
-    RAFT_FLOW_NARROWER,
+    RAFT_FLOW_BOTH_LARGER, /* larger window and larger pieces */
+    RAFT_FLOW_WIDER,       /* larger window */
+    RAFT_FLOW_NARROWER,    /* smaller window */
     RAFT_FLOW_SMALLER_PIECES,
     RAFT_FLOW_LARGER_PIECES,
     RAFT_FLOW_TRIALS
@@ -52,8 +52,8 @@ struct raft_flow {
     uint32_t failures; /* consecutive trials that did not help */
     uint32_t rest;     /* samples until the next trial */
 
-    /* The sample: what arrives from an answer to the one that its successor gets. */
-    raft_time changed; /* answers to earlier requests do not count */
+    /* The current sample: a measurement of the rate over whole round trips. */
+    raft_time changed; /* answers to requests sent before this time are ignored */
     raft_time begin;   /* 0 = it has not begun */
     raft_time round;   /* when its last round trip began */
     uint32_t rounds;

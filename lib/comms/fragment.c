@@ -96,7 +96,7 @@ struct raft_span raft_fragment_out_part(const struct raft_fragment_out *out, uin
                               measure_part(out->bytes, out->part_bytes, index)};
 }
 
-/* The part must be sent again. */
+/* Marks a part to be sent again. */
 static void reset_part(struct raft_fragment_out *out, uint32_t index)
 {
     struct raft_fragment_part *part = &out->parts[index];

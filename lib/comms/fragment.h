@@ -14,10 +14,10 @@
  * Pace: only `window` fragments may be on their way at a time. Each report makes room for more, so
  * a sender never fills the receiver's socket buffer.
  *
- * A receiver may forget a packet: it was restarted, or it needed the memory. Its reports then have
- * another generation, and the sender believes only the new ones.
+ * A receiver may forget a packet: it was restarted, or it needed the memory. Its reports then carry
+ * another "generation" number, and the sender discards what earlier reports said.
  *
- * Nothing here does I/O or reads a clock. Fragments and reports may be hostile.
+ * Nothing here does I/O or reads a clock. Fragments and reports are untrusted input.
  */
 #ifndef RAFT_COMMS_FRAGMENT_H
 #define RAFT_COMMS_FRAGMENT_H
@@ -44,13 +44,13 @@ struct raft_fragment {
     struct raft_span part;
 };
 
-/* Reads a fragment from the body of its datagram. Returns false if it is impossible: the number of
- * parts and the size of each follow from the two sizes, and the whole has at most bytes_max. */
+/* Reads a fragment from the body of its datagram. Returns false if count or the size of the part
+ * does not fit whole_bytes and part_bytes, or if whole_bytes exceeds bytes_max. */
 bool raft_fragment_read(uint32_t index, uint32_t count, struct raft_span body, uint32_t bytes_max,
                         struct raft_fragment *fragment);
 
 struct raft_fragment_part {
-    raft_time sent; /* the last time; 0 = it must be sent */
+    raft_time sent; /* when it was last sent; 0 = it must be sent */
     bool is_again;  /* sent more than once */
     bool is_received;
 };
@@ -65,30 +65,30 @@ struct raft_fragment_out {
     uint32_t count;
     uint32_t missing;   /* parts that the receiver does not have */
     uint32_t in_flight; /* parts on their way */
-    uint32_t first;     /* no part before this one must be sent */
+    uint32_t first;     /* the search for a part to send begins at this index */
     struct raft_fragment_part *parts;
 };
 
-/* Takes over the body, which malloc() made. Returns false, and frees it, without memory. */
+/* Takes over the body, which is from malloc(). Without memory, frees it and returns false. */
 bool raft_fragment_out_init(struct raft_fragment_out *out, uint32_t transfer, uint8_t *body,
                             uint32_t bytes, uint32_t part_bytes);
 void raft_fragment_out_finish(struct raft_fragment_out *out);
 
-/* Chooses the next part to send at this time, which is not 0. Returns its index; out->count = none
- * may be sent now. */
+/* Chooses the next part and marks it as sent at `now`, which must not be 0. Returns its index, or
+ * out->count if no part may be sent now. */
 uint32_t raft_fragment_out_next(struct raft_fragment_out *out, uint32_t window, raft_time now);
 
 /* Returns a part, and writes the head of its datagram's body. */
 struct raft_span raft_fragment_out_part(const struct raft_fragment_out *out, uint32_t index,
                                         uint8_t head[RAFT_FRAGMENT_HEAD_BYTES]);
 
-/* Takes a report. Returns false if it is malformed or for another packet, or brings nothing new.
- * *sent becomes the latest time at which a part left that was sent once and is new in the report;
- * 0 if the report has no such part. */
+/* Processes a report. Returns false if it is malformed, is for another packet, or acknowledges
+ * nothing new. *sent is for measuring the round-trip time: the latest send time among the newly
+ * acknowledged parts that were sent only once, or 0 if there is no such part. */
 bool raft_fragment_out_report(struct raft_fragment_out *out, struct raft_span report,
                               raft_time *sent);
 
-/* All parts that were sent at this time or earlier, and not reported, are lost. */
+/* Marks all unacknowledged parts as lost that were sent at the time `sent` or earlier. */
 void raft_fragment_out_expire(struct raft_fragment_out *out, raft_time sent);
 
 /* A packet that is being received. */
@@ -97,10 +97,10 @@ struct raft_fragment_in {
     uint32_t generation;
     uint32_t whole_bytes;
     uint32_t part_bytes;
-    uint32_t count;   /* 0 = nothing was received yet */
-    uint32_t missing; /* 0 = the packet was delivered */
-    uint8_t *body;    /* owned; NULL after finish */
-    uint8_t bits[RAFT_FRAGMENTS_MAX / 8];
+    uint32_t count;                       /* 0 = nothing was received yet */
+    uint32_t missing;                     /* 0 = the packet was delivered */
+    uint8_t *body;                        /* owned; NULL after finish */
+    uint8_t bits[RAFT_FRAGMENTS_MAX / 8]; /* bit i: part i has arrived */
 };
 
 /* Begins with the packet that this fragment belongs to, and forgets any other one. Returns false

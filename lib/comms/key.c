@@ -28,14 +28,14 @@ static mode_t forbidden_mode(uid_t owner)
 }
 
 /* Reads the keys. False unless the bytes contain only keys and an optional line end. */
-static bool take_keys(const uint8_t *bytes, size_t count, struct raft_keys *keys)
+static bool parse_keys(const uint8_t *bytes, size_t count, struct raft_keys *keys)
 {
     size_t rest = count % RAFT_KEY_BYTES;
     const uint8_t *end = bytes + count - rest;
     *keys = (struct raft_keys){.count = (uint32_t)(count / RAFT_KEY_BYTES)};
-    if (keys->count == 0 || keys->count > RAFT_KEYS_MAX ||
-        !(rest == 0 || (rest == 1 && end[0] == '\n') ||
-          (rest == 2 && end[0] == '\r' && end[1] == '\n'))) {
+    bool is_end_valid = rest == 0 || (rest == 1 && end[0] == '\n') ||
+                        (rest == 2 && end[0] == '\r' && end[1] == '\n');
+    if (keys->count == 0 || keys->count > RAFT_KEYS_MAX || !is_end_valid) {
         return false;
     }
     memcpy(keys->list, bytes, (size_t)keys->count * RAFT_KEY_BYTES);
@@ -46,26 +46,26 @@ static enum raft_error check_and_read(int fd, const char *path, struct raft_keys
                                       char *message, size_t message_bytes)
 {
     uint8_t bytes[READ_BYTES];
-    struct stat about;
-    if (fstat(fd, &about) != 0) {
+    struct stat status;
+    if (fstat(fd, &status) != 0) {
         snprintf(message, message_bytes, "cannot read the key %s: %s", path, strerror(errno));
         return RAFT_IO;
     }
-    if (!S_ISREG(about.st_mode)) {
+    if (!S_ISREG(status.st_mode)) {
         snprintf(message, message_bytes, "the key %s is no regular file", path);
         return RAFT_INVALID;
     }
-    if (!is_owner_fine(about.st_uid)) {
+    if (!is_owner_fine(status.st_uid)) {
         snprintf(message, message_bytes, "the key %s belongs to user %u: chown it to this user",
-                 path, about.st_uid);
+                 path, status.st_uid);
         return RAFT_PERMISSION;
     }
-    if ((about.st_mode & forbidden_mode(about.st_uid)) != 0) {
+    if ((status.st_mode & forbidden_mode(status.st_uid)) != 0) {
         snprintf(
             message, message_bytes,
             "the key %s has mode %04o, so other users may know it: chmod 600 it, or replace it "
             "while all nodes are down",
-            path, about.st_mode & 07777);
+            path, status.st_mode & 07777);
         return RAFT_PERMISSION;
     }
     ssize_t got = read(fd, bytes, READ_BYTES);
@@ -74,15 +74,15 @@ static enum raft_error check_and_read(int fd, const char *path, struct raft_keys
         snprintf(message, message_bytes, "cannot read the key %s: %s", path, strerror(reason));
         return raft_error_of_errno(reason);
     }
-    bool is_taken = take_keys(bytes, (size_t)got, keys);
+    bool is_parsed = parse_keys(bytes, (size_t)got, keys);
     explicit_bzero(bytes, sizeof bytes);
-    if (is_taken) {
+    if (is_parsed) {
         return RAFT_OK;
     }
     snprintf(message, message_bytes,
              "the key %s has %lld bytes, not %d, or %d for two keys: put the former file back, or "
              "remove it while all nodes are down",
-             path, (long long)about.st_size, RAFT_KEY_BYTES, 2 * RAFT_KEY_BYTES);
+             path, (long long)status.st_size, RAFT_KEY_BYTES, 2 * RAFT_KEY_BYTES);
     return RAFT_INVALID;
 }
 

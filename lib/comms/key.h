@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Key files: RAFT_KEY_BYTES random bytes, which only one user can read. While the key is exchanged
- * there are twice as many: the new key, and the former one. A line end may follow.
+ * Key files: RAFT_KEY_BYTES random bytes, which only one user can read. During a key rotation the
+ * file has two keys: the new key, then the former one. A line end may follow.
  *
  * Anyone who can read the key can control the cluster. So a file that other users could have read
  * or written is refused, not repaired.

@@ -4,7 +4,7 @@
 
 #include "base/hash.h"
 
-/* May reuse the slot of a node that was removed long ago. */
+/* Returns the slot of a node. An unknown node gets the least recently used slot. */
 static struct raft_mtu_loss_node *find_node(struct raft_mtu_loss *mtu_loss, raft_id id)
 {
     struct raft_mtu_loss_node *oldest = &mtu_loss->nodes[0];
@@ -40,6 +40,7 @@ static uint64_t hash_packet(const struct raft_packet *packet)
     return 0;
 }
 
+/* Returns whether the hash is in the node's history. If not, adds it. */
 static bool is_repeated(struct raft_mtu_loss_node *node, uint64_t hash)
 {
     for (uint32_t i = 0; i < RAFT_MTU_LOSS_HISTORY; i++) {
@@ -54,7 +55,7 @@ static bool is_repeated(struct raft_mtu_loss_node *node, uint64_t hash)
 bool raft_mtu_loss_note(struct raft_mtu_loss *mtu_loss, const struct raft_packet *packet)
 {
     uint64_t hash = hash_packet(packet);
-    if (hash == 0) { /* The size of chunks follows the network (flow.h); others are rare. */
+    if (hash == 0) { /* Chunks adapt their own size (flow.h). The rare other kinds are split. */
         return packet->kind != RAFT_PACKET_CHUNK;
     }
     struct raft_mtu_loss_node *node = find_node(mtu_loss, packet->to);

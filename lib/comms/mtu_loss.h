@@ -2,11 +2,12 @@
  *
  * Notices that a network loses large datagrams.
  *
- * On a real network IP cuts a datagram above the MTU into packets, and all of it is lost with any
- * one of them. With 20 % loss hardly any large datagram arrives, and none does through a tunnel
- * that silently drops full packets. Without loss it is the fastest way. So a large append, request
- * or reply is sent as one datagram first. If the node has to repeat it, this and the next ones are
- * sent in fragments (fragment.h). If the next try fails soon, twice as many follow in fragments.
+ * IP splits a datagram above the MTU into pieces, and one lost piece loses the whole datagram. With
+ * 20 % loss hardly any large datagram arrives; none passes a tunnel that drops full-size pieces.
+ * But without loss, one large datagram is fastest. So a large append, request or reply is first
+ * sent as one datagram. If the same packet is sent again, it was probably lost. Then a series of
+ * packets is sent in our own fragments (fragment.h), which are retransmitted one by one. If another
+ * packet is repeated soon after the series, the next series is twice as long.
  */
 #ifndef RAFT_COMMS_MTU_LOSS_H
 #define RAFT_COMMS_MTU_LOSS_H
@@ -16,9 +17,9 @@
 #include "serializer/serializer.h"
 
 enum {
-    RAFT_MTU_LOSS_FRAGMENTED = 64, /* packets in fragments after a repeated one */
+    RAFT_MTU_LOSS_FRAGMENTED = 64, /* packets in the first series */
     RAFT_MTU_LOSS_FRAGMENTED_MAX = 4096,
-    RAFT_MTU_LOSS_HISTORY = 8 /* a repeat of so many last packets to a node is noticed */
+    RAFT_MTU_LOSS_HISTORY = 8 /* recent packets of each node that are remembered */
 };
 
 struct raft_mtu_loss {
@@ -29,9 +30,8 @@ struct raft_mtu_loss {
         uint64_t hashes[RAFT_MTU_LOSS_HISTORY]; /* of its last packets; a ring */
         uint32_t next;                          /* in the ring */
         uint32_t fragmented_left;               /* packets still to send in fragments */
-        uint32_t
-            length; /* fragmented_left at the last repeat; 0 = whole datagrams have arrived since */
-        uint32_t whole; /* packets in one datagram since then */
+        uint32_t length;                        /* of the last series; 0 = no recent loss */
+        uint32_t whole;                         /* packets sent whole since the series */
     } nodes[RAFT_NODES_MAX];
 };
 

@@ -3,8 +3,8 @@
  * The code that the UDP and TCP adapters share: opening and closing, the list of peers, and the
  * callback for received packets.
  *
- * The struct of an adapter begins with a struct raft_network, and its table of functions has the
- * ones of this header.
+ * The struct of an adapter begins with a struct raft_network, and its raft_comms_ops can point to
+ * the functions of this header.
  */
 #ifndef RAFT_COMMS_NETWORK_H
 #define RAFT_COMMS_NETWORK_H
@@ -34,10 +34,10 @@ enum raft_error raft_network_open(const struct raft_network_adapter *adapter,
                                   struct raft_comms **comms, char *message,
                                   size_t message_bytes) RAFT_MUST_USE;
 
-/* Frees it; its sockets are closed. */
+/* Frees the adapter. The caller has closed its sockets. */
 void raft_network_finish(struct raft_network *network);
 
-/* As the functions of the port. */
+/* Implement start, stop and introduce of raft_comms_ops. */
 enum raft_error raft_network_start(struct raft_comms *comms, raft_comms_receiver receiver,
                                    void *context) RAFT_MUST_USE;
 void raft_network_stop(struct raft_comms *comms);

@@ -33,8 +33,11 @@ const struct raft_node_address *raft_peers_find_sender(const struct raft_peers *
 
 const struct raft_node_address *raft_peers_route(const struct raft_peers *peers, raft_id id)
 {
+    if (id == peers->self) {
+        return NULL;
+    }
     const struct raft_node_address *node = raft_peers_find(peers, id);
-    return id == peers->self ? NULL : node != NULL ? node : raft_peers_find_sender(peers, id);
+    return node != NULL ? node : raft_peers_find_sender(peers, id);
 }
 
 bool raft_peers_is_removed(const struct raft_config *config, bool is_committed, raft_id id)
@@ -43,7 +46,7 @@ bool raft_peers_is_removed(const struct raft_config *config, bool is_committed, 
 }
 
 /* Without a key there is no seal. */
-static enum raft_error take_keys(struct raft_peers *peers,
+static enum raft_error init_seal(struct raft_peers *peers,
                                  const struct raft_comms_udp_options *options, char *message,
                                  size_t message_bytes)
 {
@@ -64,9 +67,9 @@ static enum raft_error take_keys(struct raft_peers *peers,
     return RAFT_OK;
 }
 
-static enum raft_error take_endpoints(struct raft_peers *peers,
-                                      const struct raft_comms_udp_options *options, char *message,
-                                      size_t message_bytes)
+static enum raft_error init_nodes(struct raft_peers *peers,
+                                  const struct raft_comms_udp_options *options, char *message,
+                                  size_t message_bytes)
 {
     for (uint32_t i = 0; i < options->endpoints_count; i++) {
         const struct raft_endpoint *endpoint = &options->endpoints[i];
@@ -99,12 +102,12 @@ enum raft_error raft_peers_init(struct raft_peers *peers,
                  options->endpoints_count, RAFT_NODES_MAX);
         return RAFT_INVALID;
     }
-    enum raft_error error = take_endpoints(peers, options, message, message_bytes);
+    enum raft_error error = init_nodes(peers, options, message, message_bytes);
     if (error == RAFT_OK && peers->self != 0 && raft_peers_find(peers, peers->self) == NULL) {
         snprintf(message, message_bytes, "comms: node %u has no endpoint", peers->self);
         return RAFT_INVALID;
     }
-    return error == RAFT_OK ? take_keys(peers, options, message, message_bytes) : error;
+    return error == RAFT_OK ? init_seal(peers, options, message, message_bytes) : error;
 }
 
 void raft_peers_set_source(struct raft_peers *peers, int family,
@@ -115,7 +118,8 @@ void raft_peers_set_source(struct raft_peers *peers, int family,
     *(family == AF_INET6 ? &own->v6.sin6_port : &own->v4.sin_port) = 0;
 }
 
-/* Debian gives the host's own name the address 127.0.1.1, from which no other host is reached. */
+/* A loopback source is used only for a loopback target: Debian gives the host's own name the
+ * address 127.0.1.1, and no other host can be reached from there. */
 const union raft_socket_address *raft_peers_source(const struct raft_peers *peers,
                                                    const union raft_socket_address *target)
 {
@@ -137,11 +141,13 @@ enum raft_error raft_peers_introduce(struct raft_peers *peers, const struct raft
     }
     const struct raft_node_address *former = raft_peers_find(peers, endpoint->id);
     struct raft_peers_home home = {.address = known.address};
-    if (former != NULL &&
-        raft_endpoint_equals(&peers->homes[former - peers->nodes].address, &home.address)) {
-        home = peers->homes[former - peers->nodes];
+    if (former != NULL) {
+        const struct raft_peers_home *former_home = &peers->homes[former - peers->nodes];
+        if (raft_endpoint_equals(&former_home->address, &home.address)) {
+            home = *former_home;
+        }
+        home.is_sought = former_home->is_sought;
     }
-    home.is_sought = former != NULL && peers->homes[former - peers->nodes].is_sought;
     raft_peers_forget(peers, endpoint->id);
     if (peers->count == RAFT_NODES_MAX) {
         return RAFT_LIMIT;
@@ -249,8 +255,8 @@ void raft_peers_seek(struct raft_peers *peers, raft_id id)
     }
 }
 
-/* A client must be on this machine, and accepts only packets of the nodes that it has asked. A node
- * that was introduced must send from that address; with a key, its seal identifies it. */
+/* A client must be on this machine. A client accepts packets only from the nodes that it knows. An
+ * introduced node must send from a known address, unless it may move (peers.h). */
 bool raft_peers_admits(const struct raft_peers *peers, raft_id from,
                        const union raft_socket_address *source)
 {
@@ -271,8 +277,8 @@ bool raft_peers_admits(const struct raft_peers *peers, raft_id from,
     return sender != NULL && is_same_source(peers, &sender->address, source);
 }
 
-/* A second process with this id would replace the pairing of the first, so it is refused before its
- * seal is checked. */
+/* Whether another process uses this node's id while the first still sends from the home address.
+ * This is checked before the seal, because the seal check would replace the first one's pairing. */
 static bool is_second_process(const struct raft_peers *peers, const struct raft_node_address *node,
                               uint64_t incarnation, const union raft_socket_address *source)
 {
@@ -282,7 +288,8 @@ static bool is_second_process(const struct raft_peers *peers, const struct raft_
 }
 
 /* Clients send requests and get replies. Nodes send each other all types: they forward requests. */
-static bool is_type_fine(const struct raft_peers *peers, const struct raft_datagram_header *header)
+static bool is_type_allowed(const struct raft_peers *peers,
+                            const struct raft_datagram_header *header)
 {
     if (header->type == RAFT_DATAGRAM_REPORT) {
         return true;
@@ -296,7 +303,7 @@ static bool is_type_fine(const struct raft_peers *peers, const struct raft_datag
     return header->from != 0 || header->type == RAFT_PACKET_REQUEST;
 }
 
-/* Finds the sender by its address: the other header fields may have another meaning. */
+/* Finds the sender by its address: in another wire version the header may have another layout. */
 static void note_other_version(struct raft_peers *peers, struct raft_span datagram,
                                const union raft_socket_address *source)
 {
@@ -333,7 +340,7 @@ static enum raft_drop find_drop_reason(struct raft_peers *peers, struct raft_spa
         (node != NULL && is_second_process(peers, node, header->incarnation, source))) {
         return RAFT_DROP_SENDER;
     }
-    return is_type_fine(peers, header) ? RAFT_DROP_NONE : RAFT_DROP_TYPE;
+    return is_type_allowed(peers, header) ? RAFT_DROP_NONE : RAFT_DROP_TYPE;
 }
 
 static enum raft_drop count_drop(struct raft_peers *peers, enum raft_drop drop)
@@ -364,15 +371,15 @@ enum raft_drop raft_peers_verify(struct raft_peers *peers, struct raft_span data
 }
 
 /* Moves a sender to the front of the list. A new one takes a free slot, or replaces the last
- * sender. */
+ * sender. Returns the id that was replaced; 0 = none. */
 static raft_id note_sender(struct raft_peers *peers, const struct raft_node_address *sender)
 {
-    const struct raft_node_address *own = raft_peers_find_sender(peers, sender->id);
-    size_t at = own != NULL ? (size_t)(own - peers->senders) : 0;
-    while (own == NULL && at < RAFT_PEERS_SENDERS_MAX - 1 && peers->senders[at].id != 0) {
+    const struct raft_node_address *known = raft_peers_find_sender(peers, sender->id);
+    size_t at = known != NULL ? (size_t)(known - peers->senders) : 0;
+    while (known == NULL && at < RAFT_PEERS_SENDERS_MAX - 1 && peers->senders[at].id != 0) {
         at++;
     }
-    raft_id replaced = own == NULL ? peers->senders[at].id : 0;
+    raft_id replaced = known == NULL ? peers->senders[at].id : 0;
     memmove(&peers->senders[1], &peers->senders[0], at * sizeof *sender);
     peers->senders[0] = *sender;
     return replaced;

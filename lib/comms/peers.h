@@ -4,21 +4,22 @@
  * the conversion between packets and datagrams.
  *
  * Sending:   raft_peers_encode() writes a datagram, raft_peers_finish() completes it.
- * Receiving: raft_peers_check() checks a header, raft_peers_verify() the whole datagram.
- *            What raft_sealed_answer() returns is sent back. raft_peers_read() reads the body,
- *            that of fragments when the packet is whole.
+ * Receiving: raft_peers_check() checks the header, raft_peers_verify() the whole datagram. The
+ *            caller sends back what raft_sealed_answer() returns. raft_peers_read() decodes the
+ *            body; for a fragmented packet, after the last fragment.
  *
  * Each outgoing datagram passes raft_peers_finish() once, as its last step before the socket. Each
  * incoming one passes raft_peers_check() before anything else reads it.
  *
- * A node also accepts packets from a node that was not introduced, and answers at their source: the
- * address of a new leader is in entries that only this leader can send (thesis 4.1). Such senders
- * have a small table of their own, so that they never replace a node that was introduced. The
- * simulator uses the same tables and rules.
+ * A node is "introduced" if its address was given at init or by raft_peers_introduce(). That
+ * address is its "home". Packets from other nodes are accepted too, and answered at their source
+ * address: the address of a new leader may be in entries that only this leader can send
+ * (thesis 4.1). Such "senders" have a small table of their own, so they never replace an introduced
+ * node. The simulator uses the same tables and rules.
  *
- * A node may move: with a key always, else while the receiver searches for it or for a leader. But
- * a host that was replaced may start again, and then two processes have one id. So another process
- * is ignored while one at the introduced address is heard.
+ * A node may move to another address. With a key this is always accepted; without a key, only while
+ * the receiver searches for that node or for a leader. A replaced host may start again, and then
+ * two processes have one id. So while a process sends from the home address, others are ignored.
  */
 #ifndef RAFT_COMMS_PEERS_H
 #define RAFT_COMMS_PEERS_H
@@ -50,11 +51,10 @@ struct raft_peers {
     struct raft_node_address nodes[RAFT_NODES_MAX]; /* self included */
     struct raft_peers_home homes[RAFT_NODES_MAX];   /* of the same nodes */
     uint32_t count;
-    struct raft_node_address
-        senders[RAFT_PEERS_SENDERS_MAX];  /* heard last comes first; id 0 = free */
+    struct raft_node_address senders[RAFT_PEERS_SENDERS_MAX]; /* most recent first; id 0 = free */
     union raft_socket_address sources[2]; /* to send from, for IPv4 and IPv6; family 0 = any */
     bool is_searching; /* the host knows no leader, so the addresses may be outdated */
-    bool any_port;     /* nodes connect from other ports than their own */
+    bool any_port;     /* TCP: compare only the host of a source address */
     uint8_t address_list[RAFT_ADDRESS_LIST_BYTES_MAX];
     struct raft_entry entries[RAFT_PACKET_ENTRIES_MAX]; /* of the packet decoded last */
     struct raft_seal *seal;                             /* NULL = no key */
@@ -73,7 +73,8 @@ const struct raft_node_address *raft_peers_find(const struct raft_peers *peers, 
 /* Returns the source that raft_peers_follow() has noted for a node; NULL = none. */
 const struct raft_node_address *raft_peers_find_sender(const struct raft_peers *peers, raft_id id);
 
-/* Returns where datagrams to a node go: the first of these two. NULL = it cannot be reached. */
+/* Returns the address for datagrams to a node: from raft_peers_find(), or else from
+ * raft_peers_find_sender(). NULL = the node is unknown, or is this node. */
 const struct raft_node_address *raft_peers_route(const struct raft_peers *peers, raft_id id);
 
 /* Accepts the next datagram of this node from any address. */
@@ -83,11 +84,13 @@ void raft_peers_seek(struct raft_peers *peers, raft_id id);
 bool raft_peers_admits(const struct raft_peers *peers, raft_id from,
                        const union raft_socket_address *source);
 
-/* Whether to forget a node that only the log has introduced, by the newest configuration. */
+/* Whether the newest configuration is committed and lacks the node. An address that came only from
+ * the log can then be forgotten. */
 bool raft_peers_is_removed(const struct raft_config *config, bool is_committed, raft_id id);
 
-/* Without a key, other nodes accept only what comes from the address that they know of this one. On
- * a host with several addresses the kernel may choose another one. NULL = let it choose. */
+/* Sets the source address of outgoing datagrams; NULL = the kernel chooses. Without a key, peers
+ * accept only the address that they know, and on a host with several addresses the kernel may
+ * choose another one. */
 void raft_peers_set_source(struct raft_peers *peers, int family,
                            const union raft_socket_address *source);
 
@@ -95,12 +98,12 @@ void raft_peers_set_source(struct raft_peers *peers, int family,
 const union raft_socket_address *raft_peers_source(const struct raft_peers *peers,
                                                    const union raft_socket_address *target);
 
-/* As the functions of the port. */
+/* Implement introduce and forget of raft_comms_ops. */
 enum raft_error raft_peers_introduce(struct raft_peers *peers,
                                      const struct raft_endpoint *endpoint) RAFT_MUST_USE;
 void raft_peers_forget(struct raft_peers *peers, raft_id id);
 
-/* Writes a packet from this node into buffer, which has this room (at most RAFT_PACKET_BYTES_MAX).
+/* Writes a packet from this node into a buffer of `room` bytes (at most RAFT_PACKET_BYTES_MAX).
  * Returns the size, 0 if it does not fit. */
 size_t raft_peers_encode(struct raft_peers *peers, const struct raft_packet *packet,
                          uint8_t *buffer, size_t room);
@@ -110,13 +113,12 @@ size_t raft_peers_encode(struct raft_peers *peers, const struct raft_packet *pac
 size_t raft_peers_finish(struct raft_peers *peers, const struct raft_node_address *to,
                          bool is_queued, uint8_t *datagram, size_t bytes);
 
-/* Counts a datagram that the kernel did not take, if the network or a firewall is the reason, and
- * not congestion or the other side. */
+/* Counts a failed send if its errno, `number`, points to the network setup or a firewall. */
 void raft_peers_note_refusal(struct raft_comms_counters *counters, int number);
 
 /* A pairing is the two random tokens by which two processes with a key recognise each other
- * (seal.h). note keeps that of the datagram just verified in a client's address, find reads it
- * for the reply. */
+ * (seal.h). note_pairing stores the tokens of the datagram just verified in a client's address.
+ * find_pairing reads them back for the reply. */
 void raft_peers_note_pairing(const struct raft_peers *peers, struct raft_address *client);
 void raft_peers_find_pairing(const struct raft_address *client, struct raft_node_address *peer);
 
@@ -133,18 +135,18 @@ enum raft_drop raft_peers_check(struct raft_peers *peers, struct raft_span *data
                                 const union raft_socket_address *source,
                                 struct raft_datagram_header *header);
 
-/* Verifies a checked datagram by its seal or checksum. Returns and counts as raft_peers_check(),
- * like the next one. A greeting is valid and has no packet. */
+/* Verifies a checked datagram by its seal or checksum. Returns and counts as raft_peers_check(). A
+ * greeting is valid and has no packet. */
 enum raft_drop raft_peers_verify(struct raft_peers *peers, struct raft_span datagram,
                                  const struct raft_datagram_header *header);
 
-/* Notes the source of a valid datagram, for the case that its node was not introduced or has
- * moved. With a key only the newest datagram counts. Returns the sender that had to make room; 0 =
- * none. */
+/* Remembers the source of a valid datagram, in case its node was not introduced or has moved. With
+ * a key, ignores all but the newest datagram. Returns the id of a sender that was evicted from the
+ * table; 0 = none. */
 raft_id raft_peers_follow(struct raft_peers *peers, const struct raft_datagram_header *header,
                           const union raft_socket_address *source);
 
-/* Reads the body of a packet, which borrows from it and from peers. */
+/* Decodes a body and counts a failure. The packet borrows from the body and from peers. */
 enum raft_drop raft_peers_read(struct raft_peers *peers, struct raft_span body,
                                const struct raft_datagram_header *header,
                                struct raft_packet *packet);

@@ -12,8 +12,8 @@
 
 enum {
     NODES = RAFT_NODES_MAX + 1,
-    WORDS = RAFT_SEAL_WINDOW / 64 + 1, /* the newest word is never full */
-    GREETINGS = 1024
+    WINDOW_WORDS = RAFT_SEAL_WINDOW / 64 + 1, /* one more: the newest word is only partly used */
+    GREETINGS = 1024                          /* slots in the hash table of sent greetings */
 };
 _Static_assert(RAFT_SEAL_BYTES == RAFT_CIPHER_NONCE_BYTES + RAFT_CIPHER_TAG_BYTES,
                "the three numbers are the nonce: no two datagrams have the same");
@@ -22,26 +22,27 @@ _Static_assert(RAFT_SEAL_BYTES == RAFT_CIPHER_NONCE_BYTES + RAFT_CIPHER_TAG_BYTE
  * and ignores the bit. */
 static const uint64_t can_decrypt_bit = UINT64_C(1) << 63;
 
-/* The numbers that were accepted, divided by two: bits in a ring, as in RFC 6479. */
+/* A replay window: one bit for each accepted number, in a ring, as in RFC 6479. Even and odd
+ * numbers have separate windows, so a window stores number / 2. */
 struct window {
-    uint64_t last;
-    uint64_t seen[WORDS];
+    uint64_t last; /* the highest accepted value */
+    uint64_t seen[WINDOW_WORDS];
 };
 
 /* What is known about one peer. */
 struct peer_slot {
     raft_id node;             /* 0 = free, or a client */
-    uint64_t ours;            /* of the present pairing; 0 = none */
-    uint64_t theirs;          /* of the present pairing */
+    uint64_t ours;            /* our token in the present pairing; 0 = none */
+    uint64_t theirs;          /* the peer's token in the present pairing */
     uint64_t next;            /* our token in the next pairing */
-    uint64_t sent;            /* number of the last datagram; never begins again */
+    uint64_t sent;            /* number of the last datagram; a new pairing keeps it */
     struct window windows[2]; /* for even and odd numbers */
-    bool can_decrypt;         /* the process of the present pairing */
+    bool can_decrypt;         /* the peer can decrypt bodies */
     uint8_t key;              /* index of the newest key that the peer has used */
     uint8_t attempts;         /* datagrams before the pairing, each with the next key */
 };
 
-/* The last small datagram to a node. */
+/* A copy of the last small datagram to a node. It is sent again if the node refuses it. */
 struct last_datagram {
     uint64_t used;    /* when the slot of this node was used last, to replace the oldest one */
     uint64_t number;  /* of the datagram */
@@ -62,9 +63,9 @@ struct raft_seal {
     uint64_t cluster;
     struct raft_cipher keys[RAFT_KEYS_MAX]; /* newest first */
     uint8_t keys_count;
-    uint8_t used_key; /* by the last valid datagram */
-    uint64_t tokens;  /* the last one that was drawn */
-    uint64_t uses;
+    uint8_t used_key;       /* index of the key of the last valid tag */
+    uint64_t tokens;        /* counter from which tokens are made */
+    uint64_t uses;          /* counter for last_datagram.used */
     uint64_t clients_given; /* slots that were offered to clients */
     struct peer_slot nodes[NODES];
     struct last_datagram last_datagram[NODES];
@@ -73,7 +74,7 @@ struct raft_seal {
 };
 
 /* The fields of a received seal. ours is the sender's token, theirs is that of this process. */
-struct numbers {
+struct trailer {
     uint64_t ours;
     uint64_t theirs;
     uint64_t number;
@@ -119,14 +120,14 @@ static void renumber_key(struct peer_slot *slot, const uint8_t renumbered[RAFT_K
 
 void raft_seal_change_keys(struct raft_seal *seal, const struct raft_keys *keys)
 {
-    struct raft_cipher made[RAFT_KEYS_MAX] = {0};
+    struct raft_cipher ciphers[RAFT_KEYS_MAX] = {0};
     uint8_t renumbered[RAFT_KEYS_MAX]; /* new index of each former key; RAFT_KEYS_MAX = gone */
     memset(renumbered, RAFT_KEYS_MAX, sizeof renumbered);
     ASSERT(keys->count > 0 && keys->count <= RAFT_KEYS_MAX);
     for (uint8_t i = 0; i < keys->count; i++) {
-        raft_cipher_init(&made[i], seal->cluster, keys->list[i]);
+        raft_cipher_init(&ciphers[i], seal->cluster, keys->list[i]);
         for (uint8_t j = 0; j < seal->keys_count; j++) {
-            bool is_same = raft_cipher_equals(&made[i], &seal->keys[j]);
+            bool is_same = raft_cipher_equals(&ciphers[i], &seal->keys[j]);
             renumbered[j] = is_same && renumbered[j] == RAFT_KEYS_MAX ? i : renumbered[j];
         }
     }
@@ -136,8 +137,8 @@ void raft_seal_change_keys(struct raft_seal *seal, const struct raft_keys *keys)
     for (uint32_t i = 0; i < RAFT_SEAL_CLIENTS; i++) {
         renumber_key(&seal->clients[i], renumbered);
     }
-    memcpy(seal->keys, made, sizeof made);
-    raft_cipher_wipe(made, RAFT_KEYS_MAX);
+    memcpy(seal->keys, ciphers, sizeof ciphers);
+    raft_cipher_wipe(ciphers, RAFT_KEYS_MAX);
     seal->keys_count = (uint8_t)keys->count;
     seal->used_key = 0;
 }
@@ -190,20 +191,20 @@ static struct last_datagram *last_datagram_of(struct raft_seal *seal, const stru
 /* -- sending ------------------------------------------------------------------------------------*/
 
 /* Returns the number of the next datagram: odd if it is queued, else even. */
-static uint64_t find_number(const struct peer_slot *slot, bool is_queued)
+static uint64_t next_number(const struct peer_slot *slot, bool is_queued)
 {
     uint64_t next = (slot->sent | can_decrypt_bit) + 1;
     return next + (next % 2 != is_queued);
 }
 
-/* True if the text is sent unencrypted. Not for a client whose slot was given to another one: its
- * abilities are unknown. */
+/* Whether the body is sent unencrypted, because the peer cannot decrypt. If a client's slot was
+ * given to another client, the slot says nothing about the first one, and the body is encrypted. */
 static bool is_plaintext(const struct peer_slot *slot, const struct raft_seal_party *to)
 {
     return !slot->can_decrypt && (to->ours == 0 || to->ours == slot->ours);
 }
 
-/* Chooses the key for a datagram to a party. What is sent before a pairing tries all of them. */
+/* Chooses the key for a datagram to a party. Before a pairing, each datagram uses the next key. */
 static struct raft_cipher *choose_key(struct raft_seal *seal, struct peer_slot *slot,
                                       const struct raft_seal_party *to)
 {
@@ -226,7 +227,7 @@ size_t raft_seal_sign(struct raft_seal *seal, const struct raft_seal_party *to, 
     struct raft_cipher_stream stream;
     struct raft_cipher *key = choose_key(seal, slot, to);
     uint64_t ours = slot->ours != 0 ? slot->ours : slot->next;
-    slot->sent = find_number(slot, to->is_queued);
+    slot->sent = next_number(slot, to->is_queued);
     uint8_t *nonce = datagram + bytes;
     uint8_t *at = raft_bytes_put(nonce, to->ours != 0 ? to->ours : ours, 8);
     at = raft_bytes_put(at, to->ours != 0 ? to->theirs : slot->theirs, 8);
@@ -246,7 +247,7 @@ bool raft_seal_keep(struct raft_seal *seal, const struct raft_seal_party *to,
     const struct peer_slot *slot = find_or_add_node(seal, to->node);
     if (datagram.bytes <= RAFT_SEAL_KEPT_MAX) {
         struct last_datagram *last_datagram = last_datagram_of(seal, slot);
-        last_datagram->number = find_number(slot, to->is_queued);
+        last_datagram->number = next_number(slot, to->is_queued);
         last_datagram->bytes = (uint32_t)datagram.bytes;
         memcpy(last_datagram->data, datagram.data, datagram.bytes);
     }
@@ -268,9 +269,9 @@ size_t raft_seal_again(struct raft_seal *seal, raft_id node, uint8_t *buffer)
 
 /* -- receiving ----------------------------------------------------------------------------------*/
 
-/* Finds the key of a datagram. Returns false if it was made with none of them. */
-static bool find_tag(struct raft_seal *seal, struct raft_span datagram,
-                     struct raft_cipher_stream *stream)
+/* Checks the tag with each key, and sets seal->used_key. Returns false if no key fits. */
+static bool verify_tag(struct raft_seal *seal, struct raft_span datagram,
+                       struct raft_cipher_stream *stream)
 {
     const uint8_t *tag = (const uint8_t *)datagram.data + datagram.bytes - RAFT_CIPHER_TAG_BYTES;
     datagram.bytes -= RAFT_CIPHER_TAG_BYTES;
@@ -285,24 +286,26 @@ static bool find_tag(struct raft_seal *seal, struct raft_span datagram,
     return false;
 }
 
-/* Returns false if the number was taken before or is too old. */
-static bool take_number(struct peer_slot *slot, uint64_t whole)
+/* Marks a number in the replay window. Returns false if it was seen before or is too old. */
+static bool accept_number(struct peer_slot *slot, uint64_t datagram_number)
 {
-    struct window *window = &slot->windows[whole % 2];
-    uint64_t number = whole / 2;
+    struct window *window = &slot->windows[datagram_number % 2];
+    uint64_t number = datagram_number / 2;
     uint64_t word = number / 64;
     uint64_t bit = UINT64_C(1) << number % 64;
     if (number < window->last && window->last - number >= RAFT_SEAL_WINDOW) {
         return false;
     }
-    for (uint64_t i = window->last / 64 + 1; i <= word && i <= window->last / 64 + WORDS; i++) {
-        window->seen[i % WORDS] = 0;
+    /* Clears the words into which the window advances. */
+    for (uint64_t i = window->last / 64 + 1; i <= word && i <= window->last / 64 + WINDOW_WORDS;
+         i++) {
+        window->seen[i % WINDOW_WORDS] = 0;
     }
     if (number > window->last) {
         window->last = number;
     }
-    bool is_new = (window->seen[word % WORDS] & bit) == 0;
-    window->seen[word % WORDS] |= bit;
+    bool is_new = (window->seen[word % WINDOW_WORDS] & bit) == 0;
+    window->seen[word % WINDOW_WORDS] |= bit;
     return is_new;
 }
 
@@ -314,18 +317,18 @@ static bool is_refused(const struct last_datagram *last_datagram, uint64_t refus
 
 /* Begins a pairing: the sender named our next token, so it is alive. */
 static void begin_pairing(struct raft_seal *seal, const struct raft_seal_incoming *incoming,
-                          struct peer_slot *slot, const struct numbers *numbers,
+                          struct peer_slot *slot, const struct trailer *trailer,
                           struct raft_seal_verdict *verdict)
 {
     bool is_node = incoming->node != 0;
     slot->ours = slot->next;
-    slot->theirs = numbers->ours;
-    slot->can_decrypt = numbers->number >= can_decrypt_bit;
+    slot->theirs = trailer->ours;
+    slot->can_decrypt = trailer->number >= can_decrypt_bit;
     slot->key = seal->used_key;
     slot->attempts = 0;
     slot->next = draw_token(seal, is_node ? 0 : (uint32_t)(slot - seal->clients));
     memset(slot->windows, 0, sizeof slot->windows);
-    (void)take_number(slot, numbers->number); /* It is the first one. */
+    (void)accept_number(slot, trailer->number); /* It is the first one. */
     verdict->is_paired = true;
     verdict->answer = incoming->is_greeting ? RAFT_SEAL_GREETING : RAFT_SEAL_SILENCE;
     if (is_node) {
@@ -342,8 +345,9 @@ static void begin_pairing(struct raft_seal *seal, const struct raft_seal_incomin
 static uint64_t offer_slot(struct raft_seal *seal, const struct greeting *last, uint64_t token)
 {
     const struct peer_slot *offered = find_client(seal, last->offer);
-    if (last->token == token && (offered->next == last->offer ||
-                                 (offered->ours == last->offer && offered->theirs == token))) {
+    bool is_offer_open = offered->next == last->offer;
+    bool is_offer_accepted = offered->ours == last->offer && offered->theirs == token;
+    if (last->token == token && (is_offer_open || is_offer_accepted)) {
         return last->offer;
     }
     uint32_t client = (uint32_t)(seal->clients_given++ % RAFT_SEAL_CLIENTS);
@@ -362,50 +366,50 @@ static uint64_t offer_pairing(const struct peer_slot *slot, uint64_t token)
 }
 
 /* Decides whether a datagram without the present tokens gets a greeting. A live sender needs
- * another one if the first was lost; a recording of any length must not cause many. */
+ * another one if the first was lost; replayed datagrams must not cause many. */
 static void consider_greeting(struct raft_seal *seal, const struct raft_seal_incoming *incoming,
-                              const struct peer_slot *slot, const struct numbers *numbers,
+                              const struct peer_slot *slot, const struct trailer *trailer,
                               struct raft_seal_verdict *verdict)
 {
-    struct greeting *last = &seal->greetings[numbers->ours / RAFT_SEAL_CLIENTS % GREETINGS];
-    if (last->token == numbers->ours && numbers->number <= last->number) {
+    struct greeting *last = &seal->greetings[trailer->ours / RAFT_SEAL_CLIENTS % GREETINGS];
+    if (last->token == trailer->ours && trailer->number <= last->number) {
         return;
     }
     verdict->is_new = true;
-    if (last->token == numbers->ours && incoming->now_ms < last->when_ms + RAFT_SEAL_GREETING_MS) {
+    if (last->token == trailer->ours && incoming->now_ms < last->when_ms + RAFT_SEAL_GREETING_MS) {
         return;
     }
-    uint64_t offer = incoming->node != 0 ? offer_pairing(slot, numbers->ours)
-                                         : offer_slot(seal, last, numbers->ours);
-    *last = (struct greeting){.token = numbers->ours,
+    uint64_t offer = incoming->node != 0 ? offer_pairing(slot, trailer->ours)
+                                         : offer_slot(seal, last, trailer->ours);
+    *last = (struct greeting){.token = trailer->ours,
                               .offer = offer,
-                              .number = numbers->number,
+                              .number = trailer->number,
                               .when_ms = incoming->now_ms};
     verdict->answer = RAFT_SEAL_GREETING;
     verdict->from.ours = offer;
-    verdict->from.theirs = numbers->ours;
-    verdict->refused = numbers->number;
+    verdict->from.theirs = trailer->ours;
+    verdict->refused = trailer->number;
 }
 
 static void handle_stale(struct raft_seal *seal, const struct raft_seal_incoming *incoming,
-                         struct peer_slot *slot, const struct numbers *numbers,
+                         struct peer_slot *slot, const struct trailer *trailer,
                          struct raft_seal_verdict *verdict)
 {
     verdict->result = RAFT_SEAL_STALE;
-    if (incoming->is_greeting && numbers->theirs != 0 && numbers->theirs != slot->ours) {
+    if (incoming->is_greeting && trailer->theirs != 0 && trailer->theirs != slot->ours) {
         return; /* It answers a datagram that this process did not send. */
     }
-    consider_greeting(seal, incoming, slot, numbers, verdict);
+    consider_greeting(seal, incoming, slot, trailer, verdict);
 }
 
 /* Notes which datagrams the peer has refused. */
 static void note_refusal(struct raft_seal *seal, const struct raft_seal_incoming *incoming,
-                         const struct peer_slot *slot, const struct numbers *numbers)
+                         const struct peer_slot *slot, const struct trailer *trailer)
 {
     struct last_datagram *last_datagram = last_datagram_of(seal, slot);
-    bool is_ours = numbers->theirs == slot->next ||
-                   (numbers->theirs == slot->ours && numbers->ours != slot->theirs);
-    if (is_ours && incoming->refused != 0 &&
+    bool offers_new_pairing = trailer->theirs == slot->next ||
+                              (trailer->theirs == slot->ours && trailer->ours != slot->theirs);
+    if (offers_new_pairing && incoming->refused != 0 &&
         (last_datagram->refused == 0 || incoming->refused < last_datagram->refused)) {
         last_datagram->refused = incoming->refused;
     }
@@ -418,38 +422,40 @@ void raft_seal_verify(struct raft_seal *seal, const struct raft_seal_incoming *i
     struct raft_cipher_stream stream;
     ASSERT(datagram.bytes >= RAFT_HEADER_BYTES + RAFT_SEAL_BYTES);
     *verdict = (struct raft_seal_verdict){.from.node = incoming->node};
-    if (!find_tag(seal, datagram, &stream)) {
+    if (!verify_tag(seal, datagram, &stream)) {
         verdict->result = RAFT_SEAL_FORGED;
         return;
     }
     verdict->from.key = seal->used_key + 1;
     const uint8_t *at = (const uint8_t *)datagram.data + datagram.bytes - RAFT_SEAL_BYTES;
-    const struct numbers numbers = {.ours = raft_bytes_get(at, 8),
+    const struct trailer trailer = {.ours = raft_bytes_get(at, 8),
                                     .theirs = raft_bytes_get(at + 8, 8),
                                     .number = raft_bytes_get(at + 16, 8)};
     struct peer_slot *slot = incoming->node != 0 ? find_or_add_node(seal, incoming->node)
-                                                 : find_client(seal, numbers.theirs);
+                                                 : find_client(seal, trailer.theirs);
     if (incoming->node != 0 && incoming->is_greeting) {
-        note_refusal(seal, incoming, slot, &numbers);
+        note_refusal(seal, incoming, slot, &trailer);
     }
-    if (numbers.theirs != 0 && numbers.theirs == slot->next) {
-        begin_pairing(seal, incoming, slot, &numbers, verdict);
-    } else if (numbers.theirs == 0 || numbers.theirs != slot->ours ||
-               numbers.ours != slot->theirs) {
-        handle_stale(seal, incoming, slot, &numbers, verdict);
+    bool has_next_token = trailer.theirs != 0 && trailer.theirs == slot->next;
+    bool has_present_tokens =
+        trailer.theirs != 0 && trailer.theirs == slot->ours && trailer.ours == slot->theirs;
+    if (has_next_token) {
+        begin_pairing(seal, incoming, slot, &trailer, verdict);
+    } else if (!has_present_tokens) {
+        handle_stale(seal, incoming, slot, &trailer, verdict);
         return;
-    } else if (!take_number(slot, numbers.number)) {
+    } else if (!accept_number(slot, trailer.number)) {
         verdict->result = RAFT_SEAL_REPEATED;
         return;
     } else if (incoming->node != 0 && incoming->is_greeting &&
                is_refused(last_datagram_of(seal, slot), incoming->refused)) {
         verdict->answer = RAFT_SEAL_AGAIN; /* It was sent while the pairing began. */
     }
-    verdict->is_newest = slot->windows[numbers.number % 2].last == numbers.number / 2;
+    verdict->is_newest = slot->windows[trailer.number % 2].last == trailer.number / 2;
     verdict->from.ours = slot->ours;
     verdict->from.theirs = slot->theirs;
     slot->key = seal->used_key < slot->key ? seal->used_key : slot->key;
-    if (numbers.number >= can_decrypt_bit) { /* The sender has encrypted it. */
+    if (trailer.number >= can_decrypt_bit) { /* The sender has encrypted it. */
         raft_cipher_apply(&stream, (uint8_t *)datagram.data + RAFT_HEADER_BYTES,
                           datagram.bytes - RAFT_HEADER_BYTES - RAFT_SEAL_BYTES);
     }

@@ -5,24 +5,24 @@
  *
  * A sealed datagram ends with 40 bytes, big-endian:
  *   ours u64, theirs u64, number u64, tag 16 bytes
- * The tag is an XChaCha20-Poly1305 tag over all bytes before it. The body is encrypted before that,
- * as by the same cipher. Its key is made from the cluster's key and the cluster's id. The header
- * stays readable.
+ * The tag is an XChaCha20-Poly1305 tag over all bytes before it. The body is encrypted first, with
+ * the same cipher. The cipher's key is derived from the cluster's key and the cluster's id. The
+ * header stays readable.
  *
  * The tag proves that the sender had the key, but not that the datagram is new: anybody could
- * record it and send it again, also after a restart. Therefore each process draws a token for each
- * peer. `theirs` is the token that the receiver has drawn, `ours` the one that the sender wants to
- * see in return. Two processes are paired when each knows the other's token. The receiver then
- * accepts a datagram if it names both tokens and its number is new. A window of RAFT_SEAL_WINDOW
- * numbers accepts datagrams that have overtaken each other, as in IPsec, DTLS and WireGuard
- * (RFC 4303, 6347, 6479). Datagrams in a long queue may be overtaken by more than that. They have
- * the odd numbers, and a window of their own.
+ * record it and send it again, also after a restart. Therefore each process draws a token, a 64-bit
+ * number, for each peer. `theirs` is the token that the receiver has drawn, `ours` the one that the
+ * sender wants to see in return. Two processes are paired when each knows the other's token. The
+ * receiver then accepts a datagram if it names both tokens and its number is new. A window of
+ * RAFT_SEAL_WINDOW numbers accepts datagrams that have overtaken each other, as in IPsec, DTLS and
+ * WireGuard (RFC 4303, 6347, 6479). Datagrams in a long TCP queue may be overtaken by more than
+ * that. They get the odd numbers, and a window of their own.
  *
  * Pairing takes one round trip. It needs no clock and nothing on disk:
  *   1. A process that knows no token of its peer sends a greeting: an empty datagram, theirs = 0.
  *   2. The peer answers with a greeting that names the sender's token, and the token that the peer
  *      will accept next.
- *   3. The sender finds its own token, so this greeting is no recording. It sends its datagram with
+ *   3. The sender finds its own token, so this greeting is no replay. It sends its datagram with
  *      the new token. Now the peer knows that the sender is alive. It drops the former pairing and
  *      draws the next token.
  * A datagram of a former process, or for one, is dropped and answered as in step 2. So a restart
@@ -34,20 +34,20 @@
  *     differs, because their peers draw tokens too. A greeting names none, but has no body either.
  *   - A process gives each of its tokens to one peer only, and the numbers for a peer only grow.
  *     So `number` differs in datagrams with the same `ours`.
- * This needs a process that runs once. A copy of its memory that is resumed, as from the snapshot
- * of a virtual machine, uses the nonces since the copy again, and cannot notice it.
+ * This holds only if the memory of a process is never restored. A process that is resumed from the
+ * snapshot of a virtual machine repeats nonces, and cannot notice it.
  *
  * Processes of the first release only make and check tags. They begin to count at 1, all others at
  * 2^63. So a process knows from the first datagram of a pairing whether the other one can decrypt,
- * and encrypts every body for it. This is as certain as the pairing: a recording cannot change it.
+ * and encrypts every body for it. A replay cannot change this, as it cannot change the pairing.
  *
- * Keys can be exchanged while the nodes run. A process accepts datagrams with each of its keys. It
+ * Keys can be rotated while the nodes run. A process accepts datagrams with each of its keys. It
  * answers with the key of the request, and then uses the newest key that the other one has used.
  * Before a pairing it does not know what the other one has, so it tries one key after the other.
  *
- * Until step 3 nothing changes. So a recording can at most cause a greeting, which is no larger
- * than the recording and of no use to anybody. The same datagram causes no second greeting, and
- * each process gets only one in RAFT_SEAL_GREETING_MS.
+ * No pairing changes before step 3. So a replay can at most cause a greeting, which is no larger
+ * than the replayed datagram and useless to an attacker. The same datagram causes no second
+ * greeting, and each process gets only one in RAFT_SEAL_GREETING_MS.
  *
  * A node has a slot for each peer, and RAFT_SEAL_CLIENTS slots for clients. A new client gets the
  * slot that was assigned longest ago. The client that had it is paired again when it sends the next
@@ -74,7 +74,7 @@ struct raft_seal;
 struct raft_seal_options {
     uint8_t key[RAFT_KEY_BYTES];
     uint64_t cluster; /* its id */
-    uint64_t random;  /* another number for each seal: its tokens begin there */
+    uint64_t random;  /* a random number from which the first token is made */
 };
 
 /* Copies the options. Returns NULL if there is no memory. */
@@ -93,8 +93,8 @@ struct raft_seal_party {
     raft_id node;
     uint64_t ours;
     uint64_t theirs;
-    bool is_queued; /* any number of others may overtake the datagram, but none of this kind */
-    uint8_t key;    /* 1 = the newest one, and so on; 0 = the one that suits the party */
+    bool is_queued; /* it waits in a long queue: unqueued datagrams may overtake it freely */
+    uint8_t key;    /* 1 = the newest one, and so on; 0 = choose automatically */
 };
 
 /* Completes a datagram to a party: encrypts its body, and sets its checksum and seal. The buffer
@@ -103,7 +103,7 @@ size_t raft_seal_sign(struct raft_seal *seal, const struct raft_seal_party *to, 
                       size_t bytes);
 
 /* Keeps a copy of the next datagram to a node, in case the node refuses it; larger ones are not
- * kept. Returns whether both are paired. If not, it will be refused: a greeting serves as well. */
+ * kept. Returns whether the node is paired. If not, the caller can send a greeting instead. */
 bool raft_seal_keep(struct raft_seal *seal, const struct raft_seal_party *to,
                     struct raft_span datagram);
 
@@ -126,7 +126,7 @@ struct raft_seal_incoming {
     raft_id node;              /* the sender by its header; 0 = a client */
     uint64_t now_ms;           /* of a clock that never goes back */
     bool is_greeting;
-    uint64_t refused; /* by a greeting: the number of the datagram that it answers, 0 = none */
+    uint64_t refused; /* in a greeting: the number of the refused datagram; 0 = none */
 };
 
 struct raft_seal_verdict {
@@ -136,15 +136,15 @@ struct raft_seal_verdict {
     uint64_t refused;            /* for a greeting: the number to put into it */
     bool is_paired;              /* this datagram has begun a pairing */
     bool is_newest;              /* valid, and sent after all others that have arrived */
-    bool is_new;                 /* stale, but not known as a recording: so begins every pairing */
+    bool is_new;                 /* stale, but not a known replay; every pairing begins this way */
 };
 
 /* Checks a datagram, which has at least a header and a seal. */
 void raft_seal_verify(struct raft_seal *seal, const struct raft_seal_incoming *incoming,
                       struct raft_seal_verdict *verdict);
 
-/* Moves the datagram to a node that was kept last into buffer (RAFT_SEAL_KEPT_MAX long). Returns
- * its size. */
+/* Moves the copy that raft_seal_keep() made for a node into buffer (RAFT_SEAL_KEPT_MAX long).
+ * Returns its size; 0 = none. */
 size_t raft_seal_again(struct raft_seal *seal, raft_id node, uint8_t *buffer);
 
 #endif

@@ -41,7 +41,7 @@ size_t raft_sealed_finish(struct raft_seal *seal, const struct raft_seal_party *
         raft_datagram_set_checksum(datagram, bytes);
         return bytes;
     }
-    bool is_first_try = to->node != 0 && to->ours == 0;
+    bool is_first_try = to->node != 0 && to->ours == 0; /* An answer has its tokens set. */
     if (is_first_try && !raft_seal_keep(seal, to, (struct raft_span){datagram, bytes})) {
         bytes = make_greeting(datagram, bytes); /* Not paired yet: the node would refuse it. */
     }
@@ -65,7 +65,8 @@ enum raft_drop raft_sealed_open(const struct raft_seal *seal, struct raft_span *
 
 /* Returns why a datagram is dropped. One with a wrong tag is forged only if its checksum is right:
  * else it was damaged on its way. */
-static enum raft_drop explain(struct raft_span datagram, const struct raft_seal_verdict *verdict)
+static enum raft_drop find_drop_reason(struct raft_span datagram,
+                                       const struct raft_seal_verdict *verdict)
 {
     switch (verdict->result) {
     case RAFT_SEAL_VALID:
@@ -99,7 +100,7 @@ enum raft_drop raft_sealed_verify(struct raft_seal *seal, struct raft_span datag
     };
     raft_seal_verify(seal, &incoming, verdict);
     /* The first greetings of a process name no token. They are expected, not dropped. */
-    return is_greeting && verdict->is_new ? RAFT_DROP_NONE : explain(datagram, verdict);
+    return is_greeting && verdict->is_new ? RAFT_DROP_NONE : find_drop_reason(datagram, verdict);
 }
 
 size_t raft_sealed_answer(struct raft_seal *seal, const struct raft_datagram_header *header,

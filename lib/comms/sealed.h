@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Datagrams with a seal (seal.h), for everything that sends and receives datagrams.
+ * The steps that protect a datagram, shared by the adapters and the client. With a key, a datagram
+ * gets a seal: a trailer that authenticates it. Two processes first pair by exchanging greetings,
+ * which are empty handshake datagrams. seal.h has the protocol.
  *
  * Sending:   raft_sealed_finish() is the last step before the socket.
  * Receiving: raft_sealed_open() reads the header, then come the caller's own checks of receiver and
@@ -22,8 +24,8 @@ struct raft_seal *raft_sealed_create(uint64_t cluster, const struct raft_keys *k
 
 /* Completes a datagram with its checksum, and with a key encrypts and seals it. The buffer has room
  * for RAFT_SEAL_BYTES more. Returns the new size. A node that is not paired yet would refuse the
- * datagram. So a greeting is sent in its place; if the datagram is small, it answers the greeting
- * of the node. */
+ * datagram. So it is replaced by a greeting; a small datagram is kept, and sent when the node has
+ * answered. */
 size_t raft_sealed_finish(struct raft_seal *seal, const struct raft_seal_party *to,
                           uint8_t *datagram, size_t bytes);
 

@@ -20,11 +20,11 @@ enum {
     BUFFER_BYTES = 64 * 1024,          /* the first size; a larger buffer is freed when empty */
     RECEIVE_BYTES = 16 * 1024,         /* room for each call of recv() at least */
     QUEUE_BYTES_MAX = 4 * 1024 * 1024, /* of frames that wait for the kernel */
-    UNSENT_BYTES = 64 * 1024,          /* the kernel takes no more than that before it sends */
-    UNANSWERED_MS = 1500,              /* a connection without acknowledgements ends */
-    IDLE_S = 10,                       /* then the kernel checks the other side, */
-    CHECK_S = 2,                       /* every so many seconds, */
-    CHECKS = 3                         /* so many times */
+    UNSENT_BYTES = 64 * 1024,          /* limit of unsent bytes in the kernel */
+    UNACKNOWLEDGED_MS = 1500,          /* the kernel then closes the connection */
+    KEEPALIVE_IDLE_S = 10,
+    KEEPALIVE_INTERVAL_S = 2,
+    KEEPALIVE_PROBES = 3
 };
 
 /* -- sockets ------------------------------------------------------------------------------------*/
@@ -55,10 +55,10 @@ void raft_stream_take(struct raft_stream *stream, int fd, struct raft_stream_cou
     *stream = (struct raft_stream){.fd = fd, .counts = counts};
     set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
     set_option(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, UNSENT_BYTES);
-    set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, UNANSWERED_MS);
-    set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, IDLE_S);
-    set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, CHECK_S);
-    set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, CHECKS);
+    set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, UNACKNOWLEDGED_MS);
+    set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_IDLE_S);
+    set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, KEEPALIVE_INTERVAL_S);
+    set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, KEEPALIVE_PROBES);
     set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
 }
 
@@ -71,7 +71,7 @@ bool raft_stream_connect(struct raft_stream *stream, const union raft_socket_add
         return false;
     }
     raft_stream_take(stream, fd, counts);
-    if (source != NULL) { /* connect() chooses the port, and can share it. */
+    if (source != NULL) { /* bind() reserves no port; connect() chooses one. */
         set_option(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1);
     }
     if ((source != NULL && !raft_family_bind(fd, source)) ||
@@ -96,8 +96,8 @@ static size_t measure_frame(const uint8_t *at)
     return RAFT_STREAM_LENGTH_BYTES + raft_bytes_get(at, RAFT_STREAM_LENGTH_BYTES);
 }
 
-/* Counts the frames in the queue from `first` on as lost. */
-static void lose_frames(struct raft_stream *stream, size_t first)
+/* Removes the queued frames from the offset `first` on, and counts them as lost. */
+static void drop_frames(struct raft_stream *stream, size_t first)
 {
     for (size_t at = first; at < stream->out.end; at += measure_frame(stream->out.data + at)) {
         stream->counts->lost++;
@@ -110,18 +110,18 @@ void raft_stream_close(struct raft_stream *stream)
     if (stream->fd < 0) {
         return;
     }
-    lose_frames(stream, stream->out.first);
+    drop_frames(stream, stream->out.first);
     close(stream->fd);
     free(stream->in.data);
     free(stream->out.data);
     *stream = (struct raft_stream){.fd = -1};
 }
 
-bool raft_stream_watch(struct raft_stream *stream, int epoll, uint32_t mark)
+bool raft_stream_watch(struct raft_stream *stream, int epoll, uint32_t tag)
 {
     uint32_t wanted = EPOLLIN | (raft_stream_is_full(stream) ? EPOLLOUT : 0);
     int change = stream->events == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
-    struct epoll_event event = {.events = wanted, .data.u32 = mark};
+    struct epoll_event event = {.events = wanted, .data.u32 = tag};
     if (stream->events != wanted && epoll_ctl(epoll, change, stream->fd, &event) != 0) {
         return false;
     }
@@ -212,7 +212,7 @@ static bool queue_frame(struct raft_stream *stream, const struct iovec parts[2],
     bool has_room = reserve(out, bytes, QUEUE_BYTES_MAX);
     if (!has_room && overflow == RAFT_STREAM_DROP_OLD) {
         size_t begun = stream->written > 0 ? measure_frame(out->data + out->first) : 0;
-        lose_frames(stream, out->first + begun);
+        drop_frames(stream, out->first + begun);
         has_room = reserve(out, bytes, QUEUE_BYTES_MAX);
     }
     if (!has_room) {
@@ -249,7 +249,8 @@ bool raft_stream_send(struct raft_stream *stream, struct raft_span datagram,
     if (sent > 0) {
         stream->written = (size_t)sent;
     }
-    return is_queued || sent == 0; /* The rest of a frame that was begun must follow. */
+    /* The connection is broken if a frame was partly sent and its rest could not be queued. */
+    return is_queued || sent == 0;
 }
 
 bool raft_stream_flush(struct raft_stream *stream)
@@ -281,9 +282,9 @@ enum raft_stream_state raft_stream_fill(struct raft_stream *stream)
 {
     struct raft_stream_buffer *in = &stream->in;
     ssize_t received;
-    if (!reserve(in, RECEIVE_BYTES,
-                 RAFT_STREAM_FRAME_MAX + RECEIVE_BYTES)) { /* more than any frame */
-        return RAFT_STREAM_ENDED;                          /* no memory */
+    /* The limit exceeds every frame, so this fails only if there is no memory. */
+    if (!reserve(in, RECEIVE_BYTES, RAFT_STREAM_FRAME_MAX + RECEIVE_BYTES)) {
+        return RAFT_STREAM_ENDED;
     }
     size_t room = in->capacity - in->end;
     do {

@@ -2,7 +2,7 @@
  *
  * A TCP connection that carries datagrams.
  *
- * Each datagram follows its length: 4 bytes, big-endian. Such a frame is at most
+ * A frame is a length (4 bytes, big-endian) and then the datagram. A frame is at most
  * RAFT_STREAM_FRAME_MAX long. A longer one ends the connection before memory is allocated for it.
  * The memory for an allowed one grows with the bytes that have arrived.
  *
@@ -86,12 +86,12 @@ static inline bool raft_stream_is_full(const struct raft_stream *stream)
 }
 
 /* Adds the connection to an epoll descriptor, or updates it there: it is watched for input, and for
- * room to send while frames wait. `mark` comes back with its events. Returns false if the system
+ * room to send while frames wait. `tag` is the data.u32 of its events. Returns false if the system
  * refuses. */
-bool raft_stream_watch(struct raft_stream *stream, int epoll, uint32_t mark);
+bool raft_stream_watch(struct raft_stream *stream, int epoll, uint32_t tag);
 
-/* Whether the other side has not acknowledged what the kernel has already sent again. *rtt_ms
- * becomes the round trip time. */
+/* Whether the kernel has retransmitted data that is still not acknowledged. *rtt_ms becomes the
+ * round-trip time. */
 bool raft_stream_is_late(const struct raft_stream *stream, uint32_t *rtt_ms);
 
 enum raft_stream_state {

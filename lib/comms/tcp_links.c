@@ -9,10 +9,10 @@
 #include "base/clock.h"
 
 enum {
-    CHECK_MS = 100,     /* between two checks, besides two round trips */
-    CONNECT_MS = 100,   /* limit for the first attempt; doubles three times, then begins anew */
+    CHECK_MS = 100,     /* between two checks for lateness, plus two round trips */
+    CONNECT_MS = 100,   /* connect timeout; attempts get 1, 2, 4, 8, 1, 2, .. times this */
     LASTING_MS = 1000,  /* a connection that ends earlier counts as a failed attempt */
-    PAUSE_FIRST_MS = 5, /* doubles */
+    PAUSE_FIRST_MS = 5, /* doubles with each failure */
     PAUSE_MAX_MS = 100  /* below the shortest election timeout */
 };
 
@@ -96,7 +96,8 @@ static void close_lane(struct raft_tcp_lane_state *lane)
     lane->attempts = lane->is_connected ? 0 : lane->attempts + 1;
     lane->is_connected = false;
     lane->is_late = false;
-    lane->pause_ms = has_lasted ? 0 : pause < PAUSE_MAX_MS ? pause : PAUSE_MAX_MS;
+    pause = pause < PAUSE_MAX_MS ? pause : PAUSE_MAX_MS;
+    lane->pause_ms = has_lasted ? 0 : pause;
     lane->retry_ms = now + lane->pause_ms;
 }
 
@@ -132,15 +133,16 @@ static void note_connected(struct raft_tcp_lane_state *lane)
     lane->is_connected = lane->is_connected || raft_stream_is_connected(&lane->stream);
 }
 
-/* Returns whether there is a connection, or an attempt to connect. */
+/* Closes a stalled or timed-out connection, and connects unless the lane pauses. Returns whether
+ * the lane is connected or connecting. */
 static bool open_lane(const struct raft_tcp_links *links, const struct raft_tcp_link *link,
                       struct raft_tcp_lane_state *lane)
 {
     uint64_t now = raft_clock_ms();
-    uint64_t limit_ms = (uint64_t)CONNECT_MS << lane->attempts % 4;
+    uint64_t limit_ms = (uint64_t)CONNECT_MS << (lane->attempts % 4);
     note_connected(lane);
-    bool is_over = lane->is_connected ? is_stalled(lane, now) : now - lane->began_ms >= limit_ms;
-    if (lane->stream.fd >= 0 && is_over) {
+    bool has_failed = lane->is_connected ? is_stalled(lane, now) : now - lane->began_ms >= limit_ms;
+    if (lane->stream.fd >= 0 && has_failed) {
         close_lane(lane);
     }
     if (lane->stream.fd >= 0 || now < lane->retry_ms) {
@@ -157,16 +159,16 @@ static bool open_lane(const struct raft_tcp_links *links, const struct raft_tcp_
 
 /* After an attempt to send: closes a connection that has failed, and watches a good one. */
 static void update_lane(const struct raft_tcp_links *links, const struct raft_tcp_link *link,
-                        struct raft_tcp_lane_state *lane, bool is_fine)
+                        struct raft_tcp_lane_state *lane, bool is_intact)
 {
-    ptrdiff_t mark = (link - links->list) * RAFT_TCP_LANES + (lane - link->lanes);
+    ptrdiff_t tag = (link - links->list) * RAFT_TCP_LANES + (lane - link->lanes);
     note_connected(lane);
-    if (!is_fine || !raft_stream_watch(&lane->stream, links->epoll, (uint32_t)mark)) {
+    if (!is_intact || !raft_stream_watch(&lane->stream, links->epoll, (uint32_t)tag)) {
         close_lane(lane);
     }
 }
 
-bool raft_tcp_links_is_long(const struct raft_packet *packet)
+bool raft_tcp_links_is_bulk(const struct raft_packet *packet)
 {
     return packet->kind == RAFT_PACKET_CHUNK ||
            (raft_bulk_is_append(packet) && packet->message.append.count > 0);
@@ -177,7 +179,7 @@ static enum raft_tcp_lane choose_lane(const struct raft_tcp_link *link,
 {
     const struct raft_stream *bulk = &link->lanes[RAFT_TCP_BULK].stream;
     bool is_free = bulk->fd >= 0 && !raft_stream_is_full(bulk);
-    return raft_tcp_links_is_long(packet) || (raft_bulk_is_append(packet) && is_free)
+    return raft_tcp_links_is_bulk(packet) || (raft_bulk_is_append(packet) && is_free)
                ? RAFT_TCP_BULK
                : RAFT_TCP_URGENT;
 }
@@ -197,8 +199,8 @@ struct raft_bulk_append raft_tcp_links_waiting(struct raft_tcp_links *links, raf
     return has_queue ? link->waiting : (struct raft_bulk_append){.term = 0};
 }
 
-/* Adds the entries of an append to those that wait. The first one after a gap is not noted: then
- * at worst it is sent twice. */
+/* Extends the range of queued entries by those of an append. An append that leaves a gap after the
+ * range is not recorded; at worst it is sent twice. */
 static void note_waiting(struct raft_bulk_append *waiting, const struct raft_message *message)
 {
     const struct raft_append *append = &message->append;
@@ -230,14 +232,14 @@ void raft_tcp_links_send(struct raft_tcp_links *links, const struct raft_node_ad
     }
     uint64_t lost = links->counts->lost;
     /* A full queue drops its oldest urgent messages, or the newest entries. */
-    bool is_fine =
+    bool is_intact =
         raft_stream_send(&lane->stream, datagram,
                          which == RAFT_TCP_URGENT ? RAFT_STREAM_DROP_OLD : RAFT_STREAM_DROP_NEW);
     if (which == RAFT_TCP_BULK && packet->kind == RAFT_PACKET_MESSAGE &&
         links->counts->lost == lost) {
         note_waiting(&link->waiting, &packet->message);
     }
-    update_lane(links, link, lane, is_fine);
+    update_lane(links, link, lane, is_intact);
 }
 
 bool raft_tcp_links_is_connected(struct raft_tcp_links *links, raft_id id)
@@ -247,11 +249,11 @@ bool raft_tcp_links_is_connected(struct raft_tcp_links *links, raft_id id)
            (link->lanes[RAFT_TCP_BULK].is_connected || link->lanes[RAFT_TCP_URGENT].is_connected);
 }
 
-void raft_tcp_links_run(struct raft_tcp_links *links, uint32_t mark, uint32_t events)
+void raft_tcp_links_run(struct raft_tcp_links *links, uint32_t tag, uint32_t events)
 {
-    ASSERT(mark < RAFT_TCP_MARKS);
-    struct raft_tcp_link *link = &links->list[mark / RAFT_TCP_LANES];
-    struct raft_tcp_lane_state *lane = &link->lanes[mark % RAFT_TCP_LANES];
+    ASSERT(tag < RAFT_TCP_LINK_TAGS);
+    struct raft_tcp_link *link = &links->list[tag / RAFT_TCP_LANES];
+    struct raft_tcp_lane_state *lane = &link->lanes[tag % RAFT_TCP_LANES];
     if (lane->stream.fd >= 0) { /* An earlier event may have closed it. */
         bool has_ended = (events & ~(uint32_t)EPOLLOUT) != 0 &&
                          raft_stream_fill(&lane->stream) == RAFT_STREAM_ENDED;
@@ -259,16 +261,16 @@ void raft_tcp_links_run(struct raft_tcp_links *links, uint32_t mark, uint32_t ev
     }
 }
 
-size_t raft_tcp_links_take(struct raft_tcp_links *links, uint32_t mark,
+size_t raft_tcp_links_take(struct raft_tcp_links *links, uint32_t tag,
                            uint8_t buffer[RAFT_STREAM_FRAME_MAX], union raft_socket_address *source)
 {
-    struct raft_tcp_link *link = &links->list[mark / RAFT_TCP_LANES];
-    struct raft_tcp_lane_state *lane = &link->lanes[mark % RAFT_TCP_LANES];
+    struct raft_tcp_link *link = &links->list[tag / RAFT_TCP_LANES];
+    struct raft_tcp_lane_state *lane = &link->lanes[tag % RAFT_TCP_LANES];
     struct raft_span datagram = {.bytes = 0};
     if (raft_stream_next(&lane->stream, &datagram) == RAFT_STREAM_PARTIAL) {
         return 0;
     }
-    if (datagram.bytes < RAFT_HEADER_BYTES) { /* or too long: no node has sent it */
+    if (datagram.bytes < RAFT_HEADER_BYTES) { /* also 0 for a frame that is too long */
         close_lane(lane);
         return 0;
     }

@@ -12,6 +12,7 @@
 #include "comms/endpoint.h"
 #include "comms/family.h"
 
+/* The contents of a struct raft_address. The serial shows whether the slot was reused. */
 struct client_address {
     uint64_t serial;
     uint64_t slot; /* in the list */
@@ -35,42 +36,45 @@ void raft_tcp_listener_finish(struct raft_tcp_listener *listener)
     raft_file_close(&listener->fd);
 }
 
-static bool watch(const struct raft_tcp_listener *listener, int change, uint32_t events)
+static bool watch_listener(const struct raft_tcp_listener *listener, int change, uint32_t events)
 {
-    struct epoll_event event = {.events = events, .data.u32 = listener->mark};
+    struct epoll_event event = {.events = events, .data.u32 = listener->tag};
     return epoll_ctl(listener->epoll, change, listener->fd, &event) == 0;
 }
 
-bool raft_tcp_listener_watch(struct raft_tcp_listener *listener, int epoll, uint32_t mark)
+bool raft_tcp_listener_watch(struct raft_tcp_listener *listener, int epoll, uint32_t tag)
 {
     listener->epoll = epoll;
-    listener->mark = mark;
-    return watch(listener, EPOLL_CTL_ADD, EPOLLIN);
+    listener->tag = tag;
+    return watch_listener(listener, EPOLL_CTL_ADD, EPOLLIN);
 }
 
-static bool watch_one(const struct raft_tcp_listener *listener, struct raft_tcp_inbound *one)
+static bool watch_inbound(const struct raft_tcp_listener *listener,
+                          struct raft_tcp_inbound *inbound)
 {
-    return raft_stream_watch(&one->stream, listener->epoll,
-                             listener->mark + 1 + (uint32_t)(one - listener->list));
+    return raft_stream_watch(&inbound->stream, listener->epoll,
+                             listener->tag + 1 + (uint32_t)(inbound - listener->list));
 }
 
 /* -- accepting ----------------------------------------------------------------------------------*/
 
-/* Returns a free slot. If need be it closes the oldest connection, an unproven one first. */
+/* Returns a free slot. At a limit it closes the least recently used connection, an unproven one if
+ * there is any. */
 static struct raft_tcp_inbound *find_slot(struct raft_tcp_listener *listener)
 {
     struct raft_tcp_inbound *unused = NULL;
     struct raft_tcp_inbound *oldest[2] = {NULL, NULL}; /* of the unproven and of the proven */
     uint32_t unproven = 0;
     for (uint32_t i = 0; i < RAFT_TCP_INBOUND_MAX; i++) {
-        struct raft_tcp_inbound *one = &listener->list[i];
-        if (one->stream.fd < 0) {
-            unused = one;
+        struct raft_tcp_inbound *inbound = &listener->list[i];
+        if (inbound->stream.fd < 0) {
+            unused = inbound;
             continue;
         }
-        unproven += one->is_proven ? 0 : 1;
-        if (oldest[one->is_proven] == NULL || one->used < oldest[one->is_proven]->used) {
-            oldest[one->is_proven] = one;
+        unproven += inbound->is_proven ? 0 : 1;
+        if (oldest[inbound->is_proven] == NULL ||
+            inbound->used < oldest[inbound->is_proven]->used) {
+            oldest[inbound->is_proven] = inbound;
         }
     }
     if (unused == NULL || unproven >= RAFT_TCP_UNPROVEN_MAX) {
@@ -87,69 +91,70 @@ struct raft_tcp_inbound *raft_tcp_listener_accept(struct raft_tcp_listener *list
     int fd = accept4(listener->fd, &source.any, &bytes, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd < 0) {
         /* The connection stays in the kernel, and would wake the loop again and again. */
-        bool is_lack = errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM;
-        if (is_lack && watch(listener, EPOLL_CTL_MOD, 0)) {
+        bool lacks_resources =
+            errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM;
+        if (lacks_resources && watch_listener(listener, EPOLL_CTL_MOD, 0)) {
             listener->resumes_ms = raft_clock_ms() + RAFT_TCP_ACCEPT_PAUSE_MS;
         }
         return NULL;
     }
-    struct raft_tcp_inbound *one = find_slot(listener);
-    raft_stream_take(&one->stream, fd, listener->counts);
-    one->serial = ++listener->order;
-    one->used = one->serial;
-    one->source = source;
-    raft_family_unmap(&one->source);
-    if (!watch_one(listener, one)) {
-        raft_tcp_listener_drop(listener, one);
+    struct raft_tcp_inbound *inbound = find_slot(listener);
+    raft_stream_take(&inbound->stream, fd, listener->counts);
+    inbound->serial = ++listener->order;
+    inbound->used = inbound->serial;
+    inbound->source = source;
+    raft_family_unmap(&inbound->source);
+    if (!watch_inbound(listener, inbound)) {
+        raft_tcp_listener_drop(listener, inbound);
         return NULL;
     }
-    return one;
+    return inbound;
 }
 
 void raft_tcp_listener_resume(struct raft_tcp_listener *listener)
 {
     if (listener->resumes_ms != 0 && raft_clock_ms() >= listener->resumes_ms &&
-        watch(listener, EPOLL_CTL_MOD, EPOLLIN)) {
+        watch_listener(listener, EPOLL_CTL_MOD, EPOLLIN)) {
         listener->resumes_ms = 0;
     }
 }
 
 /* -- one connection -----------------------------------------------------------------------------*/
 
-void raft_tcp_listener_drop(struct raft_tcp_listener *listener, struct raft_tcp_inbound *one)
+void raft_tcp_listener_drop(struct raft_tcp_listener *listener, struct raft_tcp_inbound *inbound)
 {
-    raft_tcp_listener_set_buffered(listener, one, false);
-    raft_stream_close(&one->stream);
-    *one = (struct raft_tcp_inbound){.stream.fd = -1};
+    raft_tcp_listener_set_buffered(listener, inbound, false);
+    raft_stream_close(&inbound->stream);
+    *inbound = (struct raft_tcp_inbound){.stream.fd = -1};
 }
 
 void raft_tcp_listener_set_buffered(struct raft_tcp_listener *listener,
-                                    struct raft_tcp_inbound *one, bool has_buffered)
+                                    struct raft_tcp_inbound *inbound, bool has_buffered)
 {
-    listener->buffered_count += (has_buffered ? 1U : 0U) - (one->has_buffered ? 1U : 0U);
-    one->has_buffered = has_buffered;
+    listener->buffered_count += (has_buffered ? 1U : 0U) - (inbound->has_buffered ? 1U : 0U);
+    inbound->has_buffered = has_buffered;
 }
 
-bool raft_tcp_listener_prove(struct raft_tcp_listener *listener, struct raft_tcp_inbound *one)
+bool raft_tcp_listener_prove(struct raft_tcp_listener *listener, struct raft_tcp_inbound *inbound)
 {
-    bool is_first = !one->is_proven;
-    one->is_proven = true;
-    one->used = ++listener->order;
+    bool is_first = !inbound->is_proven;
+    inbound->is_proven = true;
+    inbound->used = ++listener->order;
     return is_first;
 }
 
-void raft_tcp_listener_flush(struct raft_tcp_listener *listener, struct raft_tcp_inbound *one)
+void raft_tcp_listener_flush(struct raft_tcp_listener *listener, struct raft_tcp_inbound *inbound)
 {
-    if (!raft_stream_flush(&one->stream) || !watch_one(listener, one)) {
-        raft_tcp_listener_drop(listener, one);
+    if (!raft_stream_flush(&inbound->stream) || !watch_inbound(listener, inbound)) {
+        raft_tcp_listener_drop(listener, inbound);
     }
 }
 
 struct raft_address raft_tcp_listener_address(const struct raft_tcp_listener *listener,
-                                              const struct raft_tcp_inbound *one)
+                                              const struct raft_tcp_inbound *inbound)
 {
-    const struct client_address client = {.serial = one->serial,
-                                          .slot = (uint64_t)(one - listener->list)};
+    const struct client_address client = {.serial = inbound->serial,
+                                          .slot = (uint64_t)(inbound - listener->list)};
     struct raft_address address = {.bytes = sizeof client};
     memcpy(address.data, &client, sizeof client);
     return address;
@@ -178,11 +183,11 @@ bool raft_tcp_listener_send(struct raft_tcp_listener *listener, const struct raf
         listener->list[client.slot].serial != client.serial) {
         return false;
     }
-    struct raft_tcp_inbound *one = &listener->list[client.slot];
+    struct raft_tcp_inbound *inbound = &listener->list[client.slot];
     /* A read may be using the connection. So it is closed later, when epoll reports its end. */
-    if (!raft_stream_send(&one->stream, datagram, RAFT_STREAM_DROP_NEW) ||
-        !watch_one(listener, one)) {
-        (void)shutdown(one->stream.fd, SHUT_RDWR); /* The other side may have done it. */
+    if (!raft_stream_send(&inbound->stream, datagram, RAFT_STREAM_DROP_NEW) ||
+        !watch_inbound(listener, inbound)) {
+        (void)shutdown(inbound->stream.fd, SHUT_RDWR); /* The other side may have done it. */
     }
     return true;
 }

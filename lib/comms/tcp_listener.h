@@ -24,7 +24,7 @@ enum {
 struct raft_tcp_inbound {
     struct raft_stream stream;
     uint64_t serial; /* of this connection; 0 = the slot is free */
-    uint64_t used;   /* order of the last valid datagram */
+    uint64_t used;   /* listener's `order` at the last valid datagram */
     bool is_proven;
     bool has_buffered;
     union raft_socket_address source;
@@ -32,10 +32,10 @@ struct raft_tcp_inbound {
 
 struct raft_tcp_listener {
     int fd;
-    int epoll; /* watches the listener with `mark` and list[i] with `mark` + 1 + i */
-    uint32_t mark;
+    int epoll; /* watches the listener with `tag` and list[i] with `tag` + 1 + i */
+    uint32_t tag;
     uint32_t buffered_count; /* connections with has_buffered */
-    uint64_t order;          /* the last `serial` or `used` */
+    uint64_t order;          /* counter from which `serial` and `used` are taken */
     uint64_t resumes_ms;     /* when to accept connections again; 0 = they are accepted */
     struct raft_stream_counts *counts;
     struct raft_tcp_inbound list[RAFT_TCP_INBOUND_MAX];
@@ -44,32 +44,31 @@ struct raft_tcp_listener {
 void raft_tcp_listener_init(struct raft_tcp_listener *listener, struct raft_stream_counts *counts);
 void raft_tcp_listener_finish(struct raft_tcp_listener *listener);
 
-/* Lets epoll report connections, which have the given mark and those after it. Returns false if the
- * system refuses. */
-bool raft_tcp_listener_watch(struct raft_tcp_listener *listener, int epoll, uint32_t mark);
+/* Adds the listening socket to epoll, with `tag` as data.u32. Returns false on error. */
+bool raft_tcp_listener_watch(struct raft_tcp_listener *listener, int epoll, uint32_t tag);
 
 /* Accepts a connection. Returns NULL if there is none. If the system lacks descriptors or memory,
- * there is a pause, in which epoll reports none. */
+ * accepting pauses for RAFT_TCP_ACCEPT_PAUSE_MS. */
 struct raft_tcp_inbound *raft_tcp_listener_accept(struct raft_tcp_listener *listener);
 
 /* Ends the pause when its time has come. */
 void raft_tcp_listener_resume(struct raft_tcp_listener *listener);
 
-void raft_tcp_listener_drop(struct raft_tcp_listener *listener, struct raft_tcp_inbound *one);
+void raft_tcp_listener_drop(struct raft_tcp_listener *listener, struct raft_tcp_inbound *inbound);
 void raft_tcp_listener_set_buffered(struct raft_tcp_listener *listener,
-                                    struct raft_tcp_inbound *one, bool has_buffered);
+                                    struct raft_tcp_inbound *inbound, bool has_buffered);
 
-/* A valid datagram has come. Returns whether it is the first one. */
-bool raft_tcp_listener_prove(struct raft_tcp_listener *listener, struct raft_tcp_inbound *one);
+/* Records that a valid datagram has arrived. Returns whether it is the first one. */
+bool raft_tcp_listener_prove(struct raft_tcp_listener *listener, struct raft_tcp_inbound *inbound);
 
 /* Sends what is queued. */
-void raft_tcp_listener_flush(struct raft_tcp_listener *listener, struct raft_tcp_inbound *one);
+void raft_tcp_listener_flush(struct raft_tcp_listener *listener, struct raft_tcp_inbound *inbound);
 
-/* The address of a client is its connection. */
+/* Returns an address for raft_tcp_listener_send() that identifies this connection. */
 struct raft_address raft_tcp_listener_address(const struct raft_tcp_listener *listener,
-                                              const struct raft_tcp_inbound *one);
+                                              const struct raft_tcp_inbound *inbound);
 
-/* Returns that of the connection from this source; its bytes are 0 if there is none. */
+/* Returns such an address for the connection from this source; its bytes are 0 if there is none. */
 struct raft_address raft_tcp_listener_find(const struct raft_tcp_listener *listener,
                                            const union raft_socket_address *source);
 

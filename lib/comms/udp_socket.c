@@ -125,6 +125,7 @@ ssize_t raft_comms_socket_send(int fd, struct raft_span datagram,
         return sendto(fd, datagram.data, datagram.bytes, flags, &target->any,
                       raft_endpoint_bytes(target));
     }
+    /* A PKTINFO control message sets the source address; see ip(7) and ipv6(7). */
     bool is_v4 = source->any.sa_family == AF_INET;
     const struct in_pktinfo v4 = {.ipi_spec_dst = source->v4.sin_addr};
     const struct in6_pktinfo v6 = {.ipi6_addr = source->v6.sin6_addr};
