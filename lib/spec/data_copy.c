@@ -91,20 +91,21 @@ static const char *find_tail(const char *path)
     return tail != NULL ? tail : path;
 }
 
-/* The recorded path and ours lead to one folder. That counts as a link only if the link is in the
+/* If the recorded path and our path lead to one folder, this counts only if the link is in the
  * last two components. A link higher up, such as /home to /usr/home, names the same cluster. */
 bool raft_data_is_link(const struct raft_paths *paths, char original[PATH_MAX])
 {
-    char our_head[PATH_MAX];
-    char its_head[PATH_MAX];
+    char our_prefix[PATH_MAX];
+    char recorded_prefix[PATH_MAX];
     if (!read_record(paths, original) || !raft_file_is_same(original, paths->data)) {
         return false;
     }
     const char *our_tail = find_tail(paths->data);
-    const char *its_tail = find_tail(original);
-    snprintf(our_head, sizeof our_head, "%.*s/", (int)(our_tail - paths->data), paths->data);
-    snprintf(its_head, sizeof its_head, "%.*s/", (int)(its_tail - original), original);
-    return strcmp(our_tail, its_tail) != 0 || !raft_file_is_same(our_head, its_head);
+    const char *recorded_tail = find_tail(original);
+    snprintf(our_prefix, sizeof our_prefix, "%.*s/", (int)(our_tail - paths->data), paths->data);
+    snprintf(recorded_prefix, sizeof recorded_prefix, "%.*s/", (int)(recorded_tail - original),
+             original);
+    return strcmp(our_tail, recorded_tail) != 0 || !raft_file_is_same(our_prefix, recorded_prefix);
 }
 
 /* The folder and the socket of a node begin with its name: n1, n2, .. */
@@ -132,7 +133,7 @@ enum raft_error raft_data_detach_copy(const struct raft_paths *paths, struct raf
             return RAFT_BUSY;
         }
         if (S_ISSOCK(info.st_mode)) {
-            (void)unlinkat(dirfd(folder), name, 0); /* The node does this too. */
+            (void)unlinkat(dirfd(folder), name, 0); /* After an error the node removes it. */
         }
     }
     for (size_t i = 0; i < sizeof stale / sizeof stale[0]; i++) {
@@ -140,7 +141,7 @@ enum raft_error raft_data_detach_copy(const struct raft_paths *paths, struct raf
         snprintf(path, sizeof path, "%s/%s", paths->data, stale[i]);
         (void)unlink(path); /* It may not be there. */
     }
-    spec->stores = raft_spec_stores(spec);
+    spec->stores = raft_spec_stores(spec); /* The logs keep the id of the original. */
     spec->cluster = raft_random_system();
     return RAFT_OK;
 }

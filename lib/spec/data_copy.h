@@ -4,8 +4,9 @@
  *
  * A copy has the same name, cluster id, key and ports as the original. So the supervisor records
  * the path of the folder in the file data/place. If that path names another folder with the same
- * cluster id, this folder is a copy. If not, the folder was moved and keeps its identity. If both
- * were moved, the one that runs keeps its identity, and the other one is the copy.
+ * cluster id, this folder is a copy. If not, the folder was moved and keeps its identity. If
+ * original and copy were both moved, the one that runs keeps its identity, and the other one is the
+ * copy.
  *
  * The first `up` of a copy makes it a separate cluster, with a new id and key.
  */
@@ -18,8 +19,8 @@
 /* Is the data folder a copy? original gets the path of the other one; "" if it is not known. */
 bool raft_data_is_copy(const struct raft_paths *paths, char original[PATH_MAX]);
 
-/* Is the data folder a link to that of another cluster, whose path original gets? Deleting it
- * would delete the data of that cluster. */
+/* Is the data folder a symbolic link to the data folder of another cluster? original gets the path
+ * of that folder. Deleting the files would delete the data of the other cluster. */
 bool raft_data_is_link(const struct raft_paths *paths, char original[PATH_MAX]);
 
 /* Writes the path of the data folder to data/place. For the supervisor. */

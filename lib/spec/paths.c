@@ -23,10 +23,10 @@ enum {
 static bool join_path(char *path, const char *format, ...) __attribute__((format(printf, 2, 3)));
 static const char *read_variable(const char *name);
 static enum raft_error check_home(const char *home, char *message, size_t message_bytes);
-static bool find_home(struct raft_paths *paths, const char *home);
-static bool find_xdg(struct raft_paths *paths);
-static bool find_state(struct raft_paths *paths, char *state);
-static void find_former(struct raft_paths *paths);
+static bool set_paths_below_home(struct raft_paths *paths, const char *home);
+static bool set_xdg_paths(struct raft_paths *paths);
+static bool find_state_directory(struct raft_paths *paths, char *state);
+static void use_former_data_if_present(struct raft_paths *paths);
 static bool is_own_directory(const char *path);
 static enum raft_error make_directories(const char *all, const char *one, char *message,
                                         size_t message_bytes);
@@ -62,7 +62,7 @@ enum raft_error raft_paths_for(const char *name, struct raft_paths *paths, char 
     if (error != RAFT_OK) {
         return error;
     }
-    bool is_found = home != NULL ? find_home(paths, home) : find_xdg(paths);
+    bool is_found = home != NULL ? set_paths_below_home(paths, home) : set_xdg_paths(paths);
     if (!is_found || !join_path(paths->run, "%s/%s", paths->runs, name) ||
         !join_path(paths->data, "%s/%s", paths->datas, name)) {
         return raft_text_fail(message, message_bytes, RAFT_TOO_LARGE,
@@ -70,7 +70,7 @@ enum raft_error raft_paths_for(const char *name, struct raft_paths *paths, char 
                               "shorter RAFTCTL_HOME",
                               name, PATH_MAX - TAIL_BYTES_MAX);
     }
-    find_former(paths);
+    use_former_data_if_present(paths);
     return RAFT_OK;
 }
 
@@ -199,7 +199,7 @@ static enum raft_error read_current(const char *path, char *chosen, size_t bytes
     return RAFT_OK;
 }
 
-/* False: the path is too long for the names below it. */
+/* Formats a path of PATH_MAX bytes. False: it leaves no room for the file names below it. */
 static bool join_path(char *path, const char *format, ...)
 {
     va_list arguments;
@@ -216,8 +216,8 @@ static const char *read_variable(const char *name)
     return value == NULL || value[0] == 0 ? NULL : value;
 }
 
-/* Files for systemd, cron and docker compose can name ~/folder, and no shell replaces the ~ there.
- * A folder of that name in the working directory is accepted only if it exists. */
+/* Checks a relative RAFTCTL_HOME. In files for systemd, cron and docker compose no shell expands
+ * ~/folder. So a leading ~ is accepted only if the working directory has a folder of that name. */
 static enum raft_error check_home(const char *home, char *message, size_t message_bytes)
 {
     char here[PATH_MAX];
@@ -241,7 +241,7 @@ static enum raft_error check_home(const char *home, char *message, size_t messag
 }
 
 /* Puts everything below one folder; a relative path starts at the working directory. */
-static bool find_home(struct raft_paths *paths, const char *home)
+static bool set_paths_below_home(struct raft_paths *paths, const char *home)
 {
     char here[PATH_MAX] = "";
     if (home[0] != '/' && getcwd(here, sizeof here) == NULL) {
@@ -254,10 +254,10 @@ static bool find_home(struct raft_paths *paths, const char *home)
 }
 
 /* Ignores an $XDG_RUNTIME_DIR that is relative or another user's, as its specification says. */
-static bool find_xdg(struct raft_paths *paths)
+static bool set_xdg_paths(struct raft_paths *paths)
 {
     char state[PATH_MAX];
-    if (!find_state(paths, state) || !join_path(paths->datas, "%s/raftctl", state) ||
+    if (!find_state_directory(paths, state) || !join_path(paths->datas, "%s/raftctl", state) ||
         !join_path(paths->current, "%s/raftctl/.current", state)) {
         return false;
     }
@@ -268,7 +268,8 @@ static bool find_xdg(struct raft_paths *paths)
     return join_path(paths->runs, "/tmp/raftctl-%u", geteuid());
 }
 
-static bool find_state(struct raft_paths *paths, char *state)
+/* Uses the first of: XDG_STATE_HOME, HOME, the account's home, a folder in /tmp. */
+static bool find_state_directory(struct raft_paths *paths, char *state)
 {
     const char *set = read_variable("XDG_STATE_HOME");
     if (set != NULL && set[0] == '/') {
@@ -289,9 +290,9 @@ static bool find_state(struct raft_paths *paths, char *state)
            join_path(state, "%s/.local/state", account->pw_dir);
 }
 
-/* Uses the former data directory if the cluster was created there, without HOME, by a version that
- * did not use the account's home. */
-static void find_former(struct raft_paths *paths)
+/* Without HOME, older versions kept the data in /tmp (paths->former). Uses that directory if the
+ * cluster exists only there. */
+static void use_former_data_if_present(struct raft_paths *paths)
 {
     char former[PATH_MAX];
     char spec[PATH_MAX + 16];
@@ -309,8 +310,8 @@ static void find_former(struct raft_paths *paths)
 
 static bool is_own_directory(const char *path)
 {
-    struct stat about;
-    return stat(path, &about) == 0 && S_ISDIR(about.st_mode) && about.st_uid == geteuid() &&
+    struct stat status;
+    return stat(path, &status) == 0 && S_ISDIR(status.st_mode) && status.st_uid == geteuid() &&
            access(path, W_OK | X_OK) == 0;
 }
 
@@ -328,7 +329,8 @@ static enum raft_error make_directories(const char *all, const char *one, char *
             error = RAFT_PERMISSION;
         }
         if (error == RAFT_OK) {
-            error = secure_directory(wanted[i], i == 0, message, message_bytes);
+            bool is_shared = i == 0;
+            error = secure_directory(wanted[i], is_shared, message, message_bytes);
         }
         if (error != RAFT_OK) {
             return error;
@@ -341,10 +343,10 @@ static enum raft_error make_directories(const char *all, const char *one, char *
 static void give_to_owner(const char *folder)
 {
     char parent[PATH_MAX];
-    struct stat about;
+    struct stat status;
     snprintf(parent, sizeof parent, "%.*s/", (int)(strrchr(folder, '/') - folder), folder);
-    if (geteuid() == 0 && stat(parent, &about) == 0 && about.st_uid != 0) {
-        (void)!lchown(folder, about.st_uid, about.st_gid); /* without it the user needs sudo */
+    if (geteuid() == 0 && stat(parent, &status) == 0 && status.st_uid != 0) {
+        (void)!lchown(folder, status.st_uid, status.st_gid); /* without it the user needs sudo */
     }
 }
 
@@ -384,46 +386,47 @@ static enum raft_error make_parents(const char *path, char *message, size_t byte
  * user may have created it first. */
 static int open_directory(const char *path, bool *is_link)
 {
-    struct stat about;
-    *is_link = lstat(path, &about) == 0 && S_ISLNK(about.st_mode);
-    bool is_trusted = *is_link && (about.st_uid == geteuid() || about.st_uid == 0);
+    struct stat status;
+    *is_link = lstat(path, &status) == 0 && S_ISLNK(status.st_mode);
+    bool is_trusted = *is_link && (status.st_uid == geteuid() || status.st_uid == 0);
     return open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | (is_trusted ? 0 : O_NOFOLLOW));
 }
 
-/* Refuses a directory or link of another user, and sets mode 0700. is_shared: the folder may have
- * other purposes, so that others may go on reading it; behind a link it keeps its mode. */
+/* Refuses a directory or link of another user, and removes the permissions of group and others.
+ * is_shared: the folder may have other purposes, so only their write permission is removed, and
+ * behind a link the mode is not changed. */
 static enum raft_error secure_directory(const char *path, bool is_shared, char *message,
                                         size_t bytes)
 {
-    const mode_t others = is_shared ? 022 : 077;
+    const mode_t forbidden = is_shared ? 022 : 077;
     bool is_link = false;
     int fd = open_directory(path, &is_link);
-    struct stat about;
+    struct stat status;
     enum raft_error error = RAFT_OK;
-    bool is_open = fd >= 0 && fstat(fd, &about) == 0;
+    bool is_open = fd >= 0 && fstat(fd, &status) == 0;
     int cause = errno;
-    bool is_known = is_open || (cause == EACCES && stat(path, &about) == 0);
-    if (is_known && about.st_uid != geteuid()) {
-        const struct passwd *owner = getpwuid(about.st_uid);
+    bool has_status = is_open || (cause == EACCES && stat(path, &status) == 0);
+    if (has_status && status.st_uid != geteuid()) {
+        const struct passwd *owner = getpwuid(status.st_uid);
         snprintf(message, bytes,
                  "%s belongs to user %u%s%s: run this as that user, or let RAFTCTL_HOME name "
                  "another folder",
-                 path, about.st_uid, owner != NULL ? ", " : "",
+                 path, status.st_uid, owner != NULL ? ", " : "",
                  owner != NULL ? owner->pw_name : "");
         error = RAFT_PERMISSION;
     } else if (!is_open) {
-        bool is_other = cause == ELOOP || cause == ENOTDIR;
+        bool is_no_directory = cause == ELOOP || cause == ENOTDIR;
+        const char *found =
+            is_link ? "it is a symbolic link of another user, or to a file" : "it is a file";
         snprintf(message, bytes, "%s cannot be used: %s", path,
-                 !is_other ? strerror(cause)
-                 : is_link ? "it is a symbolic link of another user, or to a file"
-                           : "it is a file");
-        error = is_other ? RAFT_PERMISSION : raft_error_of_errno(cause);
-    } else if (is_link && (about.st_mode & 022) != 0) {
+                 is_no_directory ? found : strerror(cause));
+        error = is_no_directory ? RAFT_PERMISSION : raft_error_of_errno(cause);
+    } else if (is_link && (status.st_mode & 022) != 0) {
         snprintf(message, bytes, "%s is a symbolic link to a folder that other users can write to",
                  path);
         error = RAFT_PERMISSION;
-    } else if (!(is_link && is_shared) && (about.st_mode & others) != 0 &&
-               fchmod(fd, about.st_mode & 07777 & ~others) != 0) {
+    } else if (!(is_link && is_shared) && (status.st_mode & forbidden) != 0 &&
+               fchmod(fd, status.st_mode & 07777 & ~forbidden) != 0) {
         snprintf(message, bytes, "cannot set the mode of %s: %s", path, strerror(errno));
         error = RAFT_PERMISSION;
     }

@@ -51,8 +51,9 @@ enum raft_error raft_paths_for(const char *name, struct raft_paths *paths, char 
                                size_t message_bytes) RAFT_MUST_USE;
 
 /* Create both directories, or one of them. The last two levels of each (raftctl/NAME) must belong
- * to this user and get mode 0700. Each may be a symbolic link of this user or of root to a folder
- * of this user that others cannot write to. */
+ * to this user. Other users get no access to NAME, and cannot write to its parent. Each may
+ * be a symbolic link of this user or of root to a folder of this user that other users cannot write
+ * to. */
 enum raft_error raft_paths_make(const struct raft_paths *paths, char *message,
                                 size_t message_bytes) RAFT_MUST_USE;
 enum raft_error raft_paths_make_run(const struct raft_paths *paths, char *message,
@@ -60,8 +61,8 @@ enum raft_error raft_paths_make_run(const struct raft_paths *paths, char *messag
 enum raft_error raft_paths_make_data(const struct raft_paths *paths, char *message,
                                      size_t message_bytes) RAFT_MUST_USE;
 
-/* Return the present paths of a running cluster's status table and sockets (running.c). If it does
- * not run, nothing exists at the path. */
+/* Return the present paths of a running cluster's status table and sockets (running.c). If the
+ * cluster does not run, nothing exists at the path. */
 void raft_paths_table(const struct raft_paths *paths, char *path, size_t bytes);
 void raft_paths_control(const struct raft_paths *paths, char *path, size_t bytes);
 void raft_paths_node_socket(const struct raft_paths *paths, raft_id id, char *path, size_t bytes);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the supervisor and the nodes of a cluster in /proc, and ends them. */
+/* Finds the supervisor and the nodes of a cluster in /proc, and ends them. `words` is a command
+ * line from raft_process_words(): strings in a row, then an empty one. */
 #include "spec/processes.h"
 
 #include <poll.h>
@@ -23,8 +24,8 @@ enum {
 
 static bool read_cluster_process(const struct raft_paths *paths, const struct stat *data, pid_t pid,
                                  struct raft_cluster_process *process);
-static uint32_t end_some(const struct raft_cluster_process *list, uint32_t count,
-                         uint32_t grace_ms);
+static uint32_t end_processes(const struct raft_cluster_process *list, uint32_t count,
+                              uint32_t grace_ms);
 
 static int compare_ids(const void *left, const void *right)
 {
@@ -54,9 +55,9 @@ uint32_t raft_processes_find(const struct raft_paths *paths,
 static bool belongs_to(pid_t pid, uid_t owner)
 {
     char path[32];
-    struct stat facts;
+    struct stat status;
     snprintf(path, sizeof path, "/proc/%d", (int)pid);
-    return stat(path, &facts) == 0 && facts.st_uid == owner;
+    return stat(path, &status) == 0 && status.st_uid == owner;
 }
 
 static const char *next_word(const char *word)
@@ -89,17 +90,17 @@ static bool is_in_folder(pid_t pid, const char *path, const struct stat *data)
 {
     char folder[LINK_BYTES];
     const char *slash = strrchr(path, '/');
-    struct stat facts;
+    struct stat status;
     if (slash == NULL || path[0] != '/') {
         return false;
     }
     snprintf(folder, sizeof folder, "/proc/%d/root%.*s", (int)pid, (int)(slash - path + 1), path);
-    return stat(folder, &facts) == 0 && facts.st_dev == data->st_dev &&
-           facts.st_ino == data->st_ino;
+    return stat(folder, &status) == 0 && status.st_dev == data->st_dev &&
+           status.st_ino == data->st_ino;
 }
 
-/* Reads the path of the log that a process writes. The kernel names the present one, also after a
- * folder above it was renamed. */
+/* Reads the path of the log that a process writes. The kernel gives the present path, also after a
+ * parent folder was renamed. */
 static void find_log(pid_t pid, char log[PATH_MAX])
 {
     char path[32];
@@ -109,7 +110,7 @@ static void find_log(pid_t pid, char log[PATH_MAX])
 }
 
 /* Does the process write its log into the data folder? */
-static bool logs_in(pid_t pid, const struct stat *data)
+static bool logs_to_folder(pid_t pid, const struct stat *data)
 {
     char log[PATH_MAX];
     find_log(pid, log);
@@ -121,11 +122,12 @@ static bool is_supervisor(const struct raft_paths *paths, const struct stat *dat
 {
     const char *name = find_option(words, "--cluster");
     return strcmp(words, "raftctl") == 0 && strcmp(next_word(words), "supervise") == 0 &&
-           name != NULL && strcmp(name, paths->name) == 0 && logs_in(pid, data);
+           name != NULL && strcmp(name, paths->name) == 0 && logs_to_folder(pid, data);
 }
 
-/* A node forks a keeper for each program that it runs. Both have the same command line. */
-static bool is_fork(pid_t pid, const char *incarnation)
+/* A node forks a keeper process (program/keeper.h) for each program that it runs. The keeper has
+ * the same command line as its parent, but is no node. */
+static bool is_forked_by_node(pid_t pid, const char *incarnation)
 {
     char text[24];
     return raft_processes_option(raft_process_parent(pid), "--incarnation", text, sizeof text) &&
@@ -148,7 +150,8 @@ static bool read_cluster_process(const struct raft_paths *paths, const struct st
     spec = find_option(words, "--spec");
     const char *incarnation = find_option(words, "--incarnation");
     if (strcmp(words, "raftnode") == 0 && id != NULL && spec != NULL && incarnation != NULL &&
-        (is_in_folder(pid, spec, data) || logs_in(pid, data)) && !is_fork(pid, incarnation)) {
+        (is_in_folder(pid, spec, data) || logs_to_folder(pid, data)) &&
+        !is_forked_by_node(pid, incarnation)) {
         process->id = (raft_id)strtoul(id, NULL, 10);
     }
     return (process->id != 0 || is_supervisor(paths, data, pid, words)) &&
@@ -180,7 +183,7 @@ static bool is_of_any_cluster(pid_t pid, uid_t owner)
 bool raft_processes_find_twin(const struct raft_paths *paths, uint64_t cluster,
                               char folder[PATH_MAX])
 {
-    char last[PATH_MAX] = "";
+    char last_folder[PATH_MAX] = "";
     struct stat data;
     bool is_found = false;
     DIR *processes = stat(paths->data, &data) == 0 ? opendir("/proc") : NULL;
@@ -189,18 +192,22 @@ bool raft_processes_find_twin(const struct raft_paths *paths, uint64_t cluster,
         char message[256];
         struct raft_spec spec;
         pid_t pid = (pid_t)strtol(name, NULL, 10);
-        if (is_found || pid <= 0 || !is_of_any_cluster(pid, data.st_uid) || logs_in(pid, &data)) {
+        if (is_found || pid <= 0 || !is_of_any_cluster(pid, data.st_uid) ||
+            logs_to_folder(pid, &data)) {
             continue;
         }
         find_log(pid, folder);
-        folder[folder[0] == '/' ? strrchr(folder, '/') - folder : 0] = 0;
+        folder[folder[0] == '/' ? strrchr(folder, '/') - folder : 0] = 0; /* cuts the file name */
         snprintf(path, sizeof path, "/proc/%d/root%s/cluster.json", (int)pid, folder);
-        is_found = strcmp(folder, last) != 0 && /* the nodes of a cluster follow each other */
+        /* Consecutive processes often belong to one cluster: read its file only once. */
+        is_found = strcmp(folder, last_folder) != 0 &&
                    raft_spec_read(path, &spec, message, sizeof message) == RAFT_OK &&
                    spec.cluster == cluster;
-        snprintf(last, sizeof last, "%s", folder);
+        snprintf(last_folder, sizeof last_folder, "%s", folder);
     }
-    folder[is_found ? strlen(folder) : 0] = 0;
+    if (!is_found) {
+        folder[0] = 0;
+    }
     return is_found;
 }
 
@@ -214,8 +221,8 @@ uint32_t raft_processes_end(const struct raft_paths *paths, uint32_t grace_ms)
         supervisors++;
     }
     /* The supervisor waits for its nodes, so it gets more time than they do. */
-    left = end_some(list, supervisors, grace_ms + KILLED_MS);
-    return left + end_some(list + supervisors, count - supervisors, grace_ms);
+    left = end_processes(list, supervisors, grace_ms + KILLED_MS);
+    return left + end_processes(list + supervisors, count - supervisors, grace_ms);
 }
 
 /* Waits until all processes have ended or the time is over. Returns how many are still alive. */
@@ -231,7 +238,8 @@ static uint32_t await_ends(const int *pidfds, uint32_t count, uint32_t timeout_m
 }
 
 /* Ends processes; returns how many are still alive. */
-static uint32_t end_some(const struct raft_cluster_process *list, uint32_t count, uint32_t grace_ms)
+static uint32_t end_processes(const struct raft_cluster_process *list, uint32_t count,
+                              uint32_t grace_ms)
 {
     int pidfds[RAFT_PROCESSES_MAX] = {0};
     uint32_t opened = 0;

@@ -7,8 +7,9 @@
  * whose log is there. Folders are compared by device and inode, as the process itself sees them. So
  * links do not matter, and containers with the same paths are other clusters.
  *
- * No version may change the first words of both command lines, the options --spec, --id,
- * --incarnation and --socket of a node, and the supervisor's log in the data folder as its stderr.
+ * Three things must stay the same in all versions: the first words of both command lines; a node's
+ * options --spec, --id, --incarnation and --socket; and the supervisor's stderr, which is its log
+ * in the data folder.
  */
 #ifndef RAFT_CLUSTER_PROCESSES_H
 #define RAFT_CLUSTER_PROCESSES_H

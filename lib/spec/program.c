@@ -15,25 +15,26 @@
 
 #define NO_SHELL "no shell reads this command line (for ~, $, > and | write sh -c '..')"
 
-/* Finds a file by its name as seen from `folder`. Links stay in the path: that of a virtualenv
- * selects its packages, and others may change before the next start. */
+/* Makes the absolute path of a name relative to `folder`; returns whether it is a regular file.
+ * Only the folder and leading ./ and ../ are resolved. Symbolic links in the rest stay: the link of
+ * a virtualenv selects its packages, and other links may change before the next start. */
 static bool find_file(const char *folder, const char *name, char path[PATH_MAX])
 {
-    char above[PATH_MAX];
-    char start[PATH_MAX] = "";
-    struct stat about;
+    char dots_path[PATH_MAX];
+    char directory[PATH_MAX] = "";
+    struct stat status;
     int dots = 0; /* the bytes of ./ and ../ at its beginning */
     while (strncmp(name + dots, "./", 2) == 0 || strncmp(name + dots, "../", 3) == 0) {
         dots += (int)strcspn(name + dots, "/") + 1;
     }
-    (void)snprintf(above, sizeof above, "%s/%.*s", folder, dots, name);
-    if (name[0] != '/' && realpath(above, start) == NULL) {
+    (void)snprintf(dots_path, sizeof dots_path, "%s/%.*s", folder, dots, name);
+    if (name[0] != '/' && realpath(dots_path, directory) == NULL) {
         return false;
     }
-    bool has_slash = name[0] == '/' || strcmp(start, "/") == 0;
-    return snprintf(path, PATH_MAX, "%s%s%s", start, has_slash ? "" : "/", name + dots) <
+    bool has_slash = name[0] == '/' || strcmp(directory, "/") == 0;
+    return snprintf(path, PATH_MAX, "%s%s%s", directory, has_slash ? "" : "/", name + dots) <
                PATH_MAX &&
-           stat(path, &about) == 0 && S_ISREG(about.st_mode);
+           stat(path, &status) == 0 && S_ISREG(status.st_mode);
 }
 
 /* Does PATH have this program? */
@@ -58,19 +59,21 @@ bool raft_spec_program_append(char *line, size_t room, const char *word)
                                 "%+,-./:=@_";
     size_t used = strlen(line);
     bool is_plain = word[0] != 0 && strspn(word, plain) == strlen(word);
+    /* At worst each character becomes 4, plus a blank, two quotes and NUL. */
     if (used + 4 * strlen(word) + 4 > room) {
         return false;
     }
     char *at = line + used;
-    *at = ' ';
-    at += used > 0 ? 1 : 0;
+    if (used > 0) {
+        *at++ = ' ';
+    }
     if (is_plain) {
         memcpy(at, word, strlen(word) + 1);
         return true;
     }
     *at++ = '\'';
     for (; *word != 0; word++) {
-        if (*word == '\'') { /* '\'' */
+        if (*word == '\'') { /* A quote is written as '\'' */
             *at++ = '\'';
             *at++ = '\\';
             *at++ = '\'';
@@ -90,16 +93,17 @@ enum raft_error raft_spec_program_make(char *const *words, size_t count, const c
     for (size_t i = 0; i < count; i++) {
         char path[PATH_MAX];
         bool is_file = find_file(folder, words[i], path);
-        bool is_program = i == 0 && strchr(words[0], '/') == NULL && is_installed(words[0]);
+        bool is_bare_program = i == 0 && strchr(words[0], '/') == NULL;
+        bool is_in_path = is_bare_program && is_installed(words[0]);
         /* Debian has some servers in a folder that only the PATH of root lists. */
-        is_file = is_file || (i == 0 && !is_program && strchr(words[0], '/') == NULL &&
-                              find_file("/usr/sbin", words[0], path));
-        if (i == 0 && !is_file && !is_program) {
+        is_file =
+            is_file || (is_bare_program && !is_in_path && find_file("/usr/sbin", words[0], path));
+        if (i == 0 && !is_file && !is_in_path) {
             snprintf(message, message_bytes, "there is no program \"%s\"%s", words[0],
                      strpbrk(words[0], "~$= ") != NULL ? "; " NO_SHELL : "");
             return RAFT_NOT_FOUND;
         }
-        if (i == 0 && !is_program && access(path, X_OK) != 0) {
+        if (i == 0 && !is_in_path && access(path, X_OK) != 0) {
             snprintf(message, message_bytes,
                      "%s is no program: make it executable (chmod +x), or name its interpreter "
                      "first, such as python3",
@@ -113,7 +117,7 @@ enum raft_error raft_spec_program_make(char *const *words, size_t count, const c
             return RAFT_INVALID;
         }
         if (!raft_spec_program_append(line, RAFT_SPEC_PROGRAM_BYTES,
-                                      is_file && !is_program ? path : words[i])) {
+                                      is_file && !is_in_path ? path : words[i])) {
             snprintf(message, message_bytes, "the command line of the program is too long");
             return RAFT_TOO_LARGE;
         }
@@ -125,7 +129,7 @@ bool raft_spec_program_is_same(const char *line, const char *stored)
 {
     char word[RAFT_SPEC_PROGRAM_BYTES];
     char path[PATH_MAX];
-    while (strcmp(line, stored) != 0) {
+    while (strcmp(line, stored) != 0) { /* Compares and skips one word of each. */
         size_t bytes = strcspn(stored, " ");
         snprintf(word, sizeof word, "%.*s", (int)strcspn(line, " "), line);
         bool is_equal = strlen(word) == bytes && strncmp(word, stored, bytes) == 0;
@@ -171,7 +175,7 @@ enum raft_error raft_spec_program_settle(const char *folder, const struct raft_r
     }
     for (size_t i = 1; error == RAFT_OK && i < words.count; i++) {
         char *word = words.words[i];
-        /* A missing file of the package, such as the first of a class path, is found here. */
+        /* Detects a missing package by its files in /usr. Of a list a:b, checks only the first. */
         if (recipe->package[0] != 0 && strncmp(word, "/usr/", 5) == 0 &&
             strchr(word, '{') == NULL) {
             word[strcspn(word, ":")] = 0;
@@ -179,9 +183,9 @@ enum raft_error raft_spec_program_settle(const char *folder, const struct raft_r
                                             : raft_text_fail(message, message_bytes, RAFT_NOT_FOUND,
                                                              "there is no file %s", word);
         }
-        if ((strspn(word, "~$<>|&") > 0 || strncmp(word, "2>", 2) == 0 ||
-             strstr(word, "=$") != NULL) &&
-            strcmp(words.words[i - 1], "-c") != 0) {
+        bool needs_shell =
+            strspn(word, "~$<>|&") > 0 || strncmp(word, "2>", 2) == 0 || strstr(word, "=$") != NULL;
+        if (needs_shell && strcmp(words.words[i - 1], "-c") != 0) {
             snprintf(message, message_bytes, "the program gets \"%.60s\" as it is: " NO_SHELL,
                      word);
         }

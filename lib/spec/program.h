@@ -8,22 +8,24 @@
 
 #include "spec/recipe.h"
 
-/* Appends a word that base/words.h reads again. Returns false if there is no room. */
+/* Appends a word to a line, quoted for base/words.h if necessary. False: there is no room. */
 bool raft_spec_program_append(char *line, size_t room, const char *word);
 
-/* Makes the line of these words. Each node runs in its own folder, so a word that names a file
- * in `folder` gets its whole path. RAFT_TOO_LARGE, RAFT_NOT_FOUND: there is no such program. */
+/* Joins the words into a line. Each node runs in its own folder, so a word that names a file
+ * in `folder` gets its absolute path. RAFT_NOT_FOUND: there is no such program. RAFT_TOO_LARGE: the
+ * line is too long. */
 enum raft_error raft_spec_program_make(char *const *words, size_t count, const char *folder,
                                        char line[RAFT_SPEC_PROGRAM_BYTES], char *message,
                                        size_t message_bytes) RAFT_MUST_USE;
 
-/* The same for the line of a cluster file. RAFT_OK: message is "", or warns of a word that is meant
- * for a shell, such as 2>log. A word that names one of the recipe's files means that one. */
+/* The same for the line of a cluster file, in place. With RAFT_OK, message is "", or warns of a
+ * word that is meant for a shell, such as 2>log. A word that names one of the recipe's files gets
+ * the path of that file in the node's folder. */
 enum raft_error raft_spec_program_settle(const char *folder, const struct raft_recipe *recipe,
                                          char line[RAFT_SPEC_PROGRAM_BYTES], char *message,
                                          size_t message_bytes) RAFT_MUST_USE;
 
-/* Compares a line with a stored one, in which an older version may have replaced links. */
+/* Compares a line with a stored one, in which an older version may have resolved symbolic links. */
 bool raft_spec_program_is_same(const char *line, const char *stored);
 
 #endif

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The keys of a recipe, one row each, and the recipe's way from a cluster file into a cluster.
+ * Parses and checks recipes. Two tables (tree/fields.h) describe the keys of a recipe and of a
+ * step. raft_spec_take_recipe() copies these keys from a cluster file into spec->recipe as JSON,
+ * and raft_recipe_read() parses that JSON.
  */
 #include "spec/recipe.h"
 
@@ -12,6 +14,7 @@
 #include "shm/abilities.h"
 #include "spec/spec_reading.h"
 
+/* Parts of table rows. `wanted` is the description in an error message. */
 #define QUOTES       " (in quotes if it begins with a brace)"
 #define TEXT(member) .kind = RAFT_FIELD_TEXT, .is_fine = is_not_empty, RAFT_FIELD_MEMBER member
 #define STEP(member) TEXT((raft_recipe_step, member)), .wanted = "a text of 1 to 1023 bytes" QUOTES
@@ -20,7 +23,7 @@
         .wanted = "a JSON path or a regular expression of 1 to 255 bytes" QUOTES
 #define RECIPE(member) RAFT_FIELD_MEMBER(raft_recipe, member)
 
-/* The forms of a step. */
+/* The kinds of step in which a key is allowed, as bits of a row's `forms`. */
 enum { IN_PROBE = 1, IN_CLIENT = 2 };
 
 static bool is_not_empty(const char *text)
@@ -45,12 +48,13 @@ static const struct raft_fields_row step_rows[] = {
     {"base64", RAFT_FIELD_BOOL, IN_CLIENT, RAFT_FIELD_MEMBER(raft_recipe_step, is_base64)},
 };
 
+/* The first rows are the rules, in the order of their enum. */
 const char *raft_recipe_rule_name(enum raft_recipe_rule rule)
 {
     return step_rows[rule].name;
 }
 
-/* Refuses a word that is mistyped, or that has no meaning in this place. NULL is fine. */
+/* Refuses a word that is mistyped, or that has no meaning in this place. value may be NULL. */
 static void check_words(struct raft_fields *fields, const struct raft_tree *value,
                         enum raft_recipe_place place)
 {
@@ -61,23 +65,30 @@ static void check_words(struct raft_fields *fields, const struct raft_tree *valu
 }
 
 /* Is it a path that stays inside a folder? */
-static bool is_inside(const char *name)
+static bool is_inside_folder(const char *name)
 {
     return name[0] != 0 && name[0] != '/' && strstr(name, "..") == NULL;
+}
+
+/* Is it a method of 1 to 15 capitals, a blank, and a URL or a port with a path? */
+static bool is_http_target(const char *text)
+{
+    size_t method_bytes = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+    if (method_bytes < 1 || method_bytes > 15 || text[method_bytes] != ' ') {
+        return false;
+    }
+    const char *url = text + method_bytes + 1;
+    bool has_scheme_or_port = strncmp(url, "http", 4) == 0 || strchr("{123456789", url[0]) != NULL;
+    return has_scheme_or_port && strpbrk(url, " \t\r\n") == NULL && strchr(url, '/') != NULL;
 }
 
 static void check_target(struct raft_fields *fields, const struct raft_tree *map,
                          const struct raft_recipe_step *step)
 {
     const char *text = step->target;
-    size_t method = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
-    const char *url = text + method + (text[method] == ' ' ? 1 : 0);
     struct raft_words words = {.count = 0};
     char why[128] = "it has no words";
-    if (step->source == RAFT_RECIPE_HTTP &&
-        (method < 1 || method > 15 || url == text + method || strpbrk(url, " \t\r\n") != NULL ||
-         (strncmp(url, "http", 4) != 0 && strchr("{123456789", url[0]) == NULL) ||
-         strchr(url, '/') == NULL)) {
+    if (step->source == RAFT_RECIPE_HTTP && !is_http_target(text)) {
         raft_fields_expect(fields, raft_tree_find(map, "http"),
                            "a method, a port and a path, such as \"GET {port}/status\"");
     } else if (step->source == RAFT_RECIPE_TCP && strncmp(text, "{port", 5) != 0 &&
@@ -91,9 +102,9 @@ static void check_target(struct raft_fields *fields, const struct raft_tree *map
     raft_words_finish(&words);
 }
 
-/* Checks that the keys of a step fit its source, and that the step reads something. */
+/* Checks that the keys of a step fit its source, and that the step has its rule (read_step). */
 static void check_step(struct raft_fields *fields, const struct raft_tree *map,
-                       const struct raft_recipe_step *step, const char *needed)
+                       const struct raft_recipe_step *step, const char *needed_rule)
 {
     bool is_tcp = step->source == RAFT_RECIPE_TCP;
     bool has_rule = false;
@@ -105,7 +116,7 @@ static void check_step(struct raft_fields *fields, const struct raft_tree *map,
             raft_fields_complain(fields, at, "it needs %stcp", is_body ? "http or " : "");
         }
         if (is_body || is_send || strcmp(at->text, step->target) == 0) {
-            bool has_client = needed != NULL && strcmp(map->key, "setup") != 0;
+            bool has_client = needed_rule != NULL && strcmp(map->key, "setup") != 0;
             check_words(fields, at,
                         (has_client ? RAFT_RECIPE_IN_CLIENT : 0) |
                             (is_send ? RAFT_RECIPE_IN_SEND : 0) | RAFT_RECIPE_IN_NODE);
@@ -114,34 +125,34 @@ static void check_step(struct raft_fields *fields, const struct raft_tree *map,
     for (int i = 0; i < RAFT_RECIPE_RULES; i++) {
         has_rule |= step->rules[i][0] != 0;
     }
-    if (needed != NULL ? raft_tree_find(map, needed) == NULL : !has_rule) {
+    if (needed_rule != NULL ? raft_tree_find(map, needed_rule) == NULL : !has_rule) {
         raft_fields_complain(fields, map,
                              "%s is missing: expected a JSON path or a regular "
                              "expression that finds it in the answer",
-                             needed != NULL ? needed : "role, term, leader or commit");
+                             needed_rule != NULL ? needed_rule : "role, term, leader or commit");
     }
 }
 
-/* needed: the rule that the step must have; NULL = it is a probe. */
+/* needed_rule: the rule that the step must have; NULL = it is a probe, and any rule will do. */
 static void read_step(struct raft_fields *fields, const struct raft_tree *map,
-                      struct raft_recipe_step *step, const char *needed)
+                      struct raft_recipe_step *step, const char *needed_rule)
 {
     struct raft_fields inner = *fields;
     inner.into = step;
     inner.given = 0;
-    inner.form = needed != NULL ? IN_CLIENT : IN_PROBE;
+    inner.form = needed_rule != NULL ? IN_CLIENT : IN_PROBE;
     fields->failed = !raft_fields_read(
         &inner, map, (struct raft_fields_rows){step_rows, sizeof step_rows / sizeof step_rows[0]});
-    if (fields->failed || inner.given == 0 || (inner.given & (inner.given - 1)) != 0) {
+    if (fields->failed || __builtin_popcount(inner.given) != 1) {
         raft_fields_complain(fields, map, "expected exactly one of http, tcp%s",
-                             needed != NULL ? " and command" : ", command and file");
+                             needed_rule != NULL ? " and command" : ", command and file");
         return;
     }
-    /* The row of each source has set the bit with the number of that source. */
+    /* The row of a source sets the bit 1 << source in `given`. */
     step->source = (enum raft_recipe_source)__builtin_ctz(inner.given);
     step->line = map->line;
     check_target(fields, map, step);
-    check_step(fields, map, step, needed);
+    check_step(fields, map, step, needed_rule);
 }
 
 static void take_probes(struct raft_fields *fields, const struct raft_tree *value)
@@ -162,14 +173,18 @@ static void take_probes(struct raft_fields *fields, const struct raft_tree *valu
 static void take_request(struct raft_fields *fields, const struct raft_tree *value)
 {
     struct raft_recipe *recipe = fields->into;
-    char first = value->key[0];
-    struct raft_recipe_step *step = first == 'p'   ? &recipe->put
-                                    : first == 'g' ? &recipe->get
-                                    : first == 'c' ? &recipe->cas
-                                                   : &recipe->setup;
+    struct raft_recipe_step *step = &recipe->setup;
+    if (value->key[0] == 'p') {
+        step = &recipe->put;
+    } else if (value->key[0] == 'g') {
+        step = &recipe->get;
+    } else if (value->key[0] == 'c') {
+        step = &recipe->cas;
+    }
     read_step(fields, value, step, step == &recipe->get ? "value" : "ok");
 }
 
+/* Reads `files` or `roles`. */
 static void take_pairs(struct raft_fields *fields, const struct raft_tree *map)
 {
     struct raft_recipe *recipe = fields->into;
@@ -183,7 +198,7 @@ static void take_pairs(struct raft_fields *fields, const struct raft_tree *map)
         if (is_files && !raft_recipe_check_words(at->key, 0, why, sizeof why)) {
             raft_fields_complain(fields, at, "%s", why);
         } else if (strlen(at->key) >= sizeof pairs->list[0].name ||
-                   (is_files && !is_inside(at->key))) {
+                   (is_files && !is_inside_folder(at->key))) {
             raft_fields_complain(fields, at,
                                  "expected a name of at most 255 bytes, without .. "
                                  "and without / at its beginning");
@@ -214,6 +229,7 @@ static void take_base_ports(struct raft_fields *fields, const struct raft_tree *
     }
 }
 
+/* The first word of each list sets its bool member to false, the second one to true. */
 static const char *const wires[] = {"bytes", "etcd", NULL};
 static const char *const reads[] = {"stale", "linearizable", NULL};
 static const char *const radixes[] = {"10", "16", NULL};
@@ -283,50 +299,59 @@ uint32_t raft_recipe_lacks(const struct raft_spec *spec)
         return spec->program[0] != 0 ? RAFT_PROGRAM_LACKS : 0;
     }
     struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    uint32_t can = RAFT_CAN_STORE_TEXT | (raft_spec_is_watched(spec) ? 0 : RAFT_CAN_CONTROL);
+    uint32_t abilities = RAFT_CAN_STORE_TEXT | (raft_spec_is_watched(spec) ? 0 : RAFT_CAN_CONTROL);
     if (raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK) {
-        can |= recipe->has_udp || recipe->is_etcd ? RAFT_CAN_LOSE : 0;
-        can |= recipe->probes_count > 0 || recipe->is_etcd ? RAFT_CAN_SHOW_ROLE : 0;
-        can |= recipe->has_rest ? RAFT_CAN_ASK_LEADER : 0;
-        can |= recipe->has_rest || recipe->is_etcd ? RAFT_CAN_SHOW_VOTERS : 0;
+        abilities |= recipe->has_udp || recipe->is_etcd ? RAFT_CAN_LOSE : 0;
+        abilities |= recipe->probes_count > 0 || recipe->is_etcd ? RAFT_CAN_SHOW_ROLE : 0;
+        abilities |= recipe->has_rest ? RAFT_CAN_ASK_LEADER : 0;
+        abilities |= recipe->has_rest || recipe->is_etcd ? RAFT_CAN_SHOW_VOTERS : 0;
         for (uint32_t i = 0; i < recipe->probes_count; i++) {
-            can |= recipe->probes[i].rules[RAFT_RECIPE_VOTERS][0] != 0 ? RAFT_CAN_SHOW_VOTERS : 0;
+            abilities |=
+                recipe->probes[i].rules[RAFT_RECIPE_VOTERS][0] != 0 ? RAFT_CAN_SHOW_VOTERS : 0;
         }
     }
     free(recipe);
-    return RAFT_CAN_ALL & ~can;
+    return RAFT_CAN_ALL & ~abilities;
 }
 
 /* -- from a cluster file ----------------------------------------------------------------------- */
 
-static void append_quoted(struct raft_spec *spec, const char *text, const char *end)
+static void append_json_string(struct raft_spec *spec, const char *text, const char *end)
 {
     char *quoted = raft_json_quote(text, strlen(text));
     raft_text_append(spec->recipe, sizeof spec->recipe, "%s%s", quoted, end);
     free(quoted);
 }
 
-/* Appends a key of the file with all below it, as JSON whose scalars are strings. Line breaks bring
- * each value to the line that it has in the file; *line is the line reached so far. */
+/* Appends a key with its scalar, or with the opening bracket of its list or map. Line breaks come
+ * first, until the value has the same line as in the file; *line is the line reached so far. */
+static void append_value_start(struct raft_spec *spec, const struct raft_tree *at, uint32_t *line)
+{
+    for (; *line < at->line && *line < sizeof spec->recipe; ++*line) {
+        raft_text_append(spec->recipe, sizeof spec->recipe, "\n");
+    }
+    if (at->key != NULL) {
+        append_json_string(spec, at->key, ":");
+    }
+    if (at->kind == RAFT_TREE_LIST || at->kind == RAFT_TREE_MAP) {
+        int brackets = at->count == 0 ? 2 : 1; /* An empty one is closed at once. */
+        raft_text_append(spec->recipe, sizeof spec->recipe, "%.*s", brackets,
+                         at->kind == RAFT_TREE_MAP ? "{}" : "[]");
+    } else {
+        append_json_string(spec, at->text, "");
+    }
+}
+
+/* Appends a key of the file with all below it, depth first, as JSON whose scalars are strings. */
 static void append_tree(struct raft_spec *spec, const struct raft_tree *top, uint32_t *line)
 {
     for (const struct raft_tree *at = top;; at = at->next) {
-        for (bool descends = true; descends; at = descends ? at->first : at) {
-            for (; *line < at->line && *line < sizeof spec->recipe; ++*line) {
-                raft_text_append(spec->recipe, sizeof spec->recipe, "\n");
-            }
-            if (at->key != NULL) {
-                append_quoted(spec, at->key, ":");
-            }
-            if (at->kind == RAFT_TREE_LIST || at->kind == RAFT_TREE_MAP) {
-                raft_text_append(spec->recipe, sizeof spec->recipe, "%.*s", 1 + (at->count == 0),
-                                 at->kind == RAFT_TREE_MAP ? "{}" : "[]");
-            } else {
-                append_quoted(spec, at->text, "");
-            }
-            descends = at->first != NULL;
+        append_value_start(spec, at, line);
+        while (at->first != NULL) {
+            at = at->first;
+            append_value_start(spec, at, line);
         }
-        for (; at != top && at->next == NULL; at = at->parent) {
+        for (; at != top && at->next == NULL; at = at->parent) { /* Closes the finished parents. */
             raft_text_append(spec->recipe, sizeof spec->recipe, at->key != NULL ? "}" : "]");
         }
         if (at == top) {
@@ -337,7 +362,7 @@ static void append_tree(struct raft_spec *spec, const struct raft_tree *top, uin
 }
 
 /* A write that does not send its value would make a correct server look unsafe. */
-static void check_write(struct raft_fields *fields, const struct raft_tree *map)
+static void check_sends_value(struct raft_fields *fields, const struct raft_tree *map)
 {
     bool has_value = map == NULL;
     for (const struct raft_tree *at = has_value ? NULL : map->first; at != NULL; at = at->next) {
@@ -373,9 +398,11 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
     fields->failed = raft_recipe_read(spec, fields->file, recipe, fields->message,
                                       fields->message_bytes) != RAFT_OK;
     check_words(fields, raft_tree_find(root, "run"), RAFT_RECIPE_IN_NODE);
-    check_write(fields, raft_tree_find(root, "put"));
-    check_write(fields, raft_tree_find(root, "cas"));
-    for (uint32_t i = 0; i < spec->nodes_count; i++) { /* The file gives the server's address. */
+    check_sends_value(fields, raft_tree_find(root, "put"));
+    check_sends_value(fields, raft_tree_find(root, "cas"));
+    /* The address in the file is the server's: move it to node->server. The node's own endpoints
+     * belong to raftserver, on 127.0.0.1. */
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
         struct raft_spec_node *node = &spec->nodes[i];
         if (spec->program[0] != 0 && strcmp(node->endpoint.host, "127.0.0.1") != 0) {
             raft_fields_complain(fields, raft_spec_reading_of(fields)->nodes[i],

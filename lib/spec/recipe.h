@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: MIT
  *
- * A recipe: the keys of a cluster file that say how to run a server with ports, and how to ask it
- * for its state and its data. raftctl-servers(7) describes them.
+ * A recipe: the keys of a cluster file that say how to run a third-party server such as etcd, and
+ * how to query its state and its data. raftctl-servers(7) describes them. A "step" is one request
+ * to the server, and its "rules" extract values from the answer. A "probe" is a step that asks for
+ * the Raft state.
  *
- * A cluster stores `run` as spec->program and the other keys as spec->recipe. That is JSON in which
- * each value keeps the line that it has in the file. A recipe without `run` describes servers that
- * run elsewhere. Host and ports of a server are in raft_spec_node.server; the other endpoints of
- * that node belong to raftserver.
+ * A cluster stores `run` as spec->program and the other keys as spec->recipe. That is JSON, with
+ * line breaks so that each value has the same line number as in the file. A recipe without `run`
+ * describes servers that run elsewhere. Host and ports of a server are in raft_spec_node.server;
+ * the other endpoints of that node belong to raftserver.
  *
- * Words in braces, such as {port}, are replaced unless they follow a $. Other braces are text. The
- * key and the values of a client are escaped for the place where they stand. Where there is no safe
- * way to do that, the request is refused.
+ * "Words" are placeholders in braces, such as {port}. They are replaced unless they follow a $.
+ * Other braces are text. The key and the values of a client are escaped for the place where they
+ * stand. Where there is no safe way to do that, the request is refused.
  */
 #ifndef RAFT_SPEC_RECIPE_H
 #define RAFT_SPEC_RECIPE_H
@@ -26,8 +28,8 @@ enum {
     RAFT_RECIPE_RULE_BYTES = 256
 };
 
-/* With has_rest, a command of this byte and a put is sent as PUT /KEY, with the value as its body.
- */
+/* With has_rest: a put command that follows this byte is sent as the HTTP request PUT /KEY, with
+ * the value as its body. */
 enum { RAFT_RECIPE_REST_MARK = 0xff };
 
 /* What is read from an answer, by a JSON path (".a.0.b") or a regular expression. */
@@ -62,7 +64,7 @@ enum raft_recipe_source {
     RAFT_RECIPE_FILE /* probes only; "log" is the output of the program */
 };
 
-/* One question to a server. A text that is not given is "". */
+/* One request to a server. A text that is not given is "". */
 struct raft_recipe_step {
     enum raft_recipe_source source;
     uint32_t line;                       /* in the cluster file */
@@ -74,7 +76,8 @@ struct raft_recipe_step {
     bool is_base64; /* the value of get */
 };
 
-/* A file and its text, or a server's word for a role and "leader", "follower" or "candidate". */
+/* Maps names to texts. For `files`: a file name to its contents. For `roles`: the server's name of
+ * a role to "leader", "follower" or "candidate". */
 struct raft_recipe_pairs {
     uint32_t count;
     struct {
@@ -85,8 +88,8 @@ struct raft_recipe_pairs {
 
 /* It is large, and owns no memory. */
 struct raft_recipe {
-    char each[RAFT_RECIPE_TEXT_BYTES];
-    char join[RAFT_RECIPE_RULE_BYTES];
+    char each[RAFT_RECIPE_TEXT_BYTES];    /* the text for one node in {all} and {peers} */
+    char join[RAFT_RECIPE_RULE_BYTES];    /* the separator between these texts */
     char client[RAFT_RECIPE_RULE_BYTES];  /* the address for a node's clients */
     char package[RAFT_RECIPE_RULE_BYTES]; /* how to install the server */
     char identity[17]; /* with has_rest: the cluster's id, which each request names */
@@ -121,12 +124,13 @@ const char *raft_recipe_rule_name(enum raft_recipe_rule rule);
 /* Returns the highest N of the words {port} to {portN} in a text; 0 if it has none. */
 uint32_t raft_recipe_count_ports(const char *text);
 
-/* The words that a text of a recipe may have beside {id}, {port} and their like, as bits. */
+/* Bits for the words that a text may have besides {port}, {id}, {index}, {count} and {host}. */
 enum raft_recipe_place {
-    RAFT_RECIPE_IN_NODE = 1,
-    RAFT_RECIPE_IN_CLIENT = 2,
-    RAFT_RECIPE_IN_SEND = 4
+    RAFT_RECIPE_IN_NODE = 1,   /* {folder}, {all}, {peers} */
+    RAFT_RECIPE_IN_CLIENT = 2, /* {key}, {value}, {old} and their Base64 forms */
+    RAFT_RECIPE_IN_SEND = 4    /* {body}, {bytes}, {random} */
 };
+/* False: the text has a word that is not allowed in this place, or seems mistyped. */
 bool raft_recipe_check_words(const char *text, enum raft_recipe_place place, char *why,
                              size_t why_bytes);
 

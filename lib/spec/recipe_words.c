@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Replaces the words in braces: for the command and the files of a server, and for requests to it.
+ * Replaces the "words" of a recipe: placeholders in braces, such as {port} or {key}. They occur in
+ * the command line and the files of a server, and in requests to it. A client's key and values are
+ * untrusted, so they are escaped for their place in the request, or refused.
  */
 #include "spec/recipe.h"
 
@@ -27,20 +29,19 @@ enum { PORT_TRIES = 100, PORT_PAUSE_MS = 20 };
 
 enum { CLIENT_TEXTS = 3 }; /* key, value and old */
 
-/* The indexes of `names`. The order matters: up to HOST the words of one node, from FOLDER those
- * that `each` cannot have, from KEY those of a client, and from BODY those of `send`. */
+/* The indexes of `names`. The code compares them, so the order of the groups matters. */
 enum word {
-    PORT,
+    PORT, /* Words of one node, allowed everywhere. PORT + k is {port}, {port2}, .. */
     ID = RAFT_SPEC_SERVER_PORTS,
     INDEX,
     COUNT,
     HOST,
-    FOLDER,
+    FOLDER, /* From here on: not allowed in `each`. */
     ALL,
     PEERS,
-    KEY,
+    KEY, /* From here on: a client's key, value and old, then the same in Base64. */
     KEY64 = KEY + CLIENT_TEXTS,
-    BODY = KEY64 + CLIENT_TEXTS,
+    BODY = KEY64 + CLIENT_TEXTS, /* From here on: only in `send`. */
     BYTES,
     RANDOM,
     NO_WORD
@@ -58,7 +59,8 @@ enum escape {
     JSON
 };
 
-struct filling {
+/* The state while the words of one request or text are replaced. */
+struct expansion {
     const struct raft_recipe_words *words;
     enum escape escape;
     struct raft_span body; /* for {body} and {bytes} */
@@ -66,12 +68,14 @@ struct filling {
     const char *refused;   /* the word that could not be written; NULL = none */
 };
 
-/* Returns the word that begins at `at`. name gets what stands in the braces, or "". */
+/* Returns the word that begins at `at` in text, or NO_WORD. name gets the text in braces, or "". */
 static enum word read_word(const char *text, const char *at, char name[16])
 {
-    size_t bytes = *at == '{' && (at == text || at[-1] != '$') ? strspn(at + 1, LETTERS "_-") : 0;
+    bool is_opening = *at == '{' && (at == text || at[-1] != '$');
+    size_t bytes = is_opening ? strspn(at + 1, LETTERS "_-") : 0;
+    bool is_closed = bytes > 0 && at[bytes + 1] == '}';
     enum word word = PORT;
-    snprintf(name, 16, "%.*s", bytes > 0 && at[bytes + 1] == '}' ? (int)bytes : 0, at + 1);
+    snprintf(name, 16, "%.*s", is_closed ? (int)bytes : 0, at + 1);
     while (word < NO_WORD && strcmp(names[word], name) != 0) {
         word++;
     }
@@ -84,7 +88,8 @@ uint32_t raft_recipe_count_ports(const char *text)
     char name[16];
     for (const char *at = strchr(text, '{'); at != NULL; at = strchr(at + 1, '{')) {
         enum word word = read_word(text, at, name);
-        count = word < ID && word >= count ? word + 1 : count;
+        bool is_port = word < ID;
+        count = is_port && word >= count ? word + 1 : count;
     }
     return count;
 }
@@ -115,7 +120,7 @@ bool raft_recipe_check_words(const char *text, enum raft_recipe_place place, cha
     return why[0] == 0;
 }
 
-/* False for an empty text. */
+/* Whether the text has only allowed characters. False for an empty text. */
 static bool has_only(struct raft_span text, const char *allowed)
 {
     for (size_t i = 0; i < text.bytes; i++) {
@@ -149,6 +154,7 @@ static bool write_json(FILE *out, struct raft_span value, bool is_in_string)
     return true;
 }
 
+/* Returns false if the value cannot be written safely with this kind of escape. */
 static bool write_value(FILE *out, struct raft_span value, enum escape escape, bool is_in_string)
 {
     const uint8_t *bytes = value.data;
@@ -172,24 +178,27 @@ static bool write_value(FILE *out, struct raft_span value, enum escape escape, b
     return true;
 }
 
-static void write_client(FILE *out, struct filling *filling, enum word word, bool is_in_string)
+static void write_client_text(FILE *out, struct expansion *expansion, enum word word,
+                              bool is_in_string)
 {
-    const struct raft_recipe_words *words = filling->words;
-    struct raft_span value =
-        (struct raft_span[]){words->key, words->value, words->old}[(word - KEY) % CLIENT_TEXTS];
+    const struct raft_recipe_words *words = expansion->words;
+    const struct raft_span texts[CLIENT_TEXTS] = {words->key, words->value, words->old};
+    struct raft_span value = texts[(word - KEY) % CLIENT_TEXTS];
     char *encoded = word >= KEY64 ? raft_base64_text(value) : NULL;
     if (encoded != NULL) {
         value = (struct raft_span){encoded, strlen(encoded)};
     }
-    if (!write_value(out, value, filling->escape, is_in_string)) {
-        filling->refused = names[word];
+    if (!write_value(out, value, expansion->escape, is_in_string)) {
+        expansion->refused = names[word];
     }
     free(encoded);
 }
 
-/* Writes the word at `at` if it belongs to one node, else one character. Returns what follows. */
-static const char *write_node(FILE *out, const struct raft_spec *spec,
-                              const struct raft_spec_node *node, const char *text, const char *at)
+/* Writes the value of the word at `at` if it is a word of one node; else copies one character.
+ * Returns the position after the word or character. */
+static const char *write_node_word_or_char(FILE *out, const struct raft_spec *spec,
+                                           const struct raft_spec_node *node, const char *text,
+                                           const char *at)
 {
     char name[16];
     enum word word = read_word(text, at, name);
@@ -209,7 +218,8 @@ static const char *write_node(FILE *out, const struct raft_spec *spec,
     return at + strlen(name) + 2;
 }
 
-static void write_list(FILE *out, const struct raft_recipe_words *words, bool has_self)
+/* Writes {all} or {peers}: the text `each` for every node, separated by `join`. */
+static void write_node_list(FILE *out, const struct raft_recipe_words *words, bool has_self)
 {
     const char *each = words->recipe->each;
     const char *join = "";
@@ -221,15 +231,16 @@ static void write_list(FILE *out, const struct raft_recipe_words *words, bool ha
         fputs(join, out);
         join = words->recipe->join;
         for (const char *at = each; *at != 0;) {
-            at = write_node(out, words->spec, node, each, at);
+            at = write_node_word_or_char(out, words->spec, node, each, at);
         }
     }
 }
 
-/* Reads the text once, so that what is put in is never searched for words. */
-static char *fill(struct filling *filling, const char *text, size_t *bytes)
+/* Returns the text with all words replaced; the caller frees it. There is only one pass, so an
+ * inserted value is never searched for words. */
+static char *expand(struct expansion *expansion, const char *text, size_t *bytes)
 {
-    const struct raft_recipe_words *words = filling->words;
+    const struct raft_recipe_words *words = expansion->words;
     char *result = NULL;
     char name[16];
     bool is_in_string = false; /* of JSON */
@@ -238,25 +249,27 @@ static char *fill(struct filling *filling, const char *text, size_t *bytes)
     ASSERT(out != NULL);
     for (const char *at = text; *at != 0;) {
         enum word word = read_word(text, at, name);
-        is_in_string ^= *at == '"' && !is_escaped;
+        if (*at == '"' && !is_escaped) {
+            is_in_string = !is_in_string;
+        }
         is_escaped = *at == '\\' && !is_escaped;
         if (word <= HOST || word == NO_WORD) {
-            at = write_node(out, words->spec, words->node, text, at);
+            at = write_node_word_or_char(out, words->spec, words->node, text, at);
             continue;
         }
         at += strlen(name) + 2;
         if (word == FOLDER) {
             fputs(words->folder != NULL ? words->folder : ".", out);
         } else if (word == ALL || word == PEERS) {
-            write_list(out, words, word == ALL);
+            write_node_list(out, words, word == ALL);
         } else if (word == BYTES) {
-            fprintf(out, "%zu", filling->body.bytes);
+            fprintf(out, "%zu", expansion->body.bytes);
         } else if (word == RANDOM) {
-            fprintf(out, "%016llx", (unsigned long long)filling->random);
+            fprintf(out, "%016llx", (unsigned long long)expansion->random);
         } else if (word == BODY) {
-            (void)write_value(out, filling->body, RAW, false); /* RAW refuses nothing. */
+            (void)write_value(out, expansion->body, RAW, false); /* RAW refuses nothing. */
         } else {
-            write_client(out, filling, word, is_in_string);
+            write_client_text(out, expansion, word, is_in_string);
         }
     }
     bool is_written = fclose(out) == 0;
@@ -267,23 +280,23 @@ static char *fill(struct filling *filling, const char *text, size_t *bytes)
 char *raft_recipe_text(const struct raft_recipe_words *words, const char *text)
 {
     size_t bytes = 0;
-    return fill(&(struct filling){.words = words}, text, &bytes);
+    return expand(&(struct expansion){.words = words}, text, &bytes);
 }
 
 /* Splits the line before it replaces words, so that a replacement stays one argument. The exception
  * is {all} or {peers} with a blank as `join`: one argument for each node. */
-static bool fill_command(struct filling *filling, const char *line, struct raft_words *command,
-                         char *message, size_t message_bytes)
+static bool expand_command(struct expansion *expansion, const char *line,
+                           struct raft_words *command, char *message, size_t message_bytes)
 {
     static const struct raft_words_rules rules = {.value = NULL};
     struct raft_words given;
     bool is_fine = raft_words_split(line, &rules, &given, message, message_bytes);
     for (size_t i = 0, bytes = 0; is_fine && i < given.count; i++) {
         const char *word = given.words[i];
-        bool is_list = strcmp(filling->words->recipe->join, " ") == 0 &&
+        bool is_list = strcmp(expansion->words->recipe->join, " ") == 0 &&
                        (strcmp(word, "{all}") == 0 || strcmp(word, "{peers}") == 0);
-        char *text = fill(filling, word, &bytes);
-        char *rest = is_list && bytes == 0 ? NULL : text;
+        char *text = expand(expansion, word, &bytes);
+        char *rest = is_list && bytes == 0 ? NULL : text; /* An empty list gives no argument. */
         while (rest != NULL && command->count < RAFT_WORDS_MAX) {
             command->words[command->count++] = raft_strdup(strsep(&rest, is_list ? " " : ""));
         }
@@ -297,13 +310,14 @@ static bool fill_command(struct filling *filling, const char *line, struct raft_
     return is_fine;
 }
 
-/* Chooses by the form of a body. is_counted: its length is sent, so no byte of it can end it. */
-static enum escape choose_escape(const char *text, bool is_counted, bool is_http)
+/* Chooses the escape by the form of a body: a single word, JSON, an HTTP form, or other text.
+ * has_length: the length of the body is sent, so no byte can end the body early. */
+static enum escape choose_escape(const char *text, bool has_length, bool is_http)
 {
     char name[16];
     const char *first = text + strspn(text, " \r\n");
     if (read_word(text, text, name) != NO_WORD && text[strlen(name) + 2] == 0) {
-        return is_counted ? RAW : PLAIN;
+        return has_length ? RAW : PLAIN;
     }
     if (*first != 0 && strchr("{[\"", *first) != NULL && read_word(text, first, name) == NO_WORD) {
         return JSON;
@@ -311,19 +325,20 @@ static enum escape choose_escape(const char *text, bool is_counted, bool is_http
     return is_http && strchr(text, '=') != NULL && strchr(text, ' ') == NULL ? PERCENT : PLAIN;
 }
 
-static void fill_http(struct filling *filling, const char *line,
-                      struct raft_recipe_request *request)
+static void expand_http(struct expansion *expansion, const char *line,
+                        struct raft_recipe_request *request)
 {
     char url[RAFT_RECIPE_TEXT_BYTES + 16];
     size_t bytes = strcspn(line, " ");
     const char *rest = line + bytes + 1;
     snprintf(request->method, sizeof request->method, "%.*s", (int)bytes, line);
     snprintf(url, sizeof url, "%s%s", strncmp(rest, "http", 4) == 0 ? "" : "http://{host}:", rest);
-    filling->escape = PERCENT;
-    request->target = fill(filling, url, &bytes);
+    expansion->escape = PERCENT;
+    request->target = expand(expansion, url, &bytes);
 }
 
-/* NATS sends a reply to every connection that has subscribed to its subject. */
+/* Detects a recipe for the NATS server in which all requests use one reply subject. NATS sends a
+ * reply to every subscriber, so a request could get the reply to another one. */
 static bool has_shared_reply(const struct raft_recipe_step *step)
 {
     return strstr(step->send, "\r\nSUB ") != NULL && strstr(step->send, "\r\nPUB ") != NULL &&
@@ -335,7 +350,7 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
                                     struct raft_recipe_request *request, char *message,
                                     size_t message_bytes)
 {
-    struct filling filling = {.words = words};
+    struct expansion expansion = {.words = words};
     bool is_http = step->source == RAFT_RECIPE_HTTP;
     memset(request, 0, sizeof *request);
     if (has_shared_reply(step)) {
@@ -347,34 +362,34 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
             step->line);
     }
     if (step->source == RAFT_RECIPE_COMMAND &&
-        !fill_command(&filling, step->target, &request->command, message, message_bytes)) {
+        !expand_command(&expansion, step->target, &request->command, message, message_bytes)) {
         return RAFT_INVALID;
     }
     if (step->body[0] != 0) {
-        bool is_counted = is_http || strstr(step->send, "{bytes}") != NULL;
-        filling.escape = choose_escape(step->body, is_counted, is_http);
-        request->is_json = filling.escape == JSON;
-        request->data = fill(&filling, step->body, &request->data_bytes);
+        bool has_length = is_http || strstr(step->send, "{bytes}") != NULL;
+        expansion.escape = choose_escape(step->body, has_length, is_http);
+        request->is_json = expansion.escape == JSON;
+        request->data = expand(&expansion, step->body, &request->data_bytes);
     }
     if (step->send[0] != 0) {
         char *body = request->data;
-        filling.random = raft_random_system();
-        filling.body = (struct raft_span){body, request->data_bytes};
-        filling.escape = choose_escape(step->send, false, false);
-        request->data = fill(&filling, step->send, &request->data_bytes);
+        expansion.random = raft_random_system();
+        expansion.body = (struct raft_span){body, request->data_bytes};
+        expansion.escape = choose_escape(step->send, false, false);
+        request->data = expand(&expansion, step->send, &request->data_bytes);
         free(body);
     }
     if (is_http) {
-        fill_http(&filling, step->target, request);
+        expand_http(&expansion, step->target, request);
     } else {
         request->target = raft_recipe_text(words, step->target);
     }
-    if (filling.refused != NULL) {
+    if (expansion.refused != NULL) {
         return raft_text_fail(
             message, message_bytes, RAFT_INVALID,
             "the recipe cannot pass this text safely as {%s} (line %u): raftctl-servers(7) "
             "lists under Words what it may have",
-            filling.refused, step->line);
+            expansion.refused, step->line);
     }
     return RAFT_OK;
 }
@@ -393,6 +408,7 @@ static bool write_file(const struct raft_recipe_words *words, uint32_t i, char p
     char *name = raft_recipe_text(words, words->recipe->files.list[i].name);
     char *text = raft_recipe_text(words, words->recipe->files.list[i].text);
     snprintf(path, PATH_MAX, "%s/%s", words->folder, name);
+    /* Creates the parent folders. */
     for (char *at = path + strlen(words->folder); (at = strchr(at + 1, '/')) != NULL; *at = '/') {
         *at = 0;
         (void)mkdir(path, 0700); /* If it fails, the file cannot be written. */
@@ -432,8 +448,8 @@ enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char 
         }
     }
     snprintf(message, message_bytes, "the command is too long");
-    is_fine = fill_command(&(struct filling){.words = words}, words->spec->program, &command,
-                           message, message_bytes);
+    is_fine = expand_command(&(struct expansion){.words = words}, words->spec->program, &command,
+                             message, message_bytes);
     for (size_t i = 0; is_fine && i < command.count; i++) {
         is_fine = raft_spec_program_append(*line, LINE_BYTES, command.words[i]);
     }

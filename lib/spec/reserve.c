@@ -31,9 +31,9 @@ static int bind_stream(const union raft_socket_address *address, bool may_reuse)
     return fd;
 }
 
-/* SO_REUSEADDR is needed only while closed connections of the last node remain on the port, for a
- * minute. Without it, bind(2) fails at once in every other program: Linux keeps for each port
- * whether its first socket was bound with the option, and does not notice that it is off. */
+/* Binds without SO_REUSEADDR if possible. Linux remembers whether the first socket of a port was
+ * bound with this option, even after it is turned off; a bind without it keeps other programs out.
+ * The option is needed only while closed connections of the last node remain, for a minute. */
 static int reserve_stream(const union raft_socket_address *address)
 {
     int fd = bind_stream(address, false);
@@ -98,8 +98,9 @@ const struct raft_endpoint *raft_reserve_endpoint(enum raft_reserve what,
 {
     const struct raft_endpoint *endpoint =
         what == RAFT_RESERVE_HTTP ? &node->http : &node->endpoint;
-    bool is_used = what == RAFT_RESERVE_HTTP ||
-                   (what == RAFT_RESERVE_TCP) == (transport == RAFT_TRANSPORT_TCP);
+    enum raft_reserve of_transport =
+        transport == RAFT_TRANSPORT_TCP ? RAFT_RESERVE_TCP : RAFT_RESERVE_UDP;
+    bool is_used = what == RAFT_RESERVE_HTTP || what == of_transport;
     return is_used && endpoint->port != 0 ? endpoint : NULL;
 }
 

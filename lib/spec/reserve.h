@@ -20,8 +20,8 @@ enum raft_reserve { RAFT_RESERVE_UDP, RAFT_RESERVE_TCP, RAFT_RESERVE_HTTP, RAFT_
 enum raft_error raft_reserve_port(enum raft_reserve what, const struct raft_endpoint *endpoint,
                                   int *fd, char *message, size_t message_bytes) RAFT_MUST_USE;
 
-/* Lets the node bind the port too while it starts. Any program with SO_REUSEADDR could do so then.
- */
+/* Turns SO_REUSEADDR on or off, so that a starting node can bind the port too. While it is on, any
+ * other program with that option can bind the port as well. */
 void raft_reserve_share(enum raft_reserve what, int fd, bool is_shared);
 
 /* Can a server bind this port for TCP and for UDP? The ports of servers are not reserved, because

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the status table and the sockets of a running cluster by the file data/running. */
+/* Finds the status table and the sockets of a running cluster: by the file data/running (the
+ * "record"), or else by the cluster's processes. Also checks the cluster's locks. */
 #include "spec/running.h"
 
 #include <errno.h>
@@ -49,8 +50,9 @@ void raft_running_find(const struct raft_paths *paths, struct raft_running *runn
     memset(running, 0, sizeof *running);
     snprintf(running->run, sizeof running->run, "%s", paths->run);
     if (!find_by_nodes(paths, running)) {
+        /* A path that never exists. A copied data folder may have the sockets of its original. */
         snprintf(running->sockets, sizeof running->sockets, "%.*s/stopped", PATH_MAX - 16,
-                 paths->data); /* never there: a copied folder has sockets of the original */
+                 paths->data);
     }
 }
 
@@ -61,7 +63,7 @@ void raft_paths_table(const struct raft_paths *paths, char *path, size_t bytes)
     if (running.table[0] != 0) {
         snprintf(path, bytes, "%s", running.table);
     } else {
-        snprintf(path, bytes, "%s/table", paths->data); /* never there */
+        snprintf(path, bytes, "%s/table", paths->data); /* a path that never exists */
     }
 }
 
@@ -119,11 +121,11 @@ static bool is_locked(const char *path, int mode)
 }
 
 /* `cp -al` gives a copy the same lock files, which the original's processes hold. */
-static bool is_of_original(const struct raft_paths *paths, const char *path)
+static bool is_shared_with_original(const struct raft_paths *paths, const char *path)
 {
     char original[PATH_MAX];
-    struct stat about;
-    return stat(path, &about) == 0 && about.st_nlink > 1 && raft_data_is_copy(paths, original);
+    struct stat status;
+    return stat(path, &status) == 0 && status.st_nlink > 1 && raft_data_is_copy(paths, original);
 }
 
 bool raft_running_is_hidden(const struct raft_paths *paths)
@@ -133,11 +135,11 @@ bool raft_running_is_hidden(const struct raft_paths *paths)
     raft_paths_lock(paths, path, sizeof path);
     /* Opened for writing, so that closing it wakes raft_running_await(). */
     return is_locked(path, O_RDWR) && raft_processes_find(paths, list) == 0 &&
-           !is_of_original(paths, path);
+           !is_shared_with_original(paths, path);
 }
 
-/* Does a node use this store? One that was killed gets time to end. */
-static bool is_used(const char *path)
+/* Does a node still hold this lock after END_MS? A killed node needs time to end. */
+static bool is_locked_after_wait(const char *path)
 {
     char events[1024];
     struct pollfd watched = {.fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK), .events = POLLIN};
@@ -170,7 +172,8 @@ enum raft_error raft_running_check_stores(const struct raft_paths *paths, char *
     for (const char *name; (name = raft_file_next(&files)) != NULL;) {
         char path[PATH_MAX + NAME_MAX + sizeof "//owner.lock"];
         snprintf(path, sizeof path, "%s/%s/owner.lock", paths->data, name);
-        if (error == RAFT_OK && name[0] == 'n' && !is_of_original(paths, path) && is_used(path)) {
+        if (error == RAFT_OK && name[0] == 'n' && !is_shared_with_original(paths, path) &&
+            is_locked_after_wait(path)) {
             snprintf(message, message_bytes, "%.16s runs, maybe in another container", name);
             error = RAFT_BUSY;
         }
@@ -184,7 +187,7 @@ enum raft_error raft_running_exclude(const struct raft_paths *paths, int *lock, 
     char path[PATH_MAX];
     struct raft_cluster_process list[RAFT_PROCESSES_MAX];
     raft_paths_lock(paths, path, sizeof path);
-    if (is_of_original(paths, path)) {
+    if (is_shared_with_original(paths, path)) {
         (void)unlink(path); /* removes only this folder's hard link */
     }
     enum raft_error error = raft_lock_take(path, lock, message, message_bytes);
@@ -194,8 +197,9 @@ enum raft_error raft_running_exclude(const struct raft_paths *paths, int *lock, 
     if (error != RAFT_OK) {
         return error;
     }
-    /* A supervisor that is ending has released this lock, and an older version never holds it. The
-     * keeper of a killed node may also be ending. */
+    /* Waits for the remaining processes: a supervisor that is ending has already released the lock,
+     * and an older version never holds it. A killed node's keeper (program/keeper.h) may also
+     * remain. */
     uint64_t deadline = raft_clock_ms() + END_MS;
     for (uint32_t left = raft_processes_find(paths, list); left > 0; left--) {
         const struct raft_cluster_process *one = &list[left - 1];
@@ -214,7 +218,7 @@ enum raft_error raft_running_exclude(const struct raft_paths *paths, int *lock, 
 }
 
 /* Does data/running name a living supervisor? The supervisor writes it when it is ready. */
-static bool is_served(const struct raft_paths *paths)
+static bool has_ready_supervisor(const struct raft_paths *paths)
 {
     struct raft_running running;
     return read_record(paths, &running) &&
@@ -235,7 +239,7 @@ bool raft_running_await(const struct raft_paths *paths)
     uint64_t deadline = raft_clock_ms() + AWAIT_MS;
     while (!is_over) {
         is_free = flock(lock, LOCK_EX | LOCK_NB) == 0;
-        is_over = is_free || is_served(paths) || raft_clock_ms() >= deadline;
+        is_over = is_free || has_ready_supervisor(paths) || raft_clock_ms() >= deadline;
         if (!is_over && poll(&watched, 1, POLL_MS) > 0) {
             while (read(watched.fd, events, sizeof events) > 0) {
             }
@@ -267,7 +271,7 @@ static void read_path(const char *line, const char *key, char *path)
 }
 
 /* If a folder above the data was renamed, the recorded path of the sockets is the former one. */
-static void follow_sockets(const struct raft_paths *paths, struct raft_running *running)
+static void fix_moved_sockets(const struct raft_paths *paths, struct raft_running *running)
 {
     char path[PATH_MAX];
     snprintf(path, sizeof path, "%.*s/ctl", PATH_MAX - 8, running->sockets);
@@ -305,7 +309,7 @@ static bool read_record(const struct raft_paths *paths, struct raft_running *run
     }
     fclose(file);
     running->pid = (uint32_t)pid;
-    follow_sockets(paths, running);
+    fix_moved_sockets(paths, running);
     return device == (uint64_t)data.st_dev && inode == (uint64_t)data.st_ino &&
            running->run[0] == '/' && running->sockets[0] == '/';
 }
@@ -329,20 +333,21 @@ static bool locate_table(const struct raft_paths *paths, struct raft_running *ru
            find_descriptor((pid_t)running->pid, running->table, sizeof running->table);
 }
 
-/* Uses the table path on a node's command line, or the node's descriptor if another file is at that
- * path. Nodes of version 0.1 keep no descriptor open. */
-static bool take_from_node(struct raft_running *running, uint32_t pid)
+/* Sets running->table to the --table path on the command line of a process. If that file is gone or
+ * was replaced, uses the process's descriptor. Nodes of version 0.1 keep no descriptor open. */
+static bool find_table_of_process(struct raft_running *running, uint32_t pid)
 {
     char given[PATH_MAX];
-    struct stat named;
-    struct stat opened;
+    struct stat given_status;
+    struct stat opened_status;
     char *path = running->table;
     bool is_open =
-        find_descriptor((pid_t)pid, path, sizeof running->table) && stat(path, &opened) == 0;
+        find_descriptor((pid_t)pid, path, sizeof running->table) && stat(path, &opened_status) == 0;
     bool is_there = raft_processes_option(pid, "--table", given, sizeof given) &&
-                    strncmp(given, "/proc/", strlen("/proc/")) != 0 && stat(given, &named) == 0;
-    if (is_there &&
-        (!is_open || (named.st_dev == opened.st_dev && named.st_ino == opened.st_ino))) {
+                    strncmp(given, "/proc/", strlen("/proc/")) != 0 &&
+                    stat(given, &given_status) == 0;
+    if (is_there && (!is_open || (given_status.st_dev == opened_status.st_dev &&
+                                  given_status.st_ino == opened_status.st_ino))) {
         snprintf(path, sizeof running->table, "%s", given);
         snprintf(running->run, sizeof running->run, "%.*s", (int)(strrchr(path, '/') - path), path);
         return true;
@@ -351,9 +356,9 @@ static bool take_from_node(struct raft_running *running, uint32_t pid)
     return is_open;
 }
 
-/* Uses the table in the run folder of the environment, if it is that of this supervisor. The caller
- * finds out that another version wrote it. */
-static bool take_default(struct raft_running *running, uint32_t pid)
+/* Uses the table in running->run if it belongs to this supervisor. A table of another version is
+ * accepted too: the caller gets the version error when it opens the table. */
+static bool find_default_table(struct raft_running *running, uint32_t pid)
 {
     char message[256];
     struct raft_shm *shm = NULL;
@@ -376,11 +381,11 @@ static bool find_by_nodes(const struct raft_paths *paths, struct raft_running *r
     uint32_t count = raft_processes_find(paths, list);
     bool is_found = false;
     for (uint32_t i = 0; i < count && !is_found; i++) {
-        is_found = take_from_node(running, list[i].pid);
+        is_found = find_table_of_process(running, list[i].pid);
     }
     /* The nodes of a supervisor of version 0.1 may all be down. */
     if (!is_found && count > 0 && list[0].pid != (uint32_t)getpid()) {
-        is_found = take_default(running, list[0].pid);
+        is_found = find_default_table(running, list[0].pid);
     }
     /* Version 0.1 wrote no record, and has its sockets in the run folder. */
     if (is_found && running->pid == 0) {
@@ -392,10 +397,10 @@ static bool find_by_nodes(const struct raft_paths *paths, struct raft_running *r
 }
 
 /* Has this process mapped the status table at this path? */
-static bool has_open(uint32_t pid, const char *table)
+static bool uses_table(uint32_t pid, const char *table)
 {
     struct raft_running used = {.pid = 0};
-    return take_from_node(&used, pid) && raft_file_is_same(table, used.table);
+    return find_table_of_process(&used, pid) && raft_file_is_same(table, used.table);
 }
 
 bool raft_running_has_nodes(const struct raft_shm *shm, const char *table)
@@ -405,17 +410,17 @@ bool raft_running_has_nodes(const struct raft_shm *shm, const char *table)
     for (uint32_t slot = 0; !is_found && slot < RAFT_NODES_MAX; slot++) {
         is_found = raft_shm_service_read(shm, slot, &record) &&
                    raft_process_state(record.pid, record.start_ticks) != 0 &&
-                   (table == NULL || has_open(record.pid, table));
+                   (table == NULL || uses_table(record.pid, table));
     }
     return is_found;
 }
 
-/* Has a process of the table's cluster this very file open? */
+/* Does the supervisor or a node in the table use this file, and not the original of a copy? */
 static bool is_in_use(const struct raft_shm *shm, const char *table,
                       const struct raft_shm_cluster *cluster)
 {
     return (raft_process_state(cluster->supervisor_pid, cluster->supervisor_start_ticks) &&
-            has_open(cluster->supervisor_pid, table)) ||
+            uses_table(cluster->supervisor_pid, table)) ||
            raft_running_has_nodes(shm, table);
 }
 

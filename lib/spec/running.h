@@ -36,28 +36,30 @@ struct raft_running {
  * "" or a table that a crash left behind. */
 void raft_running_find(const struct raft_paths *paths, struct raft_running *running);
 
-/* Does a node run that uses this status table? table: its path if it may be a copy, else NULL. */
+/* Does a node run that is listed in this status table? If `table` is not NULL, the node must also
+ * use the file at this path; this tells a table from a copy of it. */
 bool raft_running_has_nodes(const struct raft_shm *shm, const char *table);
 
-/* Does the run folder of the environment hold a table of this stopped cluster that nobody uses? */
+/* Does paths->run hold a leftover status table of this cluster, which no process uses? */
 bool raft_running_is_left(const struct raft_paths *paths);
 
 /* Replaces data/running in one step (supervisor, under its lock). */
 enum raft_error raft_running_write(const struct raft_paths *paths,
                                    const struct raft_running *running, char *message,
                                    size_t message_bytes) RAFT_MUST_USE;
+/* Removes data/running. */
 void raft_running_forget(const struct raft_paths *paths);
 
 /* Waits for the holder of data/lock, which may be starting or ending. True: the lock is free, try
- * again. False: the holder is a supervisor that serves. */
+ * again. False: the holder is a supervisor that is ready, or the wait failed or timed out. */
 bool raft_running_await(const struct raft_paths *paths);
 
 /* Is the cluster supervised by a process that /proc does not show? Another container or another
  * machine may use the same folder. Only for a cluster that seems not to run. */
 bool raft_running_is_hidden(const struct raft_paths *paths);
 
-/* RAFT_BUSY: a node that /proc does not show uses its store. For the holder of data/lock, so that
- * no other supervisor can start a node. */
+/* Returns RAFT_BUSY if a node that /proc does not show uses its data folder. The caller holds
+ * data/lock, so that no other supervisor can start a node. */
 enum raft_error raft_running_check_stores(const struct raft_paths *paths, char *message,
                                           size_t message_bytes) RAFT_MUST_USE;
 

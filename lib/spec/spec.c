@@ -12,6 +12,7 @@
 #include "spec/paths.h"
 #include "spec/recipe.h"
 
+/* The named timings, in microseconds. */
 static const struct {
     const char *name;
     raft_time election_timeout;
@@ -71,7 +72,7 @@ const struct raft_spec_node *raft_spec_find_name(const struct raft_spec *spec, c
     return NULL;
 }
 
-/* Is it a word of targets (view/target.h), or "not" of conditions? */
+/* Is it a word that selects nodes (view/target.h), or the "not" of a condition? */
 static bool is_reserved(const char *text)
 {
     static const char *const words[] = {
@@ -92,6 +93,7 @@ bool raft_spec_is_node_name(const char *text)
 {
     static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
     size_t bytes = strlen(text);
+    /* n1 is the id of a node, f1 that of a fault. */
     bool is_id = (text[0] == 'n' || text[0] == 'f') && strspn(text + 1, "0123456789") == bytes - 1;
     return bytes >= 1 && bytes <= RAFT_SPEC_NODE_NAME_MAX && strspn(text, letters) == bytes &&
            strchr("0123456789_", text[0]) == NULL && !(is_id && bytes > 1) && !is_reserved(text);
@@ -104,7 +106,8 @@ static bool is_host(const struct raft_endpoint *endpoint)
            raft_endpoint_is_name(endpoint->host);
 }
 
-static const char *check_http(const struct raft_spec *spec, const struct raft_spec_node *node)
+static const char *find_http_problem(const struct raft_spec *spec,
+                                     const struct raft_spec_node *node)
 {
     union raft_socket_address address;
     if (node->http.port == 0) {
@@ -126,7 +129,7 @@ static bool is_same_endpoint(const struct raft_endpoint *a, const struct raft_en
     return a->port != 0 && raft_endpoint_is_same(a, b);
 }
 
-/* Returns what a node shares with an earlier one; NULL if nothing. */
+/* Returns the message for a conflict between a node and an earlier one; NULL if there is none. */
 static const char *find_clash(enum raft_transport transport, const struct raft_spec_node *node,
                               const struct raft_spec_node *other)
 {
@@ -151,7 +154,8 @@ static const char *find_clash(enum raft_transport transport, const struct raft_s
 }
 
 /* Returns what is wrong with a node; NULL if nothing. */
-static const char *check_node(const struct raft_spec *spec, const struct raft_spec_node *node)
+static const char *find_node_problem(const struct raft_spec *spec,
+                                     const struct raft_spec_node *node)
 {
     if (node->id == 0 || node->id >= spec->next_id || node->endpoint.id != node->id) {
         return "id: expected a number from 1 and below next_id";
@@ -171,7 +175,7 @@ static const char *check_node(const struct raft_spec *spec, const struct raft_sp
     if (spec->transport == RAFT_TRANSPORT_TCP && is_same_endpoint(&node->endpoint, &node->http)) {
         return "http_port: expected another one than for the other nodes";
     }
-    const char *problem = check_http(spec, node);
+    const char *problem = find_http_problem(spec, node);
     for (const struct raft_spec_node *other = spec->nodes; problem == NULL && other < node;
          other++) {
         problem = find_clash(spec->transport, node, other);
@@ -179,7 +183,7 @@ static const char *check_node(const struct raft_spec *spec, const struct raft_sp
     return problem;
 }
 
-static bool are_founders_fine(const struct raft_spec *spec)
+static bool are_founders_ascending(const struct raft_spec *spec)
 {
     raft_id former = 0;
     for (uint32_t i = 0; i < spec->founders_count; i++) {
@@ -192,7 +196,7 @@ static bool are_founders_fine(const struct raft_spec *spec)
 }
 
 /* Returns what is wrong with the settings; NULL if nothing. */
-static const char *check_settings(const struct raft_spec *spec)
+static const char *find_settings_problem(const struct raft_spec *spec)
 {
     if (!raft_paths_is_name(spec->name)) {
         return "name: expected 1 to 32 letters, digits, '.', '_' or '-'";
@@ -211,7 +215,8 @@ static const char *check_settings(const struct raft_spec *spec)
     if (spec->lease_reads && !spec->check_quorum) {
         return "lease_reads: needs check_quorum: a leader without a majority must step down";
     }
-    /* The raftnodes that `connect` watches may have any app. */
+    /* Programs and servers need the app kv. The exception is remote raftnodes (`connect`): only
+     * their recipe has the ability RAFT_CAN_ASK_LEADER. */
     if (strcmp(spec->app, "kv") != 0 &&
         (spec->program[0] != 0 || (raft_recipe_lacks(spec) & RAFT_CAN_ASK_LEADER) != 0)) {
         return "app: a program of your own has the app kv: read, write and cas";
@@ -233,17 +238,17 @@ static const char *check_settings(const struct raft_spec *spec)
 
 enum raft_error raft_spec_check(const struct raft_spec *spec, char *message, size_t message_bytes)
 {
-    const char *problem = check_settings(spec);
+    const char *problem = find_settings_problem(spec);
     if (problem != NULL) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID, "%s", problem);
     }
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        problem = check_node(spec, &spec->nodes[i]);
+        problem = find_node_problem(spec, &spec->nodes[i]);
         if (problem != NULL) {
             return raft_text_fail(message, message_bytes, RAFT_INVALID, "nodes[%u].%s", i, problem);
         }
     }
-    if (!are_founders_fine(spec)) {
+    if (!are_founders_ascending(spec)) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "founders: expected 1 to 63 ascending ids");
     }

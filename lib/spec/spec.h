@@ -85,10 +85,10 @@ struct raft_spec {
     uint32_t append_max;     /* entries in one AppendEntries message; 0 = default (512) */
     char http_token[RAFT_HTTP_TOKEN_MAX + 1]; /* "" = none: HTTP is on the loopback only */
     bool http_open;                           /* `up --http-open`: HTTP for every local user */
-    /* The nodes run this program, a command line as for a shell; "" = they are raftctl's own. */
+    /* The command line of a user's program that the nodes run; "" = they run raftnode. */
     char program[RAFT_SPEC_PROGRAM_BYTES];
     char program_fields[RAFT_SPEC_FIELDS_BYTES]; /* its names of fields: "term=currentTerm" */
-    bool program_real_time;                      /* its clock is left alone, so freeze is off */
+    bool program_real_time;                      /* it uses the real clock; freeze is off */
     char program_folder[PATH_MAX];       /* where it runs; "" = each node in its own folder */
     char recipe[RAFT_SPEC_RECIPE_BYTES]; /* the nodes are servers with ports; "" = they are not */
     bool has_own_ports; /* a person chose the ports: they are changed only on request */
@@ -158,8 +158,8 @@ enum raft_error raft_spec_make(const struct raft_spec_options *options, struct r
 enum raft_error raft_spec_fill(const struct raft_spec_options *options, struct raft_spec *spec,
                                char *message, size_t message_bytes) RAFT_MUST_USE;
 
-/* Gives ports to the nodes that have none (spec_ports.c). Node i gets no HTTP port if bit i of
- * without_http is set. Then checks the description. */
+/* raft_spec_complete() gives ports to the nodes that have none (spec_ports.c), and then checks the
+ * description. Node i gets no HTTP port if bit i of without_http is set. */
 struct raft_spec_ports {
     uint16_t base_port;
     uint64_t without_http;
@@ -192,7 +192,7 @@ static inline uint32_t raft_spec_snapshot_every(const struct raft_spec *spec)
     return spec->snapshot_every != 0 ? spec->snapshot_every : RAFT_SPEC_SNAPSHOT_DEFAULT;
 }
 
-/* Are the nodes another program than raftnode? */
+/* Do the nodes run a user's program or a third-party server instead of raftnode? */
 static inline bool raft_spec_is_foreign(const struct raft_spec *spec)
 {
     return spec->program[0] != 0 || spec->recipe[0] != 0;

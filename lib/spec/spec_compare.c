@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Computes the digest of a cluster file, and compares the file with a cluster that exists.
+ * Computes the digest of a cluster file, and compares the file with a cluster that exists. The
+ * differs_in_..() functions describe the first difference in `text`, as "STORED, not WANTED".
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -107,11 +108,11 @@ uint64_t raft_spec_file_hash(const struct raft_spec_file *file)
         hash = raft_hash_bytes(hash_text(hash, server->host), server->ports, sizeof server->ports);
     }
     hash = hash_recipe(hash, spec);
-    return hash != 0 ? hash : 1;
+    return hash != 0 ? hash : 1; /* 0 means that there is no file. */
 }
 
 /* Prints "timing fast" or "timing 300/30 ms". */
-static void name_timing(const struct raft_spec *spec, char *text, size_t bytes)
+static void format_timing(const struct raft_spec *spec, char *text, size_t bytes)
 {
     if (strcmp(spec->timing, RAFT_TIMING_CUSTOM) != 0) {
         snprintf(text, bytes, "timing %s", spec->timing);
@@ -128,6 +129,7 @@ static bool differs_in_settings(const struct raft_spec_file *file, const struct 
      * is compared below. */
     static const uint32_t ignored =
         RAFT_SPEC_GIVEN_NAME | RAFT_SPEC_GIVEN_HTTP_OPEN | RAFT_SPEC_GIVEN_TIMING;
+    /* The settings that a config.json implies (spec_file.h). */
     static const uint32_t given_by_course = RAFT_SPEC_GIVEN_APP | RAFT_SPEC_GIVEN_TIMING |
                                             RAFT_SPEC_GIVEN_PRE_VOTE | RAFT_SPEC_GIVEN_CHECK_QUORUM;
     const struct raft_spec *spec = &file->spec;
@@ -158,8 +160,8 @@ static bool differs_in_settings(const struct raft_spec_file *file, const struct 
          spec->heartbeat_interval == stored->heartbeat_interval)) {
         return false;
     }
-    name_timing(stored, stored_text, sizeof stored_text);
-    name_timing(spec, file_text, sizeof file_text);
+    format_timing(stored, stored_text, sizeof stored_text);
+    format_timing(spec, file_text, sizeof file_text);
     snprintf(text, bytes, "%s, not %s", stored_text, file_text);
     return true;
 }
@@ -170,8 +172,10 @@ static bool is_elsewhere(const struct raft_endpoint *wanted, const struct raft_e
     return wanted->port != 0 && !raft_endpoint_is_same(wanted, stored);
 }
 
-static void name_endpoints(raft_id id, const char *which, const struct raft_endpoint *stored,
-                           const struct raft_endpoint *wanted, char *text, size_t bytes)
+static void describe_endpoint_difference(raft_id id, const char *which,
+                                         const struct raft_endpoint *stored,
+                                         const struct raft_endpoint *wanted, char *text,
+                                         size_t bytes)
 {
     char stored_text[96];
     char file_text[96];
@@ -209,9 +213,11 @@ static bool differs_in_nodes(const struct raft_spec_file *file, const struct raf
             }
         }
         if (is_elsewhere(&wanted->endpoint, &node->endpoint)) {
-            name_endpoints(node->id, "", &node->endpoint, &wanted->endpoint, text, bytes);
+            describe_endpoint_difference(node->id, "", &node->endpoint, &wanted->endpoint, text,
+                                         bytes);
         } else if (is_elsewhere(&wanted->http, &node->http)) {
-            name_endpoints(node->id, "'s HTTP", &node->http, &wanted->http, text, bytes);
+            describe_endpoint_difference(node->id, "'s HTTP", &node->http, &wanted->http, text,
+                                         bytes);
         }
     }
     return text[0] != 0;

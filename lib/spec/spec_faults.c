@@ -17,7 +17,8 @@ static raft_id read_id(const char *word)
     return raft_fields_digits(digits, UINT32_MAX - 1, &id) ? (raft_id)id : 0;
 }
 
-/* Finds a node by id or name. False: the word can be neither. */
+/* Finds a node by id or name. *node is NULL if there is no such node. False: the word is neither a
+ * valid id nor a valid name. */
 static bool read_node(const struct raft_spec *spec, const char *word,
                       const struct raft_spec_node **node)
 {
@@ -26,7 +27,8 @@ static bool read_node(const struct raft_spec *spec, const char *word,
     return id != 0 || raft_spec_is_node_name(word);
 }
 
-/* Reads the slots of "n1,n3"; "all" and "*" are all other nodes. False: it is no list of nodes. */
+/* Reads "n1,n3" into a mask of slots; "all" and "*" are all other nodes. The name of an unknown
+ * node is copied to `missing`. False: the text is no list of nodes. */
 static bool read_side(const struct raft_spec *spec, char *text, uint64_t *mask, char *missing)
 {
     *mask = RAFT_LINK_OTHERS;
@@ -90,14 +92,14 @@ enum raft_error raft_spec_check_faults(const struct raft_spec *spec, char *messa
     for (uint32_t i = 0; i < spec->faults_count; i++) {
         struct raft_fault fault = {.id = 0};
         char missing[RAFT_SPEC_LINKS_BYTES];
-        bool any = raft_spec_fault_links(spec, &spec->faults[i], &fault, missing);
+        bool has_link = raft_spec_fault_links(spec, &spec->faults[i], &fault, missing);
         if (missing[0] != 0) {
             return raft_text_fail(
                 message, message_bytes, RAFT_INVALID,
                 "faults[%u].link: there is no node %s in this cluster (it has n1..n%u)", i, missing,
                 spec->nodes_count);
         }
-        if (!any) {
+        if (!has_link) {
             return raft_text_fail(message, message_bytes, RAFT_INVALID,
                                   "faults[%u].link: there is no link between two nodes in %s", i,
                                   spec->faults[i].links);
@@ -118,9 +120,9 @@ bool raft_spec_faults_are_equal(const struct raft_spec *a, const struct raft_spe
 
 const char *raft_spec_refuse_link(uint32_t lacks, const struct raft_link *link)
 {
-    struct raft_link rest = *link;
-    rest.quality[RAFT_LINK_DELAY] = rest.quality[RAFT_LINK_JITTER] = 0;
-    return (lacks & RAFT_CAN_LOSE) != 0 && raft_link_is_shaped(&rest)
+    struct raft_link without_delays = *link;
+    without_delays.quality[RAFT_LINK_DELAY] = without_delays.quality[RAFT_LINK_JITTER] = 0;
+    return (lacks & RAFT_CAN_LOSE) != 0 && raft_link_is_shaped(&without_delays)
                ? "loss, dup, reorder and corrupt are not possible on TCP streams: use delay or a "
                  "partition (if the server uses UDP, write udp: true in its recipe)"
                : NULL;

@@ -28,7 +28,8 @@ enum raft_error raft_spec_check_faults(const struct raft_spec *spec, char *messa
 /* Do both have the same faults in the same order? */
 bool raft_spec_faults_are_equal(const struct raft_spec *a, const struct raft_spec *b);
 
-/* Returns why the nodes, which lack these abilities, cannot have this link; NULL if they can. */
+/* Returns why these link faults are impossible for the nodes; NULL if they are possible. lacks is
+ * the mask of the nodes' missing abilities (shm/abilities.h). */
 const char *raft_spec_refuse_link(uint32_t lacks, const struct raft_link *link);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The settings of a cluster, one row each.
+ * The table of a cluster's settings. tree/fields.h reads and writes them by this table, for cluster
+ * files (IN_FILE), for config.json (IN_COURSE) and for the stored cluster.json (IN_STORE).
  */
 #include "app/apps.h"
 #include "spec/paths.h"
@@ -47,8 +48,9 @@ static const struct raft_fields_row id_rows[] = {{.kind = RAFT_FIELD_NUMBER,
                                                   .wanted = "an id"}};
 static const struct raft_fields_rows ids = {id_rows, 1};
 
-/* Every setting of a cluster: how a file and the stored description name it, what it may be, and
- * where struct raft_spec keeps it. `up -f` compares the settings that have `given`. */
+/* The columns without a name are: key, kind, forms that allow it (0 = all), forms that require it,
+ * `given` bit, member; then for numbers min, max and unit. `wanted` is the text for an error
+ * message. `up -f` compares the settings that have a `given` bit. */
 static const struct raft_fields_row rows[] = {
     {"schema", RAFT_FIELD_WORD, IN_STORE, IN_STORE, .words = schemas,
      .wanted = "\"raftctl.cluster/1\""},
@@ -137,7 +139,7 @@ static const struct raft_fields_row rows[] = {
     {"faults", .forms = IN_FILE, .take = raft_spec_take_faults},
     {"addresses", .forms = IN_COURSE, .needed = IN_COURSE, .take = raft_spec_take_addresses,
      .wanted = "a list of addresses"},
-    {"addresses", .forms = IN_FILE}, /* for messages: a file that has them is a config.json */
+    {"addresses", .forms = IN_FILE}, /* only for messages; it makes a file a config.json */
     {.name = "_comment"},
 };
 const struct raft_fields_rows raft_spec_fields = {rows, sizeof rows / sizeof rows[0]};

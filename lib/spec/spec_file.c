@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads a cluster file or a config.json into a cluster's description. */
+/* Reads a cluster file or a config.json into a cluster's description. read_root() has the steps;
+ * spec_reading.h lists the files that implement them. */
 #include "spec/spec_file.h"
 
 #include <limits.h>
@@ -12,8 +13,9 @@
 #include "spec/program.h"
 #include "spec/spec_reading.h"
 
-/* A timing is a name, or two times. */
-static void check_timing(struct raft_fields *fields, const struct raft_tree *root)
+/* Checks and completes the timing. A file gives a name, or an election timeout and optionally a
+ * heartbeat interval. The spec has the times in microseconds. */
+static void resolve_timing(struct raft_fields *fields, const struct raft_tree *root)
 {
     struct raft_spec *spec = fields->into;
     bool is_file = fields->form == IN_FILE;
@@ -44,8 +46,8 @@ static void check_timing(struct raft_fields *fields, const struct raft_tree *roo
 }
 
 /* Resolves the program and its folder relative to the cluster file. */
-static void settle_program(struct raft_fields *fields, const struct raft_tree *root,
-                           const struct raft_recipe *recipe)
+static void resolve_program(struct raft_fields *fields, const struct raft_tree *root,
+                            const struct raft_recipe *recipe)
 {
     struct raft_spec *spec = fields->into;
     const struct raft_tree *run = raft_tree_find(root, "run");
@@ -78,8 +80,8 @@ static void settle_program(struct raft_fields *fields, const struct raft_tree *r
     if (spec->program_folder[0] == 0) {
         return;
     }
-    bool is_whole = spec->program_folder[0] == '/';
-    (void)snprintf(path, sizeof path, "%s%s%s", is_whole ? "" : folder, is_whole ? "" : "/",
+    bool is_absolute = spec->program_folder[0] == '/';
+    (void)snprintf(path, sizeof path, "%s%s%s", is_absolute ? "" : folder, is_absolute ? "" : "/",
                    spec->program_folder);
     if (realpath(path, spec->program_folder) == NULL) {
         raft_fields_complain(fields, raft_tree_find(root, "program_folder"),
@@ -89,8 +91,8 @@ static void settle_program(struct raft_fields *fields, const struct raft_tree *r
 
 /* -- the whole file ---------------------------------------------------------------------------- */
 
-/* All nodes are founders. */
-static void complete(struct raft_spec *spec)
+/* Makes all nodes founders (members of the first configuration), and sets next_id. */
+static void set_founders(struct raft_spec *spec)
 {
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         spec->founders[i] = spec->nodes[i].id;
@@ -130,16 +132,16 @@ static void read_root(struct raft_fields *fields, const struct raft_tree *root)
         return;
     }
     file->given = fields->given;
-    check_timing(fields, root);
+    resolve_timing(fields, root);
     struct raft_recipe *recipe = raft_calloc(1, sizeof *recipe);
     if (((file->given & RAFT_SPEC_GIVEN_RECIPE) != 0 ||
          raft_recipe_count_ports(file->spec.program) > 0) &&
         !fields->failed) {
         raft_spec_take_recipe(fields, root, recipe);
     }
-    settle_program(fields, root, recipe);
+    resolve_program(fields, root, recipe);
     free(recipe);
-    complete(&file->spec);
+    set_founders(&file->spec);
     if (file->is_course) {
         complete_course(&file->spec);
     }

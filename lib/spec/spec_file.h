@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * A cluster as a person describes it: a cluster file (clusters/NAME.yaml, raftctl.yaml, the same as
- * JSON) or the config.json of the course's message queue. clusters/README.md is the format.
+ * JSON) or a config.json. The latter is the format of a university course's message queue ("course"
+ * in the code). clusters/README.md describes both.
  *
  * Both kinds of file fill the same struct. Every error has the file, the line, the field, what was
  * expected and what was found. A setting that is not in a cluster file is 0 in the spec and not in
@@ -55,8 +56,8 @@ struct raft_spec_file {
     bool has_starts;                                /* a node has a start state */
     uint64_t without_http;                          /* bit i: spec.nodes[i] has no HTTP */
     struct raft_start_state starts[RAFT_NODES_MAX]; /* of spec.nodes[i] */
-    uint64_t digest; /* of the meaning: equal files in other words or formats have equal ones; never
-                        0. A cluster keeps the digest of its file (spec.file). */
+    /* A hash of the settings, whatever their spelling or format; never 0. Stored as spec.file. */
+    uint64_t digest;
     char notices[RAFT_SPEC_NOTICES_BYTES]; /* lines, each ended by a newline */
 };
 

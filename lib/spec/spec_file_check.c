@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Checks of a cluster file that need several fields.
+ * The checks of a cluster file that need several fields: conflicts between nodes, and start states
+ * that Raft could not have produced. i and j are positions of nodes in the file. Each error points
+ * to a line of the file, and only the first error is kept (tree/fields.h).
  */
 #include <stdio.h>
 #include <string.h>
@@ -10,9 +12,10 @@
 
 /* -- nodes and their addresses ---------------------------------------------------------------- */
 
-/* Returns a field of a node for a message, or the node itself if the field is missing. */
-static const struct raft_tree *point_at(const struct raft_spec_reading *reading, uint32_t i,
-                                        const char *course_name, const char *name)
+/* Returns the field of node i to which an error points, or the node if the field is missing. The
+ * field is called course_name in a config.json, and `name` in a cluster file. */
+static const struct raft_tree *find_node_field(const struct raft_spec_reading *reading, uint32_t i,
+                                               const char *course_name, const char *name)
 {
     const struct raft_tree *node = reading->nodes[i];
     const struct raft_tree *field =
@@ -25,38 +28,38 @@ static bool is_same_address(const struct raft_endpoint *a, const struct raft_end
     return a->port != 0 && raft_endpoint_is_same(a, b);
 }
 
-/* "n2 has it already (line 9)"; in a config.json nodes are addresses[1]. */
+/* Reports that `what` is already used by the earlier field, with that field's path and line. */
 static void complain_of_clash(struct raft_fields *fields, const struct raft_tree *value,
-                              const struct raft_tree *former, const char *what)
+                              const struct raft_tree *earlier, const char *what)
 {
     char path[64];
-    raft_tree_path(former, path, sizeof path);
+    raft_tree_path(earlier, path, sizeof path);
     raft_fields_complain(fields, value, "%s is taken: %s has it already (line %u)", what, path,
-                         former->line);
+                         earlier->line);
 }
 
 /* Returns the field that gave the HTTP port: http, or else port. */
-static const struct raft_tree *point_at_http(const struct raft_spec_reading *reading, uint32_t i)
+static const struct raft_tree *find_http_field(const struct raft_spec_reading *reading, uint32_t i)
 {
-    const struct raft_tree *field = point_at(reading, i, "port", "http");
-    return field != reading->nodes[i] ? field : point_at(reading, i, "port", "port");
+    const struct raft_tree *field = find_node_field(reading, i, "port", "http");
+    return field != reading->nodes[i] ? field : find_node_field(reading, i, "port", "port");
 }
 
 static void check_http_pair(struct raft_fields *fields, uint32_t i, uint32_t j)
 {
     const struct raft_spec_reading *reading = raft_spec_reading_of(fields);
     const struct raft_spec_node *node = &reading->file->spec.nodes[i];
-    bool is_explicit = point_at(reading, i, "port", "http") != reading->nodes[i];
+    bool is_explicit = find_node_field(reading, i, "port", "http") != reading->nodes[i];
     char address[80];
     char what[96];
     if (is_same_address(&node->http, &reading->file->spec.nodes[j].http)) {
         raft_endpoint_text(&node->http, address, sizeof address);
         snprintf(what, sizeof what, "%s%s", is_explicit ? "" : "HTTP at ", address);
-        complain_of_clash(fields, point_at_http(reading, i), point_at_http(reading, j), what);
+        complain_of_clash(fields, find_http_field(reading, i), find_http_field(reading, j), what);
     }
 }
 
-/* Over TCP, HTTP cannot share a port with the transport: that of node i, and HTTP of node j. */
+/* With transport tcp, refuses the HTTP address of node j if node i uses it for the transport. */
 static void check_shared_port(struct raft_fields *fields, uint32_t i, uint32_t j)
 {
     const struct raft_spec_reading *reading = raft_spec_reading_of(fields);
@@ -67,8 +70,8 @@ static void check_shared_port(struct raft_fields *fields, uint32_t i, uint32_t j
         is_same_address(&spec->nodes[i].endpoint, &spec->nodes[j].http)) {
         raft_endpoint_text(&spec->nodes[j].http, address, sizeof address);
         snprintf(what, sizeof what, "with transport tcp HTTP needs its own port, and %s", address);
-        complain_of_clash(fields, point_at_http(reading, j),
-                          point_at(reading, i, "internal_port", "port"), what);
+        complain_of_clash(fields, find_http_field(reading, j),
+                          find_node_field(reading, i, "internal_port", "port"), what);
     }
 }
 
@@ -76,31 +79,31 @@ static void check_pair(struct raft_fields *fields, uint32_t i, uint32_t j)
 {
     const struct raft_spec_reading *reading = raft_spec_reading_of(fields);
     const struct raft_spec_node *node = &reading->file->spec.nodes[i];
-    const struct raft_spec_node *former = &reading->file->spec.nodes[j];
+    const struct raft_spec_node *earlier = &reading->file->spec.nodes[j];
     char what[96];
-    if (node->id == former->id) {
+    if (node->id == earlier->id) {
         snprintf(what, sizeof what, "the id n%u", node->id);
-        complain_of_clash(fields, point_at(reading, i, "ip", "id"),
-                          point_at(reading, j, "ip", "id"), what);
-    } else if (node->id < former->id) {
-        raft_fields_complain(fields, point_at(reading, i, "ip", "id"),
+        complain_of_clash(fields, find_node_field(reading, i, "ip", "id"),
+                          find_node_field(reading, j, "ip", "id"), what);
+    } else if (node->id < earlier->id) {
+        raft_fields_complain(fields, find_node_field(reading, i, "ip", "id"),
                              "n%u stands behind n%u (line %u); nodes are listed by ascending id",
-                             node->id, former->id, point_at(reading, j, "ip", "id")->line);
-    } else if (node->name[0] != 0 && strcmp(node->name, former->name) == 0) {
+                             node->id, earlier->id, find_node_field(reading, j, "ip", "id")->line);
+    } else if (node->name[0] != 0 && strcmp(node->name, earlier->name) == 0) {
         snprintf(what, sizeof what, "the name %s", node->name);
-        complain_of_clash(fields, point_at(reading, i, "ip", "name"),
-                          point_at(reading, j, "ip", "name"), what);
-    } else if (is_same_address(&node->endpoint, &former->endpoint)) {
+        complain_of_clash(fields, find_node_field(reading, i, "ip", "name"),
+                          find_node_field(reading, j, "ip", "name"), what);
+    } else if (is_same_address(&node->endpoint, &earlier->endpoint)) {
         raft_endpoint_text(&node->endpoint, what, sizeof what);
-        complain_of_clash(fields, point_at(reading, i, "internal_port", "port"),
-                          point_at(reading, j, "internal_port", "port"), what);
+        complain_of_clash(fields, find_node_field(reading, i, "internal_port", "port"),
+                          find_node_field(reading, j, "internal_port", "port"), what);
     } else {
         check_http_pair(fields, i, j);
     }
 }
 
 /* Gives HTTP the UDP port if the file names none. Over TCP a free one is chosen later. */
-static void fill_http(struct raft_spec_file *file, uint32_t i)
+static void set_default_http_port(struct raft_spec_file *file, uint32_t i)
 {
     struct raft_spec_node *node = &file->spec.nodes[i];
     if (node->http.port == 0 && file->spec.transport == RAFT_TRANSPORT_UDP &&
@@ -121,13 +124,13 @@ static void check_addresses(struct raft_fields *fields, uint32_t i)
     const struct raft_spec_reading *reading = raft_spec_reading_of(fields);
     const struct raft_spec_node *node = &reading->file->spec.nodes[i];
     if (!reading->has_hosts && !is_loopback(&node->endpoint)) {
-        raft_fields_complain(fields, point_at(reading, i, "ip", "host"),
+        raft_fields_complain(fields, find_node_field(reading, i, "ip", "host"),
                              "expected an address of this machine alone (127.0.0.1 or ::1), got "
                              "%s: raftctl up starts nodes only here, see raftctl-hosts(7)",
                              node->endpoint.host);
     }
     if (!is_loopback(&node->http) && reading->file->spec.http_token[0] == 0) {
-        raft_fields_complain(fields, point_at(reading, i, "ip", "http"),
+        raft_fields_complain(fields, find_node_field(reading, i, "ip", "http"),
                              "%s can be reached by others: give an http_token, or 127.0.0.1",
                              node->http.host);
     }
@@ -171,6 +174,7 @@ static raft_index count_common(const struct raft_start_state *a, const struct ra
     return common;
 }
 
+/* Checks a node's match_index and next_index against its own log and those of its peers. */
 static void check_peer_indexes(struct raft_fields *fields, uint32_t i)
 {
     const struct raft_spec_file *file = raft_spec_reading_of(fields)->file;
@@ -209,7 +213,7 @@ static const struct raft_tree *find_entry(const struct raft_spec_reading *readin
 }
 
 /* Returns the position of the first entry that exceeds the limit of terms; 0 = none. */
-static raft_index find_term_too_many(const struct raft_start_state *start)
+static raft_index find_excess_term(const struct raft_start_state *start)
 {
     uint32_t terms = 0;
     for (raft_index k = 0; k < start->entries_count; k++) {
@@ -221,7 +225,8 @@ static raft_index find_term_too_many(const struct raft_start_state *start)
     return 0;
 }
 
-static void check_role_and_term(struct raft_fields *fields, uint32_t i)
+/* Checks the role, term and vote of one node. Sets the term and the vote that the file implies. */
+static void check_and_complete_start(struct raft_fields *fields, uint32_t i)
 {
     const struct raft_spec_reading *reading = raft_spec_reading_of(fields);
     struct raft_start_state *start = &reading->file->starts[i];
@@ -246,8 +251,8 @@ static void check_role_and_term(struct raft_fields *fields, uint32_t i)
         raft_fields_complain(fields, raft_tree_find(where, "voted_for"),
                              "there is no vote in term 0");
     }
-    if (find_term_too_many(start) != 0) {
-        raft_fields_complain(fields, find_entry(reading, i, find_term_too_many(start)),
+    if (find_excess_term(start) != 0) {
+        raft_fields_complain(fields, find_entry(reading, i, find_excess_term(start)),
                              "more than %d terms in one log", RAFT_START_TERMS_MAX);
     }
     start->voted_for = has_campaigned ? start->id : start->voted_for;
@@ -264,25 +269,25 @@ static void check_pair_of_logs(struct raft_fields *fields, uint32_t i, uint32_t 
 {
     const struct raft_spec_reading *reading = raft_spec_reading_of(fields);
     const struct raft_start_state *start = &reading->file->starts[i];
-    const struct raft_start_state *former = &reading->file->starts[j];
-    raft_index common = count_common(start, former);
-    for (raft_index k = 0; k < start->entries_count && k < former->entries_count; k++) {
+    const struct raft_start_state *earlier = &reading->file->starts[j];
+    raft_index common = count_common(start, earlier);
+    for (raft_index k = 0; k < start->entries_count && k < earlier->entries_count; k++) {
         unsigned long long term = start->entries[k].term;
-        if (term != former->entries[k].term) {
+        if (term != earlier->entries[k].term) {
             continue;
         }
-        if (!is_same_command(&start->entries[k], &former->entries[k])) {
+        if (!is_same_command(&start->entries[k], &earlier->entries[k])) {
             raft_fields_complain(fields, find_entry(reading, i, k),
                                  "the entry of term %llu at this index is another one in n%u "
                                  "(line %u)",
-                                 term, former->id, find_entry(reading, j, k)->line);
+                                 term, earlier->id, find_entry(reading, j, k)->line);
             return;
         }
         if (k > common) {
             raft_fields_complain(fields, find_entry(reading, i, k),
                                  "n%u has this entry of term %llu too (line %u), so all before it "
                                  "must be the same, and entry %llu is not",
-                                 former->id, term, find_entry(reading, j, k)->line,
+                                 earlier->id, term, find_entry(reading, j, k)->line,
                                  (unsigned long long)common + 1);
             return;
         }
@@ -315,12 +320,12 @@ static void check_leaders(struct raft_fields *fields, uint32_t i)
     const struct raft_spec_reading *reading = raft_spec_reading_of(fields);
     const struct raft_start_state *start = &reading->file->starts[i];
     for (uint32_t j = 0; !fields->failed && j < i; j++) {
-        const struct raft_start_state *former = &reading->file->starts[j];
-        if (start->role == RAFT_START_LEADER && former->role == RAFT_START_LEADER &&
-            start->term == former->term) {
+        const struct raft_start_state *earlier = &reading->file->starts[j];
+        if (start->role == RAFT_START_LEADER && earlier->role == RAFT_START_LEADER &&
+            start->term == earlier->term) {
             raft_fields_complain(fields, raft_tree_find(reading->starts[i], "role"),
                                  "a second leader of term %llu: n%u is one (line %u)",
-                                 (unsigned long long)start->term, former->id,
+                                 (unsigned long long)start->term, earlier->id,
                                  raft_tree_find(reading->starts[j], "role")->line);
         }
     }
@@ -333,12 +338,12 @@ void raft_spec_check_file(struct raft_fields *fields, const struct raft_tree *ro
     check_settings(fields, root);
     for (uint32_t i = 0; !fields->failed && reading->nodes[i] != NULL && i < spec->nodes_count;
          i++) {
-        fill_http(reading->file, i);
+        set_default_http_port(reading->file, i);
         check_addresses(fields, i);
     }
     for (uint32_t i = 0; !fields->failed && i < spec->nodes_count; i++) {
         if (reading->starts[i] != NULL) {
-            check_role_and_term(fields, i);
+            check_and_complete_start(fields, i);
             check_leaders(fields, i);
         }
     }
@@ -386,7 +391,7 @@ void raft_spec_check_elections(struct raft_fields *fields)
                 (unsigned long long)term, leader, starts[i].id);
         }
     }
-    /* The exercises of the course include a leader whose only follower has a newer log. */
+    /* Not for a config.json: a course exercise has a leader whose only follower has a newer log. */
     for (uint32_t i = 0; !fields->failed && !reading->file->is_course && i < count; i++) {
         if (starts[i].role == RAFT_START_LEADER) {
             check_majority(fields, i);

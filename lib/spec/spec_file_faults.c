@@ -23,6 +23,7 @@ static void take_link(struct raft_fields *fields, const struct raft_tree *value)
              strcasecmp(value->text, "all") == 0 ? "*" : value->text);
 }
 
+/* Reads one property of a bad link, such as loss or delay. */
 static void take_quality(struct raft_fields *fields, const struct raft_tree *value)
 {
     struct raft_spec_fault *fault = fields->into;
@@ -37,6 +38,8 @@ static void take_quality(struct raft_fields *fields, const struct raft_tree *val
 
 #define FAULT(member) RAFT_FIELD_MEMBER(raft_spec_fault, member)
 
+/* spec_fields.c explains the columns. Each property of a link has two rows: a cluster file gives a
+ * text such as "20%", and cluster.json a plain number. */
 static const struct raft_fields_row fault_rows[] = {
     {"link", .forms = IN_FILE, .needed = IN_FILE, .take = take_link, .wanted = LINK_WANTED},
     {"links", RAFT_FIELD_TEXT, IN_STORE, IN_STORE, 0, FAULT(links),
@@ -93,13 +96,13 @@ void raft_spec_check_file_faults(struct raft_fields *fields)
     const struct raft_tree *at = reading->faults != NULL ? reading->faults->first : NULL;
     for (uint32_t i = 0; !fields->failed && spec->nodes_count > 0 && at != NULL;
          i++, at = at->next) {
-        struct raft_fault made = {.id = 0};
+        struct raft_fault fault = {.id = 0};
         char missing[RAFT_SPEC_LINKS_BYTES];
-        bool any = raft_spec_fault_links(spec, &spec->faults[i], &made, missing);
+        bool has_link = raft_spec_fault_links(spec, &spec->faults[i], &fault, missing);
         if (missing[0] != 0) {
             raft_fields_complain(fields, raft_tree_find(at, "link"), "there is no node %s",
                                  missing);
-        } else if (!any) {
+        } else if (!has_link) {
             raft_fields_complain(fields, raft_tree_find(at, "link"),
                                  "there is no link between two nodes in it");
         }

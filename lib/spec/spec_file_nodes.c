@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads the nodes of a cluster file (nodes:), and those of a config.json (addresses).
+ * Reads the nodes of a cluster file (nodes:), and those of a config.json (addresses). The table
+ * `rows` describes the fields of a node; the take_..() functions read those that need more than a
+ * row (tree/fields.h).
  */
 #include <stdio.h>
 #include <string.h>
@@ -16,12 +18,13 @@ bool raft_spec_take_id(struct raft_fields *fields, const struct raft_tree *value
 {
     const char *digits = value->text;
     uint64_t number = 0;
-    bool is_course = raft_spec_reading_of(fields)->file->is_course;
+    const struct raft_spec_reading *reading = raft_spec_reading_of(fields);
+    bool allows_name = reading->start != NULL; /* Names are known when start states are read. */
     const struct raft_spec_node *named =
-        value->kind == RAFT_TREE_TEXT && raft_spec_reading_of(fields)->start != NULL
-            ? raft_spec_find_name(&raft_spec_reading_of(fields)->file->spec, value->text)
+        value->kind == RAFT_TREE_TEXT && allows_name
+            ? raft_spec_find_name(&reading->file->spec, value->text)
             : NULL;
-    if (is_course) {
+    if (reading->file->is_course) {
         struct raft_fields_range range = {0, RAFT_NODES_MAX - 1,
                                           "the number of an address, from 0"};
         *id = raft_fields_number(fields, value, range, &number) ? (raft_id)number + 1 : 0;
@@ -35,7 +38,7 @@ bool raft_spec_take_id(struct raft_fields *fields, const struct raft_tree *value
     if ((value->kind != RAFT_TREE_TEXT && value->kind != RAFT_TREE_INTEGER) ||
         !raft_fields_digits(digits, ID_MAX, &number) || number == 0) {
         raft_fields_expect(fields, value, "a node's id (2 or n2, up to 1000000000)%s",
-                           raft_spec_reading_of(fields)->start != NULL ? " or its name" : "");
+                           allows_name ? " or its name" : "");
         return false;
     }
     *id = (raft_id)number;
@@ -57,29 +60,29 @@ static bool is_host_name(struct raft_fields *fields, const char *host)
 static void take_host(struct raft_fields *fields, const struct raft_tree *value)
 {
     static const char scheme[] = "http://";
-    struct raft_endpoint read = {.port = 1};
+    struct raft_endpoint parsed = {.port = 1};
     union raft_socket_address address;
     bool is_url = strncmp(value->text, scheme, sizeof scheme - 1) == 0;
     const char *text = value->text + (is_url ? sizeof scheme - 1 : 0);
     size_t bytes = is_url ? strcspn(text, "/") : strlen(text);
-    bool is_whole = text[bytes] == 0 || text[bytes + 1] == 0; /* a last "/" may follow */
+    bool has_no_path = text[bytes] == 0 || text[bytes + 1] == 0; /* a last "/" may follow */
     if (is_url && text[0] == '[' && text[bytes - 1] == ']') {
         text++;
         bytes -= 2;
     }
-    snprintf(read.host, sizeof read.host, "%.*s", (int)bytes, text);
-    if (strcmp(read.host, "localhost") == 0) {
-        snprintf(read.host, sizeof read.host, "127.0.0.1");
+    snprintf(parsed.host, sizeof parsed.host, "%.*s", (int)bytes, text);
+    if (strcmp(parsed.host, "localhost") == 0) {
+        snprintf(parsed.host, sizeof parsed.host, "127.0.0.1");
     }
-    if (value->kind != RAFT_TREE_TEXT || !is_whole || bytes >= sizeof read.host ||
-        (raft_endpoint_parse(&read, &address) != RAFT_OK && !is_host_name(fields, read.host))) {
+    if (value->kind != RAFT_TREE_TEXT || !has_no_path || bytes >= sizeof parsed.host ||
+        (raft_endpoint_parse(&parsed, &address) != RAFT_OK && !is_host_name(fields, parsed.host))) {
         raft_fields_expect(fields, value,
                            raft_spec_reading_of(fields)->has_hosts
                                ? "an IPv4 or IPv6 address, or a host name of at most 63 bytes"
                                : "a numeric IPv4 or IPv6 address, or localhost");
         return;
     }
-    memcpy(raft_spec_reading_of(fields)->node->endpoint.host, read.host, sizeof read.host);
+    memcpy(raft_spec_reading_of(fields)->node->endpoint.host, parsed.host, sizeof parsed.host);
 }
 
 /* Reads 8080, 127.0.0.1:8080, [::1]:8080 or none. */
@@ -122,6 +125,7 @@ const char *raft_spec_member_name(enum raft_spec_member member)
     return member < RAFT_SPEC_MEMBER_KINDS ? members[member] : "unknown";
 }
 
+/* spec_fields.c explains the columns. */
 static const struct raft_fields_row rows[] = {
     {"id", .forms = IN_FILE, .take = take_id},
     {"id", RAFT_FIELD_NUMBER, IN_STORE, IN_STORE, 0, NODE(id), 1, UINT32_MAX - 1,
@@ -168,9 +172,12 @@ static const struct raft_fields_row rows[] = {
 };
 const struct raft_fields_rows raft_spec_node_fields = {rows, sizeof rows / sizeof rows[0]};
 
+/* node is spec->nodes[i]. Without an id it gets the one after that of the previous node. */
 static void set_defaults(struct raft_spec_node *node, uint32_t i)
 {
-    node->id = node->id != 0 ? node->id : i > 0 ? node[-1].id + 1 : 1;
+    if (node->id == 0) {
+        node->id = i > 0 ? node[-1].id + 1 : 1;
+    }
     node->slot = i;
     node->endpoint.id = node->id;
     node->http.id = node->id;

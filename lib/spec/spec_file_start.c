@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads the start state of a node: the field start of a cluster file, or fields of an address.
+ * Reads the start state of a node (start_state.h). A cluster file has it in the node's field
+ * `start`, a config.json (IN_COURSE) directly in the node's item of `addresses`. "Progress" is a
+ * leader's next_index and match_index. spec_fields.c explains the columns of the tables.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +27,7 @@ static void take_vote(struct raft_fields *fields, const struct raft_tree *value)
 }
 
 /* Returns the progress of a node as a leader knows it; adds it if it is new. */
-static struct raft_start_peer *find_peer(struct raft_start_state *start, raft_id id)
+static struct raft_start_peer *find_or_add_peer(struct raft_start_state *start, raft_id id)
 {
     for (uint32_t i = 0; i < start->peers_count; i++) {
         if (start->peers[i].id == id) {
@@ -37,10 +39,10 @@ static struct raft_start_peer *find_peer(struct raft_start_state *start, raft_id
     return &start->peers[start->peers_count++];
 }
 
-/* Reads an index of next_index or match_index, the parent of value. */
+/* Reads the index for one peer. The key of value's parent is next_index or match_index. */
 static void take_progress_of(struct raft_fields *fields, const struct raft_tree *value, raft_id id)
 {
-    struct raft_start_peer *peer = find_peer(raft_spec_reading_of(fields)->start, id);
+    struct raft_start_peer *peer = find_or_add_peer(raft_spec_reading_of(fields)->start, id);
     struct raft_fields_range range = {0, NUMBER_MAX, "an index, 0 or more"};
     bool is_match = strcmp(value->parent->key, "match_index") == 0;
     (void)raft_fields_number(fields, value, range, is_match ? &peer->match : &peer->next);
@@ -73,9 +75,10 @@ static void take_progress_map(struct raft_fields *fields, const struct raft_tree
     for (const struct raft_tree *at = map->first; !fields->failed && at != NULL; at = at->next) {
         const struct raft_spec_node *named = raft_spec_find_name(&reading->file->spec, at->key);
         uint64_t id = named != NULL ? named->id : 0;
-        if ((named == NULL &&
-             !raft_fields_digits(at->key[0] == 'n' ? at->key + 1 : at->key, UINT32_MAX, &id)) ||
-            raft_spec_find(&reading->file->spec, (raft_id)id) == NULL || id == reading->node->id) {
+        const char *digits = at->key[0] == 'n' ? at->key + 1 : at->key;
+        bool has_id = named != NULL || raft_fields_digits(digits, UINT32_MAX, &id);
+        if (!has_id || raft_spec_find(&reading->file->spec, (raft_id)id) == NULL ||
+            id == reading->node->id) {
             raft_fields_complain(fields, at, "expected another node of this file, such as n2");
         } else {
             take_progress_of(fields, at, (raft_id)id);
@@ -99,7 +102,7 @@ static void take_progress(struct raft_fields *fields, const struct raft_tree *va
 /* -- the log ----------------------------------------------------------------------------------- */
 
 /* Checks that the index of an entry is its place in the log. */
-static void take_index(struct raft_fields *fields, const struct raft_tree *value)
+static void check_index(struct raft_fields *fields, const struct raft_tree *value)
 {
     uint64_t position = (uint64_t)value->parent->position + 1;
     uint64_t index = 0;
@@ -112,7 +115,7 @@ static void take_index(struct raft_fields *fields, const struct raft_tree *value
 
 static const struct raft_fields_row entry_rows[] = {
     {"term", .needed = IN_FILE | IN_COURSE, .wanted = "a term, 1 or more"},
-    {"index", .forms = IN_COURSE, .take = take_index},
+    {"index", .forms = IN_COURSE, .take = check_index},
     {.name = "command"},
     {"result", .forms = IN_COURSE},
 };

@@ -66,12 +66,13 @@ static void choose_transport(const struct raft_spec_options *options, struct raf
          i++) {
         struct raft_spec_node *node = &spec->nodes[i];
         if (raft_endpoint_is_same(&node->http, &node->endpoint)) {
-            *(is_course ? &node->endpoint.port : &node->http.port) = 0;
+            uint16_t *to_choose = is_course ? &node->endpoint.port : &node->http.port;
+            *to_choose = 0;
         }
     }
 }
 
-/* A command with {port} is a recipe without other keys. */
+/* A command line that contains {port} starts a server: it gets an empty recipe (recipe.h). */
 static void choose_program(const struct raft_spec_options *options, struct raft_spec *spec)
 {
     if (options->program != NULL) {
@@ -153,6 +154,6 @@ enum raft_error raft_spec_make(const struct raft_spec_options *options, struct r
                                         options->file != NULL ? options->file->without_http : 0,
                                     .sockets = options->sockets};
     enum raft_error error = raft_spec_fill(options, spec, message, message_bytes);
-    spec->founded = raft_random_system() | 1;
+    spec->founded = raft_random_system() | 1; /* never 0, which means "not set" */
     return error == RAFT_OK ? raft_spec_complete(spec, &ports, message, message_bytes) : error;
 }

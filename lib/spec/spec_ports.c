@@ -6,8 +6,9 @@
  * needs two: from base port P on, N nodes use P to P+N-1 for HTTP, and the N ports after those for
  * each other.
  *
- * With a recipe the base port is that of the servers: {port} of n1 is P, its {port2} is P+100, and
- * so on. The two ports of each raftserver are always chosen.
+ * With a recipe (recipe.h) the base port is that of the third-party servers: {port} of n1 is P, its
+ * {port2} is P+100, and so on. The node itself (raftserver, which controls the server) always gets
+ * free ports.
  */
 #include <fcntl.h>
 #include <stdio.h>
@@ -50,7 +51,7 @@ static enum raft_error reserve(enum raft_reserve what, const struct raft_endpoin
     return error;
 }
 
-static enum raft_reserve name_reserve(const struct raft_spec *spec)
+static enum raft_reserve transport_reserve(const struct raft_spec *spec)
 {
     return spec->transport == RAFT_TRANSPORT_TCP ? RAFT_RESERVE_TCP : RAFT_RESERVE_UDP;
 }
@@ -71,10 +72,10 @@ static bool is_port_taken(const struct raft_spec *spec, uint16_t port)
     return false;
 }
 
-/* Returns the first of two ports to try. All processes that share RAFTCTL_PORT_COUNTER get ports in
- * turn, so none gets a port of a cluster that another one has stopped for a moment. The counter is
- * the size of that file: an append is atomic and needs no lock. Other files start at other ports.
- */
+/* Returns a port to try; the caller may also use the next one. It is random unless
+ * RAFTCTL_PORT_COUNTER names a file. Processes that share this file get ports in turn, so none gets
+ * the port of a cluster that another one has stopped for a moment. The counter is the file's size:
+ * an append is atomic and needs no lock. The file's inode selects the first port. */
 static uint16_t draw_port(struct raft_random *random)
 {
     const char *path = getenv("RAFTCTL_PORT_COUNTER");
@@ -110,12 +111,12 @@ static enum raft_error choose_ports(const struct raft_spec *spec, struct raft_sp
             continue;
         }
         node->endpoint.port = given.endpoint.port != 0 ? given.endpoint.port : port;
-        if (needs_http) { /* First try the number of UDP, even if that was given. */
+        if (needs_http) { /* With UDP the first try uses the number of the node's UDP port. */
             node->http.port = i == 0 && !is_tcp ? node->endpoint.port : second;
         }
-        error = given.endpoint.port != 0
-                    ? RAFT_OK
-                    : reserve(name_reserve(spec), &node->endpoint, sockets, message, message_bytes);
+        error = given.endpoint.port != 0 ? RAFT_OK
+                                         : reserve(transport_reserve(spec), &node->endpoint,
+                                                   sockets, message, message_bytes);
         if (error == RAFT_OK && needs_http) {
             error = reserve(RAFT_RESERVE_HTTP, &node->http, sockets, message, message_bytes);
         }
@@ -130,14 +131,15 @@ static enum raft_error choose_ports(const struct raft_spec *spec, struct raft_sp
 }
 
 /* Gives node i the ports that follow from a base port, unless it has others. */
-static void number_ports(struct raft_spec *spec, const struct raft_spec_ports *ports, uint32_t i)
+static void set_ports_from_base(struct raft_spec *spec, const struct raft_spec_ports *ports,
+                                uint32_t i)
 {
     struct raft_spec_node *node = &spec->nodes[i];
     bool has_http = (ports->without_http >> i & 1) == 0;
-    bool is_second = has_http && spec->transport == RAFT_TRANSPORT_TCP;
+    bool follows_http_ports = has_http && spec->transport == RAFT_TRANSPORT_TCP;
     if (node->endpoint.port == 0) {
         node->endpoint.port =
-            (uint16_t)(ports->base_port + i + (is_second ? spec->nodes_count : 0));
+            (uint16_t)(ports->base_port + i + (follows_http_ports ? spec->nodes_count : 0));
     }
     if (node->http.port == 0 && has_http) {
         node->http.port = (uint16_t)(ports->base_port + i);
@@ -175,43 +177,51 @@ static bool is_port_used(const struct raft_spec *spec, uint32_t k)
     return k == 0 || strstr(spec->recipe, word) != NULL;
 }
 
-/* Gives each server all ports that the recipe uses: its own from the file, else one counted from a
- * base port, else a free one. */
+/* Sets port k of a server: the one from the file, else `from_base` (0 = none), else a free one. */
+static enum raft_error give_server_port(struct raft_spec *spec, struct raft_spec_node *node,
+                                        uint32_t k, uint32_t from_base, char *message,
+                                        size_t message_bytes)
+{
+    uint16_t *port = &node->server.ports[k];
+    uint32_t given = *port != 0 ? *port : from_base;
+    uint32_t suffix = k > 0 ? k + 1 : 0; /* of {port2}; "%.0u" prints nothing for 0 */
+    bool runs_here = spec->program[0] != 0;
+    enum raft_error error = RAFT_OK;
+    *port = 0; /* It must not count as taken by itself. */
+    if (given > UINT16_MAX || (given == 0 && !runs_here && is_port_used(spec, k))) {
+        error = raft_text_fail(message, message_bytes, RAFT_INVALID, "n%u: {port%.0u} is %s",
+                               node->id, suffix,
+                               given != 0 ? "above 65535" : "not given in nodes or by base_port");
+    } else if (runs_here && given != 0 && is_port_taken(spec, (uint16_t)given)) {
+        error = raft_text_fail(message, message_bytes, RAFT_INVALID, "n%u: port %u is given twice",
+                               node->id, given);
+    } else if (runs_here && (*port = find_server_port(spec, (uint16_t)given)) == 0) {
+        error = given == 0
+                    ? raft_text_fail(message, message_bytes, RAFT_BUSY,
+                                     "n%u: no free port was found for {port%.0u}", node->id, suffix)
+                    : raft_text_fail(message, message_bytes, RAFT_BUSY,
+                                     "n%u: port %u is taken: end the program that has it, or "
+                                     "make a cluster with other ports",
+                                     node->id, given);
+    }
+    *port = *port != 0 ? *port : (uint16_t)given;
+    return error;
+}
+
+/* Gives each server all ports that the recipe uses. base_port overrides the recipe's base ports. */
 static enum raft_error give_server_ports(struct raft_spec *spec, uint16_t base_port, char *message,
                                          size_t message_bytes)
 {
     struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
     enum raft_error error = raft_recipe_read(spec, "the recipe", recipe, message, message_bytes);
-    uint32_t in_run = raft_recipe_count_ports(spec->program);
-    uint32_t in_rest = raft_recipe_count_ports(spec->recipe);
-    bool runs_here = spec->program[0] != 0;
+    uint32_t in_command = raft_recipe_count_ports(spec->program);
+    uint32_t in_recipe = raft_recipe_count_ports(spec->recipe);
     uint32_t base = base_port != 0 ? base_port : recipe->base_ports[0];
-    for (uint32_t k = 0; error == RAFT_OK && (k == 0 || k < in_run || k < in_rest); k++) {
+    for (uint32_t k = 0; error == RAFT_OK && (k == 0 || k < in_command || k < in_recipe); k++) {
         base = base_port == 0 && recipe->base_ports[k] != 0 ? recipe->base_ports[k] : base;
         for (uint32_t i = 0; error == RAFT_OK && i < spec->nodes_count; i++) {
-            uint16_t *port = &spec->nodes[i].server.ports[k];
-            uint32_t given = *port != 0 ? *port : base != 0 ? base + i : 0;
-            *port = 0; /* It must not count as taken by itself. */
-            if (given > UINT16_MAX || (given == 0 && !runs_here && is_port_used(spec, k))) {
-                error = raft_text_fail(
-                    message, message_bytes, RAFT_INVALID, "n%u: {port%.0u} is %s",
-                    spec->nodes[i].id, k > 0 ? k + 1 : 0,
-                    given != 0 ? "above 65535" : "not given in nodes or by base_port");
-            } else if (runs_here && given != 0 && is_port_taken(spec, (uint16_t)given)) {
-                error = raft_text_fail(message, message_bytes, RAFT_INVALID,
-                                       "n%u: port %u is given twice", spec->nodes[i].id, given);
-            } else if (runs_here && (*port = find_server_port(spec, (uint16_t)given)) == 0) {
-                error =
-                    given == 0
-                        ? raft_text_fail(message, message_bytes, RAFT_BUSY,
-                                         "n%u: no free port was found for {port%.0u}",
-                                         spec->nodes[i].id, k > 0 ? k + 1 : 0)
-                        : raft_text_fail(message, message_bytes, RAFT_BUSY,
-                                         "n%u: port %u is taken: end the program that has it, or "
-                                         "make a cluster with other ports",
-                                         spec->nodes[i].id, given);
-            }
-            *port = *port != 0 ? *port : (uint16_t)given;
+            uint32_t from_base = base != 0 ? base + i : 0;
+            error = give_server_port(spec, &spec->nodes[i], k, from_base, message, message_bytes);
         }
         base += base != 0 ? SERVER_PORT_STEP : 0;
     }
@@ -220,18 +230,19 @@ static enum raft_error give_server_ports(struct raft_spec *spec, uint16_t base_p
 }
 
 /* Reserves all given ports before free ones are chosen, so that no node gets one of them. */
-static enum raft_error hold_given(struct raft_spec *spec, const struct raft_spec_ports *ports,
-                                  struct raft_spec_sockets *sockets, char *message,
-                                  size_t message_bytes)
+static enum raft_error reserve_given_ports(struct raft_spec *spec,
+                                           const struct raft_spec_ports *ports,
+                                           struct raft_spec_sockets *sockets, char *message,
+                                           size_t message_bytes)
 {
     enum raft_error error = RAFT_OK;
     char reason[128] = "";
     for (uint32_t i = 0; error == RAFT_OK && i < spec->nodes_count; i++) {
         struct raft_spec_node *node = &spec->nodes[i];
         if (ports->base_port != 0 && spec->recipe[0] == 0) {
-            number_ports(spec, ports, i);
+            set_ports_from_base(spec, ports, i);
         }
-        error = reserve(name_reserve(spec), &node->endpoint, sockets, reason, sizeof reason);
+        error = reserve(transport_reserve(spec), &node->endpoint, sockets, reason, sizeof reason);
         if (error == RAFT_OK) {
             error = reserve(RAFT_RESERVE_HTTP, &node->http, sockets, reason, sizeof reason);
         }
@@ -251,8 +262,8 @@ enum raft_error raft_spec_complete(struct raft_spec *spec, const struct raft_spe
     struct raft_spec_sockets sockets = {.count = 0};
     char reason[128] = "";
     enum raft_error error = RAFT_OK;
-    uint32_t numbers = spec->nodes_count * (spec->transport == RAFT_TRANSPORT_TCP ? 2 : 1);
-    if (ports->base_port != 0 && ports->base_port + numbers - 1 > UINT16_MAX) {
+    uint32_t ports_count = spec->nodes_count * (spec->transport == RAFT_TRANSPORT_TCP ? 2 : 1);
+    if (ports->base_port != 0 && ports->base_port + ports_count - 1 > UINT16_MAX) {
         snprintf(message, message_bytes, "base port %u leaves no room for %u nodes below 65536",
                  ports->base_port, spec->nodes_count);
         return RAFT_INVALID;
@@ -265,7 +276,8 @@ enum raft_error raft_spec_complete(struct raft_spec *spec, const struct raft_spe
     if (spec->recipe[0] != 0) {
         error = give_server_ports(spec, ports->base_port, message, message_bytes);
     }
-    error = error == RAFT_OK ? hold_given(spec, ports, &sockets, message, message_bytes) : error;
+    error = error == RAFT_OK ? reserve_given_ports(spec, ports, &sockets, message, message_bytes)
+                             : error;
     for (uint32_t i = 0; error == RAFT_OK && i < spec->nodes_count; i++) {
         struct raft_spec_node *node = &spec->nodes[i];
         bool wants_http = (ports->without_http >> i & 1) == 0;

@@ -5,8 +5,8 @@
  * spec_fields.c has the table of settings, and spec_file.c reads a file. spec_file_nodes.c,
  * spec_file_faults.c and spec_file_start.c have the tables of nodes, faults and start states. Start
  * states are read last, when all ids are known. spec_file_check.c checks what depends on several
- * fields. A new option needs one row in one table, because files, cluster.json and the
- * comparison use the same rows, and a line in raft_spec_file_hash.
+ * fields. Files, cluster.json and the comparison use the same rows. So an added option needs only
+ * one row, and a line in raft_spec_file_hash.
  */
 #ifndef RAFT_CLUSTER_SPEC_READING_H
 #define RAFT_CLUSTER_SPEC_READING_H
@@ -15,7 +15,7 @@
 #include "spec/spec_file.h"
 #include "tree/fields.h"
 
-/* The forms of a description, as bits of raft_field.forms. */
+/* The forms of a description, as bits of raft_fields_row.forms. */
 enum {
     IN_FILE = 1,   /* a cluster file, in YAML or JSON */
     IN_COURSE = 2, /* the config.json of the course's message queue */
@@ -31,6 +31,7 @@ extern const struct raft_fields_rows raft_spec_node_fields;
 extern const struct raft_fields_rows raft_spec_fault_fields;
 extern const struct raft_fields_rows raft_start_fields;
 
+/* The state while one file is read; fields->context points to it. */
 struct raft_spec_reading {
     struct raft_spec_file *file;
     bool has_hosts;                                 /* the nodes may be on several hosts */
@@ -56,7 +57,7 @@ void raft_spec_take_start(struct raft_fields *fields, const struct raft_tree *va
 /* Reads the id of a node: 2, n2, or in a start state its name; in a config.json a number from 0. */
 bool raft_spec_take_id(struct raft_fields *fields, const struct raft_tree *value, raft_id *id);
 
-/* Encodes the command of a log entry for the app of the file; 0 with an error if it has none. */
+/* Encodes the command of a log entry for the file's app. Returns its size; 0 after an error. */
 enum { RAFT_SPEC_COMMAND_BYTES_MAX = 2052 << 10 };
 size_t raft_spec_take_command(struct raft_fields *fields, const struct raft_tree *value,
                               uint8_t *command);
@@ -72,7 +73,7 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
 /* Gives HTTP the port of UDP where none is given, and checks what depends on several fields. */
 void raft_spec_check_file(struct raft_fields *fields, const struct raft_tree *root);
 
-/* Refuses settled start states in which a term could get a second leader. */
+/* Refuses start states in which a term could get a second leader. Runs after raft_start_settle. */
 void raft_spec_check_elections(struct raft_fields *fields);
 
 /* Returns the digest of a file; needs the start states as they were written. */

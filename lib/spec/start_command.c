@@ -26,6 +26,7 @@ static bool is_word(struct raft_span span, const char *word)
     return span.bytes == strlen(word) && memcmp(span.data, word, span.bytes) == 0;
 }
 
+/* The encode functions return the size of the command; 0 if the words are no valid command. */
 static size_t encode_kv(const struct words *words, uint8_t *command)
 {
     struct raft_kv_command kv = {.key = words->first};
@@ -76,19 +77,19 @@ static const struct {
     const char *app;
     const char *wanted;
     size_t (*encode)(const struct words *words, uint8_t *command);
-} languages[] = {
+} syntaxes[] = {
     {"kv", "\"put KEY VALUE\" or \"del KEY\"", encode_kv},
     {"bank", "\"credit N\" or \"debit N\", N from 1 to 9223372036854775807", encode_bank},
     {"queue", "\"create TOPIC\", \"put TOPIC MESSAGE\" or \"get TOPIC\"", encode_queue},
 };
 
-/* Returns the language of the file's app; the first one if the file has no app. */
-static size_t find_language(struct raft_fields *fields)
+/* Returns the index in `syntaxes` for the file's app; 0 if the file has no app. */
+static size_t find_syntax(struct raft_fields *fields)
 {
     const char *app = raft_spec_reading_of(fields)->file->spec.app;
     size_t found = 0;
-    for (size_t i = 0; i < sizeof languages / sizeof languages[0]; i++) {
-        found = strcmp(languages[i].app, app) == 0 ? i : found;
+    for (size_t i = 0; i < sizeof syntaxes / sizeof syntaxes[0]; i++) {
+        found = strcmp(syntaxes[i].app, app) == 0 ? i : found;
     }
     return found;
 }
@@ -103,7 +104,7 @@ static size_t take_words(struct raft_fields *fields, const struct raft_tree *val
                          uint8_t *command)
 {
     static const struct raft_words_rules rules = {.words_max = 3}; /* put KEY A LONG VALUE */
-    size_t language = find_language(fields);
+    size_t syntax = find_syntax(fields);
     struct raft_words split = {.count = 0};
     char why[200];
     size_t bytes = 0;
@@ -116,11 +117,11 @@ static size_t take_words(struct raft_fields *fields, const struct raft_tree *val
             is_word(words.verb, "put")) {
             words.rest.data = ""; /* "put KEY " has an empty value */
         }
-        bytes = languages[language].encode(&words, command);
+        bytes = syntaxes[syntax].encode(&words, command);
     }
     if (bytes == 0) {
-        raft_fields_expect(fields, value, "a command of the app %s: %s", languages[language].app,
-                           languages[language].wanted);
+        raft_fields_expect(fields, value, "a command of the app %s: %s", syntaxes[syntax].app,
+                           syntaxes[syntax].wanted);
     }
     raft_words_finish(&split);
     return bytes;
@@ -146,7 +147,8 @@ static bool has_word(const struct raft_tree *map, const char *key, const char *w
 }
 
 /* {"endpoint": "topic" or "message", "method": "PUT" or "GET", "body": {"topic", "message"}} */
-static size_t take_call(struct raft_fields *fields, const struct raft_tree *value, uint8_t *command)
+static size_t take_http_request(struct raft_fields *fields, const struct raft_tree *value,
+                                uint8_t *command)
 {
     struct raft_queue_command queue = {.op = RAFT_QUEUE_CREATE};
     bool is_message = has_word(value, "endpoint", "message");
@@ -185,7 +187,7 @@ size_t raft_spec_take_command(struct raft_fields *fields, const struct raft_tree
 {
     const struct raft_spec_file *file = raft_spec_reading_of(fields)->file;
     if (value->kind == RAFT_TREE_MAP && strcmp(file->spec.app, "queue") == 0) {
-        return take_call(fields, value, command);
+        return take_http_request(fields, value, command);
     }
     return take_words(fields, value, command);
 }

@@ -40,7 +40,8 @@ static void add_entry(struct raft_json *log, const struct raft_start_entry *entr
 enum raft_error raft_start_write(const char *path, const struct raft_start_state *states,
                                  uint32_t count, char *message, size_t message_bytes)
 {
-    struct raft_json *json = raft_fields_write((struct raft_fields_rows){rows, 1}, IN_STORE, NULL);
+    const struct raft_fields_rows schema_only = {rows, 1};
+    struct raft_json *json = raft_fields_write(schema_only, IN_STORE, NULL);
     struct raft_json *nodes = raft_json_add_array(json, "nodes");
     for (uint32_t i = 0; i < count; i++) {
         if (!raft_start_is_given(&states[i])) {
@@ -107,7 +108,7 @@ static void read_log(struct raft_fields *fields, const struct raft_tree *node)
     }
 }
 
-/* Reads the state of the node whose id is already in the struct. */
+/* Reads one item of the list of nodes: the one whose id the caller has set in fields->into. */
 static void take_nodes(struct raft_fields *fields, const struct raft_tree *value)
 {
     const struct raft_start_state *state = fields->into;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Adjusts start states so that Raft could have produced them. A term that had a leader must not get
- * a second one: this one would create other entries with the same index and term, and the replicas
- * would stay different.
+ * a second one: the second leader would create other entries with the same index and term, and the
+ * replicas would stay different.
  */
 #include "spec/start_state.h"
 
@@ -31,7 +31,7 @@ raft_id raft_start_leader(const struct raft_start_state *states, uint32_t count,
     return leader != NULL ? leader->id : 0;
 }
 
-/* Returns the newest term that is known to have had a leader; 0 = none. */
+/* Returns the newest term that is known to have had a leader (`led` below); 0 = none. */
 static raft_term find_led_term(const struct raft_start_state *states, uint32_t count)
 {
     raft_term led = 0;
@@ -61,9 +61,9 @@ void raft_start_settle(struct raft_start_state *states, uint32_t count)
     }
 }
 
-/* Is it certain that this node did not vote for the leader? It has the leader's term. After a vote
- * for that leader, its log would change only by the leader's entries: it would be no newer than the
- * leader's log was then, or have entries of this term. */
+/* Is it certain that this node did not vote for the leader? Only a node in the leader's term can
+ * tell. Either its vote is not for the leader, or its log proves it: the log has no entry of this
+ * term, and is newer than the leader's log was at the election. */
 static bool has_refused(const struct raft_start_state *voter, const struct raft_start_state *leader)
 {
     if (voter->id == leader->id || voter->term != leader->term) {
@@ -73,10 +73,10 @@ static bool has_refused(const struct raft_start_state *voter, const struct raft_
     while (count > 0 && leader->entries[count - 1].term == leader->term) {
         count--;
     }
-    const struct raft_last former = {count, count > 0 ? leader->entries[count - 1].term : 0};
-    const struct raft_last own = {voter->entries_count, raft_start_last_term(voter)};
+    const struct raft_last when_elected = {count, count > 0 ? leader->entries[count - 1].term : 0};
+    const struct raft_last voter_last = {voter->entries_count, raft_start_last_term(voter)};
     return voter->voted_for != leader->id ||
-           (own.term < leader->term && raft_last_is_older(former, own));
+           (voter_last.term < leader->term && raft_last_is_older(when_elected, voter_last));
 }
 
 raft_id raft_start_find_refusal(const struct raft_start_state *states, uint32_t count,

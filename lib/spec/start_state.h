@@ -80,9 +80,9 @@ bool raft_start_append(struct raft_start_state *state, raft_term term, const voi
  * those that end in this term; 0 = none is known. */
 raft_id raft_start_leader(const struct raft_start_state *states, uint32_t count, raft_term term);
 
-/* Makes the states ones that Raft can produce. Nodes in an older term than the newest one that had
- * a leader are moved to that term, except leaders and candidates. Nodes without a vote in it have
- * voted for that leader. */
+/* Adjusts the states so that Raft could have produced them. Let T be the newest term that had a
+ * leader. Followers in an older term move to T. Followers in T without a vote get a vote for the
+ * leader of T. */
 void raft_start_settle(struct raft_start_state *states, uint32_t count);
 
 /* Returns 0 if a majority can have elected this leader, else a node that did not vote for it. */
@@ -99,8 +99,8 @@ void raft_start_finish(struct raft_start_state *state);
 /* Prints "leader of term 6, voted for n1, log of 5 entries (terms 1 1 1 4 4)". */
 void raft_start_text(const struct raft_start_state *state, char *text, size_t bytes);
 
-/* Write the states of all nodes, and read that of one node; it is empty if the file does not have
- * this node. */
+/* write stores the states of all nodes. read loads the state of one node, which is empty if the
+ * file does not have this node. */
 enum raft_error raft_start_write(const char *path, const struct raft_start_state *states,
                                  uint32_t count, char *message, size_t message_bytes) RAFT_MUST_USE;
 enum raft_error raft_start_read(const char *path, raft_id id, struct raft_start_state *state,

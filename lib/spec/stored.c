@@ -23,13 +23,13 @@ enum raft_error raft_stored_read(const char *path, struct raft_fields_rows rows,
                                  .form = IN_STORE,
                                  .into = into};
     struct raft_tree *root = NULL;
-    char *read = NULL;
-    enum raft_error error =
-        raft_input_read(path, RAFT_STORED_BYTES_MAX, &read, &text.bytes, message, message_bytes);
+    char *contents = NULL;
+    enum raft_error error = raft_input_read(path, RAFT_STORED_BYTES_MAX, &contents, &text.bytes,
+                                            message, message_bytes);
     if (error == RAFT_OK) {
-        text.text = read;
+        text.text = contents;
         error = raft_tree_parse(&text, &root, message, message_bytes);
-        free(read);
+        free(contents);
     }
     if (error == RAFT_OK && !raft_fields_read(&fields, root, rows)) {
         error = RAFT_CORRUPT;
@@ -63,8 +63,9 @@ enum raft_error raft_stored_write(const char *path, struct raft_json **json, cha
 
 /* -- cluster.json -------------------------------------------------------------------------------*/
 
-/* Files of version 0.1 have no founders if no member ever changed: all nodes are founders. */
-static void complete(struct raft_spec *spec)
+/* Sets the ids of the endpoints, which are not stored. Files of version 0.1 have no founders if no
+ * member ever changed: then all nodes are founders. */
+static void fill_implied_fields(struct raft_spec *spec)
 {
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         struct raft_spec_node *node = &spec->nodes[i];
@@ -85,7 +86,7 @@ enum raft_error raft_spec_read(const char *path, struct raft_spec *spec, char *m
     if (error != RAFT_OK) {
         return error;
     }
-    complete(spec);
+    fill_implied_fields(spec);
     if (raft_spec_check(spec, why, sizeof why) != RAFT_OK) {
         snprintf(message, message_bytes, "%s: %s", path, why);
         return RAFT_CORRUPT;
