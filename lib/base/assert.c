@@ -18,8 +18,8 @@ raft_assert_hook raft_assert_set_hook(raft_assert_hook hook)
     return former;
 }
 
-/* malloc() and the calls that open a descriptor set errno, and their callers assert that the
- * pointer is not NULL or the descriptor not negative. */
+/* Guesses from errno and the text of the condition. malloc() and the calls that open a descriptor
+ * set errno, and their callers assert "pointer != NULL" or "fd >= 0". */
 const char *raft_assert_lack(const char *text)
 {
     bool is_pointer = strstr(text, "!= NULL") != NULL;

@@ -16,8 +16,8 @@ typedef void (*raft_assert_hook)(const char *file, int line, const char *text);
 /* Replaces the hook (NULL restores the default) and returns the former one. */
 raft_assert_hook raft_assert_set_hook(raft_assert_hook hook);
 
-/* Returns what the system lacked if the assertion with this text failed for want of memory or
- * descriptors; NULL for a bug. */
+/* Returns a message if the assertion with this text failed because the system had no more memory or
+ * descriptors; NULL for a bug. It reads errno. */
 const char *raft_assert_lack(const char *text);
 
 _Noreturn void raft_assert_fail(const char *file, int line, const char *text)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Numbers of 1 to 8 bytes in big-endian order, as in all formats but two: the ids of a stored
- * configuration are little-endian (raft/config.h), and the log has the order of the machine
- * (log/record.h). The caller makes sure that the number fits.
+ * Writes and reads big-endian numbers of 1 to 8 bytes. All formats use this order, except two: the
+ * ids of a stored configuration are little-endian (raft/config.h), and the log has the order of the
+ * machine (log/record.h). The caller makes sure that the number fits.
  */
 #ifndef RAFT_BASE_BYTES_H
 #define RAFT_BASE_BYTES_H

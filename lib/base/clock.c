@@ -30,7 +30,8 @@ uint64_t raft_clock_ns(void)
 int raft_clock_left_ms(uint64_t end_ms)
 {
     uint64_t now = raft_clock_ms();
-    return now >= end_ms ? 0 : end_ms - now > INT_MAX ? INT_MAX : (int)(end_ms - now);
+    uint64_t left = now < end_ms ? end_ms - now : 0;
+    return left > INT_MAX ? INT_MAX : (int)left;
 }
 
 struct timespec raft_clock_after(uint32_t ms)
@@ -53,10 +54,11 @@ void raft_clock_text(uint64_t realtime_ns, bool is_utc, char *text, size_t bytes
 {
     time_t seconds = (time_t)(realtime_ns / NS_PER_S);
     struct tm parts;
-    char whole[32] = ""; /* stays empty after an error */
+    char without_ms[32] = ""; /* stays empty after an error */
     if ((is_utc ? gmtime_r(&seconds, &parts) : localtime_r(&seconds, &parts)) != NULL) {
-        (void)strftime(whole, sizeof whole, is_utc ? "%Y-%m-%dT%H:%M:%S" : "%H:%M:%S", &parts);
+        (void)strftime(without_ms, sizeof without_ms, is_utc ? "%Y-%m-%dT%H:%M:%S" : "%H:%M:%S",
+                       &parts);
     }
-    (void)snprintf(text, bytes, "%s.%03u%s", whole, (unsigned)(realtime_ns / NS_PER_MS % 1000),
+    (void)snprintf(text, bytes, "%s.%03u%s", without_ms, (unsigned)(realtime_ns / NS_PER_MS % 1000),
                    is_utc ? "Z" : "");
 }

@@ -23,7 +23,7 @@ uint64_t raft_clock_read(clockid_t clock);
 
 /* Returns the time that is `ms` milliseconds from now, as pthread_cond_timedwait() takes it. */
 struct timespec raft_clock_after(uint32_t ms);
-/* Makes a condition for these times. */
+/* Initializes a condition variable whose timed waits use this clock. */
 void raft_clock_condition(pthread_cond_t *condition);
 
 /* Writes a time since 1970 as 2026-11-21T11:14:48.147Z, or as the local time 12:14:48.147. */

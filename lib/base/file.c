@@ -59,27 +59,32 @@ static bool write_and_close(int fd, struct raft_span content, bool syncs)
         written = write(fd, (const char *)content.data + done, content.bytes - done);
     }
     int reason = written < 0 || (syncs && fsync(fd) != 0) ? errno : 0;
-    errno = close(fd) != 0 && reason == 0 ? errno : reason;
-    return errno == 0;
+    if (close(fd) != 0 && reason == 0) {
+        reason = errno;
+    }
+    errno = reason;
+    return reason == 0;
 }
 
 bool raft_file_replace(const char *path, struct raft_span content, unsigned flags)
 {
-    char fresh[PATH_MAX + 8];
+    char temporary[PATH_MAX + 8];
     bool is_durable = (flags & RAFT_FILE_DURABLE) != 0;
     bool is_secret = (flags & RAFT_FILE_SECRET) != 0;
-    (void)snprintf(fresh, sizeof fresh, "%s.new", path);
+    (void)snprintf(temporary, sizeof temporary, "%s.new", path);
     if (is_secret) {
-        (void)unlink(fresh); /* One that a crash has left may have another mode. */
+        (void)unlink(temporary); /* A file left by a crash may have another mode. */
     }
-    int fd = open(fresh, O_WRONLY | O_CREAT | O_CLOEXEC | (is_secret ? O_EXCL : O_TRUNC),
+    int fd = open(temporary, O_WRONLY | O_CREAT | O_CLOEXEC | (is_secret ? O_EXCL : O_TRUNC),
                   is_secret ? 0600 : 0666);
-    if (!write_and_close(fd, content, is_durable) || rename(fresh, path) != 0) {
+    if (!write_and_close(fd, content, is_durable) || rename(temporary, path) != 0) {
         int reason = errno;
-        (void)unlink(fresh); /* It may not be there. */
+        (void)unlink(temporary); /* It may not be there. */
         errno = reason;
         return false;
     }
-    return !is_durable || write_and_close(open(dirname(fresh), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-                                          (struct raft_span){0}, true);
+    /* Syncs the folder, so that the rename is durable. */
+    return !is_durable ||
+           write_and_close(open(dirname(temporary), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+                           (struct raft_span){0}, true);
 }

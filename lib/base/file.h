@@ -11,14 +11,14 @@
 #include "base/span.h"
 
 /* Reads less than `bytes` and adds a NUL byte. Returns the length; 0 if the file is empty or cannot
- * be read. Allocates no memory, so that a fork may call it. */
+ * be read. Allocates no memory, so it is safe after fork(). */
 size_t raft_file_read(const char *path, char *text, size_t bytes);
 
 /* Returns whether both paths exist and lead to the same file or folder. */
 bool raft_file_is_same(const char *one, const char *other);
 
 /* Closes a descriptor, unless it is negative, and sets it to -1. It ignores an error and keeps
- * errno, so written data must be synced or checked before. */
+ * errno, so written data must be synced or checked first. */
 void raft_file_close(int *fd);
 
 /* Returns the next name in a folder. After the last one it closes the folder and returns NULL. A

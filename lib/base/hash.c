@@ -34,7 +34,8 @@ static inline uint64_t load_word(const unsigned char *byte)
     return word;
 }
 
-/* Reads the last 0 to 7 bytes of a text of `whole` bytes; if it is long enough, with one load. */
+/* Reads the last 0 to 7 bytes of an input of `whole` bytes. If the input has at least 8, it loads
+ * the last 8 and shifts out those that were already hashed. */
 static inline uint64_t load_rest(const unsigned char *byte, size_t bytes, size_t whole)
 {
     if (bytes > 0 && whole >= 8) {

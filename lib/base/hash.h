@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Non-cryptographic 64-bit hashes with equal results on every platform. FNV-1a is for values that
- * are stored or shown, such as digests. The "word" hashes are about ten times faster, for hash
- * tables and for comparisons within one version.
+ * are stored or shown, such as digests. The "word" hashes are about ten times faster; they are for
+ * hash tables, checksums and comparisons.
  */
 #ifndef RAFT_BASE_HASH_H
 #define RAFT_BASE_HASH_H
@@ -18,8 +18,8 @@ uint64_t raft_hash_bytes(uint64_t hash, const void *data, size_t bytes);
 /* Continues a hash over one number. */
 uint64_t raft_hash_u64(uint64_t hash, uint64_t value);
 
-/* The same, but fast. The values may change in a new version. Datagrams (comms/datagram.c) and the
- * journal (log/journal.c) contain them: such a change needs a new version of both formats. */
+/* Faster hashes with other values. Datagrams (comms/datagram.c) and the journal (log/journal.c)
+ * contain these values, so a change of the algorithm needs a new version of both formats. */
 uint64_t raft_hash_words(uint64_t hash, const void *data, size_t bytes);
 uint64_t raft_hash_word(uint64_t hash, uint64_t value);
 

@@ -25,8 +25,8 @@ struct buffer {
     size_t bytes_max; /* limit */
 };
 
-static const char *name_wide_encoding(const uint8_t *text, size_t bytes);
-static bool check_bytes(const uint8_t *text, size_t bytes, struct raft_input_fault *fault);
+static const char *detect_wide_encoding(const uint8_t *text, size_t bytes);
+static bool check_utf8(const uint8_t *text, size_t bytes, struct raft_input_fault *fault);
 static enum raft_error read_file(int fd, bool is_stdin, struct buffer *buffer, const char **why);
 static bool has_writer(int fd, struct buffer *buffer);
 static ssize_t read_more(int fd, struct buffer *buffer);
@@ -35,7 +35,7 @@ bool raft_input_decode(struct raft_span *text, struct raft_input_fault *fault)
 {
     static const uint8_t bom[] = {0xef, 0xbb, 0xbf};
     const uint8_t *at = text->data;
-    const char *wide = name_wide_encoding(at, text->bytes);
+    const char *wide = detect_wide_encoding(at, text->bytes);
     if (wide != NULL) {
         fault->line = 1;
         (void)snprintf(fault->text, sizeof fault->text, "it is written in %s; save it as UTF-8",
@@ -45,7 +45,7 @@ bool raft_input_decode(struct raft_span *text, struct raft_input_fault *fault)
     if (text->bytes >= sizeof bom && memcmp(at, bom, sizeof bom) == 0) {
         *text = (struct raft_span){at + sizeof bom, text->bytes - sizeof bom};
     }
-    return check_bytes(text->data, text->bytes, fault);
+    return check_utf8(text->data, text->bytes, fault);
 }
 
 size_t raft_input_unify_lines(char *text, size_t bytes)
@@ -101,7 +101,7 @@ enum raft_error raft_input_read(const char *path, size_t bytes_max, char **text,
 
 /* Returns "UTF-16" or "UTF-32" if the text has such a byte-order mark, or zero bytes in its first
  * character, which is ASCII in all our formats; else NULL. */
-static const char *name_wide_encoding(const uint8_t *text, size_t bytes)
+static const char *detect_wide_encoding(const uint8_t *text, size_t bytes)
 {
     static const struct {
         const char *name;
@@ -124,7 +124,7 @@ static const char *name_wide_encoding(const uint8_t *text, size_t bytes)
     return bytes >= 2 && (text[0] == 0) != (text[1] == 0) ? "UTF-16" : NULL;
 }
 
-static bool check_bytes(const uint8_t *text, size_t bytes, struct raft_input_fault *fault)
+static bool check_utf8(const uint8_t *text, size_t bytes, struct raft_input_fault *fault)
 {
     size_t start = 0; /* of the line */
     fault->line = 1;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Starts threads, and uses mutexes and conditions that are initialized. A failure of these is a
- * bug: it is asserted.
+ * Wrappers for pthread calls. With an initialized mutex or condition variable they can fail only
+ * by a bug, so the result is asserted.
  */
 #ifndef RAFT_BASE_LOCK_H
 #define RAFT_BASE_LOCK_H
@@ -43,7 +43,7 @@ static inline void raft_wake(pthread_cond_t *condition)
     ASSERT(failed == 0);
 }
 
-/* The mutex is locked. */
+/* The caller must hold the mutex. */
 static inline void raft_wait(pthread_cond_t *condition, pthread_mutex_t *mutex)
 {
     int failed = pthread_cond_wait(condition, mutex);

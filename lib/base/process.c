@@ -117,16 +117,16 @@ pid_t raft_process_parent(pid_t pid)
 /* Whether pid is a descendant of ancestor. A direct child counts only for SIGTERM. */
 static bool gets_signal(pid_t pid, pid_t ancestor, int signal)
 {
-    uint32_t steps = 0;
-    pid_t above = pid;
+    uint32_t depth = 0;
+    pid_t current = pid;
     do {
-        pid_t parent = raft_process_parent(above);
-        /* If a process above has just ended, its children have a new parent: begin again. */
-        bool has_ended = parent == 0 && above != pid && kill(above, 0) != 0 && errno == ESRCH;
-        above = has_ended ? pid : parent;
-        steps = has_ended ? 0 : steps + 1;
-    } while (above > 1 && (above != ancestor || steps == 0));
-    return above == ancestor && (steps > 1 || signal == SIGTERM);
+        pid_t parent = raft_process_parent(current);
+        /* If an ancestor has just ended, its children get another parent: start again at pid. */
+        bool has_ended = parent == 0 && current != pid && kill(current, 0) != 0 && errno == ESRCH;
+        current = has_ended ? pid : parent;
+        depth = has_ended ? 0 : depth + 1;
+    } while (current > 1 && (current != ancestor || depth == 0));
+    return current == ancestor && (depth > 1 || signal == SIGTERM);
 }
 
 void raft_process_signal_below(pid_t pid, int signal)
@@ -139,9 +139,10 @@ void raft_process_signal_below(pid_t pid, int signal)
         pid_t other = (pid_t)strtol(name, NULL, 10); /* 0: it is no process */
         int pidfd = other > 1 && gets_signal(other, pid, signal) ? raft_process_open(other) : -1;
         if (pidfd >= 0 && !gets_signal(other, pid, signal)) {
-            close(pidfd); /* The number was given to another process before it was opened. */
+            close(pidfd); /* The pid was reused before the pidfd was opened. */
         } else if (pidfd >= 0 && signal == SIGTERM && count < DEFERRED_MAX) {
-            deferred[count++] = pidfd; /* Else the scan may find a handler's cleanup process. */
+            /* Sent after the scan, which could else hit a process that a signal handler starts. */
+            deferred[count++] = pidfd;
         } else if (pidfd >= 0) {
             (void)raft_process_signal(pidfd, signal);
             close(pidfd);

@@ -19,8 +19,8 @@ bool raft_process_read_state(int64_t pid, char *state, uint64_t *start_ticks);
 /* Returns the state of a running process; 0 if it has ended, is a zombie, or the pid was reused. */
 char raft_process_state(int64_t pid, uint64_t start_ticks);
 
-/* Returns whether a process has used 100 ms of processor time since the last call. *used_ms begins
- * with 0. */
+/* Returns whether a process has used at least 100 ms of processor time since the last call.
+ * *used_ms keeps the total between calls; set it to 0 at first. */
 bool raft_process_works(int64_t pid, uint64_t *used_ms);
 
 /* Reads the id of the present boot, which start times count from; "" if the kernel has none. The
@@ -42,8 +42,8 @@ int raft_process_find(int64_t pid, uint64_t start_ticks);
 /* Sends a signal through a pidfd; false if the process has ended. */
 bool raft_process_signal(int pidfd, int signal);
 
-/* Sends a signal to all processes that the children of this one have started, but not to these.
- * SIGTERM goes to the children too: program/keeper.h says what it means to them. */
+/* Sends a signal to all descendants of `pid` except its direct children. SIGTERM also goes to the
+ * direct children, because it has a meaning for a keeper (program/keeper.h). */
 void raft_process_signal_below(pid_t pid, int signal);
 
 /* Closes the descriptors from first to last that are open; INT_MAX: all from first on. A child may
@@ -51,7 +51,7 @@ void raft_process_signal_below(pid_t pid, int signal);
 void raft_process_close(int first, int last);
 
 /* Blocks the signals of a list that ends with 0, and returns a non-blocking signalfd for them; -1:
- * errno says why. former gets the mask before; it may be NULL. */
+ * errno says why. former gets the previous mask; it may be NULL. */
 int raft_process_catch(const int *signals, sigset_t *former);
 
 /* Reads the path of this program. False: /proc is not mounted. */

@@ -58,7 +58,8 @@ static enum style choose_style(struct raft_span bytes)
         if (piece[0] == '\\') {
             return DOLLAR;
         }
-        /* The no-break space begins with C2, the other spaces and the curly quotes with E2. */
+        /* A non-ASCII character needs no quotes unless its UTF-8 begins with C2 (as the no-break
+         * space does) or E2 (other spaces, curly quotes). */
         bool is_letter = (piece[0] & 0x80) != 0 && strchr("\xc2\xe2", piece[0]) == NULL;
         bool is_plain = is_letter || strchr(plain, piece[0]) != NULL;
         style = is_plain ? style : SINGLE;

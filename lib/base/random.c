@@ -35,7 +35,7 @@ uint64_t raft_random_next(struct raft_random *random)
 uint64_t raft_random_below(struct raft_random *random, uint64_t bound)
 {
     ASSERT(bound > 0);
-    uint64_t threshold = (0 - bound) % bound;
+    uint64_t threshold = (0 - bound) % bound; /* 2^64 mod bound */
     uint64_t value;
     do {
         value = raft_random_next(random);

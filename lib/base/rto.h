@@ -16,9 +16,9 @@ enum {
 };
 
 struct raft_rto {
-    uint32_t wait_us;
-    uint32_t trip_us;      /* the usual round trip, 0 = unknown */
-    uint32_t variation_us; /* and how much it varies */
+    uint32_t wait_us;      /* the timeout */
+    uint32_t trip_us;      /* smoothed round-trip time (SRTT); 0 = unknown */
+    uint32_t variation_us; /* its variation (RTTVAR) */
 };
 
 void raft_rto_init(struct raft_rto *rto);
@@ -30,7 +30,7 @@ void raft_rto_add_sample(struct raft_rto *rto, uint64_t round_trip);
 /* Returns the timeout without its lower limit; 0 = unknown. */
 uint32_t raft_rto_estimate(const struct raft_rto *rto);
 
-/* Notes a timeout. */
+/* Doubles the timeout. Call it when it has expired. */
 void raft_rto_back_off(struct raft_rto *rto);
 
 #endif

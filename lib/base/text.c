@@ -11,7 +11,8 @@
 
 #include "base/assert.h"
 
-static size_t measure_character(const uint8_t *at, size_t left);
+static bool is_continuation(uint8_t byte);
+static size_t measure_printable(const uint8_t *at, size_t left);
 static size_t escape_byte(uint8_t byte, char escape[8]);
 
 void raft_text_escape(struct raft_span bytes, char *text, size_t room)
@@ -23,7 +24,7 @@ void raft_text_escape(struct raft_span bytes, char *text, size_t room)
     ASSERT(room >= sizeof dots);
     for (size_t i = 0; i < bytes.bytes;) {
         char escape[8];
-        size_t taken = measure_character(from + i, bytes.bytes - i);
+        size_t taken = measure_printable(from + i, bytes.bytes - i);
         size_t length = taken != 0 ? taken : escape_byte(from[i], escape);
         if (used + length >= room) {
             memcpy(text + cut, dots, sizeof dots);
@@ -66,7 +67,7 @@ void raft_text_print_bytes(FILE *file, struct raft_span text)
     while (left > 0) {
         char escape[8];
         bool is_kept = from[0] == '\\' || from[0] == '\t';
-        size_t taken = is_kept ? 1 : measure_character(from, left);
+        size_t taken = is_kept ? 1 : measure_printable(from, left);
         if (taken != 0) {
             (void)fwrite(from, 1, taken, file); /* The caller checks the stream. */
         } else {
@@ -81,14 +82,15 @@ void raft_text_print_bytes(FILE *file, struct raft_span text)
 size_t raft_text_mistakes(const char *a, const char *b)
 {
     enum { LONGEST = 24 };
+    /* d[i][j] is the distance between the first i bytes of a and the first j bytes of b. */
     size_t d[LONGEST + 1][LONGEST + 1];
-    size_t m = strlen(a);
-    size_t n = strlen(b);
-    if (m > LONGEST || n > LONGEST) {
+    size_t a_bytes = strlen(a);
+    size_t b_bytes = strlen(b);
+    if (a_bytes > LONGEST || b_bytes > LONGEST) {
         return LONGEST;
     }
-    for (size_t i = 0; i <= m; i++) {
-        for (size_t j = 0; j <= n; j++) {
+    for (size_t i = 0; i <= a_bytes; i++) {
+        for (size_t j = 0; j <= b_bytes; j++) {
             if (i == 0 || j == 0) {
                 d[i][j] = i + j;
                 continue;
@@ -103,12 +105,12 @@ size_t raft_text_mistakes(const char *a, const char *b)
             d[i][j] = best;
         }
     }
-    return d[m][n];
+    return d[a_bytes][b_bytes];
 }
 
 size_t raft_text_decode(const uint8_t *at, size_t left, uint32_t *code)
 {
-    static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000}; /* lower ones are overlong */
+    static const uint32_t lowest_code[] = {0, 0, 0x80, 0x800, 0x10000}; /* for each length */
     if (left == 0) {
         return 0;
     }
@@ -116,31 +118,38 @@ size_t raft_text_decode(const uint8_t *at, size_t left, uint32_t *code)
     if (at[0] < 0x80) {
         return 1;
     }
-    size_t bytes = at[0] < 0xc0 ? 0 : at[0] < 0xe0 ? 2 : at[0] < 0xf0 ? 3 : at[0] < 0xf8 ? 4 : 0;
-    if (bytes == 0 || bytes > left) {
+    bool is_lead_byte = at[0] >= 0xc0 && at[0] < 0xf8;
+    size_t bytes = at[0] < 0xe0 ? 2 : at[0] < 0xf0 ? 3 : 4;
+    if (!is_lead_byte || bytes > left) {
         return 0;
     }
     *code = at[0] & (0x7fU >> bytes);
     for (size_t i = 1; i < bytes; i++) {
-        if ((at[i] & 0xc0) != 0x80) {
+        if (!is_continuation(at[i])) {
             return 0;
         }
         *code = *code << 6 | (at[i] & 0x3fU);
     }
     bool surrogate = *code >= 0xd800 && *code < 0xe000;
-    return *code < least[bytes] || surrogate || *code > 0x10ffff ? 0 : bytes;
+    return *code < lowest_code[bytes] || surrogate || *code > 0x10ffff ? 0 : bytes;
 }
 
 size_t raft_text_encode(uint32_t code, char bytes[4])
 {
     static const uint32_t leads[] = {0, 0xc0, 0xe0, 0xf0};
-    size_t more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-    for (size_t i = more; i > 0; i--) {
+    size_t continuation_bytes = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
+    for (size_t i = continuation_bytes; i > 0; i--) {
         bytes[i] = (char)(0x80 | (code & 0x3f));
         code >>= 6;
     }
-    bytes[0] = (char)(leads[more] | code);
-    return more + 1;
+    bytes[0] = (char)(leads[continuation_bytes] | code);
+    return continuation_bytes + 1;
+}
+
+/* Whether this is a byte of a UTF-8 character other than its first. */
+static bool is_continuation(uint8_t byte)
+{
+    return (byte & 0xc0) == 0x80;
 }
 
 /* False for characters that a terminal does not show, or that reorder the text around them. */
@@ -165,7 +174,7 @@ static bool is_visible(uint32_t code)
 }
 
 /* Returns the length of the character at this place; 0 if it must be escaped. */
-static size_t measure_character(const uint8_t *at, size_t left)
+static size_t measure_printable(const uint8_t *at, size_t left)
 {
     uint32_t code = 0;
     size_t bytes = raft_text_decode(at, left, &code);
@@ -205,7 +214,7 @@ void raft_text_mark_cut(char *text, size_t bytes)
         return;
     }
     size_t end = bytes - sizeof mark;
-    while (end > 0 && ((unsigned char)text[end] & 0xc0) == 0x80) {
+    while (end > 0 && is_continuation((uint8_t)text[end])) {
         end--;
     }
     for (size_t back = 0; back < end && back < WORD_BYTES_MAX; back++) {
@@ -256,9 +265,11 @@ size_t raft_text_wrap(const char *text, size_t room)
     while (text[bytes] != '\0' && bytes > 1 && text[bytes] != ' ') {
         bytes--;
     }
-    bytes = bytes > 1 || text[bytes] == '\0' ? bytes : strnlen(text, room);
-    while (bytes > 1 && ((unsigned char)text[bytes] & 0xc0) == 0x80) {
-        bytes--; /* not inside of a character */
+    if (bytes <= 1 && text[bytes] != '\0') { /* There is no space: break inside the word. */
+        bytes = strnlen(text, room);
+    }
+    while (bytes > 1 && is_continuation((uint8_t)text[bytes])) {
+        bytes--;
     }
     return bytes;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * Makes text that is safe to print from any bytes, and compares mistyped words.
+ * Functions for text: UTF-8, escaping, formatting into buffers, numbers, and mistyped words.
  *
- * Valid UTF-8 stays as it is. Control characters, bytes that are not UTF-8, the backslash, and
- * invisible or reordering characters are escaped. So no value can move the terminal's cursor, and
- * two different values never look the same.
+ * When bytes are escaped, valid UTF-8 stays as it is. Control characters, bytes that are not UTF-8,
+ * the backslash, and invisible or reordering characters are escaped. So no value can move the
+ * terminal's cursor, and two different values never look the same.
  */
 #ifndef RAFT_BASE_TEXT_H
 #define RAFT_BASE_TEXT_H
@@ -42,8 +42,8 @@ size_t raft_text_wrap(const char *text, size_t room);
 void raft_text_append(char *text, size_t bytes, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Ends a list of which `count` items are left out: adds `joint` and "and 3 more". Adds nothing if
- * count is 0. */
+/* Ends a list of which `count` items are left out: adds the separator `joint` and "and 3 more".
+ * Adds nothing if count is 0. */
 void raft_text_append_more(char *text, size_t bytes, const char *joint, uint32_t count);
 
 /* If a text fills its buffer, ends it with " ...": after a whole word, or inside of a long word

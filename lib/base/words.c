@@ -64,12 +64,13 @@ void raft_words_finish(struct raft_words *words)
     words->count = 0;
 }
 
+/* Reads one word into splitting->word. is_rest: blanks do not end it. */
 static bool add_word(struct splitting *splitting, bool is_rest)
 {
     bool is_good = true;
     splitting->word = NULL;
     splitting->used = splitting->room = 0;
-    add_bytes(splitting, "", 0);
+    add_bytes(splitting, "", 0); /* Allocates an empty string. */
     while (is_good && *splitting->at != 0 && (is_rest || !is_blank(*splitting->at))) {
         is_good = add_piece(splitting);
     }
@@ -93,10 +94,10 @@ static bool add_piece(struct splitting *splitting)
 
 static bool add_plain(struct splitting *splitting)
 {
-    const char *ascii = raft_text_lookalike(splitting->at);
-    if (ascii != NULL) {
+    const char *lookalike = raft_text_lookalike(splitting->at);
+    if (lookalike != NULL) {
         snprintf(splitting->message, splitting->message_bytes,
-                 "%s; put the word in plain quotes if you mean that character", ascii);
+                 "%s; put the word in plain quotes if you mean that character", lookalike);
         return false;
     }
     add_bytes(splitting, splitting->at++, 1);

@@ -27,7 +27,7 @@ struct raft_words_rules {
     const char *(*value)(const void *context, const char *name);
     const void *context;
     bool has_comments; /* a # at the beginning of a word starts a comment */
-    size_t words_max;  /* the word with this number contains the rest of the line; 0 = none */
+    size_t words_max;  /* the last allowed word gets the rest of the line; 0 = no limit */
 };
 
 /* False: message contains the reason. Call raft_words_finish in any case. */
