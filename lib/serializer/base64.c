@@ -26,7 +26,7 @@ char *raft_base64_text(struct raft_span from)
 
 bool raft_base64_get(struct raft_span text, void *to, size_t *bytes)
 {
-    /* libsodium 1.0.18 takes a byte above 127 for a digit. */
+    /* libsodium 1.0.18 wrongly accepts bytes above 127. */
     for (size_t i = 0; i < text.bytes; i++) {
         if (((const unsigned char *)text.data)[i] > 127) {
             return false;

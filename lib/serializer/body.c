@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Defines the fields of each packet type, and decodes and validates packets. */
+/* Defines the fields of each packet type, and decodes and validates packets. A body is a msgpack
+ * array with the fields in the order of its table. The encoder uses the same tables. */
 #include "serializer/body.h"
 
 #include <string.h>
@@ -10,18 +11,25 @@
     {                                                                                              \
         RAFT_BODY_##kind, offsetof(struct raft_packet, member), max                                \
     }
-#define NUMBER(member)     FIELD(U64, member, RAFT_BODY_NUMBER_MAX)
-#define WORD(member)       FIELD(U64, member, UINT64_MAX)
-#define SMALL(member, max) FIELD(U32, member, max)
-#define BOOLEAN(member)    FIELD(BOOLEAN, member, 1)
-#define CLIENT(member)     FIELD(CLIENT, member, 16)
-#define BYTES(member, max) FIELD(SPAN, member, max)
-#define ENTRIES(member)    FIELD(ENTRIES, member, 0)
+/* A NUMBER is a term, index or size, which has an upper limit. */
+#define NUMBER(member)         FIELD(U64, member, RAFT_BODY_NUMBER_MAX)
+#define ANY_U64(member)        FIELD(U64, member, UINT64_MAX)
+#define U32_UP_TO(member, max) FIELD(U32, member, max)
+#define BOOLEAN(member)        FIELD(BOOLEAN, member, 1)
+#define CLIENT(member)         FIELD(CLIENT, member, 16)
+#define BYTES(member, max)     FIELD(SPAN, member, max)
+#define ENTRIES(member)        FIELD(ENTRIES, member, 0)
 
 #define STAMP                                                                                      \
-    WORD(stamp.folder), WORD(stamp.founding), BOOLEAN(stamp.is_settled), WORD(stamp.expects)
-/* The last fields of a message and of a STATE packet. They are left out if there is no stamp. */
-enum { STAMP_FIELDS = 4, STAMPED_STATE_FIELDS = 5 + STAMP_FIELDS };
+    ANY_U64(stamp.folder), ANY_U64(stamp.founding), BOOLEAN(stamp.is_settled),                     \
+        ANY_U64(stamp.expects)
+/* Without a stamp (serializer.h), the last fields are left out: of a message the stamp, and of a
+ * STATE packet all from `extent` on. The two commit indexes are also left out if both are 0. */
+enum {
+    STAMP_FIELDS = 4,
+    COMMIT_FIELDS = 2,
+    STAMPED_STATE_FIELDS = 3 + STAMP_FIELDS + COMMIT_FIELDS
+};
 
 static const struct raft_body_field vote[] = {
     NUMBER(message.term),           BOOLEAN(message.vote.pre),
@@ -45,34 +53,37 @@ static const struct raft_body_field append_reply[] = {NUMBER(message.term),
                                                       BOOLEAN(message.append_reply.full),
                                                       STAMP};
 static const struct raft_body_field term_only[] = {NUMBER(message.term), STAMP};
-static const struct raft_body_field snapshot[] = {
-    NUMBER(message.term),           NUMBER(message.snapshot.index),  NUMBER(message.snapshot.term),
-    NUMBER(message.snapshot.bytes), WORD(message.snapshot.checksum), STAMP};
+static const struct raft_body_field snapshot[] = {NUMBER(message.term),
+                                                  NUMBER(message.snapshot.index),
+                                                  NUMBER(message.snapshot.term),
+                                                  NUMBER(message.snapshot.bytes),
+                                                  ANY_U64(message.snapshot.checksum),
+                                                  STAMP};
 static const struct raft_body_field read_reply[] = {NUMBER(message.term),
                                                     BOOLEAN(message.read_reply.refused),
                                                     NUMBER(message.read_reply.index), STAMP};
 static const struct raft_body_field request[] = {
-    CLIENT(request.client), WORD(request.seq), NUMBER(request.known),
-    SMALL(request.read, RAFT_READ_LOCAL), BYTES(request.command, RAFT_PACKET_BYTES_MAX)};
+    CLIENT(request.client), ANY_U64(request.seq), NUMBER(request.known),
+    U32_UP_TO(request.read, RAFT_READ_LOCAL), BYTES(request.command, RAFT_PACKET_BYTES_MAX)};
 static const struct raft_body_field reply[] = {CLIENT(reply.client),
-                                               WORD(reply.seq),
-                                               SMALL(reply.status, RAFT_REPLY_EXPIRED),
-                                               SMALL(reply.leader, UINT32_MAX),
+                                               ANY_U64(reply.seq),
+                                               U32_UP_TO(reply.status, RAFT_REPLY_EXPIRED),
+                                               U32_UP_TO(reply.leader, UINT32_MAX),
                                                NUMBER(reply.index),
                                                NUMBER(reply.term),
                                                BYTES(reply.result, RAFT_PACKET_BYTES_MAX)};
-static const struct raft_body_field fetch[] = {NUMBER(fetch.index), WORD(fetch.checksum),
+static const struct raft_body_field fetch[] = {NUMBER(fetch.index), ANY_U64(fetch.checksum),
                                                NUMBER(fetch.offset),
-                                               SMALL(fetch.bytes, RAFT_CHUNK_BYTES_MAX)};
-static const struct raft_body_field chunk[] = {NUMBER(chunk.index), WORD(chunk.checksum),
-                                               NUMBER(chunk.offset), WORD(chunk.data_checksum),
+                                               U32_UP_TO(fetch.bytes, RAFT_CHUNK_BYTES_MAX)};
+static const struct raft_body_field chunk[] = {NUMBER(chunk.index), ANY_U64(chunk.checksum),
+                                               NUMBER(chunk.offset), ANY_U64(chunk.data_checksum),
                                                BYTES(chunk.data, RAFT_CHUNK_BYTES_MAX)};
 
 static const struct raft_body_field line[] = {BYTES(line.text, RAFT_PACKET_BYTES_MAX)};
 
-#define DIGEST(i) NUMBER(state.digests[i].index), WORD(state.digests[i].digest)
-static const struct raft_body_field state[] = {WORD(state.features),
-                                               WORD(state.known),
+#define DIGEST(i) NUMBER(state.digests[i].index), ANY_U64(state.digests[i].digest)
+static const struct raft_body_field state[] = {ANY_U64(state.features),
+                                               ANY_U64(state.known),
                                                NUMBER(state.differs),
                                                NUMBER(state.equal),
                                                DIGEST(0),
@@ -82,9 +93,9 @@ static const struct raft_body_field state[] = {WORD(state.features),
                                                NUMBER(state.former),
                                                NUMBER(state.lost),
                                                NUMBER(state.removed),
-                                               SMALL(state.extent, RAFT_EXTENT_COMMITTED),
+                                               U32_UP_TO(state.extent, RAFT_EXTENT_COMMITTED),
                                                BOOLEAN(state.asks),
-                                               SMALL(state.awaits, UINT32_MAX),
+                                               U32_UP_TO(state.awaits, UINT32_MAX),
                                                STAMP,
                                                NUMBER(state.commit),
                                                NUMBER(state.commit_of_others)};
@@ -92,7 +103,7 @@ _Static_assert(RAFT_STATE_DIGESTS == 4, "each digest has its fields");
 
 #define SCHEMA(fields) fields, sizeof fields / sizeof fields[0]
 
-/* By the type in the header of a datagram: that of the message, or else the kind of the packet. */
+/* The index is the type in a datagram's header: the message type, or else the packet kind. */
 static const struct raft_body_schema schemas[] = {
     [RAFT_MESSAGE_VOTE] = {SCHEMA(vote)},
     [RAFT_MESSAGE_VOTE_REPLY] = {SCHEMA(vote_reply)},
@@ -110,7 +121,7 @@ static const struct raft_body_schema schemas[] = {
     [RAFT_PACKET_STATE] = {SCHEMA(state)},
 };
 
-static struct raft_body_schema find_packet(const struct raft_packet *packet)
+static struct raft_body_schema find_full_schema(const struct raft_packet *packet)
 {
     bool is_message = packet->kind == RAFT_PACKET_MESSAGE;
     size_t type = is_message ? (size_t)packet->message.type : (size_t)packet->kind;
@@ -121,14 +132,14 @@ static struct raft_body_schema find_packet(const struct raft_packet *packet)
 
 struct raft_body_schema raft_body_schema(const struct raft_packet *packet)
 {
-    struct raft_body_schema schema = find_packet(packet);
+    struct raft_body_schema schema = find_full_schema(packet);
     if (packet->kind == RAFT_PACKET_MESSAGE && schema.count > 0 && packet->stamp.folder == 0) {
         schema.count -= STAMP_FIELDS;
     } else if (packet->kind == RAFT_PACKET_STATE && packet->stamp.folder == 0) {
         schema.count -= STAMPED_STATE_FIELDS;
     } else if (packet->kind == RAFT_PACKET_STATE &&
                (packet->state.commit | packet->state.commit_of_others) == 0) {
-        schema.count -= 2;
+        schema.count -= COMMIT_FIELDS;
     }
     return schema;
 }
@@ -166,13 +177,13 @@ static void decode_entry(struct raft_reader *reader, struct raft_entry *entry)
 static void decode_entries(struct raft_reader *reader, struct raft_message *message,
                            struct raft_entry *entries, uint32_t entries_max)
 {
-    struct raft_append *to = &message->append;
-    to->count = raft_cursor_array(reader, entries_max);
-    to->entries = entries;
-    raft_term term_min = to->prev_term == 0 ? 1 : to->prev_term;
-    for (uint32_t i = 0; i < to->count && !reader->bad; i++) {
+    struct raft_append *target = &message->append;
+    target->count = raft_cursor_array(reader, entries_max);
+    target->entries = entries;
+    raft_term term_min = target->prev_term == 0 ? 1 : target->prev_term;
+    for (uint32_t i = 0; i < target->count && !reader->bad; i++) {
         decode_entry(reader, &entries[i]);
-        entries[i].index = to->prev_index + 1 + i;
+        entries[i].index = target->prev_index + 1 + i;
         raft_reader_require(reader,
                             entries[i].term >= term_min && entries[i].term <= message->term);
         term_min = entries[i].term;
@@ -183,27 +194,27 @@ static void decode_field(struct raft_reader *reader, const struct raft_body_fiel
                          struct raft_packet *packet, struct raft_entry *entries,
                          uint32_t entries_max)
 {
-    void *to = (char *)packet + field->offset;
+    void *target = (char *)packet + field->offset;
     struct raft_span bytes;
     switch (field->kind) {
     case RAFT_BODY_U64:
-        *(uint64_t *)to = raft_cursor_uint(reader, field->max);
+        *(uint64_t *)target = raft_cursor_uint(reader, field->max);
         break;
     case RAFT_BODY_U32:
-        *(uint32_t *)to = (uint32_t)raft_cursor_uint(reader, field->max);
+        *(uint32_t *)target = (uint32_t)raft_cursor_uint(reader, field->max);
         break;
     case RAFT_BODY_BOOLEAN:
-        *(bool *)to = raft_cursor_bool(reader);
+        *(bool *)target = raft_cursor_bool(reader);
         break;
     case RAFT_BODY_CLIENT:
         bytes = raft_cursor_bytes(reader, 16);
         raft_reader_require(reader, bytes.bytes == 16);
         if (!reader->bad) {
-            memcpy(to, bytes.data, 16);
+            memcpy(target, bytes.data, 16);
         }
         break;
     case RAFT_BODY_SPAN:
-        *(struct raft_span *)to = raft_cursor_bytes(reader, (uint32_t)field->max);
+        *(struct raft_span *)target = raft_cursor_bytes(reader, (uint32_t)field->max);
         break;
     case RAFT_BODY_ENTRIES:
         decode_entries(reader, &packet->message, entries, entries_max);
@@ -211,7 +222,7 @@ static void decode_field(struct raft_reader *reader, const struct raft_body_fiel
     }
 }
 
-/* Index 0 has term 0, and no other index has. No term exceeds the message's. */
+/* Is it a possible log position? The term is 0 exactly at index 0, and at most term_max. */
 static bool is_position(raft_index index, raft_term term, raft_term term_max)
 {
     return (index == 0) == (term == 0) && term <= term_max;
@@ -277,7 +288,7 @@ enum raft_error raft_body_packet(const struct raft_serializer *self, struct raft
 {
     (void)self;
     struct raft_reader reader;
-    struct raft_body_schema schema = find_packet(packet);
+    struct raft_body_schema schema = find_full_schema(packet);
     raft_reader_init(&reader, body);
     packet->stamp = (struct raft_stamp){.folder = 0};
     if (packet->kind == RAFT_PACKET_MESSAGE) {

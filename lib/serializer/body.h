@@ -11,10 +11,10 @@
 /* The highest term and index, so that sums do not overflow. */
 #define RAFT_BODY_NUMBER_MAX (1ULL << 62)
 
-/* How the value of a pair is written. */
+/* How the value of a dictionary's pair is written: [key, one of these, value]. */
 enum raft_body_value {
     RAFT_BODY_POSITIVE, /* an integer from 0 */
-    RAFT_BODY_NEGATIVE, /* -1 - an integer from 0 */
+    RAFT_BODY_NEGATIVE, /* a negative integer v, written as -1 - v */
     RAFT_BODY_BOOL,
     RAFT_BODY_BYTES
 };

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads msgpack values from untrusted bytes. The first byte (lead) gives the type. */
+/* Reads msgpack values from untrusted bytes. The first byte (lead) gives the type. Consecutive
+ * leads of one type stand for 1, 2, 4 and 8 bytes of number or length: 1 << (lead - first lead). */
 #include "serializer/cursor.h"
 
 static uint8_t take_lead(struct raft_reader *reader)
@@ -70,7 +71,7 @@ struct raft_span raft_cursor_bytes(struct raft_reader *reader, uint32_t max)
     return raft_reader_span(reader, bytes);
 }
 
-/* Returns how many values are in the value that was skipped. */
+/* Skips a scalar and returns 0, or skips the header of an array and returns its length. */
 static uint32_t skip_value(struct raft_reader *reader)
 {
     uint8_t lead = reader->left > 0 ? *reader->next : 0;
@@ -88,7 +89,7 @@ static uint32_t skip_value(struct raft_reader *reader)
     return 0;
 }
 
-/* Each value has a byte at least, so the bytes bound the loop. */
+/* Each value has at least one byte, so the size of the input limits the loop. */
 void raft_cursor_skip(struct raft_reader *reader, uint32_t values)
 {
     for (uint64_t left = values; left > 0 && !reader->bad; left--) {

@@ -42,7 +42,7 @@ void raft_cursor_tuple(struct raft_reader *reader, uint32_t elements);
 /* Reads at most max bytes, borrowed; data is NULL if there are none. */
 struct raft_span raft_cursor_bytes(struct raft_reader *reader, uint32_t max);
 
-/* Skips so many values of any of these types, and what is in them. */
+/* Skips this number of values of any of these types, including the elements of arrays. */
 void raft_cursor_skip(struct raft_reader *reader, uint32_t values);
 
 #endif

@@ -29,10 +29,10 @@ enum raft_packet_kind {
     RAFT_PACKET_FETCH = 66, /* node to node: requests a part of a snapshot */
     RAFT_PACKET_CHUNK = 67, /* node to node: that part */
     RAFT_PACKET_LINE = 68,  /* node to node: a message of a user's own program */
-    RAFT_PACKET_STATE = 69  /* node to node: what a node says of itself */
+    RAFT_PACKET_STATE = 69  /* node to node: struct raft_state */
 };
 
-/* The largest part of an image in one chunk. */
+/* The largest part of an image (the bytes of a snapshot) in one chunk. */
 enum { RAFT_CHUNK_BYTES_MAX = 32 * 1024 };
 
 /* Requests a part of the image of a snapshot. */
@@ -54,11 +54,11 @@ struct raft_chunk {
 
 /* A message of a user's own program, as it wrote it. */
 struct raft_line {
-    struct raft_message meaning; /* type 0 = none for Raft. It is not sent */
+    struct raft_message meaning; /* the text as a Raft message; type 0 = none. Not sent */
     struct raft_span text;
 };
 
-/* What a node can do, as bits. A node uses a feature when all nodes that it concerns have it. */
+/* What a node can do, as bits. A feature is used only if all nodes involved have it. */
 enum raft_feature {
     RAFT_FEATURE_ADDRESSES = 1, /* it reads addresses in configurations */
     RAFT_FEATURE_FORWARDS = 2   /* it takes commands that other nodes forward */
@@ -78,13 +78,13 @@ enum { RAFT_STATE_DIGESTS = 4 };
 /* What a node has in its log. */
 enum raft_extent { RAFT_EXTENT_NONE, RAFT_EXTENT_ENTRIES, RAFT_EXTENT_COMMITTED };
 
-/* What a node says of itself, and of the receiver. A later version may add fields at the end; they
- * are skipped, and missing ones are 0. */
+/* A node's report about itself and about the receiver. A later version may add fields at the end;
+ * they are skipped, and missing ones are 0. */
 struct raft_state {
     uint64_t features; /* mask of raft_feature */
     uint64_t known;    /* the incarnation of the receiver whose features are known; 0 = none */
-    /* The receiver's state differs from that of the others since this entry, and was equal at the
-     * other one; 0 = none. */
+    /* The receiver's state machine differs from that of the others at the entry `differs`, and was
+     * still equal at the entry `equal`; 0 = none. */
     raft_index differs;
     raft_index equal;
     struct raft_digest digests[RAFT_STATE_DIGESTS];
@@ -93,10 +93,10 @@ struct raft_state {
     raft_index removed; /* the receiver is not in this committed configuration; 0 = it is */
     enum raft_extent extent;
     bool asks;         /* the sender wants an answer */
-    raft_id awaits;    /* the sender is empty and waits for this only founder; 0 = it does not */
+    raft_id awaits;    /* the sender is empty and waits for this sole founder; 0 = it does not */
     raft_index commit; /* of the sender */
-    /* The highest one of the nodes that it knows and that are no members; RAFT_INDEX_MAX = one of
-     * them does not answer. */
+    /* The highest commit index of the non-member nodes that the sender knows; RAFT_INDEX_MAX = one
+     * of them does not answer. */
     raft_index commit_of_others;
 };
 
@@ -104,9 +104,9 @@ struct raft_state {
  * versions before 0.3 drop it. */
 struct raft_stamp {
     uint64_t folder;   /* the id of the sender's data folder; 0 = there is no stamp */
-    uint64_t founding; /* the id of its cluster's founding; 0 = it knows none */
-    bool is_settled;   /* this founding is committed */
-    uint64_t expects;  /* the folder that has the receiver's vote; 0 = none */
+    uint64_t founding; /* the random id of its cluster's bootstrap; 0 = not known */
+    bool is_settled;   /* this bootstrap is committed */
+    uint64_t expects;  /* the folder id that the sender expects of the receiver; 0 = none */
 };
 
 /* How a request reads. Reads may be repeated freely. */
@@ -121,7 +121,7 @@ enum raft_read_kind {
 struct raft_request {
     uint8_t client[16];
     uint64_t seq;
-    raft_index known; /* see node/sessions.h; equal in all copies */
+    raft_index known; /* an index that the client knew (node/sessions.h); equal in all retries */
     enum raft_read_kind read;
     struct raft_span command;
 };
@@ -204,7 +204,7 @@ struct raft_serializer_ops {
                               uint32_t entries_max) RAFT_MUST_USE;
     /* The largest size of an entry with this payload in an append. */
     size_t (*entry_bytes)(const struct raft_serializer *self, uint32_t payload_bytes);
-    /* The same for an entry in a log, and for a dictionary. */
+    /* As encode and decode, for an entry in a log and for a dictionary. */
     size_t (*encode_record)(const struct raft_serializer *self, const struct raft_entry *entry,
                             void *buffer, size_t bytes);
     enum raft_error (*decode_record)(const struct raft_serializer *self, struct raft_span body,

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * JSON, converted from and to msgpack, so that both use one schema (body.c).
+ * The JSON serializer. It encodes to msgpack and converts that to JSON, and decodes the other way
+ * round. So both formats share one schema (body.c).
  *
  * It uses no JSON library: numbers reach 2^64 - 1, nothing may be allocated for received bytes, and
- * only four kinds of value occur.
+ * only four kinds of value occur: arrays, unsigned integers, booleans and bytes (as Base64
+ * strings).
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -31,7 +33,7 @@ struct output {
     bool full;
 };
 
-static uint8_t *take_room(struct output *output, size_t bytes)
+static uint8_t *reserve(struct output *output, size_t bytes)
 {
     if (output->full || bytes > output->room - output->used) {
         output->full = true;
@@ -45,16 +47,16 @@ static uint8_t *take_room(struct output *output, size_t bytes)
 static void put_text(struct output *output, const char *text)
 {
     struct raft_span bytes = {.data = text, .bytes = strlen(text)};
-    uint8_t *at = take_room(output, bytes.bytes);
+    uint8_t *at = reserve(output, bytes.bytes);
     if (at != NULL) {
         memcpy(at, bytes.data, bytes.bytes);
     }
 }
 
-/* Writes a first byte and a number of so many bytes. */
+/* Writes a msgpack type byte, then a big-endian number of `bytes` bytes. */
 static void put_lead(struct output *output, enum lead lead, uint64_t number, unsigned bytes)
 {
-    uint8_t *at = take_room(output, 1 + (size_t)bytes);
+    uint8_t *at = reserve(output, 1 + (size_t)bytes);
     if (at != NULL) {
         at[0] = (uint8_t)lead;
         (void)raft_bytes_put(at + 1, number, bytes);
@@ -72,7 +74,7 @@ static void write_bytes(struct output *output, struct raft_span bytes)
 {
     size_t characters = raft_base64_bytes(bytes.bytes);
     put_text(output, "\"");
-    uint8_t *at = take_room(output, characters + 1);
+    uint8_t *at = reserve(output, characters + 1);
     if (at != NULL) {
         raft_base64_put(bytes, (char *)at);
         at[characters] = '"';
@@ -101,7 +103,7 @@ static bool write_value(struct output *output, struct raft_reader *reader, uint6
 }
 
 /* Converts msgpack to text. Returns 0 if it does not fit. */
-static size_t write_body(struct raft_span body, void *buffer, size_t bytes)
+static size_t msgpack_to_json(struct raft_span body, void *buffer, size_t bytes)
 {
     struct output output = {.data = buffer, .room = bytes};
     struct raft_reader reader;
@@ -110,12 +112,12 @@ static size_t write_body(struct raft_span body, void *buffer, size_t bytes)
     int depth = 0;
     raft_reader_init(&reader, body);
     do {
-        bool is_written = write_value(&output, &reader, &count);
-        if (!is_written && depth < DEPTH_MAX) {
+        bool is_scalar = write_value(&output, &reader, &count);
+        if (!is_scalar && depth < DEPTH_MAX) {
             put_text(&output, "[");
-            left[depth++] = count + 1; /* The loop below subtracts one for the bracket. */
+            left[depth++] = count + 1; /* The loop below subtracts 1 at once. */
         }
-        bool is_first = !is_written;
+        bool is_first = !is_scalar;
         while (depth > 0 && --left[depth - 1] == 0) {
             put_text(&output, "]");
             depth--;
@@ -152,6 +154,7 @@ static void read_number(struct raft_reader *reader, struct output *output)
     put_lead(output, LEAD_UINT64, number, 8);
 }
 
+/* Converts a Base64 string after its opening quote. The length in the header is filled in last. */
 static void read_bytes(struct raft_reader *reader, struct output *output)
 {
     const uint8_t *end = memchr(reader->next, '"', reader->left);
@@ -161,16 +164,16 @@ static void read_bytes(struct raft_reader *reader, struct output *output)
     raft_reader_require(reader, take_character(reader, '"'));
     size_t header = output->used;
     put_lead(output, LEAD_BIN32, 0, 4);
-    uint8_t *to = take_room(output, characters / 4 * 3);
+    uint8_t *to = reserve(output, characters / 4 * 3);
     if (to == NULL || reader->bad || !raft_base64_get(text, to, &bytes)) {
         raft_reader_require(reader, false);
         return;
     }
-    output->used = header + 5 + bytes;
+    output->used = header + 1 + 4 + bytes; /* type byte, length, data */
     (void)raft_bytes_put(output->data + header + 1, bytes, 4);
 }
 
-static void read_word(struct raft_reader *reader, struct output *output, const char *word)
+static void read_bool(struct raft_reader *reader, struct output *output, const char *word)
 {
     const uint8_t *bytes = raft_reader_take(reader, strlen(word));
     raft_reader_require(reader, bytes != NULL && memcmp(bytes, word, strlen(word)) == 0);
@@ -182,61 +185,64 @@ static void read_scalar(struct raft_reader *reader, struct output *output)
     if (take_character(reader, '"')) {
         read_bytes(reader, output);
     } else if (peek(reader) == 't') {
-        read_word(reader, output, "true");
+        read_bool(reader, output, "true");
     } else if (peek(reader) == 'f') {
-        read_word(reader, output, "false");
+        read_bool(reader, output, "false");
     } else {
         read_number(reader, output);
     }
 }
 
 /* Open arrays: where each one's size will be written, and the size so far. */
-struct nest {
+struct open_arrays {
     size_t at[DEPTH_MAX];
     uint32_t count[DEPTH_MAX];
     int depth;
 };
 
-static void open_array(struct raft_reader *reader, struct output *output, struct nest *nest)
+static void open_array(struct raft_reader *reader, struct output *output,
+                       struct open_arrays *open_arrays)
 {
-    raft_reader_require(reader, nest->depth < DEPTH_MAX);
+    raft_reader_require(reader, open_arrays->depth < DEPTH_MAX);
     if (!reader->bad) {
-        nest->at[nest->depth] = output->used + 1;
-        nest->count[nest->depth++] = 0;
+        open_arrays->at[open_arrays->depth] = output->used + 1;
+        open_arrays->count[open_arrays->depth++] = 0;
         put_lead(output, LEAD_ARRAY32, 0, 4);
     }
 }
 
-static void close_arrays(struct raft_reader *reader, struct output *output, struct nest *nest)
+static void close_arrays(struct raft_reader *reader, struct output *output,
+                         struct open_arrays *open_arrays)
 {
-    while (nest->depth > 0 && !output->full && take_character(reader, ']')) {
-        nest->depth--;
-        (void)raft_bytes_put(output->data + nest->at[nest->depth], nest->count[nest->depth], 4);
+    while (open_arrays->depth > 0 && !output->full && take_character(reader, ']')) {
+        open_arrays->depth--;
+        (void)raft_bytes_put(output->data + open_arrays->at[open_arrays->depth],
+                             open_arrays->count[open_arrays->depth], 4);
     }
 }
 
 /* Converts text to msgpack in scratch. Returns false if it is malformed. */
-static bool read_body(struct raft_span text, uint8_t *scratch, struct raft_span *body)
+static bool json_to_msgpack(struct raft_span text, uint8_t *scratch, struct raft_span *body)
 {
     struct output output = {.data = scratch, .room = SCRATCH_BYTES};
     struct raft_reader reader;
-    struct nest nest = {.depth = 0};
+    struct open_arrays open_arrays = {.depth = 0};
     raft_reader_init(&reader, text);
     do {
-        if (nest.depth > 0) {
-            nest.count[nest.depth - 1]++;
+        if (open_arrays.depth > 0) {
+            open_arrays.count[open_arrays.depth - 1]++;
         }
         if (take_character(&reader, '[')) {
-            open_array(&reader, &output, &nest);
+            open_array(&reader, &output, &open_arrays);
             if (peek(&reader) != ']') {
                 continue;
             }
         } else {
             read_scalar(&reader, &output);
         }
-        close_arrays(&reader, &output, &nest);
-        raft_reader_require(&reader, nest.depth == 0 || take_character(&reader, ','));
-    } while (nest.depth > 0 && !reader.bad && !output.full);
+        close_arrays(&reader, &output, &open_arrays);
+        raft_reader_require(&reader, open_arrays.depth == 0 || take_character(&reader, ','));
+    } while (open_arrays.depth > 0 && !reader.bad && !output.full);
     *body = (struct raft_span){scratch, output.used};
     return !output.full && raft_reader_finish(&reader);
 }
@@ -254,7 +260,7 @@ static size_t encode_packet(const struct raft_serializer *self, const struct raf
     uint8_t *scratch = find_scratch(self);
     const struct raft_serializer *msgpack = raft_serializer_msgpack();
     size_t used = msgpack->ops->encode(msgpack, packet, scratch, SCRATCH_BYTES);
-    return used == 0 ? 0 : write_body((struct raft_span){scratch, used}, buffer, bytes);
+    return used == 0 ? 0 : msgpack_to_json((struct raft_span){scratch, used}, buffer, bytes);
 }
 
 static enum raft_error decode_packet(const struct raft_serializer *self, struct raft_span body,
@@ -262,13 +268,13 @@ static enum raft_error decode_packet(const struct raft_serializer *self, struct 
                                      uint32_t entries_max)
 {
     struct raft_span msgpack;
-    return read_body(body, find_scratch(self), &msgpack)
+    return json_to_msgpack(body, find_scratch(self), &msgpack)
                ? raft_body_packet(self, msgpack, packet, entries, entries_max)
                : RAFT_MALFORMED;
 }
 
-/* [term,type,"..."] and a comma: the type has up to 3 digits, and there are 7 signs. */
-static size_t bound_entry(const struct raft_serializer *self, uint32_t payload_bytes)
+/* [term,type,"..."] and a comma: the type has up to 3 digits, and there are 7 punctuation marks. */
+static size_t entry_bytes_max(const struct raft_serializer *self, uint32_t payload_bytes)
 {
     (void)self;
     return DIGITS_MAX + 3 + 7 + raft_base64_bytes(payload_bytes);
@@ -280,15 +286,16 @@ static size_t encode_record(const struct raft_serializer *self, const struct raf
     uint8_t *scratch = find_scratch(self);
     const struct raft_serializer *msgpack = raft_serializer_msgpack();
     size_t used = msgpack->ops->encode_record(msgpack, entry, scratch, SCRATCH_BYTES);
-    return used == 0 ? 0 : write_body((struct raft_span){scratch, used}, buffer, bytes);
+    return used == 0 ? 0 : msgpack_to_json((struct raft_span){scratch, used}, buffer, bytes);
 }
 
 static enum raft_error decode_record(const struct raft_serializer *self, struct raft_span body,
                                      struct raft_entry *entry)
 {
     struct raft_span msgpack;
-    return read_body(body, find_scratch(self), &msgpack) ? raft_body_record(self, msgpack, entry)
-                                                         : RAFT_MALFORMED;
+    return json_to_msgpack(body, find_scratch(self), &msgpack)
+               ? raft_body_record(self, msgpack, entry)
+               : RAFT_MALFORMED;
 }
 
 static size_t encode_dict(const struct raft_serializer *self, const struct raft_dict *dict,
@@ -297,14 +304,14 @@ static size_t encode_dict(const struct raft_serializer *self, const struct raft_
     uint8_t *scratch = find_scratch(self);
     const struct raft_serializer *msgpack = raft_serializer_msgpack();
     size_t used = msgpack->ops->encode_dict(msgpack, dict, scratch, SCRATCH_BYTES);
-    return used == 0 ? 0 : write_body((struct raft_span){scratch, used}, buffer, bytes);
+    return used == 0 ? 0 : msgpack_to_json((struct raft_span){scratch, used}, buffer, bytes);
 }
 
 static enum raft_error decode_dict(const struct raft_serializer *self, struct raft_span body,
                                    struct raft_pair *pairs, uint32_t pairs_max, uint32_t *count)
 {
     struct raft_span msgpack;
-    return read_body(body, find_scratch(self), &msgpack)
+    return json_to_msgpack(body, find_scratch(self), &msgpack)
                ? raft_body_dict(self, msgpack, pairs, pairs_max, count)
                : RAFT_MALFORMED;
 }
@@ -314,7 +321,7 @@ static const struct raft_serializer_ops json_ops = {
     .name = "json",
     .encode = encode_packet,
     .decode = decode_packet,
-    .entry_bytes = bound_entry,
+    .entry_bytes = entry_bytes_max,
     .encode_record = encode_record,
     .decode_record = decode_record,
     .encode_dict = encode_dict,

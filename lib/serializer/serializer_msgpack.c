@@ -30,7 +30,7 @@ static int write_sink(void *context, const char *data, size_t bytes)
     }
     char *to = sink->buffer + sink->used;
     sink->used += bytes;
-    *to = *data; /* Most pieces have only a few bytes. */
+    *to = *data; /* bytes > 0. Most writes are tiny, and are copied without a call of memcpy(). */
     if (bytes > SMALL_BYTES) {
         memcpy(to, data, bytes);
         return 0;
@@ -70,7 +70,8 @@ static bool has_same_head(const struct raft_entry *a, const struct raft_entry *b
     return a->term == b->term && a->type == b->type && a->bytes == b->bytes;
 }
 
-/* Copies what stands before the payload from the previous entry if it is the same. */
+/* An entry's "head" is its bytes before the payload. If it equals the previous entry's head, it is
+ * copied instead of encoded again. */
 static void encode_entries(msgpack_packer *packer, const struct raft_append *append)
 {
     struct sink *sink = packer->data;
@@ -188,7 +189,7 @@ static size_t encode_dict(const struct raft_serializer *self, const struct raft_
     return sink.full ? 0 : sink.used;
 }
 
-static size_t bound_entry(const struct raft_serializer *self, uint32_t payload_bytes)
+static size_t entry_bytes_max(const struct raft_serializer *self, uint32_t payload_bytes)
 {
     (void)self;
     return ENTRY_OVERHEAD + (size_t)payload_bytes;
@@ -199,7 +200,7 @@ static const struct raft_serializer_ops msgpack_ops = {
     .name = "msgpack",
     .encode = encode_packet,
     .decode = raft_body_packet,
-    .entry_bytes = bound_entry,
+    .entry_bytes = entry_bytes_max,
     .encode_record = encode_record,
     .decode_record = raft_body_record,
     .encode_dict = encode_dict,
