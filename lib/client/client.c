@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Sends a command to the cluster, and retries it until its outcome is known. */
+/* Retries a command until its outcome is known: run_call() repeats try_once(), one attempt each. */
 #include "client/client.h"
 
 #include <poll.h>
@@ -14,14 +14,14 @@
 
 enum {
     PAUSE_FIRST_MS = 10, /* after every node was tried once; doubles */
-    PAUSE_MAX_MS = 25,   /* It limits the delay of a command after an election. */
+    PAUSE_MAX_MS = 25,   /* limits the delay of a command after an election */
     WAIT_FIRST_MS = 250, /* for a reply, before another node is tried; doubles */
     WAIT_MAX_MS = 2000,
-    BYTES_PER_MS = 1024, /* a large command takes its time to be written */
+    BYTES_PER_MS = 1024, /* each so many bytes of a command add 1 ms to the first wait */
     REFRESH_MS = 250,    /* between requests for the list of nodes */
     ABORT_MS = 100,      /* an abort is noticed within this time */
     IDLE_MS = 500,       /* After this time without a reply, a hello precedes the next command. */
-    SMALL_BYTES = 4096,  /* of a command that may be sent many times a second */
+    SMALL_BYTES = 4096,  /* a larger command always waits for its reply (seems_dead) */
     RETRY_LEFT_MS = 50   /* a refused command is sent again only with more time than this left */
 };
 
@@ -35,7 +35,7 @@ struct raft_client {
     uint64_t datagram_id;         /* of the last datagram sent */
     uint32_t leader;              /* slot of the last leader; 0 at first */
     bool must_refresh;            /* a node is gone or unknown: request the list of nodes */
-    bool awaits_addresses;        /* no node has answered the last request for it */
+    bool awaits_addresses;        /* the last request for the list has no reply yet */
     uint64_t refreshed_ms;        /* when the list was last requested */
     bool is_once;                 /* commands are never repeated (client.h) */
     _Atomic uint64_t deadline_ms; /* of the present call */
@@ -63,9 +63,9 @@ struct client_call {
     int retry_left_ms; /* time that a further attempt needs */
     uint64_t silent;   /* one bit for each member that did not answer in time */
     bool is_single;    /* try one node only */
-    bool is_refused;   /* a node refused it; status is set */
-    bool may_have_run;
-    uint32_t from; /* slot of the node that replied */
+    bool is_refused;   /* a node refused an attempt */
+    bool may_have_run; /* a node may have accepted an attempt */
+    uint32_t from;     /* slot of the node that replied */
     struct raft_reply reply;
 };
 
@@ -84,9 +84,9 @@ static bool must_not_repeat(const struct raft_client *client, const struct clien
 /* False: the node certainly did not receive the datagram. */
 static bool send_request(struct raft_client *client, struct client_call *call)
 {
-    bool is_under_way =
+    bool is_in_transfer =
         call->sent_to == call->target && raft_client_wire_is_sending(&client->wire, call->target);
-    if (call->command.bytes > 0 && (is_under_way || must_not_repeat(client, call))) {
+    if (call->command.bytes > 0 && (is_in_transfer || must_not_repeat(client, call))) {
         return true; /* It is still being sent, or was sent once. */
     }
     struct raft_packet packet = {
@@ -104,8 +104,8 @@ static bool send_request(struct raft_client *client, struct client_call *call)
     return raft_client_wire_send(&client->wire, call->target, &packet);
 }
 
-/* True for a result from any node, and for a refusal of the last attempt. The reply to a hello
- * also contains the list of nodes. */
+/* Stores a reply to this call. Returns whether it ends the wait: a result of any attempt does, a
+ * refusal only of the last attempt. Also learns the list of nodes from the reply to a hello. */
 static bool accept_reply(struct raft_client *client, uint32_t slot,
                          const struct raft_packet *packet, struct client_call *call)
 {
@@ -144,7 +144,7 @@ static enum attempt read_member(struct raft_client *client, struct client_call *
             return ATTEMPT_ANSWERED;
         }
     } while (received == RAFT_CLIENT_DATAGRAM);
-    /* With a key, a node drops all datagrams until the pairing (seal.h). They are sent again. */
+    /* The key handshake (seal.h) has just ended. The node dropped all earlier datagrams: resend. */
     if (client->wire.is_paired && slot == call->target) {
         if (client->awaits_addresses && call->seq != 0) {
             request_addresses(client, call);
@@ -227,7 +227,7 @@ static void explain(struct raft_client_answer *answer, enum raft_client_outcome 
     snprintf(answer->why, sizeof answer->why, "%s", why);
 }
 
-static void explain_end(const struct client_call *call, struct raft_client_answer *answer)
+static void explain_failed_call(const struct client_call *call, struct raft_client_answer *answer)
 {
     enum raft_reply_status status = answer->status;
     if (call->may_have_run) {
@@ -247,11 +247,11 @@ static void explain_end(const struct client_call *call, struct raft_client_answe
 }
 
 /* No leader answered the hello, so the command was not sent. */
-static void explain_hello(struct client_call *call, struct raft_client_answer *answer)
+static void explain_failed_hello(struct client_call *call, struct raft_client_answer *answer)
 {
     bool is_silent = call->may_have_run && !call->is_refused;
     call->may_have_run = false;
-    explain_end(call, answer);
+    explain_failed_call(call, answer);
     if (is_silent) {
         explain(answer, RAFT_CLIENT_NO_LEADER, "no node answered, and the command was not sent");
     }
@@ -319,9 +319,9 @@ static void request_addresses(struct raft_client *client, const struct client_ca
     (void)send_request(client, &hello); /* The next call repeats it. */
 }
 
-/* Whether to skip the wait for the target: it did not answer before, but others do. That is typical
- * of a dead leader, to which the others refer until they elect a new one. Its reply still counts
- * during the next pause. Large commands keep the wait, because the leader may only be slow. */
+/* Whether to skip the wait for the target: it was silent before, but other nodes answer. This is
+ * typical of a dead leader that followers still point to. A reply from it is still accepted during
+ * the next pause. Large commands keep the wait, because the leader may only be slow. */
 static bool seems_dead(const struct client_call *call)
 {
     return call->is_refused && (call->silent >> call->target & 1) != 0 &&
@@ -335,8 +335,8 @@ static bool is_still_sending(const struct raft_client *client, const struct clie
            raft_client_wire_is_sending(&client->wire, call->target);
 }
 
-/* Sends the command once. True: the call has ended, also by a refusal or a closed port if only one
- * node may be tried. */
+/* Makes one attempt, then chooses the next node and pauses if all were tried. True: the call has
+ * ended. If no other node may be tried, a refusal or a closed port also ends it. */
 static bool try_once(struct raft_client *client, struct client_call *call,
                      struct raft_client_answer *answer)
 {
@@ -384,8 +384,8 @@ static void run_call(struct raft_client *client, struct client_call *call,
            raft_clock_left_ms(client->deadline_ms) > call->retry_left_ms) {
     }
     raft_bulk_drop_queues(client->wire.bulk);
-    if (answer->outcome == RAFT_CLIENT_NO_LEADER) {
-        explain_end(call, answer);
+    if (answer->outcome == RAFT_CLIENT_NO_LEADER) { /* No reply has set an outcome. */
+        explain_failed_call(call, answer);
     }
 }
 
@@ -429,7 +429,7 @@ void raft_client_call(struct raft_client *client, struct raft_span command, raft
         hello.command = (struct raft_span){0};
         run_call(client, &hello, answer);
         if (answer->outcome != RAFT_CLIENT_OK) {
-            explain_hello(&hello, answer);
+            explain_failed_hello(&hello, answer);
             return;
         }
         call.target = hello.from;
@@ -457,28 +457,28 @@ void raft_client_read(struct raft_client *client, struct raft_span command,
 enum raft_error raft_client_open(const struct raft_client_options *options,
                                  struct raft_client **client, char *message, size_t message_bytes)
 {
-    struct raft_client *made = raft_calloc(1, sizeof *made);
-    *client = made;
-    made->wire.cluster = options->cluster;
-    made->wire.incarnation = raft_random_system();
-    raft_client_wire_open(&made->wire);
-    made->seq = options->seq;
-    made->known = options->known;
-    made->is_once = options->is_once;
-    made->wire.serializer = options->serializer;
-    memcpy(made->identity, options->client, sizeof made->identity);
-    made->refreshed_ms = raft_clock_ms();
-    made->known_ms = made->refreshed_ms;
-    made->wire.members.transport = options->transport;
-    made->wire.seal =
+    struct raft_client *self = raft_calloc(1, sizeof *self);
+    *client = self;
+    self->wire.cluster = options->cluster;
+    self->wire.incarnation = raft_random_system();
+    raft_client_wire_open(&self->wire);
+    self->seq = options->seq;
+    self->known = options->known;
+    self->is_once = options->is_once;
+    self->wire.serializer = options->serializer;
+    memcpy(self->identity, options->client, sizeof self->identity);
+    self->refreshed_ms = raft_clock_ms();
+    self->known_ms = self->refreshed_ms;
+    self->wire.members.transport = options->transport;
+    self->wire.seal =
         options->keys != NULL ? raft_sealed_create(options->cluster, options->keys) : NULL;
-    if (options->keys != NULL && made->wire.seal == NULL) {
+    if (options->keys != NULL && self->wire.seal == NULL) {
         snprintf(message, message_bytes, "client: out of memory");
         raft_client_close(client);
         return RAFT_MEMORY;
     }
     enum raft_error error = raft_client_members_open(
-        &made->wire.members, options->endpoints, options->endpoints_count, message, message_bytes);
+        &self->wire.members, options->endpoints, options->endpoints_count, message, message_bytes);
     if (error != RAFT_OK) {
         raft_client_close(client);
     }

@@ -8,10 +8,10 @@
  * outcome is unknown if some node may have accepted a copy; otherwise the command was certainly not
  * accepted.
  *
- * A command contains the newest log index that the client knew when it was made. Each reply brings
- * a newer one. A client that knows none, or was idle for 500 ms, first sends a hello to the
- * leader: the cluster may have removed its session meanwhile, and does not know whether a command
- * with an old index has run.
+ * A command contains the newest log index that the client knew when it was made; replies update
+ * this index. The cluster may remove the session of an idle client, and then cannot tell whether a
+ * command with an old index has run. So a client that knows no index, or was idle for 500 ms, first
+ * gets one with a "hello": a request without a command.
  *
  * The client begins with the given endpoints and learns of later nodes from the ones it knows
  * (comms/address_list.h). It requests the list when a node does not answer, when the leader is
@@ -37,7 +37,7 @@ struct raft_client_options {
     const struct raft_serializer *serializer;
     enum raft_transport transport; /* that the cluster uses */
     const struct raft_keys *keys;  /* of the cluster; NULL = it has none */
-    bool is_once; /* the nodes do not recognise copies: after one that a node may have, only wait */
+    bool is_once; /* nodes cannot detect duplicates: do not resend a write that may have run */
 };
 
 enum raft_client_outcome {

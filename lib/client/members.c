@@ -76,8 +76,8 @@ static bool is_listed(const struct raft_node_address *list, uint32_t count, raft
 
 /* Returns a slot for a new node: a free one, or that of a node that is not in the list, but never
  * the sender's. RAFT_NODES_MAX: there is none. */
-static uint32_t find_room(const struct raft_client_members *members, uint32_t sender,
-                          const struct raft_node_address *list, uint32_t count)
+static uint32_t find_slot_for_new(const struct raft_client_members *members, uint32_t sender,
+                                  const struct raft_node_address *list, uint32_t count)
 {
     uint32_t slot = members->count < RAFT_NODES_MAX ? members->count : 0;
     while (slot < members->count &&
@@ -89,10 +89,10 @@ static uint32_t find_room(const struct raft_client_members *members, uint32_t se
 
 /* Adds or replaces a node. Without a free descriptor nothing changes. */
 static void put_member(struct raft_client_members *members, uint32_t slot,
-                       const struct raft_node_address *at)
+                       const struct raft_node_address *node)
 {
     struct raft_client_member member = {
-        .id = at->id, .fd = -1, .stream.fd = -1, .address = at->address};
+        .id = node->id, .fd = -1, .stream.fd = -1, .address = node->address};
     if (!open_member(members, &member)) {
         return;
     }
@@ -112,13 +112,15 @@ void raft_client_members_learn(struct raft_client_members *members, uint32_t sen
     bool is_local = raft_endpoint_is_loopback(&members->list[sender].address);
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = raft_client_members_find(members, addresses[i].id);
-        if (slot == sender || (is_local && !raft_endpoint_is_loopback(&addresses[i].address)) ||
-            (slot < members->count &&
-             raft_endpoint_equals(&members->list[slot].address, &addresses[i].address))) {
+        bool is_forbidden = is_local && !raft_endpoint_is_loopback(&addresses[i].address);
+        bool is_unchanged =
+            slot < members->count &&
+            raft_endpoint_equals(&members->list[slot].address, &addresses[i].address);
+        if (slot == sender || is_forbidden || is_unchanged) {
             continue;
         }
         if (slot == members->count) {
-            slot = find_room(members, sender, addresses, count);
+            slot = find_slot_for_new(members, sender, addresses, count);
         }
         if (slot < RAFT_NODES_MAX) {
             put_member(members, slot, &addresses[i]);
@@ -134,7 +136,7 @@ void raft_client_members_close(struct raft_client_members *members)
     members->count = 0;
 }
 
-/* A node that was restarted has ended the connection. */
+/* Whether the node has closed the connection, for example because it was restarted. */
 static bool has_ended(const struct raft_stream *stream)
 {
     uint8_t byte;
@@ -204,7 +206,7 @@ static enum raft_client_received receive_by_stream(struct raft_stream *stream, v
     if (is_fine && next == RAFT_STREAM_PARTIAL && state == RAFT_STREAM_EMPTY) {
         return RAFT_CLIENT_NOTHING;
     }
-    bool was_sent = !raft_stream_is_full(stream);
+    bool was_sent = !raft_stream_is_full(stream); /* Else the request is still in our queue. */
     raft_stream_close(stream);
     return was_sent ? RAFT_CLIENT_BROKEN : RAFT_CLIENT_CLOSED;
 }

@@ -2,8 +2,8 @@
  *
  * The nodes that a client knows, and the sockets to them. Internal to lib/client.
  *
- * The client learns of new nodes from lists that its nodes send. A list may be wrong or hostile: it
- * is used as a whole or not at all, there are at most RAFT_NODES_MAX nodes, and a node on the
+ * The client learns of new nodes from lists that its nodes send. A list may be wrong or hostile: a
+ * malformed list is ignored as a whole, there are at most RAFT_NODES_MAX nodes, and a node on the
  * loopback interface can only add nodes there. The slot of a node (0 to count - 1) stays the same,
  * unless a new node needs the slot of one that is missing in the list.
  */
@@ -20,7 +20,8 @@ struct raft_client_member {
     int fd;                    /* UDP: connected, so that a closed port is reported; else -1 */
     struct raft_stream stream; /* TCP: opened when it is needed */
     union raft_socket_address address;
-    bool has_sent_more; /* UDP: after the request, so a closed port may concern only that */
+    /* UDP: other datagrams followed the request; a "port closed" error may be about those. */
+    bool has_sent_more;
 };
 
 struct raft_client_members {

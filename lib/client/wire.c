@@ -117,9 +117,10 @@ bool raft_client_wire_send(struct raft_client_wire *wire, uint32_t slot,
                            const struct raft_packet *packet)
 {
     /* Reading the error of an earlier datagram clears it. */
-    int stale;
-    socklen_t stale_bytes = sizeof stale;
-    (void)getsockopt(wire->members.list[slot].fd, SOL_SOCKET, SO_ERROR, &stale, &stale_bytes);
+    int old_error;
+    socklen_t old_error_bytes = sizeof old_error;
+    (void)getsockopt(wire->members.list[slot].fd, SOL_SOCKET, SO_ERROR, &old_error,
+                     &old_error_bytes);
     bool is_large =
         wire->members.transport == RAFT_TRANSPORT_UDP && packet->request.command.bytes > PART_BYTES;
     bool is_sent = is_large ? send_bulk(wire, slot, packet) : send_whole(wire, slot, packet);
@@ -132,9 +133,10 @@ bool raft_client_wire_is_sending(const struct raft_client_wire *wire, uint32_t s
     return raft_bulk_is_sending(wire->bulk, wire->members.list[slot].id);
 }
 
-/* Takes a report or a fragment. Returns true if body is now that of a whole packet. */
-static bool take_part(struct raft_client_wire *wire, const struct raft_datagram_header *header,
-                      struct raft_span *body)
+/* Returns true if a fragment completes a packet; *body is then the body of the whole packet. */
+static bool receive_fragment_or_report(struct raft_client_wire *wire,
+                                       const struct raft_datagram_header *header,
+                                       struct raft_span *body)
 {
     const struct raft_node_address from = {.id = header->from};
     raft_bulk_run(wire->bulk, raft_clock_ns() / 1000);
@@ -144,7 +146,7 @@ static bool take_part(struct raft_client_wire *wire, const struct raft_datagram_
     }
     raft_bulk_answer(wire->bulk); /* Frees the former reply. */
     bool is_whole = raft_bulk_take(wire->bulk, &from, header, body) == RAFT_BULK_WHOLE;
-    raft_bulk_send_reports(wire->bulk); /* The client may not read again. */
+    raft_bulk_send_reports(wire->bulk); /* At once: this may be the client's last read. */
     return is_whole;
 }
 
@@ -158,7 +160,7 @@ static bool read_datagram(struct raft_client_wire *wire, uint32_t slot, struct r
     }
     struct raft_span body = raft_datagram_body(datagram);
     bool is_whole = header.fragments == 1 && header.type != RAFT_DATAGRAM_REPORT;
-    return (is_whole || take_part(wire, &header, &body)) &&
+    return (is_whole || receive_fragment_or_report(wire, &header, &body)) &&
            raft_datagram_read(wire->serializer, body, &header, packet, wire->entries) ==
                RAFT_DROP_NONE;
 }

@@ -3,8 +3,8 @@
  * The datagrams between a client and its members. Over UDP a large packet needs several
  * (comms/bulk.h). Internal to lib/client.
  *
- * Each outgoing datagram passes one function before it is sent, and each incoming one passes one
- * function before anything else reads it.
+ * With a key, each datagram has a seal that authenticates it, and client and node first pair by a
+ * handshake (comms/seal.h). A slot is the position of a node in `members`.
  */
 #ifndef RAFT_CLIENT_WIRE_H
 #define RAFT_CLIENT_WIRE_H
@@ -21,24 +21,24 @@ struct raft_client_wire {
     struct raft_bulk *bulk;
     bool is_refused;        /* the kernel refused the last datagram */
     struct raft_seal *seal; /* NULL = no key */
-    bool is_paired; /* a node has refused what was sent before, and accepts it now (seal.h) */
+    bool is_paired; /* a pairing has just begun: the caller must resend, and clear this flag */
     struct raft_entry entries[RAFT_PACKET_ENTRIES_MAX];
     uint8_t outgoing[RAFT_PACKET_BYTES_MAX + RAFT_SEAL_BYTES];
     uint8_t incoming[RAFT_PACKET_BYTES_MAX + RAFT_SEAL_BYTES];
 };
 
-/* The incarnation must be set. */
+/* The caller sets wire->incarnation first. */
 void raft_client_wire_open(struct raft_client_wire *wire);
 void raft_client_wire_close(struct raft_client_wire *wire);
 
-/* Sends a packet to the member with this index. Returns false if it certainly did not get it. */
+/* Sends a packet to the member at this slot. False: the member certainly did not get it. */
 bool raft_client_wire_send(struct raft_client_wire *wire, uint32_t slot,
                            const struct raft_packet *packet);
 
 /* Whether a large packet is still on its way to this member. */
 bool raft_client_wire_is_sending(const struct raft_client_wire *wire, uint32_t slot);
 
-/* Reads the next reply of the member with this index; it is valid until the next call. */
+/* Reads the next reply of the member at this slot; it is valid until the next call. */
 enum raft_client_received raft_client_wire_read(struct raft_client_wire *wire, uint32_t slot,
                                                 struct raft_packet *packet);
 
