@@ -36,6 +36,7 @@ static bool is_host(const char *text)
 
 static bool read_version(struct raft_http_reader *reader, const char *version)
 {
+    /* The form is HTTP/d.d: the major digit is at index 5, the minor digit at 7. */
     bool is_version = strlen(version) == 8 && strncmp(version, "HTTP/", 5) == 0 &&
                       strchr(DIGITS, version[5]) != NULL && version[6] == '.' &&
                       strchr(DIGITS, version[7]) != NULL;
@@ -135,7 +136,7 @@ static void take_length(struct raft_http_reader *reader, const char *value)
     }
 }
 
-/* Reads a list of codings, which may go on in another header of this name. */
+/* Reads a list of codings, which may continue in another header. "chunked" must be the last. */
 static void take_encoding(struct raft_http_reader *reader, const char *value)
 {
     const char *at = value;
@@ -147,7 +148,8 @@ static void take_encoding(struct raft_http_reader *reader, const char *value)
             return;
         }
         size_t name_bytes = strspn(at, TOKEN);
-        reader->is_chunked = name_bytes == 7 && strncasecmp(at, "chunked", name_bytes) == 0 &&
+        reader->is_chunked = name_bytes == strlen("chunked") &&
+                             strncasecmp(at, "chunked", name_bytes) == 0 &&
                              name_bytes + strspn(at + name_bytes, " \t") == bytes;
         reader->has_other_coding |= !reader->is_chunked;
         at += bytes;
@@ -169,8 +171,9 @@ static void take_connection(struct raft_http_reader *reader, const char *value)
     for (const char *at = value; *at != '\0';) {
         at += strspn(at, ", \t");
         size_t bytes = strcspn(at, ", \t");
-        reader->is_closing |= bytes == 5 && strncasecmp(at, "close", bytes) == 0;
-        reader->is_kept |= bytes == 10 && strncasecmp(at, "keep-alive", bytes) == 0;
+        reader->is_closing |= bytes == strlen("close") && strncasecmp(at, "close", bytes) == 0;
+        reader->is_kept |=
+            bytes == strlen("keep-alive") && strncasecmp(at, "keep-alive", bytes) == 0;
         at += bytes;
     }
 }

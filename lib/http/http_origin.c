@@ -55,7 +55,8 @@ bool raft_http_is_local_name(const char *host)
     if (bytes < sizeof endpoint.host) {
         memcpy(endpoint.host, name, bytes);
         if (raft_endpoint_parse(&endpoint, &address) == RAFT_OK) {
-            /* Browsers do not know that 0.0.0.0 and ::ffff:127.0.0.1 lead to the loopback too. */
+            /* Refuses 0.0.0.0, :: and ::ffff:a.b.c.d: they can reach the loopback, but browsers do
+             * not treat them as local. */
             return address.any.sa_family == AF_INET
                        ? address.v4.sin_addr.s_addr != htonl(INADDR_ANY)
                        : !IN6_IS_ADDR_UNSPECIFIED(&address.v6.sin6_addr) &&

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Where a request comes from: a program with the token, a page of a web site, or a name that a web
- * site may have.
+ * Checks of where a request comes from. They keep out programs without the token, and web pages
+ * that use a browser to reach a local node (cross-site requests, DNS rebinding).
  */
 #ifndef RAFT_HTTP_HTTP_ORIGIN_H
 #define RAFT_HTTP_HTTP_ORIGIN_H
@@ -14,8 +14,8 @@ bool raft_http_has_token(const struct raft_http_reader *reader, const char *toke
 /* Did a page of another site make a browser send this? */
 bool raft_http_is_from_page(const struct raft_http_reader *reader);
 
-/* Returns whether a Host name is a numeric address, without a dot, or with an ending that is
- * reserved for local networks: no web site can have such a name. Every browser sends a Host. */
+/* Returns whether no public web site can have this Host: it is a numeric address, has no dot, or
+ * has an ending that is reserved for local networks. NULL counts too: browsers always send one. */
 bool raft_http_is_local_name(const char *host);
 
 #endif

@@ -8,7 +8,7 @@
 
 #include "base/array.h"
 
-/* The line with a chunk's size may have so many bytes; more count for the limit of the headers. */
+/* So many bytes of a chunk's size line are free; the rest counts against the header limit. */
 enum { SIZE_DIGITS_MAX = 8 };
 
 static size_t take_data(struct raft_http_reader *reader, const char *data, size_t bytes);
@@ -31,9 +31,9 @@ size_t raft_http_reader_take(struct raft_http_reader *reader, const char *data, 
 bool raft_http_reader_is_awaited(struct raft_http_reader *reader)
 {
     bool has_begun = reader->body.bytes > 0 || reader->line.bytes > 0;
-    bool is_next = reader->part == RAFT_HTTP_BODY || reader->part == RAFT_HTTP_CHUNK_SIZE;
-    bool is_awaited = reader->expects_continue && is_next && !has_begun;
-    reader->expects_continue = reader->expects_continue && !is_next;
+    bool is_body_next = reader->part == RAFT_HTTP_BODY || reader->part == RAFT_HTTP_CHUNK_SIZE;
+    bool is_awaited = reader->expects_continue && is_body_next && !has_begun;
+    reader->expects_continue = reader->expects_continue && !is_body_next;
     return is_awaited;
 }
 
@@ -79,9 +79,10 @@ static size_t take_data(struct raft_http_reader *reader, const char *data, size_
     return taken;
 }
 
-/* RFC 9112, 3 requires the code 414 for a path that is too long. Only bytes within the limit are
- * searched, so that the answer does not depend on how many more have arrived. */
-static void refuse_length(struct raft_http_reader *reader)
+/* RFC 9112, 3 requires the code 414 for a path that is too long; a blank shows that the path has
+ * begun. Only bytes within the limit are searched, so that the answer does not depend on how many
+ * more have arrived. */
+static void refuse_too_long(struct raft_http_reader *reader)
 {
     if (reader->part != RAFT_HTTP_START) {
         raft_http_reader_refuse(reader, 431, "the headers have more than 16 KiB");
@@ -99,7 +100,7 @@ static size_t take_line(struct raft_http_reader *reader, const char *data, size_
     size_t taken = end != NULL ? (size_t)(end - data) + 1 : bytes;
     raft_http_text_add(&reader->line, data, taken);
     if (reader->head_bytes + reader->line.bytes > RAFT_HTTP_HEADER_BYTES_MAX) {
-        refuse_length(reader);
+        refuse_too_long(reader);
     } else if (end != NULL && end_line(reader)) {
         read_line(reader);
         reader->line.bytes = 0;
@@ -170,7 +171,7 @@ static void read_line(struct raft_http_reader *reader)
     }
 }
 
-static int read_digit(char character)
+static int hex_value(char character)
 {
     static const char digits[] = "0123456789abcdef0123456789ABCDEF";
     const char *at = character != '\0' ? strchr(digits, character) : NULL;
@@ -182,15 +183,17 @@ static void read_chunk_size(struct raft_http_reader *reader)
 {
     const char *at = reader->line.data;
     size_t size = 0;
-    for (; read_digit(*at) >= 0; at++) {
-        size = size * 16 + (size_t)read_digit(*at);
+    for (; hex_value(*at) >= 0; at++) {
+        size = size * 16 + (size_t)hex_value(*at);
         if (size > RAFT_HTTP_BODY_BYTES_MAX - reader->body.bytes) {
             raft_http_reader_refuse(reader, 413, "the body has more than 2 MiB");
             return;
         }
     }
     const char *rest = at + strspn(at, " \t");
-    if (at == reader->line.data || (*rest != '\0' ? *rest != ';' : rest != at)) {
+    bool has_digits = at != reader->line.data;
+    bool is_end_valid = *at == '\0' || *rest == ';'; /* Blanks are allowed only before a ';'. */
+    if (!has_digits || !is_end_valid) {
         raft_http_reader_refuse(reader, 400, "the size of a chunk is not a hexadecimal number");
         return;
     }

@@ -2,7 +2,7 @@
  *
  * Parses HTTP/1.1 requests from the bytes of a connection, strictly as RFC 9112 defines them.
  *
- * It must be beyond doubt where one request ends and the next begins, because a proxy in front of
+ * It must be unambiguous where one request ends and the next begins, because a proxy in front of
  * the node has to see the same requests. Therefore a message that programs could read in different
  * ways is refused, not repaired: a length that is no plain number, two lengths, a blank before a
  * colon, a folded line, a control character. After a refusal no more input of the connection is
@@ -60,7 +60,7 @@ struct raft_http_reader {
     bool is_http_1_0;
     bool is_closing;               /* Connection has "close": the client sends no more requests */
     bool is_kept;                  /* Connection has "keep-alive", which HTTP/1.0 needs */
-    struct raft_http_text headers; /* the others: name and value of each, both terminated */
+    struct raft_http_text headers; /* headers without a field here: name, NUL, value, NUL, .. */
     struct raft_http_text body;
     bool expects_continue; /* the client waits for "100 Continue" before it sends the body */
 
@@ -90,7 +90,8 @@ void raft_http_reader_next(struct raft_http_reader *reader);
 void raft_http_read_start(struct raft_http_reader *reader, char *line);
 void raft_http_read_header(struct raft_http_reader *reader, char *line);
 /* Finds the first header with this name, in any letter case, or the next one after a value that was
- * found. NULL = none. Host and the headers that end a request have fields of their own. */
+ * found. NULL = none. Host, Content-Length, Transfer-Encoding, Connection and Expect are not found:
+ * they have fields. */
 const char *raft_http_find_header(const struct raft_http_reader *reader, const char *name,
                                   const char *after);
 /* Returns the code for a GET or HEAD of something that exists and has no entity tag: 200, or 412 or
