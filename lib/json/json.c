@@ -35,32 +35,32 @@ static void add_value(struct raft_json *to, const char *key, json_t *value)
 
 /* Returns a terminated copy, in which U+FFFD replaces every byte that belongs to no character. The
  * caller frees it. */
-static char *mend_utf8(const char *text, size_t count, size_t *mended_bytes)
+static char *repair_utf8(const char *text, size_t count, size_t *repaired_bytes)
 {
     static const char replacement[] = "\xef\xbf\xbd";
-    char *mended = raft_malloc(count * 3 + 1);
+    char *repaired = raft_malloc(count * 3 + 1);
     size_t end = 0;
     for (size_t i = 0; i < count;) {
         uint32_t code;
         size_t bytes = raft_text_decode((const uint8_t *)text + i, count - i, &code);
-        memcpy(mended + end, bytes == 0 ? replacement : text + i, bytes == 0 ? 3 : bytes);
+        memcpy(repaired + end, bytes == 0 ? replacement : text + i, bytes == 0 ? 3 : bytes);
         end += bytes == 0 ? 3 : bytes;
         i += bytes == 0 ? 1 : bytes;
     }
-    mended[end] = 0;
-    *mended_bytes = end;
-    return mended;
+    repaired[end] = 0;
+    *repaired_bytes = end;
+    return repaired;
 }
 
 static json_t *make_string(const void *bytes, size_t count)
 {
     const char *text = count > 0 ? bytes : "";
     json_t *value = json_stringn(text, count);
-    if (value == NULL) {
-        size_t mended_bytes;
-        char *mended = mend_utf8(text, count, &mended_bytes);
-        value = json_stringn(mended, mended_bytes);
-        free(mended);
+    if (value == NULL) { /* jansson refuses bytes that are not UTF-8. */
+        size_t repaired_bytes;
+        char *repaired = repair_utf8(text, count, &repaired_bytes);
+        value = json_stringn(repaired, repaired_bytes);
+        free(repaired);
     }
     ASSERT(value != NULL); /* out of memory */
     return value;

@@ -2,9 +2,9 @@
  *
  * JSON values: built, parsed, read and written. The only user of jansson.
  *
- * The root owns all values below it: a value that is added to an array or object belongs to that.
- * Numbers are 64-bit integers or doubles. The parser limits size and depth, refuses duplicate keys
- * and reports line and column. Out of memory aborts the program.
+ * The root owns all values below it: a value that is added to an array or object belongs to that
+ * container. Numbers are 64-bit integers or doubles. The parser limits size and depth, refuses
+ * duplicate keys and reports line and column. Out of memory aborts the program.
  */
 #ifndef RAFT_JSON_JSON_H
 #define RAFT_JSON_JSON_H
@@ -30,11 +30,11 @@ void raft_json_add_string(
 /* The same for any bytes, including 0. */
 void raft_json_add_bytes(struct raft_json *to, const char *key, const void *bytes, size_t count);
 void raft_json_add_integer(struct raft_json *to, const char *key, int64_t value);
-/* The same for a number that may be larger: one over INT64_MAX is INT64_MAX there. */
+/* Adds an unsigned number; a value above INT64_MAX is added as INT64_MAX. */
 void raft_json_add_count(struct raft_json *to, const char *key, uint64_t value);
-/* The same for a number that may be unknown: it is null then. */
+/* Adds the number if is_known, else null. */
 void raft_json_add_known(struct raft_json *to, const char *key, bool is_known, int64_t value);
-/* "n3", "f1": the kind and the number of a node, a fault ..; null for 0. */
+/* Adds a letter and an id as a string, such as "n3" (node) or "f1" (fault); null for id 0. */
 void raft_json_add_id(struct raft_json *to, const char *key, char kind, uint64_t id);
 void raft_json_add_number(struct raft_json *to, const char *key,
                           double value); /* not finite = null */
@@ -45,13 +45,14 @@ void raft_json_add_null(struct raft_json *to, const char *key);
 struct raft_json *raft_json_add_object(struct raft_json *to, const char *key);
 struct raft_json *raft_json_add_array(struct raft_json *to, const char *key);
 
-/* Moves the items of an array, which is freed, to the end of another one. */
+/* Moves the items of the array `from` to the end of the array `to`, and frees `from`. */
 void raft_json_extend(struct raft_json *to, struct raft_json *from);
+
+/* Removes a value from the object; the caller owns it. */
+struct raft_json *raft_json_take(struct raft_json *object, const char *key);
 
 /* Return a value of an object; NULL or the fallback if it is missing or of another type. */
 struct raft_json *raft_json_get(const struct raft_json *object, const char *key);
-/* Removes a value from the object; the caller owns it. */
-struct raft_json *raft_json_take(struct raft_json *object, const char *key);
 const char *raft_json_string(const struct raft_json *object, const char *key, const char *fallback);
 int64_t raft_json_integer(const struct raft_json *object, const char *key, int64_t fallback);
 bool raft_json_bool(const struct raft_json *object, const char *key, bool fallback);
@@ -85,8 +86,8 @@ struct raft_json_mistake {
     char text[160];
 };
 
-/* The same, with the place of a mistake. Without keeps_integers the caller reads the numbers from
- * the text: all are RAFT_JSON_NUMBER, and integers of more than 64 bits are allowed. */
+/* As raft_json_parse(), but returns the position of an error. If keeps_integers is false, all
+ * numbers become RAFT_JSON_NUMBER and may exceed 64 bits; the caller reads them from the text. */
 enum raft_error raft_json_read(struct raft_span text, bool keeps_integers, struct raft_json **json,
                                struct raft_json_mistake *mistake) RAFT_MUST_USE;
 void raft_json_explain(const struct raft_json_mistake *mistake, char *message,
