@@ -25,7 +25,11 @@ void raft_family_kill(pid_t leader)
 {
     char children[CHILDREN_BYTES];
     pid_t ended;
-    kill(-leader, SIGKILL);
+    siginfo_t member;
+    /* Without a child of ours in it, the group may have ended and its id may have been reused. */
+    if (waitid(P_PGID, (id_t)leader, &member, WEXITED | WNOHANG | WNOWAIT | __WALL) == 0) {
+        kill(-leader, SIGKILL);
+    }
     while ((ended = waitpid(-1, NULL, __WALL | WNOHANG)) >= 0) {
         char *list = children;
         pid_t child = 0;

@@ -28,7 +28,8 @@ enum {
 struct raft_program {
     int socket; /* to the keeper */
     pid_t keeper;
-    pid_t pid;
+    pid_t pid;            /* of its first process, and the id of its process group */
+    uint64_t start_ticks; /* of that process; 0 = it had ended already */
     bool has_clock;
 };
 
@@ -98,8 +99,11 @@ static struct raft_program *try_to_start(const struct raft_program_options *opti
         *why = (struct raft_keeper_failure){.step = RAFT_KEEPER_SETUP, .number = ECHILD};
         got = -1; /* The keeper was killed. */
     }
+    char state;
     if (got != 0) {
         raft_program_end(&program);
+    } else if (!raft_process_read_state(program->pid, &state, &program->start_ticks)) {
+        program->start_ticks = 0;
     }
     return program;
 }
@@ -198,6 +202,15 @@ void raft_program_terminate(struct raft_program *program, uint64_t shown)
     raft_program_set_time(program, &time);
 }
 
+/* The kernel reuses a pid only after its process group has ended too. */
+static bool is_pid_reused(const struct raft_program *program)
+{
+    char state;
+    uint64_t start_ticks;
+    return raft_process_read_state(program->pid, &state, &start_ticks) &&
+           start_ticks != program->start_ticks;
+}
+
 void raft_program_end(struct raft_program **program)
 {
     int status = 0;
@@ -210,8 +223,8 @@ void raft_program_end(struct raft_program **program)
     close(old->socket);
     while (waitpid(old->keeper, &status, 0) < 0 && errno == EINTR) {
     }
-    if (WIFSIGNALED(status) && old->pid > 0) { /* The keeper could not do it. */
-        kill(-old->pid, SIGKILL);
+    if (WIFSIGNALED(status) && old->pid > 0 && !is_pid_reused(old)) {
+        kill(-old->pid, SIGKILL); /* The keeper was killed and could not do it. */
     }
     free(old);
 }

@@ -14,7 +14,7 @@ setup() {
 }
 
 teardown() {
-  for pid in ${LOAD-} ${OTHER-}; do slay "$pid" || true; done
+  end_started ${LOAD:+"$LOAD"} ${OTHER:+"$OTHER"}
   cluster_down
 }
 

@@ -5,7 +5,7 @@ load cli.bash
 
 setup() { cluster_home; }
 teardown() {
-  for pid in "${readers[@]}"; do slay "$pid" || true; done
+  end_started "${readers[@]}"
   cluster_down
 }
 
