@@ -84,6 +84,29 @@ void raft_sim_stop_old_version(struct raft_sim *sim, raft_id id)
     }
 }
 
+bool raft_sim_can_end_upgrade(struct raft_sim *sim, uint64_t set)
+{
+    struct raft_node_status status;
+    raft_id leader = raft_sim_leader(sim);
+    if (sim->options.founding != RAFT_SIM_FOUNDING_UPGRADE || raft_sim_is_founded(sim) ||
+        leader == 0) {
+        return false;
+    }
+    raft_node_status(raft_sim_node(sim, leader), &status);
+    for (uint32_t i = 0; i < status.core.config.count; i++) {
+        const struct raft_member *member = &status.core.config.members[i];
+        const struct raft_sim_process *process = raft_sim_process(sim, member->id);
+        bool is_voter = (member->flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER)) != 0;
+        if (!is_voter && process->node == NULL) {
+            continue;
+        }
+        if ((set >> (member->id - 1) & 1) == 0 || read_label(process).folder == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Returns the nodes whose disks do not count as voters. A node that has not stored the founding
  * counts as empty, unless a founding needs all founders. */
 uint64_t raft_sim_unregistered(const struct raft_sim *sim)

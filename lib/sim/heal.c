@@ -12,6 +12,9 @@
 /* The nodes outside a healed set cannot send to it (mute), receive from it (deaf), or both. */
 enum { CUT_BOTH, CUT_MUTE, CUT_DEAF };
 
+/* Election timeouts after the healing, until the folders of an upgraded cluster have their ids. */
+enum { UPGRADE_TIMEOUTS = 16 };
+
 static void end_network_faults(struct raft_sim *sim);
 static void heal_node(struct raft_sim *sim, raft_id id);
 static void cut_off_others(struct raft_sim *sim, uint64_t set);
@@ -26,6 +29,7 @@ void raft_sim_heal(struct raft_sim *sim, uint64_t set)
 {
     raft_sim_remove_dead(sim);
     sim->healed = true;
+    sim->healed_at = sim->now;
     memset(sim->workload.periods, 0, sizeof sim->workload.periods);
     sim->workload.short_leaders_permille = 0;
     sim->workload.splits_permille = 0;
@@ -68,6 +72,10 @@ void raft_sim_demand(struct raft_sim *sim, uint64_t set)
         if (node != NULL && raft_node_wait(node).kind == RAFT_WAIT_VOTE) {
             raft_sim_fail(sim, "liveness", "n%u was healed, and its disk has no vote", id);
         }
+    }
+    if (sim->now - sim->healed_at >= UPGRADE_TIMEOUTS * sim->options.election_timeout &&
+        raft_sim_can_end_upgrade(sim, due.set)) {
+        raft_sim_fail(sim, "liveness", "all were upgraded and healed, and their disks have no ids");
     }
 }
 

@@ -63,6 +63,7 @@ struct raft_sim {
     bool clients_rest;
     struct raft_sim_workload workload;
     bool healed;         /* no more faults are injected */
+    raft_time healed_at; /* when nodes were last healed */
     raft_id started_max; /* the highest id that was ever started */
     raft_index named;    /* index of the newest committed configuration with disk ids; 0 = none */
     struct raft_audit *audit;
@@ -154,6 +155,9 @@ void raft_sim_folders_applied(struct raft_sim *sim, const struct raft_entry *ent
 bool raft_sim_is_founded(const struct raft_sim *sim);
 /* In a founded cluster, crashes a node of an older version (its disk has no id): it cannot join. */
 void raft_sim_stop_old_version(struct raft_sim *sim, raft_id id);
+/* Whether the disks have no ids yet, although all members run this version and are in the set.
+ * A learner may also be down. */
+bool raft_sim_can_end_upgrade(struct raft_sim *sim, uint64_t set);
 /* Returns the nodes whose disks have no vote yet, although they may be voters by their ids. */
 uint64_t raft_sim_unregistered(const struct raft_sim *sim);
 /* Whether the node's disk is a copy of one that has its vote. */
