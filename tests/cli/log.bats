@@ -103,6 +103,23 @@ teardown() { cluster_down; }
   assert_equal "$(raftctl log leader --diff n3 --json | json '["conflict"]')" False
 }
 
+@test "log --diff: logs without a common index are not said to agree" {
+  wait_for converged
+  raftctl kill n3
+  for value in 1 2 3 4; do must_put colour "$value"; done
+  wait_for converged
+  raftctl snapshot n1 --keep 1
+  run -11 raftctl log n1 --diff n3
+  assert_line --index 0 "not compared: the logs of n1 and n3 hold no common index"
+  assert_line --index 2 --regexp '^  n3: 1 to [0-9]+$'
+  run -11 raftctl log n3 --diff n1 --json
+  assert_equal "$(json '["conflict"]' <<< "$output")" None
+  run -0 raftctl log n1 --diff n2
+  raftctl snapshot n2 --keep 0
+  run -11 raftctl log n2 --diff n3
+  assert_line --index 1 "  n2: no entries"
+}
+
 @test "log --json is one object an entry" {
   must_put colour blue
   raftctl log leader --json | is_json_lines

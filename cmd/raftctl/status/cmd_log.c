@@ -215,6 +215,48 @@ static int compare(const struct call *call, const raft_id ids[2], struct raft_js
     return has_conflict ? EXIT_FALSE : EXIT_DONE;
 }
 
+/* Whether a snapshot has replaced the first entries of this log. */
+static bool is_compacted(const struct call *call, raft_id id, const struct raft_json *entries)
+{
+    const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
+    return first_index(entries) > 1 ||
+           (node != NULL && raft_view_knows(node, RAFT_KNOWN_FIRST) && node->node.first > 1);
+}
+
+static bool can_compare(const struct call *call, const raft_id ids[2], struct raft_json *logs[2])
+{
+    bool overlap = first_index(logs[0]) > 0 && first_index(logs[1]) > 0 &&
+                   first_index(logs[0]) <= last_index(logs[1]) &&
+                   first_index(logs[1]) <= last_index(logs[0]);
+    return overlap ||
+           (!is_compacted(call, ids[0], logs[0]) && !is_compacted(call, ids[1], logs[1]));
+}
+
+static int report_not_compared(const struct call *call, const raft_id ids[2],
+                               struct raft_json *logs[2])
+{
+    if (call->json) {
+        struct raft_json *json = new_object("raftctl.logdiff/1", NULL);
+        raft_json_add_null(json, "conflict");
+        raft_json_add_null(json, "equal");
+        raft_json_add_null(json, "differ_at");
+        raft_json_add_integer(json, "last", last_index(logs[0]));
+        raft_json_add_integer(json, "other_last", last_index(logs[1]));
+        print_object(json);
+        return EXIT_INCONCLUSIVE;
+    }
+    printf("not compared: the logs of n%u and n%u hold no common index\n", ids[0], ids[1]);
+    for (int i = 0; i < 2; i++) {
+        if (first_index(logs[i]) == 0) {
+            printf("  n%u: no entries\n", ids[i]);
+        } else {
+            printf("  n%u: %" PRId64 " to %" PRId64 "\n", ids[i], first_index(logs[i]),
+                   last_index(logs[i]));
+        }
+    }
+    return EXIT_INCONCLUSIVE;
+}
+
 /* Without a status table all nodes are down, and only names like n1 mean something. */
 static raft_id find_node(const struct call *call, const char *text)
 {
@@ -236,7 +278,8 @@ static int diff(struct call *call, raft_id id, const char *other)
     struct log_range all = {1, -1};
     logs[0] = log_fetch(call, ids[0], &all);
     logs[1] = log_fetch(call, ids[1], &all);
-    int code = compare(call, ids, logs);
+    int code = can_compare(call, ids, logs) ? compare(call, ids, logs)
+                                            : report_not_compared(call, ids, logs);
     raft_json_free(&logs[0]);
     raft_json_free(&logs[1]);
     return code;
