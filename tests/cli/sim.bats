@@ -51,6 +51,8 @@ teardown() { cluster_down; }
   run -0 raftctl sim --replay five
   assert_line --index 0 --partial "4 nodes"
   assert_equal "${output##* }" "$hash"
+  run ! raftctl sim --seed 5 --time 10 --faults none --choices missing/five
+  assert_output --partial "cannot write missing/five"
 }
 
 @test "sim --replay names the seed of a choice log that an earlier version wrote" {

@@ -272,13 +272,14 @@ static int run_one(struct call *call, struct raft_sim_trial *trial)
     double seconds = sim_report_clock() - begin;
     int code = sim_report_exit(result.verdict);
     bool wanted = code != EXIT_DONE || options_given(&call->options, "choices");
-    bool kept = wanted && write_recording(call, &recording, crash_note.path) == EXIT_DONE;
+    int write_code = wanted ? write_recording(call, &recording, crash_note.path) : EXIT_DONE;
+    bool kept = wanted && write_code == EXIT_DONE;
     sim_report_print(call, trial, &result, seconds, kept ? crash_note.path : NULL);
     if (options_given(&call->options, "minimise")) {
         (void)shrink(call, trial, &recording, &result); /* It prints its own errors. */
     }
     raft_sim_recording_finish(&recording);
-    return code;
+    return code != EXIT_DONE ? code : write_code;
 }
 
 /* Prints every failing seed at once; the worst verdict is the exit code. */
