@@ -22,6 +22,7 @@ enum { JUMP_PERMILLE = 400, BACKWARDS_PERMILLE = 500 }; /* of changes of a clock
 
 static void crash_if_up(struct raft_sim *sim, raft_id id);
 static void act_crash(struct raft_sim *sim);
+static void act_leaders(struct raft_sim *sim);
 static void hit_effect(struct raft_sim *sim, raft_id id);
 static void hit_pause(struct raft_sim *sim, raft_id id);
 static void hit_freeze(struct raft_sim *sim, raft_id id);
@@ -51,7 +52,7 @@ static const struct {
     [RAFT_SIM_FAULT_PARTITION] = {.act = raft_sim_inject_partition},
     [RAFT_SIM_FAULT_CRASH] = {.act = act_crash, .end = raft_sim_start},
     [RAFT_SIM_FAULT_EFFECT] = {.hit = hit_effect},
-    [RAFT_SIM_FAULT_LEADERS] = {.end = crash_if_up}, /* It follows an election. */
+    [RAFT_SIM_FAULT_LEADERS] = {.act = act_leaders, .end = crash_if_up},
     [RAFT_SIM_FAULT_PAUSE] = {.hit = hit_pause, .end = raft_sim_resume},
     [RAFT_SIM_FAULT_FREEZE] = {.hit = hit_freeze, .end = raft_sim_resume},
     [RAFT_SIM_FAULT_CLOCK] = {.hit = hit_clock},
@@ -72,10 +73,18 @@ static const struct {
     [RAFT_SIM_FAULT_COPY] = {.hit = raft_sim_inject_copy},
 };
 
+bool raft_sim_fault_has_period(enum raft_sim_fault fault)
+{
+    return kinds[fault].act != NULL || kinds[fault].hit != NULL;
+}
+
+/* In a random world leaders crash after their election, and not periodically. */
 static bool is_injected(const struct raft_sim *sim, uint64_t fault)
 {
-    return sim->workload.periods[fault] > 0 &&
-           (kinds[fault].act != NULL || kinds[fault].hit != NULL);
+    bool follows_elections =
+        fault == RAFT_SIM_FAULT_LEADERS && sim->workload.short_leaders_permille > 0;
+    return sim->workload.periods[fault] > 0 && !follows_elections &&
+           raft_sim_fault_has_period((enum raft_sim_fault)fault);
 }
 
 void raft_sim_inject_begin(struct raft_sim *sim)
@@ -220,6 +229,13 @@ static void act_crash(struct raft_sim *sim)
     raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "power cut");
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
         crash_if_up(sim, id);
+    }
+}
+
+static void act_leaders(struct raft_sim *sim)
+{
+    if (raft_sim_leader(sim) != 0) {
+        raft_sim_inject_crash(sim, raft_sim_leader(sim));
     }
 }
 

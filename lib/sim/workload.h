@@ -55,6 +55,9 @@ enum raft_sim_fault {
 
 const char *raft_sim_fault_name(enum raft_sim_fault fault);
 
+/* Whether a period in the workload injects this fault. The others are settings of a world. */
+bool raft_sim_fault_has_period(enum raft_sim_fault fault);
+
 /* Writes "all", "none", or the names joined by commas. */
 void raft_sim_faults_text(uint64_t mask, char *text, size_t bytes);
 /* Reads a list like "loss,crash", "none" or "all,-clock" into a mask of 1 << fault. Returns false,

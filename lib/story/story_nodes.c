@@ -214,6 +214,9 @@ static raft_id find_spare(struct raft_story *story, const struct raft_config *co
 static bool read_member(struct raft_story *story, const struct raft_config *config, bool is_new,
                         raft_id *id)
 {
+    if (raft_story_first_option(story) > 3) {
+        return raft_story_fail(story, "member changes one node; for several write change");
+    }
     if (raft_story_first_option(story) > 2) {
         bool good = raft_story_node(story, story->words[2], id);
         bool is_member = good && raft_config_flags(config, *id) != 0;

@@ -22,6 +22,9 @@ bool raft_story_step_command(struct raft_story *story)
     raft_id id = RAFT_SIM_ALL;
     uint64_t count = 1;
     bool has_node = story->words_count > 1 && strchr(story->words[1], '=') == NULL;
+    if (raft_story_first_option(story) > 2) {
+        return raft_story_fail(story, "step takes one node at most");
+    }
     if ((has_node && !raft_story_node(story, story->words[1], &id)) ||
         !raft_story_number_option(story, "count", &count)) {
         return false;

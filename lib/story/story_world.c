@@ -163,10 +163,16 @@ static bool read_workload(struct raft_story *story, const char *word,
     }
     for (int i = 0; i < RAFT_SIM_FAULT_COUNT; i++) {
         const char *name = raft_sim_fault_name((enum raft_sim_fault)i);
-        if (strlen(name) == (size_t)(equals - word) &&
-            strncmp(word, name, (size_t)(equals - word)) == 0) {
-            return raft_story_duration(story, equals + 1, &workload->periods[i]);
+        if (strlen(name) != (size_t)(equals - word) || strncmp(word, name, strlen(name)) != 0) {
+            continue;
         }
+        if (!raft_sim_fault_has_period((enum raft_sim_fault)i)) {
+            return raft_story_fail(story,
+                                   "trouble cannot inject the fault %s; for a bad network write "
+                                   "link, for all faults seed",
+                                   name);
+        }
+        return raft_story_duration(story, equals + 1, &workload->periods[i]);
     }
     return raft_story_fail(story, "no such fault: %s", word);
 }
