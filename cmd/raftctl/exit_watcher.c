@@ -96,8 +96,7 @@ struct exit_watcher *exit_watcher_start(const struct raft_paths *paths)
     raft_paths_table(paths, path, sizeof path);
     watcher->epoll = epoll_create1(EPOLL_CLOEXEC);
     watcher->stop = eventfd(0, EFD_CLOEXEC);
-    (void)watch_fd(watcher, STDOUT_FILENO,
-                   WATCHED_READER); /* fails for a file, which has no reader */
+    (void)watch_fd(watcher, STDOUT_FILENO, WATCHED_READER); /* fails for a regular file */
     if (watch_fd(watcher, watcher->stop, WATCHED_STOP) &&
         raft_shm_open(path, true, &watcher->shm, message, sizeof message) == RAFT_OK &&
         pthread_create(&watcher->thread, NULL, run_thread, watcher) == 0) {

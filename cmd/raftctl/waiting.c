@@ -189,8 +189,7 @@ static int decide(struct wait_run *run)
                     (waiting->is_awaited == NULL || run->has_event);
     bool holds = raft_condition_holds(waiting->condition, view) && is_ready;
     bool is_holding = raft_condition_is_holding(waiting->condition) && is_ready;
-    bool stable =
-        raft_condition_is_only_stable(waiting->condition); /* It applies hold_ms itself. */
+    bool stable = raft_condition_is_only_stable(waiting->condition); /* It includes the hold. */
     if (!is_holding) {
         run->true_since = 0;
     } else if (run->true_since == 0) {

@@ -142,32 +142,41 @@ static void note_success(struct chaos_answers *answers, struct chaos_key *key,
     }
 }
 
+static void note_cas(struct chaos_answers *answers, const struct raft_history_operation *facts,
+                     const struct raft_client_answer *answer, bool is_done)
+{
+    /* A refusal such as "not leader" is no failed cas: the node has not tried it. */
+    bool is_answered = answer->outcome == RAFT_CLIENT_OK;
+    answers->cas_failed += !is_done && (is_answered || answer->outcome == RAFT_CLIENT_UNKNOWN);
+    if (is_answered && facts->call > answers->cas_after) {
+        answers->cas_after = 0;
+    }
+}
+
 bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
                        const struct raft_client_answer *answer, uint64_t ms)
 {
     struct chaos_request request = answers->open[client];
-    struct chaos_key *key = &answers->keys[request.facts.object % CHAOS_KEYS];
+    struct raft_history_operation *facts = &request.facts;
+    struct chaos_key *key = &answers->keys[facts->object % CHAOS_KEYS];
     answers->open[client].facts.object = 0;
     request.end_ms = ms;
     bool is_done = chaos_answers_read(&request, answer);
-    request.facts.done = is_done ? ++answers->moment : RAFT_HISTORY_NEVER;
-    answers->succeeded[request.facts.action] += is_done;
-    /* A refusal such as "not leader" is no failed cas: the node has not tried it. */
-    answers->cas_failed +=
-        request.facts.action == RAFT_HISTORY_CAS && !is_done &&
-        (answer->outcome == RAFT_CLIENT_OK || answer->outcome == RAFT_CLIENT_UNKNOWN);
-    if (request.facts.action == RAFT_HISTORY_CAS && answer->outcome == RAFT_CLIENT_OK &&
-        request.facts.call > answers->cas_after) {
-        answers->cas_after = 0;
+    facts->done = is_done ? ++answers->moment : RAFT_HISTORY_NEVER;
+    answers->succeeded[facts->action] += is_done;
+    if (facts->action == RAFT_HISTORY_CAS) {
+        note_cas(answers, facts, answer, is_done);
     }
-    if (key->number != request.facts.object) { /* A newer key has replaced it. */
+    if (key->number != facts->object) { /* A newer key has replaced it. */
         return is_done;
     }
     if (is_done) {
-        note_success(answers, key, &request.facts);
+        note_success(answers, key, facts);
     }
-    request.is_refused |= answers->has_stale_reads && request.facts.action == RAFT_HISTORY_GET;
-    if (!request.is_refused || (request.facts.argument != 0 && key->count < REFUSED_MAX)) {
+    /* Refused requests are not judged, so a read that may be stale counts as refused. A refused
+     * write is still kept: if a read returns its value, describe_conflict() lists it. */
+    request.is_refused |= answers->has_stale_reads && facts->action == RAFT_HISTORY_GET;
+    if (!request.is_refused || (facts->argument != 0 && key->count < REFUSED_MAX)) {
         key->requests = raft_array_reserve(key->requests, &key->capacity, (size_t)key->count + 1,
                                            sizeof request);
         key->requests[key->count++] = request;

@@ -74,7 +74,7 @@ static int explain_no_progress(struct chaos *chaos)
     return EXIT_NOT_LIVE;
 }
 
-/* Returns the bit of the leader, as in before.nodes; 0 if no node leads. */
+/* Returns the set that holds only the leader; 0 if no node leads. */
 static uint64_t leader_bit(const struct chaos *chaos)
 {
     uint64_t bit = 0;
@@ -285,6 +285,25 @@ static uint32_t find_oldest(const struct chaos *chaos, const uint8_t *tries)
     return found;
 }
 
+/* Tries to make one node the leader. Then reads all keys, unless they were already read under the
+ * present leader. Returns EXIT_NOT_LIVE only if these reads stall. `undo`: see force_leader(). */
+static int try_leader(struct chaos *chaos, uint32_t node_index, uint8_t *tries, uint64_t stall_ms,
+                      char *undo)
+{
+    uint64_t wanted = UINT64_C(1) << node_index;
+    tries[node_index]++;
+    int code = await_leader(chaos, 0, true, stall_ms);
+    if (can_continue(chaos, code) && leader_bit(chaos) != wanted) {
+        code = force_leader(chaos, wanted, stall_ms, undo);
+    }
+    if (code == EXIT_NOT_LIVE) { /* No failure, but this node is not tried again. */
+        tries[node_index] = TRIES;
+        return EXIT_DONE;
+    }
+    bool is_unread = (leader_bit(chaos) & ~chaos->readers) != 0;
+    return can_continue(chaos, code) && is_unread ? read_keys(chaos, stall_ms) : code;
+}
+
 int chaos_try_leaders(struct chaos *chaos)
 {
     const uint64_t usable_faults = CHAOS_BIT(PARTITION) | CHAOS_BIT(PAUSE) | CHAOS_BIT(CRASH);
@@ -305,18 +324,8 @@ int chaos_try_leaders(struct chaos *chaos)
         if (node_index == chaos->before.nodes.count) {
             break;
         }
-        tries[node_index]++;
-        code = await_leader(chaos, 0, true, stall_ms);
-        if (can_continue(chaos, code) && leader_bit(chaos) != UINT64_C(1) << node_index) {
-            code = force_leader(chaos, UINT64_C(1) << node_index, stall_ms, undo);
-        }
-        if (code == EXIT_NOT_LIVE) {
-            tries[node_index] = TRIES;
-            code = EXIT_DONE;
-        } else if (can_continue(chaos, code) && (leader_bit(chaos) & ~chaos->readers) != 0) {
-            code = read_keys(chaos, stall_ms);
-        }
-        if (code == EXIT_NOT_LIVE) { /* This leader stays for the last test, which waits longer. */
+        code = try_leader(chaos, node_index, tries, stall_ms, undo);
+        if (code == EXIT_NOT_LIVE) { /* Ends the loop. The last test gives this leader more time. */
             end_ms = 0;
             code = EXIT_DONE;
         }

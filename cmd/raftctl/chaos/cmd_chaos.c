@@ -154,57 +154,72 @@ static int run_faults(struct chaos *chaos, uint64_t for_ms)
     return code;
 }
 
-/* After a crash of all nodes, the answers can only come from what they have stored. */
-static int test_crash_of_all(struct chaos *chaos)
+/* Reads the keys under other leaders, and then after a crash of all nodes. After this crash the
+ * answers can only come from what the nodes have stored. */
+static int test_stored_data(struct chaos *chaos)
 {
+    int code = chaos_try_leaders(chaos);
+    if (code != EXIT_DONE || chaos->child.signal != 0 ||
+        (chaos_choose_faults(chaos) & CHAOS_BIT(CRASH)) == 0) {
+        return code;
+    }
     chaos->next = (struct chaos_fault){.kind = CHAOS_KILL, .nodes = UINT64_MAX};
-    int code = make_fault(chaos);
+    code = make_fault(chaos);
     code = code == EXIT_DONE ? revive_nodes(chaos, true) : code;
     return code == EXIT_DONE ? chaos_demand_work(chaos) : code;
 }
 
-/* Sets `answered`, and returns its sum. The clients go on meanwhile. */
-static uint64_t count_answers(struct chaos *chaos)
+/* Returns the exit code of the run. A run without a failure is no pass if a check is unknown, if a
+ * signal has ended it, or if a server has given too little to judge. */
+static int judge_run(struct chaos *chaos, int code, int signal)
 {
+    enum raft_live_state worst = check_worst(&chaos->checks);
     uint64_t *answered = chaos->answered;
-    if (chaos->clients != NULL) {
+    if (chaos->clients != NULL) { /* They still run. */
         pthread_mutex_lock(&chaos->clients->lock);
         memcpy(answered, chaos->clients->answers.succeeded, sizeof chaos->answered);
         pthread_mutex_unlock(&chaos->clients->lock);
     }
-    return answered[RAFT_HISTORY_GET] + answered[RAFT_HISTORY_PUT] + answered[RAFT_HISTORY_CAS];
+    code = code == EXIT_DONE && worst == RAFT_LIVE_UNKNOWN ? EXIT_INCONCLUSIVE : code;
+    code = code == EXIT_DONE && signal != 0 ? EXIT_SIGNAL + signal : code;
+    uint64_t count =
+        answered[RAFT_HISTORY_GET] + answered[RAFT_HISTORY_PUT] + answered[RAFT_HISTORY_CAS];
+    bool lacks_answers = code == EXIT_DONE && count < CHAOS_ANSWERS_ENOUGH;
+    chaos->has_few_answers = lacks_answers && chaos->clients != NULL;
+    chaos->is_unjudged = lacks_answers && chaos->recipe != NULL && worst == RAFT_LIVE_UNCHECKED;
+    return chaos->is_unjudged ? EXIT_INCONCLUSIVE : code;
 }
 
 /* Undoes the faults, tests the healed cluster and reports. If something could not be undone, the
  * guard process (chaos_restore.h) tries again after this one ends. */
 static int finish(struct chaos *chaos, int code)
 {
-    int signal = chaos->child.signal;
-    chaos->child.signal = 0;
+    int signal = chaos->child.signal; /* the signal that ends the run; 0 = none */
+    chaos->child.signal = 0;          /* Shows whether another signal interrupts chaos_restore(). */
     chaos_tell_clients(chaos, chaos_answers_seal);
-    int restored = chaos_restore(chaos->call, &chaos->child, &chaos->before);
-    bool is_restored = restored == EXIT_DONE && chaos->child.signal == 0;
+    int restore_code = chaos_restore(chaos->call, &chaos->child, &chaos->before);
+    bool is_restored = restore_code == EXIT_DONE && chaos->child.signal == 0;
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
         chaos->nodes[i].until_ms = 0;
     }
     chaos->is_healed = true;
-    code = code == EXIT_DONE ? restored : code;
+    code = code == EXIT_DONE ? restore_code : code;
+
     code = code == EXIT_DONE && signal == 0 ? chaos_demand_work(chaos) : code;
     signal = signal != 0 ? signal : chaos->child.signal;
     if (code == EXIT_DONE && signal == 0 && chaos->clients != NULL) {
-        code = chaos_try_leaders(chaos);
-        if (code == EXIT_DONE && chaos->child.signal == 0 &&
-            (chaos_choose_faults(chaos) & CHAOS_BIT(CRASH)) != 0) {
-            code = test_crash_of_all(chaos);
-        }
+        code = test_stored_data(chaos);
         signal = chaos->child.signal;
         chaos->child.signal = 0;
+        /* If this test ends early, it may leave a fault. After a failed command (EXIT_FALSE), that
+         * is left to the guard. */
         is_restored = code != EXIT_FALSE;
         if (is_restored && (code != EXIT_DONE || signal != 0)) {
             is_restored = chaos_restore(chaos->call, &chaos->child, &chaos->before) == EXIT_DONE &&
                           chaos->child.signal == 0;
         }
     }
+
     if (code == EXIT_FALSE) { /* A start fails if the program dies. */
         call_refresh(chaos->call);
         code = chaos_look_for_deaths(chaos) != EXIT_DONE ? EXIT_NODE_DIED : code;
@@ -212,13 +227,7 @@ static int finish(struct chaos *chaos, int code)
     if (is_restored) {
         chaos_guard_end(&chaos->guard);
     }
-    enum raft_live_state worst = check_worst(&chaos->checks);
-    code = code == EXIT_DONE && worst == RAFT_LIVE_UNKNOWN ? EXIT_INCONCLUSIVE : code;
-    code = code == EXIT_DONE && signal != 0 ? EXIT_SIGNAL + signal : code;
-    bool lacks_answers = count_answers(chaos) < CHAOS_ANSWERS_ENOUGH && code == EXIT_DONE;
-    chaos->has_few_answers = lacks_answers && chaos->clients != NULL;
-    chaos->is_unjudged = lacks_answers && chaos->recipe != NULL && worst == RAFT_LIVE_UNCHECKED;
-    code = chaos->is_unjudged ? EXIT_INCONCLUSIVE : code;
+    code = judge_run(chaos, code, signal);
     chaos_report(chaos, code);
     return code;
 }

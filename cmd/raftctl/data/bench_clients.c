@@ -131,8 +131,7 @@ static void *run_worker(void *context)
 {
     struct bench_worker *worker = context;
     uint64_t due_us = 0;
-    pthread_mutex_lock(
-        &worker->bench->lock); /* waits until start_requests() has started all threads */
+    pthread_mutex_lock(&worker->bench->lock); /* waits until all threads are started */
     pthread_mutex_unlock(&worker->bench->lock);
     while (wait_until_due(worker->bench, &due_us)) {
         if (!send_request(worker, due_us) && worker->bench->plan.rate == 0) {

@@ -201,8 +201,7 @@ static int remove_breaks(struct call *call)
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX && !is_all; i++) {
         removed += ids[i] != 0 ? send_removal(call, ids[i]) : 0;
     }
-    raft_json_add_integer(call->answer, "removed",
-                          removed); /* Replaces the last count by the sum. */
+    raft_json_add_integer(call->answer, "removed", removed); /* the sum of all answers */
     print_change(call, call->answer, NULL, "removed %" PRId64 " breakpoint%s", removed,
                  removed == 1 ? "" : "s");
     return EXIT_DONE;

@@ -205,8 +205,8 @@ static struct raft_json *node_json(raft_id id, struct raft_json *held)
     raft_json_add_id(node, "node", 'n', id);
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         struct raft_json *value = raft_json_take(held, keys[i]);
-        raft_json_add(node, keys[i],
-                      value != NULL ? value : raft_json_array()); /* an older node may lack it */
+        /* A node of an older version may lack the key. */
+        raft_json_add(node, keys[i], value != NULL ? value : raft_json_array());
     }
     return node;
 }

@@ -3,8 +3,7 @@
  * step: lets one frozen node process one input.
  *
  * Inputs wait at each node's gate. Without a target, the node whose next input comes first in the
- * order of gate/gate.h takes the step. The kinds of input before RAFT_GATE_TIMER are those that
- * wait; a timer fires only if none of them does.
+ * order of gate/gate.h takes the step. A timer fires only if no other input waits.
  */
 
 #include "gate/gate.h"

@@ -168,7 +168,7 @@ uint32_t top_eventlog_list(const struct top_eventlog *log, const char *filter,
                            const struct top_event **events, uint32_t max)
 {
     uint64_t notable_back = 0;
-    uint64_t routine_back = filter[0] ? 0 : TOP_EVENTS_KEPT; /* Without a filter all are skipped. */
+    uint64_t routine_back = filter[0] ? 0 : TOP_EVENTS_KEPT; /* Only a filter shows these. */
     uint32_t count = 0;
     while (count < max) {
         const struct top_event *notable = find_next(&log->notable, filter, &notable_back);

@@ -1,13 +1,21 @@
-/* SPDX-License-Identifier: MIT */
-/* A state machine: parse_byte() gives each byte to the function of the present state. Such a
- * function returns true if the byte completes a key, which is then in *key. */
+/* SPDX-License-Identifier: MIT
+ *
+ * A state machine: parse_byte() gives each byte to the function of the present state. Such a
+ * function returns true if the byte completes a key, which is then in *key. A special key is a
+ * "control sequence": ESC [ (CSI) or ESC O (SS3), parameters, and a final byte. ESC [ A is Up.
+ */
 #include "top/keyboard.h"
 
 #include <string.h>
 
 #include "base/text.h"
 
-enum { CTRL_C = 3, BELL = 7, CAN = 0x18, SUB = 0x1a, ESC = 0x1b };
+enum { CTRL_C = 3, BELL = 7, CAN = 0x18, SUB = 0x1a, ESC = 0x1b, DEL = 0x7f };
+
+/* A C1 control character is a short form of ESC and the character C1_SHIFT lower (ECMA-48, 5.3). In
+ * UTF-8 it is C1_LEAD and its own code. C1_ST ends a string. */
+enum { C1_FIRST = 0x80, C1_END = 0xa0, C1_SHIFT = 0x40, C1_LEAD = 0xc2, C1_ST = 0x9c };
+enum { UTF8_LEAD_FIRST = 0xc0, FINAL_BYTE_FIRST = 0x40, PASTE_BEGIN_NUMBER = 200 };
 
 enum {
     ESCAPE_MS = 25,       /* longest pause within a sequence */
@@ -133,12 +141,11 @@ static void begin_escape(struct top_keyboard *keyboard, bool in_string)
     keyboard->character_bytes = 0;
 }
 
-/* A C1 control character (0x80-0x9f) means ESC and the character 0x40 lower (ECMA-48, 5.3). */
 static void parse_c1(struct top_keyboard *keyboard, uint32_t code)
 {
     uint32_t key = 0;
     begin_escape(keyboard, false);
-    (void)parse_escape(keyboard, (uint8_t)(code - 0x40), &key); /* It is never a key with Alt. */
+    (void)parse_escape(keyboard, (uint8_t)(code - C1_SHIFT), &key); /* never a key */
 }
 
 static bool parse_typed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
@@ -151,10 +158,10 @@ static bool parse_typed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *k
         return false;
     }
     if (!is_continuation) {
-        keyboard->with_alt &= keyboard->character_bytes == 0;
+        keyboard->with_alt &= keyboard->character_bytes == 0; /* A broken character ends Alt. */
         keyboard->character_bytes = 0;
     } else if (keyboard->character_bytes == 0) {
-        if (byte < 0xa0) {
+        if (byte < C1_END) { /* a C1 character as one byte, not as UTF-8 */
             parse_c1(keyboard, byte);
         }
         return false;
@@ -165,7 +172,7 @@ static bool parse_typed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *k
         return false;
     }
     keyboard->character_bytes = 0;
-    if (code >= 0x80 && code < 0xa0) {
+    if (code >= C1_FIRST && code < C1_END) {
         parse_c1(keyboard, code);
         return false;
     }
@@ -194,13 +201,13 @@ static bool parse_escape(struct top_keyboard *keyboard, uint8_t byte, uint32_t *
         keyboard->last = 0;
         return false;
     }
-    /* A key with Alt. A byte from 0xc0 begins a UTF-8 character, whose rest follows. */
+    /* A key with Alt. If it is not ASCII, parse_typed() reads its other bytes and drops it. */
     keyboard->state = TOP_KEYBOARD_TYPED;
-    keyboard->with_alt = byte >= 0xc0;
+    keyboard->with_alt = byte >= UTF8_LEAD_FIRST;
     keyboard->character[0] = byte;
-    keyboard->character_bytes = byte >= 0xc0 ? 1 : 0;
+    keyboard->character_bytes = keyboard->with_alt ? 1 : 0;
     *key = TOP_KEY_ALT + byte;
-    return !keyboard->in_string && byte != '\\' && byte > ' ' && byte < 0x7f;
+    return !keyboard->in_string && byte != '\\' && byte > ' ' && byte < DEL;
 }
 
 /* Ctrl-C, CAN, SUB and ESC end every sequence, so that an incomplete one cannot block the keys. */
@@ -260,7 +267,7 @@ static bool finish_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t
         keyboard->skip = byte == 'M' ? 3 : 1;
         return false;
     }
-    if (is_csi && byte == '~' && keyboard->number == 200) { /* Pasted text begins. */
+    if (is_csi && byte == '~' && keyboard->number == PASTE_BEGIN_NUMBER) {
         begin_paste(keyboard, TOP_KEYBOARD_BRACKETED);
         return false;
     }
@@ -287,7 +294,7 @@ static bool parse_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t 
     if (byte == ESC || is_cancel(byte)) {
         return parse_typed(keyboard, byte, key);
     }
-    if (byte >= 0x40 && byte < 0x7f) { /* the final byte */
+    if (byte >= FINAL_BYTE_FIRST && byte < DEL) {
         return finish_control(keyboard, byte, key);
     }
     if (keyboard->is_mouse && byte != '<') {
@@ -300,8 +307,8 @@ static bool parse_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t 
         bool is_first = keyboard->parameters == 0 && keyboard->number < 1000;
         keyboard->number = is_first ? keyboard->number * 10 + byte - '0' : keyboard->number;
     } else if (byte == ';' || byte == ':') {
-        keyboard->parameters += keyboard->parameters == 0 ? 1 : 0;
-    } else if (byte >= ' ' && byte < 0x40) {
+        keyboard->parameters = 1;
+    } else if (byte >= ' ' && byte < FINAL_BYTE_FIRST) {
         keyboard->is_unknown = true;
     }
     /* rxvt ends a key with Shift by '$', but other sequences go on after it. With is_bare set, a
@@ -317,7 +324,7 @@ static bool parse_string(struct top_keyboard *keyboard, uint8_t byte, uint32_t *
     }
     if (byte == ESC) {
         begin_escape(keyboard, true);
-    } else if (byte == BELL || (byte == 0x9c && keyboard->last == 0xc2)) { /* ends it: BEL or ST */
+    } else if (byte == BELL || (byte == C1_ST && keyboard->last == C1_LEAD)) {
         keyboard->state = TOP_KEYBOARD_TYPED;
     }
     keyboard->is_bare = false;
@@ -352,7 +359,7 @@ static size_t measure_text(const uint8_t *text, size_t left)
 {
     size_t length = 0;
     while (length < left && text[length] != ESC &&
-           !(text[length] == 0xc2 && length + 1 < left && text[length + 1] < 0xa0)) {
+           !(text[length] == C1_LEAD && length + 1 < left && text[length + 1] < C1_END)) {
         length++;
     }
     return length;
@@ -394,7 +401,7 @@ static void add_pasted(struct top_paste *paste, uint8_t byte)
         paste->text[paste->length] = '\0';
         return;
     }
-    bool is_blank = byte <= ' ' || byte == 0x7f;
+    bool is_blank = byte <= ' ' || byte == DEL;
     if (!is_blank && (paste->lines == 0 || paste->is_line_over)) {
         paste->lines += paste->lines < UINT32_MAX ? 1 : 0;
         paste->is_line_over = false;

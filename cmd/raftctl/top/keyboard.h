@@ -52,7 +52,7 @@ struct top_keyboard {
 
     uint8_t character[4]; /* the beginning of a UTF-8 character */
     size_t character_bytes;
-    bool with_alt;  /* Alt is pressed */
+    bool with_alt;  /* that character is typed with Alt */
     bool in_string; /* the ESC is part of a string */
     uint8_t last;   /* the previous byte, in a string or in skipped characters */
 

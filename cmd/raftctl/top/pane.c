@@ -6,8 +6,6 @@
 
 #include "top/panes.h"
 
-enum { MARGIN = 2 }; /* the border and a blank */
-
 void top_pane_border(struct top_frame *frame, const struct top_box *box, const char *title,
                      bool has_focus)
 {
@@ -25,7 +23,7 @@ void top_pane_border(struct top_frame *frame, const struct top_box *box, const c
         top_pen_rune(&pen, style, runes[2]);
     }
     struct top_pen pen = top_pane_row(frame, box, -1);
-    pen.x--;
+    pen.x--; /* for the blank before the title */
     top_pen_format(&pen, has_focus ? style : TOP_BOLD, " %s ", title);
 }
 
@@ -35,7 +33,7 @@ void top_pane_note(struct top_frame *frame, const struct top_box *box, bool is_b
     struct top_pen pen = top_pane_row(frame, box, is_below ? box->rows - TOP_BORDER_ROWS : -1);
     const struct top_cell *border_cell = top_frame_at(frame, pen.end, pen.y);
     pen.end++;
-    pen.x = pen.end - (int)strlen(text) - 2;
+    pen.x = pen.end - (int)strlen(text) - 2; /* with a blank on each side */
     /* The note may cover only the line of the border, not a title or another note. */
     bool is_free = text[0] != '\0' && border_cell != NULL && pen.x > box->x;
     for (int x = pen.x; is_free && x < pen.end; x++) {
@@ -48,8 +46,8 @@ void top_pane_note(struct top_frame *frame, const struct top_box *box, bool is_b
 
 struct top_pen top_pane_row(struct top_frame *frame, const struct top_box *box, int row)
 {
-    struct top_pen pen = top_pen_at(frame, box->x + MARGIN, box->y + 1 + row);
-    pen.end = box->x + box->width - MARGIN;
+    struct top_pen pen = top_pen_at(frame, box->x + TOP_PANE_MARGIN, box->y + 1 + row);
+    pen.end = box->x + box->width - TOP_PANE_MARGIN;
     pen.marks = true;
     return pen;
 }

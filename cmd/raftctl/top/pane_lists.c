@@ -45,7 +45,7 @@ static void draw_message(const struct top_model *model, const struct top_held *h
         return;
     }
     const char *name = top_words_message(message, content, sizeof content);
-    int digits = top_pane_name_width(model) - 2;
+    int digits = top_pane_name_width(model) - 2; /* without the "n" and the blank */
     top_pen_format(pen, TOP_PLAIN, "n%-*u to n%-*u  ", digits,
                    message->is_outgoing ? held->node : message->peer, digits,
                    message->is_outgoing ? message->peer : held->node);

@@ -19,7 +19,7 @@ static int measure_entry(const struct raft_view *view)
 
 uint32_t top_pane_logs_entries(const struct top_model *model, const struct top_box *box)
 {
-    int fits = (box->width - LABEL_WIDTH - 4) / measure_entry(&model->view);
+    int fits = (box->width - LABEL_WIDTH - 2 * TOP_PANE_MARGIN) / measure_entry(&model->view);
     return box->rows == 0 || fits < 1 ? 0
            : fits < TOP_LOG_ENTRIES   ? (uint32_t)fits
                                       : TOP_LOG_ENTRIES;
@@ -31,7 +31,7 @@ static bool draw_entries(const struct top_model *model, const struct raft_view_n
 {
     static const uint8_t colours[] = {TOP_BLUE, TOP_CYAN, TOP_MAGENTA};
     const struct top_log *log = &model->details.logs[node->slot];
-    int width = measure_entry(&model->view) - 1;
+    int width = measure_entry(&model->view) - 1; /* The last column is a blank or a star. */
     bool has_different = false;
     for (uint32_t i = 0; i < log->count; i++) {
         raft_index index = log->first + i;
@@ -52,7 +52,7 @@ static bool draw_entries(const struct top_model *model, const struct raft_view_n
     return has_different;
 }
 
-/* Writes each index below its entry. If they are too wide, writes some of them, with arrows. */
+/* Writes each index below its entry. If they are too wide, writes every fifth, with an arrow. */
 static void draw_indexes(const struct top_model *model, uint32_t entries, struct top_pen *pen)
 {
     raft_index first = top_log_first(&model->view, entries);
@@ -60,13 +60,13 @@ static void draw_indexes(const struct top_model *model, uint32_t entries, struct
     int width = measure_entry(&model->view);
     int digits = snprintf(NULL, 0, "%" PRIu64, last);
     int left = pen->x + LABEL_WIDTH;
-    pen->x--;
+    pen->x--; /* for the blank before the label */
     top_pen_text(pen, TOP_DIM, last > 0 ? " index " : "");
     for (uint32_t i = 0; i < entries && i <= last - first && last > 0; i++) {
         int x = left + (int)i * width;
         if (digits < width) {
             top_pen_format(pen, TOP_DIM, "%-*" PRIu64, width, first + i);
-        } else if (i % 5 == 0 && x >= pen->x && x + digits + 2 <= pen->end) {
+        } else if (i % 5 == 0 && x >= pen->x && x + digits + 2 <= pen->end) { /* arrow and blank */
             pen->x = x;
             top_pen_rune(pen, TOP_DIM, pen->frame->utf8 ? UP_ARROW : '^');
             top_pen_format(pen, TOP_DIM, "%" PRIu64 " ", first + i);

@@ -30,18 +30,18 @@ static void draw_link(const struct raft_view *view, raft_id from, raft_id to, in
 void top_pane_links(const struct top_model *model, struct top_frame *frame,
                     const struct top_box *box)
 {
-    enum { LEFT = 9 }; /* the title and "to" */
+    enum { TITLE_WIDTH = 6, ID_WIDTH = 3 }; /* "Links to " is as wide as "from n" and an id. */
     const struct raft_view *view = &model->view;
     int width = top_pane_name_width(model);
     top_pane_border(frame, box, "Links", false);
     top_pane_note(frame, box, true, view->faults.used != 0 ? "X = cut, ~ = slow or lossy" : "");
     struct top_pen titles = top_pane_row(frame, box, -1);
-    titles.x += LEFT - 3;
+    titles.x += TITLE_WIDTH;
     top_pen_text(&titles, TOP_DIM, "to ");
     for (uint32_t from = 0; from < view->nodes_count; from++) {
         struct top_pen pen = top_pane_row(frame, box, (int)from);
         top_pen_format(&titles, TOP_DIM, "n%-*u", width - 1, view->nodes[from].id);
-        top_pen_format(&pen, TOP_PLAIN, "from n%-*u", LEFT - 6, view->nodes[from].id);
+        top_pen_format(&pen, TOP_PLAIN, "from n%-*u", ID_WIDTH, view->nodes[from].id);
         for (uint32_t to = 0; to < view->nodes_count; to++) {
             draw_link(view, view->nodes[from].id, view->nodes[to].id, width, &pen);
         }

@@ -12,7 +12,9 @@
 #include "top/words.h"
 #include "view/fields.h"
 
-enum { ROLE_WIDTH = 13, TITLE_WIDTH = 7, NAMES_PANE_WIDTH_MIN = 100, GRAPH_WIDTH = 24, GAP = 2 };
+/* A row has: marks and id (below the pane's title), name, role, `columns`, and a note. */
+enum { MARKS_WIDTH = 2, TITLE_WIDTH = 7, ROLE_WIDTH = 13, GAP = 2 };
+enum { NAMES_PANE_WIDTH_MIN = 100, GRAPH_WIDTH = 24 };
 
 /* Writes a value, or leaves "-" if it is unknown. */
 typedef void write_function(const struct raft_view *view, const struct raft_view_node *node,
@@ -47,7 +49,7 @@ static void write_timer(const struct raft_view *view, const struct raft_view_nod
     }
 }
 
-/* The columns between the role and the note. */
+/* Each is as wide as its title, has a GAP before it, and is aligned to the right. */
 static const struct column {
     const char *title;
     int pane_width_min; /* a narrower pane leaves the column out */
@@ -77,7 +79,7 @@ static int measure_names(const struct raft_view *view, const struct top_box *box
     return width;
 }
 
-/* Draws the marks and the name: > selected, X the other end of a link to cut, * tagged. */
+/* Draws the marks and the id: > selected, X the other end of a link to cut, * tagged. */
 static void draw_marks(const struct top_model *model, const struct raft_view_node *node,
                        struct top_pen *pen)
 {
@@ -148,13 +150,14 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
                     const struct top_box *box)
 {
     int names_width = measure_names(&model->view, box);
-    int left = top_pane_name_width(model) + 2; /* with the marks */
-    left = box->x + 2 + (left > TITLE_WIDTH ? left : TITLE_WIDTH);
+    int id_width = MARKS_WIDTH + top_pane_name_width(model);
+    int names_x = box->x + TOP_PANE_MARGIN + (id_width > TITLE_WIDTH ? id_width : TITLE_WIDTH);
+    int role_x = names_x + names_width;
     top_pane_border(frame, box, "Nodes", model->mode != TOP_MODE_HELD);
     struct top_pen pen = top_pane_row(frame, box, -1);
-    pen.x = left + names_width - 1;
+    pen.x = role_x - 1; /* Each title begins with a blank. */
     top_pen_text(&pen, TOP_DIM, " role ");
-    pen.x = left + names_width + ROLE_WIDTH + 1;
+    pen.x = role_x + ROLE_WIDTH + GAP - 1;
     for (size_t i = 0; i < COLUMNS_COUNT; i++) {
         if (box->width >= columns[i].pane_width_min) {
             top_pen_format(&pen, TOP_DIM, " %s ", columns[i].title);
@@ -165,7 +168,7 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
     for (const struct raft_view_node *node; (node = top_pane_node(model, box, row)); row++) {
         pen = top_pane_row(frame, box, row);
         draw_marks(model, node, &pen);
-        pen.x = left;
+        pen.x = names_x;
         top_pen_field(&pen, TOP_PLAIN, names_width > 0 ? node->service.name : "", names_width);
         top_pen_field(&pen, top_roles[raft_timeline_state(node)].style, top_words_role(node),
                       ROLE_WIDTH);

@@ -12,6 +12,7 @@
 #include "top/words.h"
 
 enum { NS_PER_MS = 1000000, DOT = 0xb7, THIN_LINE = 0x2500, THICK_LINE = 0x2501 };
+enum { LEGEND_EXTRA = 4 }; /* An item of the legend has a name, a letter and three blanks. */
 
 /* Returns the interval of a column. It is short for a simulated cluster, which runs in steps. */
 static uint64_t column_ms(const struct top_model *model)
@@ -93,11 +94,11 @@ void top_pane_roles(const struct top_model *model, struct top_frame *frame,
         letters |= draw_line(model, node->id, &pen);
     }
     pen = top_pane_row(frame, box, row); /* The legend of the drawn letters follows. */
-    pen.x--;
+    pen.x--;                             /* Its outer blanks may be in the margins. */
     pen.end++;
     int needed = 0;
     for (int state = 0; state < RAFT_TIMELINE_STATES_COUNT; state++) {
-        needed += (letters >> state & 1) != 0 ? (int)strlen(top_roles[state].name) + 4 : 0;
+        needed += (letters >> state & 1) ? (int)strlen(top_roles[state].name) + LEGEND_EXTRA : 0;
     }
     const char *more = pen.x + needed > pen.end ? " ? more " : ""; /* The help has all letters. */
     for (int i = 0; i < RAFT_TIMELINE_STATES_COUNT; i++) {
@@ -105,7 +106,7 @@ void top_pane_roles(const struct top_model *model, struct top_frame *frame,
         int state = (RAFT_TIMELINE_INSTALLING + i) % RAFT_TIMELINE_STATES_COUNT;
         const char *name = top_roles[state].name;
         if ((letters >> state & 1) != 0 &&
-            pen.x + (int)(strlen(name) + strlen(more)) + 4 <= pen.end) {
+            pen.x + (int)(strlen(name) + strlen(more)) + LEGEND_EXTRA <= pen.end) {
             top_pen_rune(&pen, TOP_PLAIN, ' ');
             (void)draw_stretch((enum raft_timeline_state)state, 1, &pen); /* its letter */
             top_pen_format(&pen, TOP_DIM, " %s ", name);

@@ -12,6 +12,8 @@
 #include "top/frame.h"
 #include "top/layout.h"
 
+enum { TOP_PANE_MARGIN = 2 }; /* left and right of each row: the border and a blank */
+
 typedef void top_pane_function(const struct top_model *model, struct top_frame *frame,
                                const struct top_box *box);
 
