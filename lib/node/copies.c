@@ -2,20 +2,19 @@
  *
  * Handles data folders that may be older copies, such as one that was put back from a backup.
  *
- * A folder is "registered" if the configuration names its id. A copy has another id than its
- * original (log/origin.h). Like an empty folder, it may not vote until a leader registers its id. A
- * normal election needs a majority of registered folders. Without that majority, for example after
- * all folders were moved, the election must be unanimous: the winner needs the vote of every
- * member, and its first entry registers the copies. Nodes with an empty folder must vote too, to
- * show that they have nothing newer. The nodes that have data must be a majority.
+ * A folder is "registered" if the configuration names its id. A copy has another id, which is
+ * "related" to that of its original (log/origin.h). A new empty folder has an unrelated id. Neither
+ * votes before a leader registers it: a normal election needs a majority of registered folders.
+ *
+ * Without that majority, for example after all folders were moved, the election is "unanimous": the
+ * winner needs the vote of every member, and its first entry registers the copies. Empty nodes vote
+ * too, to show that they have nothing newer. The nodes that have data must be a majority.
  *
  * Why that is safe: a committed entry, and the votes that have elected a leader, are on a majority.
  * If a majority keeps its data, one voter still has them. It refuses a candidate that lacks the
  * entry, and a second candidate in that term. An old configuration of the candidate may list that
  * voter as a learner, or not at all. So learners vote too, and all other nodes that a member knows
- * must have answered.
- *
- * folders.h explains the public functions.
+ * must have answered (later.c). folders.h explains the public functions.
  */
 #include "log/origin.h"
 #include "node/internal.h"
@@ -25,7 +24,15 @@
  * may use another configuration, in which they need its vote, and its log may be the newest. */
 enum { LEADERLESS_TIMEOUTS = 8 };
 
-static uint64_t find_folder(const struct raft_native *node, raft_id id);
+/* Returns the folder id in the last packet of a node, or this node's own id; 0 = unknown. */
+static uint64_t find_folder(const struct raft_native *node, raft_id id)
+{
+    if (id == node->options.core.id) {
+        return node->folders.label.folder;
+    }
+    const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
+    return peer_info != NULL ? peer_info->folder : 0;
+}
 
 void raft_node_copies_load(struct raft_native *node)
 {
@@ -70,8 +77,8 @@ void raft_node_copies_update(struct raft_native *node, const struct raft_config 
 {
     const struct raft_voter_folders *voter_folders = &node->folders.voter_folders;
     struct raft_node_copies *copies = &node->copies;
-    struct raft_config registered = *newest;
-    struct raft_config not_lost = *newest;
+    struct raft_config registered = *newest; /* The second loop removes voters from both sets. */
+    struct raft_config not_lost = *newest;   /* may have data: registered, a copy, or not heard */
     copies->copied_voter = 0;
     copies->are_all_heard = true;
     for (uint32_t i = 0; i < newest->count; i++) {
@@ -115,8 +122,8 @@ bool raft_node_copies_need_all(const struct raft_native *node)
     raft_time wait = LEADERLESS_TIMEOUTS * node->options.core.election_timeout;
     bool has_waited = !node->leading && node->now - copies->leader_heard_at >= wait;
     bool is_emptied = folders->abstains && !folders->is_copy;
-    /* An emptied node, or a copy whose cluster has a majority, campaigns only after the wait. */
-    return (!copies->has_majority && !is_emptied) || (has_waited && folders->abstains);
+    bool campaigns_at_once = !copies->has_majority && !is_emptied;
+    return campaigns_at_once || (has_waited && folders->abstains);
 }
 
 void raft_node_copies_register(struct raft_native *node)
@@ -130,14 +137,4 @@ void raft_node_copies_register(struct raft_native *node)
         }
     }
     NOTIFY(node, waits, &(struct raft_node_wait){.kind = RAFT_WAIT_ELECTED});
-}
-
-/* Returns the folder id in the last packet of a node, or this node's own id; 0 = unknown. */
-static uint64_t find_folder(const struct raft_native *node, raft_id id)
-{
-    if (id == node->options.core.id) {
-        return node->folders.label.folder;
-    }
-    const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
-    return peer_info != NULL ? peer_info->folder : 0;
 }

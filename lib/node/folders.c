@@ -1,26 +1,61 @@
 /* SPDX-License-Identifier: MIT
  *
- * Tracks which data folder each voter has, and the label of this node's log (folders.h). Before
- * each step of the core it decides whether this node may campaign. After the step it reads the
- * folders from the configurations. On a leader it chooses the folders of each new configuration.
+ * Tracks the id of each voter's data folder. Read folders.h first: it explains "folder", "label"
+ * and "founding". Around each step of the Raft core:
+ *     begin_step()  before it: decides whether and how this node may campaign
+ *     assign()      during it, on a leader: chooses the folder ids for a new configuration
+ *     update()      after it: reads the folder ids from the configurations
  */
 #include <stdio.h>
 
 #include "base/hash.h"
 #include "log/origin.h"
 #include "node/internal.h"
+#include "raft/members.h"
 
 enum { TERM_MASK = 0xffff }; /* the bits of a founding's id that stand for its term */
 
-static bool carries_stamps(const struct raft_serializer *serializer);
-static void read_folders_of_configs(struct raft_native *node,
-                                    const struct raft_config_at *committed,
-                                    const struct raft_config_at *newest);
-static void find_voter_folders(const struct raft_native *node, const struct raft_config_at *at,
-                               struct raft_voter_folders *voter_folders);
+static void update_from_configs(struct raft_native *node, const struct raft_config_at *committed,
+                                const struct raft_config_at *newest);
 static void record_folders(struct raft_native *node, const struct raft_config *config,
                            const struct raft_voter_folders *former);
-static void end_loss(struct raft_native *node, const struct raft_config_at *newest);
+static void end_loss_if_healed(struct raft_native *node, const struct raft_config_at *newest);
+
+/* Tests whether the serializer keeps the stamp of a packet (stamps.c). A user's own may drop it. */
+static bool carries_stamps(const struct raft_serializer *serializer)
+{
+    const struct raft_packet sent = {.message = {.type = RAFT_MESSAGE_TIMEOUT_NOW, .term = 1},
+                                     .stamp = {.folder = 1}};
+    struct raft_packet got = {.message.type = RAFT_MESSAGE_TIMEOUT_NOW};
+    struct raft_entry none;
+    uint8_t body[1024];
+    size_t bytes = serializer->ops->encode(serializer, &sent, body, sizeof body);
+    return bytes > 0 &&
+           serializer->ops->decode(serializer, (struct raft_span){body, bytes}, &got, &none, 1) ==
+               RAFT_OK &&
+           got.stamp.folder == sent.stamp.folder;
+}
+
+/* Reads the folders that a configuration names. If it names none, derives them from the label. */
+static void find_voter_folders(const struct raft_native *node, const struct raft_config_at *at,
+                               struct raft_voter_folders *voter_folders)
+{
+    uint64_t stored_founding = node->folders.label.founding;
+    raft_metadata_read_folders(raft_metadata_list_at(&node->metadata, at->index), voter_folders);
+    bool names_folders = voter_folders->founding != 0;
+    voter_folders->founding = stored_founding != 0 ? stored_founding : voter_folders->founding;
+    if (names_folders || stored_founding == 0) {
+        return;
+    }
+    voter_folders->count = 0;
+    for (uint32_t i = 0; i < at->config.count; i++) {
+        const struct raft_member *member = &at->config.members[i];
+        if ((member->flags & ANY_VOTER) != 0) {
+            voter_folders->voters[voter_folders->count++] = (struct raft_voter_folder){
+                member->id, raft_folder_derive(stored_founding, member->id)};
+        }
+    }
+}
 
 uint64_t raft_founding_make(uint64_t random, raft_term term)
 {
@@ -64,7 +99,7 @@ void raft_node_folders_load(struct raft_native *node, const struct raft_event *s
     }
     find_voter_folders(node, newest, &node->folders.voter_folders);
     raft_node_copies_load(node);
-    read_folders_of_configs(node, committed, newest);
+    update_from_configs(node, committed, newest);
     raft_node_founding_begin(node);
 }
 
@@ -102,8 +137,8 @@ void raft_node_folders_update(struct raft_native *node)
     folders->is_stale = false;
     if (raft_config_at(node->core, node->commit, &committed) &&
         raft_config_at(node->core, UINT64_MAX, &newest)) {
-        read_folders_of_configs(node, &committed, &newest);
-        end_loss(node, &newest);
+        update_from_configs(node, &committed, &newest);
+        end_loss_if_healed(node, &newest);
     }
 }
 
@@ -123,8 +158,8 @@ void raft_node_folders_assign(struct raft_native *node, const struct raft_config
     node->founding.is_requested = false;
 }
 
-/* A voter whose folder is unknown cannot acknowledge, and could block the commit of this change. So
- * it joins as a learner first. Without a founding, each new voter does. */
+/* The replies of a voter with an unknown folder do not count, which could block the commit of this
+ * change. So it joins as a learner first. Without a founding, each new voter does. */
 void raft_node_folders_delay_voters(struct raft_native *node, struct raft_config *target)
 {
     const struct raft_voter_folders *voter_folders = &node->folders.voter_folders;
@@ -181,26 +216,10 @@ void raft_node_folders_contradicted(struct raft_native *node, raft_id leader, ra
     }
 }
 
-/* Tests whether the serializer keeps the stamp of a packet (stamps.c). A user's own may drop it. */
-static bool carries_stamps(const struct raft_serializer *serializer)
-{
-    const struct raft_packet sent = {.message = {.type = RAFT_MESSAGE_TIMEOUT_NOW, .term = 1},
-                                     .stamp = {.folder = 1}};
-    struct raft_packet got = {.message.type = RAFT_MESSAGE_TIMEOUT_NOW};
-    struct raft_entry none;
-    uint8_t body[1024];
-    size_t bytes = serializer->ops->encode(serializer, &sent, body, sizeof body);
-    return bytes > 0 &&
-           serializer->ops->decode(serializer, (struct raft_span){body, bytes}, &got, &none, 1) ==
-               RAFT_OK &&
-           got.stamp.folder == sent.stamp.folder;
-}
-
 /* Updates voter_folders, and whether this node has a vote. A voter's new folder must not campaign
  * before the removal of its old one is committed: voters know a candidate only by its id. */
-static void read_folders_of_configs(struct raft_native *node,
-                                    const struct raft_config_at *committed,
-                                    const struct raft_config_at *newest)
+static void update_from_configs(struct raft_native *node, const struct raft_config_at *committed,
+                                const struct raft_config_at *newest)
 {
     struct raft_node_folders *folders = &node->folders;
     struct raft_voter_folders committed_folders;
@@ -218,31 +237,13 @@ static void read_folders_of_configs(struct raft_native *node,
     }
     raft_id id = node->options.core.id;
     const struct raft_voter_folder *voter = raft_metadata_find_voter(&folders->voter_folders, id);
-    const struct raft_voter_folder *named =
+    const struct raft_voter_folder *registered =
         voter != NULL ? voter : raft_metadata_find_voter(&committed_folders, id);
-    folders->abstains = named != NULL && named->folder != folders->label.folder;
+    folders->abstains = registered != NULL && registered->folder != folders->label.folder;
     folders->is_unregistered = voter == NULL || folders->abstains;
     folders->is_copy =
-        folders->abstains && raft_folder_is_related(named->folder, folders->label.folder);
+        folders->abstains && raft_folder_is_related(registered->folder, folders->label.folder);
     raft_node_copies_update(node, &newest->config);
-}
-
-/* Reads the folders that a configuration names. If it names none, derives them from the label. */
-static void find_voter_folders(const struct raft_native *node, const struct raft_config_at *at,
-                               struct raft_voter_folders *voter_folders)
-{
-    uint64_t stored_founding = node->folders.label.founding;
-    raft_metadata_read_folders(raft_metadata_list_at(&node->metadata, at->index), voter_folders);
-    bool is_derived = stored_founding != 0 && voter_folders->founding == 0;
-    voter_folders->founding = stored_founding != 0 ? stored_founding : voter_folders->founding;
-    voter_folders->count = is_derived ? 0 : voter_folders->count;
-    for (uint32_t i = 0; is_derived && i < at->config.count; i++) {
-        const struct raft_member *member = &at->config.members[i];
-        if ((member->flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER)) != 0) {
-            voter_folders->voters[voter_folders->count++] = (struct raft_voter_folder){
-                member->id, raft_folder_derive(stored_founding, member->id)};
-        }
-    }
 }
 
 /* Sets voter_folders for the voters of `config`. A voter of `former` keeps its folder. A new voter
@@ -255,7 +256,7 @@ static void record_folders(struct raft_native *node, const struct raft_config *c
     voter_folders->count = 0;
     for (uint32_t i = 0; voter_folders->founding != 0 && i < config->count; i++) {
         raft_id id = config->members[i].id;
-        if ((config->members[i].flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER)) == 0) {
+        if ((config->members[i].flags & ANY_VOTER) == 0) {
             continue;
         }
         const struct raft_voter_folder *existing =
@@ -263,15 +264,15 @@ static void record_folders(struct raft_native *node, const struct raft_config *c
         uint64_t folder = existing != NULL ? existing->folder : node->folders.label.folder;
         if (existing == NULL && id != node->options.core.id) {
             const struct raft_peer_info *peer_info = raft_node_peer_info(node, id);
-            folder = former != NULL && peer_info->counted_folder != 0 ? peer_info->counted_folder
-                                                                      : peer_info->folder;
+            bool is_counted = former != NULL && peer_info->counted_folder != 0;
+            folder = is_counted ? peer_info->counted_folder : peer_info->folder;
         }
         voter_folders->voters[voter_folders->count++] = (struct raft_voter_folder){id, folder};
     }
 }
 
 /* A data loss is over when this folder is a voter again, or the node is a permanent learner. */
-static void end_loss(struct raft_native *node, const struct raft_config_at *newest)
+static void end_loss_if_healed(struct raft_native *node, const struct raft_config_at *newest)
 {
     struct raft_node_difference *loss = &node->data_loss;
     uint32_t flags = raft_config_flags(&newest->config, node->options.core.id);

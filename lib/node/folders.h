@@ -138,8 +138,7 @@ void raft_node_founding_note_packet(struct raft_native *node, struct raft_peer_i
 void raft_node_founding_describe(const struct raft_native *node, struct raft_state *state);
 /* Whether this node is an empty founder that may take part in the first election. */
 bool raft_node_founding_is_allowed(struct raft_native *node);
-/* Returns the only founder if this node is empty and has heard no other node with entries; else 0.
- */
+/* Returns options.founder if this node is empty and has heard no other node with data; else 0. */
 raft_id raft_node_founding_awaits(const struct raft_native *node);
 enum raft_standing raft_node_founding_standing(struct raft_native *node);
 raft_time raft_node_founding_due(const struct raft_native *node);

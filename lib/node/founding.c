@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
- * Decides when the nodes of a new cluster may elect their first leader. folders.h explains this
- * "founding".
+ * Decides when a node may "found" a cluster, which gives the cluster its id (folders.h). The
+ * "founders" are the members of the first configuration. A node is "empty" if it has no entries.
  *
- * An empty founder cannot know whether the cluster is new or its own data is lost. So it asks the
- * nodes that it knows, and waits for their packets. It takes part in the first election only if no
- * node has shown entries meanwhile, and enough founders have reported that they are empty.
+ * New cluster: an empty founder cannot know whether the cluster is new or its own data is lost. So
+ * it queries the known nodes and "listens" for some time. It takes part in the first election only
+ * if no node has shown entries, and enough founders have reported that they are empty.
  *
- * The "founders" are the members of the first configuration (options.config).
- * raft_native_wait() tells the user which of these conditions the node waits for.
+ * Restore: one node has a backup. All other members are empty, and name it as their only founder
+ * (options.founder). This node then founds the cluster again. For an upgrade see upgrade.c.
  *
- * A node with entries founds a cluster after an upgrade (upgrade.c), and in a restore: it has a
- * backup, and all other members are empty and are configured with this node as the only founder.
+ * raft_native_wait() reports what a node waits for (wait.h), also in the cases of copies.c.
  */
 #include "base/hash.h"
 #include "log/origin.h"
@@ -26,8 +25,8 @@ enum {
 
 /* The answers of the founders, this node included. */
 struct founder_answers {
-    uint32_t empty;
-    raft_id first;   /* the empty one with the lowest id */
+    uint32_t empty;       /* the number of empty founders */
+    raft_id lowest_empty; /* the lowest id among them */
     raft_id missing; /* a founder or later member that has not reported to be empty; 0 = none */
     bool has_older;  /* a founder runs an older version */
 };
@@ -35,18 +34,84 @@ struct founder_answers {
 static void note_packet_when_empty(struct raft_native *node, struct raft_peer_info *peer_info,
                                    const struct raft_packet *packet, bool is_answer);
 static void extend_listening(struct raft_native *node);
-static bool awaits_missing(struct raft_native *node);
-static raft_time listen_time(const struct raft_native *node);
-static raft_time silence_time(const struct raft_native *node);
 static void query_members(struct raft_native *node);
-static enum raft_extent find_extent(const struct raft_packet *packet);
-static struct founder_answers count_answers(struct raft_native *node);
-static bool is_empty_founder(const struct raft_native *node);
 static void query_founders(struct raft_native *node);
 static void consider_restore(struct raft_native *node);
 static struct raft_node_wait find_copy_wait(const struct raft_native *node, raft_id copy,
                                             const struct raft_config *members);
 static struct raft_node_wait find_founder_wait(struct raft_native *node);
+
+/* How long an empty node listens for an existing cluster before it may found one. */
+static raft_time listen_time(const struct raft_native *node)
+{
+    const struct raft_options *core = &node->options.core;
+    raft_time time = 2 * core->election_timeout + core->heartbeat_interval;
+    return time < LISTEN_US_MAX ? time : LISTEN_US_MAX;
+}
+
+/* How long a node waits for a message of the leader before it queries the members. */
+static raft_time silence_time(const struct raft_native *node)
+{
+    raft_time time = node->options.core.election_timeout;
+    return time < SILENCE_US_MAX ? time : SILENCE_US_MAX;
+}
+
+static bool is_empty_founder(const struct raft_native *node)
+{
+    const struct raft_node_options *options = &node->options;
+    bool may_found = options->config.count > 0 && node->folders.label.founding == 0;
+    return !node->folders.has_entries && options->founding != RAFT_FOUNDING_NEVER &&
+           (may_found || options->founder != 0);
+}
+
+/* Returns what a packet shows of the sender's log: nothing, entries, or committed entries. Older
+ * versions send no extent, but a digest proves that an entry is committed. */
+static enum raft_extent find_extent(const struct raft_packet *packet)
+{
+    const struct raft_message *message = &packet->message;
+    if (packet->kind == RAFT_PACKET_STATE) {
+        return packet->state.digests[0].index > 0 ? RAFT_EXTENT_COMMITTED : packet->state.extent;
+    }
+    if (message->type == RAFT_MESSAGE_APPEND) {
+        return message->append.commit > 0 ? RAFT_EXTENT_COMMITTED : RAFT_EXTENT_ENTRIES;
+    }
+    if (message->type == RAFT_MESSAGE_VOTE && message->vote.last_index > 0) {
+        return RAFT_EXTENT_ENTRIES;
+    }
+    return message->type == RAFT_MESSAGE_SNAPSHOT ? RAFT_EXTENT_COMMITTED : RAFT_EXTENT_NONE;
+}
+
+static struct founder_answers count_answers(struct raft_native *node)
+{
+    const struct raft_config *founders = &node->options.config;
+    struct founder_answers answers = {.empty = 0};
+    for (uint32_t i = 0; i < founders->count; i++) {
+        raft_id id = founders->members[i].id;
+        const struct raft_peer_info *peer_info =
+            id != node->options.core.id ? raft_node_peer_info(node, id) : NULL;
+        answers.has_older |= peer_info != NULL && raft_peer_is_older_version(peer_info);
+        if (peer_info != NULL && !peer_info->is_empty) {
+            answers.missing = answers.missing != 0 ? answers.missing : id;
+        } else {
+            answers.lowest_empty = answers.empty == 0 ? id : answers.lowest_empty;
+            answers.empty++;
+        }
+    }
+    /* If the cluster has grown, the nodes that were added may have the only data. */
+    const struct raft_config *others = &node->options.others;
+    for (uint32_t i = 0; answers.missing == 0 && i < others->count; i++) {
+        raft_id id = others->members[i].id;
+        if (id != node->options.core.id && !raft_node_peer_info(node, id)->is_empty) {
+            answers.missing = id;
+        }
+    }
+    return answers;
+}
+
+static bool awaits_missing(struct raft_native *node)
+{
+    return node->now < node->founding.awaits_until && count_answers(node).missing != 0;
+}
 
 void raft_node_founding_begin(struct raft_native *node)
 {
@@ -66,14 +131,14 @@ bool raft_node_founding_listens(const struct raft_native *node)
         const struct raft_peer_info *peer_info =
             raft_node_find_peer_info(node, searched->members[i].id);
         if (peer_info == NULL || (peer_info->folder == 0 && !peer_info->is_empty)) {
-            return true;
+            return true; /* It has not answered, and the host still tries its addresses. */
         }
     }
     return node->now < node->founding.listens_until;
 }
 
-/* A node with entries notes whether another node has entries too (the "witness"), and which peers
- * wait for its backup. is_answer: the packet is a state from a peer that has heard this process. */
+/* A node with entries notes whether a peer has entries too (the "witness"), and which peers wait
+ * for a restore. is_answer: a stamped state packet from a peer that has heard this process. */
 void raft_node_founding_note_packet(struct raft_native *node, struct raft_peer_info *peer_info,
                                     const struct raft_packet *packet)
 {
@@ -81,18 +146,18 @@ void raft_node_founding_note_packet(struct raft_native *node, struct raft_peer_i
     bool is_state = packet->kind == RAFT_PACKET_STATE;
     bool is_answer =
         is_state && packet->stamp.folder != 0 && packet->state.known == node->options.incarnation;
-    bool is_leader = !is_state && (packet->message.type == RAFT_MESSAGE_APPEND ||
-                                   packet->message.type == RAFT_MESSAGE_SNAPSHOT);
-    node->copies.leader_heard_at = is_leader ? node->now : node->copies.leader_heard_at;
-    if (is_leader && !is_empty_founder(node)) {
+    bool from_leader = !is_state && (packet->message.type == RAFT_MESSAGE_APPEND ||
+                                     packet->message.type == RAFT_MESSAGE_SNAPSHOT);
+    node->copies.leader_heard_at = from_leader ? node->now : node->copies.leader_heard_at;
+    if (from_leader && !is_empty_founder(node)) {
         founding->due = node->now + silence_time(node);
     }
     if (!node->folders.has_entries) {
         note_packet_when_empty(node, peer_info, packet, is_answer);
         return;
     }
-    bool has_entries = is_state ? packet->state.extent != RAFT_EXTENT_NONE : is_leader;
-    if (has_entries && packet->stamp.founding == node->folders.voter_folders.founding) {
+    bool peer_has_entries = is_state ? packet->state.extent != RAFT_EXTENT_NONE : from_leader;
+    if (peer_has_entries && packet->stamp.founding == node->folders.voter_folders.founding) {
         founding->witness = packet->from;
     }
     if (is_state) {
@@ -101,9 +166,8 @@ void raft_node_founding_note_packet(struct raft_native *node, struct raft_peer_i
     }
 }
 
-/* An empty node notes which peers are empty. If a peer has entries, this node listens longer. If
- * they are committed, it listens for ever, so it never founds. options.founder is the node that a
- * cluster is restored from. */
+/* An empty node notes which peers are empty. If a peer other than options.founder has entries, this
+ * node listens longer. If they are committed, it listens for ever, so it never founds. */
 static void note_packet_when_empty(struct raft_native *node, struct raft_peer_info *peer_info,
                                    const struct raft_packet *packet, bool is_answer)
 {
@@ -111,7 +175,7 @@ static void note_packet_when_empty(struct raft_native *node, struct raft_peer_in
     /* A committed founding counts like committed entries, except during a restore. */
     bool is_founded = packet->stamp.is_settled && node->options.founder == 0;
     enum raft_extent extent = is_founded ? RAFT_EXTENT_COMMITTED : find_extent(packet);
-    if (extent == RAFT_EXTENT_NONE) { /* Older versions show this only in a vote request. */
+    if (extent == RAFT_EXTENT_NONE) { /* Older versions show an empty log only by a vote request. */
         bool is_vote =
             packet->kind != RAFT_PACKET_STATE && packet->message.type == RAFT_MESSAGE_VOTE;
         bool was_empty = peer_info->is_empty;
@@ -167,7 +231,7 @@ enum raft_standing raft_node_founding_standing(struct raft_native *node)
 raft_time raft_node_founding_due(const struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
-    /* Such a voter has nothing to ask the others: its election timeout is enough. */
+    /* A registered voter that never founds and knows no copy needs only its election timer. */
     bool is_plain_voter = options->founding == RAFT_FOUNDING_NEVER &&
                           !node->folders.is_unregistered && node->copies.copied_voter == 0;
     bool others_may_found = options->others.count != 0 && !options->has_launcher;
@@ -189,11 +253,12 @@ void raft_node_founding_run(struct raft_native *node)
     }
     struct raft_status status;
     raft_status(node->core, &status);
-    if (status.leader != 0 && status.election_deadline == UINT64_MAX) {
-        raft_node_campaign(&node->base); /* No voter: this only forgets a silent leader. */
+    if (status.leader != 0 && status.election_deadline == UINT64_MAX) { /* This node is no voter. */
+        raft_node_campaign(&node->base); /* It only forgets the silent leader. */
     }
 }
 
+/* Several reasons may apply. Returns the first one in the order of the checks. */
 struct raft_node_wait raft_native_wait(struct raft_node *base)
 {
     struct raft_native *node = raft_native_of(base);
@@ -205,23 +270,25 @@ struct raft_node_wait raft_native_wait(struct raft_node *base)
     if (folders->label.folder == 0) {
         return (struct raft_node_wait){RAFT_WAIT_NOTHING, 0};
     }
-    if (status.leader != 0 && (has_no_vote || flags == 0 || (flags & RAFT_MEMBER_JOINING) != 0)) {
-        return (struct raft_node_wait){has_no_vote ? RAFT_WAIT_VOTE : RAFT_WAIT_JOINS,
-                                       status.leader};
+    bool has_leader = status.leader != 0;
+    bool is_joining = flags == 0 || (flags & RAFT_MEMBER_JOINING) != 0;
+    if (has_leader && (has_no_vote || is_joining)) {
+        enum raft_wait_kind kind = has_no_vote ? RAFT_WAIT_VOTE : RAFT_WAIT_JOINS;
+        return (struct raft_node_wait){kind, status.leader};
     }
-    if (node->founding.foreign_node != 0 &&
-        (status.leader == 0 || node->now - node->founding.foreign_heard_at <
-                                   FOREIGN_TIMEOUTS * node->options.core.election_timeout)) {
+    raft_time foreign_age = node->now - node->founding.foreign_heard_at;
+    bool is_foreign_recent = foreign_age < FOREIGN_TIMEOUTS * node->options.core.election_timeout;
+    if (node->founding.foreign_node != 0 && (!has_leader || is_foreign_recent)) {
         return (struct raft_node_wait){RAFT_WAIT_FOREIGN, node->founding.foreign_node};
     }
-    if (status.leader != 0) {
+    if (has_leader) {
         raft_id voter = node->leading ? node->founding.silent_voter : 0;
         return (struct raft_node_wait){voter != 0 ? RAFT_WAIT_UPGRADE : RAFT_WAIT_NOTHING, voter};
     }
     raft_id copied_peer = has_no_vote ? 0 : node->copies.copied_voter;
-    raft_id copy = folders->is_copy ? status.id : copied_peer;
-    if (copy != 0 && !node->copies.are_most_lost) {
-        return find_copy_wait(node, copy, &status.config);
+    raft_id copied_node = folders->is_copy ? status.id : copied_peer;
+    if (copied_node != 0 && !node->copies.are_most_lost) {
+        return find_copy_wait(node, copied_node, &status.config);
     }
     if (has_no_vote) {
         return (struct raft_node_wait){RAFT_WAIT_LEADER, 0};
@@ -230,7 +297,7 @@ struct raft_node_wait raft_native_wait(struct raft_node *base)
         const struct raft_voter_folder *voter = &folders->voter_folders.voters[i];
         uint64_t folder = voter->id != status.id ? raft_node_peer_info(node, voter->id)->folder : 0;
         if (folder != 0 && !raft_folder_is_related(folder, voter->folder)) {
-            return (struct raft_node_wait){RAFT_WAIT_VOTERS, voter->id};
+            return (struct raft_node_wait){RAFT_WAIT_VOTERS, voter->id}; /* It has lost its data. */
         }
     }
     return find_founder_wait(node);
@@ -249,28 +316,8 @@ static void extend_listening(struct raft_native *node)
     if (answers.missing != 0 && answers.empty == options->config.count / 2 + 1) {
         node->founding.awaits_until = node->now + listen_time(node);
         node->founding.due = node->now;
-        node->founding.reported.kind = RAFT_WAIT_NOTHING; /* The host searches again. */
+        node->founding.reported.kind = RAFT_WAIT_NOTHING; /* A new report restarts the search. */
     }
-}
-
-static bool awaits_missing(struct raft_native *node)
-{
-    return node->now < node->founding.awaits_until && count_answers(node).missing != 0;
-}
-
-/* How long an empty node listens for an existing cluster before it may found one. */
-static raft_time listen_time(const struct raft_native *node)
-{
-    const struct raft_options *core = &node->options.core;
-    raft_time time = 2 * core->election_timeout + core->heartbeat_interval;
-    return time < LISTEN_US_MAX ? time : LISTEN_US_MAX;
-}
-
-/* How long a node waits for a message of the leader before it queries the members. */
-static raft_time silence_time(const struct raft_native *node)
-{
-    raft_time time = node->options.core.election_timeout;
-    return time < SILENCE_US_MAX ? time : SILENCE_US_MAX;
 }
 
 static void query_all(struct raft_native *node, const struct raft_config *nodes)
@@ -292,58 +339,6 @@ static void query_members(struct raft_native *node)
     query_all(node, &node->options.others);
 }
 
-/* Returns what a packet shows of the sender's log: nothing, entries, or committed entries. For
- * older versions a digest proves a commit. */
-static enum raft_extent find_extent(const struct raft_packet *packet)
-{
-    const struct raft_message *message = &packet->message;
-    if (packet->kind == RAFT_PACKET_STATE) {
-        return packet->state.digests[0].index > 0 ? RAFT_EXTENT_COMMITTED : packet->state.extent;
-    }
-    if (message->type == RAFT_MESSAGE_APPEND) {
-        return message->append.commit > 0 ? RAFT_EXTENT_COMMITTED : RAFT_EXTENT_ENTRIES;
-    }
-    if (message->type == RAFT_MESSAGE_VOTE && message->vote.last_index > 0) {
-        return RAFT_EXTENT_ENTRIES;
-    }
-    return message->type == RAFT_MESSAGE_SNAPSHOT ? RAFT_EXTENT_COMMITTED : RAFT_EXTENT_NONE;
-}
-
-static struct founder_answers count_answers(struct raft_native *node)
-{
-    const struct raft_config *founders = &node->options.config;
-    struct founder_answers answers = {.empty = 0};
-    for (uint32_t i = 0; i < founders->count; i++) {
-        raft_id id = founders->members[i].id;
-        const struct raft_peer_info *peer_info =
-            id != node->options.core.id ? raft_node_peer_info(node, id) : NULL;
-        answers.has_older |= peer_info != NULL && raft_peer_is_older_version(peer_info);
-        if (peer_info != NULL && !peer_info->is_empty) {
-            answers.missing = answers.missing != 0 ? answers.missing : id;
-        } else {
-            answers.first = answers.empty == 0 ? id : answers.first;
-            answers.empty++;
-        }
-    }
-    /* The cluster has grown, and the later nodes may have the only data. */
-    const struct raft_config *others = &node->options.others;
-    for (uint32_t i = 0; answers.missing == 0 && i < others->count; i++) {
-        raft_id id = others->members[i].id;
-        if (id != node->options.core.id && !raft_node_peer_info(node, id)->is_empty) {
-            answers.missing = id;
-        }
-    }
-    return answers;
-}
-
-static bool is_empty_founder(const struct raft_native *node)
-{
-    const struct raft_node_options *options = &node->options;
-    bool may_found = options->config.count > 0 && node->folders.label.founding == 0;
-    return !node->folders.has_entries && options->founding != RAFT_FOUNDING_NEVER &&
-           (may_found || options->founder != 0);
-}
-
 /* Asks the other founders. When founding becomes allowed, the lowest id campaigns at once. */
 static void query_founders(struct raft_native *node)
 {
@@ -363,21 +358,21 @@ static void query_founders(struct raft_native *node)
         founding->reported = wait;
         NOTIFY(node, waits, &wait);
     }
-    bool was_allowed = founding->was_allowed;
-    founding->was_allowed = raft_node_founding_is_allowed(node);
-    if (founding->was_allowed && !was_allowed && count_answers(node).first == options->core.id) {
+    bool is_allowed = raft_node_founding_is_allowed(node);
+    bool is_newly_allowed = is_allowed && !founding->was_allowed;
+    founding->was_allowed = is_allowed;
+    if (is_newly_allowed && count_answers(node).lowest_empty == options->core.id) {
         raft_node_campaign(&node->base);
     }
 }
 
-/* Founds the cluster anew from this node's backup. The new founding id locks out nodes that have
- * newer entries. Conditions: this node is one of several voters, it has listened and found no other
- * entries, and each other member waits for it with a new folder. Does nothing if this node's own
- * file names it as the only founder: that may be a mistake. */
+/* Founds the cluster again from this node's backup. The new id locks out nodes with newer entries.
+ * This node must be one of several voters, and must have listened without finding other entries.
+ * Each other member must wait for it with a new folder. Does nothing if this node's own file names
+ * it as the only founder: that may be a mistake. */
 static void consider_restore(struct raft_native *node)
 {
     const struct raft_voter_folders *voter_folders = &node->folders.voter_folders;
-    const struct raft_node_wait wait = {RAFT_WAIT_RESTORES, 0};
     raft_id self = node->options.core.id;
     struct raft_config_at newest;
     bool is_one_of_voters =
@@ -402,7 +397,7 @@ static void consider_restore(struct raft_native *node)
     if (!node->leading && raft_node_store_founding(node, raft_founding_make(random, 1))) {
         node->founding.is_requested = true;
         raft_node_folders_update(node);
-        NOTIFY(node, waits, &wait);
+        NOTIFY(node, waits, &(struct raft_node_wait){.kind = RAFT_WAIT_RESTORES});
     }
 }
 
@@ -440,8 +435,10 @@ static struct raft_node_wait find_founder_wait(struct raft_native *node)
         options->config.count == 0 || raft_node_founding_is_allowed(node)) {
         return wait;
     }
-    if (options->founding == RAFT_FOUNDING_NEVER || node->founding.listens_until == UINT64_MAX ||
-        (node->founding.witness != 0 && node->now < node->founding.listens_until)) {
+    raft_time until = node->founding.listens_until;
+    bool has_seen_entries =
+        until == UINT64_MAX || (node->founding.witness != 0 && node->now < until);
+    if (options->founding == RAFT_FOUNDING_NEVER || has_seen_entries) {
         wait.kind = RAFT_WAIT_LEADER;
     } else if (raft_node_founding_listens(node) || awaits_missing(node)) {
         wait.kind = RAFT_WAIT_LISTENS;

@@ -136,10 +136,9 @@ struct raft_native {
     struct raft_node_copies copies;
     struct raft_node_rtt rtts[RAFT_NODES_MAX];
     struct raft_peer_info peer_infos[RAFT_NODES_MAX];
-    struct raft_digest digests[RAFT_NODE_INTERVALS]
-                              [RAFT_NODE_DIGESTS]; /* a ring for each interval */
-    raft_index reported_applied;                   /* the applied index in the last state packet */
-    uint32_t resends_left;                         /* how often that packet is still repeated */
+    struct raft_digest digests[RAFT_NODE_INTERVALS][RAFT_NODE_DIGESTS]; /* a ring each */
+    raft_index reported_applied;            /* the applied index in the last state packet */
+    uint32_t resends_left;                  /* how often that packet is still repeated */
     struct raft_node_difference divergence; /* this node's state; node 0 = it does not differ */
     struct raft_node_verdicts verdicts;
     struct raft_node_difference data_loss; /* it came back without its data; node 0 = no */

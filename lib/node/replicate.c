@@ -138,8 +138,7 @@ static void keep_prev_term(struct raft_node_batch *batch, const struct source *r
     }
 }
 
-/* Tries to send a waiting batch. Frees its slot first: the core may request the next one at once.
- */
+/* Frees the slot before it sends: the core may request the next batch at once. */
 static bool send_waiting(struct raft_native *node, struct raft_node_batch *batch,
                          const struct source *source)
 {

@@ -77,7 +77,7 @@ void raft_native_image(struct raft_node *base, uint64_t token, enum raft_error e
             continue;
         }
         node->serves[i].peer = 0;
-        if (error != RAFT_OK || raft_node_has_diverged(node)) { /* also during the read */
+        if (error != RAFT_OK || raft_node_has_diverged(node)) { /* maybe since the request */
             data.bytes = 0;
         }
         check_image(node, &serve.fetch, data);

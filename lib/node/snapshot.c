@@ -233,7 +233,7 @@ static bool is_stored_in_use(const struct raft_native *node)
 }
 
 /* Returns how many bytes of entries must be applied before the next snapshot: 50 to 100 % of the
- * size of the last one, without SMALL_BYTES. So the work for an entry does not depend on the size
+ * size of the last one minus SMALL_BYTES. So the work for an entry does not depend on the size
  * of the state, and the nodes rarely take their snapshots at the same time. */
 static uint64_t find_bytes_min(const struct raft_native *node)
 {

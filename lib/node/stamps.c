@@ -1,26 +1,57 @@
 /* SPDX-License-Identifier: MIT
  *
- * Adds a stamp to packets, and checks the stamps of received ones. A stamp has the sender's folder
- * (the id of its data directory) and its founding (the id of its cluster); see folders.h.
- * is_settled means that the founding is committed and stored in the sender's log label. `expects`
- * is the folder that has the receiver's vote in the sender's configuration.
+ * Adds a stamp to Raft messages and state packets, and checks the stamps of received ones. The
+ * checks drop packets of another cluster, and votes and acknowledgements of a wrong data folder.
  *
- * The checks drop packets of another cluster, and votes and acknowledgements of a wrong folder.
+ *     folder      the id of the sender's data folder (folders.h); 0 = there is no stamp
+ *     founding    the id of the sender's cluster; a packet with another one may be "foreign"
+ *     is_settled  that founding is committed, and stored in the label of the sender's log
+ *     expects     the folder that has the receiver's vote, in the sender's configuration
  */
 #include "log/origin.h"
 #include "node/internal.h"
 
 static void note_folder(struct raft_native *node, struct raft_peer_info *peer_info,
                         uint64_t folder);
-static bool is_foreign(const struct raft_native *node, const struct raft_packet *packet);
+static void note_foreign(struct raft_native *node, struct raft_peer_info *peer_info,
+                         const struct raft_packet *packet);
 static bool may_share_founding(const struct raft_native *node, const struct raft_packet *packet);
 static bool adopt_founding(struct raft_native *node, const struct raft_packet *packet);
-static void report_refused(struct raft_native *node, struct raft_peer_info *peer_info,
-                           enum raft_wait_kind kind);
 static bool admit_request(struct raft_native *node, const struct raft_packet *packet);
 static void note_loss(struct raft_native *node, const struct raft_packet *packet);
 static bool admit_reply(struct raft_native *node, struct raft_peer_info *peer_info,
                         uint64_t folder);
+
+/* Reports a refused peer once for each of its processes, and sends it this node's stamp. */
+static void report_refused(struct raft_native *node, struct raft_peer_info *peer_info,
+                           enum raft_wait_kind kind)
+{
+    const struct raft_node_wait wait = {kind, peer_info->peer};
+    if (peer_info->refused != peer_info->incarnation) {
+        peer_info->refused = peer_info->incarnation;
+        NOTIFY(node, waits, &wait);
+        raft_node_state_query(node, peer_info->peer);
+    }
+}
+
+/* Whether the packet is from another founding. An uncommitted founding is an ordinary entry, which
+ * a later leader may replace. But two foundings must not mix if they have the same term, or if one
+ * is committed: Raft would treat their entries as equal. An empty node follows any founding. */
+static bool is_foreign(const struct raft_native *node, const struct raft_packet *packet)
+{
+    const struct raft_node_folders *folders = &node->folders;
+    const struct raft_stamp *stamp = &packet->stamp;
+    if (stamp->founding == 0 || stamp->founding == folders->voter_folders.founding) {
+        return false;
+    }
+    if (folders->label.founding != 0) { /* Only an empty node may change its stored founding. */
+        return folders->has_entries || node->fetch.from != 0 || !stamp->is_settled ||
+               packet->kind == RAFT_PACKET_STATE;
+    }
+    raft_term term = raft_founding_term(stamp->founding);
+    return term != 0 &&
+           (node->commit > 0 || term == raft_founding_term(folders->voter_folders.founding));
+}
 
 /* Older versions cannot read a stamped message. So without a founding, a node with entries stamps a
  * message only if the peer sends stamps. An empty node stamps it unless the peer is known to be
@@ -42,11 +73,12 @@ void raft_node_folders_stamp(struct raft_native *node, struct raft_packet *packe
     }
     const struct raft_voter_folder *voter =
         raft_metadata_find_voter(&folders->voter_folders, packet->to);
-    bool is_reply = !is_message || packet->message.type == RAFT_MESSAGE_APPEND_REPLY;
+    bool has_expects =
+        voter != NULL && is_message && packet->message.type != RAFT_MESSAGE_APPEND_REPLY;
     packet->stamp = (struct raft_stamp){.folder = folders->label.folder,
                                         .founding = folders->voter_folders.founding,
                                         .is_settled = folders->label.founding != 0,
-                                        .expects = voter != NULL && !is_reply ? voter->folder : 0};
+                                        .expects = has_expects ? voter->folder : 0};
     /* In a unanimous election (copies.c) each member votes with the folder that it has. */
     if (folders->needs_all && is_message && packet->message.type == RAFT_MESSAGE_VOTE) {
         packet->stamp.expects = raft_node_peer_info(node, packet->to)->folder;
@@ -57,7 +89,7 @@ bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet 
 {
     const struct raft_stamp *stamp = &packet->stamp;
     bool is_state = packet->kind == RAFT_PACKET_STATE;
-    if (node->folders.label.folder == 0) {
+    if (node->folders.label.folder == 0) { /* This node acts as an older version. */
         return is_state || stamp->folder == 0;
     }
     struct raft_peer_info *peer_info = raft_node_peer_info(node, packet->from);
@@ -70,21 +102,12 @@ bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet 
     }
     raft_node_founding_note_packet(node, peer_info, packet);
     if (is_foreign(node, packet)) {
-        bool has_entries = is_state ? packet->state.extent != RAFT_EXTENT_NONE
-                                    : packet->message.type == RAFT_MESSAGE_APPEND;
-        if (stamp->is_settled && has_entries && node->folders.has_entries) {
-            node->founding.foreign_node = packet->from;
-            node->founding.foreign_heard_at = node->now;
-            report_refused(node, peer_info, RAFT_WAIT_FOREIGN);
-        }
-        if (is_state && !has_entries && node->founding.foreign_node == packet->from) {
-            node->founding.foreign_node = 0; /* It was emptied. */
-        }
+        note_foreign(node, peer_info, packet);
         return is_state && may_share_founding(node, packet);
     }
     if (node->founding.foreign_node == packet->from &&
         stamp->founding == node->folders.voter_folders.founding) {
-        node->founding.foreign_node = 0; /* It was emptied, and has joined this cluster. */
+        node->founding.foreign_node = 0; /* It has joined this cluster. */
     }
     if (node->folders.has_failed || !adopt_founding(node, packet)) {
         return false;
@@ -124,34 +147,31 @@ static void note_folder(struct raft_native *node, struct raft_peer_info *peer_in
     if (peer_info->folder != folder) {
         peer_info->folder = folder;
         peer_info->catch_up_index = node->commit;
-        peer_info->heard = node->now; /* So the update does not reuse its slot. */
+        peer_info->heard = node->now; /* Else the update may give this record to another peer. */
         node->folders.is_stale = true;
         raft_node_folders_update(node);
     }
 }
 
-/* Whether the packet is from another founding. An uncommitted founding is an ordinary entry, which
- * a later leader may replace. But two foundings must not mix if they have the same term, or if one
- * is committed: Raft would treat their entries as equal. An empty node follows any founding. */
-static bool is_foreign(const struct raft_native *node, const struct raft_packet *packet)
+/* Reports the sender of a foreign packet if both nodes have entries. */
+static void note_foreign(struct raft_native *node, struct raft_peer_info *peer_info,
+                         const struct raft_packet *packet)
 {
-    const struct raft_node_folders *folders = &node->folders;
-    const struct raft_stamp *stamp = &packet->stamp;
-    if (stamp->founding == 0 || stamp->founding == folders->voter_folders.founding) {
-        return false;
+    bool is_state = packet->kind == RAFT_PACKET_STATE;
+    bool peer_has_entries = is_state ? packet->state.extent != RAFT_EXTENT_NONE
+                                     : packet->message.type == RAFT_MESSAGE_APPEND;
+    if (packet->stamp.is_settled && peer_has_entries && node->folders.has_entries) {
+        node->founding.foreign_node = packet->from;
+        node->founding.foreign_heard_at = node->now;
+        report_refused(node, peer_info, RAFT_WAIT_FOREIGN);
+    } else if (is_state && !peer_has_entries && node->founding.foreign_node == packet->from) {
+        node->founding.foreign_node = 0; /* Its data was deleted. */
     }
-    if (folders->label.founding != 0) { /* Only an empty node may change its stored founding. */
-        return folders->has_entries || node->fetch.from != 0 || !stamp->is_settled ||
-               packet->kind == RAFT_PACKET_STATE;
-    }
-    raft_term term = raft_founding_term(stamp->founding);
-    return term != 0 &&
-           (node->commit > 0 || term == raft_founding_term(folders->voter_folders.founding));
 }
 
-/* Whether a state packet of another founding is accepted. It is if this node or the sender will
- * adopt the other's founding: that node is empty, or its founding was never committed. Copies
- * (copies.c) need these packets, because they campaign only after all members have answered. */
+/* A foreign state packet is accepted if one of the two nodes will adopt the other's founding: that
+ * node is empty, or its founding was never committed. Copies (copies.c) need these packets, because
+ * they campaign only after all members have answered. */
 static bool may_share_founding(const struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_state *state = &packet->state;
@@ -180,24 +200,12 @@ static bool adopt_founding(struct raft_native *node, const struct raft_packet *p
     return is_stored || stamp->founding == node->folders.voter_folders.founding;
 }
 
-/* Reports a refused peer once for each of its processes, and sends it this node's stamp. */
-static void report_refused(struct raft_native *node, struct raft_peer_info *peer_info,
-                           enum raft_wait_kind kind)
-{
-    const struct raft_node_wait wait = {kind, peer_info->peer};
-    if (peer_info->refused != peer_info->incarnation) {
-        peer_info->refused = peer_info->incarnation;
-        NOTIFY(node, waits, &wait);
-        raft_node_state_query(node, peer_info->peer);
-    }
-}
-
-/* A node accepts entries in any folder, but votes only with the one that the candidate expects. */
+/* Any folder accepts entries, but only the folder that the candidate expects may vote. */
 static bool admit_request(struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_node_folders *folders = &node->folders;
     bool is_vote = packet->message.type == RAFT_MESSAGE_VOTE;
-    if (packet->stamp.founding == 0) { /* The sender does not check folders. */
+    if (packet->stamp.founding == 0) { /* The sender has no founding, so it checks no folders. */
         return folders->label.founding == 0 &&
                (!is_vote || folders->has_entries || raft_node_founding_is_allowed(node) ||
                 raft_node_founding_awaits(node) == packet->from);
@@ -234,8 +242,8 @@ static void note_loss(struct raft_native *node, const struct raft_packet *packet
     NOTIFY(node, differs, &node->data_loss);
 }
 
-/* Lets the core count the replies of only one folder of each member: for a voter, the one in the
- * configuration. Replies of other terms do not come here. */
+/* Lets the core count the append replies of only one folder of each member: for a voter, the one in
+ * the configuration. Another folder causes RAFT_EVENT_REPLACED. Only for replies of this term. */
 static bool admit_reply(struct raft_native *node, struct raft_peer_info *peer_info, uint64_t folder)
 {
     const struct raft_voter_folder *voter =

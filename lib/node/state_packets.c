@@ -1,39 +1,62 @@
 /* SPDX-License-Identifier: MIT
  *
- * Exchanges state packets, in which a node reports its features and the digests of its state
- * (compare.c).
+ * Exchanges state packets, which are not part of Raft. In them a node reports its features, digests
+ * of its state (compare.c), and what it knows of the receiver. This file also keeps the records of
+ * the peers (peer_info.h). An "incarnation" is the id of one process of a node.
  *
- * A follower sends one right after a reply to the leader, which saves a wake-up. It does so if the
- * leader's process has not got one yet or new entries were applied, at most once in HEARTBEATS
- * heartbeats. The leader answers if the follower has no state packet from it. Older versions drop
- * these packets, so the interval grows while there is no answer.
+ * A follower sends a state packet right after a reply to the leader, which saves a wake-up. It does
+ * so until the leader has answered, and after it has applied new entries. Older versions drop these
+ * packets, so the interval grows while there is no answer.
  *
- * A cluster with a member of an older version has no folder ids (folders.h). There a node with an
- * empty log asks the others which entries it had. Until it has these again, it does not vote for a
+ * Data loss: a cluster with a member of an older version has no folder ids (folders.h). There an
+ * empty node asks the others which entries it had. Until it has these again, it does not vote for a
  * node without them. Its former votes stay unknown, so the loss is reported, also after a restart,
- * until the cluster records folders. peer_info.h explains the fields.
+ * until the cluster has folder ids.
  */
 #include "node/internal.h"
 
 enum {
-    HEARTBEATS = 4, /* between two packets */
-    TRIES_MAX = 10  /* each unanswered packet doubles the interval */
+    PAUSE_HEARTBEATS = 4, /* between two state packets to a peer */
+    DOUBLINGS_MAX = 10    /* each unanswered packet doubles that time */
 };
 
-/* Entries between two kept digests, from few to many. Each is a multiple of the one before. */
-static const uint32_t intervals[RAFT_NODE_INTERVALS] = {64, 1024, 16384};
+/* A digest is kept after every 64th, 1024th and 16384th entry. Each divides the next one. */
+static const uint32_t digest_intervals[RAFT_NODE_INTERVALS] = {64, 1024, 16384};
 _Static_assert(RAFT_STATE_DIGESTS == 1 + RAFT_NODE_INTERVALS,
                "one per interval, and the present one");
 
-static void notify_removed(struct raft_native *node, struct raft_peer_info *peer_info);
+static void send_removal_notice(struct raft_native *node, struct raft_peer_info *peer_info);
 static void note_proof(struct raft_peer_info *peer_info, const struct raft_packet *packet);
 static bool must_ignore(struct raft_native *node, const struct raft_message *message);
 static bool awaits_reports(struct raft_native *node);
 static uint32_t ask_members(struct raft_native *node);
-static bool has_sent_state(const struct raft_peer_info *peer_info);
-static bool find_own_digest(const struct raft_native *node, struct raft_digest *digest);
 static void send_state(struct raft_native *node, const struct raft_peer_info *peer_info, bool asks);
-static void delay_next(struct raft_native *node, struct raft_peer_info *peer_info);
+
+/* Whether the peer's present process has sent a state packet. */
+static bool has_sent_state(const struct raft_peer_info *peer_info)
+{
+    return peer_info->state_sender != 0 && peer_info->state_sender == peer_info->incarnation;
+}
+
+/* Returns false if the state has no digest now. */
+static bool find_own_digest(const struct raft_native *node, struct raft_digest *digest)
+{
+    const struct raft_app *app = node->ports.app;
+    if (node->applied == 0 || node->is_ahead || !raft_node_has_state(node) ||
+        app->ops->digest(app) == 0) {
+        return false;
+    }
+    *digest = (struct raft_digest){node->applied, raft_node_digest(node)};
+    return true;
+}
+
+/* Sets the earliest time of the next state packet to this peer. */
+static void delay_next_packet(struct raft_native *node, struct raft_peer_info *peer_info)
+{
+    raft_time wait = PAUSE_HEARTBEATS * node->options.core.heartbeat_interval;
+    peer_info->send_at = node->now + (wait << peer_info->tries);
+    peer_info->tries += !has_sent_state(peer_info) && peer_info->tries < DOUBLINGS_MAX ? 1 : 0;
+}
 
 uint64_t raft_native_features(const struct raft_node *base, raft_id peer)
 {
@@ -83,26 +106,26 @@ bool raft_node_state_note_message(struct raft_native *node, const struct raft_pa
         peer_info->decide_at = node->now + node->options.core.election_timeout;
     }
     if (peer_info->resends_left > 0 && node->now >= peer_info->send_at) {
-        peer_info->send_at = node->now + HEARTBEATS * node->options.core.heartbeat_interval;
+        peer_info->send_at = node->now + PAUSE_HEARTBEATS * node->options.core.heartbeat_interval;
         peer_info->resends_left--;
         send_state(node, peer_info, false);
     }
     if (packet->message.type == RAFT_MESSAGE_VOTE && node->now >= peer_info->send_at) {
-        notify_removed(node, peer_info);
+        send_removal_notice(node, peer_info);
     }
     return !must_ignore(node, &packet->message);
 }
 
 /* A node that was removed while it was down asks for votes: tells it of its removal. */
-static void notify_removed(struct raft_native *node, struct raft_peer_info *peer_info)
+static void send_removal_notice(struct raft_native *node, struct raft_peer_info *peer_info)
 {
     if (raft_node_removal_find(node, peer_info->peer) != 0) {
-        delay_next(node, peer_info);
+        delay_next_packet(node, peer_info);
         send_state(node, peer_info, false);
     }
 }
 
-/* Records the last entry that the peer's process has proved to have. A follower acknowledges only
+/* Records the last entry that a message proves its sender to have. A follower acknowledges only
  * what is on disk. A leader's disk may lag, so its commit index is used. */
 static void note_proof(struct raft_peer_info *peer_info, const struct raft_packet *packet)
 {
@@ -157,7 +180,8 @@ static bool awaits_reports(struct raft_native *node)
         return false;
     }
     if (node->reports_deadline == 0) {
-        node->reports_deadline = node->now + HEARTBEATS * node->options.core.heartbeat_interval;
+        node->reports_deadline =
+            node->now + PAUSE_HEARTBEATS * node->options.core.heartbeat_interval;
     }
     return node->now < node->reports_deadline && ask_members(node) > 0;
 }
@@ -183,12 +207,12 @@ static uint32_t ask_members(struct raft_native *node)
 void raft_node_state_keep_digest(struct raft_native *node)
 {
     struct raft_digest digest;
-    if (!node->options.compares || node->applied % intervals[0] != 0 ||
+    if (!node->options.compares || node->applied % digest_intervals[0] != 0 ||
         !find_own_digest(node, &digest)) {
         return;
     }
-    for (uint32_t i = 0; i < RAFT_NODE_INTERVALS && node->applied % intervals[i] == 0; i++) {
-        node->digests[i][node->applied / intervals[i] % RAFT_NODE_DIGESTS] = digest;
+    for (uint32_t i = 0; i < RAFT_NODE_INTERVALS && node->applied % digest_intervals[i] == 0; i++) {
+        node->digests[i][node->applied / digest_intervals[i] % RAFT_NODE_DIGESTS] = digest;
     }
 }
 
@@ -199,7 +223,7 @@ bool raft_node_state_find_digest(const struct raft_native *node, raft_index inde
         return index != 0 && find_own_digest(node, digest);
     }
     for (uint32_t i = 0; i < RAFT_NODE_INTERVALS; i++) {
-        *digest = node->digests[i][index / intervals[i] % RAFT_NODE_DIGESTS];
+        *digest = node->digests[i][index / digest_intervals[i] % RAFT_NODE_DIGESTS];
         if (digest->index == index) {
             return true;
         }
@@ -218,16 +242,16 @@ void raft_node_state_offer(struct raft_native *node, raft_id leader)
         node->resends_left = RAFT_NODE_STATE_REPEATS;
     }
     bool asks = raft_node_has_diverged(node); /* A new leader may not know that it must compare. */
-    if (node->now < peer_info->send_at ||
-        (has_sent_state(peer_info) && node->resends_left == 0 && !asks)) {
+    bool has_news = !has_sent_state(peer_info) || node->resends_left != 0 || asks;
+    if (node->now < peer_info->send_at || !has_news) {
         return;
     }
-    delay_next(node, peer_info);
+    delay_next_packet(node, peer_info);
     node->resends_left -= node->resends_left > 0 ? 1 : 0;
     send_state(node, peer_info, asks);
 }
 
-/* Handles what another node reports about this node. */
+/* Handles a report about this node: it has lost data, its state differs, or it is equal again. */
 static void note_report(struct raft_native *node, raft_id from, const struct raft_state *state)
 {
     const raft_id self = node->options.core.id;
@@ -258,8 +282,8 @@ void raft_node_state_receive(struct raft_native *node, const struct raft_packet 
         return;
     }
     struct raft_peer_info *peer_info = raft_node_peer_info(node, packet->from);
-    bool is_new = peer_info->state_sender != packet->incarnation;
-    if (is_new) {
+    bool is_new_process = peer_info->state_sender != packet->incarnation;
+    if (is_new_process) {
         raft_node_compare_forget(peer_info);
     }
     peer_info->incarnation = packet->incarnation;
@@ -269,11 +293,12 @@ void raft_node_state_receive(struct raft_native *node, const struct raft_packet 
     peer_info->tries = 0;
     peer_info->commit = state->commit;
     peer_info->commit_of_others = state->commit_of_others;
+    bool knows_this_process = state->known == node->options.incarnation;
     /* A restarted peer must learn which entries it had, even if it has not asked. */
-    if (is_new || state->asks || state->known != node->options.incarnation) {
+    if (is_new_process || state->asks || !knows_this_process) {
         send_state(node, peer_info, false);
     }
-    if (state->known == node->options.incarnation) {
+    if (knows_this_process) {
         peer_info->has_reported = true;
         note_report(node, packet->from, state);
     }
@@ -301,32 +326,6 @@ struct raft_peer_info *raft_node_peer_info(struct raft_native *node, raft_id pee
     return oldest;
 }
 
-/* Whether the peer's present process has sent a state packet. */
-static bool has_sent_state(const struct raft_peer_info *peer_info)
-{
-    return peer_info->state_sender != 0 && peer_info->state_sender == peer_info->incarnation;
-}
-
-/* Returns false if the state has no digest now. */
-static bool find_own_digest(const struct raft_native *node, struct raft_digest *digest)
-{
-    const struct raft_app *app = node->ports.app;
-    if (node->applied == 0 || node->is_ahead || !raft_node_has_state(node) ||
-        app->ops->digest(app) == 0) {
-        return false;
-    }
-    *digest = (struct raft_digest){node->applied, raft_node_digest(node)};
-    return true;
-}
-
-/* Sets the earliest time of the next state packet to this peer. */
-static void delay_next(struct raft_native *node, struct raft_peer_info *peer_info)
-{
-    raft_time wait = HEARTBEATS * node->options.core.heartbeat_interval;
-    peer_info->send_at = node->now + (wait << peer_info->tries);
-    peer_info->tries += !has_sent_state(peer_info) && peer_info->tries < TRIES_MAX ? 1 : 0;
-}
-
 void raft_node_state_query(struct raft_native *node, raft_id peer)
 {
     send_state(node, raft_node_peer_info(node, peer), true);
@@ -349,7 +348,7 @@ static void send_state(struct raft_native *node, const struct raft_peer_info *pe
     raft_node_founding_describe(node, state);
     if (find_own_digest(node, &state->digests[0])) {
         for (uint32_t i = 0; i < RAFT_NODE_INTERVALS; i++) {
-            raft_index index = node->applied - node->applied % intervals[i];
+            raft_index index = node->applied - node->applied % digest_intervals[i];
             if (!raft_node_state_find_digest(node, index, &state->digests[i + 1])) {
                 state->digests[i + 1] = (struct raft_digest){.index = 0};
             }
