@@ -46,7 +46,6 @@ void catch_crashes(const struct node_options *options)
     const struct sigaction action = {.sa_sigaction = handle_crash, .sa_flags = SA_SIGINFO};
     ready_fd = &options->ready_fd;
     for (int i = 0; i < SIGNALS_COUNT; i++) {
-        (void)sigaction(signals[i], &action,
-                        &former_actions[i]); /* It cannot fail for these signals. */
+        (void)sigaction(signals[i], &action, &former_actions[i]); /* It cannot fail for these. */
     }
 }

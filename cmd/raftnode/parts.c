@@ -166,8 +166,8 @@ static void force_role(struct parts *parts, struct raft_node_options *node)
     node->peers_count = start->peers_count;
 }
 
-/* Sets when snapshots are taken: from the options, else from the cluster's file. By default an
- * eighth of that many entries stays in the log before a snapshot. */
+/* Sets when snapshots are taken: from the options, else from the cluster's file. With the file's
+ * value, an eighth of it is the default number of entries that stay before a snapshot. */
 static void choose_snapshots(const struct node_options *options, const struct raft_spec *spec,
                              struct raft_node_options *node)
 {
@@ -205,9 +205,9 @@ static void choose_founding(const struct node_options *options, const struct raf
     /* `others` gets the nodes that are not in node->config. Founders are marked as voters. */
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         bool is_gone = options->table != NULL && spec->nodes[i].member == RAFT_SPEC_GONE;
-        bool is_other_founder = raft_spec_is_founder(spec, spec->nodes[i].id);
-        if (!is_gone && (!is_founder || !is_other_founder)) {
-            uint32_t flags = is_other_founder ? RAFT_MEMBER_VOTER : RAFT_MEMBER_LEARNER;
+        bool is_listed_founder = raft_spec_is_founder(spec, spec->nodes[i].id);
+        if (!is_gone && (!is_founder || !is_listed_founder)) {
+            uint32_t flags = is_listed_founder ? RAFT_MEMBER_VOTER : RAFT_MEMBER_LEARNER;
             (void)raft_config_set(&node->others, spec->nodes[i].id, flags); /* They fit. */
         }
     }
