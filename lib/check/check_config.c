@@ -17,8 +17,7 @@ struct config_state {
     } nodes[RAFT_AUDIT_NODES_MAX];
 };
 
-/* An entry also counts as committed if a quorum has it on disk and no node has reported that
- * yet. */
+/* An entry on the disks of a quorum counts as committed, even if no node has reported that. */
 static bool is_committed(const struct raft_audit *audit, const struct raft_chain *chain,
                          raft_index index)
 {

@@ -3,6 +3,9 @@
  * Checks a real cluster by comparing each report with earlier ones (live.h). Terms, entries and
  * applied entries are kept in rings, at term % TERMS and index % MARKS. A failure is recorded at
  * once; raft_live_result() decides whether a check without a failure is ok, unknown or unchecked.
+ *
+ * A "program" is a user's Raft. Its "adapter" infers its state from its messages, so some fields
+ * may be unknown. A "promise" is a term, a vote or an entry that a node has confirmed to another.
  */
 #include "check/live.h"
 
@@ -40,7 +43,7 @@ struct raft_live {
     struct mark entries[MARKS];
     struct raft_live_applied applied[MARKS];        /* the first report of each */
     struct raft_live_node nodes[RAFT_NODES_MAX];    /* as last seen; id 0 = free */
-    uint32_t missing_fields[RAFT_NODES_MAX];        /* by node: unknown in its last useful report */
+    uint32_t missing_fields[RAFT_NODES_MAX];        /* by node: what it has not shown */
     uint32_t fields_before_restart[RAFT_NODES_MAX]; /* by node: known in an earlier process */
     bool awaits_promises[RAFT_NODES_MAX]; /* restarted, and its promises are not known yet */
     bool has_programs;
@@ -68,8 +71,6 @@ static const uint32_t needs[RAFT_LIVE_COUNT] = {
 
 static struct raft_live_node *find_node(struct raft_live *live, raft_id id);
 static struct term *find_term(struct raft_live *live, raft_term term);
-static void judge_progress(struct raft_live *live, const struct raft_live_node *before,
-                           const struct raft_live_node *node);
 static void fail(struct raft_live *live, enum raft_live_check check, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
@@ -145,62 +146,39 @@ static bool count_if_known(struct raft_live *live, enum raft_live_check check, u
     return is_known;
 }
 
-void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
-{
-    struct raft_live_node *before = find_node(live, node->id);
-    if (before == NULL) {
-        return;
-    }
-    /* A field that was known before a restart does not make a check "not checked" after it. */
-    size_t place = (size_t)(before - live->nodes);
-    if (before->incarnation != 0 && before->incarnation != node->incarnation) {
-        live->fields_before_restart[place] = ~live->missing_fields[place];
-        live->awaits_promises[place] = (node->unknown & needs[RAFT_LIVE_PROMISES]) != 0;
-    } else if (live->awaits_promises[place]) { /* Its adapter has compared them. */
-        live->awaits_promises[place] = !count_if_known(live, RAFT_LIVE_PROMISES, node->unknown);
-    }
-    if (before->incarnation == 0 || node->unknown != RAFT_KNOWN_ALL) {
-        live->missing_fields[place] = node->unknown & ~live->fields_before_restart[place];
-    }
-    if (before->incarnation != 0 && !live->is_remote) {
-        judge_progress(live, before, node);
-    }
-    (void)count_if_known(live, RAFT_LIVE_SELF, node->unknown); /* The node checks itself. */
-    if (node->role == RAFT_ROLE_LEADER && (node->unknown & needs[RAFT_LIVE_ELECTION]) == 0 &&
-        !live->is_remote) {
-        raft_live_leader(live, node->id, node->term);
-    }
-    *before = *node;
-    live->has_node = true;
-}
-
-/* Compares two states of a node: nothing goes back within a process, and a restart keeps what the
- * node has promised. */
+/* Within one process, the term, the commit index and a leader's log never go back. */
 static void judge_progress(struct raft_live *live, const struct raft_live_node *before,
                            const struct raft_live_node *node)
 {
-    bool is_same_process = before->incarnation == node->incarnation;
-    bool is_same_term = node->term == before->term;
     uint32_t unknown = before->unknown | node->unknown;
     bool has_indexes = count_if_known(live, RAFT_LIVE_MONOTONE, unknown);
-    if (is_same_process && (unknown & RAFT_KNOWN_TERM) == 0 && node->term < before->term) {
+    if (before->incarnation != node->incarnation) {
+        return;
+    }
+    if ((unknown & RAFT_KNOWN_TERM) == 0 && node->term < before->term) {
         fail(live, RAFT_LIVE_MONOTONE, "the term of n%u goes back from %llu to %llu", node->id,
              (ull)before->term, (ull)node->term);
     }
-    if (is_same_process && has_indexes && node->commit < before->commit) {
+    if (has_indexes && node->commit < before->commit) {
         fail(live, RAFT_LIVE_MONOTONE, "the commit index of n%u goes back from %llu to %llu",
              node->id, (ull)before->commit, (ull)node->commit);
     }
-    if (is_same_process && is_same_term && before->role == RAFT_ROLE_LEADER &&
-        node->role == RAFT_ROLE_LEADER && count_if_known(live, RAFT_LIVE_APPEND_ONLY, unknown) &&
+    bool still_leads = node->term == before->term && before->role == RAFT_ROLE_LEADER &&
+                       node->role == RAFT_ROLE_LEADER;
+    if (still_leads && count_if_known(live, RAFT_LIVE_APPEND_ONLY, unknown) &&
         node->last < before->last && !live->has_programs) { /* A program's `last` is inferred. */
         fail(live, RAFT_LIVE_APPEND_ONLY, "the log of leader n%u shrinks from %llu to %llu",
              node->id, (ull)before->last, (ull)node->last);
     }
-    if (is_same_process || (node->boots != 0 && node->boots <= before->boots)) {
-        return; /* A new store has promised nothing, and has no vote. */
-    }
-    if (!count_if_known(live, RAFT_LIVE_PROMISES, node->unknown)) {
+}
+
+/* A restarted node must keep its promises, unless it has a new store. */
+static void judge_promises(struct raft_live *live, const struct raft_live_node *before,
+                           const struct raft_live_node *node)
+{
+    bool has_new_store = node->boots != 0 && node->boots <= before->boots;
+    if (before->incarnation == node->incarnation || has_new_store ||
+        !count_if_known(live, RAFT_LIVE_PROMISES, node->unknown)) {
         return;
     }
     bool is_vote_lost = node->term == before->promised_term && before->promised_vote != 0 &&
@@ -216,6 +194,38 @@ static void judge_progress(struct raft_live *live, const struct raft_live_node *
              node->id, (ull)node->term, (ull)node->last, (ull)before->promised_term,
              (ull)before->promised_index);
     }
+}
+
+void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
+{
+    struct raft_live_node *before = find_node(live, node->id);
+    if (before == NULL) {
+        return;
+    }
+    size_t place = (size_t)(before - live->nodes);
+    bool is_first_report = before->incarnation == 0;
+    bool shows_a_field = node->unknown != RAFT_KNOWN_ALL;
+    if (!is_first_report && before->incarnation != node->incarnation) {
+        /* A field that was known before a restart does not make a check "not checked" after it. */
+        live->fields_before_restart[place] = ~live->missing_fields[place];
+        live->awaits_promises[place] = (node->unknown & needs[RAFT_LIVE_PROMISES]) != 0;
+    } else if (live->awaits_promises[place]) { /* Its adapter has compared them. */
+        live->awaits_promises[place] = !count_if_known(live, RAFT_LIVE_PROMISES, node->unknown);
+    }
+    if (is_first_report || shows_a_field) {
+        live->missing_fields[place] = node->unknown & ~live->fields_before_restart[place];
+    }
+    if (!is_first_report && !live->is_remote) {
+        judge_progress(live, before, node);
+        judge_promises(live, before, node);
+    }
+    (void)count_if_known(live, RAFT_LIVE_SELF, node->unknown); /* The node checks itself. */
+    if (node->role == RAFT_ROLE_LEADER && (node->unknown & needs[RAFT_LIVE_ELECTION]) == 0 &&
+        !live->is_remote) {
+        raft_live_leader(live, node->id, node->term);
+    }
+    *before = *node;
+    live->has_node = true;
 }
 
 /* Counts a comparison of two entries. Keeps their index and terms, unless the check is broken. */
@@ -240,7 +250,7 @@ const char *raft_live_proof(const struct raft_live_result *result, const char *n
 }
 
 /* A user's program may show an entry of term 0 only because it has left a field at 0. */
-static bool is_assumed(const struct raft_live *live, raft_term term)
+static bool may_be_placeholder(const struct raft_live *live, raft_term term)
 {
     return live->has_programs && term == 0;
 }
@@ -250,7 +260,7 @@ void raft_live_entry(struct raft_live *live, raft_id id, raft_index index, raft_
 {
     struct mark *known = &live->entries[index % MARKS];
     const struct raft_live_applied *applied = &live->applied[index % MARKS];
-    if (is_assumed(live, term)) {
+    if (may_be_placeholder(live, term)) {
         return;
     }
     if (known->index == index && known->term == term) {
@@ -279,7 +289,7 @@ void raft_live_entry(struct raft_live *live, raft_id id, raft_index index, raft_
 void raft_live_apply(struct raft_live *live, const struct raft_live_applied *applied)
 {
     struct raft_live_applied *known = &live->applied[applied->index % MARKS];
-    if (is_assumed(live, applied->term)) {
+    if (may_be_placeholder(live, applied->term)) {
         return;
     }
     if (known->index != applied->index) {
@@ -307,7 +317,7 @@ void raft_live_apply(struct raft_live *live, const struct raft_live_applied *app
 
 void raft_live_found(struct raft_live *live, enum raft_live_check check, const char *text)
 {
-    live->results[check].state = RAFT_LIVE_OK;
+    live->results[check].state = RAFT_LIVE_OK; /* Else fail() would keep an earlier text. */
     live->results[check].index = 0;
     live->results[check].judged += live->results[check].judged == 0 ? 1 : 0;
     fail(live, check, "%s", text);
@@ -399,14 +409,13 @@ static void explain_ok(const struct raft_live *live, enum raft_live_check check,
 void raft_live_result(const struct raft_live *live, enum raft_live_check check,
                       struct raft_live_result *result)
 {
-    bool needs_events = check == RAFT_LIVE_ELECTION;
     *result = live->results[check];
     if (live->is_edited) {
         const char *found = live->results[check].text;
         result->state = RAFT_LIVE_UNKNOWN;
         (void)snprintf(result->text, sizeof result->text, "a node was edited by hand%s%.160s",
                        found[0] != 0 ? ": " : "", found);
-    } else if (result->state == RAFT_LIVE_OK && live->lost > 0 && needs_events) {
+    } else if (result->state == RAFT_LIVE_OK && live->lost > 0 && check == RAFT_LIVE_ELECTION) {
         result->state = RAFT_LIVE_UNKNOWN;
         (void)snprintf(result->text, sizeof result->text,
                        "%llu events were overwritten before they were read", (ull)live->lost);

@@ -110,8 +110,8 @@ char *raft_hunt_write(const struct raft_hunt_plan *plan)
                      may_inject(&writer, RAFT_SIM_FAULT_CLOCK);
     uint32_t kind = plan->kind;
     if (kind == RAFT_HUNT_MIXED || (kind >= RAFT_HUNT_REIGNS && !can_elect)) {
-        kind = RAFT_HUNT_BLIND +
-               draw_below(&writer, can_elect ? 4 : 2); /* The last two use `elect`. */
+        /* The last two kinds use `elect`. */
+        kind = RAFT_HUNT_BLIND + draw_below(&writer, can_elect ? 4 : 2);
     }
     generators[kind](&writer);
     if (can_elect && (writer.has_backlog || chance(&writer, 30))) {

@@ -204,7 +204,7 @@ static bool write_track(const struct raft_sim_track *track, uint32_t stream, FIL
     return status >= 0 && fputc('\n', out) == '\n';
 }
 
-/* Reads the first line. Returns what is wrong, or NULL. */
+/* Returns what is wrong with the first line, or NULL. */
 static const char *read_title(struct raft_sim_recording *recording, const char **text)
 {
     bool good = strncmp(*text, title, strlen(title)) == 0;

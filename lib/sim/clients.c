@@ -26,8 +26,7 @@ enum {
     MAGNITUDES = 8, /* a large value has at most LARGE_VALUE_MAX >> 0..7 bytes */
     NAME_BYTES = 24 /* of an operation: the id of its client, and its number */
 };
-/* A command is one of KINDS kinds. Those below LARGE_PUT are small puts, those above DELETE
- * gets. */
+/* The kinds of command below LARGE_PUT are small puts. Those above DELETE are gets. */
 enum { LARGE_PUT = 11, DELETE = 12, KINDS = 16 };
 
 struct raft_sim_client {

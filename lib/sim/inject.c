@@ -387,8 +387,7 @@ bool raft_sim_inject_may_lose(const struct raft_sim *sim, raft_id id)
     return (lost & bit) == 0 && raft_audit_can_go_on(sim->audit, ~(lost | bit));
 }
 
-/* Schedules the next periodic fault of this kind, within two periods. Choice 0 is the latest
- * time. */
+/* Schedules the next fault of this kind within two periods. Choice 0 is the latest time. */
 static void plan_next(struct raft_sim *sim, enum raft_sim_fault fault)
 {
     raft_time period = sim->workload.periods[fault];

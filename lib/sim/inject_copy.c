@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
  * The fault "copy": a node restarts on an older copy of its disk, or many nodes on exact copies, as
- * when their folders are moved. Each copy has a new folder id (node/copies.c).
+ * when their folders are moved. Each copy has a new folder id, so it is not registered as a voter.
+ * Without a majority of registered folders, all members must vote in an election (node/copies.c).
  */
 #include "log/origin.h"
 #include "sim/inject.h"
 
 enum {
-    MOVE_PERMILLE = 300,  /* faults that also move folders */
-    MOVED_PERMILLE = 800, /* the chance of each node but a leader to be moved then */
-    SPARED_PERMILLE = 600 /* moves that leave the leader alone */
+    MOVE_PERMILLE = 300,        /* faults that also move folders */
+    MOVE_NODE_PERMILLE = 800,   /* the chance of each node but a leader to be moved then */
+    SPARE_LEADER_PERMILLE = 600 /* moves that leave the leader alone */
 };
 
 static uint32_t copy_stream(void)
@@ -30,8 +31,7 @@ static void take_copy(const struct raft_sim_process *process, struct raft_sim_co
 }
 
 /* Replaces the disk of a node that is down with the copy. For the checkers this is a new disk,
- * which has promised nothing. Every host gets a cluster file with all nodes, as the manual
- * demands. */
+ * which has promised nothing. All hosts get a cluster file with all nodes, as the manual says. */
 static void put_copy_back(struct raft_sim_process *process, const struct raft_sim_copy *copy)
 {
     struct raft_audit_disk *facts = &process->facts->disk;
@@ -51,13 +51,11 @@ static void put_copy_back(struct raft_sim_process *process, const struct raft_si
     raft_chain_copy(&facts->chain, &copy->facts.chain, copy->facts.chain.count);
 }
 
-/* Restarts many nodes on exact copies. Then all members may have to vote, so this is skipped unless
- * all can and a quorum has its data. If a disk is empty, the leader is always moved too: it may not
- * have noticed that loss, and could take the vote from a copy. */
+/* Restarts many nodes on exact copies, if all members can vote and a quorum has its data. */
 static void move_folders(struct raft_sim *sim)
 {
     struct raft_sim_copy exact = {.log = NULL};
-    uint64_t emptied = raft_sim_unregistered(sim);
+    uint64_t emptied = raft_sim_unregistered(sim); /* The loop removes the copies from this set. */
     for (raft_id id = 1; id <= sim->started_max; id++) {
         emptied &= ~((uint64_t)raft_sim_is_copy(sim, id) << (id - 1));
     }
@@ -65,12 +63,13 @@ static void move_folders(struct raft_sim *sim)
         !raft_audit_can_go_on(sim->audit, ~emptied)) {
         return;
     }
-    bool spares_leader = emptied == 0 && raft_sim_chance(sim, copy_stream(), SPARED_PERMILLE);
+    /* A leader that has not noticed an emptied disk yet could take the vote from a copy. */
+    bool spares_leader = emptied == 0 && raft_sim_chance(sim, copy_stream(), SPARE_LEADER_PERMILLE);
     for (raft_id id = 1; id <= sim->started_max; id++) {
         struct raft_sim_process *process = raft_sim_process(sim, id);
         bool leads = process->facts->role == RAFT_ROLE_LEADER;
         bool is_moved =
-            leads ? !spares_leader : raft_sim_chance(sim, copy_stream(), MOVED_PERMILLE);
+            leads ? !spares_leader : raft_sim_chance(sim, copy_stream(), MOVE_NODE_PERMILLE);
         if (is_moved) {
             raft_sim_inject_crash(sim, id);
             take_copy(process, &exact);
@@ -81,7 +80,7 @@ static void move_folders(struct raft_sim *sim)
     raft_sim_copy_finish(&exact);
 }
 
-/* The first hit takes a copy, and the next one puts it back, if a majority keeps its data. */
+/* The first call for a node takes a copy. A later one puts it back, if a quorum keeps its data. */
 void raft_sim_inject_copy(struct raft_sim *sim, raft_id id)
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
@@ -96,7 +95,7 @@ void raft_sim_inject_copy(struct raft_sim *sim, raft_id id)
         put_copy_back(process, &process->copy);
         raft_sim_copy_finish(&process->copy);
         raft_sim_trace(sim, RAFT_SIM_WORLD, id, "gets an older copy of its disk");
-        move_permille = 2 * MOVE_PERMILLE; /* A move then needs a unanimous election. */
+        move_permille = 2 * MOVE_PERMILLE; /* to test an election with an old copy */
     }
     if (raft_sim_chance(sim, copy_stream(), move_permille)) {
         move_folders(sim);

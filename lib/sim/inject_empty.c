@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * The fault "wipe": nodes lose their disks and restart empty. It prefers founders (the first
- * members), often several at once, and partitions them with nodes that have not stored the founding
- * (node/folders.h).
+ * The fault "wipe": nodes lose their disks and restart empty. The founders (the first members)
+ * create the cluster once; that is its founding (node/folders.h). A node is "empty" while it has
+ * not stored the founding. The danger is that empty founders create a second cluster, so this fault
+ * prefers founders, wipes several at once, and cuts the empty nodes off from the others.
  */
 #include "sim/inject.h"
 
-enum { PARTITION_PERMILLE = 700 }; /* wipes that come with a partition */
+enum { EXTRA_WIPES_MAX = 3, PARTITION_PERMILLE = 700 /* wipes that come with a partition */ };
 
 static uint32_t wipe_stream(void)
 {
@@ -42,8 +43,7 @@ static bool may_wipe(struct raft_sim *sim, raft_id id)
            (is_reachable || !raft_sim_could_found_again(sim, id));
 }
 
-/* Such a founder may have heard the other empty founders already, so its links must not be
- * clogged. */
+/* Such a founder may have heard the other empty ones already, so no clog may follow. */
 static bool has_running_empty_founder(struct raft_sim *sim)
 {
     uint64_t empty = raft_sim_without_founding(sim);
@@ -55,9 +55,9 @@ static bool has_running_empty_founder(struct raft_sim *sim)
     return false;
 }
 
-/* Clogs all links of the empty nodes. The links between two of them open first. That is safe only
- * if a founder still has its data: empty nodes do not wait for members that joined later, because
- * their cluster files do not list them. */
+/* Holds back (clogs) all packets of the empty nodes; the links between two of them open first. That
+ * is safe only if a founder still has its data: empty nodes do not wait for members that joined
+ * later, because their cluster files do not list them. */
 static void clog_empty_nodes(struct raft_sim *sim)
 {
     uint64_t empty = raft_sim_without_founding(sim);
@@ -79,23 +79,24 @@ static void clog_empty_nodes(struct raft_sim *sim)
     }
 }
 
-/* Wipes this node, and then the nodes `more`, .., 2, 1, where `more` is drawn from 0..3. If one of
- * them must keep its disk, and members may change, also adds a member. */
+/* Wipes this node, and then the nodes `extra`, .., 2, 1. If one of them cannot be wiped, and
+ * members may change, also adds a member. */
 void raft_sim_inject_empty(struct raft_sim *sim, raft_id id)
 {
     bool has_partition = draw_partition(sim);
-    bool is_blocked = false;
-    bool could_found = false;
+    bool has_skipped = false;
+    bool risks_second_cluster = false;
     bool may_clog =
         sim->options.founding == RAFT_SIM_FOUNDING_MAJORITY && !has_running_empty_founder(sim);
-    for (uint64_t more = raft_sim_below(sim, wipe_stream(), 4); id != 0; id = (raft_id)more--) {
+    raft_id extra = (raft_id)raft_sim_below(sim, wipe_stream(), EXTRA_WIPES_MAX + 1);
+    for (; id != 0; id = extra--) {
         if (id > sim->started_max || !may_wipe(sim, id)) {
-            is_blocked = true;
+            has_skipped = true;
             continue;
         }
         raft_sim_wipe(sim, id);
-        could_found |= raft_sim_could_found_again(sim, id);
-        if (has_partition || could_found) {
+        risks_second_cluster |= raft_sim_could_found_again(sim, id);
+        if (has_partition || risks_second_cluster) {
             raft_sim_start(sim, id); /* at once: it is cut off, or must hear the others */
         } else {
             raft_sim_inject_crash(sim, id); /* It is down already; this schedules its restart. */
@@ -103,10 +104,10 @@ void raft_sim_inject_empty(struct raft_sim *sim, raft_id id)
     }
     if (has_partition) {
         raft_sim_partition(sim, raft_sim_without_founding(sim));
-    } else if (could_found && may_clog) {
+    } else if (risks_second_cluster && may_clog) {
         clog_empty_nodes(sim);
     }
-    if (is_blocked && sim->workload.periods[RAFT_SIM_FAULT_MEMBER] > 0) {
+    if (has_skipped && sim->workload.periods[RAFT_SIM_FAULT_MEMBER] > 0) {
         raft_sim_inject_add_member(sim);
     }
 }

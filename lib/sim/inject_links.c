@@ -21,8 +21,7 @@ static uint32_t partition_stream(void)
     return raft_sim_inject_stream(RAFT_SIM_FAULT_PARTITION);
 }
 
-/* Draws a partition, which replaces the present cuts or adds to them. It expires after some
- * time. */
+/* Draws a partition that lasts for some time. It replaces the present cuts or adds to them. */
 void raft_sim_inject_partition(struct raft_sim *sim)
 {
     struct raft_fault fault = {.kind = "injected", .target = "links", .made = sim->now};

@@ -88,8 +88,7 @@ static void search(struct work *work)
     raft_sim_recording_finish(&work->used);
 }
 
-/* Runs the candidate. If it still fails and is not too large, makes it the best and returns
- * true. */
+/* Returns true if the candidate still fails and is not too large. It then becomes the best. */
 static bool keeps_failing(struct work *work)
 {
     struct raft_sim_minimise *minimise = work->minimise;

@@ -298,8 +298,7 @@ static bool wait_for_link(struct raft_sim *sim, const struct raft_sim_datagram *
     return true;
 }
 
-/* Flips bits in a real datagram and checks that a receiver would reject it. Nothing is
- * delivered. */
+/* Flips bits in a real datagram and checks that a receiver would reject it. Delivers nothing. */
 static void damage(struct raft_sim *sim, const struct raft_packet *packet, uint64_t dice)
 {
     static uint8_t wire[RAFT_PACKET_BYTES_MAX];

@@ -141,8 +141,7 @@ static void judge(const struct raft_sim *sim, struct raft_sim_result *result)
     (void)snprintf(result->checker, sizeof result->checker, "%s", check);
 }
 
-/* Reads one NAME=VALUE of a note into the trial. Returns false, with a message, if it is
- * invalid. */
+/* Reads one NAME=VALUE of a note. Returns false, with a message, if it is invalid. */
 static bool read_field(struct raft_sim_trial *trial, const char *name, const char *value,
                        char *message, size_t message_bytes)
 {

@@ -159,8 +159,26 @@ static void note_error(struct raft_story_errors *errors, const struct raft_sim_p
     }
 }
 
-/* Records an answer in the history and the trace, and checks the key after a read. A refused
- * request did nothing, so the history gets it as a read without a result. */
+static void note_result(struct asked_request *request, const struct raft_kv_result *result,
+                        struct raft_history_operation *operation)
+{
+    struct raft_story_asked *asked = &request->asks->asked;
+    uint32_t *newest = &(request->is_read ? asked->answered : asked->written)[request->key];
+    *newest = request->number > *newest ? request->number : *newest;
+    if (result->status == RAFT_KV_NOT_FOUND) {
+        asked->has_absent = true;
+        operation->status = RAFT_HISTORY_ABSENT;
+        (void)snprintf(request->result, sizeof request->result, "no such key");
+    } else if (request->is_read) {
+        raft_text_escape(result->value, request->result, sizeof request->result);
+        if (!raft_text_number(request->result, &operation->result) || operation->result == 0) {
+            operation->result = UINT64_MAX; /* No request has written this value. */
+        }
+    }
+}
+
+/* A request has succeeded (is_done), was refused, or has an unknown outcome. A refused one did
+ * nothing, so it becomes a read without a result. An unknown one may take effect later. */
 static void note_answer(void *context, enum raft_reply_status status, raft_index index,
                         struct raft_span bytes)
 {
@@ -179,34 +197,23 @@ static void note_answer(void *context, enum raft_reply_status status, raft_index
         (result.status == RAFT_KV_OK || (result.status == RAFT_KV_NOT_FOUND && request->is_read));
     bool is_refused =
         status != RAFT_REPLY_OK && status != RAFT_REPLY_UNKNOWN && status != RAFT_REPLY_EXPIRED;
-    operation->action = is_refused ? RAFT_HISTORY_GET : operation->action;
     request->answer = ++asks->moment;
-    operation->done = is_done ? request->answer : RAFT_HISTORY_NEVER;
     request->answered = sim->elapsed;
+    operation->action = is_refused ? RAFT_HISTORY_GET : operation->action;
+    operation->done = is_done ? request->answer : RAFT_HISTORY_NEVER;
     (void)snprintf(request->result, sizeof request->result, "%s",
                    is_done || status != RAFT_REPLY_OK ? raft_reply_status_name(status) : "error");
-    if (is_done && result.status == RAFT_KV_NOT_FOUND) {
-        operation->status = RAFT_HISTORY_ABSENT;
-        (void)snprintf(request->result, sizeof request->result, "no such key");
-    } else if (is_done && request->is_read) {
-        raft_text_escape(result.value, request->result, sizeof request->result);
-        bool is_number = raft_text_number(request->result, &operation->result);
-        /* UINT64_MAX stands for a value that no request has written. */
-        operation->result = is_number && operation->result != 0 ? operation->result : UINT64_MAX;
+    if (is_done) {
+        note_result(request, &result, operation);
+    } else if (sim->guest != NULL && bytes.bytes > 0) {
+        note_error(&asks->asked.errors[request->is_read], request->process,
+                   status == RAFT_REPLY_OK ? result.value : bytes);
     }
+    bool leads = request->process->facts->role == RAFT_ROLE_LEADER || raft_sim_nodes(sim) == 1;
+    asks->asked.has_leader_answered |= leads && bytes.bytes > 0;
     describe(request, what, sizeof what);
     raft_sim_trace(sim, RAFT_SIM_ANSWERS, request->process->id, "answers %s: %s", what,
                    request->result);
-    struct raft_story_asked *asked = &asks->asked;
-    uint32_t *newest = &(request->is_read ? asked->answered : asked->written)[request->key];
-    bool leads = request->process->facts->role == RAFT_ROLE_LEADER || raft_sim_nodes(sim) == 1;
-    *newest = is_done && request->number > *newest ? request->number : *newest;
-    asked->has_absent |= is_done && result.status == RAFT_KV_NOT_FOUND;
-    asked->has_leader_answered |= leads && bytes.bytes > 0;
-    if (!is_done && sim->guest != NULL && bytes.bytes > 0) {
-        note_error(&asked->errors[request->is_read], request->process,
-                   status == RAFT_REPLY_OK ? result.value : bytes);
-    }
     if (is_done && request->is_read) {
         check_key(request);
     }

@@ -7,8 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Copies the core's status. Adding `ahead` (modulo 2^64) turns the node's times into the
- * world's. */
+/* Adding `ahead` (modulo 2^64) turns the node's times into the world's. */
 static void fill_core(struct raft_shm_node *record, const struct raft_status *core, raft_time ahead)
 {
     record->role = core->role;
@@ -123,8 +122,7 @@ static void read_node(struct raft_sim_process *process, struct raft_view_node *n
 
 void raft_story_view(struct raft_sim *sim, struct raft_view *view)
 {
-    memset(view, 0,
-           offsetof(struct raft_view, nodes)); /* `nodes` is large; read_node() fills it. */
+    memset(view, 0, offsetof(struct raft_view, nodes)); /* read_node() fills the large `nodes`. */
     (void)snprintf(view->name, sizeof view->name, "sim");
     view->now = sim->now;
     view->frozen = raft_sim_is_frozen(sim, RAFT_SIM_ALL);

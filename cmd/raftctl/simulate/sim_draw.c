@@ -178,39 +178,52 @@ static raft_time find_idle_limit(struct raft_player *player)
     return raft_player_is_trial(player) ? UINT64_MAX : IDLE_TIMEOUTS * cluster.election_timeout;
 }
 
-/* Runs a story to its end. If it has sent no message by then, it runs on until it is idle for a
- * while. A seed runs on to the end of its trial. */
+/* Plays one event or command, and notes it if it is a comment. Returns false if there is none. */
+static bool play_step(struct drawing *drawing)
+{
+    drawing->arrived = 0;
+    if (!raft_player_next(drawing->player)) {
+        return false;
+    }
+    const char *command = raft_player_last_command(drawing->player);
+    if (command != NULL && command[0] == '#') {
+        const char *text = command + 1 + strspn(command + 1, " ");
+        add_note(drawing, (struct note){.comment = raft_strdup(text)});
+    }
+    return true;
+}
+
+/* Plays on until no message to draw has come for a while. A seed runs to the end of its trial. */
+static void run_until_idle(struct drawing *drawing)
+{
+    struct raft_player *player = drawing->player;
+    raft_time last_shown_at = raft_player_time(player);
+    raft_time idle_limit = find_idle_limit(player);
+    size_t shown = 0;
+    size_t flow = 0;
+    drawing->wanted = drawing->wanted == SIZE_MAX ? MESSAGES_DEFAULT : drawing->wanted;
+    while (raft_player_time(player) - last_shown_at <= idle_limit && play_step(drawing)) {
+        for (; flow < drawing->flows.count && shown < drawing->wanted; flow++) {
+            if (!drawing->flows.list[flow].is_hidden) {
+                shown++;
+                last_shown_at = raft_player_time(player);
+            }
+        }
+    }
+}
+
+/* Plays the story to its end, and further if it has sent no message by then. */
 static void run_player(struct drawing *drawing)
 {
     struct raft_player *player = drawing->player;
     uint64_t end = raft_player_end(player);
-    bool has_end = true;
-    size_t shown = 0;
-    size_t counted_flows = 0;
-    raft_time last = 0;
-    raft_time idle_limit = UINT64_MAX;
+    bool can_go_on = true;
     begin_timeline(drawing);
-    while (!has_end || raft_player_position(player) < end || drawing->flows.count == 0) {
-        if (has_end && raft_player_position(player) >= end) { /* The story runs no events. */
-            has_end = false;
-            drawing->wanted = drawing->wanted == SIZE_MAX ? MESSAGES_DEFAULT : drawing->wanted;
-            last = raft_player_time(player);
-            idle_limit = find_idle_limit(player);
-        }
-        drawing->arrived = 0;
-        if (raft_player_time(player) - last > idle_limit || !raft_player_next(player)) {
-            break;
-        }
-        const char *command = raft_player_last_command(player);
-        if (command != NULL && command[0] == '#') {
-            const char *text = command + 1 + strspn(command + 1, " ");
-            add_note(drawing, (struct note){.comment = raft_strdup(text)});
-        }
-        for (; counted_flows < drawing->flows.count && shown < drawing->wanted; counted_flows++) {
-            bool is_shown = !drawing->flows.list[counted_flows].is_hidden;
-            shown += is_shown ? 1 : 0;
-            last = is_shown ? raft_player_time(player) : last;
-        }
+    while (can_go_on && raft_player_position(player) < end) {
+        can_go_on = play_step(drawing);
+    }
+    if (can_go_on && drawing->flows.count == 0) {
+        run_until_idle(drawing);
     }
     if (raft_player_failure(player) != NULL) {
         char text[RAFT_PLAYER_TEXT] = "";

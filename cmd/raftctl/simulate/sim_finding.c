@@ -151,8 +151,7 @@ static bool choose_names(struct finding *finding)
     return false;
 }
 
-/* Writes the HTML page. Repeats each step as a comment before it, which the page shows as a
- * title. */
+/* Repeats each step as a comment before it, because the page shows comments as titles. */
 static bool write_page(const struct finding *finding)
 {
     const struct sim_search *search = finding->search;
@@ -400,39 +399,47 @@ static void print_json(const struct finding *finding)
     print_object(json);
 }
 
+/* story: NULL = that of the seed. A finding that does not repeat becomes SIM_REFUSED. */
+static void shrink_and_save(struct finding *finding, const char *story)
+{
+    struct sim_search *search = finding->search;
+    struct sim_run *worst = &search->worst;
+    struct sim_run unused;
+    say(search->call,
+        search->failed_without_faults ? "the run without faults fails"
+                                      : "seed %" PRIu64
+                                        " fails; shrinking its story for at most %d s",
+        worst->seed, SHRINK_SECONDS);
+    char *seed_story = story == NULL ? sim_play_seed(search, worst->seed, NULL, &unused) : NULL;
+    /* With --time the story grows while it is played, so an interrupt can cut it. */
+    bool may_be_cut = search->time != 0 && raft_guest_is_interrupted;
+    story = seed_story != NULL && !may_be_cut ? seed_story : story;
+    bool has_story = story != NULL && story[0] != '\0';
+    if (has_story && shrink(finding, story)) {
+        save(finding);
+    } else if (has_story) {
+        const struct sim_run seen = *worst;
+        *worst = (struct sim_run){.seed = seen.seed, .verdict = SIM_REFUSED};
+        append(worst->text, sizeof worst->text, SIM_UNREPEATABLE "\nseen once: %s", seen.text);
+        free(finding->story);
+        finding->story = NULL;
+    }
+    free(seed_story);
+}
+
 int sim_conclude(struct sim_search *search, const char *story)
 {
     struct finding finding = {.search = search, .found_after = sim_report_clock() - search->begin};
     struct sim_run *worst = &search->worst;
-    struct sim_run run;
     bool would_crash_raftctl = search->guest == NULL && worst->verdict == SIM_CRASHED;
-    bool should_shrink =
-        sim_is_finding(worst->verdict) && !search->is_interrupted && !would_crash_raftctl;
     const struct sigaction action = {.sa_handler = sim_note_interrupt, .sa_flags = SA_RESTART};
     (void)sigaction(SIGINT, &action, NULL);
     (void)fflush(stdout); /* The seeds that have failed come first. */
-    if (should_shrink) {
-        say(search->call,
-            search->failed_without_faults ? "the run without faults fails"
-                                          : "seed %" PRIu64
-                                            " fails; shrinking its story for at most %d s",
-            worst->seed, SHRINK_SECONDS);
-    }
-    char *drawn =
-        should_shrink && story == NULL ? sim_play_seed(search, worst->seed, NULL, &run) : NULL;
-    /* With --time the story grows while it is played, so an interrupt can cut it. */
-    story = drawn != NULL && (search->time == 0 || !raft_guest_is_interrupted) ? drawn : story;
-    should_shrink = should_shrink && story != NULL && story[0] != '\0';
-    if (should_shrink && shrink(&finding, story)) {
-        save(&finding);
-    } else if (should_shrink) {
-        run = *worst;
-        *worst = (struct sim_run){.seed = run.seed, .verdict = SIM_REFUSED};
-        append(worst->text, sizeof worst->text, SIM_UNREPEATABLE "\nseen once: %s", run.text);
-        free(finding.story);
-        finding.story = NULL;
+    if (sim_is_finding(worst->verdict) && !search->is_interrupted && !would_crash_raftctl) {
+        shrink_and_save(&finding, story);
     } else if (worst->verdict == SIM_CUT &&
                search->verdicts[SIM_HELD] >= search->verdicts[SIM_CUT]) {
+        /* At least half of the runs have held. list_unchecked() mentions the others. */
         *worst = (struct sim_run){.seed = worst->seed, .verdict = SIM_HELD};
     }
     search->is_interrupted = raft_guest_is_interrupted;
@@ -458,7 +465,6 @@ int sim_conclude(struct sim_search *search, const char *story)
         print_counts(search);
     }
     free(finding.story);
-    free(drawn);
     return search->is_interrupted ? EXIT_SIGNAL + SIGINT : verdicts[worst->verdict].code;
 }
 

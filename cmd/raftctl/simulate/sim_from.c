@@ -298,8 +298,7 @@ static void write_starts(const struct raft_view *view, FILE *out)
     }
 }
 
-/* Writes "link" commands for each fault with a quality, and "cut" commands for all cuts
- * together. */
+/* Writes "link" commands for each fault with a quality, and merges all cuts. */
 static void write_faults(const struct raft_view *view, FILE *out)
 {
     uint64_t cut[RAFT_NODES_MAX] = {0};
