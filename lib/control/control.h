@@ -1,76 +1,68 @@
 /* SPDX-License-Identifier: MIT
  *
- * The control protocol: one JSON object a line over a Unix stream socket (0600, peer uid checked).
+ * The control protocol: one JSON object per line (at most 1 MiB) over a Unix stream socket. The
+ * supervisor serves run/ctl, and each node run/nID.sock (server.h). A path may have any length.
  *
- * A request is {"verb": "...", ...}; the answer is one line {"ok": true, "seq": N, ...} or {"ok":
- * false, "exit": CODE (exits.h), "error": "sentence"}. The supervisor serves run/ctl, each node its
- * own run/nID.sock; lines are at most 1 MiB. One request at a time on a connection.
+ * A request is {"verb": "...", ...}; a connection has one at a time. The answer is {"ok": true,
+ * "seq": an event number, ...} or {"ok": false, "exit": CODE (exits.h), "error": "sentence"}. It
+ * comes after a change was seen, and a request is completed even if its client disconnects.
+ * Below, the fields of a request follow its verb, and those of the answer follow "->". The field
+ * "text" of a request is the command as a person typed it. "already": there was nothing to do.
  *
- * Below, "verb {..}" lists the other fields of a request, and seq is the number of an event.
+ * Supervisor: processes and faults
+ *   ping; why {nodes} -> text: why these nodes did not start
+ *   start, stop, restart, kill, pause, resume {nodes: [id..], signal, timeout_ms, text}
+ *       -> nodes: [{id, process, pid, already}]. A later request for a node replaces an earlier
+ *       one. start first waits for a node that is still ending. Exit 1 names each failed node: kill
+ *       finds it down, pause or resume finds it not up, or the signal does not end it.
+ *   down {timeout_ms}: answered when no process and no file of the run directory is left.
+ *   partition, link {kind, target, rows: [u64 in hex, by slot], add: bool, for_ms, text}
+ *       -> fault: "f3", id: 3
+ *   heal {id | nodes | all: true, text} -> healed: a count
  *
- * Supervisor verbs: ping; why {"nodes"}; start, stop, restart, kill, pause, resume {"nodes":[id..],
- * "signal":9, "timeout_ms":N, "text": the command as a person typed it}; partition and link
- * {"kind","target","rows":[u64 as hex strings by slot],"add":bool,"for_ms":N,"text"}; heal {"id":N
- * | "nodes":[..] | "all":true,"text"}; down {"timeout_ms"}; member {"op","id",..}.
+ * Supervisor: member {op, ..}. In a frozen cluster, add and touch are refused with exit 5.
+ *   add {text} -> id. Starts a node with the next id; removes it if it does not start.
+ *   touch {id, text}: writes the command event, before the command changes the membership.
+ *   settle {id, want: voter | learner | joining | gone, timeout_ms}: waits for cluster.json.
+ *   expel {id}: removes a node that is in no configuration.
  *
- * Node verbs: ping; inspect; log {"first","last"} (-1 = from the end); campaign {"text"}; transfer
- * {"to":id or 0,"text"}; snapshot {"keep":N,"text"}; change {"members":[{"id","as"}]}. Answers of
- * changing verbs come after the change was seen (a kill after the exit).
+ * Supervisor: time. A frozen node "parks": it holds all its inputs.
+ *   freeze, thaw {nodes (none = the cluster), text}
+ *       -> parked or thawed: a count, us: the duration, answered_us: the same with the writes that
+ *       were under way, already, nodes: [{id, process, parked}]. Waits only for nodes that are up.
+ *       thaw without nodes also thaws nodes that were frozen alone. To start a cluster frozen, set
+ *       `frozen` of raft_supervisor_start, then send start and freeze.
+ *   rate {ppm: 1000000 = real time} -> ppm, former. The speed is at least 0.001, and at most such
+ *       that an election timeout takes 30 ms.
+ *   break {op: add, point, then, type, if (these four: faults/breakpoint.h), nodes, peers, skip,
+ *       count, once: it ends with the thaw after the next freeze} -> id, break: "b1"
+ *   break {op: rm, id: 0 = all} -> removed
  *
- * An answer about nodes has "nodes": [{"id", "process", "pid", "already"}]; already = there was
- * nothing to do. To start a running node, to stop one that is down and to pause a paused one are ok
- * (already). To start a node that is still ending waits for its end first. These fail with exit 1
- * and name each node: to kill a node that is down, to pause or resume one that is not up, and a
- * signal that does not end the node. A later request for a node replaces an earlier one. partition
- * answers "fault": "f3" and "id": 3, heal "healed": how many. `down` is answered when no process
- * and no file of the run directory is left. A request is completed even if its client disconnects.
+ * Node. While it is parked, it refuses transfer, snapshot and change with exit 5.
+ *   ping; inspect -> its state, and self (lib/server/answers.c)
+ *   log {first, last: -1 = from the end} -> first, last, commit, durable (of the whole log),
+ *       entries: [{index, term, type, bytes, op, key, text}], more: cut at 1000 entries
+ *   campaign {text} -> already: it leads. Answered at once; if the node is parked, like step.
+ *   transfer {to: an id or 0, text} -> to. Answered when the transfer is over.
+ *   snapshot {keep, text}
+ *   change {members: [{id, as: voter | joining | learner | none}]}, for the leader
+ *       -> refusal (raft/effect.h: none, already, not_leader, ..), why: its text, index: of the new
+ *       configuration, which is not committed yet. A refusal has "ok": true.
  *
- * member has four ops. add {"text"} makes a node with the next id and answers "id" when it is up; a
- * node that does not start is removed. touch {"id","text"} writes the command event before the
- * command changes the membership. settle {"id","want","timeout_ms"} is answered when cluster.json
- * lists the node as wanted: voter, learner, joining, or gone (it has left). expel {"id"} removes a
- * node that is in no configuration. change is for the leader: "as" is voter, joining, learner or
- * none; the answer is ok with a "refusal" (raft/effect.h: none, already, not_leader, changing, ..),
- * its text in "why", and the "index" of the new configuration, which is not committed yet.
- *
- * log answers {"first", "last", "commit", "durable" (of the whole log), "more": the range was cut
- * to 1000 entries, "entries": [{"index", "term", "type", "bytes", "op", "key", "text"}]}; inspect
- * answers the state and "self" (lib/server/answers.c); transfer is answered when it is over, with
- * "to"; campaign at once, with "already" if the node leads.
- *
- * Time: freeze and thaw {"nodes": [..] or none = the cluster, "text"} are for the supervisor. They
- * are answered when all live nodes are parked, or go on, with "parked" or "thawed": how many, "us":
- * how long it took, "answered_us": the same with the writes that were under way, "already": there
- * was nothing to do, and "nodes": [{"id", "process", "parked"}]. A node whose process is not "up"
- * (paused, starting, down) does not count. thaw without nodes also lets those go on that were
- * frozen alone. To start a cluster frozen, set raft_supervisor_start's `frozen`, then send start
- * and freeze. While the cluster is frozen, member add and touch are refused with exit 5.
- *
- * rate {"ppm": 1000000 = real time} answers "ppm" and "former". The speed is at least 0.001, and at
- * most such that an election timeout takes 30 ms.
- *
- * break {"op":"add", "point", "then", "type", "if": texts as in faults/breakpoint.h, "nodes",
- * "peers", "skip", "count", "once": it ends with the thaw after the next freeze} answers "id" and
- * "break": "b1". break {"op":"rm", "id": 0 = all} answers "removed".
- *
- * Nodes answer also while they are parked; only transfer, snapshot and change are refused then,
- * with exit 5. held gives {"parked", "now", "timer": when the next one is due, "writes": finished
- * ones that wait, "requests": of clients, "http": [{"method", "path", "bytes"}] those of them that
- * came over HTTP, "lost": messages since the node started, because too many waited, "held": [{"id",
- * "out", "peer": null = a client, "type", "arrived", "kept": by a breakpoint that holds, "text",
- * "content_at" (gate/gate.h)}]}. step {"input": "any" | "write" | "message" | "request" | "timer"}
- * processes one input, and a timer sets the cluster's clock forward to its time; the answer is
- * {"input": {"kind", "text", "content"}, "changes": [{"field", "from", "to"}], "sent": [text]}. A
- * change has "was_unknown": true if "from" means nothing. If no such input waits, it exits with 1.
- *
- * pass {"id", "fate": "deliver" | "drop" | "copy": deliver it and keep it} does the same with
- * one held message, in any order; exit 4 = there is none with this id. poke {"term", "vote": 0 =
- * none, "truncate": first index that goes, "append": [terms]} edits the state of a parked node, and
- * answers as step does. campaign answers so too while the node is parked. A parked node answers
- * them when its writes are on disk. If the disk is full, or the node was thawed meanwhile, "notes"
- * says that writes are still under way.
- *
- * Paths over 107 bytes are reached through /proc/self/fd/N/name. server.h has the server side.
+ * Parked node. It answers step, pass and poke when its writes are on disk. If the disk is full or
+ * the node was thawed meanwhile, "notes" says that writes are still under way.
+ *   held -> parked, now, timer: when the next one is due, writes: finished ones that wait,
+ *       requests: of clients, http: [{method, path, bytes}] of those that came over HTTP,
+ *       lost: messages dropped since its start because too many waited, held: [{id, out, peer:
+ *       null = a client, type, arrived, kept: by a breakpoint, text, content_at (gate/gate.h)}]
+ *   step {input: any | write | message | request | timer}: processes one input; exit 1 if none
+ *       waits. A timer sets the cluster's clock forward to its time.
+ *       -> input: {kind, text, content}, changes: [{field, from, to}], sent: [text]. A change has
+ *       was_unknown: true if "from" means nothing.
+ *   pass {id, fate: deliver | drop | copy (deliver and keep)}: like step, for any held message;
+ *       exit 4 if there is none with this id.
+ *   poke {term, vote: 0 = none, truncate: the first index to delete, append: [terms]}: edits the
+ *       state of the node, and answers like step.
  */
 #ifndef RAFT_CONTROL_H
 #define RAFT_CONTROL_H

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Passes etcd's messages to program/facts.h, which derives the state of a node ("facts") from its
- * messages and checks the rules of Raft. This file handles what is special in etcd: replies do not
- * name their request, and pre-votes and snapshots need their own treatment.
+ * messages and checks the rules of Raft. Replies, pre-votes and snapshots need special handling.
  */
 #include <sys/param.h>
 
@@ -64,7 +63,7 @@ bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term t
     if (term > facts->term) {
         facts->known &= ~(uint32_t)RAFT_KNOWN_VOTE;
     }
-    if (role == RAFT_ROLE_CANDIDATE && term > facts->term) { /* It may send no request. */
+    if (role == RAFT_ROLE_CANDIDATE && term > facts->term) { /* We may see no vote request. */
         NOTIFY(facts, trace, RAFT_TRACE_ELECTION_STARTED, 0, term, 0);
     } else if (role == RAFT_ROLE_LEADER && facts->role == RAFT_ROLE_CANDIDATE &&
                term == facts->term) {
@@ -72,7 +71,7 @@ bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term t
         uint32_t voters = facts->options.config.count;
         NOTIFY(facts, trace, RAFT_TRACE_WON, 0, votes > voters / 2 ? votes : 0, voters);
     }
-    bool is_pre_vote = role == RAFT_ROLE_CANDIDATE && term == facts->term; /* The term stays. */
+    bool is_pre_vote = role == RAFT_ROLE_CANDIDATE && term == facts->term; /* no new term */
     if (is_pre_vote && facts->role == RAFT_ROLE_LEADER) {
         raft_facts_set_role(facts, RAFT_ROLE_FOLLOWER);
     }
@@ -88,8 +87,23 @@ void raft_etcd_note_silence(struct raft_facts *facts)
 {
     if (facts->role == RAFT_ROLE_LEADER && (facts->known & RAFT_KNOWN_LOG) != 0) {
         facts->known &= ~(uint32_t)RAFT_KNOWN_LOG;
-        NOTIFY(facts, commit, facts->commit, facts->commit); /* The status is published anew. */
+        NOTIFY(facts, commit, facts->commit, facts->commit); /* Only publishes the status. */
     }
+}
+
+/* Handles an append that the node has sent. Returns true if program/facts.h must not see it. */
+static bool handle_sent_append(struct raft_facts *facts, const struct raft_etcd_message *message)
+{
+    const struct raft_message *meaning = &message->common.meaning;
+    /* A new leader's commit index may come from its disk, or from the founding entries. Its first
+     * append has it; a heartbeat has at most the follower's match index. */
+    if (meaning->term > facts->rules.led_term && !message->is_heartbeat) {
+        facts->rules.led_term = meaning->term;
+        facts->rules.explained = MAX(facts->rules.explained, meaning->append.commit);
+        return false;
+    }
+    /* A message that is read after the node has stepped down does not make it leader again. */
+    return meaning->term == facts->rules.led_term && facts->role != RAFT_ROLE_LEADER;
 }
 
 /* Handles the messages that program/facts.h would misread. Returns false for all others. */
@@ -98,16 +112,9 @@ static bool handle_special(struct raft_facts *facts, const struct raft_etcd_mess
 {
     const struct raft_message *meaning = &message->common.meaning;
     const struct raft_append_reply *reply = &meaning->append_reply;
-    if (meaning->type == RAFT_MESSAGE_APPEND && is_sent) {
-        /* A new leader's commit index may come from its disk, or from the founding entries. Its
-         * first append has it; a heartbeat has at most the follower's match index. */
-        if (meaning->term > facts->rules.led_term && !message->is_heartbeat) {
-            facts->rules.led_term = meaning->term;
-            facts->rules.explained = MAX(facts->rules.explained, meaning->append.commit);
-            return false;
-        }
-        /* A message that is read after the node has stepped down does not make it leader again. */
-        return meaning->term == facts->rules.led_term && facts->role != RAFT_ROLE_LEADER;
+    bool lacks_request = message->common.reply_to < 0;
+    if (meaning->type == RAFT_MESSAGE_APPEND) {
+        return is_sent && handle_sent_append(facts, message);
     }
     if (meaning->type == RAFT_MESSAGE_VOTE && meaning->vote.pre && is_sent) {
         /* A pre-vote request names the next term, and shows that its sender does not lead. It may
@@ -121,26 +128,24 @@ static bool handle_special(struct raft_facts *facts, const struct raft_etcd_mess
     if (meaning->type == RAFT_MESSAGE_VOTE) {
         return meaning->vote.pre;
     }
-    if (meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
-        return message->common.reply_to < 0; /* Its request is unknown. */
-    }
-    if (meaning->type != RAFT_MESSAGE_APPEND_REPLY) {
-        return meaning->type != RAFT_MESSAGE_APPEND;
+    if (meaning->type != RAFT_MESSAGE_APPEND_REPLY) { /* Only a matched vote reply goes on. */
+        return meaning->type != RAFT_MESSAGE_VOTE_REPLY || lacks_request;
     }
     if (is_sent) { /* An acknowledgement without a request follows a snapshot (not decoded). */
-        bool has_more = message->common.reply_to < 0 && reply->ok && reply->index > facts->commit;
-        facts->known &= has_more ? ~(uint32_t)(RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT) : UINT32_MAX;
-        return message->common.reply_to < 0;
+        if (lacks_request && reply->ok && reply->index > facts->commit) {
+            facts->known &= ~(uint32_t)(RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT);
+        }
+        return lacks_request;
     }
     peer->heard = facts->now;
     if (reply->ok && meaning->term == facts->term) { /* It counts also without its request. */
         peer->match = MAX(peer->match, reply->index);
-        peer->acked = MAX(peer->acked, reply->index); /* It also has the indexes of refusals. */
+        peer->acked = MAX(peer->acked, reply->index); /* A refusal may have raised it further. */
         peer->next = MAX(peer->next, peer->match + 1);
         facts->rules.has_acks = true;
         raft_rules_acknowledged(facts);
     }
-    return reply->ok || message->common.reply_to < 0;
+    return reply->ok || lacks_request;
 }
 
 void raft_etcd_tell(struct raft_facts *facts, struct raft_etcd_message *message, bool is_judged,
@@ -155,7 +160,7 @@ void raft_etcd_tell(struct raft_facts *facts, struct raft_etcd_message *message,
         (is_sent ? raft_facts_sent : raft_facts_received)(facts, common, now);
     } else if (common->meaning.type != 0) {
         struct raft_message shown = raft_program_shown(common);
-        shown.term = shown.term != 0 ? shown.term : facts->term; /* A read has none. */
+        shown.term = shown.term != 0 ? shown.term : facts->term; /* A read has no term. */
         NOTIFY(facts, message, is_sent, &shown);
     }
 }

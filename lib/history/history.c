@@ -116,7 +116,6 @@ void raft_history_text(const struct raft_history_operation *operation, char *tex
     } else if (operation->argument != 0) {
         raft_text_append(text, bytes, " %" PRIx64, operation->argument);
     }
-    /* The first row that holds names the outcome. NULL: the value in `result` is printed. */
     const char *word = !is_known                                   ? "unknown"
                        : operation->status == RAFT_HISTORY_ABSENT  ? "absent"
                        : operation->status == RAFT_HISTORY_REFUSED ? "refused"

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * raft_probe_take() stores the values of an answer as texts, for each probe. raft_probe_conclude()
- * chooses the probe for each field, and converts these texts into the status of a node.
+ * raft_probe_take() stores the values of an answer as texts, in the `source` of its probe.
+ * raft_probe_conclude() chooses the probe for each field, and converts these texts into the status
+ * of a node. `next` is a source with its new values. `is_line`: the text is one line of a file.
  */
 #include "probe/reading.h"
 
@@ -17,6 +18,7 @@
 #include "shm/cause.h"
 
 #define BIT(rule) (1U << RAFT_RECIPE_##rule)
+#define NO_PROBE  RAFT_RECIPE_STEPS_MAX /* from raft_probe_find() */
 
 bool raft_probe_rules_init(struct raft_probe_rules *rules, const struct raft_recipe_step *step,
                            char *why, size_t why_bytes)
@@ -75,7 +77,7 @@ static bool read_role(const struct raft_recipe *recipe, const char *word, enum r
     return false;
 }
 
-/* Is it HOST:PORT of this node, with or without a scheme? */
+/* Is `name` the HOST:PORT of this node, with or without a scheme? */
 static bool is_address(const struct raft_spec *spec, const struct raft_spec_node *node,
                        const char *name)
 {
@@ -100,8 +102,12 @@ static bool is_address(const struct raft_spec *spec, const struct raft_spec_node
  * *id stays 0 if the name says that there is no leader. Returns false if it is not understood. */
 static bool resolve_name(const struct raft_probe_reading *reading, const char *name, raft_id *id)
 {
+    if (reading->recipe->has_rest && name[0] != 0) { /* A raftnode; our list may lack it yet. */
+        *id = raft_text_node(name);
+        return *id != 0;
+    }
     const struct raft_spec *spec = reading->spec;
-    bool is_index = strstr(spec->program, "{index}") != NULL;
+    bool uses_index = strstr(spec->program, "{index}") != NULL;
     const char *digits = name;
     uint64_t number = 0;
     while (isalpha((unsigned char)*digits) || (digits > name && *digits == '-') || *digits == '_') {
@@ -111,17 +117,14 @@ static bool resolve_name(const struct raft_probe_reading *reading, const char *n
      * elsewhere and raftctl has not numbered them. For those, a plain 0 still means no leader. */
     bool is_ambiguous = raft_spec_is_watched(spec)
                             ? strcmp(name, "0") != 0
-                            : is_index && strstr(spec->program, "{id}") != NULL;
-    bool is_numbered = raft_probe_find(reading, RAFT_RECIPE_SELF) == RAFT_RECIPE_STEPS_MAX &&
-                       !is_ambiguous && raft_text_number(digits, &number);
-    if (reading->recipe->has_rest && name[0] != 0) { /* It may be newer than our list of nodes. */
-        *id = raft_text_node(name);
-        return *id != 0;
-    }
+                            : uses_index && strstr(spec->program, "{id}") != NULL;
+    bool is_numbered = raft_probe_find(reading, RAFT_RECIPE_SELF) == NO_PROBE && !is_ambiguous &&
+                       raft_text_number(digits, &number);
     for (uint32_t i = 0; i < spec->nodes_count && name[0] != 0; i++) {
         const struct raft_spec_node *node = &spec->nodes[i];
         if (strcmp(name, reading->selves[i]) == 0 || strcmp(name, node->name) == 0 ||
-            is_address(spec, node, name) || (is_numbered && number == (is_index ? i : node->id))) {
+            is_address(spec, node, name) ||
+            (is_numbered && number == (uses_index ? i : node->id))) {
             *id = node->id;
             return true;
         }
@@ -130,7 +133,7 @@ static bool resolve_name(const struct raft_probe_reading *reading, const char *n
            (is_numbered && number == 0);
 }
 
-/* Is the text for term, commit or applied no number, or lower than the old one? */
+/* For the rules term, commit and applied: is `text` not a number, or lower than `old`? */
 static bool is_regression(const struct raft_recipe *recipe, int rule, const char *text,
                           const char *old)
 {
@@ -167,16 +170,16 @@ static bool lacks_self(const struct raft_probe_reading *reading)
     for (uint32_t i = 0; i < reading->spec->nodes_count; i++) {
         lacks |= reading->selves[i][0] == '\0';
     }
-    return lacks && raft_probe_find(reading, RAFT_RECIPE_SELF) != RAFT_RECIPE_STEPS_MAX;
+    return lacks && raft_probe_find(reading, RAFT_RECIPE_SELF) != NO_PROBE;
 }
 
-/* Counts the names, and adds those that are no nodes to `shown`. Two different names of one node
- * count as two voters: the number in a name may fit by chance. */
+/* Counts the voters named in `words`. Appends the names that match no node to `shown`. A second
+ * name for one node counts as another voter: the number in a name may match by chance. */
 static void read_names(const struct raft_probe_reading *reading, char *words,
                        struct raft_probe_voters *voters, char shown[RAFT_PROBE_VALUE_BYTES])
 {
     static const char *const gaps = " \t\r\n,\"'[]";
-    const char *names[RAFT_NODES_MAX] = {NULL}; /* of the nodes, in their order */
+    const char *names[RAFT_NODES_MAX] = {NULL}; /* the first name seen for each of spec->nodes */
     char *rest = NULL;
     for (char *word = strtok_r(words, gaps, &rest); word != NULL;
          word = strtok_r(NULL, gaps, &rest)) {
@@ -196,7 +199,7 @@ static void read_names(const struct raft_probe_reading *reading, char *words,
     }
 }
 
-/* Sets the voters of `next`, and their value for people. False: the text has none. */
+/* Sets the voters of `next`, and the text that shows them. Returns false if there are none. */
 static bool read_voters(const struct raft_probe_reading *reading, struct raft_probe_source *next,
                         struct raft_probe_text *text, bool is_line)
 {
@@ -242,7 +245,7 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
     bool has_role = (found & BIT(ROLE)) != 0;
     enum raft_role role = RAFT_ROLE_FOLLOWER;
     uint64_t term = 0;
-    if (has_role || !is_line) {
+    if (has_role || !is_line) { /* Notes whether the role and the term came together. */
         next.is_paired = has_role && (found & BIT(TERM)) != 0;
     } else if (strcmp(next.values[RAFT_RECIPE_TERM], source->values[RAFT_RECIPE_TERM]) != 0) {
         next.is_paired = false;
@@ -257,8 +260,7 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
     bool has_term = (found & BIT(TERM)) != 0 && raft_probe_find(reading, RAFT_RECIPE_TERM) == index;
     if (is_changed(reading, index, &next, RAFT_RECIPE_ROLE) ||
         is_changed(reading, index, &next, RAFT_RECIPE_LEADER)) {
-        reading->is_term_old =
-            !has_term || raft_probe_find(reading, RAFT_RECIPE_ROLE) == RAFT_RECIPE_STEPS_MAX;
+        reading->is_term_old = !has_term || raft_probe_find(reading, RAFT_RECIPE_ROLE) == NO_PROBE;
     } else if (has_term) {
         reading->is_term_old = false;
     }
@@ -301,13 +303,13 @@ uint64_t raft_probe_hash_change(const struct raft_probe_reading *reading, uint32
 
 uint32_t raft_probe_find(const struct raft_probe_reading *reading, enum raft_recipe_rule rule)
 {
-    uint32_t found = RAFT_RECIPE_STEPS_MAX;
+    uint32_t found = NO_PROBE;
     bool has_role = false; /* in an earlier probe */
     for (uint32_t i = 0; i < reading->recipe->probes_count; i++) {
         struct raft_probe_field *const *fields = reading->sources[i].rules.fields;
         /* For the term, the first probe with a role wins over earlier probes. */
-        bool is_pair = rule == RAFT_RECIPE_TERM && fields[RAFT_RECIPE_ROLE] != NULL && !has_role;
-        found = fields[rule] != NULL && (is_pair || found == RAFT_RECIPE_STEPS_MAX) ? i : found;
+        bool wins = rule == RAFT_RECIPE_TERM && fields[RAFT_RECIPE_ROLE] != NULL && !has_role;
+        found = fields[rule] != NULL && (wins || found == NO_PROBE) ? i : found;
         has_role |= fields[RAFT_RECIPE_ROLE] != NULL;
     }
     return found;
@@ -317,10 +319,11 @@ uint32_t raft_probe_find(const struct raft_probe_reading *reading, enum raft_rec
 static const char *find_value(const struct raft_probe_reading *reading, enum raft_recipe_rule rule)
 {
     uint32_t index = raft_probe_find(reading, rule);
-    /* With %, the index for "no probe" stays inside the array. */
-    const struct raft_probe_source *source = &reading->sources[index % RAFT_RECIPE_STEPS_MAX];
-    if (index == RAFT_RECIPE_STEPS_MAX ||
-        (source->has_failed && (rule == RAFT_RECIPE_ROLE || rule == RAFT_RECIPE_LEADER))) {
+    if (index == NO_PROBE) {
+        return NULL;
+    }
+    const struct raft_probe_source *source = &reading->sources[index];
+    if (source->has_failed && (rule == RAFT_RECIPE_ROLE || rule == RAFT_RECIPE_LEADER)) {
         return NULL;
     }
     /* Many servers leave the leader out while they have none. */
@@ -351,8 +354,8 @@ static bool find_number(const struct raft_probe_reading *reading, enum raft_reci
     return text != NULL && read_number(reading->recipe, text, number);
 }
 
-/* Could the leader be another server than this node? That is so if the node is not among the
- * voters, but an unknown server is: it may have the address of a node that has left. */
+/* May the name that matched node `leader` belong to an unknown server? That is so if `leader` is
+ * no voter, but an unknown server is one: it may have the address of a node that has left. */
 static bool may_be_other(const struct raft_probe_reading *reading, raft_id leader)
 {
     uint32_t index = raft_probe_find(reading, RAFT_RECIPE_VOTERS);
@@ -377,7 +380,7 @@ void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_n
         core->leader = 0;
     }
     bool is_paired = has_role && reading->sources[role_probe].is_paired;
-    if (role_probe == RAFT_RECIPE_STEPS_MAX) { /* No probe gives the role: the leader shows it. */
+    if (role_probe == NO_PROBE) { /* The role follows from the name of the leader. */
         has_role = core->leader != 0;
         core->role = core->leader == reading->id ? RAFT_ROLE_LEADER : RAFT_ROLE_FOLLOWER;
     } else if (role == NULL && reading->recipe->probes[role_probe].source == RAFT_RECIPE_FILE) {
@@ -389,10 +392,10 @@ void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_n
         has_leader = core->role != RAFT_ROLE_FOLLOWER;
         core->leader = core->role == RAFT_ROLE_LEADER ? reading->id : 0;
     }
-    /* Without a role, a leader's term comes from the answer that names the leader. It may be too
-     * old: etcd gives the term of its last applied entry. */
+    /* If no probe has a role, a leader's term comes from the answer that names the leader. It may
+     * be too old: etcd gives the term of its last applied entry. */
     uint32_t term_probe = raft_probe_find(reading, RAFT_RECIPE_TERM);
-    bool is_term_unproven = role_probe == RAFT_RECIPE_STEPS_MAX && core->role == RAFT_ROLE_LEADER &&
+    bool is_term_unproven = role_probe == NO_PROBE && core->role == RAFT_ROLE_LEADER &&
                             term_probe == raft_probe_find(reading, RAFT_RECIPE_LEADER) &&
                             reading->recipe->probes[term_probe].source != RAFT_RECIPE_FILE;
     bool has_term = find_number(reading, RAFT_RECIPE_TERM, &core->term) &&
@@ -400,10 +403,9 @@ void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_n
     bool has_commit = find_number(reading, RAFT_RECIPE_COMMIT, &core->commit);
     bool has_applied = find_number(reading, RAFT_RECIPE_APPLIED, &status->applied);
     core->term = has_term ? core->term : 0;
-    status->unknown =
-        RAFT_KNOWN_ALL &
-        ~((has_role ? RAFT_KNOWN_ROLE : 0U) | (has_term ? RAFT_KNOWN_TERM : 0U) |
-          (has_leader ? RAFT_KNOWN_LEADER : 0U) | (has_commit ? RAFT_KNOWN_COMMIT : 0U) |
-          (has_applied ? RAFT_KNOWN_APPLIED : 0U));
+    uint32_t known = (has_role ? RAFT_KNOWN_ROLE : 0U) | (has_term ? RAFT_KNOWN_TERM : 0U) |
+                     (has_leader ? RAFT_KNOWN_LEADER : 0U) | (has_commit ? RAFT_KNOWN_COMMIT : 0U) |
+                     (has_applied ? RAFT_KNOWN_APPLIED : 0U);
+    status->unknown = RAFT_KNOWN_ALL & ~known;
     status->unknown |= is_term_unproven && has_term ? RAFT_SHM_LOOSE_TERM : 0;
 }

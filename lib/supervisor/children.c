@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Runs the process of each node. raft_child_deliver() drives the state machine of service.h. */
+/* A "child" is the process of one node. Requests, deadlines, its exit and the line that it writes
+ * to its `ready` pipe become events. raft_child_deliver() looks each one up in service.h, and act()
+ * runs the action. For a user's program, the child is an "adapter" that runs the program. */
 #include "supervisor/children.h"
 
 #include <errno.h>
@@ -43,13 +45,13 @@ struct raft_child *raft_child_make(struct raft_supervisor *supervisor,
                                  .state = RAFT_SHM_PROCESS_DOWN,
                                  .process = {.pidfd = -1, .ready = -1},
                                  .exit_code = -1,
-                                 .follow = -1};
+                                 .next_event = -1};
     for (int i = 0; i < RAFT_RESERVES; i++) {
         child->reserved[i] = -1;
     }
-    char socket[24];
-    snprintf(socket, sizeof socket, "n%u.sock", child->id);
-    raft_supervisor_link(supervisor, socket, false);
+    char socket_name[24];
+    snprintf(socket_name, sizeof socket_name, "n%u.sock", child->id);
+    raft_supervisor_link(supervisor, socket_name, false);
     return child;
 }
 
@@ -95,18 +97,17 @@ bool raft_child_is_ending(const struct raft_child *child)
     return child->process.pidfd >= 0 && child->end_asked;
 }
 
-/* An action can set child->follow to a further event, which is then handled too; -1 = none. */
 void raft_child_deliver(struct raft_supervisor *supervisor, struct raft_child *child,
                         enum raft_service_event event)
 {
-    child->follow = (int)event;
-    while (child->follow >= 0) {
-        enum raft_service_event current = (enum raft_service_event)child->follow;
+    child->next_event = (int)event;
+    while (child->next_event >= 0) {
+        enum raft_service_event current = (enum raft_service_event)child->next_event;
         struct raft_service_edge edge = raft_service_edge(child->state, current);
         ASSERT(edge.legal);
-        child->follow = -1;
+        child->next_event = -1;
         child->state = edge.next;
-        act(supervisor, child, edge.action);
+        act(supervisor, child, edge.action); /* It may set next_event. */
         raft_child_publish(supervisor, child);
     }
 }
@@ -141,7 +142,7 @@ void raft_child_exit_text(const struct raft_child *child, char *text, size_t byt
         snprintf(text, bytes, "killed by signal %d", child->exit_signal);
     } else if (child->exit_code < 0) {
         snprintf(text, bytes, "ended, how is not known");
-    } else if (child->exit_code == RAFT_SHM_EXIT_PROGRAM) { /* That code is the adapter's. */
+    } else if (child->exit_code == RAFT_SHM_EXIT_PROGRAM) { /* Hides the adapter's code. */
         snprintf(text, bytes, "%s", raft_shm_exit_text(child->exit_code));
     } else {
         const char *meaning = raft_shm_exit_text(child->exit_code);
@@ -208,7 +209,7 @@ static void make_command_line(const struct raft_supervisor *supervisor,
     }
 }
 
-/* Starts the node's process; false: child->failure says why not. */
+/* Starts the node's process. If that fails, returns false, and child->failure has the reason. */
 static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
 {
     child->incarnation = raft_random_system() | 1; /* never 0 */
@@ -245,7 +246,7 @@ static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
                                    .sockets = &child->reserved[RAFT_RESERVE_UDP],
                                    .sockets_count = child->reserved[RAFT_RESERVE_UDP] >= 0 ? 1 : 0};
     struct raft_process process;
-    raft_ports_share(child, true); /* until it is ready or has ended */
+    raft_ports_share(child, true); /* The node may bind its ports while it starts. */
     if (raft_spawn_child(&how, &process, child->failure, sizeof child->failure) != RAFT_OK) {
         raft_text_mark_cut(child->failure, sizeof child->failure);
         raft_ports_share(child, false);
@@ -275,7 +276,7 @@ void raft_child_unmark_new(const struct raft_supervisor *supervisor, raft_id id)
 {
     char path[PATH_MAX];
     raft_paths_node_new(&supervisor->paths, id, path, sizeof path);
-    (void)unlink(path); /* It exists before the first start only. */
+    (void)unlink(path); /* It exists only until the node is ready for the first time. */
 }
 
 void raft_child_ready(struct raft_supervisor *supervisor, struct raft_child *child)
@@ -331,7 +332,7 @@ void raft_child_ended(struct raft_supervisor *supervisor, struct raft_child *chi
         raft_child_ready(supervisor, child); /* Its error may still be in the pipe. */
     }
     read_exit_reason(supervisor, child);
-    if (child->exit_code == RAFT_SHM_EXIT_REMOVED) { /* The others have removed it. */
+    if (child->exit_code == RAFT_SHM_EXIT_REMOVED) { /* It is no member any more. */
         child->exit_code = 0;
         child->end_asked = true;
         child->desired_up = false;
@@ -349,7 +350,7 @@ static void note_exit(struct raft_supervisor *supervisor, struct raft_child *chi
 {
     char text[2 * RAFT_CHILD_TEXT + 64];
     bool was_asked = child->end_asked || !child->desired_up;
-    /* The adapter that runs a user's program exits so; `failure` has the program's own code. */
+    /* The adapter exits with this code if the program did not start; `failure` says why. */
     bool is_adapter_code =
         supervisor->spec.program[0] != 0 && child->exit_code == RAFT_SHM_EXIT_CONFIG;
     if (child->process.pid == 0 || (is_adapter_code && child->failure[0] != 0)) {
@@ -373,9 +374,9 @@ static void note_exit(struct raft_supervisor *supervisor, struct raft_child *chi
         return;
     }
     if (!was_asked && supervisor->spec.restart_crash && !is_permanent) {
-        child->follow = RAFT_SERVICE_CRASHED;
+        child->next_event = RAFT_SERVICE_CRASHED;
     } else if (child->end_asked && child->desired_up) {
-        child->follow = RAFT_SERVICE_ASK_START;
+        child->next_event = RAFT_SERVICE_ASK_START;
     }
 }
 
@@ -414,7 +415,7 @@ static void act(struct raft_supervisor *supervisor, struct raft_child *child,
     case RAFT_SERVICE_DO_NOTHING:
         break;
     case RAFT_SERVICE_DO_SPAWN:
-        child->follow = spawn(supervisor, child) ? -1 : RAFT_SERVICE_SPAWN_FAILED;
+        child->next_event = spawn(supervisor, child) ? -1 : RAFT_SERVICE_SPAWN_FAILED;
         break;
     case RAFT_SERVICE_DO_TERMINATE:
         terminate(supervisor, child);
@@ -445,11 +446,11 @@ void raft_child_signal(struct raft_supervisor *supervisor, struct raft_child *ch
 {
     if (child->process.pidfd >= 0) {
         bool has_program = supervisor->spec.program[0] != 0;
-        if (has_program) { /* to all its processes but the keeper (program/process.h) */
+        if (has_program) { /* Signals its processes, except the keeper (program/process.h). */
             raft_process_signal_below(child->process.pid, signal);
         }
-        /* An adapter gets only these: it pauses with its program, and SIGHUP makes it read its key
-         * again. It ends by itself when the program ends. */
+        /* An adapter gets only three signals: it pauses and resumes with its program, and SIGHUP
+         * makes it read its key again. It ends by itself when the program ends. */
         if (!has_program || signal == SIGSTOP || signal == SIGCONT || signal == SIGHUP) {
             raft_process_signal(child->process.pidfd, signal);
         }
@@ -464,7 +465,7 @@ void raft_child_poll(struct raft_supervisor *supervisor, struct raft_child *chil
     if (child->process.pidfd < 0 || !raft_process_read_state(child->process.pid, &state, &ticks)) {
         return;
     }
-    bool is_stopped = state == 'T' || state == 't';
+    bool is_stopped = state == 'T' || state == 't'; /* by a signal, or by a debugger */
     bool was_stopped = child->state == RAFT_SHM_PROCESS_PAUSED;
     if (is_stopped != was_stopped && state != 'Z') {
         raft_child_deliver(supervisor, child,

@@ -348,7 +348,7 @@ void raft_members_leave(struct raft_supervisor *supervisor, raft_id id)
     for (uint32_t i = 0; i < former.nodes_count; i++) {
         others += former.nodes[i].id != id && former.nodes[i].member != RAFT_SPEC_GONE;
     }
-    /* Only etcd: other servers can join again. The last node stays: a cluster file needs one. */
+    /* Servers other than etcd can join again, so they stay. A cluster file needs one node. */
     if (others > 0 && raft_recipe_is_etcd(&former) &&
         raft_members_remove(supervisor, id, NULL, 0) == RAFT_OK) {
         report_changes(supervisor, &former);

@@ -110,8 +110,7 @@ bool raft_store_is_unusable(const struct raft_supervisor *supervisor, struct raf
     char store[PATH_MAX];
     char path[PATH_MAX + 1];
     raft_paths_node_data(&supervisor->paths, child->id, store, sizeof store);
-    snprintf(path, sizeof path, "%s/",
-             store); /* With the slash, access() fails for a plain file. */
+    snprintf(path, sizeof path, "%s/", store); /* With "/", access() fails for a plain file. */
     if (access(path, R_OK | W_OK | X_OK) == 0 || errno == ENOENT) {
         return false;
     }

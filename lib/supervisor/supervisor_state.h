@@ -37,7 +37,7 @@ struct raft_child {
     uint64_t deadline;    /* of a start, a stop or a backoff */
     uint64_t used_ms;     /* processor time, when its start was last checked */
     uint64_t ready_since; /* 0 = it has not been ready since its start */
-    int follow;           /* the event that the present one causes, -1 = none */
+    int next_event;       /* for raft_child_deliver(): an enum raft_service_event; -1 = none */
     uint64_t backoff_ms;
     uint64_t started; /* raft_shm_wall() */
     uint64_t ended;
@@ -129,7 +129,7 @@ uint64_t raft_supervisor_report_command(struct raft_supervisor *supervisor,
 
 /* Older versions of raftctl look for the socket `name` in the run directory: makes a symbolic link
  * there to the real one. A node of such a version may have its real socket there; then the link
- * goes in the other direction. is_ours: the socket is the supervisor's, so that cannot be. */
+ * goes in the other direction. is_ours (the supervisor's own socket) skips that check. */
 void raft_supervisor_link(const struct raft_supervisor *supervisor, const char *name, bool is_ours);
 
 #endif

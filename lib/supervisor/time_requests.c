@@ -17,8 +17,7 @@ enum {
     BRIEF_NS = 3000000, /* how long begin_wait() blocks; most nodes park within this time */
     PPM = 1000000,      /* the rate of real time, in parts per million */
     PPM_MIN = 1000,
-    TIMEOUT_MIN_US =
-        30000 /* at the highest rate, an election timeout lasts this long in real time */
+    TIMEOUT_MIN_US = 30000 /* real duration of an election timeout at the highest rate */
 };
 
 struct raft_json *raft_request_slots(struct raft_supervisor *supervisor,

@@ -40,7 +40,7 @@ static void make_children(void)
                                 .state = states[i],
                                 .desired_up = true,
                                 .end_asked = states[i] == RAFT_SHM_PROCESS_STOPPING,
-                                .follow = -1,
+                                .next_event = -1,
                                 .process = {.pidfd = no_process, .ready = -1}};
     }
 }

@@ -117,7 +117,7 @@ static int run_up(struct call *call)
     }
     up.nodes = read_node_count(call, call->argc - up_read_program(&up));
     up.path = cluster_file_like(call);
-    /* `up` alone resumes a current exercise of `raftctl lab`. With a description it leaves it. */
+    /* A plain `up` resumes the exercise of `raftctl lab`. Describing a cluster leaves it. */
     bool is_described = call->argc > 0 || up.nodes != 0 || up.path != NULL || lab != NULL;
     if (is_described && clusters_leave_exercise(call, "default")) {
         (void)unlink(call->paths.current);

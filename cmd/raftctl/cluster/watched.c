@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The command line is: member VERB NODE [HOST:PORT [HOST:HTTP_PORT]], in call->argv[0] to [3].
+ * The command line is: member VERB NODE [HOST:PORT [HOST:HTTP_PORT]].
  *
  * A local "watcher" process asks ("probes") each node over HTTP and writes the result to the status
  * table. This file checks addresses against these results, sends the change, and waits to see it.
@@ -20,14 +20,16 @@
 #include "spec/recipe.h"
 #include "view/checks.h"
 
-enum { ANSWER_MS = 5000, PROBED_MS = 2000, PAUSE_NS = 100000000, ADDRESS_BYTES = 80 };
+enum { ANSWER_MS = 5000, PROBED_MS = 2000, PAUSE_NS = 100000000 };
 enum { REFUSED_MS = 3000 }; /* how long to retry: a leader that is new or in a change refuses */
+enum { ADDRESS_BYTES = 80, WHY_BYTES = 256 };
+enum { ARG_VERB, ARG_NODE, ARG_ADDRESS, ARG_HTTP }; /* positions in call->argv */
 
 enum { ADD, ADD_LEARNER, MOVE, REMOVE, PROMOTE, DEMOTE, VERBS };
 static const struct member_verb {
     const char *name;
     const char *as;   /* the kind of member in the request; NULL = it does not change */
-    const char *kind; /* the kind of member in the view when the change is done */
+    const char *kind; /* the kind in the view at the end: a "joining" node becomes a "voter" */
     const char *done; /* printed after the node's name */
     bool takes_address, is_new, gives_vote;
 } verbs[VERBS] = {
@@ -42,10 +44,10 @@ static const struct member_verb {
     [DEMOTE] = {"demote", "learner", "learner", .done = "is a learner"},
 };
 
-/* Sends PUT /ROUTE to the leader: its watcher does that for a put after RAFT_RECIPE_REST_MARK.
+/* Sends PUT /ROUTE to the leader through its watcher, as a put that begins with a special mark.
  * Returns an exit code. *index gets the log index in the answer, and `why` the error. */
 static int send_to_leader(struct call *call, const char *route, const struct raft_json *body,
-                          int64_t *index, char why[256])
+                          int64_t *index, char why[WHY_BYTES])
 {
     struct client_id id;
     struct raft_client *client = NULL;
@@ -62,8 +64,8 @@ static int send_to_leader(struct call *call, const char *route, const struct raf
     raft_client_call(client, command, call->view->leader, 0, ANSWER_MS, &answer);
     bool is_answered =
         answer.outcome == RAFT_CLIENT_OK && raft_kv_result(answer.result, &result) &&
-        raft_json_parse(result.value.data, result.value.bytes, &json, why, 256) == RAFT_OK;
-    snprintf(why, 256, "%.255s",
+        raft_json_parse(result.value.data, result.value.bytes, &json, why, WHY_BYTES) == RAFT_OK;
+    snprintf(why, WHY_BYTES, "%.255s",
              raft_json_string(json, "error", answer.said[0] != 0 ? answer.said : answer.why));
     *index = raft_json_integer(json, "index", 0);
     raft_json_free(&json);
@@ -74,7 +76,7 @@ static int send_to_leader(struct call *call, const char *route, const struct raf
     return answer.outcome == RAFT_CLIENT_NO_LEADER ? EXIT_NO_LEADER : EXIT_UNKNOWN;
 }
 
-/* Writes the command into the events. */
+/* Lets the supervisor write an event with the command line. */
 static void note_command(struct call *call)
 {
     struct raft_json *request = request_new(call, "member");
@@ -87,7 +89,7 @@ void watched_transfer(struct call *call, raft_id to)
 {
     struct raft_json *body = raft_json_object();
     int64_t index = 0;
-    char why[256];
+    char why[WHY_BYTES];
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
         bool may_lead = raft_view_is_voter(node) && (to == 0 || to == node->id);
@@ -125,11 +127,11 @@ static void await_member(struct call *call, raft_id id, const char *kind, int64_
     for (call_refresh(call);; pause_and_refresh(call)) {
         const struct raft_view *view = call->view;
         uint32_t flags = raft_config_flags(&view->config, id);
-        const char *now = raft_view_member_name(flags);
+        const char *present = raft_view_member_name(flags);
         bool is_committed =
             view->config_committed && !view->joint && view->config_index >= (raft_index)index;
         bool has_watcher = raft_view_find(view, id) != NULL;
-        if (is_committed && (kind == NULL || strcmp(now, kind) == 0) &&
+        if (is_committed && (kind == NULL || strcmp(present, kind) == 0) &&
             (index == 0 || has_watcher == (flags != 0))) {
             return;
         }
@@ -137,18 +139,18 @@ static void await_member(struct call *call, raft_id id, const char *kind, int64_
             fatal(call, EXIT_UNKNOWN,
                   "the leader has accepted the change, and it may still be completed: n%u is "
                   "\"%s\" at present (raftctl member ls shows it)",
-                  id, now);
+                  id, present);
         }
     }
 }
 
-/* Returns the index of the entry. A request describes a state, so it can be repeated. */
+/* Retries until the leader accepts, and returns the index of the entry. A repeat is harmless. */
 static int64_t request_change(struct call *call, const struct raft_json *body, uint64_t end_ms)
 {
     uint64_t refusal_end_ms = raft_clock_ms() + REFUSED_MS;
     bool may_have_run = false;
     int64_t index = 0;
-    char why[256];
+    char why[WHY_BYTES];
     for (int code; (code = send_to_leader(call, "members", body, &index, why)) != EXIT_DONE;) {
         may_have_run |= code == EXIT_UNKNOWN;
         if (raft_clock_ms() >= (code == EXIT_REFUSED ? refusal_end_ms : end_ms)) {
@@ -172,17 +174,19 @@ static bool is_node_answering(const struct call *call, raft_id id)
 static void check_address(struct call *call, raft_id id)
 {
     struct raft_spec spec;
-    struct raft_endpoint to = {.port = 0};
+    struct raft_endpoint typed = {.port = 0};
     must(call_spec(call, &spec));
-    if (raft_endpoint_read_name(call->argv[call->argc - 1], &to) != RAFT_OK) {
+    if (raft_endpoint_read_name(call->argv[call->argc - 1], &typed) != RAFT_OK) {
         return; /* The leader explains a malformed address. */
     }
     const struct raft_spec_node *own = raft_spec_find(&spec, id);
-    to.port = call->argc > 3 || own == NULL ? to.port : own->server.ports[0];
+    if (call->argc <= ARG_HTTP && own != NULL) { /* No HTTP port is given: keeps the known one. */
+        typed.port = own->server.ports[0];
+    }
     for (uint32_t i = 0; i < spec.nodes_count; i++) {
         const struct raft_spec_node *node = &spec.nodes[i];
         bool is_there =
-            strcasecmp(node->server.host, to.host) == 0 && node->server.ports[0] == to.port;
+            strcasecmp(node->server.host, typed.host) == 0 && node->server.ports[0] == typed.port;
         if (is_there != (node == own) && is_node_answering(call, node->id)) {
             fatal(call, EXIT_REFUSED,
                   "n%u answers on %s, HTTP port %u, which contradicts this address of n%u. "
@@ -223,11 +227,12 @@ static void add_http(struct call *call, const struct member_verb *verb, raft_id 
     char name[16];
     snprintf(name, sizeof name, "n%u", id);
     bool is_answering = find_probed(call, id, probed) && is_node_answering(call, id);
-    const char *known = raft_json_string(raft_json_get(note, "http"), name, probed);
-    if (!is_forced && is_answering && (verb->takes_address || strcmp(known, probed) != 0)) {
+    const char *leader_has = raft_json_string(raft_json_get(note, "http"), name, probed);
+    if (!is_forced && is_answering && (verb->takes_address || strcmp(leader_has, probed) != 0)) {
         raft_json_add_string(member, "http", probed);
     } else if (verb->takes_address && raft_json_bool(note, "has_one_port", false)) {
-        raft_json_add_bytes(member, "http", call->argv[2], strnlen(call->argv[2], ADDRESS_BYTES));
+        raft_json_add_bytes(member, "http", call->argv[ARG_ADDRESS],
+                            strnlen(call->argv[ARG_ADDRESS], ADDRESS_BYTES));
     } else if (!is_forced && verb->as == NULL) {
         fatal(call, EXIT_REFUSED,
               "n%u does not answer, so its HTTP port is not known. Start it, or add "
@@ -252,8 +257,8 @@ static void change_member(struct call *call, const struct member_verb *verb, raf
     if (verb->as != NULL) {
         raft_json_add_string(member, "as", verb->as);
     }
-    for (int i = 2; i < call->argc; i++) {
-        raft_json_add_bytes(member, i == 2 ? "endpoint" : "http", call->argv[i],
+    for (int i = ARG_ADDRESS; i < call->argc; i++) {
+        raft_json_add_bytes(member, i == ARG_ADDRESS ? "endpoint" : "http", call->argv[i],
                             strnlen(call->argv[i], ADDRESS_BYTES));
     }
     if ((verb->takes_address || verb->gives_vote) && raft_json_get(member, "http") == NULL) {
@@ -297,17 +302,17 @@ int watched_member(struct call *call, uint64_t timeout_ms)
 {
     const struct member_verb *verb =
         &verbs[options_given(&call->options, "learner") ? ADD_LEARNER : ADD];
-    while (verb < verbs + VERBS && strcmp(verb->name, call->argv[0]) != 0) {
+    while (verb < verbs + VERBS && strcmp(verb->name, call->argv[ARG_VERB]) != 0) {
         verb++;
     }
-    raft_id id = call->argc > 1 ? raft_text_node(call->argv[1]) : 0;
+    raft_id id = call->argc > ARG_NODE ? raft_text_node(call->argv[ARG_NODE]) : 0;
     if (verb == verbs + VERBS || (verb->takes_address ? call->argc < 3 : call->argc != 2) ||
         (verb->is_new && id == 0) || options_given(&call->options, "wipe")) {
         fatal(call, EXIT_USAGE,
               "for nodes on other hosts there are: add NODE HOST:PORT, move NODE HOST:PORT, remove "
               "NODE, promote NODE, demote NODE (man raftctl-hosts)");
     }
-    must(verb->is_new ? EXIT_DONE : call_node(call, call->argv[1], &id));
+    must(verb->is_new ? EXIT_DONE : call_node(call, call->argv[ARG_NODE], &id));
     uint32_t flags = raft_config_flags(&call->view->config, id);
     if (verb->is_new && (flags & RAFT_MEMBER_JOINING) == 0 && flags != 0) {
         fatal(call, EXIT_REFUSED,
@@ -329,10 +334,8 @@ int watched_member(struct call *call, uint64_t timeout_ms)
     if (verb == &verbs[MOVE]) {
         await_probes(call, id);
     }
+    bool is_silent = verb == &verbs[MOVE] && !is_node_answering(call, id);
     print_change(call, call->answer, &(struct raft_target){.count = 1, .ids = {id}}, "n%u %s%s", id,
-                 verb->done,
-                 verb == &verbs[MOVE] && !is_node_answering(call, id)
-                     ? ", and it has not answered yet"
-                     : "");
+                 verb->done, is_silent ? ", and it has not answered yet" : "");
     return EXIT_DONE;
 }
