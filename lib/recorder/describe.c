@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
  * Writes the sentence of a step (see describe.h): selects the function for the kind of its facts.
- * SAY appends to the sentence, WHY to the reason after it.
  */
 #include "recorder/describe.h"
 #include "base/text.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Sentences for steps about processes, the network, the members and frozen time. SAY appends to the
- * sentence, WHY to the reason after it. describe.h explains what the functions read.
+ * Sentences for steps about processes, the network, the members and frozen time (describe.h).
  */
 #include <inttypes.h>
 #include <string.h>

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Sentences for steps about elections. SAY appends to the sentence, WHY to the reason after it.
- * describe.h explains what the functions read, and fact.h the fields of a fact.
+ * Sentences for steps about elections. See describe.h, and fact.h for the fields of a fact.
  */
 #include <inttypes.h>
 

@@ -10,7 +10,7 @@
 #include "base/array.h"
 
 enum {
-    BATCH = 256 /* records of one read */,
+    BATCH = 256,       /* records of one read */
     SEARCH_MAX = 65536 /* flows that a search looks at */
 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Finds the gaps, which are the times without a leader, between the spans of the timeline in which
- * a node led. Each explain_*() function then adds at most one sentence to a gap.
+ * a node led. The explain_*() functions then add the reasons to each gap.
  */
 #include "recorder/leaderless.h"
 

@@ -3,6 +3,9 @@
  * Turns the events of the status table into the facts and changes of a recording (see
  * recording_internal.h). This file handles roles and processes; it passes the other events to
  * recording_cluster.c and recording_traces.c. shm/event.h explains the fields a to d of an event.
+ *
+ * If a node's votes are seen, its traces explain most changes of role, and take_role() adds the
+ * rest. Otherwise take_role_without_reason() makes a step of each change.
  */
 #include <signal.h>
 #include <stdlib.h>
@@ -84,15 +87,16 @@ void raft_recording_set_node(struct raft_recording *recording, raft_id id,
     }
 }
 
-/* A change of role or term that has no sentence. A new term begins without a vote. */
+/* Changes role and term without a step of its own. A new term begins without a vote. */
 static void set_role(struct raft_recording *recording, raft_id id, enum raft_scene_role role,
                      raft_term term)
 {
     const struct raft_scene_node *node = find_node(recording, id);
-    if (term > node->term || role != node->role) {
+    bool is_new_term = term > node->term;
+    if (is_new_term || role != node->role) {
         raft_facts_end_step_of(recording, id);
-        raft_recording_set_node(recording, id, role, term > node->term ? term : node->term,
-                                term > node->term ? 0 : node->vote);
+        raft_recording_set_node(recording, id, role, is_new_term ? term : node->term,
+                                is_new_term ? 0 : node->vote);
     }
 }
 
@@ -113,6 +117,11 @@ void raft_recording_set_term(struct raft_recording *recording, raft_id id, raft_
 }
 
 /* -- roles --------------------------------------------------------------------------------------*/
+
+static bool is_running(const struct raft_scene_node *node)
+{
+    return node->role >= RAFT_SCENE_FOLLOWER; /* not down or paused */
+}
 
 static enum raft_scene_role role_of(uint64_t role)
 {
@@ -160,35 +169,35 @@ static void take_role_without_reason(struct raft_recording *recording,
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
     bool is_leader_event = event->type == RAFT_SHM_EVENT_LEADER;
     raft_term term = raft_shm_term_of(event);
-    bool has_role = !is_leader_event || event->b != 0;
+    bool reports_role = !is_leader_event || event->b != 0; /* else it only names a leader */
     bool loses_role = is_leader_event && event->b == RAFT_SHM_ROLE_UNKNOWN;
     enum raft_scene_role role = node->role;
     if (loses_role) {
-        role = RAFT_SCENE_FOLLOWER;
-    } else if (has_role) {
+        role = RAFT_SCENE_FOLLOWER; /* The scene has no role "unknown"; lacks_role marks it. */
+    } else if (reports_role) {
         role = role_of(event->b - (is_leader_event ? RAFT_SHM_ROLE_BASE : 0));
     }
     bool is_known =
-        has_role ? !loses_role : event->a != 0 || raft_scene_knows(node, RAFT_KNOWN_ROLE);
+        reports_role ? !loses_role : event->a != 0 || raft_scene_knows(node, RAFT_KNOWN_ROLE);
     const struct raft_fact fact = {.kind = RAFT_FACT_ROLE,
                                    .role = is_known ? role : 0,
                                    .node = node->id,
                                    .term = loses_role ? 0 : term};
-    bool changes_known =
-        has_role && loses_role != info->lacks_role && (loses_role || !info->has_traces);
+    bool gains_or_loses_role =
+        reports_role && loses_role != info->lacks_role && (loses_role || !info->has_traces);
     bool changes_term =
-        term != node->term && term != 0 && (has_role || role == RAFT_SCENE_FOLLOWER);
-    bool is_new = role != node->role || changes_known || changes_term;
-    if (node->role < RAFT_SCENE_FOLLOWER || (!has_role && info->lacks_role)) {
+        term != node->term && term != 0 && (reports_role || role == RAFT_SCENE_FOLLOWER);
+    bool needs_step = role != node->role || gains_or_loses_role || changes_term;
+    if (!is_running(node) || (!reports_role && info->lacks_role)) {
         return;
     }
-    if (is_new) {
+    if (needs_step) {
         raft_facts_add(recording, &fact);
     }
     info->has_role |= is_known;
     info->lacks_role = loses_role;
     raft_recording_unknown(recording, node->id, node->unknown);
-    if (is_new) {
+    if (needs_step) {
         raft_recording_set_node(recording, node->id, role, term,
                                 term == node->term ? node->vote : 0);
         raft_facts_mark_end(recording);
@@ -202,28 +211,31 @@ static void take_state(struct raft_recording *recording, const struct raft_shm_e
     const struct raft_scene_node *node = find_node(recording, event->node);
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
     bool is_leader_event = event->type == RAFT_SHM_EVENT_LEADER;
+    raft_term term = raft_shm_term_of(event);
+    uint64_t leader = event->a; /* of the event LEADER; 0 = none */
     if (event->type == RAFT_SHM_EVENT_SUBSTATE &&
-        (recording->is_simulated || info->has_role || event->c == 0)) {
+        (recording->is_simulated || info->has_role || term == 0)) {
         return;
     }
-    if ((!info->has_traces && !raft_scene_knows(node, RAFT_KNOWN_VOTE)) ||
-        (is_leader_event && event->b != 0)) {
+    bool shows_votes = info->has_traces || raft_scene_knows(node, RAFT_KNOWN_VOTE);
+    if (!shows_votes || (is_leader_event && event->b != 0)) {
         take_role_without_reason(recording, event);
         return;
     }
-    info->has_role |= !is_leader_event || event->a != 0;
+    info->has_role |= !is_leader_event || leader != 0;
     raft_recording_unknown(recording, node->id, node->unknown);
     if (!is_leader_event) {
         take_role(recording, event);
         return;
     }
-    raft_recording_set_term(recording, event->node, event->c);
-    if (event->a != 0 && node->role >= RAFT_SCENE_FOLLOWER && node->role != RAFT_SCENE_LEADER) {
-        set_role(recording, node->id,
-                 event->a == node->id ? RAFT_SCENE_LEADER : RAFT_SCENE_FOLLOWER, event->c);
+    raft_recording_set_term(recording, event->node, term);
+    if (leader != 0 && is_running(node) && node->role != RAFT_SCENE_LEADER) {
+        set_role(recording, node->id, leader == node->id ? RAFT_SCENE_LEADER : RAFT_SCENE_FOLLOWER,
+                 term);
     }
 }
 
+/* Records a start, a pause or the end of a process, if it changes the node's role in the scene. */
 static void take_process(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_scene_node *node = find_node(recording, event->node);
@@ -260,9 +272,10 @@ static void take_process(struct raft_recording *recording, const struct raft_shm
     } else if (process == RAFT_SHM_PROCESS_DOWN || process == RAFT_SHM_PROCESS_BACKOFF) {
         role = RAFT_SCENE_DOWN;
         uint64_t exit_signal = event->d;
-        int64_t exit_code = (int64_t)event->c;
+        bool is_error = exit_signal != 0 ? exit_signal != SIGKILL && exit_signal != SIGTERM
+                                         : (int64_t)event->c > 0; /* the exit code */
         fact.process = exit_signal != 0 ? RAFT_FACT_KILLED : RAFT_FACT_DOWN;
-        if (exit_signal != 0 ? exit_signal != SIGKILL && exit_signal != SIGTERM : exit_code > 0) {
+        if (is_error) {
             raft_shm_event_text(event, fact.text, sizeof fact.text);
         }
     }

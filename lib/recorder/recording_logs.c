@@ -66,7 +66,7 @@ void raft_recording_append(struct raft_recording *recording, raft_id id,
         if (!leads && first->term == node->term) { /* It has won, which is the next step. */
             raft_facts_end_step(recording, recording->count);
         }
-        raft_recording_change(recording, &change); /* No step: a program had them before. */
+        raft_recording_change(recording, &change); /* These entries get no step. */
         return;
     }
     raft_facts_record(recording, &fact, &change);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Records messages. A flight is a message that was sent, and is not yet received or lost.
- * Heartbeats without news, their replies and repeated requests are left out.
+ * Records messages. Heartbeats without news, their replies and repeated requests are left out.
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -3,6 +3,9 @@
  * Merges the events and the message records of the status table by time, and passes them to the
  * recording. Old records may be overwritten, so the first read infers the members and the running
  * nodes at the beginning. shm/event.h explains the fields a to d of each event.
+ *
+ * An event is "pending" when it is fetched, but not yet in the recording. A "mask" has a bit for
+ * each field of a node that is unknown (raft/known.h). Begin with raft_recording_table_read().
  */
 #include "recorder/recording_table.h"
 
@@ -214,50 +217,58 @@ static void take_flight(struct raft_recording *recording, const struct raft_shm_
     }
 }
 
-/* Adds a record from the ring of a node: a message, a change of its log, or what it has loaded. */
-static void take_message(struct raft_recording_table *table, const struct raft_shm_message *record)
+/* Sets is_late if records are missing, or if the node acknowledges entries that the scene lacks or
+ * whose index was not read. */
+static void detect_late_log(struct raft_recording *recording, const struct raft_scene_node *node,
+                            const struct raft_shm_message *record)
 {
-    const struct raft_shm_log_change *change = &record->change;
-    raft_recording_advance(table->recording, record->real);
-    struct raft_recording_info *info = raft_recording_info(table->recording, record->node);
-    if (info == NULL) {
-        return;
-    }
-    const struct raft_scene_node *node = raft_scene_find(&table->recording->present, record->node);
+    struct raft_recording_info *info = raft_recording_info(recording, node->id);
     const struct raft_message *sent = record->kind == RAFT_SHM_SENT ? &record->message : NULL;
-    bool is_yes = sent != NULL && sent->type == RAFT_MESSAGE_APPEND_REPLY && sent->append_reply.ok;
-    bool has_more = is_yes && sent->append_reply.index > node->log.last;
-    bool is_unread = is_yes && sent->append_reply.hint_term == RAFT_UNREAD;
-    info->acked = has_more ? sent->append_reply.index : node->is_late ? info->acked : 0;
-    if (has_more || is_unread || record->number > info->record + 1) {
-        update_late(table->recording, node, &(struct raft_shm_log_change){.is_late = true});
+    bool is_ack = sent != NULL && sent->type == RAFT_MESSAGE_APPEND_REPLY && sent->append_reply.ok;
+    bool acks_more = is_ack && sent->append_reply.index > node->log.last;
+    bool is_unread = is_ack && sent->append_reply.hint_term == RAFT_UNREAD;
+    info->acked = acks_more ? sent->append_reply.index : node->is_late ? info->acked : 0;
+    if (acks_more || is_unread || record->number > info->record + 1) {
+        update_late(recording, node, &(struct raft_shm_log_change){.is_late = true});
     }
     info->record = record->number;
+}
+
+/* Adds a record from the ring of a node: a message, a change of its log, or what it has loaded. */
+static void take_record(struct raft_recording *recording, const struct raft_shm_message *record)
+{
+    const struct raft_shm_log_change *change = &record->change;
+    raft_recording_advance(recording, record->real);
+    if (raft_recording_info(recording, record->node) == NULL) {
+        return;
+    }
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, record->node);
+    detect_late_log(recording, node, record);
     if (record->kind == RAFT_SHM_KEPT || record->kind == RAFT_SHM_LOADED) {
-        take_kept_entries(table->recording, node, change);
+        take_kept_entries(recording, node, change);
         if (record->kind == RAFT_SHM_LOADED) {
-            take_loaded(table->recording, node, change);
-            update_late(table->recording, node, change);
+            take_loaded(recording, node, change);
+            update_late(recording, node, change);
         }
         return;
     }
     if (record->kind != RAFT_SHM_LOG) {
-        take_flight(table->recording, record);
+        take_flight(recording, record);
         return;
     }
     const struct raft_entry entry = {
         .index = change->first, .term = change->term, .type = RAFT_ENTRY_COMMAND};
     if (change->is_snapshot) {
         const struct raft_snapshot snapshot = {.index = change->last, .term = change->term};
-        raft_recording_install(table->recording, record->node, &snapshot, false, record->real);
+        raft_recording_install(recording, record->node, &snapshot, false, record->real);
     } else if (change->last >= change->first) {
-        raft_recording_append(table->recording, record->node, &entry,
-                              change->last + 1 - change->first, record->real);
+        raft_recording_append(recording, record->node, &entry, change->last + 1 - change->first,
+                              record->real);
     } else {
-        raft_recording_truncate(table->recording, record->node, change->first, record->real);
+        raft_recording_truncate(recording, record->node, change->first, record->real);
     }
-    raft_recording_commit(table->recording, record->node, change->commit, record->real);
-    update_late(table->recording, node, change);
+    raft_recording_commit(recording, record->node, change->commit, record->real);
+    update_late(recording, node, change);
 }
 
 /* Adds a step for each failed check whose moment has come. `time` is cluster time in microseconds,
@@ -318,19 +329,20 @@ static void hold_all(struct raft_recording_table *table)
     }
 }
 
-/* Returns a node's mask `unknown` before the pending events; `last` is the mask after them. */
-static uint32_t find_unknown(const struct raft_recording_table *table, raft_id id, uint32_t last)
+/* Returns a node's mask before the pending events. Only a switch to probes changes it. */
+static uint32_t find_earlier_mask(const struct raft_recording_table *table, raft_id id,
+                                  uint32_t present)
 {
     for (size_t i = 0; i < table->events_count; i++) {
         if (table->events[i].node == id && table->events[i].data.change == RAFT_SHM_CHANGE_PROBED) {
             return (uint32_t)table->events[i].a;
         }
     }
-    return last;
+    return present;
 }
 
 /* If records were overwritten, role and log are unknown until a later one shows them. */
-static uint32_t find_overwritten(const struct raft_recording_table *table)
+static uint32_t find_overwritten_mask(const struct raft_recording_table *table)
 {
     return (table->messages.cursor.lost > 0 ? RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT : 0) |
            (table->events_cursor.lost > 0 ? RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM : 0);
@@ -347,10 +359,10 @@ static bool has_records(struct raft_recording_table *table, raft_id id)
     return is_found;
 }
 
-/* Returns the mask `unknown` for a process that has not reported yet: all fields, unless it is a
- * node of our own Raft whose ring already has records. */
-static uint32_t find_blank_mask(struct raft_recording_table *table, const struct raft_view *view,
-                                raft_id id)
+/* Returns the mask of a process that has not reported yet: all fields are unknown. The exception is
+ * our own Raft (RAFT_CAN_MANAGE) if the node's ring has records, which show its state. */
+static uint32_t find_unreported_mask(struct raft_recording_table *table,
+                                     const struct raft_view *view, raft_id id)
 {
     bool is_polled = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -362,24 +374,27 @@ static uint32_t find_blank_mask(struct raft_recording_table *table, const struct
     return RAFT_KNOWN_ALL | (is_polled ? RAFT_SHM_POLLED : 0);
 }
 
-static void take_unknown(struct raft_recording_table *table, const struct raft_view *view)
+/* Tells the recording which fields of each node are unknown, before it gets the pending events. */
+static void update_masks(struct raft_recording_table *table, const struct raft_view *view)
 {
-    uint32_t lost = find_overwritten(table);
-    uint32_t of_any = 0;
+    uint32_t lost = find_overwritten_mask(table);
+    uint32_t any_mask = 0; /* the masks of all nodes, joined */
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        bool is_blank = node->has_record ? node->node.unknown == RAFT_KNOWN_ALL
-                                         : node->service.incarnation != 0;
-        uint32_t last = is_blank ? find_blank_mask(table, view, node->id) : node->node.unknown;
-        uint32_t unknown = find_unknown(table, node->id, last);
+        bool is_unreported = node->has_record ? node->node.unknown == RAFT_KNOWN_ALL
+                                              : node->service.incarnation != 0;
+        uint32_t present =
+            is_unreported ? find_unreported_mask(table, view, node->id) : node->node.unknown;
+        uint32_t unknown = find_earlier_mask(table, node->id, present);
         raft_recording_unknown(table->recording, node->id, unknown | lost);
-        of_any |= is_blank && raft_view_can(view, RAFT_CAN_MANAGE) ? 0 : unknown;
+        any_mask |= is_unreported && raft_view_can(view, RAFT_CAN_MANAGE) ? 0 : unknown;
     }
-    /* A node that has left has no record. It was of the same kind as the others. */
-    for (size_t i = 0; i < table->events_count && of_any != 0; i++) {
+    /* A node that has left the cluster has no record. Assumes that it was like the others. */
+    for (size_t i = 0; i < table->events_count && any_mask != 0; i++) {
         raft_id id = table->events[i].node;
         if (table->events[i].type == RAFT_SHM_EVENT_PROCESS && raft_view_find(view, id) == NULL) {
-            raft_recording_unknown(table->recording, id, find_unknown(table, id, of_any) | lost);
+            raft_recording_unknown(table->recording, id,
+                                   find_earlier_mask(table, id, any_mask) | lost);
         }
     }
 }
@@ -400,15 +415,15 @@ static void take_in_time_order(struct raft_recording_table *table, uint64_t sett
             break;
         }
         if (is_event) {
-            resume_if_paused(table, event->type <= RAFT_SHM_EVENT_TRACE ? event->node : 0,
-                             event->real);
+            bool is_own_act = event->type <= RAFT_SHM_EVENT_TRACE; /* ROLE to TRACE */
+            resume_if_paused(table, is_own_act ? event->node : 0, event->real);
             take_failures(table, event, event->time, event->real);
             raft_recording_event(table->recording, event, event->real);
             events_done++;
         } else {
             resume_if_paused(table, record->node, record->real);
             take_failures(table, NULL, record->time, record->real);
-            take_message(table, record);
+            take_record(table->recording, record);
             records_done++;
         }
     }
@@ -433,7 +448,7 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
             record_if_running(table, &view->nodes[i]);
         }
     }
-    take_unknown(table, view);
+    update_masks(table, view);
     take_in_time_order(table, settled);
     if (table->events_count == 0 && table->messages.count == 0) { /* A quiet cluster. */
         take_failures(table, NULL, view->frozen ? UINT64_MAX : view->now, now);
@@ -442,9 +457,10 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
     if (view->frozen) {
         hold_all(table);
     }
-    bool is_new = view->config_index > table->recording->config_index ||
-                  view->seq + 1 >= table->events_cursor.next; /* The view was read first. */
-    if (view->leader != 0 && is_new && !has_pending_config(table)) {
+    /* The view was read before the events, so its members may be older than the recorded ones. */
+    bool is_current = view->config_index > table->recording->config_index ||
+                      view->seq + 1 >= table->events_cursor.next;
+    if (view->leader != 0 && is_current && !has_pending_config(table)) {
         raft_recording_hide_majorities(table->recording, view->joint);
         raft_recording_config(table->recording, view->leader, view->config_index, &view->config,
                               now);

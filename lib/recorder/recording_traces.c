@@ -3,6 +3,9 @@
  * Records the trace events of nodes: why they campaign, vote, win and step down. A trace has the
  * numbers a and b of raft/effect.h in the fields c and d of its event. recording_internal.h
  * explains the facts and what is remembered of each node.
+ *
+ * Some traces make no fact themselves. They store a reason in the node's info, and a later event
+ * uses it: TIMEOUT for the request for votes, STEPPED_DOWN for the change of role.
  */
 #include "raft/config.h"
 #include "raft/effect.h"
@@ -18,28 +21,32 @@ static const struct raft_scene_node *find_node(struct raft_recording *recording,
     return raft_scene_find(&recording->present, id);
 }
 
+/* The field `last` of a stored answer says whether it is in a step. */
+enum { HELD_BACK = 0, RECORDED = 1 };
+
 /* -- elections ----------------------------------------------------------------------------------*/
 
-/* A candidate begins a round of votes or pre-votes. */
+/* Records that a candidate asks for votes or pre-votes. Forgets the answers to its last request. */
 static void take_request(struct raft_recording *recording, const struct raft_shm_event *event,
                          bool is_pre)
 {
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
     const struct raft_scene_node *node = find_node(recording, event->node);
-    struct raft_fact fact = info->timeout;
+    struct raft_fact fact = info->timeout; /* has the cause */
     fact.kind = RAFT_FACT_ASK;
     fact.is_pre = is_pre;
     fact.node = event->node;
     fact.term = raft_shm_term_of(event);
     fact.has_other_members = info->config_index != recording->config_index;
-    fact.cause =
-        fact.cause == RAFT_FACT_UNSEEN && info->is_pre_voting ? RAFT_FACT_PRE_VOTES : fact.cause;
+    if (fact.cause == RAFT_FACT_UNSEEN && info->is_pre_voting) {
+        fact.cause = RAFT_FACT_PRE_VOTES;
+    }
     info->timeout = (struct raft_fact){.cause = RAFT_FACT_UNSEEN};
     info->is_pre_voting = is_pre;
     for (uint32_t i = 0; i < recording->present.count; i++) {
         struct raft_fact *timeout = &recording->infos[i].timeout;
         timeout->earlier_candidate = timeout->cause == RAFT_FACT_TIMER ? event->node : 0;
-        raft_recording_peer(&recording->infos[i], event->node)->answer.peer = 0; /* cleared */
+        raft_recording_peer(&recording->infos[i], event->node)->answer.peer = 0; /* = none */
     }
     raft_facts_add(recording, &fact);
     raft_recording_set_node(recording, event->node, RAFT_SCENE_CANDIDATE,
@@ -75,16 +82,15 @@ static uint32_t explain_answer(const struct raft_fact *fact, const struct raft_s
     return fits_answer && knows_terms ? logs : RAFT_FACT_LOGS_UNKNOWN;
 }
 
-static bool is_repeated(const struct raft_fact *before, const struct raft_fact *answer)
+static bool is_same_answer(const struct raft_fact *before, const struct raft_fact *answer)
 {
     return before->peer == answer->peer && before->term == answer->term &&
            before->refusal == answer->refusal && before->is_pre == answer->is_pre;
 }
 
-/* Records this answer, and the equal answers of other voters that are not recorded yet. is_news is
- * false if the voter only repeats its last answer. Such an answer is recorded only together with an
- * equal answer of another voter, so that the sentence names all of them. In an answer, `last` = 1
- * means "recorded". Returns false if the answer is held back. */
+/* Records this answer, and the equal answers of other voters that were held back. An answer is held
+ * back if the voter gave it in its last round too (is_news is false), until another voter's equal
+ * answer is recorded. Then one sentence names them all. Returns false if it is held back. */
 static bool record_answers(struct raft_recording *recording, const struct raft_fact *answer,
                            bool is_news)
 {
@@ -92,19 +98,19 @@ static bool record_answers(struct raft_recording *recording, const struct raft_f
     for (uint32_t i = 0; i < recording->present.count; i++) {
         const struct raft_fact *fact =
             &raft_recording_peer(&recording->infos[i], answer->peer)->answer;
-        is_news |= is_repeated(fact, answer) && fact->last != 0;
+        is_news |= is_same_answer(fact, answer) && fact->last != HELD_BACK;
     }
     for (uint32_t i = 0; i < recording->present.count && is_news; i++) {
         struct raft_fact *fact = &raft_recording_peer(&recording->infos[i], answer->peer)->answer;
         const struct raft_scene_node *voter = &recording->present.nodes[i];
         bool leads =
             voter->role == RAFT_SCENE_LEADER && fact->refusal == 1 + RAFT_VOTE_REASON_LEADER;
-        if (is_repeated(fact, answer) && fact->last == 0 &&
+        if (is_same_answer(fact, answer) && fact->last == HELD_BACK &&
             (voter->id == answer->node || voter->role >= RAFT_SCENE_FOLLOWER)) {
             fact->way = explain_answer(fact, voter, candidate);
             fact->first = leads ? voter->id : 0; /* A leader gets a step of its own. */
             raft_facts_record(recording, fact, NULL);
-            fact->last = 1;
+            fact->last = RECORDED;
         }
     }
     return is_news;
@@ -126,19 +132,20 @@ static void take_answer(struct raft_recording *recording, const struct raft_shm_
                              .refusal = is_yes ? 0 : 1 + (uint64_t)raft_shm_vote_reason(event),
                              .leader_heard = is_yes ? 0 : raft_shm_leader_heard(event)};
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
-    struct raft_fact *queued = &raft_recording_peer(info, id)->answer;
-    if (is_repeated(queued, &fact) ||
-        (is_yes && !fact.is_pre && info->voted == fact.term && node->vote == id)) {
+    struct raft_fact *stored = &raft_recording_peer(info, id)->answer;
+    bool is_vote = is_yes && !fact.is_pre;
+    if (is_same_answer(stored, &fact) ||
+        (is_vote && info->voted == fact.term && node->vote == id)) {
         return; /* It answers a repeated request. */
     }
-    bool is_news = !is_repeated(&info->answer, &fact);
+    bool is_news = !is_same_answer(&info->answer, &fact);
     info->answer = fact;
-    info->voted = is_yes && !fact.is_pre ? fact.term : info->voted;
-    *queued = fact;
+    info->voted = is_vote ? fact.term : info->voted;
+    *stored = fact;
     if (!record_answers(recording, &fact, is_news)) {
         return;
     }
-    if (is_yes && !fact.is_pre && fact.term >= node->term) { /* A program may print it late. */
+    if (is_vote && fact.term >= node->term) { /* A program may print it late. */
         bool still_asks = node->is_pre && fact.term == node->term; /* for pre-votes */
         raft_recording_set_node(recording, event->node,
                                 still_asks ? node->role : RAFT_SCENE_FOLLOWER, fact.term, id);
@@ -150,7 +157,7 @@ static void take_answer(struct raft_recording *recording, const struct raft_shm_
 static bool is_split(const struct raft_scene *scene, raft_term term)
 {
     uint32_t votes[RAFT_NODES_MAX] = {0};
-    uint32_t left = 0;
+    uint32_t left = 0; /* voters that may still vote */
     uint32_t most = 0;
     uint32_t candidates = 0;
     for (uint32_t i = 0; i < scene->count; i++) {
@@ -167,6 +174,7 @@ static bool is_split(const struct raft_scene *scene, raft_term term)
     return candidates > 1 && most + left < raft_scene_quorum(scene) && !scene->is_joint;
 }
 
+/* Records that an answer has reached the candidate. Reports a split vote once in each term. */
 static void count_vote(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     raft_term term = find_node(recording, event->node)->term;
@@ -242,7 +250,7 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
         raft_recording_set_term(recording, event->node, raft_shm_term_of(event));
         break;
     case RAFT_TRACE_STEPPED_DOWN:
-        info->leave = event->c + 1;
+        info->leave = 1 + event->c; /* c: enum raft_step_down_reason */
         break;
     case RAFT_TRACE_APPEND_REFUSED:
         raft_facts_record(recording, &misfit, NULL);

@@ -2,7 +2,8 @@
  *
  * Builds each node's list of spans from events and samples. A span is a time with one state and
  * term. The comparison `>= RAFT_TIMELINE_STALE` means "has the role leader", stale or not.
- * shm/event.h explains the fields a to d of each event.
+ * A leader is stale if a later leader exists, or if no majority follows it. Term 0 = unknown.
+ * Begin with raft_timeline_event(). shm/event.h explains the fields a to d of each event.
  */
 #include "recorder/timeline.h"
 
@@ -151,12 +152,12 @@ static void add_span(struct raft_timeline_node *node, uint64_t time, enum raft_t
 
 /* Returns the state for an event SUBSTATE. A candidate that has asked for votes keeps this state,
  * unless the event says that it asks for pre-votes. */
-static enum raft_timeline_state read_state(const struct raft_timeline_node *node, uint64_t role,
-                                           uint64_t substate)
+static enum raft_timeline_state state_of_substate(const struct raft_timeline_node *node,
+                                                  uint64_t role, uint64_t substate)
 {
-    enum raft_timeline_state last = last_state(node);
-    bool begins = role == RAFT_ROLE_CANDIDATE && substate != RAFT_SUBSTATE_PRE_VOTE;
-    return begins && last == RAFT_TIMELINE_CANDIDATE ? last : state_of_role(role, substate);
+    bool keeps_state = role == RAFT_ROLE_CANDIDATE && substate != RAFT_SUBSTATE_PRE_VOTE &&
+                       last_state(node) == RAFT_TIMELINE_CANDIDATE;
+    return keeps_state ? RAFT_TIMELINE_CANDIDATE : state_of_role(role, substate);
 }
 
 /* Adds a role. A leader of a higher term makes all others stale, unless the nodes are watched: it
@@ -194,13 +195,13 @@ static void make_others_stale(struct raft_timeline *timeline, const struct raft_
 }
 
 /* Without terms, the node that a majority names is the leader, even if another one came later. */
-static void follow_majority(struct raft_timeline *timeline, uint64_t time)
+static void restore_majority_leader(struct raft_timeline *timeline, uint64_t time)
 {
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         struct raft_timeline_node *node = &timeline->nodes[i];
         bool is_outdated = last_state(node) == RAFT_TIMELINE_STALE && last_term(node) == 0 &&
                            !node->lacks_majority;
-        uint32_t count = 1;
+        uint32_t count = 1; /* itself and its followers */
         for (uint32_t k = 0; k < timeline->nodes_count && is_outdated; k++) {
             const struct raft_timeline_node *other = &timeline->nodes[k];
             count += last_state(other) == RAFT_TIMELINE_FOLLOWER && other->leader == node->id;
@@ -214,7 +215,7 @@ static void follow_majority(struct raft_timeline *timeline, uint64_t time)
 
 /* -- events and samples -------------------------------------------------------------------------*/
 
-/* Without its own events the role of a running node is unknown. */
+/* Handles the event PROCESS. A node that starts is a follower, unless events may be missing. */
 static void take_process(struct raft_timeline *timeline, struct raft_timeline_node *node,
                          uint64_t process, uint64_t time)
 {
@@ -261,6 +262,7 @@ static void take_leader(struct raft_timeline *timeline, struct raft_timeline_nod
                         const struct raft_shm_event *event, uint64_t time)
 {
     enum raft_timeline_state state = last_state(node);
+    bool lacks_term = event->d != 0;
     bool loses_role = event->b == RAFT_SHM_ROLE_UNKNOWN;
     node->lacks_role = event->b != 0 ? loses_role : node->lacks_role;
     if (loses_role) {
@@ -273,12 +275,12 @@ static void take_leader(struct raft_timeline *timeline, struct raft_timeline_nod
         state = event->a == node->id ? RAFT_TIMELINE_LEADER : RAFT_TIMELINE_FOLLOWER;
     }
     if (node->count > 0) {
-        add_role(timeline, node, time, state, event->d != 0 ? infer_term(node, state) : event->c);
+        add_role(timeline, node, time, state, lacks_term ? infer_term(node, state) : event->c);
     }
 }
 
-/* Takes the events about voters, and that a leader has lost its majority, may have lost it, or has
- * one again. */
+/* Handles the event CLUSTER: other voters, or a leader that has lost its majority (STALE), may have
+ * lost it (UNSURE), or has one again (FOLLOWED). */
 static void take_majority(struct raft_timeline *timeline, struct raft_timeline_node *node,
                           const struct raft_shm_event *event, uint64_t time)
 {
@@ -293,9 +295,8 @@ static void take_majority(struct raft_timeline *timeline, struct raft_timeline_n
                  (node->is_unsure && last_state(node) == RAFT_TIMELINE_UNKNOWN);
     node->lacks_majority = change == RAFT_SHM_CHANGE_STALE;
     node->is_unsure = change == RAFT_SHM_CHANGE_UNSURE;
-    if (change == RAFT_SHM_CHANGE_FOLLOWED &&
-        !timeline->is_watched) { /* A higher term may be that of other voters. */
-        timeline->term = last_term(node) != 0 ? last_term(node) : timeline->term;
+    if (change == RAFT_SHM_CHANGE_FOLLOWED && !timeline->is_watched && last_term(node) != 0) {
+        timeline->term = last_term(node); /* A higher term may have been that of other voters. */
     }
     if (leads) {
         add_role(timeline, node, time, RAFT_TIMELINE_LEADER, last_term(node));
@@ -303,8 +304,8 @@ static void take_majority(struct raft_timeline *timeline, struct raft_timeline_n
 }
 
 /* Is a node in one of the states from `first` to `last`? A paused node counts with its role. */
-static bool has_state(const struct raft_timeline *timeline, enum raft_timeline_state first,
-                      enum raft_timeline_state last)
+static bool has_node_in(const struct raft_timeline *timeline, enum raft_timeline_state first,
+                        enum raft_timeline_state last)
 {
     bool is_found = false;
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
@@ -328,8 +329,8 @@ static void note_election(struct raft_timeline *timeline, const struct raft_shm_
         timeline->won =
             (struct raft_timeline_election){timeline->contested, time, event->node, event->c};
         timeline->contested = 0;
-    } else if (!has_state(timeline, RAFT_TIMELINE_PRE_VOTE, RAFT_TIMELINE_CANDIDATE) &&
-               has_state(timeline, RAFT_TIMELINE_LEADER, RAFT_TIMELINE_LEADER)) {
+    } else if (!has_node_in(timeline, RAFT_TIMELINE_PRE_VOTE, RAFT_TIMELINE_CANDIDATE) &&
+               has_node_in(timeline, RAFT_TIMELINE_LEADER, RAFT_TIMELINE_LEADER)) {
         timeline->contested = 0; /* The candidates gave up, and the leader stayed. */
     }
 }
@@ -337,13 +338,28 @@ static void note_election(struct raft_timeline *timeline, const struct raft_shm_
 struct raft_timeline_election raft_timeline_election(const struct raft_timeline *timeline)
 {
     bool goes_on = timeline->contested != 0 &&
-                   !has_state(timeline, RAFT_TIMELINE_LEADER, RAFT_TIMELINE_LEADER);
+                   !has_node_in(timeline, RAFT_TIMELINE_LEADER, RAFT_TIMELINE_LEADER);
     return goes_on ? (struct raft_timeline_election){.begin = timeline->contested} : timeline->won;
 }
 
 uint64_t raft_timeline_order(const struct raft_timeline *timeline, uint64_t time)
 {
     return time > timeline->end ? time : timeline->end;
+}
+
+/* A new candidate counts as asking for votes, until its first substate shows what it asks for. */
+static void take_role(struct raft_timeline *timeline, struct raft_timeline_node *node,
+                      const struct raft_shm_event *event, uint64_t time)
+{
+    uint64_t role = raft_shm_role_of(event);
+    bool lacks_term = event->d != 0;
+    node->lacks_majority = false;
+    node->is_unsure = false;
+    node->is_undecided = role == RAFT_ROLE_CANDIDATE && last_state(node) != RAFT_TIMELINE_CANDIDATE;
+    add_role(timeline, node, time, state_of_role(role, RAFT_SUBSTATE_VOTING), event->c);
+    if (lacks_term && role == RAFT_ROLE_LEADER && !timeline->is_watched) {
+        make_others_stale(timeline, node, time);
+    }
 }
 
 void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_event *event,
@@ -369,15 +385,8 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
         take_majority(timeline, node, event, time);
         break;
     case RAFT_SHM_EVENT_ROLE:
-        node->lacks_majority = false;
-        node->is_unsure = false;
-        node->is_undecided =
-            event->b == RAFT_ROLE_CANDIDATE && last_state(node) != RAFT_TIMELINE_CANDIDATE;
-        add_role(timeline, node, time, state_of_role(event->b, RAFT_SUBSTATE_VOTING), event->c);
-        if (event->d != 0 && event->b == RAFT_ROLE_LEADER && !timeline->is_watched) {
-            make_others_stale(timeline, node, time);
-        }
-        follow_majority(timeline, time);
+        take_role(timeline, node, event, time);
+        restore_majority_leader(timeline, time);
         note_election(timeline, event, time);
         break;
     case RAFT_SHM_EVENT_SUBSTATE:
@@ -385,23 +394,23 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
             node->spans[node->count - 1].state = RAFT_TIMELINE_PRE_VOTE;
         }
         node->is_undecided = false;
-        add_role(timeline, node, time, read_state(node, event->b, event->a),
+        add_role(timeline, node, time, state_of_substate(node, event->b, event->a),
                  is_candidate(node) && last_term(node) > event->c ? last_term(node) : event->c);
         break;
     case RAFT_SHM_EVENT_TRACE: /* The substate that follows may still have the old term. */
-        if (event->a == RAFT_TRACE_ELECTION_STARTED && is_candidate(node)) {
+        if (raft_shm_trace_of(event) == RAFT_TRACE_ELECTION_STARTED && is_candidate(node)) {
             add_span(node, time, RAFT_TIMELINE_CANDIDATE, event->c);
         }
         break;
     case RAFT_SHM_EVENT_LEADER:
         node->leader = event->b == 0 ? (raft_id)event->a : node->leader;
         take_leader(timeline, node, event, time);
-        follow_majority(timeline, time);
+        restore_majority_leader(timeline, time);
         break;
     case RAFT_SHM_EVENT_PROCESS:
         if (!is_watcher) {
-            take_process(timeline, node, event->a, time);
-        } else if (event->a != RAFT_SHM_PROCESS_UP) {
+            take_process(timeline, node, raft_shm_process_of(event), time);
+        } else if (raft_shm_process_of(event) != RAFT_SHM_PROCESS_UP) { /* No probes run. */
             add_span(node, time, RAFT_TIMELINE_UNKNOWN, last_term(node));
         }
         note_election(timeline, event, time);

@@ -13,7 +13,7 @@
 #include "view/view.h"
 
 /* Each state with its name, and the plain role for readers that need no detail. The states are in
- * the order of importance: a time with several states is shown as the last of them. */
+ * the order of importance: of several states in one time, the one latest in this list is shown. */
 #define RAFT_TIMELINE_STATES(X)                                                                    \
     X(UNKNOWN, "unknown", "unknown")                                                               \
     X(FOLLOWER, "follower", "follower")                                                            \

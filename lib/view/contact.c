@@ -16,6 +16,12 @@
 #include "view/checks.h"
 #include "view/members.h"
 
+static bool is_watched(const struct raft_view *view)
+{
+    return !raft_view_can(view, RAFT_CAN_CONTROL);
+}
+
+/* Is the term known, and not possibly an earlier one? */
 static bool has_sure_term(const struct raft_view_node *node)
 {
     return raft_view_knows(node, RAFT_KNOWN_TERM | RAFT_SHM_LOOSE_TERM);
@@ -30,8 +36,8 @@ bool raft_view_follows(const struct raft_view_node *leader, const struct raft_vi
                                                      : !has_other_term);
 }
 
-/* Is a majority of the voters in one half up? True for an empty half. Copies of data folders count
- * only if all members are up. */
+/* Is a majority up, of the new or the old voters (`half`)? True if there are none. A node whose
+ * data may be a copy counts only if all members are up. */
 static bool has_majority_up(const struct raft_view *view, const struct raft_config *config,
                             uint32_t half, bool counts_silent)
 {
@@ -79,12 +85,12 @@ bool raft_view_has_other_founding(const struct raft_view_node *node)
 
 bool raft_view_is_contested(const struct raft_view *view)
 {
-    uint32_t count = 0;
+    uint32_t count = 0; /* leaders whose term decides nothing */
     bool is_split = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         bool leads = raft_view_is_polled(node) && raft_view_has_role(node, RAFT_ROLE_LEADER);
-        count += leads && (!has_sure_term(node) || !raft_view_can(view, RAFT_CAN_CONTROL));
+        count += leads && (!has_sure_term(node) || is_watched(view));
         is_split |=
             leads && (raft_view_has_other_founding(node) || raft_view_has_unknown_voters(view));
     }
@@ -99,10 +105,10 @@ static bool has_rival(const struct raft_view *view, const struct raft_view_node 
 {
     for (const struct raft_view_node *other = view->nodes; other < view->nodes + view->nodes_count;
          other++) {
-        bool is_excluded = has_sure_term(other) &&
-                           (raft_view_can(view, RAFT_CAN_CONTROL)
-                                ? has_sure_term(leader) && other->node.term < leader->node.term
-                                : has_sure_term(voter) && other->node.term != voter->node.term);
+        bool is_excluded =
+            has_sure_term(other) &&
+            (is_watched(view) ? has_sure_term(voter) && other->node.term != voter->node.term
+                              : has_sure_term(leader) && other->node.term < leader->node.term);
         if (other != leader && raft_view_has_role(other, RAFT_ROLE_LEADER) && !is_excluded &&
             !raft_faults_is_cut(&view->faults, view->now, other->id, voter->id)) {
             return true;
@@ -111,22 +117,21 @@ static bool has_rival(const struct raft_view *view, const struct raft_view_node 
     return false;
 }
 
-/* A probe shows no heartbeats. A voter then counts as in contact while it follows this leader, or
- * follows one that it does not name, and no fault cuts it off. Some servers show no role but that
- * of the leader, and some answer no probe for a long time after an election. */
+/* A probe shows no heartbeats. So a probed voter counts as in contact if it is or may be a
+ * follower, its leader can be this one, its term fits, and no fault cuts it off. */
 static bool follows_by_probe(const struct raft_view *view, const struct raft_view_node *leader,
                              const struct raft_view_node *voter)
 {
     /* A lower term may be an old reading. But for a watched server it may be another cluster's. */
-    bool has_foreign_term =
-        has_sure_term(voter) && has_sure_term(leader) &&
-        (raft_view_can(view, RAFT_CAN_CONTROL) ? voter->node.term > leader->node.term
-                                               : voter->node.term != leader->node.term);
+    bool has_foreign_term = has_sure_term(voter) && has_sure_term(leader) &&
+                            (is_watched(view) ? voter->node.term != leader->node.term
+                                              : voter->node.term > leader->node.term);
+    /* Some servers show only the role leader, and some are silent for long after an election. */
     bool may_follow = voter->process == RAFT_SHM_PROCESS_UP && raft_view_is_current(voter) &&
                       !voter->is_silent &&
                       ((voter->node.unknown & RAFT_SHM_SILENT) == 0 || has_sure_term(leader)) &&
                       !raft_view_knows(voter, RAFT_KNOWN_ROLE) && !has_rival(view, leader, voter);
-    bool term_decides = has_sure_term(leader) && raft_view_can(view, RAFT_CAN_CONTROL);
+    bool term_decides = has_sure_term(leader) && !is_watched(view);
     bool is_this_leader = raft_view_knows(voter, RAFT_KNOWN_LEADER)
                               ? voter->node.leader == leader->id
                               : term_decides || !has_rival(view, leader, voter);
@@ -137,8 +142,9 @@ static bool follows_by_probe(const struct raft_view *view, const struct raft_vie
 }
 
 /* Returns the cluster time of the last known contact of a voter with the leader; 0 = never. */
-static raft_time heard_at(const struct raft_view *view, const struct raft_view_node *leader,
-                          const struct raft_view_node *voter)
+static raft_time find_last_contact(const struct raft_view *view,
+                                   const struct raft_view_node *leader,
+                                   const struct raft_view_node *voter)
 {
     raft_time now = view->now;
     bool is_same_term = raft_view_is_current(voter) && voter->node.term == leader->node.term;
@@ -170,7 +176,7 @@ raft_time raft_view_majority_heard(const struct raft_view *view,
     uint32_t count = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if ((view->nodes[i].member & half) != 0) {
-            times[count++] = heard_at(view, leader, &view->nodes[i]);
+            times[count++] = find_last_contact(view, leader, &view->nodes[i]);
         }
     }
     qsort(times, count, sizeof times[0], compare_times_descending);
@@ -204,9 +210,9 @@ static bool has_better_claim(const struct raft_view *view, const struct raft_vie
 {
     raft_time heard_a = raft_view_majority_heard(view, a, RAFT_MEMBER_VOTER);
     raft_time heard_b = raft_view_majority_heard(view, b, RAFT_MEMBER_VOTER);
-    bool is_remote = raft_view_is_polled(a) && !raft_view_can(view, RAFT_CAN_CONTROL);
-    bool term_decides =
-        has_sure_term(a) && has_sure_term(b) && (!is_remote || (heard_a == 0) == (heard_b == 0));
+    bool may_be_foreign = raft_view_is_polled(a) && is_watched(view);
+    bool term_decides = has_sure_term(a) && has_sure_term(b) &&
+                        (!may_be_foreign || (heard_a == 0) == (heard_b == 0));
     return term_decides ? a->node.term > b->node.term : heard_a > heard_b;
 }
 
@@ -215,10 +221,10 @@ const struct raft_view_node *raft_view_claimant(const struct raft_view *view)
     const struct raft_view_node *best = NULL;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        if (!raft_view_has_role(node, RAFT_ROLE_LEADER)) {
-            continue;
+        if (raft_view_has_role(node, RAFT_ROLE_LEADER) &&
+            (best == NULL || has_better_claim(view, node, best))) {
+            best = node;
         }
-        best = best == NULL || has_better_claim(view, node, best) ? node : best;
     }
     return best;
 }

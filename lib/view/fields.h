@@ -91,8 +91,7 @@ bool raft_field_has_fault(const struct raft_fault *fault, uint32_t slot);
 void raft_fields_add(struct raft_json *json, const struct raft_view *view,
                      const struct raft_view_node *node, bool is_extra);
 
-/* -- fields_json.c
- * ------------------------------------------------------------------------------ */
+/* -- fields_json.c ------------------------------------------------------------------------------*/
 
 /* The values that do not follow from the kind of their field. */
 raft_field_function raft_field_add_name, raft_field_add_process, raft_field_add_state;

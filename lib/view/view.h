@@ -40,10 +40,9 @@ struct raft_view_node {
     uint32_t needed;  /* nodes that must follow it, if its voters are unknown; 0 = a majority */
     struct raft_shm_service service;
     struct raft_shm_node node;
-    int64_t
-        heartbeat_age_ms; /* cluster time since it heard the leader; -1 = unknown, or it leads */
-    bool overdue;         /* it is up, and that age is above the view's `patience` */
-    int64_t lag;          /* commit behind the highest commit known; -1 = unknown */
+    int64_t heartbeat_age_ms; /* cluster time since it heard a leader; -1 = unknown, or it leads */
+    bool overdue;             /* it is up, and that age is above the view's `patience` */
+    int64_t lag;              /* commit behind the highest commit known; -1 = unknown */
     struct raft_shm_disk disk;
     struct raft_shm_cause cause; /* what keeps it from its work while it is up */
 };

@@ -6,7 +6,7 @@
 #include "control/control.h"
 #include "page/web.h"
 
-enum { VALID_MS = 100 /* so long web->nodes is reused */, HELD_TIMEOUT_MS = 1000 };
+enum { VALID_MS = 100 /* how long web->nodes is reused */, HELD_TIMEOUT_MS = 1000 };
 
 /* Adds the inputs that a node holds, without the parts that may show values. */
 static void add_held(const struct call *call, raft_id id, struct raft_json *node)

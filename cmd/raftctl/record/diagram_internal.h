@@ -13,7 +13,7 @@ enum {
     LANE = 230,
     TOP = 96,
     ROW = 26,
-    ROW_LEAST = 16, /* the lowest height of a row */
+    ROW_LEAST = 16, /* the smallest height of a row */
     MARGIN = 40,
     CROSS = 5, /* half of the cross at a lost message; also the gap beside a line */
     LETTER = 7 /* the width of a character */
