@@ -1,5 +1,7 @@
-/* SPDX-License-Identifier: MIT */
-/* Resolves the host names of peers, and tries their other addresses while they are silent. */
+/* SPDX-License-Identifier: MIT
+ * Finds the addresses of the nodes; read discovery.h first. In each turn, search() moves a silent
+ * node to its next endpoint or address. A host name goes to the resolver, and its answer comes to
+ * handle_resolved() in a later turn. set_address() gives the result to the transport (comms). */
 #include "server/discovery.h"
 
 #include <stdio.h>
@@ -20,24 +22,25 @@
 /* A peer that is silent for so many election timeouts, or up to twice as long, is tried at its next
  * address. The time is random, so that two searching nodes do not keep missing each other. */
 enum { SILENT_TIMEOUTS = 4, NS_PER_US = 1000 };
+enum { ALONE_TIMEOUTS = 4 * SILENT_TIMEOUTS }; /* a node without peers lets others retry twice */
 #define ALONE_NS_MAX     UINT64_C(10000000000) /* the longest wait of a node without peers */
-#define FIRST_TRY_NS_MAX UINT64_C(3000000000)  /* retry time while a bootstrap may be waiting */
+#define FIRST_TRY_NS_MAX UINT64_C(3000000000)  /* the longest retry_ns with delays_bootstrap */
 
-struct peer {
-    raft_id id;                      /* 0 = free */
+struct known_node {
+    raft_id id;                      /* 0 = free; this node has an entry too */
     struct raft_member_place logged; /* from the log; port 0 = none */
     struct raft_endpoint given;      /* from the file or the program; port 0 = none */
-    struct raft_endpoint used;       /* numeric, known to comms; port 0 = none */
+    struct raft_endpoint current;    /* the numeric endpoint that comms uses; port 0 = none */
     char unresolved[64];             /* its name that had no address at the last look-up */
     bool uses_given;                 /* tries `given`, not `logged` */
     bool was_heard;                  /* by this process */
     bool is_move_checked;            /* its name was looked up because it seemed to have moved */
-    uint32_t attempt;                /* counts through the addresses of its name */
+    uint32_t attempt;                /* attempt % count selects one of its name's addresses */
     uint32_t heard_attempt;          /* the attempt at which it last answered */
     uint64_t silent_since;           /* when it was last heard, or another endpoint was tried */
     uint64_t retry_ns;               /* of silence, before the next endpoint is tried */
-    bool is_untried;         /* never heard, and its given name may have an untried address */
-    struct raft_tried tried; /* the addresses at which it was silent */
+    bool delays_bootstrap;           /* never heard, and it may run at an untried address */
+    struct raft_tried tried;         /* the addresses at which it was silent */
 };
 
 struct raft_discovery {
@@ -51,11 +54,11 @@ struct raft_discovery {
     struct raft_peers *peers;         /* of comms; NULL = the program supplies comms */
     struct raft_peers *keyless_peers; /* `peers` if comms has no key and binds all addresses */
     uint32_t nodes_end;               /* nodes[nodes_end] and later were never used */
-    struct peer nodes[RAFT_NODES_MAX];
+    struct known_node nodes[RAFT_NODES_MAX];
     char cause[128];
 };
 
-static struct peer *find_node(struct raft_discovery *discovery, raft_id id)
+static struct known_node *find_node(struct raft_discovery *discovery, raft_id id)
 {
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         if (discovery->nodes[i].id == id) {
@@ -65,10 +68,9 @@ static struct peer *find_node(struct raft_discovery *discovery, raft_id id)
     return NULL;
 }
 
-/* Returns the node, which is added if there is room. */
-static struct peer *find_or_add_node(struct raft_discovery *discovery, raft_id id)
+static struct known_node *find_or_add(struct raft_discovery *discovery, raft_id id)
 {
-    struct peer *node = find_node(discovery, id);
+    struct known_node *node = find_node(discovery, id);
     if (node == NULL) {
         node = find_node(discovery, 0);
         if (node != NULL) {
@@ -79,61 +81,61 @@ static struct peer *find_or_add_node(struct raft_discovery *discovery, raft_id i
     return node;
 }
 
-static bool is_self(const struct raft_discovery *discovery, const struct peer *node)
+static bool is_self(const struct raft_discovery *discovery, const struct known_node *node)
 {
     return node->id == discovery->server->options.node.core.id;
 }
 
-static bool has_two_endpoints(const struct peer *node)
+static bool has_two_endpoints(const struct known_node *node)
 {
     return node->logged.endpoint.port != 0 && node->given.port != 0 &&
            !raft_endpoint_is_same(&node->logged.endpoint, &node->given);
 }
 
-static const struct raft_endpoint *choose_endpoint(const struct peer *node)
+static const struct raft_endpoint *choose_endpoint(const struct known_node *node)
 {
     bool is_given = has_two_endpoints(node) ? node->uses_given : node->given.port != 0;
     return is_given ? &node->given : &node->logged.endpoint;
 }
 
-static void choose_retry_time(struct raft_discovery *discovery, struct peer *node)
+static void choose_retry_time(struct raft_discovery *discovery, struct known_node *node)
 {
     uint64_t min_ns =
         SILENT_TIMEOUTS * discovery->server->options.node.core.election_timeout * NS_PER_US;
     node->retry_ns = min_ns + raft_random_below(&discovery->random, min_ns);
 }
 
-static uint64_t retry_time_of(const struct peer *node)
+static uint64_t retry_time_of(const struct known_node *node)
 {
-    return node->is_untried && node->retry_ns > FIRST_TRY_NS_MAX ? FIRST_TRY_NS_MAX
-                                                                 : node->retry_ns;
+    bool is_capped = node->delays_bootstrap && node->retry_ns > FIRST_TRY_NS_MAX;
+    return is_capped ? FIRST_TRY_NS_MAX : node->retry_ns;
 }
 
-/* Sets the flag, and gives the Raft node the new set of peers that are not fully tried. */
-static void set_untried(struct raft_discovery *discovery, struct peer *node, bool is_untried)
+/* Sets delays_bootstrap, and tells the Raft node all nodes that have this flag. */
+static void delay_bootstrap(struct raft_discovery *discovery, struct known_node *node, bool delays)
 {
     struct raft_config nodes = {.count = 0};
-    if (node->is_untried == is_untried) {
+    if (node->delays_bootstrap == delays) {
         return;
     }
-    node->is_untried = is_untried;
+    node->delays_bootstrap = delays;
     for (uint32_t i = 0; i < discovery->nodes_end; i++) {
-        if (discovery->nodes[i].is_untried) {
+        if (discovery->nodes[i].delays_bootstrap) {
             nodes.members[nodes.count++].id = discovery->nodes[i].id;
         }
     }
     raft_node_await_search(discovery->server->node, &nodes);
 }
 
-static void introduce(struct raft_discovery *discovery, struct peer *node,
-                      const struct raft_endpoint *endpoint)
+static void set_address(struct raft_discovery *discovery, struct known_node *node,
+                        const struct raft_endpoint *endpoint)
 {
     const struct raft_server *server = discovery->server;
-    if (raft_endpoint_is_same(&node->used, endpoint)) {
+    if (raft_endpoint_is_same(&node->current, endpoint)) {
         return;
     }
-    node->used = *endpoint;
-    node->silent_since = node->is_untried ? raft_clock_ns() : node->silent_since;
+    node->current = *endpoint;
+    node->silent_since = node->delays_bootstrap ? raft_clock_ns() : node->silent_since;
     enum raft_error error = raft_comms_introduce(server->comms, endpoint);
     if (error != RAFT_OK) {
         raft_errors_say(server->errors, RAFT_LINE_ERROR, "cannot reach n%u at %s:%u: %s",
@@ -141,14 +143,13 @@ static void introduce(struct raft_discovery *discovery, struct peer *node,
     }
 }
 
-static void wake(void *context)
+static void wake_loop(void *loop)
 {
-    struct raft_discovery *discovery = context;
-    raft_server_loop_wake_soon(discovery->server->loop);
+    raft_server_loop_wake_soon(loop);
 }
 
-/* Gives the chosen endpoint to comms. A host name is resolved first. */
-static void resolve_and_introduce(struct raft_discovery *discovery, struct peer *node)
+/* Gives the chosen endpoint to comms if it is numeric, else starts the look-up of its name. */
+static void use_endpoint(struct raft_discovery *discovery, struct known_node *node)
 {
     const struct raft_endpoint *endpoint = choose_endpoint(node);
     union raft_socket_address address;
@@ -158,31 +159,32 @@ static void resolve_and_introduce(struct raft_discovery *discovery, struct peer 
         return;
     }
     if (is_numeric) {
-        introduce(discovery, node, endpoint);
+        set_address(discovery, node, endpoint);
         return;
     }
     if (discovery->resolver == NULL) {
         discovery->resolver = raft_resolver_create(discovery->family);
         raft_server_loop_watch(discovery->server->loop, raft_resolver_fd(discovery->resolver),
-                               RAFT_SERVER_LATER, wake, discovery);
+                               RAFT_SERVER_LATER, wake_loop, discovery->server->loop);
     }
     raft_resolver_ask(discovery->resolver, endpoint->host,
                       node->attempt > 0 || is_self(discovery, node));
 }
 
+/* Uses the result of a look-up for each node whose chosen endpoint has this name. */
 static void handle_resolved(struct raft_discovery *discovery, const struct raft_resolved *answer)
 {
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
-        struct peer *node = &discovery->nodes[i];
+        struct known_node *node = &discovery->nodes[i];
         struct raft_endpoint endpoint = *choose_endpoint(node);
         if (node->id == 0 || strcmp(endpoint.host, answer->name) != 0 ||
             (is_self(discovery, node) && discovery->keyless_peers == NULL)) {
             continue;
         }
-        if (node->is_untried && !is_self(discovery, node) &&
+        if (node->delays_bootstrap && !is_self(discovery, node) &&
             strcmp(node->given.host, answer->name) == 0 &&
             !raft_tried_skip(&node->tried, answer, &node->attempt)) {
-            set_untried(discovery, node, !answer->is_complete);
+            delay_bootstrap(discovery, node, !answer->is_complete); /* All of these were tried. */
         }
         bool was_unresolved = strcmp(node->unresolved, answer->name) == 0;
         if (answer->count > 0 && is_self(discovery, node)) {
@@ -193,7 +195,7 @@ static void handle_resolved(struct raft_discovery *discovery, const struct raft_
         } else if (answer->count > 0) {
             raft_endpoint_write(&answer->addresses[node->attempt % answer->count], &endpoint);
             endpoint.port = choose_endpoint(node)->port;
-            introduce(discovery, node, &endpoint);
+            set_address(discovery, node, &endpoint);
         } else if (!was_unresolved) {
             raft_errors_say(discovery->server->errors, RAFT_LINE_NOTICE,
                             "n%u: %s has no address: %s; trying again", node->id, answer->name,
@@ -207,15 +209,15 @@ static void handle_resolved(struct raft_discovery *discovery, const struct raft_
     }
 }
 
-/* A node that joins knows no members yet. */
-static bool may_be_member(const struct raft_discovery *discovery, const struct peer *node)
+/* While this node joins, it knows no members, and any node may be one. */
+static bool may_be_member(const struct raft_discovery *discovery, const struct known_node *node)
 {
     const struct raft_config *config = &discovery->server->publisher.record.config;
     return config->count == 0 || raft_config_flags(config, node->id) != 0;
 }
 
 /* Returns whether a node may have another address: it has two endpoints, or a host name. */
-static bool can_move(const struct peer *node)
+static bool can_move(const struct known_node *node)
 {
     union raft_socket_address address;
     const struct raft_endpoint *endpoint = choose_endpoint(node);
@@ -224,7 +226,7 @@ static bool can_move(const struct peer *node)
 }
 
 /* A follower searches no peer. But it must know its own address, or its answers are dropped. */
-static bool needs_search(const struct raft_discovery *discovery, const struct peer *node)
+static bool needs_search(const struct raft_discovery *discovery, const struct known_node *node)
 {
     const struct raft_shm_node *record = &discovery->server->publisher.record;
     if (is_self(discovery, node)) {
@@ -236,7 +238,8 @@ static bool needs_search(const struct raft_discovery *discovery, const struct pe
 }
 
 /* Returns whether a silent peer has sent a message from an unexpected host. */
-static bool has_moved(const struct raft_discovery *discovery, const struct peer *node, uint64_t now)
+static bool has_moved(const struct raft_discovery *discovery, const struct known_node *node,
+                      uint64_t now)
 {
     struct raft_comms_counters counters;
     uint64_t timeout = discovery->server->options.node.core.election_timeout * NS_PER_US;
@@ -249,7 +252,7 @@ static bool has_moved(const struct raft_discovery *discovery, const struct peer 
 
 /* Tries the next endpoint or address of a silent node; returns when to try again. At the start of a
  * search, and when the node has moved, its name is only looked up again. */
-static uint64_t search(struct raft_discovery *discovery, struct peer *node, uint64_t now,
+static uint64_t search(struct raft_discovery *discovery, struct known_node *node, uint64_t now,
                        bool is_search_start)
 {
     uint64_t silent_since =
@@ -258,21 +261,21 @@ static uint64_t search(struct raft_discovery *discovery, struct peer *node, uint
         if (discovery->peers != NULL) {
             raft_peers_seek(discovery->peers, node->id);
         }
-        raft_tried_add(&node->tried, &node->used);
+        raft_tried_add(&node->tried, &node->current);
         node->uses_given = !node->uses_given;
         if (!has_two_endpoints(node) || node->uses_given) {
             node->attempt++; /* With two endpoints, both are tried with each attempt. */
         }
         node->silent_since = silent_since = now;
         choose_retry_time(discovery, node);
-        resolve_and_introduce(discovery, node);
+        use_endpoint(discovery, node);
     } else if (is_search_start) {
         node->attempt = node->heard_attempt;
-        resolve_and_introduce(discovery, node);
+        use_endpoint(discovery, node);
     } else if (has_moved(discovery, node, now)) {
         node->is_move_checked = true;
         node->attempt = 0;
-        resolve_and_introduce(discovery, node);
+        use_endpoint(discovery, node);
     }
     return silent_since + retry_time_of(node);
 }
@@ -286,21 +289,21 @@ uint64_t raft_discovery_turn(struct raft_discovery *discovery, uint64_t sleep)
     }
     if (discovery->alone_until != 0 && raft_clock_ns() >= discovery->alone_until) {
         discovery->alone_until = 0; /* No timer is set: the node's own queries cause turns. */
-        set_untried(discovery, &discovery->nodes[0], false);
+        delay_bootstrap(discovery, &discovery->nodes[0], false);
     }
     if (discovery->peers != NULL) {
         discovery->peers->is_searching = record->leader == 0;
     }
     bool is_following = record->role != RAFT_ROLE_LEADER && record->leader != 0;
-    if (is_following && discovery->keyless_peers == NULL) {
+    if (is_following) {
         discovery->search_start = 0;
-        return sleep;
+        if (discovery->keyless_peers == NULL) {
+            return sleep;
+        }
     }
     uint64_t now = raft_clock_ns();
     bool is_search_start = discovery->search_start == 0 && !is_following;
-    if (is_following || is_search_start) {
-        discovery->search_start = is_search_start ? now : 0;
-    }
+    discovery->search_start = is_search_start ? now : discovery->search_start;
     for (uint32_t i = 0; i < discovery->nodes_end; i++) {
         if (needs_search(discovery, &discovery->nodes[i])) {
             uint64_t left = search(discovery, &discovery->nodes[i], now, is_search_start) - now;
@@ -322,48 +325,47 @@ void raft_discovery_begin(struct raft_server *server, const struct raft_known_en
         discovery->keyless_peers = is_keyless && raft_family_is_any(&address) ? peers : NULL;
     }
     for (uint32_t i = 0; i < known->count; i++) {
-        struct peer *node = find_or_add_node(discovery, known->list[i].id);
+        struct known_node *node = find_or_add(discovery, known->list[i].id);
         ASSERT(node != NULL); /* There are at most RAFT_NODES_MAX nodes. */
         choose_retry_time(discovery, node);
         node->given = known->list[i];
         if (raft_endpoint_parse(&node->given, &address) == RAFT_OK) {
-            node->used = node->given;
+            node->current = node->given;
         } else if (node->given.port != 0) {
             bool is_alone = known->count == 1 && strcmp(node->given.host, "localhost") != 0;
-            set_untried(discovery, node, is_alone || !is_self(discovery, node));
+            delay_bootstrap(discovery, node, is_alone || !is_self(discovery, node));
         }
     }
-    if (known->count == 1 && discovery->nodes[0].is_untried) { /* Others can retry twice. */
-        uint64_t ns =
-            2 * 2 * SILENT_TIMEOUTS * server->options.node.core.election_timeout * NS_PER_US;
+    if (known->count == 1 && discovery->nodes[0].delays_bootstrap) {
+        uint64_t ns = ALONE_TIMEOUTS * server->options.node.core.election_timeout * NS_PER_US;
         discovery->alone_until = raft_clock_ns() + (ns < ALONE_NS_MAX ? ns : ALONE_NS_MAX);
     }
 }
 
 void raft_discovery_offer(struct raft_discovery *discovery, const struct raft_endpoint *endpoint)
 {
-    struct peer *node = find_or_add_node(discovery, endpoint->id);
+    struct known_node *node = find_or_add(discovery, endpoint->id);
     if (node == NULL) {
         return;
     }
-    set_untried(discovery, node, false);
+    delay_bootstrap(discovery, node, false);
     node->given = *endpoint;
     node->uses_given = true;
-    node->used = (struct raft_endpoint){.port = 0}; /* The program may repeat it on purpose. */
+    node->current = (struct raft_endpoint){.port = 0}; /* sets even the same address again */
     if (endpoint->port == 0) {
         raft_comms_forget(discovery->server->comms, endpoint->id);
     }
-    resolve_and_introduce(discovery, node);
+    use_endpoint(discovery, node);
 }
 
 /* Forgets a removed member, unless its endpoint was given by the file or the program. */
-static void forget_if_removed(struct raft_discovery *discovery, struct peer *node)
+static void forget_if_removed(struct raft_discovery *discovery, struct known_node *node)
 {
     const struct raft_shm_node *record = &discovery->server->publisher.record;
     if (node->id != 0 && node->given.port == 0 && node->logged.endpoint.port == 0 &&
         raft_peers_is_removed(&record->config, record->config_committed != 0, node->id)) {
         raft_comms_forget(discovery->server->comms, node->id);
-        *node = (struct peer){.id = 0};
+        *node = (struct known_node){.id = 0};
     }
 }
 
@@ -374,10 +376,10 @@ void raft_discovery_update(struct raft_discovery *discovery)
     const struct raft_server *server = discovery->server;
     uint32_t count = raft_node_places(server->node, places);
     for (uint32_t i = 0; i < count; i++) {
-        (void)find_or_add_node(discovery, places[i].id); /* Without room it is not reached. */
+        (void)find_or_add(discovery, places[i].id); /* A full table leaves the node out. */
     }
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
-        struct peer *node = &discovery->nodes[i];
+        struct known_node *node = &discovery->nodes[i];
         const struct raft_member_place *endpoints = &none;
         for (uint32_t j = 0; j < count; j++) {
             endpoints = places[j].id == node->id ? &places[j] : endpoints;
@@ -390,9 +392,9 @@ void raft_discovery_update(struct raft_discovery *discovery)
             node->silent_since = raft_clock_ns();
             raft_mailbox_introduce(server->mailbox, &endpoints->endpoint);
         }
-        if (is_new || (node->id != 0 && node->used.port == 0)) {
+        if (is_new || (node->id != 0 && node->current.port == 0)) {
             choose_retry_time(discovery, node);
-            resolve_and_introduce(discovery, node);
+            use_endpoint(discovery, node);
         }
         forget_if_removed(discovery, node);
     }
@@ -401,7 +403,7 @@ void raft_discovery_update(struct raft_discovery *discovery)
 const char *raft_discovery_cause(struct raft_discovery *discovery)
 {
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
-        const struct peer *node = &discovery->nodes[i];
+        const struct known_node *node = &discovery->nodes[i];
         if (node->unresolved[0] != '\0' && can_move(node) && may_be_member(discovery, node)) {
             (void)snprintf(discovery->cause, sizeof discovery->cause,
                            "the name of n%u has no address: %s", node->id, node->unresolved);
@@ -411,9 +413,8 @@ const char *raft_discovery_cause(struct raft_discovery *discovery)
     return NULL;
 }
 
-/* For a node without an HTTP endpoint in the log: the port from the cluster file, unless the node
- * has moved. Otherwise it is assumed to use the same port as this node. */
-static uint16_t find_http_port(const struct raft_server *server, const struct peer *node)
+/* Returns the port from the cluster file; if there is none or the node has moved, this node's. */
+static uint16_t find_http_port(const struct raft_server *server, const struct known_node *node)
 {
     const struct raft_http *http = server->http;
     for (uint32_t i = 0; http != NULL && i < http->options.peers_count; i++) {
@@ -429,7 +430,7 @@ struct raft_member_place raft_discovery_endpoints(const struct raft_discovery *d
 {
     struct raft_member_place endpoints = {.id = id};
     for (uint32_t i = 0; id != 0 && i < RAFT_NODES_MAX; i++) {
-        const struct peer *node = &discovery->nodes[i];
+        const struct known_node *node = &discovery->nodes[i];
         if (node->id != id) {
             continue;
         }
@@ -450,12 +451,12 @@ static void note_message(void *context, bool outgoing, const struct raft_message
 {
     struct raft_discovery *discovery = context;
     bool is_heard = !outgoing && message->type != RAFT_MESSAGE_VOTE;
-    struct peer *node = is_heard ? find_node(discovery, message->from) : NULL;
+    struct known_node *node = is_heard ? find_node(discovery, message->from) : NULL;
     if (node != NULL) {
         node->silent_since = raft_clock_ns();
         node->was_heard = true;
         node->is_move_checked = false;
-        set_untried(discovery, node, false);
+        delay_bootstrap(discovery, node, false);
         node->heard_attempt =
             message->type != RAFT_MESSAGE_APPEND ? node->attempt : node->heard_attempt;
     }
@@ -467,12 +468,12 @@ static void note_wait(void *context, const struct raft_node_wait *wait)
 {
     struct raft_discovery *discovery = context;
     for (uint32_t i = 0; wait->kind == RAFT_WAIT_LISTENS && i < discovery->nodes_end; i++) {
-        struct peer *node = &discovery->nodes[i];
+        struct known_node *node = &discovery->nodes[i];
         if (!node->was_heard && !is_self(discovery, node) && can_move(node)) {
             node->tried.count = 0;
             node->silent_since = raft_clock_ns();
-            set_untried(discovery, node, true);
-            resolve_and_introduce(discovery, node);
+            delay_bootstrap(discovery, node, true);
+            use_endpoint(discovery, node);
         }
     }
 }
@@ -490,10 +491,9 @@ struct raft_discovery *raft_discovery_create(struct raft_server *server)
 
 void raft_discovery_free(struct raft_discovery **discovery)
 {
-    struct raft_discovery *old = *discovery;
-    *discovery = NULL;
-    if (old != NULL) {
-        raft_resolver_free(&old->resolver);
-        free(old);
+    if (*discovery != NULL) {
+        raft_resolver_free(&(*discovery)->resolver);
+        free(*discovery);
+        *discovery = NULL;
     }
 }

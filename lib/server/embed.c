@@ -246,8 +246,7 @@ static enum raft_error open_log(const struct raft_server_config *config,
         return error;
     }
     char path[PATH_MAX];
-    (void)snprintf(path, sizeof path, "%s/log",
-                   config->working_dir); /* length: see open_server() */
+    (void)snprintf(path, sizeof path, "%s/log", config->working_dir); /* fits: see open_server() */
     error = make_directory(path, parts->names->directory, message, message_bytes);
     if (error != RAFT_OK) {
         return error;

@@ -22,8 +22,7 @@ static bool is_staying(const struct raft_server *server, raft_id id)
 }
 
 /* Returns the voter with the newest log among those that keep running; 0 = none. Prefers voters
- * that were heard recently and have disk space. Skips those whose state differs from the
- * majority's. */
+ * that were heard recently and have disk space. Skips those whose app state differs. */
 static raft_id choose_next(const struct raft_server *server)
 {
     struct raft_node_status status;
@@ -53,7 +52,6 @@ static void hand_over(struct raft_server *server)
     }
 }
 
-/* A signal asks the process to end. After false the caller stops the server at once. */
 bool raft_handover_on_signal(struct raft_server *server)
 {
     if (server->handover.to != 0) {

@@ -112,8 +112,7 @@ static void begin_head(struct raft_http_connection *connection, int code, const 
 {
     char date[32];
     (void)evutil_date_rfc1123(date, sizeof date, NULL); /* it fits */
-    /* no-store: a GET can remove a message from the queue, and a cache would repeat that message.
-     */
+    /* no-store: a GET can remove a message from the queue, and a cache would repeat it. */
     int bytes = evbuffer_add_printf(
         connection->out, "HTTP/1.%d %d %s\r\nDate: %s\r\nCache-Control: no-store\r\n",
         connection->reader.is_http_1_0 ? 0 : 1, code, phrase_of(code), date);
@@ -144,8 +143,7 @@ static void add_body(struct raft_http_connection *connection, struct evbuffer *b
     ASSERT(failed == 0);
 }
 
-/* Writes the head of a call's answer. framing is the Content-Length or Transfer-Encoding header, or
- * "". */
+/* Writes the head of an answer. framing is a Content-Length or Transfer-Encoding header, or "". */
 static void write_head(struct raft_http_call *call, int code, const char *type, const char *framing)
 {
     struct raft_http_connection *connection = call->connection;

@@ -226,8 +226,7 @@ void raft_http_refuse_status(struct raft_http_call *call, enum raft_reply_status
     bool is_follower = status == RAFT_REPLY_NOT_LEADER;
     if (call->route->error_style == RAFT_HTTP_STYLE_SUCCESS) {
         /* The queue's contract (raftctl-rest(7)) demands 400 from a follower, and 503 from a leader
-         * without a majority. With check-quorum that leader has stepped down and knows no leader.
-         */
+         * without a majority. With check-quorum the latter steps down and knows no leader. */
         bool has_check_quorum = call->http->server->options.node.core.check_quorum;
         is_follower |= status == RAFT_REPLY_NO_LEADER && !has_check_quorum;
         raft_http_refuse(call, is_follower ? 400 : table[status].code, table[status].reason);

@@ -179,8 +179,7 @@ static void read_request(struct raft_http_connection *connection, const char *da
 }
 
 /* Reads from a readable socket, except while a request waits for its answer. So a client that has
- * shut down its sending side still gets the answer. A request's deadline begins at its first byte.
- */
+ * shut down its sending side still gets the answer. The first byte starts the deadline. */
 static void note_input(evutil_socket_t fd, short what, void *context)
 {
     struct raft_http_connection *connection = context;

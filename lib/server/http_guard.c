@@ -9,8 +9,8 @@
  * send a request here. Two things reveal such a request:
  *
  * - Origin and Sec-Fetch-Site, which only browsers send, and which name the page's site.
- * - Host, where browsers omit these headers: in a GET to a host that they believe to be another
- * machine, such as a name that the page's owner has pointed to 127.0.0.1 (DNS rebinding).
+ * - Host. Browsers omit the two headers in a GET to a host that they believe to be another
+ *   machine, such as a name that the page's owner has pointed to 127.0.0.1 (DNS rebinding).
  *
  * A client can name its cluster in X-Raft-Cluster, because another cluster may reuse a port.
  */

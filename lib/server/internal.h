@@ -83,7 +83,7 @@ struct raft_server_publisher {
     uint64_t skipped[RAFT_SUBSTATE_COUNT];
     const struct raft_faults *faults; /* NULL = none */
     uint64_t refused;                 /* datagrams that the kernel had refused at the last check */
-    raft_index waiting;               /* commit index when record.waiting was set */
+    raft_index waiting_commit;        /* commit index when record.waiting was set */
     enum raft_shm_cause_kind cause;   /* the problem that was reported last and is not over */
     raft_time cause_seen;             /* when this problem was last observed */
     struct {
@@ -287,8 +287,8 @@ void raft_server_turn_begin(struct raft_server *server);
 void raft_server_turn_end(struct raft_server *server);
 
 /* handover.c */
-/* Starts to transfer leadership before the process ends. False: stop at once, because this node
- * does not lead, is frozen, has no successor, or this is the second signal. */
+/* Starts to transfer leadership before the process ends. Returns true if the server must run on,
+ * for this transfer or because its kind of node ends later (node/kind.h). False: stop at once. */
 bool raft_handover_on_signal(struct raft_server *server);
 /* Within a turn: the embedding program ends the server, now or after a handover. */
 void raft_handover_on_quit(struct raft_server *server);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Observes the node, and writes its state (the record) and its events to the status table.
+ * The note_ functions are the node's callbacks: they update the record, and most write an event.
+ * At the end of a turn, raft_server_publish() fills the whole record and wakes the readers.
  *
  * shm/event.h explains the numbers a to d of each event. record.unknown is a mask of the fields
  * that are not known (raft/known.h). It is 0 for our own Raft, but not for a user's program, nor
@@ -16,8 +18,7 @@
 #include "shm/event_text.h"
 #include "shm/timers.h"
 
-/* A record without changes is rewritten this often while the node is busy, for the ages of
- * heartbeats. */
+/* A busy node rewrites even an unchanged record this often, to update the times of heartbeats. */
 enum { REFRESH_US = 10000 };
 
 /* A cause must be absent this long before an event reports its end: the speed of a disk varies. */
@@ -27,6 +28,8 @@ enum { CAUSE_OVER_US = 2000000 };
  * interval. A busy node has three such substates, and needs a minute or more to fill its ring of
  * events with them. */
 enum { ROUTINE_BURST = 64, ROUTINE_US = 1000000 / 4 };
+
+enum { ROLE_UNKNOWN = 1, ROLE_KNOWN_BASE = 2 }; /* b of a LEADER event: 1, or 2 + the role */
 
 /* Writes the event to stderr, the process's own log, which remains when the table is gone. Skips
  * substates, of which there are thousands, and commands, which the supervisor logs. */
@@ -47,7 +50,7 @@ static void log_event(const struct raft_server_publisher *publisher,
     }
 }
 
-static void copy_log(struct raft_shm_node *record, const struct raft_node_status *status)
+static void copy_log_range(struct raft_shm_node *record, const struct raft_node_status *status)
 {
     record->first = status->first;
     record->last = status->core.last;
@@ -64,7 +67,7 @@ uint64_t raft_server_publish_event(struct raft_server_publisher *publisher,
     if (publisher->record.unknown == 0) { /* Peers may get new entries before this turn ends. */
         struct raft_node_status status;
         raft_node_status(publisher->node, &status);
-        copy_log(&publisher->record, &status);
+        copy_log_range(&publisher->record, &status);
     }
     raft_shm_node_write(publisher->shm, publisher->slot, &publisher->record);
     publisher->is_dirty = true;
@@ -77,8 +80,8 @@ uint64_t raft_server_publish_event(struct raft_server_publisher *publisher,
 static void publish_with_term(struct raft_server_publisher *publisher, struct raft_shm_event *event)
 {
     struct raft_shm_node *record = &publisher->record;
-    bool is_probed = record->term != 0 || (record->unknown & RAFT_SHM_POLLED) != 0;
-    record->unknown |= event->c == 0 && is_probed ? RAFT_KNOWN_TERM : 0;
+    bool is_zero_unknown = record->term != 0 || (record->unknown & RAFT_SHM_POLLED) != 0;
+    record->unknown |= event->c == 0 && is_zero_unknown ? RAFT_KNOWN_TERM : 0;
     record->term = event->c;
     event->d = event->c == 0 && (record->unknown & RAFT_KNOWN_TERM) != 0;
     (void)raft_server_publish_event(publisher, event);
@@ -95,8 +98,7 @@ static void note_role(void *context, enum raft_role from, enum raft_role to, raf
     publish_with_term(publisher, &event);
 }
 
-/* Limits the events of substates that come with every write; returns whether one more may be
- * written now. */
+/* Returns whether an event of this substate may be written now (see ROUTINE_BURST). */
 static bool take_quota(struct raft_server_publisher *publisher, enum raft_substate substate)
 {
     static const bool is_routine[RAFT_SUBSTATE_COUNT] = {
@@ -159,6 +161,16 @@ static void note_promise(void *context, raft_term term, raft_id vote, raft_index
     raft_shm_node_write(publisher->shm, publisher->slot, record);
 }
 
+/* Lists the members in the event, if the node's configuration is still that of this entry. */
+static void add_members(struct raft_shm_event *event, const struct raft_status *core,
+                        raft_index index)
+{
+    for (uint32_t i = 0; i < core->config.count && core->config_index == index; i++) {
+        event->data.nodes.ids[event->data.nodes.nodes_count++] = core->config.members[i].id;
+        event->data.nodes.sides[i] = (uint8_t)core->config.members[i].flags;
+    }
+}
+
 static void note_trace(void *context, enum raft_trace_code code, raft_id peer, uint64_t a,
                        uint64_t b)
 {
@@ -174,18 +186,14 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
     struct raft_shm_event event = {
         .type = RAFT_SHM_EVENT_TRACE, .a = code, .b = peer, .c = a, .d = b};
     if (code == RAFT_TRACE_TIMEOUT &&
-        publisher->record.election_deadline <= raft_shm_now(publisher->shm)) { /* a real timeout */
+        publisher->record.election_deadline <= raft_shm_now(publisher->shm)) { /* not `campaign` */
         raft_shm_add_next_timer(publisher->shm, publisher->slot, &event);
     } else if (code == RAFT_TRACE_VOTE_REFUSED && a == RAFT_VOTE_REASON_LEADER) {
         raft_node_status(publisher->node, &status);
         raft_shm_add_heard(&event, raft_shm_now(publisher->shm), status.core.heard);
     } else if (code == RAFT_TRACE_CONFIG_ADOPTED || code == RAFT_TRACE_CONFIG_DROPPED) {
         raft_node_status(publisher->node, &status);
-        const struct raft_config *config = &status.core.config;
-        for (uint32_t i = 0; i < config->count && status.core.config_index == a; i++) {
-            event.data.nodes.ids[event.data.nodes.nodes_count++] = config->members[i].id;
-            event.data.nodes.sides[i] = (uint8_t)config->members[i].flags;
-        }
+        add_members(&event, &status.core, a);
     }
     b = code == RAFT_TRACE_TIMEOUT ? publisher->is_commanded : b; /* 1 = by a command */
     raft_node_trace_text(code, peer, a, b, event.text, sizeof event.text);
@@ -235,6 +243,8 @@ void raft_server_publish_init(struct raft_server_publisher *publisher, struct ra
     raft_shm_node_write(shm, slot, &publisher->record);
 }
 
+/* -- the end of a turn --------------------------------------------------------------------------*/
+
 static void copy_peers(struct raft_shm_node *record, const struct raft_node_status *status)
 {
     record->peers_count = status->core.peers_count;
@@ -250,8 +260,7 @@ static void copy_peers(struct raft_shm_node *record, const struct raft_node_stat
     }
 }
 
-/* Returns whether the fault plan damages datagrams of this sender. Their version may then be a
- * flipped bit. */
+/* Returns whether an injected fault flips bits of this sender, perhaps those of the version. */
 static bool has_corrupting_link(const struct raft_server_publisher *publisher, raft_id sender,
                                 raft_time now)
 {
@@ -337,13 +346,13 @@ static void update_waiting(struct raft_server_publisher *publisher, const struct
 {
     uint64_t *waiting = &publisher->record.waiting;
     bool has_uncommitted = core->role == RAFT_ROLE_LEADER && core->last > core->commit;
-    bool has_moved = *waiting == 0 || *waiting > now || publisher->waiting != core->commit;
+    bool has_no_time = *waiting == 0 || *waiting > now;
     if (!has_uncommitted) {
         *waiting = find_folder_wait(publisher->node, core->leader);
-    } else if (has_moved) {
+    } else if (has_no_time || publisher->waiting_commit != core->commit) {
         *waiting = now;
     }
-    publisher->waiting = core->commit;
+    publisher->waiting_commit = core->commit;
 }
 
 /* A cause is a reason why the node cannot work (shm/cause.h). Writes an event when a cause in
@@ -376,7 +385,7 @@ static void report_cause(struct raft_server_publisher *publisher, raft_time now)
     (void)raft_server_publish_event(publisher, &event);
 }
 
-/* Writes an event when the role of a probed server becomes unknown, or known again (b: event.h). */
+/* Writes an event when the role of a probed server becomes unknown, or known again. */
 static void report_role_known(struct raft_server_publisher *publisher)
 {
     const struct raft_shm_node *record = &publisher->record;
@@ -386,8 +395,8 @@ static void report_role_known(struct raft_server_publisher *publisher)
     bool becomes_unknown = !is_known && !publisher->has_lost_role && is_probed;
     if (becomes_known || becomes_unknown) {
         raft_term term = (record->unknown & RAFT_SHM_LOOSE_TERM) == 0 ? record->term : 0;
-        const struct raft_shm_event event = {
-            .type = RAFT_SHM_EVENT_LEADER, .b = is_known ? 2 + record->role : 1, .c = term};
+        uint64_t b = is_known ? ROLE_KNOWN_BASE + record->role : ROLE_UNKNOWN;
+        const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_LEADER, .b = b, .c = term};
         publisher->has_lost_role = !is_known;
         (void)raft_server_publish_event(publisher, &event);
     }
@@ -400,7 +409,7 @@ static void fill_record(struct raft_server_publisher *publisher, raft_time now)
     struct raft_comms_counters counters;
     raft_node_status(publisher->node, &status);
     raft_comms_counters(publisher->comms, &counters);
-    bool is_version_dropped =
+    bool has_new_drops =
         counters.dropped[RAFT_DROP_VERSION] != record->dropped[RAFT_DROP_VERSION] ||
         counters.dropped[RAFT_DROP_KEY] != record->dropped[RAFT_DROP_KEY];
     update_send_error(publisher, &counters, now);
@@ -413,7 +422,7 @@ static void fill_record(struct raft_server_publisher *publisher, raft_time now)
     record->leader = status.core.leader;
     record->commit = status.core.commit;
     record->applied = status.applied;
-    copy_log(record, &status);
+    copy_log_range(record, &status);
     record->snapshot_index = status.core.snapshot.index;
     record->snapshot_term = status.core.snapshot.term;
     record->digest = status.digest;
@@ -437,7 +446,7 @@ static void fill_record(struct raft_server_publisher *publisher, raft_time now)
         record->election_timeout = publisher->node->kind->timeout(publisher->node);
     }
     copy_peers(record, &status);
-    if (is_version_dropped && counters.other_version.version != 0) {
+    if (has_new_drops && counters.other_version.version != 0) {
         report_other_version(publisher, &counters.other_version, now);
     }
     report_role_known(publisher);
