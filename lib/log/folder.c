@@ -68,8 +68,7 @@ static enum comparison compare(int fd, const char *name, const struct identity *
     }
 }
 
-/* Follows ".." to the top directory and compares that with "/". After a lazy unmount they differ.
- */
+/* Follows ".." to the top, and compares that with "/". After a lazy unmount they differ. */
 static enum comparison compare_top_with_root(int fd)
 {
     char path[PATH_MAX] = "..";

@@ -151,7 +151,7 @@ static bool has_valid_flags(const struct raft_frame_write *head)
            (installs || (head->flags & install_flags) == 0);
 }
 
-/* Reads a snapshot. That of a compaction (first != 0) needs a write header with nothing else. */
+/* Reads a snapshot. A compaction (first != 0) is invalid if its write changes anything else. */
 static void read_snapshot(struct raft_frame_reader *reader, const struct raft_frame_write *head)
 {
     struct raft_frame_snapshot record = {.first = 0};

@@ -42,8 +42,7 @@ static bool read_name(const char *name, raft_index *index)
     return is_new || strncmp(name, OLD_PREFIX, strlen(OLD_PREFIX)) == 0;
 }
 
-/* Finds out whether the image at index has the old format: it has no first piece with a new name.
- */
+/* The image at index has the old format if it has no first piece with a new name. */
 static enum raft_error has_old_names(struct raft_table *table, raft_index index, bool *old)
 {
     char name[RAFT_TABLE_NAME_BYTES];

@@ -78,8 +78,7 @@ static void write_with_time(struct raft_last_write *file, uint64_t time)
 }
 
 /* After a slow write, mtime is much later than record.time, and a reader would mistake the file for
- * a restored copy. So it is written again, with the time at which an equally slow write will end.
- */
+ * a restored copy. So it is written again, with the expected end of an equally slow write. */
 static void write_record(struct raft_last_write *file)
 {
     uint64_t begin = raft_clock_read(CLOCK_REALTIME);

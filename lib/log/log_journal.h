@@ -31,7 +31,7 @@ struct raft_log_journal {
     bool is_copying; /* the worker's task is to copy up to copy_end */
     struct raft_journal_place copy_end;
     raft_index copy_base;  /* summary.base at copy_end */
-    uint32_t images;       /* large images that were compacted since the last copy */
+    uint32_t images;       /* compactions with a large image since the last copy */
     bool is_compacted;     /* by the last write */
     bool stores_snapshots; /* at once: see raft_log_store_snapshots() */
     enum raft_error task_error;
@@ -44,8 +44,7 @@ struct raft_log_journal *raft_log_journal_make(struct raft_store *store,
 
 /* Opens any node's log for reading, and sets *identity to its owner. The content stays fixed even
  * if the node truncates or compacts its log; the node cannot reuse that space until this log is
- * closed. *is_checked is false if a loss of the newest writes would not be noticed (last_write.h).
- */
+ * closed. *is_checked is false if a loss of the newest writes would go unnoticed (last_write.h). */
 enum raft_error raft_log_open_fixed(const char *directory, struct raft_log **log,
                                     struct raft_log_identity *identity, bool *is_checked,
                                     char *message, size_t message_bytes) RAFT_MUST_USE;

@@ -2,7 +2,7 @@
  * The log on LMDB (store.h), without the journal. It checks each write against rules.h and stores
  * it in one transaction of a table (table.h): raft_store_begin, raft_store_apply, raft_store_end.
  * Entries are numbered records; the term and vote, the snapshot and the rest are named records.
- */
+ * A transaction changes a copy of the summary (rules.h); its commit replaces self->summary. */
 #include "log/store.h"
 
 #include <stdlib.h>
@@ -62,11 +62,12 @@ enum raft_error raft_store_put_identity(struct raft_store *self)
 {
     struct raft_record_identity record;
     raft_record_make_identity(&record, &self->identity);
-    record.format = self->mark.salt != 0 ? RAFT_LOG_FORMAT_JOURNAL : RAFT_LOG_FORMAT;
-    record.format = has_images_format(self) ? RAFT_LOG_FORMAT_IMAGES : record.format;
-    record.format = self->has_lost ? RAFT_LOG_FORMAT_LOST : record.format;
     if (self->label.founding != 0 && has_images_format(self)) {
         record.format = self->has_lost ? RAFT_LOG_FORMAT_FOUNDED_LOST : RAFT_LOG_FORMAT_FOUNDED;
+    } else if (self->has_lost || has_images_format(self)) {
+        record.format = self->has_lost ? RAFT_LOG_FORMAT_LOST : RAFT_LOG_FORMAT_IMAGES;
+    } else {
+        record.format = self->mark.salt != 0 ? RAFT_LOG_FORMAT_JOURNAL : RAFT_LOG_FORMAT;
     }
     return put_record(self, "identity", &record, sizeof record);
 }
@@ -74,14 +75,14 @@ enum raft_error raft_store_put_identity(struct raft_store *self)
 /* Stores or removes the mark (store.h). Below RAFT_LOG_FORMAT_IMAGES, that changes the format. */
 static enum raft_error put_mark(struct raft_store *self)
 {
-    bool is_marked = self->mark.salt != 0;
+    bool wants_mark = self->mark.salt != 0;
     enum raft_error error = RAFT_OK;
-    if (is_marked || has_images_format(self)) {
+    if (wants_mark || has_images_format(self)) {
         error = put_record(self, "journal", &self->mark, sizeof self->mark);
     } else if (self->is_marked) {
         error = raft_table_remove(self->table, "journal");
     }
-    bool is_format_new = is_marked != self->is_marked && !has_images_format(self);
+    bool is_format_new = wants_mark != self->is_marked && !has_images_format(self);
     return error == RAFT_OK && is_format_new ? raft_store_put_identity(self) : error;
 }
 
@@ -122,6 +123,8 @@ enum raft_error raft_store_upgrade(struct raft_store *self)
     return error == RAFT_OK ? raft_store_put_identity(self) : error;
 }
 
+/* -- the start and end of a transaction ---------------------------------------------------------*/
+
 enum raft_error raft_store_begin(struct raft_store *self, struct raft_log_summary *summary)
 {
     raft_lock(&self->mutex);
@@ -155,21 +158,20 @@ enum raft_error raft_store_commit(struct raft_store *self, enum raft_error error
     } else {
         raft_table_abort(self->table);
     }
-    self->has_images_format = self->has_images_format || (error == RAFT_OK && self->is_upgrading);
-    self->has_old_entries =
-        self->has_old_entries || error != RAFT_OK; /* An error undoes the removal. */
+    self->has_images_format |= error == RAFT_OK && self->is_upgrading;
+    self->has_old_entries |= error != RAFT_OK; /* An abort undoes remove_old_entries(). */
     self->is_upgrading = false;
     return error;
 }
 
-/* Stores the summary and the mark with the entries of the transaction. */
-static enum raft_error put_summary(struct raft_store *self, const struct raft_log_summary *summary)
+/* Stores the named records that each transaction ends with, and removes some old entries. */
+static enum raft_error put_final_records(struct raft_store *self,
+                                         const struct raft_log_summary *summary)
 {
     enum raft_error error = put_state(self, summary);
-    if (error != RAFT_OK) {
-        return error;
+    if (error == RAFT_OK) {
+        error = put_lost(self, summary);
     }
-    error = put_lost(self, summary);
     if (error == RAFT_OK && !self->is_loaded && self->label.folder != 0) {
         error = raft_store_put_label(self);
     }
@@ -185,7 +187,7 @@ static enum raft_error put_summary(struct raft_store *self, const struct raft_lo
 enum raft_error raft_store_end(struct raft_store *self, const struct raft_log_summary *summary,
                                enum raft_error error)
 {
-    error = raft_store_commit(self, error == RAFT_OK ? put_summary(self, summary) : error);
+    error = raft_store_commit(self, error == RAFT_OK ? put_final_records(self, summary) : error);
     if (error == RAFT_OK) {
         self->summary = *summary;
         self->claimed = summary->snapshot.index >= self->claimed ? 0 : self->claimed;
@@ -200,6 +202,8 @@ enum raft_error raft_store_end(struct raft_store *self, const struct raft_log_su
     }
     return error;
 }
+
+/* -- changes within a transaction ---------------------------------------------------------------*/
 
 /* Finds the term of an entry in [base, last]; 0 for index 0. An entry up to self->obsolete was
  * never stored and gets obsolete_term: its write was checked when it went into the journal. */
@@ -217,21 +221,18 @@ static enum raft_error find_term(struct raft_store *self, const struct raft_log_
         return RAFT_OK;
     }
     enum raft_error error = raft_table_get(self->table, index, &record);
-    if (error != RAFT_OK) {
-        return error;
+    if (error == RAFT_OK) {
+        error = raft_record_get_entry(record, index, &entry);
     }
-    error = raft_record_get_entry(record, index, &entry);
     if (error == RAFT_OK) {
         *term = entry.term;
     }
     return error;
 }
 
-/* Removes the entries that a checked write truncates. remove_old_entries() removes those that a
- * snapshot replaces. */
-static enum raft_error remove_entries(struct raft_store *self,
-                                      const struct raft_log_summary *summary,
-                                      const struct raft_log_write *write)
+/* Removes the entries at the end of the log that a checked write discards. */
+static enum raft_error truncate_log(struct raft_store *self, const struct raft_log_summary *summary,
+                                    const struct raft_log_write *write)
 {
     raft_index last = summary->last;
     if (write->install != NULL && !write->keep_suffix && write->install->index < last) {
@@ -243,10 +244,10 @@ static enum raft_error remove_entries(struct raft_store *self,
     return last < summary->last ? raft_table_drop(self->table, summary->last - last) : RAFT_OK;
 }
 
-/* The image is stored too, unless the write says that the store has it (raft_frame_image_in_store).
- */
-static enum raft_error put_snapshot(struct raft_store *self, const struct raft_log_summary *summary,
-                                    const struct raft_log_write *write)
+/* Stores the snapshot's record, and its image unless the store has it already. */
+static enum raft_error store_snapshot(struct raft_store *self,
+                                      const struct raft_log_summary *summary,
+                                      const struct raft_log_write *write)
 {
     self->has_old_entries = true;
     enum raft_error error = raft_store_put_snapshot(self, summary);
@@ -267,10 +268,10 @@ enum raft_error raft_store_apply(struct raft_store *self, struct raft_log_summar
         error = raft_log_summary_advance(summary, write, needed_term);
     }
     if (error == RAFT_OK) {
-        error = remove_entries(self, &former, write);
+        error = truncate_log(self, &former, write);
     }
     if (error == RAFT_OK && write->install != NULL) {
-        error = put_snapshot(self, summary, write);
+        error = store_snapshot(self, summary, write);
     }
     for (uint32_t i = 0; i < write->count && error == RAFT_OK; i++) {
         const struct raft_entry *entry = &write->entries[i];
@@ -297,48 +298,46 @@ enum raft_error raft_store_compact(struct raft_store *self, struct raft_log_summ
     enum raft_error error =
         has_entry ? find_term(self, summary, snapshot->index, snapshot->term, &stored_term)
                   : RAFT_OK;
-    if (error != RAFT_OK) {
-        return error;
+    if (error == RAFT_OK) {
+        error = raft_log_summary_compact(summary, snapshot, first, stored_term);
     }
-    error = raft_log_summary_compact(summary, snapshot, first, stored_term);
-    return error == RAFT_OK ? put_snapshot(self, summary, write) : error;
+    return error == RAFT_OK ? store_snapshot(self, summary, write) : error;
 }
 
-/* Runs one transaction. If first is not NULL, it is a compaction: writes[0] has the snapshot. */
-static enum raft_error write_once(struct raft_store *self, const struct raft_log_write *writes,
-                                  uint32_t count, const raft_index *first)
+/* -- the operations of log.h --------------------------------------------------------------------*/
+
+/* Runs one transaction, and repeats it if the disk is full: raft_store_end() has then freed space.
+ * If first is not NULL, it is a compaction: writes[0] has the snapshot. */
+static enum raft_error run_transaction(struct raft_store *self, const struct raft_log_write *writes,
+                                       uint32_t count, const raft_index *first)
 {
-    struct raft_log_summary summary;
-    enum raft_error error = raft_store_begin(self, &summary);
-    if (error != RAFT_OK) {
-        return error;
+    enum raft_error error = RAFT_FULL;
+    for (int attempt = 0; attempt < RAFT_STORE_ATTEMPTS && error == RAFT_FULL; attempt++) {
+        struct raft_log_summary summary;
+        error = raft_store_begin(self, &summary);
+        if (error != RAFT_OK) {
+            continue;
+        }
+        for (uint32_t i = 0; i < count && error == RAFT_OK; i++) {
+            error = first != NULL ? raft_store_compact(self, &summary, &writes[i], *first)
+                                  : raft_store_apply(self, &summary, &writes[i]);
+        }
+        error = raft_store_end(self, &summary, error);
     }
-    for (uint32_t i = 0; i < count && error == RAFT_OK; i++) {
-        error = first != NULL ? raft_store_compact(self, &summary, &writes[i], *first)
-                              : raft_store_apply(self, &summary, &writes[i]);
-    }
-    return raft_store_end(self, &summary, error);
+    return error;
 }
 
 static enum raft_error write_log(struct raft_log *log, const struct raft_log_write *writes,
                                  uint32_t count)
 {
-    enum raft_error error = RAFT_FULL;
-    for (int i = 0; i < RAFT_STORE_ATTEMPTS && error == RAFT_FULL; i++) {
-        error = write_once(cast_log(log), writes, count, NULL);
-    }
-    return error;
+    return run_transaction(cast_log(log), writes, count, NULL);
 }
 
 static enum raft_error compact_log(struct raft_log *log, const struct raft_snapshot *snapshot,
                                    const void *image, raft_index first)
 {
     const struct raft_log_write write = {.install = snapshot, .image = image};
-    enum raft_error error = RAFT_FULL;
-    for (int i = 0; i < RAFT_STORE_ATTEMPTS && error == RAFT_FULL; i++) {
-        error = write_once(cast_log(log), &write, 1, &first);
-    }
-    return error;
+    return run_transaction(cast_log(log), &write, 1, &first);
 }
 
 static enum raft_error prepare_image(struct raft_log *log, const struct raft_snapshot *snapshot,
@@ -395,11 +394,12 @@ enum raft_error raft_store_read(const struct raft_store *self, raft_index first,
                                 void *buffer)
 {
     struct raft_table_view *view;
-    uint32_t room = *count;
+    uint32_t count_max = *count;
     size_t used = 0;
     *count = 0;
     enum raft_error error = raft_table_view_open(self->table, &view);
-    for (raft_index index = first; error == RAFT_OK && index <= last && *count < room; index++) {
+    for (raft_index index = first; error == RAFT_OK && index <= last && *count < count_max;
+         index++) {
         struct raft_entry entry;
         error = raft_store_read_entry(view, index, &entry);
         if (error != RAFT_OK || entry.bytes > bytes_max - used) {
@@ -422,13 +422,13 @@ static enum raft_error read_log(struct raft_log *log, raft_index first, raft_ind
                                 void *buffer)
 {
     const struct raft_store *self = cast_log(log);
-    uint32_t room = *count;
+    uint32_t count_max = *count;
     *count = 0;
     enum raft_error error = raft_log_summary_check_range(&self->summary, first, &last);
-    if (error != RAFT_OK || room == 0) {
+    if (error != RAFT_OK || count_max == 0) {
         return error != RAFT_OK ? error : RAFT_INVALID;
     }
-    *count = room;
+    *count = count_max;
     return raft_store_read(self, first, last, bytes_max, entries, count, buffer);
 }
 

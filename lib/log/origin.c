@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Identifies the files of a store, so that a copy of them is noticed. */
+/* Detects a copied store; read origin.h first. The empty file is replaced in three steps: renew
+ * makes the next one, a transaction stores its record, and raft_origin_stored removes the old. */
 #include "log/origin.h"
 
 #include <fcntl.h>
@@ -9,8 +10,9 @@
 #include "base/hash.h"
 
 enum { NO_FILES = 2 }; /* The hash of real files is odd, so a store with this is always a copy. */
+enum { WANTED_FIELDS = STATX_BASIC_STATS | STATX_BTIME };
 
-static const char *const names[2] = {"origin.0", RAFT_ORIGIN_FIRST};
+static const char *const empty_names[2] = {"origin.0", RAFT_ORIGIN_FIRST};
 
 static uint64_t to_nanoseconds(struct statx_timestamp time)
 {
@@ -21,13 +23,12 @@ static uint64_t to_nanoseconds(struct statx_timestamp time)
  * missing or cannot be examined. */
 static struct raft_record_origin make_record(const struct raft_origin *origin, uint64_t turn)
 {
-    const char *const files[2] = {"data.mdb", names[turn % 2]};
+    const char *const files[2] = {"data.mdb", empty_names[turn % 2]};
     struct raft_record_origin found = {.turn = turn};
     struct statx status;
     uint64_t hash = RAFT_HASH_SEED;
     for (int i = 0; i < 2; i++) {
-        if (statx(origin->directory_fd, files[i], 0, STATX_BASIC_STATS | STATX_BTIME, &status) !=
-            0) {
+        if (statx(origin->directory_fd, files[i], 0, WANTED_FIELDS, &status) != 0) {
             return found;
         }
         hash = raft_hash_u64(hash, status.stx_ino);
@@ -35,16 +36,33 @@ static struct raft_record_origin make_record(const struct raft_origin *origin, u
             hash = raft_hash_u64(hash, to_nanoseconds(status.stx_btime));
         }
     }
-    found.files = hash | 1;
+    found.files = hash | 1; /* `status` is now that of the empty file. */
     found.access = raft_hash_u64(raft_hash_u64(status.stx_mode, status.stx_nlink),
                                  (uint64_t)status.stx_uid << 32 | status.stx_gid);
     found.changed = to_nanoseconds(status.stx_ctime);
     return found;
 }
 
-/* Restoring a backup in place changes the ctime of the empty file. The ctime proves nothing if the
- * mode or owner has changed too (Kubernetes runs chown and chmod at each start), or if the log was
- * written after the change. */
+/* Returns whether a backup from the last run was written into the present files. That changes their
+ * ctimes. But chown and chmod change them too, and Kubernetes runs both at each start. */
+static bool is_restored_in_place(const struct raft_record_origin *stored,
+                                 const struct raft_record_origin *found,
+                                 const struct raft_last_write_found *last_write, bool is_marked)
+{
+    const struct raft_last_write_record *last = &last_write->record;
+    bool has_last_write = last->files == stored->files;
+    bool is_unclosed = has_last_write && !last->is_closed;
+    bool is_ctime_usable = found->access == stored->access;
+    if (is_unclosed &&
+        (last_write->is_overwritten || (is_ctime_usable && last_write->is_touched))) {
+        return true; /* last_write itself was overwritten */
+    }
+    /* A change of the empty file proves nothing if the node has written its log afterwards. */
+    bool was_written_later = has_last_write && last->time > found->changed + RAFT_LAST_WRITE_NS_MAX;
+    bool has_changed = is_ctime_usable && found->changed != stored->changed;
+    return (is_marked || is_unclosed) && has_changed && !was_written_later;
+}
+
 bool raft_origin_is_copy(const struct raft_origin *origin,
                          const struct raft_last_write_found *last_write, bool is_marked,
                          uint64_t transaction)
@@ -54,24 +72,12 @@ bool raft_origin_is_copy(const struct raft_origin *origin,
         return false;
     }
     const struct raft_record_origin found = make_record(origin, stored->turn);
-    const struct raft_last_write_record *noted = &last_write->record;
-    bool has_last_write = noted->files == stored->files;
-    if (found.files != stored->files || (has_last_write && noted->transaction > transaction)) {
-        return true; /* other files, or data.mdb is older than the last write */
-    }
-    if (raft_origin_lacks_last_write(origin, last_write, is_marked)) {
-        return true;
-    }
-    bool is_ctime_usable = found.access == stored->access;
-    if (has_last_write && !noted->is_closed &&
-        (last_write->is_overwritten || (is_ctime_usable && last_write->is_touched))) {
-        return true; /* last_write itself was overwritten */
-    }
-    bool was_open = is_marked || (has_last_write && !noted->is_closed);
-    bool was_written_after_change =
-        has_last_write && noted->time > found.changed + RAFT_LAST_WRITE_NS_MAX;
-    return was_open && is_ctime_usable && found.changed != stored->changed &&
-           !was_written_after_change;
+    const struct raft_last_write_record *last = &last_write->record;
+    bool has_other_files = found.files != stored->files;
+    bool is_data_outdated = last->files == stored->files && last->transaction > transaction;
+    return has_other_files || is_data_outdated ||
+           raft_origin_lacks_last_write(origin, last_write, is_marked) ||
+           is_restored_in_place(stored, &found, last_write, is_marked);
 }
 
 void raft_origin_renew(struct raft_origin *origin)
@@ -82,9 +88,9 @@ void raft_origin_renew(struct raft_origin *origin)
         origin->next = (struct raft_record_origin){.files = NO_FILES};
         return;
     }
-    (void)unlinkat(origin->directory_fd, names[turn % 2], 0); /* It is there only after a crash. */
-    int fd = openat(origin->directory_fd, names[turn % 2], O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
-                    0600);
+    const char *name = empty_names[turn % 2];
+    (void)unlinkat(origin->directory_fd, name, 0); /* It is there only after a crash. */
+    int fd = openat(origin->directory_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd >= 0) {
         (void)close(fd); /* Nothing was written. */
         origin->next = make_record(origin, turn);
@@ -101,7 +107,7 @@ enum raft_error raft_origin_renew_and_sync(struct raft_origin *origin)
 void raft_origin_stored(struct raft_origin *origin)
 {
     if (origin->next.files != 0) {
-        (void)unlinkat(origin->directory_fd, names[origin->stored.turn % 2], 0); /* if any */
+        (void)unlinkat(origin->directory_fd, empty_names[origin->stored.turn % 2], 0); /* if any */
         origin->stored = origin->next;
         origin->next.files = 0;
     }

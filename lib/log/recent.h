@@ -56,8 +56,7 @@ enum raft_error raft_recent_read(struct raft_recent *recent, raft_index first, r
                                  size_t bytes_max, struct raft_entry *entries, uint32_t *count,
                                  void *buffer) RAFT_MUST_USE;
 
-/* These append the recent entries to the store's result of raft_log_runs() or raft_log_configs().
- */
+/* These add the recent entries to the store's result of raft_log_runs() or raft_log_configs(). */
 enum raft_error raft_recent_runs(const struct raft_recent *recent, raft_index from,
                                  struct raft_run *runs, uint32_t runs_max,
                                  uint32_t *count) RAFT_MUST_USE;

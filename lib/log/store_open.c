@@ -239,8 +239,8 @@ static enum raft_error renew_origin_and_sync(struct raft_store *self, const char
     return error;
 }
 
-/* Refuses a folder whose file last_write shows that data.mdb had data, if data.mdb is empty or
- * missing. If the journal is missing too, someone has emptied the folder, which is allowed. */
+/* Refuses an empty or missing data.mdb if last_write shows that it had data. If both data.mdb and
+ * the journal are missing, someone has emptied the folder, which is allowed. */
 static enum raft_error check_not_lost(const struct raft_store *self, const char *directory,
                                       char *message, size_t message_bytes)
 {
