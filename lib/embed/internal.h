@@ -49,8 +49,7 @@ enum raftctl_error raft_embed_call(struct raft_server *server, raft_embed_caller
 
 /* -- config.c -----------------------------------------------------------------------------------*/
 
-/* Validates a configuration and copies its known fields; the rest is 0. False: why has the error.
- */
+/* Checks a configuration and copies its known fields; the rest is 0. False: why has the error. */
 bool raft_embed_take(const struct raftctl_config *given, struct raftctl_config *config, char *why,
                      size_t why_bytes);
 

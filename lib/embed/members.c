@@ -156,8 +156,7 @@ static raft_id find_address_owner(const struct change *change, const struct raft
 }
 
 /* Returns whether the new member may use its address. If another member has it, that member must be
- * silent for an election timeout; until then this sets needs_step. A reply makes the change fail.
- */
+ * silent for an election timeout; until then this sets needs_step. If it replies, this fails. */
 static bool is_address_free(struct change *change, const struct raft_node *node,
                             const struct raft_status *status)
 {
