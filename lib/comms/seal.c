@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Authenticates and encrypts datagrams, and rejects replays. seal.h has the protocol. */
+/* Authenticates and encrypts datagrams, and rejects replays. Read the protocol in seal.h first.
+ * Each peer has a slot with the tokens of its pairing. raft_seal_verify() compares a datagram's
+ * tokens with the slot, and then begins a pairing, accepts the datagram, or treats it as stale. */
 #include "comms/seal.h"
 
 #include <stdlib.h>
@@ -11,7 +13,7 @@
 #include "comms/datagram.h"
 
 enum {
-    NODES = RAFT_NODES_MAX + 1,
+    NODE_SLOTS = RAFT_NODES_MAX + 1,
     WINDOW_WORDS = RAFT_SEAL_WINDOW / 64 + 1, /* one more: the newest word is only partly used */
     GREETINGS = 1024                          /* slots in the hash table of sent greetings */
 };
@@ -43,7 +45,7 @@ struct peer_slot {
 };
 
 /* A copy of the last small datagram to a node. It is sent again if the node refuses it. */
-struct last_datagram {
+struct kept_datagram {
     uint64_t used;    /* when the slot of this node was used last, to replace the oldest one */
     uint64_t number;  /* of the datagram */
     uint64_t refused; /* the oldest number that the node has refused; 0 = none */
@@ -65,18 +67,18 @@ struct raft_seal {
     uint8_t keys_count;
     uint8_t used_key;       /* index of the key of the last valid tag */
     uint64_t tokens;        /* counter from which tokens are made */
-    uint64_t uses;          /* counter for last_datagram.used */
+    uint64_t uses;          /* counter for kept_datagram.used */
     uint64_t clients_given; /* slots that were offered to clients */
-    struct peer_slot nodes[NODES];
-    struct last_datagram last_datagram[NODES];
+    struct peer_slot nodes[NODE_SLOTS];
+    struct kept_datagram kept[NODE_SLOTS];
     struct greeting greetings[GREETINGS];
     struct peer_slot clients[RAFT_SEAL_CLIENTS];
 };
 
-/* The fields of a received seal. ours is the sender's token, theirs is that of this process. */
+/* The fields of a received seal, named from the view of the receiver. */
 struct trailer {
-    uint64_t ours;
-    uint64_t theirs;
+    uint64_t peer_token; /* the sender wrote it as `ours` */
+    uint64_t own_token;  /* the sender wrote it as `theirs`; 0 = it knows none */
     uint64_t number;
 };
 
@@ -131,7 +133,7 @@ void raft_seal_change_keys(struct raft_seal *seal, const struct raft_keys *keys)
             renumbered[j] = is_same && renumbered[j] == RAFT_KEYS_MAX ? i : renumbered[j];
         }
     }
-    for (uint32_t i = 0; i < NODES; i++) {
+    for (uint32_t i = 0; i < NODE_SLOTS; i++) {
         renumber_key(&seal->nodes[i], renumbered);
     }
     for (uint32_t i = 0; i < RAFT_SEAL_CLIENTS; i++) {
@@ -147,7 +149,7 @@ void raft_seal_change_keys(struct raft_seal *seal, const struct raft_keys *keys)
 static uint64_t draw_token(struct raft_seal *seal, uint32_t client)
 {
     seal->tokens = (seal->tokens + 1) % (UINT64_MAX / RAFT_SEAL_CLIENTS);
-    seal->tokens += seal->tokens == 0;
+    seal->tokens += seal->tokens == 0; /* A token of 0 means none. */
     return seal->tokens * RAFT_SEAL_CLIENTS + client;
 }
 
@@ -158,34 +160,34 @@ static struct peer_slot *find_client(struct raft_seal *seal, uint64_t token)
 
 static struct peer_slot *find_node(struct raft_seal *seal, raft_id node)
 {
-    for (uint32_t i = 0; i < NODES; i++) {
+    for (uint32_t i = 0; i < NODE_SLOTS; i++) {
         if (seal->nodes[i].node == node) {
-            seal->last_datagram[i].used = ++seal->uses;
+            seal->kept[i].used = ++seal->uses;
             return &seal->nodes[i];
         }
     }
     return NULL;
 }
 
-/* Finds a node, or gives it the slot that was not used for the longest time. */
+/* Finds a node, or gives it the least recently used slot. */
 static struct peer_slot *find_or_add_node(struct raft_seal *seal, raft_id node)
 {
     struct peer_slot *slot = find_node(seal, node);
-    uint32_t oldest = 0;
     if (slot != NULL) {
         return slot;
     }
-    for (uint32_t i = 1; i < NODES; i++) {
-        oldest = seal->last_datagram[i].used < seal->last_datagram[oldest].used ? i : oldest;
+    uint32_t oldest = 0;
+    for (uint32_t i = 1; i < NODE_SLOTS; i++) {
+        oldest = seal->kept[i].used < seal->kept[oldest].used ? i : oldest;
     }
     seal->nodes[oldest] = (struct peer_slot){.node = node, .next = draw_token(seal, 0)};
-    seal->last_datagram[oldest] = (struct last_datagram){.used = ++seal->uses};
+    seal->kept[oldest] = (struct kept_datagram){.used = ++seal->uses};
     return &seal->nodes[oldest];
 }
 
-static struct last_datagram *last_datagram_of(struct raft_seal *seal, const struct peer_slot *slot)
+static struct kept_datagram *kept_of(struct raft_seal *seal, const struct peer_slot *slot)
 {
-    return &seal->last_datagram[slot - seal->nodes];
+    return &seal->kept[slot - seal->nodes];
 }
 
 /* -- sending ------------------------------------------------------------------------------------*/
@@ -226,11 +228,12 @@ size_t raft_seal_sign(struct raft_seal *seal, const struct raft_seal_party *to, 
         is_client ? find_client(seal, to->ours) : find_or_add_node(seal, to->node);
     struct raft_cipher_stream stream;
     struct raft_cipher *key = choose_key(seal, slot, to);
-    uint64_t ours = slot->ours != 0 ? slot->ours : slot->next;
+    uint64_t slot_token = slot->ours != 0 ? slot->ours : slot->next;
+    bool has_tokens = to->ours != 0; /* An answer brings its tokens; else the slot has them. */
     slot->sent = next_number(slot, to->is_queued);
     uint8_t *nonce = datagram + bytes;
-    uint8_t *at = raft_bytes_put(nonce, to->ours != 0 ? to->ours : ours, 8);
-    at = raft_bytes_put(at, to->ours != 0 ? to->theirs : slot->theirs, 8);
+    uint8_t *at = raft_bytes_put(nonce, has_tokens ? to->ours : slot_token, 8);
+    at = raft_bytes_put(at, has_tokens ? to->theirs : slot->theirs, 8);
     at = raft_bytes_put(at, slot->sent, 8);
     raft_cipher_begin(key, nonce, &stream);
     if (!is_plaintext(slot, to)) {
@@ -246,10 +249,10 @@ bool raft_seal_keep(struct raft_seal *seal, const struct raft_seal_party *to,
 {
     const struct peer_slot *slot = find_or_add_node(seal, to->node);
     if (datagram.bytes <= RAFT_SEAL_KEPT_MAX) {
-        struct last_datagram *last_datagram = last_datagram_of(seal, slot);
-        last_datagram->number = next_number(slot, to->is_queued);
-        last_datagram->bytes = (uint32_t)datagram.bytes;
-        memcpy(last_datagram->data, datagram.data, datagram.bytes);
+        struct kept_datagram *kept = kept_of(seal, slot);
+        kept->number = next_number(slot, to->is_queued);
+        kept->bytes = (uint32_t)datagram.bytes;
+        memcpy(kept->data, datagram.data, datagram.bytes);
     }
     return slot->ours != 0;
 }
@@ -260,10 +263,10 @@ size_t raft_seal_again(struct raft_seal *seal, raft_id node, uint8_t *buffer)
     if (slot == NULL) {
         return 0;
     }
-    struct last_datagram *last_datagram = last_datagram_of(seal, slot);
-    size_t bytes = last_datagram->bytes;
-    memcpy(buffer, last_datagram->data, bytes);
-    last_datagram->bytes = 0; /* Another greeting may refuse it too. */
+    struct kept_datagram *kept = kept_of(seal, slot);
+    size_t bytes = kept->bytes;
+    memcpy(buffer, kept->data, bytes);
+    kept->bytes = 0; /* It is sent again only once, even if more greetings refuse it. */
     return bytes;
 }
 
@@ -309,10 +312,10 @@ static bool accept_number(struct peer_slot *slot, uint64_t datagram_number)
     return is_new;
 }
 
-/* Whether the node has refused the datagram that was kept. */
-static bool is_refused(const struct last_datagram *last_datagram, uint64_t refused)
+/* Whether the kept datagram counts as refused: it is the refused one, or was sent after it. */
+static bool is_refused(const struct kept_datagram *kept, uint64_t refused)
 {
-    return refused != 0 && last_datagram->bytes > 0 && last_datagram->number >= refused;
+    return refused != 0 && kept->bytes > 0 && kept->number >= refused;
 }
 
 /* Begins a pairing: the sender named our next token, so it is alive. */
@@ -322,7 +325,7 @@ static void begin_pairing(struct raft_seal *seal, const struct raft_seal_incomin
 {
     bool is_node = incoming->node != 0;
     slot->ours = slot->next;
-    slot->theirs = trailer->ours;
+    slot->theirs = trailer->peer_token;
     slot->can_decrypt = trailer->number >= can_decrypt_bit;
     slot->key = seal->used_key;
     slot->attempts = 0;
@@ -332,16 +335,15 @@ static void begin_pairing(struct raft_seal *seal, const struct raft_seal_incomin
     verdict->is_paired = true;
     verdict->answer = incoming->is_greeting ? RAFT_SEAL_GREETING : RAFT_SEAL_SILENCE;
     if (is_node) {
-        struct last_datagram *last_datagram = last_datagram_of(seal, slot);
-        if (is_refused(last_datagram, last_datagram->refused)) {
+        struct kept_datagram *kept = kept_of(seal, slot);
+        if (is_refused(kept, kept->refused)) {
             verdict->answer = RAFT_SEAL_AGAIN;
         }
-        last_datagram->refused = 0;
+        kept->refused = 0;
     }
 }
 
-/* Chooses our token for a greeting to a client: the one that it was offered before, or that of
- * another slot. */
+/* Chooses our token for a greeting to a client: its last offer, or else that of the next slot. */
 static uint64_t offer_slot(struct raft_seal *seal, const struct greeting *last, uint64_t token)
 {
     const struct peer_slot *offered = find_client(seal, last->offer);
@@ -371,23 +373,24 @@ static void consider_greeting(struct raft_seal *seal, const struct raft_seal_inc
                               const struct peer_slot *slot, const struct trailer *trailer,
                               struct raft_seal_verdict *verdict)
 {
-    struct greeting *last = &seal->greetings[trailer->ours / RAFT_SEAL_CLIENTS % GREETINGS];
-    if (last->token == trailer->ours && trailer->number <= last->number) {
-        return;
+    struct greeting *last = &seal->greetings[trailer->peer_token / RAFT_SEAL_CLIENTS % GREETINGS];
+    bool was_greeted = last->token == trailer->peer_token;
+    if (was_greeted && trailer->number <= last->number) {
+        return; /* a replay, or overtaken */
     }
     verdict->is_new = true;
-    if (last->token == trailer->ours && incoming->now_ms < last->when_ms + RAFT_SEAL_GREETING_MS) {
+    if (was_greeted && incoming->now_ms < last->when_ms + RAFT_SEAL_GREETING_MS) {
         return;
     }
-    uint64_t offer = incoming->node != 0 ? offer_pairing(slot, trailer->ours)
-                                         : offer_slot(seal, last, trailer->ours);
-    *last = (struct greeting){.token = trailer->ours,
+    uint64_t offer = incoming->node != 0 ? offer_pairing(slot, trailer->peer_token)
+                                         : offer_slot(seal, last, trailer->peer_token);
+    *last = (struct greeting){.token = trailer->peer_token,
                               .offer = offer,
                               .number = trailer->number,
                               .when_ms = incoming->now_ms};
     verdict->answer = RAFT_SEAL_GREETING;
     verdict->from.ours = offer;
-    verdict->from.theirs = trailer->ours;
+    verdict->from.theirs = trailer->peer_token;
     verdict->refused = trailer->number;
 }
 
@@ -396,22 +399,23 @@ static void handle_stale(struct raft_seal *seal, const struct raft_seal_incoming
                          struct raft_seal_verdict *verdict)
 {
     verdict->result = RAFT_SEAL_STALE;
-    if (incoming->is_greeting && trailer->theirs != 0 && trailer->theirs != slot->ours) {
+    if (incoming->is_greeting && trailer->own_token != 0 && trailer->own_token != slot->ours) {
         return; /* It answers a datagram that this process did not send. */
     }
     consider_greeting(seal, incoming, slot, trailer, verdict);
 }
 
-/* Notes which datagrams the peer has refused. */
+/* Notes the oldest refused number, so that begin_pairing() can have the kept copy sent again. */
 static void note_refusal(struct raft_seal *seal, const struct raft_seal_incoming *incoming,
                          const struct peer_slot *slot, const struct trailer *trailer)
 {
-    struct last_datagram *last_datagram = last_datagram_of(seal, slot);
-    bool offers_new_pairing = trailer->theirs == slot->next ||
-                              (trailer->theirs == slot->ours && trailer->ours != slot->theirs);
+    struct kept_datagram *kept = kept_of(seal, slot);
+    bool offers_new_pairing =
+        trailer->own_token == slot->next ||
+        (trailer->own_token == slot->ours && trailer->peer_token != slot->theirs);
     if (offers_new_pairing && incoming->refused != 0 &&
-        (last_datagram->refused == 0 || incoming->refused < last_datagram->refused)) {
-        last_datagram->refused = incoming->refused;
+        (kept->refused == 0 || incoming->refused < kept->refused)) {
+        kept->refused = incoming->refused;
     }
 }
 
@@ -428,17 +432,18 @@ void raft_seal_verify(struct raft_seal *seal, const struct raft_seal_incoming *i
     }
     verdict->from.key = seal->used_key + 1;
     const uint8_t *at = (const uint8_t *)datagram.data + datagram.bytes - RAFT_SEAL_BYTES;
-    const struct trailer trailer = {.ours = raft_bytes_get(at, 8),
-                                    .theirs = raft_bytes_get(at + 8, 8),
+    const struct trailer trailer = {.peer_token = raft_bytes_get(at, 8),
+                                    .own_token = raft_bytes_get(at + 8, 8),
                                     .number = raft_bytes_get(at + 16, 8)};
     struct peer_slot *slot = incoming->node != 0 ? find_or_add_node(seal, incoming->node)
-                                                 : find_client(seal, trailer.theirs);
-    if (incoming->node != 0 && incoming->is_greeting) {
+                                                 : find_client(seal, trailer.own_token);
+    bool is_node_greeting = incoming->node != 0 && incoming->is_greeting;
+    if (is_node_greeting) {
         note_refusal(seal, incoming, slot, &trailer);
     }
-    bool has_next_token = trailer.theirs != 0 && trailer.theirs == slot->next;
-    bool has_present_tokens =
-        trailer.theirs != 0 && trailer.theirs == slot->ours && trailer.ours == slot->theirs;
+    bool has_next_token = trailer.own_token != 0 && trailer.own_token == slot->next;
+    bool has_present_tokens = trailer.own_token != 0 && trailer.own_token == slot->ours &&
+                              trailer.peer_token == slot->theirs;
     if (has_next_token) {
         begin_pairing(seal, incoming, slot, &trailer, verdict);
     } else if (!has_present_tokens) {
@@ -447,8 +452,7 @@ void raft_seal_verify(struct raft_seal *seal, const struct raft_seal_incoming *i
     } else if (!accept_number(slot, trailer.number)) {
         verdict->result = RAFT_SEAL_REPEATED;
         return;
-    } else if (incoming->node != 0 && incoming->is_greeting &&
-               is_refused(last_datagram_of(seal, slot), incoming->refused)) {
+    } else if (is_node_greeting && is_refused(kept_of(seal, slot), incoming->refused)) {
         verdict->answer = RAFT_SEAL_AGAIN; /* It was sent while the pairing began. */
     }
     verdict->is_newest = slot->windows[trailer.number % 2].last == trailer.number / 2;
