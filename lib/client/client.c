@@ -17,7 +17,7 @@ enum {
     PAUSE_MAX_MS = 25,   /* limits the delay of a command after an election */
     WAIT_FIRST_MS = 250, /* for a reply, before another node is tried; doubles */
     WAIT_MAX_MS = 2000,
-    BYTES_PER_MS = 1024, /* each so many bytes of a command add 1 ms to the first wait */
+    BYTES_PER_MS = 1024, /* the first wait is 1 ms longer for each KiB of the command */
     REFRESH_MS = 250,    /* between requests for the list of nodes */
     ABORT_MS = 100,      /* an abort is noticed within this time */
     IDLE_MS = 500,       /* After this time without a reply, a hello precedes the next command. */
@@ -132,7 +132,20 @@ static bool accept_reply(struct raft_client *client, uint32_t slot,
     return is_final || (client->is_once && has_error_text) || packet->id == call->sent_id;
 }
 
-static void request_addresses(struct raft_client *client, const struct client_call *call);
+static void note_hello(struct raft_client *client)
+{
+    client->must_refresh = false;
+    client->awaits_addresses = true;
+    client->refreshed_ms = raft_clock_ms();
+}
+
+/* Requests the list of nodes. accept_reply() handles the reply when it comes. */
+static void request_addresses(struct raft_client *client, const struct client_call *call)
+{
+    struct client_call hello = {.target = call->target};
+    note_hello(client);
+    (void)send_request(client, &hello); /* The next attempt repeats it. */
+}
 
 static enum attempt read_member(struct raft_client *client, struct client_call *call, uint32_t slot)
 {
@@ -206,13 +219,16 @@ static bool pause_call(struct raft_client *client, struct client_call *call)
     return is_answered;
 }
 
-/* Chooses the next node after a refusal, a closed port or a timeout. */
-static void choose_target(const struct raft_client *client, struct client_call *call,
-                          bool was_answered)
+/* Records a failed attempt, and chooses the leader that the reply names, or else the next node. */
+static void choose_target(struct raft_client *client, struct client_call *call,
+                          enum attempt attempt)
 {
+    bool was_answered = attempt == ATTEMPT_ANSWERED;
     enum raft_reply_status status = call->reply.status;
     uint32_t count = client->wire.members.count;
     uint32_t leader = was_answered ? find_member(client, call->reply.leader) : count;
+    call->silent |= (uint64_t)(attempt == ATTEMPT_SILENT) << call->target;
+    client->must_refresh = !was_answered || (call->reply.leader != 0 && leader == count);
     if (was_answered && (status == RAFT_REPLY_BUSY || status == RAFT_REPLY_DISK_FULL)) {
         leader = call->from; /* It is the leader, but cannot accept more now. */
         call->tried = count; /* A pause precedes the next attempt. */
@@ -304,21 +320,6 @@ static bool handle_reply(struct raft_client *client, struct client_call *call,
     return false;
 }
 
-static void note_hello(struct raft_client *client)
-{
-    client->must_refresh = false;
-    client->awaits_addresses = true;
-    client->refreshed_ms = raft_clock_ms();
-}
-
-/* Requests the list of nodes. accept_reply() handles the reply when it comes. */
-static void request_addresses(struct raft_client *client, const struct client_call *call)
-{
-    struct client_call hello = {.target = call->target};
-    note_hello(client);
-    (void)send_request(client, &hello); /* The next call repeats it. */
-}
-
 /* Whether to skip the wait for the target: it was silent before, but other nodes answer. This is
  * typical of a dead leader that followers still point to. A reply from it is still accepted during
  * the next pause. Large commands keep the wait, because the leader may only be slow. */
@@ -328,30 +329,33 @@ static bool seems_dead(const struct client_call *call)
            call->command.bytes <= SMALL_BYTES;
 }
 
-/* Whether the target still receives a large command. Another node would need all of it again. */
-static bool is_still_sending(const struct raft_client *client, const struct client_call *call)
+/* Waits for a reply, and longer while a large command is still being sent to the target: another
+ * node would need all of it again. */
+static enum attempt await_target(struct raft_client *client, struct client_call *call)
 {
-    return call->command.bytes > 0 && raft_clock_left_ms(client->deadline_ms) > 0 &&
-           raft_client_wire_is_sending(&client->wire, call->target);
+    enum attempt attempt;
+    do {
+        attempt = await_reply(client, call);
+    } while (attempt == ATTEMPT_SILENT && call->command.bytes > 0 &&
+             raft_clock_left_ms(client->deadline_ms) > 0 &&
+             raft_client_wire_is_sending(&client->wire, call->target));
+    return attempt;
 }
 
-/* Makes one attempt, then chooses the next node and pauses if all were tried. True: the call has
- * ended. If no other node may be tried, a refusal or a closed port also ends it. */
+/* Makes one attempt: sends, waits, and prepares the next attempt. True: the call has ended. */
 static bool try_once(struct raft_client *client, struct client_call *call,
                      struct raft_client_answer *answer)
 {
-    if (call->seq == 0) {
+    if (call->seq == 0) { /* The call itself is a hello, which requests the list of nodes. */
         note_hello(client);
     } else if (client->must_refresh || client->awaits_addresses ||
                raft_clock_ms() - client->refreshed_ms > REFRESH_MS) {
         request_addresses(client, call);
     }
     enum attempt attempt = ATTEMPT_CLOSED;
-    bool is_dead = seems_dead(call);
+    bool skips_wait = seems_dead(call);
     if (send_request(client, call)) {
-        do {
-            attempt = is_dead ? ATTEMPT_SILENT : await_reply(client, call);
-        } while (attempt == ATTEMPT_SILENT && !is_dead && is_still_sending(client, call));
+        attempt = skips_wait ? ATTEMPT_SILENT : await_target(client, call);
     }
     if (attempt == ATTEMPT_ANSWERED && handle_reply(client, call, answer)) {
         return true;
@@ -359,20 +363,16 @@ static bool try_once(struct raft_client *client, struct client_call *call,
     if (attempt == ATTEMPT_CLOSED) { /* A restarted node must not get the end of a large command. */
         raft_bulk_drop_queues(client->wire.bulk);
     }
-    bool is_unknown = attempt == ATTEMPT_SILENT || attempt == ATTEMPT_BROKEN;
-    call->may_have_run = call->may_have_run || is_unknown;
-    if (call->is_single || must_not_repeat(client, call)) {
-        return !is_unknown;
+    bool reply_is_missing = attempt == ATTEMPT_SILENT || attempt == ATTEMPT_BROKEN;
+    call->may_have_run = call->may_have_run || reply_is_missing;
+    if (call->is_single || must_not_repeat(client, call)) { /* No other node may be tried. */
+        return !reply_is_missing;
     }
-    call->tried = is_dead ? client->wire.members.count : call->tried + 1;
-    call->silent |= (uint64_t)(attempt == ATTEMPT_SILENT) << call->target;
-    client->must_refresh = attempt != ATTEMPT_ANSWERED ||
-                           (call->reply.leader != 0 &&
-                            find_member(client, call->reply.leader) == client->wire.members.count);
-    choose_target(client, call, attempt == ATTEMPT_ANSWERED);
+    /* A pause follows when all nodes were tried, or when this attempt did not wait. */
+    call->tried = skips_wait ? client->wire.members.count : call->tried + 1;
+    choose_target(client, call, attempt);
     bool must_pause = call->tried >= client->wire.members.count;
-    bool is_answered = must_pause && pause_call(client, call);
-    return is_answered && handle_reply(client, call, answer);
+    return must_pause && pause_call(client, call) && handle_reply(client, call, answer);
 }
 
 static void run_call(struct raft_client *client, struct client_call *call,
