@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the status table and the sockets of a running cluster: by the file data/running (the
- * "record"), or else by the cluster's processes. Also checks the cluster's locks. */
+/* Finds the status table and the sockets of a running cluster (running.h). It first reads the file
+ * data/running, the "record"; if that fails, it searches /proc. Locks also show processes in other
+ * containers: the supervisor holds data/lock, and each node holds owner.lock in its folder. */
 #include "spec/running.h"
 
 #include <errno.h>
@@ -28,28 +29,28 @@
 enum {
     AWAIT_MS = 10000, /* for a supervisor that starts or ends */
     END_MS = 2000,    /* for the end of a killed node */
-    POLL_MS = 100     /* The kernel reports that a file was closed before it unlocks it. */
+    POLL_MS = 100     /* between two tries of a lock: the inotify event precedes the unlocking */
 };
 
 static bool read_record(const struct raft_paths *paths, struct raft_running *running);
-static bool locate_table(const struct raft_paths *paths, struct raft_running *running);
-static bool find_by_nodes(const struct raft_paths *paths, struct raft_running *running);
-static bool find_descriptor(pid_t pid, char *path, size_t bytes);
+static bool find_recorded_table(const struct raft_paths *paths, struct raft_running *running);
+static bool find_by_processes(const struct raft_paths *paths, struct raft_running *running);
+static bool find_table_descriptor(pid_t pid, char *path, size_t bytes);
 
 void raft_running_find(const struct raft_paths *paths, struct raft_running *running)
 {
-    if (paths->running != NULL) {
+    if (paths->running != NULL) { /* The caller knows the record already. */
         *running = *paths->running;
-        (void)locate_table(paths, running); /* this process has it open */
+        (void)find_recorded_table(paths, running); /* this process has it open */
         return;
     }
     if (read_record(paths, running) &&
-        (locate_table(paths, running) || find_by_nodes(paths, running))) {
+        (find_recorded_table(paths, running) || find_by_processes(paths, running))) {
         return;
     }
     memset(running, 0, sizeof *running);
     snprintf(running->run, sizeof running->run, "%s", paths->run);
-    if (!find_by_nodes(paths, running)) {
+    if (!find_by_processes(paths, running)) {
         /* A path that never exists. A copied data folder may have the sockets of its original. */
         snprintf(running->sockets, sizeof running->sockets, "%.*s/stopped", PATH_MAX - 16,
                  paths->data);
@@ -138,25 +139,30 @@ bool raft_running_is_hidden(const struct raft_paths *paths)
            !is_shared_with_original(paths, path);
 }
 
+static void discard_events(int inotify)
+{
+    char events[1024];
+    while (read(inotify, events, sizeof events) > 0) {
+    }
+}
+
 /* Does a node still hold this lock after END_MS? A killed node needs time to end. */
 static bool is_locked_after_wait(const char *path)
 {
-    char events[1024];
     struct pollfd watched = {.fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK), .events = POLLIN};
     uint64_t deadline = raft_clock_ms() + END_MS;
     (void)inotify_add_watch(watched.fd, path, IN_CLOSE_WRITE); /* Without it the loop polls. */
     bool is_taken = is_locked(path, O_RDONLY);
     while (is_taken && raft_clock_ms() < deadline) {
         (void)poll(&watched, 1, POLL_MS);
-        while (read(watched.fd, events, sizeof events) > 0) {
-        }
+        discard_events(watched.fd);
         is_taken = is_locked(path, O_RDONLY);
     }
     raft_file_close(&watched.fd);
     return is_taken;
 }
 
-/* Supervisors come first in the list. */
+/* Does /proc show a node? Supervisors have the id 0 and come first in the list. */
 static bool has_visible_node(const struct raft_paths *paths)
 {
     struct raft_cluster_process list[RAFT_PROCESSES_MAX];
@@ -197,15 +203,14 @@ enum raft_error raft_running_exclude(const struct raft_paths *paths, int *lock, 
     if (error != RAFT_OK) {
         return error;
     }
-    /* Waits for the remaining processes: a supervisor that is ending has already released the lock,
-     * and an older version never holds it. A killed node's keeper (program/keeper.h) may also
-     * remain. */
+    /* Processes may remain without the lock: a supervisor that is ending, one of an older version,
+     * or the keeper of a killed node (program/keeper.h). Waits for them. */
     uint64_t deadline = raft_clock_ms() + END_MS;
     for (uint32_t left = raft_processes_find(paths, list); left > 0; left--) {
-        const struct raft_cluster_process *one = &list[left - 1];
-        struct pollfd ending = {raft_process_find((pid_t)one->pid, one->start_ticks), POLLIN, 0};
-        (void)poll(&ending, 1, ending.fd >= 0 ? raft_clock_left_ms(deadline) : 0);
-        raft_file_close(&ending.fd);
+        int pidfd = raft_process_find((pid_t)list[left - 1].pid, list[left - 1].start_ticks);
+        struct pollfd ending = {.fd = pidfd, .events = POLLIN};
+        (void)poll(&ending, 1, pidfd >= 0 ? raft_clock_left_ms(deadline) : 0);
+        raft_file_close(&pidfd);
     }
     error = raft_processes_find(paths, list) != 0
                 ? raft_text_fail(message, message_bytes, RAFT_BUSY, "its process %u is alive",
@@ -228,7 +233,6 @@ static bool has_ready_supervisor(const struct raft_paths *paths)
 bool raft_running_await(const struct raft_paths *paths)
 {
     char path[PATH_MAX];
-    char events[1024];
     struct pollfd watched = {.fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK), .events = POLLIN};
     raft_paths_lock(paths, path, sizeof path);
     /* Opened for reading: closing it causes no IN_CLOSE_WRITE event. */
@@ -241,8 +245,7 @@ bool raft_running_await(const struct raft_paths *paths)
         is_free = flock(lock, LOCK_EX | LOCK_NB) == 0;
         is_over = is_free || has_ready_supervisor(paths) || raft_clock_ms() >= deadline;
         if (!is_over && poll(&watched, 1, POLL_MS) > 0) {
-            while (read(watched.fd, events, sizeof events) > 0) {
-            }
+            discard_events(watched.fd);
         }
     }
     raft_file_close(&lock);
@@ -270,7 +273,7 @@ static void read_path(const char *line, const char *key, char *path)
     }
 }
 
-/* If a folder above the data was renamed, the recorded path of the sockets is the former one. */
+/* The recorded path of the sockets is wrong if a parent of the data folder was renamed. */
 static void fix_moved_sockets(const struct raft_paths *paths, struct raft_running *running)
 {
     char path[PATH_MAX];
@@ -315,7 +318,7 @@ static bool read_record(const struct raft_paths *paths, struct raft_running *run
 }
 
 /* Finds the recorded table at its path, or else among the supervisor's descriptors. */
-static bool locate_table(const struct raft_paths *paths, struct raft_running *running)
+static bool find_recorded_table(const struct raft_paths *paths, struct raft_running *running)
 {
     char state = 0;
     uint64_t ticks = 0;
@@ -330,7 +333,7 @@ static bool locate_table(const struct raft_paths *paths, struct raft_running *ru
     running->table[0] = 0;
     return raft_process_read_state((pid_t)running->pid, &state, &ticks) &&
            ticks == running->start_ticks &&
-           find_descriptor((pid_t)running->pid, running->table, sizeof running->table);
+           find_table_descriptor((pid_t)running->pid, running->table, sizeof running->table);
 }
 
 /* Sets running->table to the --table path on the command line of a process. If that file is gone or
@@ -341,13 +344,14 @@ static bool find_table_of_process(struct raft_running *running, uint32_t pid)
     struct stat given_status;
     struct stat opened_status;
     char *path = running->table;
-    bool is_open =
-        find_descriptor((pid_t)pid, path, sizeof running->table) && stat(path, &opened_status) == 0;
-    bool is_there = raft_processes_option(pid, "--table", given, sizeof given) &&
-                    strncmp(given, "/proc/", strlen("/proc/")) != 0 &&
-                    stat(given, &given_status) == 0;
-    if (is_there && (!is_open || (given_status.st_dev == opened_status.st_dev &&
-                                  given_status.st_ino == opened_status.st_ino))) {
+    bool is_open = find_table_descriptor((pid_t)pid, path, sizeof running->table) &&
+                   stat(path, &opened_status) == 0;
+    bool given_exists = raft_processes_option(pid, "--table", given, sizeof given) &&
+                        strncmp(given, "/proc/", strlen("/proc/")) != 0 &&
+                        stat(given, &given_status) == 0;
+    bool is_same_file = is_open && given_exists && given_status.st_dev == opened_status.st_dev &&
+                        given_status.st_ino == opened_status.st_ino;
+    if (is_same_file || (given_exists && !is_open)) {
         snprintf(path, sizeof running->table, "%s", given);
         snprintf(running->run, sizeof running->run, "%.*s", (int)(strrchr(path, '/') - path), path);
         return true;
@@ -366,15 +370,15 @@ static bool find_default_table(struct raft_running *running, uint32_t pid)
     char *path = running->table;
     snprintf(path, sizeof running->table, "%.*s/table", PATH_MAX - 8, running->run);
     enum raft_error error = raft_shm_open(path, false, &shm, message, sizeof message);
-    bool is_its_own =
+    bool is_of_supervisor =
         error == RAFT_VERSION ||
         (error == RAFT_OK && raft_shm_cluster_read(shm, &cluster) && cluster.supervisor_pid == pid);
     raft_shm_close(&shm);
-    path[0] = is_its_own ? path[0] : '\0';
-    return is_its_own;
+    path[0] = is_of_supervisor ? path[0] : '\0';
+    return is_of_supervisor;
 }
 
-static bool find_by_nodes(const struct raft_paths *paths, struct raft_running *running)
+static bool find_by_processes(const struct raft_paths *paths, struct raft_running *running)
 {
     struct raft_cluster_process list[RAFT_PROCESSES_MAX];
     char control[PATH_MAX];
@@ -396,7 +400,7 @@ static bool find_by_nodes(const struct raft_paths *paths, struct raft_running *r
     return is_found;
 }
 
-/* Has this process mapped the status table at this path? */
+/* Is the file at this path the status table of this process? */
 static bool uses_table(uint32_t pid, const char *table)
 {
     struct raft_running used = {.pid = 0};
@@ -415,7 +419,7 @@ bool raft_running_has_nodes(const struct raft_shm *shm, const char *table)
     return is_found;
 }
 
-/* Does the supervisor or a node in the table use this file, and not the original of a copy? */
+/* Does a process that the table lists use this file? A copied table lists living processes too. */
 static bool is_in_use(const struct raft_shm *shm, const char *table,
                       const struct raft_shm_cluster *cluster)
 {
@@ -452,7 +456,7 @@ static bool is_table_name(const char *name)
 }
 
 /* Finds the status table that a process has open, as /proc/PID/fd/N. */
-static bool find_descriptor(pid_t pid, char *path, size_t bytes)
+static bool find_table_descriptor(pid_t pid, char *path, size_t bytes)
 {
     char folder[32];
     char target[PATH_MAX + 16];

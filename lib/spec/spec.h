@@ -85,7 +85,7 @@ struct raft_spec {
     uint32_t append_max;     /* entries in one AppendEntries message; 0 = default (512) */
     char http_token[RAFT_HTTP_TOKEN_MAX + 1]; /* "" = none: HTTP is on the loopback only */
     bool http_open;                           /* `up --http-open`: HTTP for every local user */
-    /* The command line of a user's program that the nodes run; "" = they run raftnode. */
+    /* The command line of a user's program or of a recipe's server; "" = none. */
     char program[RAFT_SPEC_PROGRAM_BYTES];
     char program_fields[RAFT_SPEC_FIELDS_BYTES]; /* its names of fields: "term=currentTerm" */
     bool program_real_time;                      /* it uses the real clock; freeze is off */

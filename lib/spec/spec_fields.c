@@ -7,34 +7,26 @@
 #include "spec/paths.h"
 #include "spec/spec_reading.h"
 
+enum { IN_ALL = 0, US_PER_MS = 1000 };
+
+/* Parts of a row. SPEC names the member of struct raft_spec, LIST an array with its count. */
 #define SPEC(member) RAFT_FIELD_MEMBER(raft_spec, member)
 #define LIST(member)                                                                               \
     .count_offset = offsetof(struct raft_spec, member##_count),                                    \
     .offset = offsetof(struct raft_spec, member), .bytes = sizeof *((struct raft_spec *)0)->member
-#define OF_RECIPE   .forms = IN_FILE, .given = RAFT_SPEC_GIVEN_RECIPE /* recipe.c reads it */
-#define TIME_WANTED "milliseconds 1..600000"
+#define RANGE(low, high) .min = (low), .max = (high) /* of a number, or of a list's length */
+#define ALWAYS_STORED    .needed = IN_STORE          /* cluster.json must have this key */
+#define OF_RECIPE        .forms = IN_FILE, .given = RAFT_SPEC_GIVEN_RECIPE /* recipe.c reads it */
+#define TIME_WANTED      "milliseconds 1..600000"
 
 static const char *const schemas[] = {"raftctl.cluster/1", NULL};
 static const char *const restarts[] = {"never", "crash", NULL};
-static const char *const transports[] = {
-#define X(name, text) text,
-    RAFT_TRANSPORTS(X)
-#undef X
-        NULL,
-};
-static const char *const foundings[] = {
-#define X(name, text) text,
-    RAFT_FOUNDINGS(X)
-#undef X
-        NULL,
-};
-static const char *const copies[] = {
-#define X(name, text) text,
-    RAFT_COPIES(X)
-#undef X
-        NULL,
-};
 static const char *const stored_restarts[] = {"no", "crash", NULL};
+#define X(name, text) text,
+static const char *const transports[] = {RAFT_TRANSPORTS(X) NULL};
+static const char *const foundings[] = {RAFT_FOUNDINGS(X) NULL};
+static const char *const copies[] = {RAFT_COPIES(X) NULL};
+#undef X
 
 static bool is_recipe(const char *text)
 {
@@ -43,63 +35,65 @@ static bool is_recipe(const char *text)
 
 static const struct raft_fields_row id_rows[] = {{.kind = RAFT_FIELD_NUMBER,
                                                   .bytes = sizeof(raft_id),
-                                                  .min = 1,
-                                                  .max = UINT32_MAX - 1,
+                                                  RANGE(1, UINT32_MAX - 1),
                                                   .wanted = "an id"}};
 static const struct raft_fields_rows ids = {id_rows, 1};
 
-/* The columns without a name are: key, kind, forms that allow it (0 = all), forms that require it,
- * `given` bit, member; then for numbers min, max and unit. `wanted` is the text for an error
- * message. `up -f` compares the settings that have a `given` bit. */
+/* A row begins with the key, its kind, and the forms that allow it; IN_BOTH is IN_FILE | IN_STORE.
+ * A key has two rows if its forms differ. `up -f` compares the settings that have a `given` bit.
+ * `wanted` is the text for an error message. cluster.json is written in the order of the rows. */
 static const struct raft_fields_row rows[] = {
-    {"schema", RAFT_FIELD_WORD, IN_STORE, IN_STORE, .words = schemas,
+    {"schema", RAFT_FIELD_WORD, IN_STORE, ALWAYS_STORED, .words = schemas,
      .wanted = "\"raftctl.cluster/1\""},
-    {"name", RAFT_FIELD_TEXT, IN_BOTH, IN_STORE, RAFT_SPEC_GIVEN_NAME, SPEC(name),
+    {"name", RAFT_FIELD_TEXT, IN_BOTH, ALWAYS_STORED, .given = RAFT_SPEC_GIVEN_NAME, SPEC(name),
      .is_fine = raft_paths_is_name,
      .wanted = "a name of 1 to 32 letters, digits, '.', '_' or '-', not beginning with '.' or "
                "'-'"},
-    {"cluster", RAFT_FIELD_HEX, IN_STORE, IN_STORE, 0, SPEC(cluster), .wanted = "a number"},
-    {"stores", RAFT_FIELD_HEX, IN_STORE, 0, 0, SPEC(stores)},
-    {"app", RAFT_FIELD_TEXT, IN_BOTH, IN_STORE, RAFT_SPEC_GIVEN_APP, SPEC(app),
+    {"cluster", RAFT_FIELD_HEX, IN_STORE, ALWAYS_STORED, SPEC(cluster), .wanted = "a number"},
+    {"stores", RAFT_FIELD_HEX, IN_STORE, SPEC(stores)},
+    {"app", RAFT_FIELD_TEXT, IN_BOTH, ALWAYS_STORED, .given = RAFT_SPEC_GIVEN_APP, SPEC(app),
      .is_fine = raft_app_exists, .is_lower = true, .wanted = "an app: one of " RAFT_APP_NAMES},
-    {"timing", RAFT_FIELD_TEXT, 0, IN_STORE, RAFT_SPEC_GIVEN_TIMING, SPEC(timing), .is_lower = true,
-     .wanted = RAFT_TIMING_WANTED},
-    {"election_timeout_ms", RAFT_FIELD_NUMBER, IN_BOTH, IN_STORE, RAFT_SPEC_GIVEN_TIMING,
-     SPEC(election_timeout), 1, 600000, 1000, .wanted = TIME_WANTED},
-    {"heartbeat_ms", RAFT_FIELD_NUMBER, IN_BOTH, IN_STORE, RAFT_SPEC_GIVEN_TIMING,
-     SPEC(heartbeat_interval), 1, 600000, 1000, .wanted = TIME_WANTED},
-    {"transport", RAFT_FIELD_WORD, IN_BOTH, 0, RAFT_SPEC_GIVEN_TRANSPORT, SPEC(transport),
+    {"timing", RAFT_FIELD_TEXT, IN_ALL, ALWAYS_STORED, .given = RAFT_SPEC_GIVEN_TIMING,
+     SPEC(timing), .is_lower = true, .wanted = RAFT_TIMING_WANTED},
+    {"election_timeout_ms", RAFT_FIELD_NUMBER, IN_BOTH, ALWAYS_STORED,
+     .given = RAFT_SPEC_GIVEN_TIMING, SPEC(election_timeout), RANGE(1, 600000), .unit = US_PER_MS,
+     .wanted = TIME_WANTED},
+    {"heartbeat_ms", RAFT_FIELD_NUMBER, IN_BOTH, ALWAYS_STORED, .given = RAFT_SPEC_GIVEN_TIMING,
+     SPEC(heartbeat_interval), RANGE(1, 600000), .unit = US_PER_MS, .wanted = TIME_WANTED},
+    {"transport", RAFT_FIELD_WORD, IN_BOTH, .given = RAFT_SPEC_GIVEN_TRANSPORT, SPEC(transport),
      .words = transports, .wanted = "udp or tcp"},
-    {"seed", RAFT_FIELD_NUMBER, IN_FILE, 0, RAFT_SPEC_GIVEN_SEED, SPEC(seed), 0, UINT64_MAX,
-     .wanted = "a number 0..18446744073709551615"},
-    {"seed", RAFT_FIELD_HEX, IN_STORE, IN_STORE, 0, SPEC(seed), .wanted = "a number"},
-    {"restart", RAFT_FIELD_WORD, IN_FILE, 0, RAFT_SPEC_GIVEN_RESTART, SPEC(restart_crash),
+    {"seed", RAFT_FIELD_NUMBER, IN_FILE, .given = RAFT_SPEC_GIVEN_SEED, SPEC(seed),
+     RANGE(0, UINT64_MAX), .wanted = "a number 0..18446744073709551615"},
+    {"seed", RAFT_FIELD_HEX, IN_STORE, ALWAYS_STORED, SPEC(seed), .wanted = "a number"},
+    {"restart", RAFT_FIELD_WORD, IN_FILE, .given = RAFT_SPEC_GIVEN_RESTART, SPEC(restart_crash),
      .words = restarts, .wanted = "crash or never"},
-    {"restart", RAFT_FIELD_WORD, IN_STORE, 0, 0, SPEC(restart_crash), .words = stored_restarts,
+    {"restart", RAFT_FIELD_WORD, IN_STORE, SPEC(restart_crash), .words = stored_restarts,
      .wanted = "crash or no"},
-    {"file", RAFT_FIELD_HEX, IN_STORE, 0, 0, SPEC(file)},
-    {"edited", RAFT_FIELD_BOOL, IN_STORE, 0, 0, SPEC(edited)},
-    {"pre_vote", RAFT_FIELD_BOOL, IN_BOTH, 0, RAFT_SPEC_GIVEN_PRE_VOTE, SPEC(pre_vote)},
-    {"check_quorum", RAFT_FIELD_BOOL, IN_BOTH, 0, RAFT_SPEC_GIVEN_CHECK_QUORUM, SPEC(check_quorum)},
-    {"lease_reads", RAFT_FIELD_BOOL, IN_BOTH, 0, RAFT_SPEC_GIVEN_LEASE_READS, SPEC(lease_reads)},
-    {"snapshot_every", RAFT_FIELD_NUMBER, IN_BOTH, 0, RAFT_SPEC_GIVEN_SNAPSHOT_EVERY,
-     SPEC(snapshot_every), 1, RAFT_SPEC_SNAPSHOT_MAX, .fallback = RAFT_SPEC_SNAPSHOT_DEFAULT,
+    {"file", RAFT_FIELD_HEX, IN_STORE, SPEC(file)},
+    {"edited", RAFT_FIELD_BOOL, IN_STORE, SPEC(edited)},
+    {"pre_vote", RAFT_FIELD_BOOL, IN_BOTH, .given = RAFT_SPEC_GIVEN_PRE_VOTE, SPEC(pre_vote)},
+    {"check_quorum", RAFT_FIELD_BOOL, IN_BOTH, .given = RAFT_SPEC_GIVEN_CHECK_QUORUM,
+     SPEC(check_quorum)},
+    {"lease_reads", RAFT_FIELD_BOOL, IN_BOTH, .given = RAFT_SPEC_GIVEN_LEASE_READS,
+     SPEC(lease_reads)},
+    {"snapshot_every", RAFT_FIELD_NUMBER, IN_BOTH, .given = RAFT_SPEC_GIVEN_SNAPSHOT_EVERY,
+     SPEC(snapshot_every), RANGE(1, RAFT_SPEC_SNAPSHOT_MAX), .fallback = RAFT_SPEC_SNAPSHOT_DEFAULT,
      .wanted = "a number of entries 1..1000000000"},
-    {"entries_per_append", RAFT_FIELD_NUMBER, IN_BOTH, 0, RAFT_SPEC_GIVEN_APPEND_MAX,
-     SPEC(append_max), 1, RAFT_SPEC_APPEND_MAX, .fallback = RAFT_SPEC_APPEND_MAX,
+    {"entries_per_append", RAFT_FIELD_NUMBER, IN_BOTH, .given = RAFT_SPEC_GIVEN_APPEND_MAX,
+     SPEC(append_max), RANGE(1, RAFT_SPEC_APPEND_MAX), .fallback = RAFT_SPEC_APPEND_MAX,
      .wanted = "a number of entries 1..512"},
-    {"http_token", RAFT_FIELD_TEXT, IN_BOTH, 0, RAFT_SPEC_GIVEN_TOKEN, SPEC(http_token),
+    {"http_token", RAFT_FIELD_TEXT, IN_BOTH, .given = RAFT_SPEC_GIVEN_TOKEN, SPEC(http_token),
      .wanted = "a text of 1 to 64 characters"},
-    {"http_open", RAFT_FIELD_BOOL, IN_BOTH, 0, RAFT_SPEC_GIVEN_HTTP_OPEN, SPEC(http_open)},
-    {"program", RAFT_FIELD_TEXT, IN_BOTH, 0, RAFT_SPEC_GIVEN_PROGRAM, SPEC(program),
+    {"http_open", RAFT_FIELD_BOOL, IN_BOTH, .given = RAFT_SPEC_GIVEN_HTTP_OPEN, SPEC(http_open)},
+    {"program", RAFT_FIELD_TEXT, IN_BOTH, .given = RAFT_SPEC_GIVEN_PROGRAM, SPEC(program),
      .wanted = "the command line of a program, of at most 4095 bytes"},
-    {"program_fields", RAFT_FIELD_TEXT, IN_BOTH, 0, RAFT_SPEC_GIVEN_PROGRAM, SPEC(program_fields),
-     .wanted = "names of fields, such as \"term=currentTerm entries=log\""},
-    {"program_folder", RAFT_FIELD_TEXT, IN_BOTH, 0, RAFT_SPEC_GIVEN_PROGRAM, SPEC(program_folder),
-     .wanted = "a folder"},
-    {"program_real_time", RAFT_FIELD_BOOL, IN_BOTH, 0, RAFT_SPEC_GIVEN_PROGRAM,
+    {"program_fields", RAFT_FIELD_TEXT, IN_BOTH, .given = RAFT_SPEC_GIVEN_PROGRAM,
+     SPEC(program_fields), .wanted = "names of fields, such as \"term=currentTerm entries=log\""},
+    {"program_folder", RAFT_FIELD_TEXT, IN_BOTH, .given = RAFT_SPEC_GIVEN_PROGRAM,
+     SPEC(program_folder), .wanted = "a folder"},
+    {"program_real_time", RAFT_FIELD_BOOL, IN_BOTH, .given = RAFT_SPEC_GIVEN_PROGRAM,
      SPEC(program_real_time)},
-    {"run", RAFT_FIELD_TEXT, IN_FILE, 0, RAFT_SPEC_GIVEN_PROGRAM | RAFT_SPEC_GIVEN_RECIPE,
+    {"run", RAFT_FIELD_TEXT, IN_FILE, .given = RAFT_SPEC_GIVEN_PROGRAM | RAFT_SPEC_GIVEN_RECIPE,
      SPEC(program), .wanted = "the command line of a server, as one line of at most 4095 bytes"},
     {"each", OF_RECIPE},
     {"join", OF_RECIPE},
@@ -117,29 +111,28 @@ static const struct raft_fields_row rows[] = {
     {"get", OF_RECIPE},
     {"cas", OF_RECIPE},
     {"setup", OF_RECIPE},
-    {"recipe", RAFT_FIELD_TEXT, IN_STORE, 0, 0, SPEC(recipe), .is_fine = is_recipe,
-     .wanted = "a recipe"},
-    {"own_ports", RAFT_FIELD_BOOL, IN_STORE, 0, 0, SPEC(has_own_ports)},
-    {"next_id", RAFT_FIELD_NUMBER, IN_STORE, IN_STORE, 0, SPEC(next_id), 1, UINT32_MAX,
+    {"recipe", RAFT_FIELD_TEXT, IN_STORE, SPEC(recipe), .is_fine = is_recipe, .wanted = "a recipe"},
+    {"own_ports", RAFT_FIELD_BOOL, IN_STORE, SPEC(has_own_ports)},
+    {"next_id", RAFT_FIELD_NUMBER, IN_STORE, ALWAYS_STORED, SPEC(next_id), RANGE(1, UINT32_MAX),
      .wanted = "a number"},
-    {"founders", RAFT_FIELD_LIST, IN_STORE, 0, 0, LIST(founders), 1, RAFT_NODES_MAX, .rows = &ids,
+    {"founders", RAFT_FIELD_LIST, IN_STORE, LIST(founders), RANGE(1, RAFT_NODES_MAX), .rows = &ids,
      .wanted = "1 to 63 ids"},
-    {"founding", RAFT_FIELD_WORD, IN_BOTH, 0, RAFT_SPEC_GIVEN_FOUNDING, SPEC(founding),
+    {"founding", RAFT_FIELD_WORD, IN_BOTH, .given = RAFT_SPEC_GIVEN_FOUNDING, SPEC(founding),
      .words = foundings, .wanted = "majority, all or never"},
-    {"copies", RAFT_FIELD_WORD, IN_BOTH, 0, RAFT_SPEC_GIVEN_COPIES, SPEC(copies), .words = copies,
-     .wanted = "detect, assume or trust"},
-    {"founded", RAFT_FIELD_HEX, IN_STORE, 0, 0, SPEC(founded)},
-    {"members_index", RAFT_FIELD_NUMBER, IN_STORE, 0, 0, SPEC(members_index), 0, INT64_MAX,
+    {"copies", RAFT_FIELD_WORD, IN_BOTH, .given = RAFT_SPEC_GIVEN_COPIES, SPEC(copies),
+     .words = copies, .wanted = "detect, assume or trust"},
+    {"founded", RAFT_FIELD_HEX, IN_STORE, SPEC(founded)},
+    {"members_index", RAFT_FIELD_NUMBER, IN_STORE, SPEC(members_index), RANGE(0, INT64_MAX),
      .wanted = "a number"},
-    {"nodes", RAFT_FIELD_LIST, IN_STORE, IN_STORE, 0, LIST(nodes), 1, RAFT_NODES_MAX,
+    {"nodes", RAFT_FIELD_LIST, IN_STORE, ALWAYS_STORED, LIST(nodes), RANGE(1, RAFT_NODES_MAX),
      .rows = &raft_spec_node_fields, .wanted = "1 to 63 nodes"},
-    {"faults", RAFT_FIELD_LIST, IN_STORE, 0, 0, LIST(faults), 0, RAFT_SPEC_FAULTS_MAX,
+    {"faults", RAFT_FIELD_LIST, IN_STORE, LIST(faults), RANGE(0, RAFT_SPEC_FAULTS_MAX),
      .rows = &raft_spec_fault_fields, .wanted = "at most 16 faults"},
     {"nodes", .forms = IN_FILE, .take = raft_spec_take_nodes},
     {"faults", .forms = IN_FILE, .take = raft_spec_take_faults},
     {"addresses", .forms = IN_COURSE, .needed = IN_COURSE, .take = raft_spec_take_addresses,
      .wanted = "a list of addresses"},
-    {"addresses", .forms = IN_FILE}, /* only for messages; it makes a file a config.json */
+    {"addresses", .forms = IN_FILE}, /* only for messages: a file with this key is IN_COURSE */
     {.name = "_comment"},
 };
 const struct raft_fields_rows raft_spec_fields = {rows, sizeof rows / sizeof rows[0]};

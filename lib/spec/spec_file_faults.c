@@ -38,7 +38,7 @@ static void take_quality(struct raft_fields *fields, const struct raft_tree *val
 
 #define FAULT(member) RAFT_FIELD_MEMBER(raft_spec_fault, member)
 
-/* spec_fields.c explains the columns. Each property of a link has two rows: a cluster file gives a
+/* The columns are in tree/fields.h. Each property of a link has two rows: a cluster file gives a
  * text such as "20%", and cluster.json a plain number. */
 static const struct raft_fields_row fault_rows[] = {
     {"link", .forms = IN_FILE, .needed = IN_FILE, .take = take_link, .wanted = LINK_WANTED},

@@ -125,7 +125,7 @@ const char *raft_spec_member_name(enum raft_spec_member member)
     return member < RAFT_SPEC_MEMBER_KINDS ? members[member] : "unknown";
 }
 
-/* spec_fields.c explains the columns. */
+/* The columns are those of struct raft_fields_row. */
 static const struct raft_fields_row rows[] = {
     {"id", .forms = IN_FILE, .take = take_id},
     {"id", RAFT_FIELD_NUMBER, IN_STORE, IN_STORE, 0, NODE(id), 1, UINT32_MAX - 1,

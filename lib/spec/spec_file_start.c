@@ -2,7 +2,7 @@
  *
  * Reads the start state of a node (start_state.h). A cluster file has it in the node's field
  * `start`, a config.json (IN_COURSE) directly in the node's item of `addresses`. "Progress" is a
- * leader's next_index and match_index. spec_fields.c explains the columns of the tables.
+ * leader's next_index and match_index. tree/fields.h has the columns of the tables.
  */
 #include <stdlib.h>
 #include <string.h>
