@@ -141,7 +141,7 @@ void raft_process_signal_below(pid_t pid, int signal)
         if (pidfd >= 0 && !gets_signal(other, pid, signal)) {
             close(pidfd); /* The pid was reused before the pidfd was opened. */
         } else if (pidfd >= 0 && signal == SIGTERM && count < DEFERRED_MAX) {
-            /* Sent after the scan, which could else hit a process that a signal handler starts. */
+            /* Sent after the scan, or the scan could find a process that a handler starts. */
             deferred[count++] = pidfd;
         } else if (pidfd >= 0) {
             (void)raft_process_signal(pidfd, signal);
