@@ -143,32 +143,41 @@ static void take_cluster(struct raft_probe_answer *answer)
     }
 }
 
-/* The part of identity_check() for the rule `cluster`; it has the same results. */
+/* Judges an answer by the last value of `cluster`. Returns as identity_check() does. */
+static const char *find_cluster_doubt(uint32_t index, struct raft_probe_answer *answer)
+{
+    if (shown.cluster != 0) {
+        const char *why = compare_with_others();
+        is_unbroken |= why == NULL;
+        return why;
+    }
+    if (has_failed) {
+        return "it answers, but not the probe for cluster";
+    }
+    /* A confirmed server may lack the value while it is a candidate or shows no state. */
+    bool may_lack_value =
+        is_unbroken && !raft_probe_has_state(&probes.reading, index, &answer->text);
+    return may_lack_value ? NULL : "it answers, but shows no value for cluster";
+}
+
+/* The part of identity_check() for the rule `cluster`. Another server may have taken the address
+ * since that rule was read. So news from another probe (a changed state or a doubt) is "early" at
+ * first. It counts when that probe shows it again, after the probe for `cluster` was repeated. */
 static const char *check_cluster(uint32_t index, struct raft_probe_answer *answer)
 {
-    static uint64_t changes[RAFT_RECIPE_STEPS_MAX]; /* in the last answer of each probe */
+    static uint64_t last_news[RAFT_RECIPE_STEPS_MAX]; /* a hash for each probe; 0 = none */
     uint32_t cluster_probe = identity_find_probe();
-    const char *why = NULL;
     if (index == cluster_probe) {
         take_cluster(answer);
     }
     if (cluster_probe == RAFT_RECIPE_STEPS_MAX || answer->failure != NULL) {
-        changes[index] = 0;
+        last_news[index] = 0;
         return NULL;
     }
-    if (shown.cluster != 0) {
-        why = compare_with_others();
-        is_unbroken |= why == NULL;
-    } else if (has_failed) {
-        why = "it answers, but not the probe for cluster";
-    } else if (!is_unbroken || raft_probe_has_state(&probes.reading, index, &answer->text)) {
-        why = "it answers, but shows no value for cluster";
-    }
-    /* The server may have changed since `cluster` was read. So a change counts only if it is seen
-     * again after that probe was repeated. */
-    uint64_t change = raft_probe_hash_change(&probes.reading, index, &answer->text) | (why != NULL);
-    bool is_early = index != cluster_probe && change != 0 && change != changes[index];
-    changes[index] = why != NULL && !is_early ? 0 : change;
+    const char *why = find_cluster_doubt(index, answer);
+    uint64_t news = raft_probe_hash_change(&probes.reading, index, &answer->text) | (why != NULL);
+    bool is_early = index != cluster_probe && news != 0 && news != last_news[index];
+    last_news[index] = why != NULL && !is_early ? 0 : news;
     if (is_early || !is_asked) {
         return "";
     }

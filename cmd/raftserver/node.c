@@ -138,8 +138,8 @@ static bool is_other_stopping(void)
     return false;
 }
 
-/* If this node leads, waits until the other stopping nodes have ended. Otherwise etcd would wait 7
- * s for one of them to take over. Returns whether this node leads. */
+/* Returns whether this node leads. A leader first waits until the other stopping nodes have ended,
+ * because etcd would wait 7 s for one of them to take over. */
 static bool await_others(const struct raft_node *node)
 {
     struct raft_node_status status;

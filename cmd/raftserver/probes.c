@@ -2,7 +2,8 @@
  *
  * Repeats the probes of the recipe (spec/recipe.h), and publishes what they read. A probe is a
  * request, a command, or a file whose new lines are read. probes_poll() starts those that are due,
- * and their answers go into `reading` (probe/reading.h). tell_observers() reports changes.
+ * and take_answer() puts their answers into `reading` (probe/reading.h). tell_observers() reports
+ * changes, and probes_write_note() publishes them as JSON in the status table (shm/notes.h).
  */
 #include "probes.h"
 
@@ -33,7 +34,7 @@ enum { NOTE_MS = 250, SHOWN_BYTES = 2000, LINE_BYTES = 4096, READ_BYTES = 1 << 1
 
 struct probe_run {
     bool is_asking;
-    uint32_t waits; /* answers of the cluster probe (identity.c) that must come first */
+    uint32_t confirmations; /* answers of the cluster probe (identity.c) that must come first */
     uint64_t began_ms;
     uint64_t due_ms;
     uint64_t slow_ms;                /* the pause that the last good answer would need */
@@ -45,7 +46,7 @@ struct probe_run {
     char answer[SHOWN_BYTES]; /* the beginning of the last answer, or the last line with a value */
     ino_t inode;              /* of a file */
     off_t offset;             /* up to which it was read */
-    size_t line_bytes;        /* a longer line is skipped */
+    size_t line_bytes;        /* in `line`; a line that fills it is skipped */
     char line[LINE_BYTES];
 };
 
@@ -54,10 +55,9 @@ static struct raft_probe_reading *const reading = &probes.reading;
 static struct probe_run runs[RAFT_RECIPE_STEPS_MAX];
 static struct raft_node_status told; /* what the observers know */
 static uint64_t start_ms;
-static uint64_t noted_ms; /* when the note was last written */
+static uint64_t noted_ms; /* when the note was last written; 0 makes it due at once */
 
-/* Does this probe read what the program prints? */
-static bool is_output(uint32_t index)
+static bool reads_output(uint32_t index)
 {
     const struct raft_recipe_step *step = &probes.recipe.probes[index];
     return step->source == RAFT_RECIPE_FILE && strcmp(step->target, "log") == 0;
@@ -104,8 +104,8 @@ static void tell_observers(void)
         watch_terms(&now, runs[index].read_ms);
     }
     const struct raft_status *core = &now.core;
-    bool is_old = reading->is_term_old && core->role == RAFT_ROLE_FOLLOWER;
-    raft_term term = (now.unknown & RAFT_SHM_LOOSE_TERM) == 0 && !is_old ? core->term : 0;
+    bool has_old_term = reading->is_term_old && core->role == RAFT_ROLE_FOLLOWER;
+    raft_term term = (now.unknown & RAFT_SHM_LOOSE_TERM) == 0 && !has_old_term ? core->term : 0;
     bool is_new_term = term != told.core.term && term != 0;
     bool is_new_role = /* The event of the role also carries a new term. */
         (now.unknown & RAFT_KNOWN_ROLE) == 0 && (core->role != told.core.role || is_new_term);
@@ -208,7 +208,7 @@ void probes_write_note(void)
     watch_leaders(note);
     note_trouble(note);
     (void)adapter_write_note(RAFT_SHM_NOTE_PROBED, adapter.slot, note); /* Repeated later. */
-    (void)raft_shm_ring(adapter.shm); /* for `config`; it also reads after any later ring */
+    (void)raft_shm_ring(adapter.shm); /* Wakes `raftctl config`. A later ring does so too. */
 }
 
 /* Learns from the notes of all nodes their `self`, and whether `setup` has succeeded. */
@@ -262,7 +262,7 @@ static void take_lines(uint32_t index, struct raft_span piece)
 void probes_take_output(struct raft_span text)
 {
     for (uint32_t i = 0; i < probes.recipe.probes_count && probes.asker != NULL; i++) {
-        if (is_output(i)) {
+        if (reads_output(i)) {
             take_lines(i, text);
         }
     }
@@ -298,16 +298,16 @@ static void follow_file(uint32_t index, bool is_first)
 
 /* -- requests ---------------------------------------------------------------------------------- */
 
-/* Keeps why an answer is of no use, or what a raftnode says of its trouble. */
+/* Sets run->cause: why an answer is useless, or the trouble that a raftnode reports. */
 static void take_cause(struct probe_run *run, const struct raft_probe_answer *answer,
-                       const char *wrong)
+                       const char *why_wrong)
 {
-    bool is_own = probes.recipe.has_rest && answer->failure == NULL;
-    const struct raft_json *json = is_own ? answer->text.json : NULL;
+    bool is_from_raftnode = probes.recipe.has_rest && answer->failure == NULL;
+    const struct raft_json *json = is_from_raftnode ? answer->text.json : NULL;
     const char *text = answer->text.status == 401 || answer->text.status == 403
                            ? "it denies its probe (HTTP 401 or 403): is http_token right?"
-                       : wrong != NULL
-                           ? wrong
+                       : why_wrong != NULL
+                           ? why_wrong
                            : raft_json_string(json, "cause", members_cause(json != NULL));
     char cause[sizeof run->cause];
     probes.lacks_vote = raft_json_bool(json, "lacks_vote", false);
@@ -319,8 +319,8 @@ static void take_cause(struct probe_run *run, const struct raft_probe_answer *an
         for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
             is_told |= strcmp(cause, runs[i].cause) == 0;
         }
-        if (wrong != NULL && !is_told) {
-            adapter_tell(&adapter.common, 0, wrong);
+        if (why_wrong != NULL && !is_told) {
+            adapter_tell(&adapter.common, 0, why_wrong);
         }
         memcpy(run->cause, cause, sizeof cause);
         probes_write_note();
@@ -328,18 +328,18 @@ static void take_cause(struct probe_run *run, const struct raft_probe_answer *an
 }
 
 /* An "early" answer came before its server was confirmed. Its probe waits for the answer to a new
- * request of the cluster probe, which is made due at once. */
-static void order_probes(uint32_t answered, bool is_early)
+ * request of the cluster probe, which is made due at once. An open request does not count. */
+static void wait_for_confirmation(uint32_t answered, bool is_early)
 {
-    uint32_t confirming = identity_find_probe();
+    uint32_t cluster_probe = identity_find_probe();
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
-        if (is_early && i == answered && i != confirming) {
-            runs[i].waits = runs[confirming].is_asking ? 2 : 1;
-        } else if (answered == confirming && runs[i].waits > 0) {
-            runs[i].waits--;
+        if (is_early && i == answered && i != cluster_probe) {
+            runs[i].confirmations = runs[cluster_probe].is_asking ? 2 : 1;
+        } else if (answered == cluster_probe && runs[i].confirmations > 0) {
+            runs[i].confirmations--;
         }
-        if (runs[i].waits > 0) {
-            runs[confirming].due_ms = 0;
+        if (runs[i].confirmations > 0) {
+            runs[cluster_probe].due_ms = 0;
         }
     }
 }
@@ -352,15 +352,15 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     bool has_no_leader = (told.unknown & RAFT_KNOWN_LEADER) == 0 && told.core.leader == 0;
     uint64_t pause = has_no_leader ? QUICK_MS : probes.has_wire_facts ? WIRE_MS : CALM_MS;
     uint64_t slow_pause = PAUSE_FACTOR * (now - run->began_ms);
-    const char *wrong = identity_check(index, answer);
-    bool is_early = wrong != NULL && wrong[0] == 0;
-    if (wrong != NULL) {
+    const char *why_wrong = identity_check(index, answer);
+    bool is_early = why_wrong != NULL && why_wrong[0] == 0; /* see wait_for_confirmation() */
+    if (why_wrong != NULL) {
         keep_answer(run, answer->text.bytes);
     }
-    answer->failure = wrong != NULL && !is_early ? wrong : answer->failure;
+    answer->failure = why_wrong != NULL && !is_early ? why_wrong : answer->failure;
     reading->sources[index].is_error = !answer->is_success;
     if (answer->failure != NULL) {
-        noted_ms = reading->sources[index].has_failed ? noted_ms : 0; /* for `status` */
+        noted_ms = reading->sources[index].has_failed ? noted_ms : 0; /* a new failure */
         run->read_ms = run->began_ms;
         reading->sources[index].has_failed = true;
         (void)snprintf(run->failure, sizeof run->failure, "%s", answer->failure);
@@ -377,12 +377,12 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     run->limit_ms = (uint32_t)MAX(PROBE_MS, MIN(slow_pause, COMMAND_MS));
     run->status = answer->text.status;
     if (!is_early) {
-        take_cause(run, answer, wrong);
+        take_cause(run, answer, why_wrong);
     }
     noted_ms = pause >= WIRE_MS ? 0 : noted_ms; /* A rare answer is published at once. */
     run->is_asking = false;
     run->due_ms = now + pause;
-    order_probes(index, is_early);
+    wait_for_confirmation(index, is_early);
 }
 
 void probes_poll(void)
@@ -393,7 +393,7 @@ void probes_poll(void)
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         const struct raft_recipe_step *step = &probes.recipe.probes[i];
         struct probe_run *run = &runs[i];
-        if (is_output(i) || run->is_asking || run->waits > 0) {
+        if (reads_output(i) || run->is_asking || run->confirmations > 0) {
             continue;
         }
         if (now >= run->due_ms && step->source == RAFT_RECIPE_FILE) {
@@ -409,8 +409,8 @@ void probes_poll(void)
         }
         raft_probe_wake(probes.asker, (uint32_t)(run->due_ms - now));
     }
-    uint64_t note_ms = probes.has_wire_facts && told.core.leader != 0 ? 2 * WIRE_MS : NOTE_MS;
-    if (now >= noted_ms + note_ms) {
+    uint64_t interval_ms = probes.has_wire_facts && told.core.leader != 0 ? 2 * WIRE_MS : NOTE_MS;
+    if (now >= noted_ms + interval_ms) {
         noted_ms = now;
         probes_write_note();
         read_notes();
@@ -419,7 +419,7 @@ void probes_poll(void)
         stale_check(&told);
     }
     if (probes.recipe.probes_count > 0 || !probes.is_set_up) {
-        raft_probe_wake(probes.asker, (uint32_t)(noted_ms + note_ms - now));
+        raft_probe_wake(probes.asker, (uint32_t)(noted_ms + interval_ms - now));
     }
     tell_observers();
 }
@@ -461,14 +461,14 @@ enum raft_error probes_open(struct parts *parts)
     enum raft_error error = raft_recipe_read(&parts->spec, "the recipe", &probes.recipe,
                                              parts->message, sizeof parts->message);
     for (uint32_t i = 0; error == RAFT_OK && i < probes.recipe.probes_count; i++) {
-        if (is_output(i) && raft_spec_is_watched(&parts->spec)) {
+        if (reads_output(i) && raft_spec_is_watched(&parts->spec)) {
             continue; /* There is no output, so the other probes give its fields. */
         }
         if (!raft_probe_rules_init(&reading->sources[i].rules, &probes.recipe.probes[i],
                                    parts->message, sizeof parts->message)) {
             return RAFT_INVALID;
         }
-        if (probes.recipe.probes[i].source == RAFT_RECIPE_FILE && !is_output(i)) {
+        if (probes.recipe.probes[i].source == RAFT_RECIPE_FILE && !reads_output(i)) {
             follow_file(i, true);
         }
     }

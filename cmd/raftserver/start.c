@@ -78,7 +78,7 @@ static bool is_later(struct timespec a, struct timespec b)
 /* Marks the node as edited if its folder has changed since its server ended, as by a restore. Lost
  * data is then not the server's mistake. The time of the end is that of the file FOLDER.ended,
  * which gets a byte then; the time in the status table is too early if raftserver was killed.
- * Returns a descriptor of a fresh such file, or -1. */
+ * Creates that file anew, and returns its descriptor or -1. */
 static int note_edited_folder(void)
 {
     char path[PATH_MAX];

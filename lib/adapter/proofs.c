@@ -21,7 +21,7 @@ enum { LINES = 4096, HEAD_BYTES = 300, TAIL_BYTES = 150, TEXT_BYTES = HEAD_BYTES
 enum { TYPES = RAFT_MESSAGE_APPEND_REPLY + 1 };
 enum { CAUSE_BYTES = 150 }; /* of a cause: the advice after it must fit into RAFT_SHM_FAILURE */
 enum { COUNTED_MAX = 12 };  /* the most votes or acknowledgements that a verdict quotes */
-enum { ANSWERS_MAX = 4, TOLD = 1024 };
+enum { ANSWERS_MAX = 4, TOLD = 1024, ENTRY_BYTES = 150 };
 enum { SPARE_BYTES = 4 }; /* the status table keeps so much less of a text */
 
 struct seen {
@@ -302,7 +302,7 @@ void raft_adapter_tell_entries(struct raft_adapter *adapter,
     for (uint32_t i = 0; message->meaning.type == RAFT_MESSAGE_APPEND && i < append->count; i++) {
         const struct raft_entry *entry = &append->entries[i];
         char note[RAFT_ADAPTER_NOTE_BYTES];
-        char data[CAUSE_BYTES];
+        char data[ENTRY_BYTES];
         uint64_t hash = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, entry->index), entry->term);
         hash = raft_hash_words(hash, entry->data, entry->bytes);
         if (proofs->told[entry->index % TOLD] == hash) {

@@ -50,7 +50,7 @@ struct raft_guest *raft_guest_open(const struct raft_virtual_program *program,
         (struct raft_sim_guest){.maker = {&raft_guest_kind, guest}, .begin = begin_world};
     guest->cluster = cluster;
     guest->given = names;
-    /* Some programs need the key "id" in messages, and some refuse it. Tries it once. */
+    /* Some programs need the key "id" in messages, and some refuse it. So it is tried first. */
     guest->has_ids = true;
     guest->has_ids = answers_init(guest);
     return guest;

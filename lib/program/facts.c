@@ -7,6 +7,7 @@
 #include "program/facts.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "program/facts_state.h"
@@ -169,24 +170,42 @@ static void note_vote_request(struct raft_facts *facts, const struct raft_progra
     }
 }
 
-/* An append shows that the program leads its term. `is_new` is true for the first such append. */
+/* Notes that the program leads its term. vote: its id if it has voted for itself, else 0. */
+static void note_new_leader(struct raft_facts *facts, raft_id vote, raft_id receiver)
+{
+    facts->vote = vote != 0 ? vote : facts->vote;
+    facts->votes |= raft_facts_bit(facts, facts->options.self);
+    uint32_t votes = (uint32_t)__builtin_popcountll(facts->votes);
+    bool is_count_unknown =
+        votes <= facts->options.config.count / 2 &&
+        (facts->rules.has_unread_votes || facts->rules.unread_term == facts->term || vote == 0);
+    /* If the trace names a peer, its text says that no election was seen. */
+    NOTIFY(facts, trace, RAFT_TRACE_WON, is_count_unknown && vote == 0 ? receiver : 0,
+           is_count_unknown ? 0 : votes, facts->options.config.count);
+    enum raft_role from = facts->role;
+    facts->role = RAFT_ROLE_LEADER;
+    NOTIFY(facts, role, from, RAFT_ROLE_LEADER, facts->term);
+    facts->leader = facts->options.self;
+}
+
+/* An append shows that the program leads its term. Updates log, role and commit index. */
 static void note_append(struct raft_facts *facts, const struct raft_program_message *message,
                         struct raft_program_peer *peer)
 {
     const struct raft_message *meaning = &message->meaning;
     const struct raft_append *append = &meaning->append;
-    bool is_new = meaning->term > facts->term || facts->role != RAFT_ROLE_LEADER;
+    bool is_new_leader = meaning->term > facts->term || facts->role != RAFT_ROLE_LEADER;
     if (meaning->term < facts->term) {
         return; /* It was printed late, or the program has not noticed the new term. */
     }
     /* The program may never have asked for votes in this term, so the last seen role is kept. */
     raft_facts_raise_term(facts, meaning->term, facts->role);
-    bool has_voted = facts->vote != 0 && facts->vote != facts->options.self;
-    raft_id vote = facts->rules.campaign == meaning->term && !has_voted ? facts->options.self : 0;
-    struct raft_last certain = {facts->commit > facts->log.base ? facts->commit : facts->log.base,
-                                0};
-    /* Without a request for votes that showed the last entry, later entries may have changed. */
-    if (is_new && facts->shown_last != meaning->term) {
+    bool voted_for_other = facts->vote != 0 && facts->vote != facts->options.self;
+    bool has_own_vote = facts->rules.campaign == meaning->term && !voted_for_other;
+    raft_id vote = has_own_vote ? facts->options.self : 0;
+    /* If no request for votes showed the end of its log, uncommitted entries may have changed. */
+    if (is_new_leader && facts->shown_last != meaning->term) {
+        struct raft_last certain = {MAX(facts->commit, facts->log.base), 0};
         (void)raft_program_log_term(&facts->log, certain.index, &certain.term);
         raft_facts_take_last(facts, certain);
     }
@@ -194,31 +213,17 @@ static void note_append(struct raft_facts *facts, const struct raft_program_mess
         raft_facts_take_entries(facts, (struct raft_last){append->prev_index, append->prev_term},
                                 append->entries, append->count);
     }
-    if (is_new) {
-        facts->vote = vote != 0 ? vote : facts->vote;
-        facts->votes |= raft_facts_bit(facts, facts->options.self);
-        uint32_t votes = (uint32_t)__builtin_popcountll(facts->votes);
-        bool is_count_unknown =
-            votes <= facts->options.config.count / 2 &&
-            (facts->rules.has_unread_votes || facts->rules.unread_term == facts->term || vote == 0);
-        /* With a peer, the trace says that no election was seen. */
-        NOTIFY(facts, trace, RAFT_TRACE_WON, is_count_unknown && vote == 0 ? peer->id : 0,
-               is_count_unknown ? 0 : votes, facts->options.config.count);
-        enum raft_role from = facts->role;
-        facts->role = RAFT_ROLE_LEADER;
-        NOTIFY(facts, role, from, RAFT_ROLE_LEADER, facts->term);
-        facts->leader = facts->options.self;
+    if (is_new_leader) {
+        note_new_leader(facts, vote, peer->id);
     }
     /* The own vote counts as promised only here: a candidate may ask before it has stored it. */
     note_promise(facts, meaning->term, vote, 0);
     peer->refused = append->prev_index < peer->refused ? 0 : peer->refused;
-    raft_rules_judge_append(facts, message, is_new);
+    raft_rules_judge_append(facts, message, is_new_leader);
     facts->is_commit_doubted |=
-        is_new && facts->rules.process == 1 && append->commit < facts->commit;
+        is_new_leader && facts->rules.process == 1 && append->commit < facts->commit;
     raft_facts_take_commit(facts, append->commit);
-    if (peer->next < append->prev_index + append->count + 1) {
-        peer->next = append->prev_index + append->count + 1;
-    }
+    peer->next = MAX(peer->next, append->prev_index + append->count + 1);
 }
 
 static void note_vote_reply(struct raft_facts *facts, const struct raft_program_message *message,

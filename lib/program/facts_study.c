@@ -14,7 +14,8 @@
 
 #define BIT RAFT_PROGRAM_BIT
 
-enum { ROUNDS = 6 }; /* of messages to all peers that are not understood, before it is reported */
+enum { ROUNDS = 6 };    /* Unknown messages are reported after so many of them for each node. */
+enum { ENDS_MAX = 63 }; /* peer->ends has bits only for lower indexes. */
 
 /* Reads a message of an unknown type as a reply, if its in_reply_to names a request of Raft and its
  * term fits. The id alone is not enough, because a restarted node uses its ids again. A type with
@@ -64,32 +65,37 @@ void raft_facts_complete_reply(const struct raft_facts *facts, struct raft_progr
     }
 }
 
-static void list_fields(uint32_t mask, const char *before, char *text, size_t bytes)
+static void list_fields(uint32_t mask, const char *prefix, char *text, size_t bytes)
 {
     for (int i = 0; i < RAFT_PROGRAM_FIELD_COUNT; i++) {
         if ((mask >> i & 1) != 0) {
-            raft_text_append(text, bytes, " %s%s", before,
+            raft_text_append(text, bytes, " %s%s", prefix,
                              raft_program_field_name((enum raft_program_field)i));
         }
     }
 }
 
-/* Fills the lesson with the fields that the user must name. An unknown type is reported only if a
- * type of Raft is lacking: programs also have their own messages. Each is reported once
- * (study->told). The cases: a known type with unknown keys; an unknown snapshot; appends but no
- * known request for votes; and many messages without a known append and its reply. */
+static bool has_seen(const struct raft_facts *facts, enum raft_message_type type)
+{
+    return (facts->study.seen >> type & 1) != 0;
+}
+
+/* Fills the lesson with the types and fields that the user must name. study->told prevents a second
+ * report. Programs also have their own messages, so an unknown type is reported only if a type of
+ * Raft has not been seen. */
 static void find_unread(struct raft_facts *facts, const struct raft_program_message *message,
                         struct raft_program_lesson *lesson)
 {
-    const uint32_t both = 1U << RAFT_MESSAGE_APPEND | 1U << RAFT_MESSAGE_APPEND_REPLY;
     struct raft_program_study *study = &facts->study;
     enum raft_message_type type = message->meaning.type;
     bool is_snapshot = type == 0 && raft_program_matches("*[Ss]nap*", message->type);
+    bool has_appends = has_seen(facts, RAFT_MESSAGE_APPEND);
+    bool has_replication = has_appends && has_seen(facts, RAFT_MESSAGE_APPEND_REPLY);
     if (type == 0 && message->reply_to < 0 && !is_snapshot && message->unnamed == 0) {
         memcpy(study->type, message->type, sizeof study->type);
     }
-    if (type == RAFT_MESSAGE_VOTE || facts->promised.vote != 0) { /* Also of an earlier process. */
-        study->told |= BIT(REQUEST_VOTE);
+    if (type == RAFT_MESSAGE_VOTE || facts->promised.vote != 0) {
+        study->told |= BIT(REQUEST_VOTE); /* It is understood, so it needs no report. */
     }
     if (message->others[0] != '\0' && (message->unnamed & ~study->told) != 0) {
         lesson->unread = message->unnamed & ~study->told;
@@ -104,14 +110,12 @@ static void find_unread(struct raft_facts *facts, const struct raft_program_mess
         lesson->unread = BIT(REQUEST_VOTE) & ~study->told;
         raft_text_append(lesson->text, sizeof lesson->text,
                          "%s: not understood; not found: request_vote", study->type);
-    } else if (type == 0 && (study->seen & both) != both &&
+    } else if (type == 0 && !has_replication &&
                ++study->unknown == ROUNDS * facts->options.config.count) {
-        bool has_appends = (study->seen >> RAFT_MESSAGE_APPEND & 1) != 0;
+        bool has_votes = has_seen(facts, RAFT_MESSAGE_VOTE) || facts->promised.vote != 0;
         lesson->hides_leader = true;
         lesson->unread = has_appends ? BIT(APPEND_ENTRIES_REPLY) : BIT(APPEND_ENTRIES);
-        lesson->unread |= (study->seen >> RAFT_MESSAGE_VOTE & 1) == 0 && facts->promised.vote == 0
-                              ? BIT(REQUEST_VOTE)
-                              : 0;
+        lesson->unread |= has_votes ? 0 : BIT(REQUEST_VOTE);
         lesson->unread = message->unnamed != 0 ? message->unnamed : lesson->unread;
         raft_text_append(lesson->text, sizeof lesson->text,
                          "%s: not understood; not found:", message->type);
@@ -149,7 +153,7 @@ static bool contradicts_index_base(const struct raft_facts *facts, struct raft_p
                                    const struct raft_append *append, bool is_shifted)
 {
     raft_index prev = append->prev_index;
-    uint64_t ends = peer->ends; /* Only indexes below 63 fit into its bits. */
+    uint64_t ends = peer->ends;
     raft_index last =
         facts->claimed_last != 0 ? facts->claimed_last : raft_program_log_last(&facts->log);
     if (append->prev_term == 0 && facts->role == RAFT_ROLE_CANDIDATE && append->commit > prev &&
@@ -159,16 +163,16 @@ static bool contradicts_index_base(const struct raft_facts *facts, struct raft_p
     if (append->count == 0) {
         return false;
     }
-    if (append->prev_term == 0) {
-        peer->ends |= prev + append->count < 63 ? UINT64_C(1) << (prev + append->count) : 0;
-        /* An edited program may have stopped to count from 0. */
+    if (append->prev_term == 0) { /* a "first append": it begins at the start of the log */
+        peer->ends |= prev + append->count < ENDS_MAX ? UINT64_C(1) << (prev + append->count) : 0;
+        /* The user may have changed the program, so that it no longer counts from 0. */
         return is_shifted && prev == 1 && facts->term == 1 && append->entries[0].term > 0 &&
                last == 0;
     }
     peer->ends = 0;
     /* The base is wrong if no first append ended at prev, but one ended next to it. */
     uint64_t ends_off_by_one = is_shifted ? ends << 1 : ends >> 1;
-    return prev < 63 && (ends >> prev & 1) == 0 && (ends_off_by_one >> prev & 1) != 0;
+    return prev < ENDS_MAX && (ends >> prev & 1) == 0 && (ends_off_by_one >> prev & 1) != 0;
 }
 
 /* Marks prev_log_term as missing if it contradicts the leader's own log. Removes the meaning of a
@@ -177,14 +181,14 @@ static bool contradicts_index_base(const struct raft_facts *facts, struct raft_p
 static bool discard_doubtful_append(const struct raft_facts *facts,
                                     struct raft_program_message *message)
 {
-    const uint32_t place = BIT(PREV_LOG_INDEX) | BIT(PREV_LOG_TERM) | BIT(LEADER_COMMIT);
+    const uint32_t log_fields = BIT(PREV_LOG_INDEX) | BIT(PREV_LOG_TERM) | BIT(LEADER_COMMIT);
     const struct raft_append *append = &message->meaning.append;
     const struct raft_entry *prev = raft_program_log_at(&facts->log, append->prev_index);
     if (facts->role == RAFT_ROLE_LEADER && facts->term == message->meaning.term && prev != NULL &&
         prev->term != append->prev_term) {
         message->missing |= BIT(PREV_LOG_TERM);
     }
-    if ((message->unnamed & place) == place && (facts->study.seen >> RAFT_MESSAGE_VOTE & 1) != 0 &&
+    if ((message->unnamed & log_fields) == log_fields && has_seen(facts, RAFT_MESSAGE_VOTE) &&
         facts->rules.asked_term < message->meaning.term) {
         message->meaning = (struct raft_message){.from = 0};
     }
@@ -222,7 +226,8 @@ static bool resends_earlier_entries(const struct raft_facts *facts,
            raft_facts_has_prev(message->missing);
 }
 
-/* Returns whether this message shows that "success" does not mean what it means in the paper. */
+/* Returns whether this message shows that "success" does not mean what it means in the paper. Also
+ * updates peer->accepted, and marks a granted vote as unread if another field says no. */
 static bool disproves_success(struct raft_facts *facts, struct raft_program_peer *peer,
                               struct raft_program_message *message, bool is_sent)
 {
@@ -244,9 +249,9 @@ static bool disproves_success(struct raft_facts *facts, struct raft_program_peer
     struct raft_program_accepted *accepted = &peer->accepted;
     if (is_sent && request->term >= accepted->term) {
         raft_index prev = is_yes ? request->prev.index : 0;
-        bool is_lowest = request->term > accepted->term || prev < accepted->prev;
-        *accepted = is_lowest ? (struct raft_program_accepted){request->term, prev, request->id}
-                              : *accepted;
+        if (request->term > accepted->term || prev < accepted->prev) {
+            *accepted = (struct raft_program_accepted){request->term, prev, request->id};
+        }
     }
     return is_yes && contradicts_itself(message, request);
 }
@@ -275,19 +280,15 @@ static void ignore_replies(struct raft_facts *facts, struct raft_program_message
     }
 }
 
-void raft_facts_study(struct raft_facts *facts, struct raft_program_names *names,
-                      struct raft_program_message *message, struct raft_program_lesson *lesson)
+/* Learns the log's first index and the place of an entry's term, and reads the message again. */
+static void learn_log_format(struct raft_facts *facts, struct raft_program_names *names,
+                             struct raft_program_message *message, struct raft_program_peer *peer,
+                             struct raft_program_lesson *lesson)
 {
-    bool is_sent = message->from == facts->options.self;
-    struct raft_program_peer *peer = raft_facts_peer(facts, is_sent ? message->to : message->from);
     char why[128];
-    *lesson = (struct raft_program_lesson){.unread = 0};
-    if (peer == NULL) {
-        return;
-    }
     reject_false_from_zero(facts, names, message);
     list_fields(message->from_zero, "from_zero=", lesson->learnt, sizeof lesson->learnt);
-    if (is_sent && message->meaning.type == RAFT_MESSAGE_APPEND &&
+    if (message->from == facts->options.self && message->meaning.type == RAFT_MESSAGE_APPEND &&
         raft_facts_has_prev(message->missing) &&
         contradicts_index_base(facts, peer, &message->meaning.append,
                                raft_program_from_zero(names, "prev_log_index"))) {
@@ -303,6 +304,19 @@ void raft_facts_study(struct raft_facts *facts, struct raft_program_names *names
     } else {
         lesson->learnt[0] = '\0';
     }
+}
+
+void raft_facts_study(struct raft_facts *facts, struct raft_program_names *names,
+                      struct raft_program_message *message, struct raft_program_lesson *lesson)
+{
+    bool is_sent = message->from == facts->options.self;
+    struct raft_program_peer *peer = raft_facts_peer(facts, is_sent ? message->to : message->from);
+    char why[128];
+    *lesson = (struct raft_program_lesson){.unread = 0};
+    if (peer == NULL) {
+        return;
+    }
+    learn_log_format(facts, names, message, peer, lesson);
     if (message->meaning.type == 0 && message->reply_to >= 0) {
         read_as_reply(message, names, is_sent ? &peer->received : &peer->sent);
     }

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Finds the descendants of a process in /proc: each thread lists its children there.
+ */
 #include "program/family.h"
 
 #include <dirent.h>
@@ -14,7 +17,7 @@
 
 enum { STATUS_BYTES = 4096, CHILDREN_BYTES = 4096, PROCESSES_MAX = 256 };
 
-/* Takes the next pid from a list in which a space follows each; 0 = the end. */
+/* Reads the next pid of a list such as "12 34 ", and moves *list behind it. 0 = the end. */
 static pid_t next_pid(char **list)
 {
     pid_t pid = (pid_t)strtol(*list, list, 10);
@@ -24,22 +27,22 @@ static pid_t next_pid(char **list)
 void raft_family_kill(pid_t leader)
 {
     char children[CHILDREN_BYTES];
-    pid_t ended;
+    pid_t reaped;
     siginfo_t member;
     /* Without a child of ours in it, the group may have ended and its id may have been reused. */
     if (waitid(P_PGID, (id_t)leader, &member, WEXITED | WNOHANG | WNOWAIT | __WALL) == 0) {
         kill(-leader, SIGKILL);
     }
-    while ((ended = waitpid(-1, NULL, __WALL | WNOHANG)) >= 0) {
-        char *list = children;
-        pid_t child = 0;
-        if (ended > 0) {
+    /* The children of a killed child become ours, so this repeats until no child is left. */
+    while ((reaped = waitpid(-1, NULL, __WALL | WNOHANG)) >= 0) {
+        if (reaped > 0) {
             continue;
         }
         if (!raft_file_read("/proc/thread-self/children", children, sizeof children)) {
             break; /* A kernel without this file */
         }
-        while ((child = next_pid(&list)) > 0) {
+        char *list = children;
+        for (pid_t child; (child = next_pid(&list)) > 0;) {
             kill(child, SIGKILL);
         }
         waitpid(-1, NULL, __WALL);
@@ -50,7 +53,7 @@ void raft_family_kill(pid_t leader)
 struct process_list {
     pid_t pids[PROCESSES_MAX];
     int count;
-    uint64_t work;
+    uint64_t work; /* the number of visited threads plus their context switches */
 };
 
 /* Reads a number from a line of /proc/PID/status. */
@@ -60,12 +63,12 @@ static uint64_t read_field(const char *status, const char *name)
     return line == NULL ? 0 : strtoull(line + strlen(name), NULL, 10);
 }
 
+/* Returns whether a thread sleeps (S) or is dead (Z, X). If so, adds its children to the search. */
 static bool visit_thread(struct process_list *search, pid_t pid, const char *thread)
 {
     char path[300];
     char text[STATUS_BYTES];
     char *list = text;
-    pid_t child;
     snprintf(path, sizeof path, "/proc/%d/task/%s/status", pid, thread);
     if (!raft_file_read(path, text, sizeof text)) {
         return true; /* It has ended. */
@@ -78,7 +81,7 @@ static bool visit_thread(struct process_list *search, pid_t pid, const char *thr
                     read_field(text, "\nnonvoluntary_ctxt_switches:");
     snprintf(path, sizeof path, "/proc/%d/task/%s/children", pid, thread);
     raft_file_read(path, text, sizeof text);
-    while ((child = next_pid(&list)) > 0 && search->count < PROCESSES_MAX) {
+    for (pid_t child; (child = next_pid(&list)) > 0 && search->count < PROCESSES_MAX;) {
         search->pids[search->count++] = child;
     }
     return true;

@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * raft_keeper_start() forks the keeper. run_keeper() forks the program and then calls serve(), the
+ * keeper's main loop. The keeper blocks all signals and takes them with sigwaitinfo().
+ */
 #include "program/keeper.h"
 
 #include <errno.h>
@@ -16,24 +20,22 @@
 #include "program/family.h"
 #include "program/tracer.h"
 
-/* Descriptors of a new program before it runs. */
+/* In the program's process before its exec: the failure pipe, and room for temporary copies. */
 enum { FAILURE_FD = 3, FIRST_FREE_FD = 10 };
-
-enum {
-    EVENTS_MAX = 64, /* then pending requests are handled */
-    STOP_MS = 1000,  /* A thread at a slow disk stops later, and gets the clock then. */
-    STOP_STEP_NS = 10000000
-};
+enum { EVENTS_MAX = 64 }; /* After so many wait statuses, the keeper looks for requests. */
+/* The keeper waits STOP_MS for all threads to stop. A thread that stops later, such as one that
+ * waits for a slow disk, gets the clock then. */
+enum { STOP_MS = 1000, STOP_STEP_NS = 10000000 };
 
 struct keeper {
-    bool has_end_file; /* as its stdout */
+    bool has_end_file; /* options->end_file is open as the keeper's stdout */
     int socket;
     pid_t program;
     struct raft_tracer *tracer; /* NULL: the program has real time */
     sigset_t signals;           /* SIGCHLD, and SIGUSR1 for a request, which is taken first */
 };
 
-/* In the child: reports why the program cannot run. */
+/* Writes the failed step and errno to the failure pipe, and exits. */
 _Noreturn static void exit_with_failure(int failure, enum raft_keeper_step step)
 {
     struct raft_keeper_failure why = {.step = step, .number = errno};
@@ -41,7 +43,8 @@ _Noreturn static void exit_with_failure(int failure, enum raft_keeper_step step)
     _exit(written == (ssize_t)sizeof why ? 127 : 126);
 }
 
-/* In the child: the program gets stdin, stdout and stderr only. */
+/* Leaves only stdin, stdout, stderr and FAILURE_FD open; the exec closes the last one. The given
+ * descriptors are copied first, because they may have one of these four numbers. */
 static void place_descriptors(const struct raft_program_options *options, int failure)
 {
     int given[] = {options->input, options->output, options->errors, failure};
@@ -70,7 +73,7 @@ static void reset_signals(void)
     sigprocmask(SIG_SETMASK, &none, NULL);
 }
 
-/* In the child: runs the program. go becomes readable when the tracer is attached. */
+/* Runs the program in the keeper's child. The pipe `go` gets a byte when it may begin. */
 _Noreturn static void exec_program(const struct raft_program_options *options, int failure, int go,
                                    pid_t keeper)
 {
@@ -92,8 +95,9 @@ _Noreturn static void exec_program(const struct raft_program_options *options, i
     exit_with_failure(FAILURE_FD, RAFT_KEEPER_EXEC);
 }
 
-/* Starts the program. In case of a failure, nothing is left of it. */
-static void start(struct keeper *keeper, const struct raft_program_options *options, int failure)
+/* Forks the program, and attaches the tracer before it runs. After an error both processes exit. */
+static void start_program(struct keeper *keeper, const struct raft_program_options *options,
+                          int failure)
 {
     int go[2];
     pid_t self = getpid();
@@ -117,12 +121,12 @@ static void start(struct keeper *keeper, const struct raft_program_options *opti
 
 static void send_event(const struct keeper *keeper, enum raft_keeper_event event, int value)
 {
-    struct raft_keeper_word message = {.event = event, .value = value};
+    struct raft_keeper_message message = {.event = event, .value = value};
     (void)send(keeper->socket, &message, sizeof message, MSG_NOSIGNAL); /* It may be closed. */
 }
 
 /* Handles pending wait statuses. Returns their number; -1: the program has ended. */
-static int reap_events(const struct keeper *keeper, int *ended)
+static int reap_events(const struct keeper *keeper, int *end_status)
 {
     int events = 0;
     int status;
@@ -130,7 +134,8 @@ static int reap_events(const struct keeper *keeper, int *ended)
     pid_t pid = 0;
     while (events < EVENTS_MAX && (pid = waitpid(-1, &status, __WALL | WNOHANG)) > 0) {
         if (pid == keeper->program && !WIFSTOPPED(status)) {
-            *ended = status; /* After SIGTERM the keeper waits for all other processes too. */
+            *end_status = status;
+            /* A SIGTERM stays pending. After it, the keeper waits for all other processes too. */
             if (sigpending(&pending) != 0 || sigismember(&pending, SIGTERM) != 1) {
                 return -1;
             }
@@ -143,14 +148,15 @@ static int reap_events(const struct keeper *keeper, int *ended)
     return pid < 0 ? -1 : events;
 }
 
-/* Returns false if the program has ended. */
-static bool set_time(const struct keeper *keeper, const struct raft_program_time *time, int *ended)
+/* Stops all threads and gives them the new clock. Returns false if the program has ended. */
+static bool set_time(const struct keeper *keeper, const struct raft_program_time *time,
+                     int *end_status)
 {
     const struct timespec step = {.tv_nsec = STOP_STEP_NS};
     uint64_t end = raft_clock_ms() + STOP_MS;
     raft_tracer_stop(keeper->tracer);
     while (!raft_tracer_has_stopped(keeper->tracer) && raft_clock_ms() < end) {
-        int events = reap_events(keeper, ended);
+        int events = reap_events(keeper, end_status);
         if (events < 0) {
             return false;
         }
@@ -162,13 +168,13 @@ static bool set_time(const struct keeper *keeper, const struct raft_program_time
     return true;
 }
 
-/* Returns false if the other end of the socket is closed, or the program has ended. */
-static bool take_requests(const struct keeper *keeper, int *ended)
+/* Sets each time that waits in the socket. False: the socket is closed or the program has ended. */
+static bool take_requests(const struct keeper *keeper, int *end_status)
 {
     struct raft_program_time time;
     ssize_t got;
     while ((got = recv(keeper->socket, &time, sizeof time, MSG_DONTWAIT)) > 0) {
-        if (keeper->tracer != NULL && !set_time(keeper, &time, ended)) {
+        if (keeper->tracer != NULL && !set_time(keeper, &time, end_status)) {
             return false;
         }
         send_event(keeper, RAFT_KEEPER_READY, 0);
@@ -176,9 +182,10 @@ static bool take_requests(const struct keeper *keeper, int *ended)
     return got < 0 && (errno == EAGAIN || errno == EINTR);
 }
 
+/* The main loop. The socket raises SIGUSR1 when a request arrives or its other end is closed. */
 _Noreturn static void serve(struct keeper *keeper)
 {
-    int ended = SIGKILL;
+    int end_status = SIGKILL;
     int events;
     int woken_by = 0;
     sigemptyset(&keeper->signals);
@@ -187,19 +194,20 @@ _Noreturn static void serve(struct keeper *keeper)
     fcntl(keeper->socket, F_SETSIG, SIGUSR1);
     fcntl(keeper->socket, F_SETOWN, getpid());
     fcntl(keeper->socket, F_SETFL, O_ASYNC);
-    while ((events = reap_events(keeper, &ended)) >= 0 &&
-           (woken_by == SIGCHLD || take_requests(keeper, &ended))) {
+    while ((events = reap_events(keeper, &end_status)) >= 0 &&
+           (woken_by == SIGCHLD || take_requests(keeper, &end_status))) {
         woken_by = events < EVENTS_MAX ? sigwaitinfo(&keeper->signals, NULL) : 0;
     }
     raft_family_kill(keeper->program);
     if (keeper->has_end_file) {
         (void)!write(STDOUT_FILENO, "\n", 1);
     }
-    send_event(keeper, RAFT_KEEPER_ENDED, ended);
+    send_event(keeper, RAFT_KEEPER_ENDED, end_status);
     _exit(0);
 }
 
-_Noreturn static void run(const struct raft_program_options *options, int socket, int failure)
+_Noreturn static void run_keeper(const struct raft_program_options *options, int socket,
+                                 int failure)
 {
     struct keeper keeper = {.socket = STDIN_FILENO};
     sigset_t all;
@@ -208,8 +216,8 @@ _Noreturn static void run(const struct raft_program_options *options, int socket
     signal(SIGCHLD, SIG_DFL); /* If it is ignored, there is no status to wait for. */
     setsid();                 /* So kill -9 of our process group does not reach the keeper. */
     prctl(PR_SET_CHILD_SUBREAPER, 1);
-    start(&keeper, options, failure);
-    /* Only the program has its stdin and stdout. stderr stays for reports of sanitizers. */
+    start_program(&keeper, options, failure);
+    /* The socket becomes stdin, and end_file stdout. stderr stays for reports of sanitizers. */
     if (dup2(socket, STDIN_FILENO) < 0) {
         _exit(126);
     }
@@ -236,7 +244,7 @@ pid_t raft_keeper_start(const struct raft_program_options *options, int *socket,
     if (keeper == 0) {
         close(sockets[0]);
         close(ends[0]);
-        run(options, sockets[1], ends[1]);
+        run_keeper(options, sockets[1], ends[1]);
     }
     int number = errno;
     close(sockets[1]);

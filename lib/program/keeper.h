@@ -23,7 +23,7 @@ enum raft_keeper_event {
     RAFT_KEEPER_ENDED /* value: the program's status, as waitpid() tells it */
 };
 
-struct raft_keeper_word {
+struct raft_keeper_message {
     enum raft_keeper_event event;
     int value;
 };

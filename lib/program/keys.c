@@ -16,8 +16,8 @@
 #include "program/meaning.h"
 
 /* The scores of a key: its name is GIVEN in program_fields, is that of the PAPER (the first usual
- * name), is USUAL or is SIMILAR. Each level of nesting less than DEPTH_MAX adds OUTER. So score %
- * OUTER gives back PAPER, USUAL or SIMILAR. */
+ * name), is USUAL or is SIMILAR. Each level of nesting less than DEPTH_MAX adds OUTER. So the
+ * remainder score % OUTER is PAPER, USUAL or SIMILAR. */
 enum { GIVEN = 100, PAPER = 3, USUAL = 2, SIMILAR = 1, OUTER = 4, DEPTH_MAX = 3 };
 
 static const struct {

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * The caller's side of the keeper (keeper.h). It sends times over a socket and reads the answers.
+ */
 #include "program/process.h"
 
 #include <errno.h>
@@ -19,11 +22,9 @@
 #include "program/family.h"
 #include "program/keeper.h"
 
-enum {
-    SERVE_MS = 10,  /* A program that works is served at this interval. */
-    REST_MS = 2,    /* Threads that sleep so long count as idle. */
-    TEST_MS = 10000 /* The self-test fails after this time. */
-};
+enum { SERVE_MS = 10 };   /* between two calls of `serve` while the program is busy */
+enum { REST_MS = 2 };     /* Threads that sleep so long count as idle. */
+enum { TEST_MS = 10000 }; /* The self-test fails after this time. */
 
 struct raft_program {
     int socket; /* to the keeper */
@@ -35,9 +36,9 @@ struct raft_program {
 
 /* Receives the keeper's next message. Returns false if the program has ended; that message stays in
  * the socket for raft_program_has_ended(). */
-static bool receive(const struct raft_program *program, int *value)
+static bool receive_value(const struct raft_program *program, int *value)
 {
-    struct raft_keeper_word message;
+    struct raft_keeper_message message;
     ssize_t got;
     while ((got = recv(program->socket, &message, sizeof message, MSG_PEEK)) < 0 &&
            errno == EINTR) {
@@ -50,9 +51,9 @@ static bool receive(const struct raft_program *program, int *value)
 }
 
 /* Describes why the program did not start. */
-static enum raft_error explain(const struct raft_program_options *options,
-                               const struct raft_keeper_failure *why, char *message,
-                               size_t message_bytes)
+static enum raft_error explain_failure(const struct raft_program_options *options,
+                                       const struct raft_keeper_failure *why, char *message,
+                                       size_t message_bytes)
 {
     const char *name = options->argv[0];
     const char *reason = strerror(why->number);
@@ -92,10 +93,11 @@ static struct raft_program *try_to_start(const struct raft_program_options *opti
         free(program);
         return NULL;
     }
+    /* End of file (got == 0) means that the exec has succeeded. */
     while ((got = read(failure, why, sizeof *why)) < 0 && errno == EINTR) {
     }
     close(failure);
-    if (got == 0 && !receive(program, &program->pid)) {
+    if (got == 0 && !receive_value(program, &program->pid)) {
         *why = (struct raft_keeper_failure){.step = RAFT_KEEPER_SETUP, .number = ECHILD};
         got = -1; /* The keeper was killed. */
     }
@@ -108,7 +110,7 @@ static struct raft_program *try_to_start(const struct raft_program_options *opti
     return program;
 }
 
-static bool is_refused(const struct raft_keeper_failure *why)
+static bool is_clock_refused(const struct raft_keeper_failure *why)
 {
     return why->step == RAFT_KEEPER_TRACE || why->step == RAFT_KEEPER_FILTER;
 }
@@ -117,14 +119,14 @@ enum raft_error raft_program_start(const struct raft_program_options *options,
                                    struct raft_program **program, char *message,
                                    size_t message_bytes)
 {
-    struct raft_program_options real = *options;
+    struct raft_program_options without_clock = *options;
     struct raft_keeper_failure why = {.number = 0};
     *program = try_to_start(options, &why);
-    if (*program == NULL && is_refused(&why)) {
-        real.has_clock = false;
-        *program = try_to_start(&real, &why);
+    if (*program == NULL && is_clock_refused(&why)) {
+        without_clock.has_clock = false;
+        *program = try_to_start(&without_clock, &why);
     }
-    return *program != NULL ? RAFT_OK : explain(options, &why, message, message_bytes);
+    return *program != NULL ? RAFT_OK : explain_failure(options, &why, message, message_bytes);
 }
 
 bool raft_program_has_clock(const struct raft_program *program)
@@ -134,25 +136,25 @@ bool raft_program_has_clock(const struct raft_program *program)
 
 bool raft_program_set_time(struct raft_program *program, const struct raft_program_time *time)
 {
-    int none;
+    int unused;
     return send(program->socket, time, sizeof *time, MSG_NOSIGNAL) == (ssize_t)sizeof *time &&
-           receive(program, &none);
+           receive_value(program, &unused);
 }
 
 bool raft_program_rest(struct raft_program *program, uint32_t ms)
 {
     uint64_t end = raft_clock_ms() + ms;
-    uint64_t before = 0; /* 0 never matches: each thread counts at least 1. */
+    uint64_t former_work = 0; /* 0 never matches: each thread counts at least 1. */
     uint64_t work;
     for (;;) {
         bool sleeps = raft_family_sleeps(program->pid, &work);
-        if (sleeps && work == before) {
+        if (sleeps && work == former_work) {
             return true;
         }
         if (raft_clock_ms() >= end) {
             return false;
         }
-        before = sleeps ? work : 0;
+        former_work = sleeps ? work : 0;
         poll(NULL, 0, REST_MS);
     }
 }
@@ -173,7 +175,7 @@ int raft_program_fd(const struct raft_program *program)
 
 bool raft_program_has_ended(const struct raft_program *program, int *code, int *signal)
 {
-    struct raft_keeper_word message = {.event = RAFT_KEEPER_ENDED, .value = SIGKILL};
+    struct raft_keeper_message message = {.event = RAFT_KEEPER_ENDED, .value = SIGKILL};
     ssize_t got;
     do { /* One ECONNRESET comes if the keeper ended without reading our last request. */
         got = recv(program->socket, &message, sizeof message, MSG_PEEK | MSG_DONTWAIT);
@@ -196,7 +198,7 @@ void raft_program_terminate(struct raft_program *program, uint64_t shown)
 {
     const struct raft_program_time time = {
         .real = raft_clock_read(CLOCK_BOOTTIME), .shown = shown, .rate = UINT64_C(1) << 32};
-    kill(program->keeper, SIGTERM); /* It must know before the first process ends. */
+    kill(program->keeper, SIGTERM); /* First, so that it waits for all processes (keeper.h). */
     raft_process_signal_below(getpid(), SIGTERM);
     raft_process_signal_below(getpid(), SIGCONT);
     raft_program_set_time(program, &time);
@@ -229,7 +231,7 @@ void raft_program_end(struct raft_program **program)
     free(old);
 }
 
-/* Reads a number from a file of /proc; 0 if there is none. */
+/* Reads the number that follows `name` in a file of /proc; 0 if there is none. */
 static long read_number(const char *path, const char *name)
 {
     char text[4096];
@@ -275,7 +277,7 @@ bool raft_program_test(char *why, size_t why_bytes)
     int code = -1;
     int signal;
     close(null);
-    if (program == NULL && is_refused(&failure)) {
+    if (program == NULL && is_clock_refused(&failure)) {
         explain_refusal(&failure, why, why_bytes);
         return false;
     }

@@ -2,7 +2,8 @@
  *
  * The rules for voters, followers and restarts. The functions remember the program's votes and the
  * newest entry that it certainly had (rules.had). They report a later message that contradicts one
- * of these. rules_leader.c has the rules for leaders.
+ * of these. A "process" is one run of the program, so a restart begins the next one. rules.h says
+ * what the rules may assume, and rules_leader.c has those for leaders.
  */
 #include "program/rules.h"
 
@@ -53,43 +54,41 @@ static const char *describe_vote(const struct raft_facts *facts,
     return words;
 }
 
-/* Remembers the first vote of a term, and reports a second one. Returns false if there are two, but
- * a field that is not understood may mark one as a pre-vote. */
+/* Remembers the first vote of a term, and reports a second one for another candidate. Returns false
+ * without a report if an unread field may mark one of the two as a pre-vote. */
 static bool note_vote(struct raft_facts *facts, struct raft_program_vote vote)
 {
-    const raft_term term = vote.term;
-    const raft_id candidate = vote.candidate;
+    const raft_id self = facts->options.self;
     struct raft_program_rules *rules = &facts->rules;
-    struct raft_program_vote *known = &rules->votes[term % RAFT_PROGRAM_VOTES];
+    struct raft_program_vote *first = &rules->votes[vote.term % RAFT_PROGRAM_VOTES];
+    char first_text[PHRASE_BYTES];
+    char second_text[PHRASE_BYTES];
     vote.process = rules->process;
-    char first[PHRASE_BYTES];
-    char second[PHRASE_BYTES];
-    /* A candidate that sends its request to itself too may refuse it. */
-    bool asks_itself = (rules->asked & raft_facts_bit(facts, facts->options.self)) != 0;
-    if (known->term > term || term == 0 || candidate == 0 ||
-        (asks_itself && candidate == facts->options.self)) {
+    /* A program that sends its request to itself too may refuse it. So its own vote is unsure. */
+    bool asks_itself = (rules->asked & raft_facts_bit(facts, self)) != 0;
+    if (first->term > vote.term || vote.term == 0 || vote.candidate == 0 ||
+        (asks_itself && vote.candidate == self)) {
         return true;
     }
-    if (known->term < term || (asks_itself && known->candidate == facts->options.self)) {
-        *known = vote;
-    } else if (known->candidate != candidate) {
-        bool has_replies = known->id >= 0 && known->candidate != facts->options.self &&
-                           candidate != facts->options.self;
-        if (known->may_be_pre || vote.may_be_pre ||
-            (has_replies && known->reply_hash != vote.reply_hash)) {
+    if (first->term < vote.term || (asks_itself && first->candidate == self)) {
+        *first = vote;
+    } else if (first->candidate != vote.candidate) {
+        bool are_replies = first->id >= 0 && first->candidate != self && vote.candidate != self;
+        if (first->may_be_pre || vote.may_be_pre ||
+            (are_replies && first->reply_hash != vote.reply_hash)) {
             rules->has_unread_votes = true;
             return false;
         }
-        bool is_same_process = known->process == vote.process;
+        bool is_same_process = first->process == vote.process;
         struct raft_program_verdict *verdict =
-            VERDICT(VOTE_KEPT, term, {known->candidate, known->id}, {candidate, vote.id});
+            VERDICT(VOTE_KEPT, vote.term, {first->candidate, first->id}, {vote.candidate, vote.id});
         verdict->rule = is_same_process ? RAFT_PROGRAM_RULE_ONE_VOTE : verdict->rule;
         raft_rules_report(facts, verdict,
                           is_same_process
                               ? "n%u voted twice in term %llu: %s and %s"
                               : "n%u voted twice in term %llu: %s, and after a restart %s",
-                          facts->options.self, (ull)term, describe_vote(facts, known, first),
-                          describe_vote(facts, &vote, second));
+                          self, (ull)vote.term, describe_vote(facts, first, first_text),
+                          describe_vote(facts, &vote, second_text));
     }
     return true;
 }
@@ -230,7 +229,8 @@ static void report_lost(struct raft_facts *facts, const char *proof, raft_id fro
 
 void raft_rules_judge_campaign(struct raft_facts *facts, const struct raft_program_message *message)
 {
-    const struct raft_program_had *had = &facts->rules.had;
+    struct raft_program_rules *rules = &facts->rules;
+    const struct raft_program_had *had = &rules->had;
     const struct raft_message *meaning = &message->meaning;
     const struct raft_last last = {meaning->vote.last_index, meaning->vote.last_term};
     char proof[PHRASE_BYTES];
@@ -238,34 +238,34 @@ void raft_rules_judge_campaign(struct raft_facts *facts, const struct raft_progr
      * pre-vote may have the present term. */
     bool may_be_pre = message->unread_hash != 0;
     bool may_repeat = may_be_pre || facts->promised.vote == facts->options.self;
+    raft_term term_before = may_repeat ? meaning->term : meaning->term - 1;
     if (meaning->term == 0 ||
-        report_if_term_forgotten(facts, meaning->term - (may_repeat ? 0 : 1),
-                                 "it begins an older term again in its message",
+        report_if_term_forgotten(facts, term_before, "it begins an older term again in its message",
                                  facts->options.self, message->id)) {
         return;
     }
-    if (facts->rules.campaign == 0 && facts->rules.process == 1 && facts->rules.restart_term > 0) {
-        facts->rules.unread_term = meaning->term; /* An earlier process may have got votes. */
+    if (rules->campaign == 0 && rules->process == 1 && rules->restart_term > 0) {
+        rules->unread_term = meaning->term; /* An earlier process may have got votes. */
     }
-    if (meaning->term > facts->rules.campaign) {
-        facts->rules.campaign = meaning->term;
-        bool is_sure =
-            facts->rules.appends_term <= had->term && had->process == facts->rules.process;
+    if (meaning->term > rules->campaign) {
+        rules->campaign = meaning->term;
+        bool still_has_entry = rules->appends_term <= had->term && had->process == rules->process;
         /* The program may count the end of its log one higher. */
-        raft_index least = last.index - (last.index > 0 && !is_sure ? 1 : 0);
-        facts->rules.campaign_last = least < had->last.index ? least : had->last.index;
-        facts->rules.campaign_id = message->id;
+        raft_index least = last.index - (last.index > 0 && !still_has_entry ? 1 : 0);
+        rules->campaign_last = least < had->last.index ? least : had->last.index;
+        rules->campaign_id = message->id;
     }
     if (last.index < had->last.index &&
-        lacks_certain_entry(&facts->rules, meaning->term, last, message->missing)) {
+        lacks_certain_entry(rules, meaning->term, last, message->missing)) {
         (void)snprintf(proof, sizeof proof, "its message %lld says that its log ends at %llu",
                        (long long)message->id, (ull)meaning->vote.last_index);
         report_lost(facts, proof, facts->options.self, message->id);
     }
 }
 
-/* Does the node refuse the entries that follow the last one which it has acknowledged to the same
- * leader? A program may have any reason for that, so only an exact protocol counts. */
+/* Returns whether the refused request directly follows the last entry that the node has
+ * acknowledged in this term. Only a known protocol (rules.is_exact) counts: others may refuse for
+ * any reason. */
 static bool refuses_next_entries(struct raft_facts *facts, const struct raft_message *meaning,
                                  const struct raft_program_request *request)
 {
@@ -294,19 +294,19 @@ static bool note_success(struct raft_facts *facts, const struct raft_program_mes
 {
     struct raft_program_success *success = &facts->rules.success;
     const struct raft_program_had *had = &facts->rules.had;
-    bool is_same = message->unread_hash == success->hash;
+    bool has_same_hash = message->unread_hash == success->hash;
     raft_term term;
-    bool fits = request->prev.term == 0 ||
-                (had->term == request->term && request->prev.index <= had->last.index) ||
-                (!success->is_log_unsure &&
-                 raft_program_log_term(&facts->log, request->prev.index, &term) &&
-                 term == request->prev.term);
-    if (message->unread_hash != 0 && !fits && !(is_same && success->is_constant)) {
+    bool fits_log = request->prev.term == 0 ||
+                    (had->term == request->term && request->prev.index <= had->last.index) ||
+                    (!success->is_log_unsure &&
+                     raft_program_log_term(&facts->log, request->prev.index, &term) &&
+                     term == request->prev.term);
+    if (message->unread_hash != 0 && !fits_log && !(has_same_hash && success->is_constant)) {
         success->is_log_unsure = true;
         return false;
     }
     success->is_constant =
-        is_same && (success->is_constant || success->last != request->last.index);
+        has_same_hash && (success->is_constant || success->last != request->last.index);
     success->hash = message->unread_hash;
     success->last = request->last.index;
     return true;
@@ -332,23 +332,23 @@ void raft_rules_judge_reply(struct raft_facts *facts, const struct raft_program_
     const struct raft_entry *prev = raft_program_log_at(&facts->log, request->prev.index);
     /* A program may accept a heartbeat without comparing the previous entry. So a heartbeat counts
      * only if that entry is known to match. */
-    bool is_compared = request->last.index > request->prev.index ||
-                       (prev != NULL && prev->term == request->prev.term);
+    bool has_compared_prev = request->last.index > request->prev.index ||
+                             (prev != NULL && prev->term == request->prev.term);
     if (request->term == had->term && request->last.index < had->last.index &&
         request->delivery > had->seq) {
-        had->late = request->id;
+        had->late = request->id; /* A wrong program may cut its log after this shorter request. */
     }
-    bool is_sure = note_success(facts, message, request);
+    bool is_certain = note_success(facts, message, request);
     if (report_if_term_forgotten(facts, request->term, "it accepts an older term in message",
                                  message->meaning.to, request->id) ||
-        reply->index != request->last.index || !is_compared) {
+        reply->index != request->last.index || !has_compared_prev) {
         return;
     }
     struct raft_program_success *success = &facts->rules.success;
     if (request->term == facts->term && reply->index > success->index) {
         success->index = reply->index;
     }
-    if (is_sure) {
+    if (is_certain) {
         success->is_log_unsure &= reply->index < raft_program_log_last(&facts->log);
         raft_rules_note_had(facts, &(struct raft_program_had){.term = request->term,
                                                               .last = request->last,
@@ -360,20 +360,21 @@ void raft_rules_judge_reply(struct raft_facts *facts, const struct raft_program_
 void raft_rules_judge_replace(struct raft_facts *facts, raft_index index, raft_term term)
 {
     const struct raft_program_message *message = facts->present;
-    raft_term former;
-    raft_term next;
+    raft_term committed_term;
+    raft_term next_term;
     if (index > facts->commit || message == NULL || facts->rules.ignores_replies ||
-        !raft_program_log_term(&facts->log, index, &former) || former == term || former == 0) {
+        !raft_program_log_term(&facts->log, index, &committed_term) || committed_term == term ||
+        committed_term == 0) {
         return;
     }
     if (message->meaning.type == RAFT_MESSAGE_VOTE) {
         if (!facts->rules.success.is_log_unsure &&
-            raft_program_log_term(&facts->log, index + 1, &next) && next != term) {
+            raft_program_log_term(&facts->log, index + 1, &next_term) && next_term != term) {
             raft_rules_report(facts, VERDICT(LAST_ENTRY, facts->term, {message->from, message->id}),
                               "n%u says in its message %lld that its log ends with entry %llu of "
                               "term %llu, but it had a committed one of term %llu there",
                               facts->options.self, (long long)message->id, (ull)index, (ull)term,
-                              (ull)former);
+                              (ull)committed_term);
         }
     } else {
         bool is_reply = message->reply_to >= 0;
@@ -385,7 +386,7 @@ void raft_rules_judge_replace(struct raft_facts *facts, raft_index index, raft_t
             "%llu there",
             facts->options.self, message->meaning.type == RAFT_MESSAGE_APPEND ? "sends" : "accepts",
             (ull)index, (ull)term, is_reply ? "answer to message" : "message", (long long)id,
-            (ull)former);
+            (ull)committed_term);
     }
 }
 
@@ -402,7 +403,7 @@ void raft_rules_restart(struct raft_facts *facts)
         /* A leader may send an entry before it has stored it. */
         rules->had = (struct raft_program_had){.term = 0};
     }
-    if (is_past_unknown) {
+    if (is_past_unknown) { /* Only the promise is known of the earlier processes. */
         (void)note_vote(facts, (struct raft_program_vote){
                                    .term = promised->term, .candidate = promised->vote, .id = -1});
         raft_rules_note_had(facts, &(struct raft_program_had){.term = promised->term,

@@ -2,10 +2,11 @@
  *
  * The rules for leaders: a leader steps down when it reads a higher term, needs the votes of a
  * majority, only appends to its log, and commits only what a majority has. A rule is not judged
- * while messages that were not understood could explain what the leader does.
+ * while "unread" messages or fields, which were not understood, could explain what the leader does.
  */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "program/facts_state.h"
 #include "program/keys.h"
@@ -73,21 +74,23 @@ static void judge_late_leader(struct raft_facts *facts, const struct raft_progra
 void raft_rules_note_unknown(struct raft_facts *facts, const struct raft_program_message *message,
                              const struct raft_program_requests *requests)
 {
+    struct raft_program_rules *rules = &facts->rules;
+    bool is_received = message->to == facts->options.self;
     enum raft_message_type request = raft_program_requests_type(requests, message->reply_to);
-    bool is_harmless = (!message->has_term && request != RAFT_MESSAGE_APPEND) ||
-                       raft_program_matches("*[Vv]ote* *napshot* *error*", message->type);
-    facts->rules.has_unread_replication = facts->rules.has_unread_replication || !is_harmless;
-    facts->rules.has_unread_votes = facts->rules.has_unread_votes || request == RAFT_MESSAGE_VOTE;
-    facts->rules.has_unread_commit |=
-        message->to == facts->options.self &&
+    bool may_replicate = (message->has_term || request == RAFT_MESSAGE_APPEND) &&
+                         !raft_program_matches("*[Vv]ote* *napshot* *error*", message->type);
+    rules->has_unread_replication |= may_replicate;
+    rules->has_unread_votes |= request == RAFT_MESSAGE_VOTE;
+    rules->has_unread_commit |=
+        is_received &&
         !raft_program_matches("read read_ok write write_ok cas cas_ok error", message->type);
-    if (message->to == facts->options.self && facts->role == RAFT_ROLE_CANDIDATE) {
-        facts->rules.unread_term = facts->term;
+    if (is_received && facts->role == RAFT_ROLE_CANDIDATE) {
+        rules->unread_term = facts->term;
     }
-    if (message->to == facts->options.self && message->reply_to < 0 &&
-        (!is_harmless || strstr(message->type, "napshot") != NULL)) { /* It may change the log. */
-        raft_term known = facts->rules.appends_term;
-        facts->rules.appends_term = known > facts->term ? known : facts->term + 1;
+    /* A request that may change the log counts like an append of a later leader. */
+    if (is_received && message->reply_to < 0 &&
+        (may_replicate || strstr(message->type, "napshot") != NULL)) {
+        rules->appends_term = MAX(rules->appends_term, facts->term + 1);
     }
 }
 
@@ -113,7 +116,7 @@ void raft_rules_sent(struct raft_facts *facts, const struct raft_program_message
         request->seq >= higher->seq) {
         higher->read = facts->now;
     }
-    if (meaning->term > higher->led) { /* It has stepped back. */
+    if (meaning->term > higher->led) { /* It has stepped down. */
         higher->read = 0;
     }
     if (meaning->type == RAFT_MESSAGE_APPEND) {
@@ -129,13 +132,11 @@ void raft_rules_received(struct raft_facts *facts, const struct raft_program_mes
     struct raft_program_rules *rules = &facts->rules;
     if (meaning->type == RAFT_MESSAGE_APPEND) {
         const struct raft_append *append = &meaning->append;
-        raft_index last = append->prev_index + append->count;
-        raft_index commit = append->commit < last ? append->commit : last;
-        rules->appends_term =
-            meaning->term > rules->appends_term ? meaning->term : rules->appends_term;
+        raft_index allowed_commit = MIN(append->commit, append->prev_index + append->count);
+        rules->appends_term = MAX(rules->appends_term, meaning->term);
         rules->appends_seq = facts->seq;
-        rules->bound = commit > rules->bound ? commit : rules->bound;
-        rules->explained = append->commit > rules->explained ? append->commit : rules->explained;
+        rules->bound = MAX(rules->bound, allowed_commit);
+        rules->explained = MAX(rules->explained, append->commit);
         note_higher(facts, message);
     } else if (request != NULL && !request->is_pre) {
         note_higher(facts, message);
@@ -146,7 +147,7 @@ void raft_rules_received(struct raft_facts *facts, const struct raft_program_mes
     if (meaning->type == RAFT_MESSAGE_APPEND_REPLY && meaning->append_reply.ok) {
         rules->has_acks = true;
         if (request == NULL || message->reply_to < 0 || !raft_facts_has_prev(request->missing)) {
-            /* It is not certain which entries it means. */
+            /* It is not certain which entries the reply means, so it counts for all of them. */
             raft_facts_peer(facts, message->from)->acked = raft_program_log_last(&facts->log);
             raft_rules_acknowledged(facts);
         }
@@ -180,7 +181,7 @@ static raft_index find_majority_index(const struct raft_facts *facts)
             best = facts->peers[i].acked;
         }
     }
-    return best < last ? best : last;
+    return MIN(best, last);
 }
 
 void raft_rules_acknowledged(struct raft_facts *facts)
@@ -200,16 +201,17 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
     raft_index commit = message->meaning.append.commit;
     raft_index majority_index = find_majority_index(facts);
     raft_term term;
-    uint32_t count = 1;
-    uint64_t refusers = 0;
+    uint32_t copies = 1;   /* of the entry `commit`, with that of the leader */
+    uint64_t refusers = 0; /* bit i = member i has refused that entry */
     for (uint32_t i = 0; i < facts->options.config.count; i++) {
         const struct raft_program_peer *peer = &facts->peers[i];
-        count += peer->acked >= commit ? 1 : 0;
+        copies += peer->acked >= commit ? 1 : 0;
         refusers |= peer->refused >= commit && peer->refused > peer->acked ? UINT64_C(1) << i : 0;
     }
+    bool may_miss_acks =
+        rules->has_unread_replication || !rules->has_acks || rules->resumed_term == facts->term;
     /* An entry that all nodes have is safe, whatever its term (section 5.4.2). */
-    if (commit <= rules->explained || rules->has_unread_replication || !rules->has_acks ||
-        rules->resumed_term == facts->term || count == facts->options.config.count ||
+    if (commit <= rules->explained || may_miss_acks || copies == facts->options.config.count ||
         !raft_program_log_term(&facts->log, commit, &term) || term == 0) {
         return;
     }
@@ -221,8 +223,7 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
     rules->explained = commit;
     /* An entry of an older term may have been committed earlier, without our knowledge. */
     bool may_be_inherited = rules->has_unread_commit || rules->may_inherit;
-    bool is_allowed = term < facts->term ? may_be_inherited : commit <= majority_index;
-    if (is_allowed) {
+    if (term < facts->term ? may_be_inherited : commit <= majority_index) {
         return;
     }
     if (commit <= majority_index) {
@@ -236,7 +237,7 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
             facts, VERDICT(COMMIT_MAJORITY, facts->term, {message->from, message->id}),
             "n%u committed entry %llu in term %llu (its message %lld), but only %u of "
             "%u nodes have acknowledged it, itself included",
-            facts->options.self, (ull)commit, (ull)facts->term, (long long)message->id, count,
+            facts->options.self, (ull)commit, (ull)facts->term, (long long)message->id, copies,
             facts->options.config.count);
     }
 }
@@ -260,47 +261,54 @@ static void judge_length(struct raft_facts *facts, const struct raft_program_mes
     }
 }
 
-void raft_rules_judge_append(struct raft_facts *facts, const struct raft_program_message *message,
-                             bool is_new)
+/* Judges the first append of a leader: it must have asked for votes, and have got a majority. */
+static void judge_election(struct raft_facts *facts, const struct raft_program_message *message)
 {
-    const struct raft_append *append = &message->meaning.append;
-    struct raft_program_rules *rules = &facts->rules;
+    const struct raft_program_rules *rules = &facts->rules;
     uint32_t votes = (uint32_t)__builtin_popcountll(facts->votes);
-    uint32_t members = facts->options.config.count;
-    rules->has_unread_votes |= rules->campaign == 0; /* No request for votes was seen. */
-    bool is_counted = is_new && !rules->has_unread_votes && rules->unread_term != facts->term &&
-                      rules->campaign == facts->term;
+    bool are_votes_known = !rules->has_unread_votes && rules->unread_term != facts->term &&
+                           rules->campaign == facts->term;
     /* Without its own vote it would have no majority. */
-    if (is_counted && votes - 1 <= count_voters(facts) / 2) {
+    if (are_votes_known && votes - 1 <= count_voters(facts) / 2) {
         raft_rules_use_own_vote(facts, message->id);
     }
-    if (is_counted && votes <= count_voters(facts) / 2) {
+    if (are_votes_known && votes <= count_voters(facts) / 2) {
         raft_rules_report(facts, VERDICT(MAJORITY, facts->term, {message->from, message->id}),
                           "n%u leads term %llu (its message %lld) with %u of %u votes, its own "
                           "included",
                           facts->options.self, (ull)facts->term, (long long)message->id, votes,
-                          members);
-    } else if (is_new && rules->asked_term < facts->term && !rules->has_unread_votes &&
+                          facts->options.config.count);
+    } else if (rules->asked_term < facts->term && !rules->has_unread_votes &&
                !rules->has_unread_commit && raft_facts_has_prev(message->missing)) {
         raft_rules_report(facts, VERDICT(MAJORITY, facts->term, {message->from, message->id}),
                           "n%u leads term %llu (its message %lld), in which it has not asked for "
                           "votes",
                           facts->options.self, (ull)facts->term, (long long)message->id);
     }
-    if (is_new) { /* Its commit index may come from a snapshot or from the disk. */
-        rules->explained = append->commit > rules->explained ? append->commit : rules->explained;
+}
+
+void raft_rules_judge_append(struct raft_facts *facts, const struct raft_program_message *message,
+                             bool is_new)
+{
+    const struct raft_append *append = &message->meaning.append;
+    struct raft_program_rules *rules = &facts->rules;
+    rules->has_unread_votes |= rules->campaign == 0; /* No request for votes was seen. */
+    if (is_new) {
+        judge_election(facts, message);
+        /* Its first commit index may come from a snapshot or from the disk. */
+        rules->explained = MAX(rules->explained, append->commit);
         rules->may_inherit = append->commit == 0 && rules->process == 1 &&
                              (rules->restart_term > 0 || facts->log.base > 0);
-        bool is_first = rules->asked_term == 0 && rules->appends_seq == 0;
-        rules->resumed_term = is_first || facts->term == rules->restart_term ? facts->term : 0;
+        bool saw_no_election = rules->asked_term == 0 && rules->appends_seq == 0;
+        rules->resumed_term =
+            saw_no_election || facts->term == rules->restart_term ? facts->term : 0;
     }
     if (!raft_facts_has_prev(message->missing)) {
         return;
     }
-    struct raft_last last = {append->prev_index, append->prev_term};
+    struct raft_last last = {append->prev_index + append->count, append->prev_term};
     if (append->count > 0) {
-        last =
-            (struct raft_last){last.index + append->count, append->entries[append->count - 1].term};
+        last.term = append->entries[append->count - 1].term;
     }
     judge_length(facts, message, last);
     raft_rules_note_had(facts, &(struct raft_program_had){.term = facts->term,
@@ -309,6 +317,6 @@ void raft_rules_judge_append(struct raft_facts *facts, const struct raft_program
                                                           .id = message->id});
     if (!raft_facts_lacks(message->missing, RAFT_PROGRAM_LEADER_COMMIT)) {
         judge_commit(facts, message);
-        rules->bound = append->commit > rules->bound ? append->commit : rules->bound;
+        rules->bound = MAX(rules->bound, append->commit);
     }
 }

@@ -112,8 +112,7 @@ static void queue_copy(struct raft_relay *relay, int fd, const struct raft_relay
     }
 }
 
-/* Applies the faults and queues the datagram. A corrupt one is dropped, as its checksum would
- * be. */
+/* Applies the faults and queues the datagram. A corrupt one is lost: its checksum would fail. */
 static void send_to_peer(struct raft_relay *relay, int fd, const struct raft_relay_target *to,
                          const struct msghdr *message)
 {
