@@ -134,32 +134,73 @@ static bool set_operand(const char *text, struct node_options *options, char *me
     return true;
 }
 
-static bool check_backup_or_recover(const struct node_options *options, char *message, size_t bytes)
+static bool is_copy_job(const struct node_options *options)
 {
-    const char *name = options->backup != NULL ? "--backup" : "--recover";
-    const char *conflict = options->backup != NULL && options->recover != NULL ? "--recover"
-                           : options->config != NULL                           ? "a config"
-                           : options->dump != NULL                             ? "--dump"
-                           : options->table != NULL                            ? "--table"
-                           : options->status                                   ? "--status"
-                           : options->check                                    ? "--check"
-                                                                               : NULL;
-    if (conflict != NULL) {
-        return REFUSE("%s does not go with %s (see --help)", name, conflict);
-    }
-    if (options->data == NULL || (options->recover != NULL && options->id == 0)) {
-        return REFUSE("%s needs %s (see --help)", name, options->data == NULL ? "--data" : "--id");
+    return options->backup != NULL || options->recover != NULL;
+}
+
+/* A command serves or does one job. *job gets the option of that job; NULL = there is none. */
+static bool find_job(const struct node_options *options, const char **job, char *message,
+                     size_t bytes)
+{
+    const struct {
+        bool is_given;
+        const char *name;
+    } jobs[] = {
+        {options->backup != NULL, "--backup"},
+        {options->recover != NULL, "--recover"},
+        {options->dump != NULL, "--dump"},
+        {options->status, "--status"},
+        {options->check, "--check"},
+        {options->accept_loss && !is_copy_job(options), "--accept-loss"},
+    };
+    *job = NULL;
+    for (size_t i = 0; i < sizeof jobs / sizeof jobs[0]; i++) {
+        if (jobs[i].is_given && *job != NULL) {
+            return REFUSE("%s does not go with %s (see --help)", *job, jobs[i].name);
+        }
+        *job = jobs[i].is_given ? jobs[i].name : *job;
     }
     return true;
 }
 
+static void warn_of_dump_options(const struct node_options *options)
+{
+    const char *ignored = options->lost         ? "--lost"
+                          : options->json       ? "--json"
+                          : options->first != 1 ? "--first"
+                          : options->last != -1 ? "--last"
+                                                : NULL;
+    if (ignored != NULL) {
+        (void)fprintf(stderr, "raftnode: warning: %s is ignored without --dump\n", ignored);
+    }
+}
+
 static bool check_options(const struct node_options *options, char *message, size_t bytes)
 {
-    if (options->backup != NULL || options->recover != NULL) {
-        return options->help || check_backup_or_recover(options, message, bytes);
-    }
-    if (options->help || options->version || options->dump != NULL) {
+    const char *job;
+    if (options->help || options->version) {
         return true;
+    }
+    if (!find_job(options, &job, message, bytes)) {
+        return false;
+    }
+    if (options->dump != NULL) {
+        return true;
+    }
+    warn_of_dump_options(options);
+    if (options->config != NULL && (is_copy_job(options) || options->status)) {
+        return REFUSE("%s does not go with a config (see --help)", job);
+    }
+    if (options->data == NULL && (is_copy_job(options) || options->accept_loss)) {
+        return REFUSE("%s needs --data (see --help)", job);
+    }
+    if (is_copy_job(options) && options->table != NULL) {
+        return REFUSE("%s does not go with --table (see --help)", job);
+    }
+    if (is_copy_job(options)) {
+        return options->backup != NULL || options->id != 0 ||
+               REFUSE("--recover needs --id (see --help)");
     }
     if (options->config != NULL) {
         const char *conflict = options->spec != NULL       ? "--spec"

@@ -97,6 +97,21 @@ end() {
   done
 }
 
+@test "a command does one job, and names the options that it ignores" {
+  local job
+  for job in --status --check --accept-loss; do
+    run -64 "$RAFTNODE" --dump "$DIR" "$job"
+    assert_output "raftnode: --dump does not go with $job (see --help)"
+  done
+  run -64 "$RAFTNODE" config.json 0 --status
+  assert_output "raftnode: --status does not go with a config (see --help)"
+  run -64 "$RAFTNODE" config.json 0 --accept-loss
+  assert_output "raftnode: --accept-loss needs --data (see --help)"
+  write_spec "$DIR/spec" 00000000000000aa 9000
+  run -0 "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR" --check --lost
+  assert_line "raftnode: warning: --lost is ignored without --dump"
+}
+
 # Each start of a lone node appends one entry.
 @test "with --snapshot-every the log begins behind its snapshot" {
   serve --snapshot-every 1 --snapshot-keep 1
