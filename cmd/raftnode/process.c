@@ -2,6 +2,7 @@
  *
  * The process of one node: serves until it is stopped, or does one job with the node's data.
  */
+#include <errno.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -180,19 +181,19 @@ static int run_check(struct node_options *options)
     return (int)raft_server_exit_code(error);
 }
 
-/* --accept-loss: lets the node go on without the entries that its disk has lost. First clears the
+/* --accept-loss: lets the node go on without the entries that its disk has lost. Then clears the
  * vote and the acknowledgement that the status table remembers: a node whose log lacks them cannot
  * start. */
 static int accept_loss(struct node_options *options)
 {
     struct raft_shm_node record;
+    char path[PATH_MAX];
+    (void)snprintf(path, sizeof path, "%s/data.mdb", options->data);
     enum raft_error error = open_table(options, &parts);
-    if (error == RAFT_OK && raft_shm_node_read(parts.shm, parts.self->slot, &record)) {
-        record.promised_term = 0;
-        record.promised_vote = 0;
-        record.promised_index = 0;
-        record.edited = 1;
-        raft_shm_node_write(parts.shm, parts.self->slot, &record);
+    if (error == RAFT_OK && access(path, F_OK) != 0) { /* The open would make a new store. */
+        error = raft_text_fail(parts.message, sizeof parts.message, RAFT_NOT_FOUND,
+                               "cannot find %s: %s; give the data folder of n%u as --data", path,
+                               strerror(errno), options->id);
     }
     if (error == RAFT_OK && options->table == NULL) { /* raftctl has named the loss before. */
         copy_warn_of_loss(options->data, "accept-loss");
@@ -202,6 +203,13 @@ static int accept_loss(struct node_options *options)
             .directory = options->data,
             .identity = {.cluster = raft_spec_stores(&parts.spec), .node = options->id}};
         error = raft_log_accept_loss(&store, parts.message, sizeof parts.message);
+    }
+    if (error == RAFT_OK && raft_shm_node_read(parts.shm, parts.self->slot, &record)) {
+        record.promised_term = 0;
+        record.promised_vote = 0;
+        record.promised_index = 0;
+        record.edited = 1;
+        raft_shm_node_write(parts.shm, parts.self->slot, &record);
     }
     if (error != RAFT_OK) {
         (void)fprintf(stderr, "raftnode: %s\n", parts.message);

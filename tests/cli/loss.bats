@@ -124,6 +124,14 @@ fill_journal() {
   for value in a b c d; do must_put key $value; done
   wait_for converged
   raftctl kill "$node"
+  # A wrong --data changes neither that folder nor the promises in the status table.
+  mkdir "$CLUSTER_HOME/wrong"
+  run "${RAFTCTL_BIN%/*}/raftnode" --accept-loss --spec "$CLUSTER_HOME/data/default/cluster.json" \
+    --id "${node#n}" --table "$CLUSTER_HOME/run/default/table" --data "$CLUSTER_HOME/wrong"
+  assert [ "$(raftctl inspect "$node" --json | json '["promised_index"]')" -gt 0 ]
+  assert_failure 64
+  assert_output --partial "wrong/data.mdb: No such file or directory"
+  rmdir "$CLUSTER_HOME/wrong"
   dd if=/dev/zero of="$CLUSTER_HOME/data/default/$node/journal" bs=1M count=16 conv=notrunc status=none
   run -0 raftctl start "$node"
   wait_for converged
