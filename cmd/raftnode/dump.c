@@ -97,5 +97,5 @@ int dump_log(const struct node_options *options)
     if (!options->lost && !options->json) {
         copy_warn_of_loss(options->dump, "dump");
     }
-    return fflush(stdout) == 0 ? 0 : fail_job("dump", RAFT_IO, "cannot write to the output");
+    return finish_output("dump");
 }

@@ -47,6 +47,9 @@ int print_status(const struct node_options *options); /* --status (status.c) */
 /* Prints "raftnode: JOB: MESSAGE" and returns the exit code of the error. */
 int fail_job(const char *job, enum raft_error error, const char *message);
 
+/* Ends a job that has printed its result. Returns 0, or reports that the output was lost. */
+int finish_output(const char *job);
+
 /* Reads --spec, with the endpoint of --endpoint. */
 enum raft_error read_spec(const struct node_options *options, struct parts *parts) RAFT_MUST_USE;
 

@@ -57,6 +57,12 @@ int fail_job(const char *job, enum raft_error error, const char *message)
     return (int)raft_server_exit_code(error);
 }
 
+int finish_output(const char *job)
+{
+    bool is_written = fflush(stdout) == 0 && ferror(stdout) == 0;
+    return is_written ? 0 : fail_job(job, RAFT_IO, "cannot write to the output");
+}
+
 /* Closes descriptors that the parent left open: they would keep its locks and pipes alive. */
 static void close_inherited(const struct node_options *options)
 {

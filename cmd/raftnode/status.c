@@ -106,5 +106,5 @@ int print_status(const struct node_options *options)
         return fail_job("status", RAFT_BUSY, message);
     }
     (void)fputs(body, stdout);
-    return 0;
+    return finish_output("status");
 }

@@ -345,6 +345,7 @@ EOF
   run "$RAFTNODE" --spec "$DIR/spec" --id 1 --status
   assert_success
   assert_output --regexp '^\{"role":"(Follower|Candidate)",.*"leader":null,.*"commit":0,"applied":0,.*\}$'
+  run -74 bash -c '"$@" > /dev/full' - "$RAFTNODE" --spec "$DIR/spec" --id 1 --status
   end TERM
   run "$RAFTNODE" --spec "$DIR/spec" --id 1 --status
   assert_failure 75
