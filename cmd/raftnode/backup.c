@@ -35,9 +35,30 @@ static int finish_job(struct copy *copy, const char *name, enum raft_error error
     return error == RAFT_OK ? 0 : fail_job(name, error, copy->message);
 }
 
-static enum raft_error check_no_entries_lost(const struct node_options *options, struct copy *copy)
+/* A program that embeds a node has the file state_differs beside the folder "log". */
+static bool has_different_state(const char *folder)
+{
+    char path[PATH_MAX];
+    (void)snprintf(path, sizeof path, "%s", folder);
+    bool is_embedded = strcmp(basename(path), "log") == 0;
+    (void)snprintf(path, sizeof path, "%s/state_differs", folder);
+    if (is_embedded && access(path, F_OK) != 0) {
+        (void)snprintf(path, sizeof path, "%s/../state_differs", folder);
+    }
+    return access(path, F_OK) == 0;
+}
+
+/* Warns if the state in the opened source may be wrong. Fails if it has lost entries. */
+static enum raft_error check_source(const struct node_options *options, struct copy *copy)
 {
     const char *job = options->backup != NULL ? "backup" : "recover";
+    if (has_different_state(options->backup != NULL ? options->data : options->recover)) {
+        (void)fprintf(stderr,
+                      "raftnode: %s: warning: the state of n%u differed from that of the majority "
+                      "(file state_differs), so its snapshot may be wrong. If you can, use another "
+                      "node's data\n",
+                      job, copy->identity.node);
+    }
     if (options->accept_loss || copy_check_complete(copy, job) == RAFT_OK) {
         return RAFT_OK;
     }
@@ -77,7 +98,7 @@ static int back_up(const struct node_options *options)
     }
     (void)snprintf(path, sizeof path, "%s", file);
     enum raft_error error = copy_open_folder(&copy, options->data);
-    error = error == RAFT_OK ? check_no_entries_lost(options, &copy) : error;
+    error = error == RAFT_OK ? check_source(options, &copy) : error;
     error = error == RAFT_OK ? copy_log(&copy, is_stdout ? options->data : dirname(path)) : error;
     error = error == RAFT_OK ? copy_save(&copy, file, NULL, (uid_t)-1, (gid_t)-1) : error;
     if (error == RAFT_OK) {
@@ -170,7 +191,7 @@ static enum raft_error open_source(const struct node_options *options, const str
         return REFUSE(copy, RAFT_INVALID,
                       "%s was written with a log_serializer, which raftnode does not have", source);
     }
-    return check_no_entries_lost(options, copy);
+    return check_source(options, copy);
 }
 
 /* Replaces the members of the copy by those of the cluster's file. */

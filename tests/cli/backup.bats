@@ -52,6 +52,11 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   for folder in a b c; do diff <(raftnode --dump "$DATA") <(raftnode --dump "$folder" --last -2); done
   diff <(raftnode --dump a) <(raftnode --dump deep/er/log --last -2)
   assert_equal "$(last_entry a '["term"]')" $(($(last_entry "$DATA" '["term"]') + 1))
+  echo 2 | tee a/state_differs > deep/er/state_differs
+  run -0 recover d a
+  assert_output --partial "recover: warning: the state of n1 differed from that of the majority"
+  run -0 raftnode --data deep/er/log/ --backup file
+  assert_output --partial "backup: warning: the state of n1 differed from that of the majority"
 }
 
 # Removed members would not be called, and could found a second cluster.
