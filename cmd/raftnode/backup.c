@@ -67,6 +67,37 @@ static enum raft_error check_source(const struct node_options *options, struct c
     return RAFT_CORRUPT;
 }
 
+static enum raft_error check_cluster(struct copy *copy, const char *source, const char *spec_file,
+                                     const struct raft_spec *spec)
+{
+    if (copy->identity.cluster == raft_spec_stores(spec)) {
+        return RAFT_OK;
+    }
+    return REFUSE(copy, RAFT_FOREIGN,
+                  "%s is of cluster %016" PRIx64 ", and %s of cluster %016" PRIx64
+                  ": use the cluster.json that the data was made with",
+                  source, copy->identity.cluster, spec_file, raft_spec_stores(spec));
+}
+
+/* --backup needs neither --id nor --spec. If they are given, the data must belong to them. */
+static enum raft_error check_identity(const struct node_options *options, struct copy *copy)
+{
+    static struct parts parts; /* large */
+    if (options->id != 0 && options->id != copy->identity.node) {
+        return REFUSE(copy, RAFT_FOREIGN,
+                      "%s has the data of n%u, not of n%u: check --data and --id", options->data,
+                      copy->identity.node, options->id);
+    }
+    if (options->spec == NULL) {
+        return RAFT_OK;
+    }
+    if (read_spec(options, &parts) != RAFT_OK) {
+        (void)fprintf(stderr, "raftnode: backup: warning: --spec is ignored: %s\n", parts.message);
+        return RAFT_OK;
+    }
+    return check_cluster(copy, options->data, options->spec, &parts.spec);
+}
+
 /* Is the file inside a node's store? A backup there could replace a file of the log. */
 static bool is_in_store(const char *file)
 {
@@ -98,6 +129,7 @@ static int back_up(const struct node_options *options)
     }
     (void)snprintf(path, sizeof path, "%s", file);
     enum raft_error error = copy_open_folder(&copy, options->data);
+    error = error == RAFT_OK ? check_identity(options, &copy) : error;
     error = error == RAFT_OK ? check_source(options, &copy) : error;
     error = error == RAFT_OK ? copy_log(&copy, is_stdout ? options->data : dirname(path)) : error;
     error = error == RAFT_OK ? copy_save(&copy, file, NULL, (uid_t)-1, (gid_t)-1) : error;
@@ -178,14 +210,11 @@ static enum raft_error open_source(const struct node_options *options, const str
         strcmp(source, "-") != 0 && stat(source, &status) == 0 && S_ISDIR(status.st_mode);
     enum raft_error error =
         is_folder ? copy_open_folder(copy, source) : copy_open_file(copy, source, options->data);
+    if (error == RAFT_OK && options->spec != NULL) {
+        error = check_cluster(copy, source, options->spec, spec);
+    }
     if (error != RAFT_OK) {
         return error;
-    }
-    if (options->spec != NULL && copy->identity.cluster != raft_spec_stores(spec)) {
-        return REFUSE(copy, RAFT_FOREIGN,
-                      "%s is of cluster %016" PRIx64 ", and %s of cluster %016" PRIx64
-                      ": use the cluster.json that the copy was made with",
-                      source, copy->identity.cluster, options->spec, raft_spec_stores(spec));
     }
     if (copy->identity.records != 0) {
         return REFUSE(copy, RAFT_INVALID,

@@ -182,6 +182,12 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   assert [ ! -e new/data.mdb ]
   cp file kept
   run -64 raftnode --data new --backup file
+  run -65 raftnode --spec other.json --data "$DATA" --backup file
+  run -65 raftnode --id 2 --data "$DATA" --backup file
+  assert_output --partial "$DATA has the data of n1, not of n2"
+  raftnode --spec "$SPEC" --id 1 --data "$DATA" --backup right
+  run -0 raftnode --spec missing --data "$DATA" --backup right
+  assert_output --partial "warning: --spec is ignored"
   run -64 raftnode --data "$DATA" --backup new
   assert_output --partial "new is no regular file"
   run -64 raftnode --data "$DATA" --backup "$DATA/data.mdb"
