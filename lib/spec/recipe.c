@@ -361,18 +361,60 @@ static void append_tree(struct raft_spec *spec, const struct raft_tree *top, uin
     }
 }
 
-/* A write that does not send its value would make a correct server look unsafe. */
-static void check_sends_value(struct raft_fields *fields, const struct raft_tree *map)
+/* Whether the step has this word, such as "{old}", in a key. After a $ it is no word. */
+static bool has_word(const struct raft_tree *step, const char *key, const char *word)
 {
-    bool has_value = map == NULL;
-    for (const struct raft_tree *at = has_value ? NULL : map->first; at != NULL; at = at->next) {
-        has_value |= at->kind == RAFT_TREE_TEXT &&
-                     (strstr(at->text, "{value}") != NULL || strstr(at->text, "{value64}") != NULL);
+    const struct raft_tree *value = raft_tree_find(step, key);
+    const char *at = value != NULL ? strstr(value->text, word) : NULL;
+    while (at != NULL && at > value->text && at[-1] == '$') {
+        at = strstr(at + 1, word);
     }
-    if (!has_value) {
-        raft_fields_complain(
-            fields, map, "it does not send the value: write {value} or {value64} in its request");
+    return at != NULL;
+}
+
+/* A write that does not send its values would make a correct server look unsafe. */
+static void check_sends(struct raft_fields *fields, const struct raft_tree *step, const char *what,
+                        const char *word, const char *word64)
+{
+    static const char *const keys[] = {"http", "command", "body", "send"};
+    bool is_sent = step == NULL || fields->failed;
+    for (size_t i = 0; !is_sent && i < sizeof keys / sizeof keys[0]; i++) {
+        is_sent = has_word(step, keys[i], word) || has_word(step, keys[i], word64);
     }
+    if (!is_sent) {
+        raft_fields_complain(fields, step, "it does not send the %s: write %s or %s in its request",
+                             what, word, word64);
+    }
+}
+
+/* Refuses the keys that a request would ignore. A stored recipe may have them and must still open,
+ * so raft_recipe_read() does not check this. */
+static void check_requests(struct raft_fields *fields, const struct raft_tree *root)
+{
+    static const char *const requests[] = {"put", "get", "cas", "setup"};
+    static const char *const users[][2] = {{"ok", "put, cas and setup have"},
+                                           {"value", "get has"},
+                                           {"base64", "get has"},
+                                           {"differs", "cas has"},
+                                           {"missing", "put, get and cas have"},
+                                           {"refused", "put, get and cas have"}};
+    for (size_t i = 0; !fields->failed && i < sizeof requests / sizeof requests[0]; i++) {
+        const struct raft_tree *step = raft_tree_find(root, requests[i]);
+        for (size_t k = 0; step != NULL && k < sizeof users / sizeof users[0]; k++) {
+            const struct raft_tree *key = raft_tree_find(step, users[k][0]);
+            if (key != NULL && strstr(users[k][1], requests[i]) == NULL) {
+                raft_fields_complain(fields, key, "only %s it", users[k][1]);
+            }
+        }
+        const struct raft_tree *body = step != NULL ? raft_tree_find(step, "body") : NULL;
+        if (body != NULL && raft_tree_find(step, "send") != NULL &&
+            !has_word(step, "send", "{body}")) {
+            raft_fields_complain(fields, body, "it is not sent: write {body} in send");
+        }
+    }
+    check_sends(fields, raft_tree_find(root, "put"), "value", "{value}", "{value64}");
+    check_sends(fields, raft_tree_find(root, "cas"), "value", "{value}", "{value64}");
+    check_sends(fields, raft_tree_find(root, "cas"), "expected value", "{old}", "{old64}");
 }
 
 void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *root,
@@ -398,8 +440,7 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
     fields->failed = raft_recipe_read(spec, fields->file, recipe, fields->message,
                                       fields->message_bytes) != RAFT_OK;
     check_words(fields, raft_tree_find(root, "run"), RAFT_RECIPE_IN_NODE);
-    check_sends_value(fields, raft_tree_find(root, "put"));
-    check_sends_value(fields, raft_tree_find(root, "cas"));
+    check_requests(fields, root);
     /* The address in the file is the server's: move it to node->server. The node's own endpoints
      * belong to raftserver, on 127.0.0.1. */
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
