@@ -124,6 +124,18 @@ static void complete_course(struct raft_spec *spec)
     snprintf(spec->name, sizeof spec->name, "config-%08x", (unsigned)(hash >> 32));
 }
 
+/* Only raftnode applies start states. They stay in the digest, which existing clusters keep. */
+static void drop_starts_of_program(struct raft_fields *fields, const struct raft_tree *root)
+{
+    struct raft_spec_file *file = raft_spec_reading_of(fields)->file;
+    if (file->has_starts && file->spec.program[0] != 0) {
+        raft_fields_notice(fields, raft_tree_find(root, "nodes"),
+                           "the start states are ignored: the nodes of a program begin empty");
+        raft_spec_file_finish(file);
+        file->has_starts = false;
+    }
+}
+
 static void read_root(struct raft_fields *fields, const struct raft_tree *root)
 {
     struct raft_spec_reading *reading = raft_spec_reading_of(fields);
@@ -162,6 +174,7 @@ static void read_root(struct raft_fields *fields, const struct raft_tree *root)
     }
     if (!fields->failed) {
         raft_spec_check_elections(fields);
+        drop_starts_of_program(fields, root);
     }
 }
 

@@ -180,6 +180,10 @@ static void check_peer_indexes(struct raft_fields *fields, uint32_t i)
     const struct raft_spec_file *file = raft_spec_reading_of(fields)->file;
     const struct raft_tree *where = raft_spec_reading_of(fields)->starts[i];
     const struct raft_start_state *start = &file->starts[i];
+    if (start->peers_count > 0 && start->role != RAFT_START_LEADER) {
+        raft_fields_notice(fields, where,
+                           "next_index and match_index are ignored without the role leader");
+    }
     for (uint32_t p = 0; p < start->peers_count; p++) {
         const struct raft_start_peer *peer = &start->peers[p];
         const struct raft_spec_node *node = raft_spec_find(&file->spec, peer->id);

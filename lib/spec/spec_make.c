@@ -46,6 +46,10 @@ static enum raft_error check_options(const struct raft_spec_options *options, ch
                strcmp(options->app, app) != 0) {
         snprintf(message, message_bytes, "the file begins with a log of the app %s, not of %s", app,
                  options->app);
+    } else if (file != NULL && file->has_starts && options->program != NULL) {
+        snprintf(message, message_bytes,
+                 "the file has start states, but the nodes of a program begin empty: leave out "
+                 "the start states or the program");
     } else {
         return RAFT_OK;
     }

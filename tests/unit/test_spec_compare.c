@@ -164,6 +164,19 @@ static void the_first_difference_is_reported(void **state)
     }
 }
 
+static void start_states_without_an_effect_are_reported(void **state)
+{
+    struct place *place = *state;
+    struct raft_spec_options options = {.name = "demo", .file = &place->made, .program = "env"};
+    read_text(place, &place->made, "nodes: [{start: {log: [1], next_index: [1]}}, {}]\n");
+    assert_non_null(strstr(place->made.notices, "nodes[0].start: next_index and match_index are"));
+    assert_int_equal(raft_spec_fill(&options, &place->spec, place->message, 512), RAFT_INVALID);
+    assert_non_null(strstr(place->message, "start states"));
+    read_text(place, &place->made, "program: env\nnodes: [{}, {start: {log: [1]}}]\n");
+    assert_non_null(strstr(place->made.notices, "start states are ignored"));
+    assert_false(place->made.has_starts || raft_start_is_given(&place->made.starts[0]));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -173,6 +186,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(different_notations_of_one_cluster_are_equal, enter_place,
                                         leave_place),
         cmocka_unit_test_setup_teardown(the_first_difference_is_reported, enter_place, leave_place),
+        cmocka_unit_test_setup_teardown(start_states_without_an_effect_are_reported, enter_place,
+                                        leave_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
