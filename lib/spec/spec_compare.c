@@ -122,8 +122,9 @@ static void format_timing(const struct raft_spec *spec, char *text, size_t bytes
     }
 }
 
+/* `compared` is a mask of enum raft_spec_given. */
 static bool differs_in_settings(const struct raft_spec_file *file, const struct raft_spec *stored,
-                                char *text, size_t bytes)
+                                uint32_t compared, char *text, size_t bytes)
 {
     /* `up` can change http_open, and the name of a cluster is chosen where it is made. The timing
      * is compared below. */
@@ -133,7 +134,7 @@ static bool differs_in_settings(const struct raft_spec_file *file, const struct 
     static const uint32_t given_by_course = RAFT_SPEC_GIVEN_APP | RAFT_SPEC_GIVEN_TIMING |
                                             RAFT_SPEC_GIVEN_PRE_VOTE | RAFT_SPEC_GIVEN_CHECK_QUORUM;
     const struct raft_spec *spec = &file->spec;
-    uint32_t given = file->given | (file->is_course ? given_by_course : 0);
+    uint32_t given = (file->given | (file->is_course ? given_by_course : 0)) & compared;
     static char stored_text[RAFT_SPEC_PROGRAM_BYTES];
     static char file_text[RAFT_SPEC_PROGRAM_BYTES];
     for (size_t i = 0; i < raft_spec_fields.count; i++) {
@@ -226,15 +227,16 @@ static bool differs_in_nodes(const struct raft_spec_file *file, const struct raf
 bool raft_spec_file_differs(const struct raft_spec_file *file, const struct raft_spec *stored,
                             char *text, size_t bytes)
 {
-    if (stored->file == file->digest) {
-        return false;
+    if (stored->file == file->digest) { /* The digest lacks the values of these two settings. */
+        return differs_in_settings(file, stored, RAFT_SPEC_GIVEN_FOUNDING | RAFT_SPEC_GIVEN_COPIES,
+                                   text, bytes);
     }
     if ((file->given & RAFT_SPEC_GIVEN_RECIPE) != 0 &&
         hash_recipe(1, &file->spec) != hash_recipe(1, stored)) {
         snprintf(text, bytes, "%s recipe, not the same", stored->recipe[0] != 0 ? "another" : "no");
         return true;
     }
-    if (differs_in_settings(file, stored, text, bytes) ||
+    if (differs_in_settings(file, stored, UINT32_MAX, text, bytes) ||
         differs_in_nodes(file, stored, text, bytes)) {
         return true;
     }

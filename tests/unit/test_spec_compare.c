@@ -177,6 +177,18 @@ static void start_states_without_an_effect_are_reported(void **state)
     assert_false(place->made.has_starts || raft_start_is_given(&place->made.starts[0]));
 }
 
+static void settings_outside_the_digest_are_compared(void **state)
+{
+    struct place *place = *state;
+    make(place, "copies: trust\nfounding: all\n");
+    assert_false(raft_spec_file_differs(&place->made, &place->spec, place->text, 256));
+    read_text(place, &place->other, "copies: detect\nfounding: all\n");
+    assert_true(raft_spec_file_differs(&place->other, &place->spec, place->text, 256));
+    assert_string_equal(place->text, "copies trust, not detect");
+    read_text(place, &place->other, "copies: trust\nfounding: never\n");
+    assert_true(raft_spec_file_differs(&place->other, &place->spec, place->text, 256));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -187,6 +199,8 @@ int main(void)
                                         leave_place),
         cmocka_unit_test_setup_teardown(the_first_difference_is_reported, enter_place, leave_place),
         cmocka_unit_test_setup_teardown(start_states_without_an_effect_are_reported, enter_place,
+                                        leave_place),
+        cmocka_unit_test_setup_teardown(settings_outside_the_digest_are_compared, enter_place,
                                         leave_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
