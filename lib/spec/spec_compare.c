@@ -213,9 +213,14 @@ static bool differs_in_nodes(const struct raft_spec_file *file, const struct raf
                          port);
             }
         }
-        if (is_elsewhere(&wanted->endpoint, &node->endpoint)) {
-            describe_endpoint_difference(node->id, "", &node->endpoint, &wanted->endpoint, text,
-                                         bytes);
+        struct raft_endpoint endpoint = wanted->endpoint;
+        if (endpoint.port == 0 && (file->given & RAFT_SPEC_GIVEN_NODES) != 0) {
+            endpoint.port = node->endpoint.port; /* Only the host is compared. */
+        }
+        if (is_elsewhere(&endpoint, &node->endpoint)) {
+            describe_endpoint_difference(node->id, "", &node->endpoint, &endpoint, text, bytes);
+        } else if ((file->without_http >> i & 1) != 0 && node->http.port != 0) {
+            snprintf(text, bytes, "n%u with HTTP, not http: none", node->id);
         } else if (is_elsewhere(&wanted->http, &node->http)) {
             describe_endpoint_difference(node->id, "'s HTTP", &node->http, &wanted->http, text,
                                          bytes);
