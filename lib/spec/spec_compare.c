@@ -144,9 +144,11 @@ static bool differs_in_settings(const struct raft_spec_file *file, const struct 
         }
         raft_fields_show(row, stored, stored_text, sizeof stored_text);
         raft_fields_show(row, spec, file_text, sizeof file_text);
+        /* Both `program` and `run`. If the file has neither, the command line may have it. */
+        bool is_program = row->offset == offsetof(struct raft_spec, program);
         if (strcmp(stored_text, file_text) == 0 ||
-            (strcmp(row->name, "program") == 0 &&
-             raft_spec_program_is_same(spec->program, stored->program))) {
+            (is_program && (spec->program[0] == 0 ||
+                            raft_spec_program_is_same(spec->program, stored->program)))) {
             continue;
         }
         if (row->given == RAFT_SPEC_GIVEN_TOKEN) { /* a secret */

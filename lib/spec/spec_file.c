@@ -45,6 +45,36 @@ static void resolve_timing(struct raft_fields *fields, const struct raft_tree *r
     }
 }
 
+static void find_folder(const char *file, char folder[PATH_MAX])
+{
+    const char *slash = strrchr(file, '/');
+    (void)snprintf(folder, PATH_MAX, "%.*s", slash != NULL ? (int)(slash - file) + 1 : 1,
+                   slash != NULL ? file : ".");
+}
+
+/* Without a program in the file the folder may stay unused, so a missing one is no error. */
+static void resolve_program_folder(struct raft_fields *fields, const struct raft_tree *root)
+{
+    struct raft_spec *spec = &raft_spec_reading_of(fields)->file->spec;
+    const struct raft_tree *value = raft_tree_find(root, "program_folder");
+    char folder[PATH_MAX];
+    char path[2 * PATH_MAX];
+    if (spec->program_folder[0] == 0) {
+        return;
+    }
+    find_folder(fields->file, folder);
+    bool is_absolute = spec->program_folder[0] == '/';
+    (void)snprintf(path, sizeof path, "%s%s%s", is_absolute ? "" : folder, is_absolute ? "" : "/",
+                   spec->program_folder);
+    if (realpath(path, folder) != NULL) {
+        (void)snprintf(spec->program_folder, sizeof spec->program_folder, "%s", folder);
+    } else if (spec->program[0] != 0) {
+        raft_fields_complain(fields, value, "there is no folder %s", path);
+    } else {
+        raft_fields_notice(fields, value, "there is no folder %s", path);
+    }
+}
+
 /* Resolves the program and its folder relative to the cluster file. */
 static void resolve_program(struct raft_fields *fields, const struct raft_tree *root,
                             const struct raft_recipe *recipe)
@@ -53,7 +83,6 @@ static void resolve_program(struct raft_fields *fields, const struct raft_tree *
     const struct raft_tree *run = raft_tree_find(root, "run");
     const struct raft_tree *program = raft_tree_find(root, "program");
     char folder[PATH_MAX];
-    char path[2 * PATH_MAX];
     char why[256];
     if (run != NULL && program != NULL) {
         raft_fields_complain(fields, program, "give run or program, not both");
@@ -62,10 +91,7 @@ static void resolve_program(struct raft_fields *fields, const struct raft_tree *
         return;
     }
     program = run != NULL ? run : program;
-    const char *slash = strrchr(fields->file, '/');
-    (void)snprintf(folder, sizeof folder, "%.*s",
-                   slash != NULL ? (int)(slash - fields->file) + 1 : 1,
-                   slash != NULL ? fields->file : ".");
+    find_folder(fields->file, folder);
     enum raft_error error =
         raft_spec_program_settle(folder, recipe, spec->program, why, sizeof why);
     if (error != RAFT_OK) {
@@ -77,16 +103,7 @@ static void resolve_program(struct raft_fields *fields, const struct raft_tree *
     if (why[0] != 0) {
         raft_fields_notice(fields, program, "%s", why);
     }
-    if (spec->program_folder[0] == 0) {
-        return;
-    }
-    bool is_absolute = spec->program_folder[0] == '/';
-    (void)snprintf(path, sizeof path, "%s%s%s", is_absolute ? "" : folder, is_absolute ? "" : "/",
-                   spec->program_folder);
-    if (realpath(path, spec->program_folder) == NULL) {
-        raft_fields_complain(fields, raft_tree_find(root, "program_folder"),
-                             "there is no folder %s", path);
-    }
+    resolve_program_folder(fields, root);
 }
 
 /* -- the whole file ---------------------------------------------------------------------------- */
@@ -175,6 +192,10 @@ static void read_root(struct raft_fields *fields, const struct raft_tree *root)
     if (!fields->failed) {
         raft_spec_check_elections(fields);
         drop_starts_of_program(fields, root);
+    }
+    /* For `up -- PROGRAM`. The digest of such a file has the folder as it was written. */
+    if (!fields->failed && file->spec.program[0] == 0) {
+        resolve_program_folder(fields, root);
     }
 }
 

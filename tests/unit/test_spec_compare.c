@@ -192,6 +192,19 @@ static void settings_outside_the_digest_are_compared(void **state)
     assert_true(raft_spec_file_differs(&place->other, &place->spec, place->text, 256));
 }
 
+static void a_program_of_the_command_line_gets_the_folder_of_the_file(void **state)
+{
+    struct place *place = *state;
+    struct raft_spec_options options = {.name = "demo", .file = &place->made, .program = "env"};
+    read_text(place, &place->made, "program_folder: ..\n");
+    assert_int_equal(raft_spec_fill(&options, &place->spec, place->message, 512), RAFT_OK);
+    assert_string_equal(place->spec.program_folder, "/");
+    read_text(place, &place->other, "program_folder: /\n");
+    assert_false(raft_spec_file_differs(&place->other, &place->spec, place->text, 256));
+    read_text(place, &place->other, "program_folder: /dev/null/x\n");
+    assert_non_null(strstr(place->other.notices, "program_folder: there is no folder /dev/null/x"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -205,6 +218,8 @@ int main(void)
                                         leave_place),
         cmocka_unit_test_setup_teardown(settings_outside_the_digest_are_compared, enter_place,
                                         leave_place),
+        cmocka_unit_test_setup_teardown(a_program_of_the_command_line_gets_the_folder_of_the_file,
+                                        enter_place, leave_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
