@@ -467,7 +467,10 @@ struct raft_log_journal *raft_log_journal_make(struct raft_store *store,
     self->recent.journal = journal;
     self->summary = store->summary;
     raft_recent_clear(&self->recent, self->summary.last);
-    (void)snprintf(self->directory, sizeof self->directory, "%s", options->directory);
+    /* The file is made later, when the program may have changed its directory. */
+    if (options->directory[0] == '/' || realpath(options->directory, self->directory) == NULL) {
+        (void)snprintf(self->directory, sizeof self->directory, "%s", options->directory);
+    }
     self->journal_bytes =
         options->journal_bytes != 0 ? options->journal_bytes : JOURNAL_BYTES_DEFAULT;
     self->writes_left = WRITES_BEFORE_JOURNAL;

@@ -134,6 +134,24 @@ static void a_host_that_follows_the_parent_needs_only_the_name(void **state)
     assert_non_null(raft_folder_check(raft_log_folder(opened)));
 }
 
+/* In the new working directory, the same path may be the folder of another node. */
+static void a_relative_path_stays_valid_after_chdir(void **state)
+{
+    const struct raft_log_lmdb_options options = {
+        .directory = "n1", .identity = {.cluster = 1, .node = 1}, .journal_bytes = 65536};
+    struct raft_log_state ignored;
+    (void)state;
+    raft_log_close(&opened);
+    assert_int_equal(mkdir("n1", 0700), 0);
+    assert_int_equal(chdir("home"), 0);
+    assert_int_equal(raft_log_journal_open(&options, &opened, NULL, 0), RAFT_OK);
+    assert_int_equal(raft_log_load(opened, &ignored), RAFT_OK);
+    assert_int_equal(chdir(top), 0);
+    use_journal();
+    assert_int_equal(access("home/n1/journal", F_OK), 0);
+    assert_int_not_equal(access("n1/journal", F_OK), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_log, close_log)
 
 int main(void)
@@ -145,6 +163,7 @@ int main(void)
         TEST(a_write_to_a_replaced_journal_fails_for_good),
         TEST(a_write_to_a_folder_that_was_moved_away_fails),
         TEST(a_host_that_follows_the_parent_needs_only_the_name),
+        TEST(a_relative_path_stays_valid_after_chdir),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
