@@ -3,6 +3,7 @@
 #include "server/errors.h"
 
 #include <fcntl.h>
+#include <limits.h>
 #include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -25,13 +26,23 @@ struct raft_server_errors {
     uint64_t count; /* since the list was cleared, also those no longer kept */
 };
 
+/* The program may change its directory later. The caller frees the result. */
+static char *make_absolute(const char *path)
+{
+    char here[PATH_MAX];
+    char whole[PATH_MAX];
+    bool is_joined = path[0] != '/' && getcwd(here, sizeof here) != NULL &&
+                     snprintf(whole, sizeof whole, "%s/%s", here, path) < PATH_MAX;
+    return raft_strdup(is_joined ? whole : path);
+}
+
 struct raft_server_errors *raft_errors_create(const char *path, raft_id self,
                                               const struct raft_server_lines *lines)
 {
     struct raft_server_errors *errors = raft_calloc(1, sizeof *errors);
     errors->self = self;
     errors->lines = *lines;
-    errors->path = path != NULL ? raft_strdup(path) : NULL;
+    errors->path = path != NULL ? make_absolute(path) : NULL;
     int failed = pthread_mutex_init(&errors->lock, NULL);
     ASSERT(failed == 0);
     return errors;

@@ -3,6 +3,7 @@
  * Wrong calls of the embedding API: each one gets an error that says what is wrong, and the server
  * goes on.
  */
+#include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 
@@ -76,6 +77,21 @@ static void test_a_missing_argument_is_refused(void **state)
     assert_int_equal(raft_server_open(NULL, &server, message, sizeof message), RAFT_INVALID);
     assert_null(server);
     assert_non_null(strstr(message, "config: "));
+}
+
+static void test_the_program_may_change_its_directory(void **state)
+{
+    struct raft_server_config config = make_config(make_probe(), make_gate());
+    int former = open(".", O_PATH | O_CLOEXEC);
+    (void)state;
+    assert_int_equal(chdir(directory), 0);
+    config.working_dir = ".";
+    struct raft_server *server = open_server(&config);
+    assert_int_equal(fchdir(former) | close(former), 0);
+    raft_server_note_invariant(server, "x");
+    (void)snprintf(message, sizeof message, "%s/errors.txt", directory);
+    assert_int_equal(unlink(message), 0);
+    raft_server_free(&server);
 }
 
 static void test_monitors_belong_to_the_loop(void **state)
@@ -328,6 +344,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_without_a_server_calls_return_closed),
         TEST(test_a_missing_argument_is_refused),
+        TEST(test_the_program_may_change_its_directory),
         TEST(test_monitors_belong_to_the_loop),
         TEST(test_a_loop_needs_a_started_server),
         TEST(test_a_running_server_is_not_freed),
