@@ -275,6 +275,7 @@ struct raft_server {
         raft_id to;        /* the next leader, before this process ends; 0 = none */
         uint64_t deadline; /* raft_clock_ns() */
     } handover;
+    bool lacks_key; /* the server has opened its transport without a key */
     bool started;
     bool stopping;
     bool has_failed; /* an unhandled error was reported */

@@ -12,10 +12,17 @@
 #include "server/errors.h"
 #include "server/internal.h"
 
+static const char no_key[] = "was started without a key: restart it with one";
+
 struct key_change {
     struct raft_server *server;
     struct raft_keys keys;
 };
+
+static bool lacks_key(const struct raft_server *server)
+{
+    return server->lacks_key || server->options.udp->ops->change_keys == NULL;
+}
 
 static void free_change(struct key_change *change)
 {
@@ -33,14 +40,14 @@ static void change_keys(void *context, struct raft_node *node)
         const char *done =
             change->keys.count > 1 ? "accepts the new key and the former one" : "accepts one key";
         raft_errors_say(server->errors, error == RAFT_OK ? RAFT_LINE_NOTICE : RAFT_LINE_ERROR, "%s",
-                        error == RAFT_OK ? done : "was started without a key, and so it stays");
+                        error == RAFT_OK ? done : no_key);
     }
     free_change(change);
 }
 
 enum raft_error raft_server_change_keys(struct raft_server *server, const struct raft_keys *keys)
 {
-    if (server == NULL || keys->count == 0 || keys->count > RAFT_KEYS_MAX) {
+    if (server == NULL || lacks_key(server) || keys->count == 0 || keys->count > RAFT_KEYS_MAX) {
         return server == NULL ? RAFT_CLOSED : RAFT_INVALID;
     }
     struct key_change *change = raft_malloc(sizeof *change);
@@ -57,6 +64,9 @@ enum raft_error raft_server_read_keys(struct raft_server *server, const char *ke
                                       char *message, size_t message_bytes)
 {
     struct raft_keys keys;
+    if (server != NULL && lacks_key(server)) {
+        return raft_text_fail(message, message_bytes, RAFT_INVALID, "the node %s", no_key);
+    }
     enum raft_error error = raft_key_read(key_file, &keys, message, message_bytes);
     if (error == RAFT_OK) {
         error = raft_server_change_keys(server, &keys);

@@ -57,12 +57,14 @@ enum raft_error raft_server_open_with(struct raft_server_parts *parts, struct ra
                                       char *message, size_t message_bytes)
 {
     find_numeric(&parts->nodes, parts->options.node.core.id);
+    bool lacks_key = parts->options.udp == NULL && parts->key == NULL && parts->key_file == NULL;
     enum raft_error error =
         parts->options.udp == NULL ? open_comms(parts, message, message_bytes) : RAFT_OK;
     if (error != RAFT_OK) {
         return error;
     }
     *server = raft_server_make(&parts->options, &parts->maker);
+    (*server)->lacks_key = lacks_key;
     (*server)->http->cluster = parts->cluster;
     for (uint32_t i = 0; i < parts->nodes.count; i++) {
         raft_mailbox_introduce((*server)->mailbox, &parts->nodes.list[i]);

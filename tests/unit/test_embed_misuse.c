@@ -79,6 +79,18 @@ static void test_a_missing_argument_is_refused(void **state)
     assert_non_null(strstr(message, "config: "));
 }
 
+static void test_a_node_without_a_key_refuses_new_keys(void **state)
+{
+    const struct raft_keys keys = {.count = 1};
+    struct raft_server_config config = make_config(make_probe(), make_gate());
+    struct raft_server *server = open_server(&config);
+    (void)state;
+    assert_int_equal(raft_server_change_keys(server, &keys), RAFT_INVALID);
+    assert_int_equal(raft_server_read_keys(server, "key", message, sizeof message), RAFT_INVALID);
+    assert_non_null(strstr(message, "started without a key"));
+    raft_server_free(&server);
+}
+
 static void test_the_program_may_change_its_directory(void **state)
 {
     struct raft_server_config config = make_config(make_probe(), make_gate());
@@ -344,6 +356,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_without_a_server_calls_return_closed),
         TEST(test_a_missing_argument_is_refused),
+        TEST(test_a_node_without_a_key_refuses_new_keys),
         TEST(test_the_program_may_change_its_directory),
         TEST(test_monitors_belong_to_the_loop),
         TEST(test_a_loop_needs_a_started_server),
