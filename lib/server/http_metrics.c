@@ -4,6 +4,7 @@
  */
 #include <inttypes.h>
 
+#include "raft/known.h"
 #include "server/http.h"
 
 static void put_help_and_type(struct raft_http_call *call, const char *name, const char *type,
@@ -19,6 +20,39 @@ static void put_metric(struct raft_http_call *call, const char *name, const char
     raft_http_print(call, "%s %" PRIu64 "\n", name, value);
 }
 
+/* Omits the series of fields that are not known (raft/known.h). */
+static void put_gauges(struct raft_http_call *call, const struct raft_node_status *status)
+{
+    const struct raft_status *core = &status->core;
+    const struct {
+        uint32_t field;
+        const char *name;
+        const char *help;
+        uint64_t value;
+    } rows[] = {
+        {0, "raft_node_id", "This node.", core->id},
+        {RAFT_KNOWN_LEADER, "raft_leader_id", "The leader as this node knows it, 0 for none.",
+         core->leader},
+        {RAFT_KNOWN_TERM, "raft_term", "The current term.", core->term},
+        {RAFT_KNOWN_COMMIT, "raft_commit_index", "The commit index.", core->commit},
+        {RAFT_KNOWN_APPLIED, "raft_applied_index", "The last applied entry.", status->applied},
+        {RAFT_KNOWN_FIRST, "raft_log_first_index", "The first entry in the log.", status->first},
+        {RAFT_KNOWN_LOG, "raft_log_last_index", "The last entry in the log.", core->last},
+        {RAFT_KNOWN_STORE, "raft_log_durable_index", "The last entry on the disk.", core->durable},
+        {RAFT_KNOWN_STORE, "raft_snapshot_index", "The entry of the stored snapshot, 0 for none.",
+         core->snapshot.index},
+        {RAFT_KNOWN_INVARIANTS, "raft_commands_pending", "Commands that wait for their commit.",
+         status->clients},
+        {RAFT_KNOWN_STORE, "raft_disk_full", "1 while there is no room on the disk.",
+         core->disk_full},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if ((status->unknown & rows[i].field) == 0) {
+            put_metric(call, rows[i].name, "gauge", rows[i].help, rows[i].value);
+        }
+    }
+}
+
 static void put_role(struct raft_http_call *call, const struct raft_node_status *status)
 {
     put_help_and_type(call, "raft_role", "gauge", "1 for the role that this node has.");
@@ -26,31 +60,6 @@ static void put_role(struct raft_http_call *call, const struct raft_node_status 
         raft_http_print(call, "raft_role{role=\"%s\"} %d\n", raft_role_name((enum raft_role)role),
                         status->core.role == (enum raft_role)role);
     }
-    put_metric(call, "raft_node_id", "gauge", "This node.", status->core.id);
-    put_help_and_type(call, "raft_node_info", "gauge", "1, with the name of this node.");
-    raft_http_print(call, "raft_node_info{node=\"n%u\"} 1\n", status->core.id);
-    put_metric(call, "raft_leader_id", "gauge", "The leader as this node knows it, 0 for none.",
-               status->core.leader);
-    put_metric(call, "raft_term", "gauge", "The current term.", status->core.term);
-    put_metric(call, "raft_boots_total", "counter", "Starts of this node on its data.",
-               status->boots);
-}
-
-static void put_log(struct raft_http_call *call, const struct raft_node_status *status)
-{
-    put_metric(call, "raft_commit_index", "gauge", "The commit index.", status->core.commit);
-    put_metric(call, "raft_applied_index", "gauge", "The last applied entry.", status->applied);
-    put_metric(call, "raft_log_first_index", "gauge", "The first entry in the log.", status->first);
-    put_metric(call, "raft_log_last_index", "gauge", "The last entry in the log.",
-               status->core.last);
-    put_metric(call, "raft_log_durable_index", "gauge", "The last entry on the disk.",
-               status->core.durable);
-    put_metric(call, "raft_snapshot_index", "gauge",
-               "The entry of the stored snapshot, 0 for none.", status->core.snapshot.index);
-    put_metric(call, "raft_commands_pending", "gauge", "Commands that wait for their commit.",
-               status->clients);
-    put_metric(call, "raft_disk_full", "gauge", "1 while there is no room on the disk.",
-               status->core.disk_full);
 }
 
 /* Whether the list says that the node has lost its data (lost) or has another state (!lost). */
@@ -79,8 +88,6 @@ static void put_peer_flags(struct raft_http_call *call, const struct raft_node_s
 
 static void put_peers(struct raft_http_call *call, const struct raft_node_status *status)
 {
-    struct raft_node_difference list[RAFT_NODES_MAX] = {{.node = 0}};
-    (void)raft_server_differences(call->http->server, list);
     put_help_and_type(call, "raft_peer_match_index", "gauge",
                       "A leader's knowledge of a peer's log.");
     for (uint32_t i = 0; i < status->core.peers_count; i++) {
@@ -88,6 +95,12 @@ static void put_peers(struct raft_http_call *call, const struct raft_node_status
         raft_http_print(call, "raft_peer_match_index{peer=\"n%u\"} %" PRIu64 "\n", peer->id,
                         peer->match);
     }
+}
+
+static void put_differences(struct raft_http_call *call, const struct raft_node_status *status)
+{
+    struct raft_node_difference list[RAFT_NODES_MAX] = {{.node = 0}};
+    (void)raft_server_differences(call->http->server, list);
     put_peer_flags(call, status, list, false);
     put_peer_flags(call, status, list, true);
     put_metric(call, "raft_state_differs", "gauge",
@@ -141,9 +154,23 @@ void raft_http_metrics(struct raft_http_call *call)
 {
     struct raft_node_status status;
     raft_node_status(call->http->server->node, &status);
-    put_role(call, &status);
-    put_log(call, &status);
-    put_peers(call, &status);
+    uint32_t known = ~status.unknown;
+    if (known & RAFT_KNOWN_ROLE) {
+        put_role(call, &status);
+    }
+    put_help_and_type(call, "raft_node_info", "gauge", "1, with the name of this node.");
+    raft_http_print(call, "raft_node_info{node=\"n%u\"} 1\n", status.core.id);
+    put_gauges(call, &status);
+    if (known & RAFT_KNOWN_STORE) {
+        put_metric(call, "raft_boots_total", "counter", "Starts of this node on its data.",
+                   status.boots);
+    }
+    if (known & RAFT_KNOWN_MATCH) {
+        put_peers(call, &status);
+    }
+    if (known & RAFT_KNOWN_INVARIANTS) { /* Only our own Raft compares states. */
+        put_differences(call, &status);
+    }
     put_messages(call);
     put_http(call);
     raft_http_answer(call, 200, "text/plain; version=0.0.4; charset=utf-8");

@@ -104,19 +104,20 @@ static void answer_status(struct raft_http_call *call)
     char wait_text[RAFT_NODE_WAIT_TEXT];
     const char *text = find_cause(server, &cause);
     raft_node_status(server->node, &status);
-    bool is_known = raft_http_find_peer(call, status.core.leader, leader, sizeof leader);
     uint32_t known = ~status.unknown;
+    raft_id leader_id = known & RAFT_KNOWN_LEADER ? status.core.leader : 0;
+    bool is_known = raft_http_find_peer(call, leader_id, leader, sizeof leader);
     raft_json_add_string(json, "role",
                          known & RAFT_KNOWN_ROLE ? role_names[status.core.role] : NULL);
     raft_json_add_known(json, "term", known & RAFT_KNOWN_TERM, (int64_t)status.core.term);
     raft_json_add_id(json, "id", 'n', status.core.id);
-    raft_json_add_id(json, "leader", 'n', status.core.leader);
+    raft_json_add_id(json, "leader", 'n', leader_id);
     raft_json_add_string(json, "leader_http", is_known ? leader : NULL);
     raft_json_add_string(json, "app", call->http->options.app);
     raft_json_add_string(json, "substate",
                          known & RAFT_KNOWN_SUBSTATE ? raft_substate_name(status.core.substate)
                                                      : NULL);
-    raft_json_add_id(json, "voted_for", 'n', status.core.vote);
+    raft_json_add_id(json, "voted_for", 'n', known & RAFT_KNOWN_VOTE ? status.core.vote : 0);
     raft_json_add_known(json, "commit", known & RAFT_KNOWN_COMMIT, (int64_t)status.core.commit);
     raft_json_add_known(json, "applied", known & RAFT_KNOWN_APPLIED, (int64_t)status.applied);
     raft_json_add_known(json, "first", known & RAFT_KNOWN_FIRST, (int64_t)status.first);

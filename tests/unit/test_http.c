@@ -2,6 +2,8 @@
  *
  * HTTP on a real server: where it listens, and what its routes answer.
  */
+#include "raft/known.h"
+#include "server/internal.h"
 #include "unit/http_kv_fixture.h"
 
 /* The node's address in the cluster is 0.0.0.0. */
@@ -73,6 +75,36 @@ static void test_metrics_are_lines_with_a_type(void **state)
     assert_non_null(strstr(answer.body, "\nraft_http_answers_total{code=\"4xx\"} 1\n"));
     for (const char *line = answer.body; *line != '\0'; line = strchr(line, '\n') + 1) {
         assert_true(strncmp(line, "# ", 2) == 0 || strncmp(line, "raft_", 5) == 0);
+    }
+    forget(&answer);
+}
+
+static const struct raft_node_kind *native;
+
+static void doubt_status(const struct raft_node *node, struct raft_node_status *status)
+{
+    native->status(node, status);
+    status->unknown = RAFT_KNOWN_ALL & ~RAFT_KNOWN_TERM;
+}
+
+static void test_unknown_fields_have_no_value(void **state)
+{
+    static struct raft_node_kind kind;
+    (void)state;
+    native = world.server->node->kind;
+    kind = *native;
+    kind.status = doubt_status;
+    world.server->node->kind = &kind;
+    serve();
+    struct answer answer = call("GET", "/status", "");
+    assert_non_null(strstr(answer.body, "\"leader\":null,\"leader_http\":null"));
+    assert_non_null(strstr(answer.body, "\"voted_for\":null"));
+    forget(&answer);
+    answer = call("GET", "/metrics", "");
+    assert_non_null(strstr(answer.body, "\nraft_term 1\n"));
+    const char *const absent[] = {"raft_role", "raft_leader", "_index", "raft_disk", "_differs"};
+    for (size_t i = 0; i < sizeof absent / sizeof absent[0]; i++) {
+        assert_null(strstr(answer.body, absent[i]));
     }
     forget(&answer);
 }
@@ -171,6 +203,7 @@ int main(void)
         WITH(test_the_leader_url_uses_the_address_of_the_client, make_everywhere),
         WITH(test_a_candidate_without_majority_answers_too, make_half),
         WITH(test_metrics_are_lines_with_a_type, make_plain),
+        WITH(test_unknown_fields_have_no_value, make_plain),
         WITH(test_unknown_paths_and_methods_are_404_and_405, make_plain),
         WITH(test_kv_keeps_any_key_and_any_value, make_plain),
         cmocka_unit_test(test_an_address_is_loopback_or_has_a_token),
