@@ -4,6 +4,7 @@
  * several hosts. The body of a change is that of the control protocol: {"members": [{"id": 4, "as":
  * "joining"}]}. PUT /leader with {"id": 2} begins a transfer of leadership.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -45,6 +46,42 @@ static bool is_refusal(const char *name, enum raft_refusal refusal)
     return strcmp(name, raft_refusal_name(refusal)) == 0;
 }
 
+/* Returns a key of the object that is not in `known`, a list that ends with NULL; NULL = none. */
+static const char *find_unknown_key(const struct raft_json *object, const char *const *known)
+{
+    const char *key = NULL;
+    for (size_t i = 0; (key = raft_json_key(object, i)) != NULL; i++) {
+        size_t at = 0;
+        while (known[at] != NULL && strcmp(known[at], key) != 0) {
+            at++;
+        }
+        if (known[at] == NULL) {
+            break;
+        }
+    }
+    return key;
+}
+
+/* An unknown key is no error, because scripts may send their own. */
+static void add_warning(struct raft_json *answer, const struct raft_json *body)
+{
+    static const char *const outer[] = {"members", "force", "index", "committed", "joint", NULL};
+    static const char *const inner[] = {"id", "as", "endpoint", "http", NULL};
+    const struct raft_json *members = raft_json_get(body, "members");
+    const char *key = find_unknown_key(body, outer);
+    char text[192];
+    for (size_t i = 0; key == NULL && i < raft_json_count(members); i++) {
+        key = find_unknown_key(raft_json_at(members, i), inner);
+    }
+    if (key != NULL) {
+        (void)snprintf(text, sizeof text,
+                       "the key %.64s is ignored: expected members and force, and in a member id, "
+                       "as, endpoint and http",
+                       key);
+        raft_json_add_string(answer, "warning", text);
+    }
+}
+
 /* Requests the change, and repeats it until the leader has heard from enough voters. Only their
  * answers since the HTTP request count: a voter may have crashed or lost its disk just before.
  * call->context holds the time of the request. raft_http_pause() needs the second parameter. */
@@ -69,7 +106,6 @@ static void try_change(struct raft_http_call *call, bool unused)
     struct raft_json *answer = raft_server_answer_change(server, body, heard_within_ms);
     raft_server_turn_end(server);
     const char *refusal = raft_json_string(answer, "refusal", "");
-    raft_json_free(&body);
     if (!raft_json_bool(answer, "ok", false)) {
         raft_http_refuse(call, 400, raft_json_string(answer, "error", "malformed"));
     } else if (is_refusal(refusal, RAFT_REFUSAL_NOT_HEARD_YET) &&
@@ -83,9 +119,11 @@ static void try_change(struct raft_http_call *call, bool unused)
     } else {
         struct raft_json *done = raft_json_object();
         raft_json_add_integer(done, "index", raft_json_integer(answer, "index", 0));
+        add_warning(done, body);
         raft_http_answer_json(call, 200, done);
     }
     raft_json_free(&answer);
+    raft_json_free(&body);
 }
 
 static void change_members(struct raft_http_call *call)

@@ -356,8 +356,9 @@ EOF
 }
 
 # put_members BODY PATTERN: repeats the request until answer and status match; the leader may not be ready.
+# It sets answer.
 put_members() {
-  local end=$((SECONDS + 60)) answer
+  local end=$((SECONDS + 60))
   until answer=$(curl -sL -m 20 --noproxy '*' -w ' %{http_code}' -X PUT -d "$1" "$MEMBERS") && [[ $answer =~ $2 ]]; do
     ((SECONDS < end)) || fail "$answer" || return
   done
@@ -408,6 +409,8 @@ serve_of_three() {
   put_members "$output" ' 200$|n3 has not said that it can read endpoints'
   run -0 curl -s -m 20 --noproxy '*' "$MEMBERS"
   refute_output --regexp ":$((PORT + 2))\", ?\"http\": ?\"[0-9.]*:$((PORT + 1))\"" # Redirects go there.
+  put_members '{"members": [{"id": 4, "as": "learner", "endpont": "127.0.0.1:7"}]}' '"index":0.* 200$' # committed
+  assert_regex "$answer" '"warning":"the key endpont is ignored'
   # One curl sends both requests. To start another one may take longer than the transfer lasts.
   MEMBERS="${MEMBERS%members}{leader,leader}" put_members '{"id": 3}' 'transfer to this node is under way.* 409$'
   put_members '{"members": [{"id": "n2", "as": "none"}], "force": true}' ' 200$'
