@@ -140,7 +140,7 @@ static const char *read_endpoints(const struct raft_server *server, const struct
 }
 
 /* Changes one member of target as requested; returns NULL, or what is wrong with the request. */
-static const char *read_change(const struct raft_json *change, bool is_leader,
+static const char *read_change(const struct raft_json *change, bool is_leader, bool is_joint,
                                struct raft_config *target)
 {
     raft_id id = read_id(change);
@@ -157,8 +157,11 @@ static const char *read_change(const struct raft_json *change, bool is_leader,
                    ? NULL
                    : "id: this node is no member: check the id, or add the node first";
     }
-    if (strcmp(as, "leaving") == 0 && (flags & RAFT_MEMBER_VOTER) == 0) {
-        return NULL; /* GET /members shows "leaving" during a joint change: nothing to do. */
+    /* GET /members shows "leaving" during a joint change, for a voter that goes or becomes a
+     * learner. The word removes no learner. */
+    bool may_be_leaving = flags == 0 || is_joint || !is_leader;
+    if (strcmp(as, "leaving") == 0 && (flags & RAFT_MEMBER_VOTER) == 0 && may_be_leaving) {
+        return NULL;
     }
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         if (strcmp(kinds[i].name, as) == 0) {
@@ -209,13 +212,15 @@ struct raft_json *raft_server_answer_change(struct raft_server *server,
     raft_server_update_peers(server);
     struct raft_node_status status;
     raft_node_status(server->node, &status);
+    bool is_joint =
+        raft_config_is_joint(&status.core.config) || raft_json_bool(request, "joint", false);
     struct wanted_members wanted = {.target = status.core.config};
     for (uint32_t i = 0; i < wanted.target.count; i++) {
         wanted.target.members[i].flags &= ~(uint32_t)RAFT_MEMBER_OLD_VOTER;
     }
     for (size_t i = 0; problem == NULL && i < count; i++) {
         const struct raft_json *one = raft_json_at(changes, i);
-        problem = read_change(one, status.core.role == RAFT_ROLE_LEADER, &wanted.target);
+        problem = read_change(one, status.core.role == RAFT_ROLE_LEADER, is_joint, &wanted.target);
         problem = problem == NULL ? read_endpoints(server, one, &wanted) : problem;
     }
     if (problem != NULL) {

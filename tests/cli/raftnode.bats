@@ -411,6 +411,9 @@ serve_of_three() {
   refute_output --regexp ":$((PORT + 2))\", ?\"http\": ?\"[0-9.]*:$((PORT + 1))\"" # Redirects go there.
   put_members '{"members": [{"id": 4, "as": "learner", "endpont": "127.0.0.1:7"}]}' '"index":0.* 200$' # committed
   assert_regex "$answer" '"warning":"the key endpont is ignored'
+  put_members '{"members": [{"id": 4, "as": "leaving"}]}' ' (200|400)$'
+  assert_regex "$answer" 'as: expected none.* 400$'
+  put_members '{"joint": true, "members": [{"id": 4, "as": "leaving"}]}' '^\{"index":[0-9]+\}[[:space:]]+200$'
   # One curl sends both requests. To start another one may take longer than the transfer lasts.
   MEMBERS="${MEMBERS%members}{leader,leader}" put_members '{"id": 3}' 'transfer to this node is under way.* 409$'
   put_members '{"members": [{"id": "n2", "as": "none"}], "force": true}' ' 200$'
