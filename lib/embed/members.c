@@ -5,6 +5,7 @@
  * Only the node's thread may use the node. So the thread that changes the members posts
  * step_change() to it again and again: first to append the change, then to see it committed.
  */
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -55,6 +56,13 @@ uint64_t raftctl_status_number(struct raftctl_node *node, const char *field)
         if (strcmp(rows[i].name, field) == 0) {
             return rows[i].value;
         }
+    }
+    static atomic_flag has_warned = ATOMIC_FLAG_INIT; /* The program may poll. */
+    if (!atomic_flag_test_and_set(&has_warned)) {
+        (void)fprintf(stderr,
+                      "raftctl_status_number: there is no field \"%s\": expected id, leader, term, "
+                      "committed or applied\n",
+                      field);
     }
     return 0;
 }
@@ -312,5 +320,5 @@ enum raftctl_error raftctl_add(struct raftctl_node *node, uint32_t id, const cha
 
 enum raftctl_error raftctl_remove(struct raftctl_node *node, uint32_t id)
 {
-    return change_and_wait(node, &(struct raft_member_place){.id = id});
+    return id == 0 ? RAFTCTL_INVALID : change_and_wait(node, &(struct raft_member_place){.id = id});
 }

@@ -44,6 +44,7 @@ static void the_last_voter_stays_until_another_node_votes(void **state)
     struct raftctl_node *nodes[] = {open_node(1), NULL};
     (void)state;
     (void)ask(nodes[0]); /* It leads. */
+    assert_int_equal(raftctl_remove(nodes[0], 0), RAFTCTL_INVALID);
     assert_int_equal(raftctl_remove(nodes[0], 1), RAFTCTL_INVALID);
     change(nodes[0], 2, endpoints[1]);
     assert_int_equal(raftctl_call(nodes[0], "x", 1, WAIT_MS, NULL, NULL), RAFTCTL_NO_ROOM);

@@ -7,6 +7,7 @@
 #include <sys/mman.h>
 #include <sys/wait.h>
 
+#include "embed/internal.h"
 #include "server/internal.h"
 #include "unit/embed_fixture.h"
 
@@ -89,6 +90,14 @@ static void test_a_node_without_a_key_refuses_new_keys(void **state)
     assert_int_equal(raft_server_read_keys(server, "key", message, sizeof message), RAFT_INVALID);
     assert_non_null(strstr(message, "started without a key"));
     raft_server_free(&server);
+}
+
+static void test_an_unknown_field_of_the_status_gets_a_warning(void **state)
+{
+    (void)state;
+    catch_errors();
+    assert_int_equal(raftctl_status_number(&(struct raftctl_node){.server = NULL}, "commit"), 0);
+    check_errors("raftctl_status_number: there is no field \"commit\"");
 }
 
 static void test_the_program_may_change_its_directory(void **state)
@@ -357,6 +366,7 @@ int main(void)
         TEST(test_without_a_server_calls_return_closed),
         TEST(test_a_missing_argument_is_refused),
         TEST(test_a_node_without_a_key_refuses_new_keys),
+        TEST(test_an_unknown_field_of_the_status_gets_a_warning),
         TEST(test_the_program_may_change_its_directory),
         TEST(test_monitors_belong_to_the_loop),
         TEST(test_a_loop_needs_a_started_server),
