@@ -256,7 +256,8 @@ static bool parse_node(struct parser *parser, struct raft_condition_term *term)
         }
     }
     if (kinds[term->kind].follows == NODE_NUMBER) {
-        size_t name = strcspn(word, "=!<>+");
+        size_t name = strcspn(word, "=<>+"); /* A target may contain ! too. */
+        name -= name > 0 && word[name - 1] == '!' ? 1 : 0;
         if (!parse_number(parser, term, word + name)) {
             return false;
         }

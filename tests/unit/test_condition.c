@@ -56,6 +56,8 @@ static void terms_mean_what_the_manual_says(void **state)
         {"state n4=follower", false},
         {"substate n5=pre_vote", true},
         {"substate n5=voting", false},
+        {"last !n4>=0", true},
+        {"last n1,n2,!n2!=999", true},
         {"event nothing-like-this", false},
     };
     struct fixture fixture;
