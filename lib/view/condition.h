@@ -62,6 +62,11 @@ bool raft_condition_may_hold(const struct raft_condition *condition);
 void raft_condition_explain(const struct raft_condition *condition, const struct raft_view *view,
                             FILE *file);
 
+/* Did a term hold although it names a node that does not exist, as in `not down n9`? Then message
+ * says so. */
+bool raft_condition_lacks_node(const struct raft_condition *condition, const struct raft_view *view,
+                               char *message, size_t message_bytes);
+
 void raft_condition_free(struct raft_condition **condition);
 
 #endif

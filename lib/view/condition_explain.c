@@ -228,3 +228,24 @@ void raft_condition_explain(const struct raft_condition *condition, const struct
         fprintf(file, "\n");
     }
 }
+
+bool raft_condition_lacks_node(const struct raft_condition *condition, const struct raft_view *view,
+                               char *message, size_t message_bytes)
+{
+    for (uint32_t i = 0; i < condition->terms_count; i++) {
+        const struct raft_condition_term *term = &condition->terms[i];
+        struct raft_target target;
+        char why[160];
+        char id[16];
+        snprintf(id, sizeof id, "n%u", term->id);
+        const char *text = term->id != 0 ? id : term->target;
+        if (term->holds &&
+            raft_target_parse(text, view, NULL, &target, why, sizeof why) != RAFT_OK &&
+            target.lacks_node) {
+            snprintf(message, message_bytes, "%s%s is true, but there is %s",
+                     term->negated ? "not " : "", term->text, why);
+            return true;
+        }
+    }
+    return false;
+}

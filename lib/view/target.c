@@ -108,6 +108,7 @@ enum raft_error raft_target_parse(const char *text, const struct raft_view *view
         enum raft_error error = resolve_item(&choice, &item, in);
         if (error != RAFT_OK) {
             target->lacks_leader = item.word == WORD_LEADER;
+            target->lacks_node = item.word == WORD_RANGE;
             return error;
         }
         bool is_all = item.word == WORD_ALL;

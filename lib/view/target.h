@@ -18,6 +18,7 @@ struct raft_target {
     raft_id ids[RAFT_NODES_MAX]; /* ascending */
     bool picked;                 /* the choice was random: print it */
     bool lacks_leader;           /* after an error: the text names the leader, and none is known */
+    bool lacks_node;             /* after an error: the text has an id that no node has */
     bool later;                  /* nodes that are added later belong to it: "all", "!n2" */
 };
 

@@ -11,6 +11,14 @@ teardown() { cluster_down; }
   assert_output --partial "not true"
   assert_output --partial "term>=99999: "
   run -1 raftctl assert not leader
+  for condition in 'not down n9' 'leader!=n9'; do
+    run -0 raftctl assert "$condition"
+    assert_output --partial "warning: $condition is true, but there is no node n9 in cluster "
+  done
+  run -0 raftctl wait 'not up n9'
+  assert_output --partial "warning: not up n9 is true, but "
+  run -0 raftctl assert 'not down down' 'up n9 | up n1'
+  assert_output ""
 }
 
 @test "assert --json" {

@@ -91,8 +91,14 @@ static void open_cluster(struct call *call)
     }
 }
 
-static void print_json(const struct call *call, int code)
+/* A node that does not exist is no error, but it may be a typing mistake. */
+static void print_result(const struct call *call, const struct raft_condition *condition, int code)
 {
+    char message[512];
+    if (code == EXIT_DONE &&
+        raft_condition_lacks_node(condition, call->view, message, sizeof message)) {
+        say(call, "warning: %s", message);
+    }
     if (!call->json) {
         return;
     }
@@ -125,7 +131,7 @@ static int run_wait(struct call *call)
     if (code == EXIT_DONE && call->verbose && !call->json) {
         raft_condition_explain(waiting.condition, call->view, stdout);
     }
-    print_json(call, code);
+    print_result(call, waiting.condition, code);
     raft_condition_free(&waiting.condition);
     raft_condition_free(&waiting.or_fail);
     return code;
@@ -141,7 +147,7 @@ static int run_assert(struct call *call)
     int code = holds                                ? EXIT_DONE
                : raft_condition_may_hold(condition) ? EXIT_INCONCLUSIVE
                                                     : EXIT_FALSE;
-    print_json(call, code);
+    print_result(call, condition, code);
     if (!holds) {
         (void)complain(call, code, code == EXIT_FALSE ? "not true" : "not known");
         raft_condition_explain(condition, call->view, stderr);
