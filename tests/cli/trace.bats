@@ -50,6 +50,26 @@ print(len(m.parse(sys.argv[1]).getElementsByTagName("path")))' "$RAFTCTL_HOME/di
   assert_equal "$(grep -o '>leader</text>' "$RAFTCTL_HOME/diagram.svg" | wc -l)" 1
 }
 
+@test "the diagram shows no role that is not known" {
+  cat > "$RAFTCTL_HOME/asks.py" << 'END'
+import json, sys
+for line in sys.stdin:
+    message = json.loads(line)
+    def send(to, **body):
+        print(json.dumps({"src": message["dest"], "dest": to, "body": body}), flush=True)
+    if message["body"]["type"] == "init":
+        send(message["src"], type="init_ok", in_reply_to=message["body"]["msg_id"])
+        if message["dest"] == "n1":
+            send("n2", type="request_vote", msg_id=1, term=1, last_log_index=0, last_log_term=0)
+END
+  raftctl -c asks up 3 -d --frozen -- python3 "$RAFTCTL_HOME/asks.py"
+  raftctl -c asks thaw
+  until raftctl -c asks trace --election --svg "$RAFTCTL_HOME/diagram.svg"; do poll_pause; done
+  run -0 grep -A 9 '>n3<' "$RAFTCTL_HOME/diagram.svg"
+  assert_output --partial '>unknown<'
+  refute_output --partial follower
+}
+
 @test "trace --election shows the last election from what was recorded" {
   raftctl freeze # There is one election, and no other one follows.
   raftctl step --until leader --count 100000 > /dev/null
@@ -105,10 +125,12 @@ print(len(m.parse(sys.argv[1]).getElementsByTagName("path")))' "$RAFTCTL_HOME/di
   until grep -q "^SigBlk:.*4003$" /proc/$!/status; do # It takes INT, TERM and HUP.
     raftctl trace --all -n 1 > /dev/null
   done
-  raftctl trace --all -n 9 > /dev/null
+  raftctl member add # A node that joins meanwhile is drawn too.
+  raftctl trace --all --link n4:all -n 3 > /dev/null
   kill -INT $!
   wait $!
   run -0 grep -c "<path" "$RAFTCTL_HOME/diagram.svg"
+  grep -q '>n4<' "$RAFTCTL_HOME/diagram.svg"
 }
 
 @test "trace refuses what it does not understand" {

@@ -141,14 +141,18 @@ static void take_flow(void *context, const struct raft_message_flow *flow)
         trace->has_hidden = true;
         return;
     }
+    if (trace->diagram != NULL && !diagram_add_message(trace->diagram, flow)) {
+        return;
+    }
     trace->is_empty = false;
     trace->messages_left--;
+    if (trace->diagram != NULL) {
+        return;
+    }
     raft_gate_message_text(message, text, sizeof text);
     struct raft_message_flow shown = *flow;
     shown.sent = flow->is_copy ? 0 : flow->sent; /* A copy has no travel time of its own. */
-    if (trace->diagram != NULL) {
-        diagram_add_message(trace->diagram, flow);
-    } else if (trace->call->json) {
+    if (trace->call->json) {
         print_json(&shown, text);
     } else {
         print_flow(trace->call, &shown, text);
@@ -301,6 +305,7 @@ static int run_trace(struct call *call)
         raft_timeline_read(&timeline, shm);
     }
     if (trace.diagram != NULL) {
+        raft_timeline_end(&timeline, call->view, raft_shm_wall(shm));
         diagram_add_roles_of_messages(trace.diagram, &timeline);
         must(diagram_save(call, trace.diagram, svg));
     }

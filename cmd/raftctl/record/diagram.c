@@ -23,7 +23,7 @@ struct diagram *diagram_create(const struct raft_view *view)
         const struct raft_view_node *node = &view->nodes[i];
         uint32_t lane = diagram->lanes++;
         diagram->ids[lane] = node->id;
-        diagram->roles[lane] = (enum raft_role)node->node.role;
+        diagram->states[lane] = raft_timeline_state(node);
         snprintf(diagram->names[lane], sizeof diagram->names[lane], "n%u%s%s", node->id,
                  node->service.name[0] != 0 ? " " : "", node->service.name);
     }
@@ -45,12 +45,16 @@ void diagram_set_begin(struct diagram *diagram, uint64_t time)
     diagram->begin = time;
 }
 
-/* Returns diagram->lanes for a node that has none. */
-static uint32_t find_lane(const struct diagram *diagram, raft_id id)
+/* Adds a lane for a new node. Returns RAFT_NODES_MAX if there is no room. */
+static uint32_t find_or_add_lane(struct diagram *diagram, raft_id id)
 {
     uint32_t lane = 0;
     while (lane < diagram->lanes && diagram->ids[lane] != id) {
         lane++;
+    }
+    if (lane == diagram->lanes && lane < RAFT_NODES_MAX) {
+        diagram->ids[diagram->lanes++] = id;
+        snprintf(diagram->names[lane], sizeof diagram->names[lane], "n%u", id);
     }
     return lane;
 }
@@ -97,15 +101,17 @@ static bool merge_repeated_loss(struct diagram *diagram, const struct raft_messa
     return true;
 }
 
-void diagram_add_message(struct diagram *diagram, const struct raft_message_flow *flow)
+bool diagram_add_message(struct diagram *diagram, const struct raft_message_flow *flow)
 {
     char text[RAFT_GATE_TEXT];
     raft_gate_message_text(&flow->message, text, sizeof text);
-    uint32_t from = find_lane(diagram, flow->message.from);
-    uint32_t to = find_lane(diagram, flow->message.to);
-    if (from == diagram->lanes || to == diagram->lanes || flow->sent == 0 ||
-        merge_repeated_loss(diagram, flow, text)) {
-        return;
+    uint32_t from = find_or_add_lane(diagram, flow->message.from);
+    uint32_t to = find_or_add_lane(diagram, flow->message.to);
+    if (from == RAFT_NODES_MAX || to == RAFT_NODES_MAX || flow->sent == 0) {
+        return false;
+    }
+    if (merge_repeated_loss(diagram, flow, text)) {
+        return true;
     }
     if (flow->message.type == RAFT_MESSAGE_APPEND && !diagram->has_commits) {
         note_commit(diagram, flow, from);
@@ -125,11 +131,12 @@ void diagram_add_message(struct diagram *diagram, const struct raft_message_flow
     if (flow->received != 0) {
         add_item(diagram, flow->received, RECEIVED, to)->arrow = place;
     }
+    return true;
 }
 
 void diagram_add_commit(struct diagram *diagram, uint64_t time, raft_id id, raft_index commit)
 {
-    uint32_t lane = find_lane(diagram, id);
+    uint32_t lane = id != 0 ? find_or_add_lane(diagram, id) : RAFT_NODES_MAX;
     diagram->has_commits = true;
     if (lane < diagram->lanes) {
         snprintf(add_item(diagram, time, COMMIT, lane)->text, TEXT, "commit %llu", (ull)commit);
@@ -150,39 +157,30 @@ void diagram_add_comment(struct diagram *diagram, uint64_t time, const char *tex
     }
 }
 
-static enum raft_role role_of(enum raft_timeline_state state)
-{
-    return state >= RAFT_TIMELINE_STALE      ? RAFT_ROLE_LEADER
-           : state >= RAFT_TIMELINE_PRE_VOTE ? RAFT_ROLE_CANDIDATE
-                                             : RAFT_ROLE_FOLLOWER;
-}
-
 /* Draws each change of role, and each new term of a candidate. */
 static void add_lane(struct diagram *diagram, uint32_t lane, const struct raft_timeline_node *node,
                      uint64_t begin, uint64_t end)
 {
     enum { SAME_STEP_NS = 100000 }; /* Without pre-votes a candidate's term rises after its role. */
-    struct raft_timeline_span shown = {.state = RAFT_TIMELINE_UNKNOWN};
+    struct raft_timeline_span shown = {.state = diagram->states[lane]};
     struct drawn_item *item = NULL;
     for (uint32_t i = 0; i < node->count && node->spans[i].begin < end; i++) {
         struct raft_timeline_span span = node->spans[i];
         const char *name = raft_timeline_role_name(span.state);
-        bool is_down = span.state == RAFT_TIMELINE_DOWN || span.state == RAFT_TIMELINE_PAUSED;
         bool is_same = strcmp(name, raft_timeline_role_name(shown.state)) == 0;
-        if (span.state == RAFT_TIMELINE_UNKNOWN ||
-            (is_same && (span.state != RAFT_TIMELINE_CANDIDATE || span.term == shown.term))) {
+        if (is_same && (span.state != RAFT_TIMELINE_CANDIDATE || span.term == shown.term)) {
             continue;
         }
         if (span.begin < begin) {
-            diagram->roles[lane] = role_of(span.state);
-            diagram->is_down[lane] = is_down;
+            diagram->states[lane] = span.state;
         } else {
             if (!is_same || item == NULL || span.begin > shown.begin + SAME_STEP_NS) {
-                item = add_item(diagram, span.begin, is_down ? END : ROLE, lane);
+                item = add_item(diagram, span.begin, ROLE, lane);
             }
-            item->role = role_of(span.state);
-            snprintf(item->text, TEXT, is_down || span.term == 0 ? "%s" : "%s, term %llu", name,
-                     (ull)span.term);
+            bool has_term =
+                span.term != 0 && span.state != RAFT_TIMELINE_UNKNOWN && !is_stopped(span.state);
+            item->state = span.state;
+            snprintf(item->text, TEXT, has_term ? "%s, term %llu" : "%s", name, (ull)span.term);
         }
         shown = span;
     }
@@ -193,7 +191,12 @@ void diagram_add_roles(struct diagram *diagram, const struct raft_timeline *time
 {
     for (uint32_t lane = 0; lane < diagram->lanes; lane++) {
         const struct raft_timeline_node *node = raft_timeline_find(timeline, diagram->ids[lane]);
-        diagram->is_down[lane] = timeline->is_complete; /* until it starts */
+        if (timeline->is_complete) {
+            diagram->states[lane] = RAFT_TIMELINE_DOWN; /* until it starts */
+        } else if (node != NULL && node->count == 1 &&
+                   node->spans[0].state == RAFT_TIMELINE_UNKNOWN) {
+            continue; /* The events of its role are overwritten, so the view knows more. */
+        }
         if (node != NULL) {
             add_lane(diagram, lane, node, begin, end);
         }

@@ -19,7 +19,8 @@ void diagram_free(struct diagram **diagram); /* NULL is fine */
 /* Shows times since this one; else since the first message. */
 void diagram_set_begin(struct diagram *diagram, uint64_t time);
 
-void diagram_add_message(struct diagram *diagram, const struct raft_message_flow *flow);
+/* Returns false if it cannot be drawn, for example because its sending was not seen. */
+bool diagram_add_message(struct diagram *diagram, const struct raft_message_flow *flow);
 
 /* Sets the roles at the top to those before `begin`, and adds their changes before `end`. */
 void diagram_add_roles(struct diagram *diagram, const struct raft_timeline *timeline,

@@ -25,7 +25,12 @@ enum { TEXT = 160 };
 
 typedef unsigned long long ull;
 
-enum kind { SENT, RECEIVED, ROLE, END, COMMIT, COMMENT }; /* END: it goes down or is paused */
+enum kind { SENT, RECEIVED, ROLE, COMMIT, COMMENT };
+
+static inline bool is_stopped(enum raft_timeline_state state)
+{
+    return state == RAFT_TIMELINE_DOWN || state == RAFT_TIMELINE_PAUSED;
+}
 
 /* Something that happens on the line of a node. */
 struct drawn_item {
@@ -34,8 +39,8 @@ struct drawn_item {
     enum kind kind;
     uint32_t lane;
     uint32_t row;
-    uint32_t arrow; /* of a message */
-    enum raft_role role;
+    uint32_t arrow;                 /* of a message */
+    enum raft_timeline_state state; /* from a change of role on */
     char text[TEXT];
 };
 
@@ -57,10 +62,9 @@ struct diagram {
     uint32_t lanes;
     raft_id ids[RAFT_NODES_MAX];
     char names[RAFT_NODES_MAX][RAFT_SHM_NAME + 8];
-    enum raft_role roles[RAFT_NODES_MAX]; /* at the beginning */
-    bool is_down[RAFT_NODES_MAX];         /* at the beginning */
-    raft_index commits[RAFT_NODES_MAX];   /* highest that was sent */
-    bool has_commits;                     /* diagram_add_commit() was called */
+    enum raft_timeline_state states[RAFT_NODES_MAX]; /* at the beginning */
+    raft_index commits[RAFT_NODES_MAX];              /* highest that was sent */
+    bool has_commits;                                /* diagram_add_commit() was called */
     struct drawn_item *items;
     uint32_t items_count;
     size_t items_room;

@@ -147,7 +147,7 @@ static void write_head(const struct diagram *diagram, uint32_t height, FILE *fil
           ".leader{stroke:#2b8a3e;stroke-width:8}.down{stroke:#c92a2a;stroke-dasharray:2 5}\n"
           ".append{stroke:#1864ab}.reply{stroke:#74a9d8}.vote{stroke:#e67700}\n"
           ".lost{stroke:#c92a2a;stroke-dasharray:5 3}.arrow{fill:none;stroke-width:1.6}\n"
-          ".unseen{stroke:#7b8794;stroke-dasharray:2 3}\n"
+          ".unseen,.unknown{stroke:#7b8794;stroke-dasharray:2 3}\n"
           ".label{font-size:10px;text-anchor:middle;paint-order:stroke;stroke:#fff;"
           "stroke-width:3px}\n"
           ".note{font-size:11px;font-weight:bold;paint-order:stroke;stroke:#fff;stroke-width:4px}\n"
@@ -172,29 +172,26 @@ static void write_head(const struct diagram *diagram, uint32_t height, FILE *fil
  * send and receive before the supervisor tells that it is up. */
 static void write_lane(const struct diagram *diagram, uint32_t lane, uint32_t rows, FILE *file)
 {
-    bool is_down = diagram->is_down[lane];
-    const char *class = is_down ? "down" : raft_role_name(diagram->roles[lane]);
+    enum raft_timeline_state state = diagram->states[lane];
     uint32_t x = lane_x(lane);
     uint32_t y = TOP;
     fprintf(file, "<text x=\"%u\" y=\"%d\" class=\"name\">", x, TOP - 26);
     write_text(file, diagram->names[lane], "</text>\n");
-    fprintf(file, "<text x=\"%u\" y=\"%d\" class=\"label\">%s</text>\n", x, TOP - 10, class);
+    fprintf(file, "<text x=\"%u\" y=\"%d\" class=\"label\">%s</text>\n", x, TOP - 10,
+            raft_timeline_role_name(state));
     for (uint32_t i = 0; i <= diagram->items_count; i++) {
         const struct drawn_item *item = i < diagram->items_count ? &diagram->items[i] : NULL;
-        bool is_role = item != NULL && (item->kind == ROLE || item->kind == END);
+        bool is_role = item != NULL && item->kind == ROLE;
         bool is_up_again =
-            item != NULL && is_down && (item->kind == SENT || item->kind == RECEIVED);
+            item != NULL && is_stopped(state) && (item->kind == SENT || item->kind == RECEIVED);
         if (item != NULL && (item->lane != lane || (!is_role && !is_up_again))) {
             continue;
         }
         uint32_t end = row_y(diagram, item != NULL ? item->row : rows);
-        fprintf(file, "<path class=\"%s\" d=\"M%u %uV%u\"/>\n", class, x, y, end);
+        fprintf(file, "<path class=\"%s\" d=\"M%u %uV%u\"/>\n",
+                is_stopped(state) ? "down" : raft_timeline_role_name(state), x, y, end);
         y = end;
-        is_down = item != NULL && item->kind == END;
-        class = is_down        ? "down"
-                : is_up_again  ? raft_role_name(RAFT_ROLE_FOLLOWER)
-                : item != NULL ? raft_role_name(item->role)
-                               : class;
+        state = is_role ? item->state : RAFT_TIMELINE_UNKNOWN;
     }
 }
 
@@ -269,7 +266,7 @@ static void write_item(const struct diagram *diagram, uint32_t i, FILE *file)
         fprintf(file, "<text x=\"%d\" y=\"%u\" class=\"time\">%.2f ms</text>\n", LEFT - 20, y - 1,
                 (double)(item->time - begin) / 1e6);
     }
-    if (item->kind == ROLE || item->kind == END || item->kind == COMMIT) {
+    if (item->kind == ROLE || item->kind == COMMIT) {
         fprintf(file, "<text x=\"%u\" y=\"%u\" class=\"note\">%s</text>\n", lane_x(item->lane) + 10,
                 y, item->text);
     }
