@@ -91,6 +91,15 @@ END
   assert_output --partial "leave --for out"
 }
 
+@test "trace --election says that messages are overwritten, and shows no later ones" {
+  "$RAFTCTL_BIN" load --rate 2000 > /dev/null 3>&- &
+  until run raftctl trace --election; [[ $output == *"are overwritten"*"no such message"* ]]; do
+    raftctl trace --all -n 1000 > /dev/null # Meanwhile the nodes record all messages.
+  done
+  kill $!
+  wait $! || true
+}
+
 @test "trace marks messages on a cut link as lost" {
   raftctl partition isolate n3
   raftctl wait leader

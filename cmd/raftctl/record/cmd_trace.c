@@ -182,6 +182,19 @@ static void take_election(void *context, const struct raft_message_flow *flow)
     }
 }
 
+/* May records of this node from after `time` be overwritten? id 0 = of any node. */
+static bool is_overwritten(const struct raft_shm *shm, raft_id id, uint64_t time)
+{
+    struct raft_shm_messages_cursor cursor = {.lost = 0};
+    struct raft_shm_message oldest;
+    bool is_found = false;
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        is_found |= raft_shm_messages_read(shm, slot, &cursor, &oldest, 1) == 1 &&
+                    oldest.number > 1 && oldest.real >= time && (id == 0 || oldest.node == id);
+    }
+    return is_found;
+}
+
 /* Takes the messages of the last election, which the nodes have recorded. */
 static void read_election(struct trace *trace, struct raft_flows *flows,
                           struct raft_timeline *timeline)
@@ -190,7 +203,15 @@ static void read_election(struct trace *trace, struct raft_flows *flows,
     trace->election = raft_timeline_election(timeline);
     const struct raft_flows_source source = {trace->call->shm, trace->call->view, take_election,
                                              trace};
+    if (is_overwritten(source.shm, trace->election.leader, trace->election.won)) {
+        trace->reached = UINT64_MAX; /* The oldest appends that are left may not be its first. */
+    }
     raft_flows_read(flows, &source, RAFT_FLOWS_PAST);
+    if (trace->election.begin != 0 && is_overwritten(source.shm, 0, trace->election.begin)) {
+        (void)complain(
+            trace->call, EXIT_DONE,
+            "warning: older records are overwritten, so messages of the election may be missing");
+    }
     if (trace->is_empty) {
         fatal(trace->call, EXIT_FALSE, "%s (raftctl %s starts an election)",
               trace->election.begin == 0 ? "no election was recorded"
@@ -267,8 +288,9 @@ static void follow(struct trace *trace, struct raft_flows *flows, struct raft_sh
     }
     raft_file_close(&ends[1].fd);
     if (flows->reader.cursor.lost > 0) {
-        say(trace->call, "%" PRIu64 " messages were overwritten before they were read",
-            flows->reader.cursor.lost);
+        (void)complain(trace->call, EXIT_DONE,
+                       "warning: %" PRIu64 " messages were overwritten before they were read",
+                       flows->reader.cursor.lost);
     }
 }
 
