@@ -22,6 +22,8 @@ write_until_traced() {
   for line in "${lines[@]}"; do
     assert_regex "$line" '^[0-9:.]+  n[1-3]>n[1-3] +[0-9.]+ ms  append +term [0-9]+, [1-9]'
   done
+  run -0 raftctl trace --type heartbeat -n 1
+  assert_output --regexp ' append +term [0-9]+, 0 after '
 }
 
 @test "trace --json and --link" {
@@ -126,7 +128,7 @@ END
   assert_output --partial "time stands still, so no message arrives: raftctl thaw lets it go on"
   raftctl thaw
   run -0 bash -c "'$RAFTCTL_BIN' trace --type append_reply 2>&1 | head -n 1"
-  assert_output --partial "only heartbeats so far, which are hidden: -a shows them"
+  assert_output --partial "only heartbeats or successful append replies so far, which are hidden"
 }
 
 @test "^C ends trace --svg with a diagram" {

@@ -26,7 +26,10 @@ static const struct option_row trace_options[] = {
     LIST_OPTION(0, "type", "TYPES", "message-types", "only these types: vote,append,.."),
     FLAG_OPTION('a', "all", "heartbeats and successful append replies too"),
     COUNT_OPTION('n', "count", "N", 1, 1000000, "end after so many messages"),
-    {.kind = OPTION_SECONDS, .name = "for", .metavar = "T", .help = "end after this time"},
+    {.kind = OPTION_SECONDS,
+     .name = "for",
+     .metavar = "T",
+     .help = "end after this time; 0 = no limit"},
     FLAG_OPTION('e', "election", "the last election, from what the nodes have recorded"),
     TEXT_OPTION(0, "svg", "FILE", "files", "draw a sequence diagram of the messages (60, or -n)"),
     {.kind = OPTION_END},
@@ -38,8 +41,8 @@ const struct command command_trace = {
     .summary = "show messages live",
     .usage = "",
     .details = "Types: vote, vote_reply, append, append_reply, timeout_now, snapshot, read,\n"
-               "read_reply. A message is printed when it arrives, with its travel time. One\n"
-               "that is overdue is LOST if something shows that, and else \"not seen\".\n"
+               "read_reply, heartbeat. A message is printed when it arrives, with its travel\n"
+               "time. An overdue one is LOST if something shows that, and else \"not seen\".\n"
                "\"1 after 2^3\" is one entry that follows entry 2 of term 3.",
     .options = trace_options,
     .run = run_trace,
@@ -53,17 +56,11 @@ struct trace {
     uint64_t messages_left;                 /* messages to print */
     uint64_t end;                           /* the time at which the trace ends; 0 = it goes on */
     bool is_empty;                          /* no message was shown yet */
-    bool has_hidden;                        /* heartbeats or their replies came, and were hidden */
+    bool has_hidden;                        /* heartbeats or successful replies were hidden */
     struct diagram *diagram;                /* NULL = print */
     struct raft_timeline_election election; /* --election */
     uint64_t reached; /* --election: bit id % 64 = the new leader has sent to this node */
 };
-
-static bool is_heartbeat_or_ack(const struct raft_message *message)
-{
-    return (message->type == RAFT_MESSAGE_APPEND && message->append.count == 0) ||
-           (message->type == RAFT_MESSAGE_APPEND_REPLY && message->append_reply.ok);
-}
 
 static bool is_on_link(const struct trace *trace, const struct raft_message *message)
 {
@@ -131,8 +128,13 @@ static void take_flow(void *context, const struct raft_message_flow *flow)
     struct trace *trace = context;
     const struct raft_message *message = &flow->message;
     char text[RAFT_GATE_TEXT];
-    bool is_type = trace->types == 0 || (trace->types >> message->type & 1) != 0;
-    bool is_hidden = is_heartbeat_or_ack(message) && !options_given(&trace->call->options, "all");
+    bool is_heartbeat = message->type == RAFT_MESSAGE_APPEND && message->append.count == 0;
+    bool is_ack = message->type == RAFT_MESSAGE_APPEND_REPLY && message->append_reply.ok;
+    bool is_wanted_heartbeat = is_heartbeat && (trace->types >> RAFT_BREAK_HEARTBEAT & 1) != 0;
+    bool is_type =
+        trace->types == 0 || (trace->types >> message->type & 1) != 0 || is_wanted_heartbeat;
+    bool is_hidden = (is_heartbeat || is_ack) && !is_wanted_heartbeat &&
+                     !options_given(&trace->call->options, "all");
     bool is_later = trace->end != 0 && (flow->sent != 0 ? flow->sent : flow->received) > trace->end;
     if (trace->messages_left == 0 || is_later || !is_type || !is_on_link(trace, message)) {
         return;
@@ -238,7 +240,9 @@ static bool explain_silence(const struct trace *trace, bool is_last)
     if (trace->call->view->frozen) {
         say(trace->call, "time stands still, so no message arrives: raftctl thaw lets it go on");
     } else if (trace->has_hidden) {
-        say(trace->call, "only heartbeats so far, which are hidden: -a shows them%s",
+        say(trace->call,
+            "only heartbeats or successful append replies so far, which are hidden: -a shows "
+            "them%s",
             is_last ? "" : more);
     } else if (is_last) {
         say(trace->call, "no such message came");
