@@ -173,13 +173,39 @@ static void add_value(struct raft_json *body, const char *key, struct raft_span 
     }
 }
 
+/* A JSON string holds only UTF-8, and our parser refuses the lines that have a NUL in one. */
+static bool is_sendable(struct raft_span text)
+{
+    const uint8_t *bytes = text.data;
+    uint32_t code = 0;
+    for (size_t i = 0, length; i < text.bytes; i += length) {
+        length = raft_text_decode(bytes + i, text.bytes - i, &code);
+        if (length == 0 || code == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void send_command(struct raft_adapter *adapter, struct adapter_request *request,
                          struct raft_span encoded)
 {
     struct raft_kv_command command;
+    char refusal[128] = {RAFT_KV_BAD}; /* The text follows the status byte of the app. */
     if (!raft_kv_decode(encoded, &command) || command.op == RAFT_KV_DEL) {
-        const uint8_t bad = RAFT_KV_BAD;
-        finish(adapter, request, RAFT_REPLY_OK, (struct raft_span){&bad, 1});
+        finish(adapter, request, RAFT_REPLY_OK, (struct raft_span){refusal, 1});
+        return;
+    }
+    const char *bad = !is_sendable(command.key)        ? "key"
+                      : !is_sendable(command.expected) ? "expected value"
+                      : !is_sendable(command.value)    ? "value"
+                                                       : NULL;
+    if (bad != NULL) {
+        raft_text_append(refusal, sizeof refusal,
+                         "the %s is not UTF-8 or has a NUL byte, but the program gets it in JSON; "
+                         "encode it, such as with base64",
+                         bad);
+        finish(adapter, request, RAFT_REPLY_OK, (struct raft_span){refusal, strlen(refusal)});
         return;
     }
     struct raft_json *body = raft_json_object();

@@ -47,6 +47,19 @@ teardown() { cluster_down; }
   assert_line --partial 'not done: n1 answered write with error 11: not now'
 }
 
+@test "own answers: a key or value that JSON cannot carry is refused" {
+  run -1 raftctl put 1 $'\xff'
+  assert_output --partial 'refused: the value is not UTF-8 or has a NUL byte'
+  run -5 raftctl get $'\xfe'
+  assert_output --partial 'refused: the key is not UTF-8 or has a NUL byte'
+  run -1 raftctl cas 1 $'\xff' 2
+  assert_output --partial 'refused: the expected value is not UTF-8'
+  run -1 raftctl put 1 - < <(printf '5\0x')
+  assert_output --partial 'has a NUL byte'
+  raftctl put é ü
+  assert_equal "$(raftctl get é)" ü
+}
+
 @test "own answers: chaos passes a store without a file and cas twice, unless it may kill it" {
   run -0 raftctl chaos --seed 1 --for 0.1
   assert_line --regexp '^requests answered: [1-9][0-9]* get, [1-9][0-9]* put, 0 cas$'
