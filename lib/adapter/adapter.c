@@ -11,6 +11,7 @@
 #include "adapter/internal.h"
 #include "base/hash.h"
 #include "base/text.h"
+#include "program/rules.h"
 #include "raft/known.h"
 
 enum { WHY_BYTES = 512 };
@@ -273,6 +274,11 @@ static bool send_line(struct raft_adapter *adapter, struct raft_program_message 
     raft_adapter_probe_link(adapter, message);
     raft_adapter_remember(adapter, message, line);
     if (strcmp(message->dest, "raftctl") == 0) {
+        if (strcmp(message->type, "applied") == 0 && !raft_rules_can_read_applied(message)) {
+            notice_once(adapter, RAFT_ADAPTER_BAD_REPORT,
+                        "a report of the type applied is not compared: it needs an index that is "
+                        "an integer from 0 on, and a command or a digest");
+        }
         adapter->host->applied(adapter, message);
     }
     if (raft_adapter_probe_take(adapter, message)) {

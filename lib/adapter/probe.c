@@ -218,7 +218,7 @@ static bool send_probe(struct raft_adapter *adapter, raft_id other, int64_t id)
     const char *key =
         body != NULL ? raft_program_find_key(body, adapter->names, RAFT_PROGRAM_TERM) : "";
     (void)snprintf(name, sizeof name, "n%u", probe->voted);
-    probe->kept_id = raft_json_integer(body, "msg_id", -1);
+    probe->kept_id = raft_program_read_number(body, "msg_id");
     bool is_asked = raft_json_integer(body, key, -1) == (int64_t)probe->asked &&
                     strcmp(raft_json_string(request, "src", ""), name) == 0 &&
                     change_request(adapter, request, probe->voted, other, id);

@@ -276,7 +276,7 @@ static void finish_failure(struct raft_adapter *adapter, struct adapter_request 
 {
     const char *text = raft_json_string(body, "text", "");
     bool is_error = strcmp(type, "error") == 0;
-    int64_t code = is_error ? raft_json_integer(body, "code", -1) : -1;
+    int64_t code = is_error ? raft_program_read_number(body, "code") : -1;
     char what[80];
     char result[256] = {RAFT_KV_BAD};
     enum raft_reply_status status = RAFT_REPLY_OK;
@@ -286,7 +286,7 @@ static void finish_failure(struct raft_adapter *adapter, struct adapter_request 
         (void)snprintf(what, sizeof what, "the error code \"%.30s\" (a string, not a number)",
                        raft_json_string(body, "code", ""));
     } else if (is_error) {
-        (void)snprintf(what, sizeof what, "an error without a code");
+        (void)snprintf(what, sizeof what, "an error without a valid code");
     } else if (request->op == RAFT_KV_GET && strcmp(type, "read_ok") == 0) {
         (void)snprintf(what, sizeof what, "a read_ok that has \"%.30s\" but no \"value\"",
                        find_other_value(body));

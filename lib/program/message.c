@@ -71,10 +71,16 @@ static raft_id read_node_id(const char *name)
     return name[0] == 'n' && name[1] != '0' ? raft_text_node(name) : 0;
 }
 
-/* Returns -1 if it is missing or negative. */
-static int64_t read_number(const struct raft_json *body, const char *key)
+int64_t raft_program_read_number(const struct raft_json *body, const char *key)
 {
     int64_t number = raft_json_integer(body, key, -1);
+    if (raft_json_kind(raft_json_get(body, key)) == RAFT_JSON_NUMBER) {
+        char *text = raft_json_text(raft_json_get(body, key));
+        char *end;
+        number = strtoll(text, &end, 10);
+        number = strcmp(end, ".0") == 0 ? number : -1;
+        free(text);
+    }
     return number < 0 ? -1 : number;
 }
 
@@ -118,8 +124,8 @@ static enum raft_error read_envelope(struct raft_program_message *message, char 
     }
     message->from = read_node_id(message->src);
     message->to = read_node_id(message->dest);
-    message->id = read_number(body, "msg_id");
-    message->reply_to = read_number(body, "in_reply_to");
+    message->id = raft_program_read_number(body, "msg_id");
+    message->reply_to = raft_program_read_number(body, "in_reply_to");
     return RAFT_OK;
 }
 

@@ -65,6 +65,10 @@ enum raft_error raft_program_read(const char *line, size_t bytes,
                                   size_t why_bytes) RAFT_MUST_USE;
 void raft_program_message_finish(struct raft_program_message *message);
 
+/* Reads an integer, also one such as 7.0: some libraries write each number as a double. Returns -1
+ * if it is missing, negative or no integer. */
+int64_t raft_program_read_number(const struct raft_json *body, const char *key);
+
 /* Maelstrom gives each message that it delivers the key "id" beside "src". Returns the line of a
  * valid message with this key, unless it has one already. The caller frees it. */
 char *raft_program_add_id(struct raft_span line, uint64_t id);

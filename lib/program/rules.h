@@ -148,6 +148,8 @@ struct raft_program_applied {
     raft_term term;     /* of the node */
     bool is_uncompared; /* no message had allowed this follower to commit the entry */
 };
+/* Does the report have an index, and a command or a digest? */
+bool raft_rules_can_read_applied(const struct raft_program_message *message);
 /* Returns false if there is nothing to compare. */
 bool raft_rules_read_applied(struct raft_facts *facts, const struct raft_program_message *message,
                              struct raft_program_applied *applied);

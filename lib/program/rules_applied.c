@@ -11,15 +11,29 @@
 #include "base/hash.h"
 #include "program/facts_state.h"
 
+/* Returns the digest of a report, else its command; NULL if it has neither. */
+static const struct raft_json *find_compared(const struct raft_json *body)
+{
+    const struct raft_json *digest = raft_json_get(body, "digest");
+    bool has_digest = digest != NULL && raft_json_kind(digest) != RAFT_JSON_NULL;
+    return has_digest ? digest : raft_json_get(body, "command");
+}
+
+bool raft_rules_can_read_applied(const struct raft_program_message *message)
+{
+    const struct raft_json *body = raft_json_get(message->json, "body");
+    return raft_program_read_number(body, "index") >= 0 && find_compared(body) != NULL;
+}
+
 bool raft_rules_read_applied(struct raft_facts *facts, const struct raft_program_message *message,
                              struct raft_program_applied *applied)
 {
     const struct raft_json *body = raft_json_get(message->json, "body");
     const struct raft_json *command = raft_json_get(body, "command");
-    int64_t index = raft_json_integer(body, "index", -1);
-    int64_t after = raft_json_integer(body, "after", -1);
-    int64_t digest = raft_json_integer(body, "digest", -1);
-    if (strcmp(message->type, "applied") != 0 || index < 0 || (digest < 0 && command == NULL)) {
+    int64_t index = raft_program_read_number(body, "index");
+    int64_t after = raft_program_read_number(body, "after");
+    int64_t digest = raft_program_read_number(body, "digest");
+    if (strcmp(message->type, "applied") != 0 || !raft_rules_can_read_applied(message)) {
         return false;
     }
     if (after >= 0 && after != index - 1) {
@@ -29,7 +43,7 @@ bool raft_rules_read_applied(struct raft_facts *facts, const struct raft_program
         return false;
     }
     if (digest < 0) {
-        char *text = raft_json_text_sorted(command);
+        char *text = raft_json_text_sorted(find_compared(body));
         digest = (int64_t)(raft_hash_bytes(RAFT_HASH_SEED, text, strlen(text)) >> 1);
         free(text);
     }

@@ -23,6 +23,8 @@ for line in sys.stdin:
         answer["value"] = store.get(body["key"])
     elif body["type"] == "cas":
         answer = {"type": "write_ok" if os.path.exists("$PWD/odd_cas") else "error", "code": 10}
+    if body.get("key") == "report":
+        print('{"src": "n1", "dest": "raftctl", "body": {"type": "applied", "index": "7", "command": 1}}')
     answer.setdefault("in_reply_to", body["msg_id"])
     print(json.dumps({"src": message["dest"], "dest": message["src"], "body": answer}), flush=True)
 EOF
@@ -58,6 +60,18 @@ teardown() { cluster_down; }
   assert_output --partial 'has a NUL byte'
   raftctl put é ü
   assert_equal "$(raftctl get é)" ü
+}
+
+@test "own answers: a code may be written as 11.0, and a report that cannot be read is named" {
+  raftctl put report 1
+  run -0 raftctl events
+  assert_output --partial 'a report of the type applied is not compared'
+  echo '{"type": "error", "code": 11.0}' > answer
+  run -6 raftctl put 1 8 --at n1
+  assert_line --partial 'not done: n1 answered write with error 11'
+  echo '{"type": "error", "code": 11.5}' > answer
+  run -7 raftctl put 1 8
+  assert_line --partial 'n1 answered write with an error without a valid code'
 }
 
 @test "own answers: chaos passes a store without a file and cas twice, unless it may kill it" {

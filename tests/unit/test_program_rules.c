@@ -377,7 +377,11 @@ static void applied_commands_are_compared(void **state)
     assert_true(apply(&p, "\"index\":3,\"command\":7", &two));
     assert_int_equal(raft_rules_compare_applied(&two, &one, &verdict, text, sizeof text), 1);
     assert_int_equal(verdict.rule, RAFT_PROGRAM_RULE_UNCOMPARED);
-    assert_false(apply(&p, "\"index\":3", &two));
+    assert_true(apply(&p, "\"index\":2,\"digest\":-5", &one));
+    assert_true(apply(&p, "\"index\":2.0,\"digest\":\"a5\"", &two));
+    assert_int_not_equal(one.digest, two.digest);
+    assert_true(apply(&p, "\"index\":2,\"digest\":5.0", &two) && two.digest == 5);
+    assert_false(apply(&p, "\"index\":3,\"digest\":null", &two));
     assert_false(apply(&p, "\"index\":5,\"after\":3,\"digest\":1", &two));
     program_end(&p, "n1 applied entry 5 after entry 3\n");
 }
