@@ -281,8 +281,13 @@ bool raft_program_test(char *why, size_t why_bytes)
         explain_refusal(&failure, why, why_bytes);
         return false;
     }
-    if (program != NULL && raft_program_rest(program, TEST_MS) &&
-        raft_program_set_time(program, &later)) {
+    if (program == NULL) {
+        snprintf(why, why_bytes,
+                 "Freeze is off: its self-test cannot start the program sleep from PATH: %s.",
+                 strerror(failure.number));
+        return false;
+    }
+    if (raft_program_rest(program, TEST_MS) && raft_program_set_time(program, &later)) {
         struct pollfd ended = {.fd = program->socket, .events = POLLIN};
         poll(&ended, 1, TEST_MS);
         raft_program_has_ended(program, &code, &signal);

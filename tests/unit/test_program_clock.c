@@ -428,6 +428,20 @@ static void a_user_without_rights_can_stop_it(void **state)
     assert_int_equal(status, 0);
 }
 
+static void a_self_test_that_cannot_start_says_so(void **state)
+{
+    char why[256];
+    char path[4096];
+    (void)state;
+    skip_without_clock();
+    (void)snprintf(path, sizeof path, "%s", getenv("PATH"));
+    setenv("PATH", "/nonexistent", 1);
+    bool works = raft_program_test(why, sizeof why);
+    setenv("PATH", path, 1);
+    assert_false(works);
+    assert_non_null(strstr(why, "cannot start the program sleep"));
+}
+
 #define WITH(test, program)                                                                        \
     {                                                                                              \
 #test ", " program, test, NULL, NULL, program                                              \
@@ -455,6 +469,7 @@ int main(void)
         cmocka_unit_test(only_short_sleeps_end_on_a_stopped_clock),
         cmocka_unit_test(deadlines_of_posix_timers_keep_their_distance),
         cmocka_unit_test(a_user_without_rights_can_stop_it),
+        cmocka_unit_test(a_self_test_that_cannot_start_says_so),
     };
     if (!raft_process_program(folder, sizeof folder)) {
         return 1;
