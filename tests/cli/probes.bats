@@ -441,6 +441,16 @@ END
   until_true put_says 'n1 is not asked: setup has not succeeded yet'
 }
 
+@test "probes: a setup that fails but matches ok counts as done, and an event says so" {
+  printf '%s\n' "run: python3 -m http.server -b 127.0.0.1 {port}" \
+    "setup: {command: 'sh -c \"echo exists; false\"', ok: exists}" \
+    "put: {command: 'echo {key} {value}', ok: blue}" > recipe.yaml
+  raftctl up 1 -d -f recipe.yaml
+  until_true raftctl put colour blue
+  run -0 raftctl events
+  assert_output --partial "setup has failed, but counts as done because ok matches: n1 answered setup with 'exists"
+}
+
 @test "probes: a refusal counts also if it takes long, and a history has no reads that may be stale" {
   cat > recipe.yaml << END
 run: sh -c 'exec sleep 600' {port}
