@@ -191,7 +191,9 @@ void wire_explain(const struct raft_node *node, struct raft_packet *packet)
     if (packet->kind == RAFT_PACKET_LINE && packet->line.text.bytes > 0) {
         (void)read_packet(packet, &connection, &message);
         packet->line.meaning = raft_program_shown(&message.common);
-        packet->line.meaning.append.entries = NULL; /* They are freed here; their count stays. */
+        if (packet->line.meaning.type == RAFT_MESSAGE_APPEND) {
+            packet->line.meaning.append.entries = NULL; /* They are freed now; their count stays. */
+        }
         raft_program_message_finish(&message.common);
     }
 }
