@@ -185,10 +185,14 @@ bool raft_story_run_until(struct raft_story *story);
 
 /* story_claims.c: the extension of conditions (view/condition_term.h). */
 int raft_story_measure_term(int argc, const char *const *argv);
-/* Judges such a term in words [first, end). If it does not hold, text may get the reason. Returns
- * false if the term is wrong. */
-bool raft_story_judge_term(struct raft_story *story, unsigned first, unsigned end, bool *holds,
-                           char *text, size_t text_bytes);
+struct raft_story_judgement {
+    bool holds;
+    bool is_unknown; /* a program's messages do not show it; then `holds` is false */
+    char text[800];  /* why it does not hold; may be empty */
+};
+/* Judges such a term in words [first, end). Returns false if the term is wrong. */
+bool raft_story_judge_term(struct raft_story *story, unsigned first, unsigned end,
+                           struct raft_story_judgement *result);
 
 /* story_options.c: writes the options of the line as "count=3", and puts them behind all others. */
 bool raft_story_arrange(struct raft_story *story, const char *options, const char *usage);

@@ -23,10 +23,10 @@ struct claim {
     char actual[400]; /* the actual state, for the message */
 };
 
-static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end, bool *holds,
-                        char *text, size_t text_bytes);
-static bool judge_counts(struct raft_story *story, const char *word, bool *holds, char *text,
-                         size_t text_bytes);
+static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end,
+                        struct raft_story_judgement *result);
+static bool judge_counts(struct raft_story *story, const char *word,
+                         struct raft_story_judgement *result);
 static bool judge_claim(struct raft_story *story, struct claim *claim);
 static bool judge_number(struct raft_story *story, struct claim *claim, const char *value,
                          uint64_t actual);
@@ -102,30 +102,31 @@ int raft_story_measure_term(int argc, const char *const *argv)
     return strcmp(argv[0], "converged") == 0 ? 1 : 0;
 }
 
-bool raft_story_judge_term(struct raft_story *story, unsigned first, unsigned end, bool *holds,
-                           char *text, size_t text_bytes)
+bool raft_story_judge_term(struct raft_story *story, unsigned first, unsigned end,
+                           struct raft_story_judgement *result)
 {
     struct raft_sim *sim = raft_story_world(story);
     const char *word = story->words[first];
     const char *last = story->words[end - 1];
-    *holds = true;
+    *result = (struct raft_story_judgement){.holds = true};
     if (strcmp(word, "converged") == 0) {
-        *holds = raft_sim_is_converged(sim);
+        result->holds = raft_sim_is_converged(sim);
         return true;
     }
     if (strncmp(word, "hash=", 5) == 0) {
         char actual[20];
         (void)snprintf(actual, sizeof actual, "%016llx", (unsigned long long)raft_sim_hash(sim));
-        *holds = strcmp(word + 5, actual) == 0;
-        raft_text_format(text, text_bytes, "the run differs from the recorded one: hash %s, not %s",
-                         actual, word + 5);
+        result->holds = strcmp(word + 5, actual) == 0;
+        raft_text_format(result->text, sizeof result->text,
+                         "the run differs from the recorded one: hash %s, not %s", actual,
+                         word + 5);
         return true;
     }
     if (end == first + 1 && !is_node_set(word)) {
-        return judge_counts(story, word, holds, text, text_bytes);
+        return judge_counts(story, word, result);
     }
     if (is_claim(last)) {
-        return judge_nodes(story, first, end, holds, text, text_bytes);
+        return judge_nodes(story, first, end, result);
     }
     return raft_story_fail(
         story,
@@ -154,9 +155,24 @@ static bool is_unknown(const struct claim *claim)
     return false;
 }
 
+/* All claims must hold. So one that is false decides, also after one that is unknown. */
+static void add_claim(const struct claim *claim, struct raft_story_judgement *result)
+{
+    if (is_unknown(claim) && result->holds) {
+        *result = (struct raft_story_judgement){.is_unknown = true};
+        raft_text_format(result->text, sizeof result->text,
+                         "the messages of n%u do not show whether it is %s", claim->id,
+                         claim->word);
+    } else if (!is_unknown(claim) && !claim->holds && (result->holds || result->is_unknown)) {
+        *result = (struct raft_story_judgement){.holds = false};
+        raft_text_format(result->text, sizeof result->text, "n%u is not %s: %s", claim->id,
+                         claim->word, claim->actual);
+    }
+}
+
 /* Judges sets of nodes, followed by the claims for each node. */
-static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end, bool *holds,
-                        char *text, size_t text_bytes)
+static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end,
+                        struct raft_story_judgement *result)
 {
     raft_story_set set = 0;
     for (; is_node_set(story->words[first]) || set == 0; first++) {
@@ -177,24 +193,15 @@ static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end, 
             if (!judge_claim(story, &claim)) {
                 return false;
             }
-            if (*holds && is_unknown(&claim)) {
-                *holds = false;
-                raft_text_format(text, text_bytes,
-                                 "the messages of n%u do not show whether it is %s", id,
-                                 claim.word);
-            } else if (*holds && !claim.holds) {
-                *holds = false;
-                raft_text_format(text, text_bytes, "n%u is not %s: %s", id, claim.word,
-                                 claim.actual);
-            }
+            add_claim(&claim, result);
         }
     }
     return true;
 }
 
 /* Judges "packets<=30", "bytes<=2000" or "installs>=1" since the last `count`. */
-static bool judge_counts(struct raft_story *story, const char *word, bool *holds, char *text,
-                         size_t text_bytes)
+static bool judge_counts(struct raft_story *story, const char *word,
+                         struct raft_story_judgement *result)
 {
     struct raft_sim_counts now;
     uint64_t wanted;
@@ -208,8 +215,9 @@ static bool judge_counts(struct raft_story *story, const char *word, bool *holds
     if (!raft_story_number(story, strchr(word, '=') + 1, &wanted)) {
         return false;
     }
-    *holds = strchr(word, '<') != NULL ? actual <= wanted : actual >= wanted;
-    raft_text_format(text, text_bytes, "not true: %s (%llu)", word, (unsigned long long)actual);
+    result->holds = strchr(word, '<') != NULL ? actual <= wanted : actual >= wanted;
+    raft_text_format(result->text, sizeof result->text, "not true: %s (%llu)", word,
+                     (unsigned long long)actual);
     return true;
 }
 

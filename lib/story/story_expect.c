@@ -40,14 +40,16 @@ static bool parse(struct expectation *expectation, unsigned end)
  * story_claims.c. For a breakpoint or a substate, sets what `wait` would learn from events. Returns
  * false if the term is invalid in a story. */
 static bool update_term(const struct expectation *expectation, struct raft_condition_term *term,
-                        char text[TEXT_BYTES])
+                        struct raft_story_judgement *result)
 {
     struct raft_story *story = expectation->story;
     const struct raft_hit *hit = raft_sim_hit(story->sim);
     if (term->kind == RAFT_CONDITION_EXTENSION) {
-        return raft_story_judge_term(story, expectation->first + (unsigned)term->first,
-                                     expectation->first + (unsigned)term->end, &term->seen, text,
-                                     TEXT_BYTES);
+        bool good = raft_story_judge_term(story, expectation->first + (unsigned)term->first,
+                                          expectation->first + (unsigned)term->end, result);
+        /* An unknown term holds neither with `not` nor without it. */
+        term->seen = result->is_unknown ? term->negated : result->holds;
+        return good;
     }
     if (term->kind == RAFT_CONDITION_BREAK) {
         term->seen = hit != NULL && (term->number == 0 || term->number == hit->id);
@@ -71,11 +73,11 @@ static bool evaluate(struct expectation *expectation)
 {
     struct raft_story *story = expectation->story;
     struct raft_condition *condition = expectation->condition;
-    char text[TEXT_BYTES];
+    struct raft_story_judgement unused;
     bool needs_view = false;
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         needs_view |= condition->terms[i].kind != RAFT_CONDITION_EXTENSION;
-        if (!update_term(expectation, &condition->terms[i], text)) {
+        if (!update_term(expectation, &condition->terms[i], &unused)) {
             return false;
         }
     }
@@ -95,13 +97,15 @@ static bool fail_unmet(const struct expectation *expectation, const char *before
 {
     struct raft_story *story = expectation->story;
     struct raft_condition_term *term = expectation->condition->terms;
+    struct raft_story_judgement result = {.text = ""};
     char text[TEXT_BYTES] = "";
     while (term->holds) {
         term++;
     }
     story->is_unmet = true;
-    if (!term->negated && update_term(expectation, term, text) && text[0] != '\0') {
-        return raft_story_fail(story, "%s%s", before, text);
+    if (update_term(expectation, term, &result) && result.text[0] != '\0' &&
+        (!term->negated || result.is_unknown)) {
+        return raft_story_fail(story, "%s%s", before, result.text);
     }
     FILE *file = fmemopen(text, sizeof text, "w");
     ASSERT(file != NULL);

@@ -155,6 +155,9 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   echo 'expect leader applied=1+' >> s.story
   run ! raftctl sim --story s.story -- "$python" "$root/clusters/own/raft.py"
   assert_output --regexp 'the messages of n[1-3] do not show whether it is applied=1\+'
+  sed -i '$s/.*/expect not leader follower applied=1+\nexpect not leader applied=1+/' s.story
+  run -1 raftctl sim --story s.story -- "$python" "$root/clusters/own/raft.py"
+  assert_output --regexp 's.story:6: the messages of n[1-3] do not show whether it is applied=1\+'
 }
 
 @test "sim PROGRAM: a hint names the first step that was not seen" {
