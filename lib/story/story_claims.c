@@ -18,7 +18,8 @@ enum { TERMS_MAX = 4096 };
 struct claim {
     const char *word;
     raft_id id;
-    const struct raft_node_status *status; /* NULL = it is down */
+    bool is_up;
+    const struct raft_node_status *status; /* all 0 if it is down */
     bool holds;
     char actual[400]; /* the actual state, for the message */
 };
@@ -35,7 +36,8 @@ static bool judge_node(struct raft_story *story, struct claim *claim, const char
 static void judge_name(struct claim *claim, const char *value, const char *actual);
 static bool judge_members(struct raft_story *story, struct claim *claim, const char *value,
                           uint32_t flags);
-static bool judge_seen(struct raft_story *story, struct claim *claim, const char *value);
+static bool judge_substate(struct raft_story *story, struct claim *claim, const char *value,
+                           uint32_t mask);
 static bool judge_log(struct raft_story *story, struct claim *claim, const char *value);
 static bool judge_value(struct raft_story *story, struct claim *claim, const char *value);
 
@@ -147,7 +149,7 @@ static bool is_unknown(const struct claim *claim)
                  {"vote=", RAFT_KNOWN_VOTE},       {"substate=", RAFT_KNOWN_SUBSTATE},
                  {"leader=", RAFT_KNOWN_LEADER},   {"leader", RAFT_KNOWN_ROLE},
                  {"follower", RAFT_KNOWN_ROLE},    {"candidate", RAFT_KNOWN_ROLE}};
-    for (size_t i = 0; claim->status != NULL && i < sizeof needs / sizeof needs[0]; i++) {
+    for (size_t i = 0; i < sizeof needs / sizeof needs[0]; i++) {
         if (strncmp(claim->word, needs[i].beginning, strlen(needs[i].beginning)) == 0) {
             return (claim->status->unknown & needs[i].field) != 0;
         }
@@ -186,10 +188,10 @@ static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end,
         if ((set >> (id - 1) & 1) == 0) {
             continue;
         }
-        struct raft_node_status status;
+        struct raft_node_status status = {.unknown = 0};
         bool is_up = raft_sim_status(story->sim, id, &status);
         for (unsigned i = first; i < end; i++) {
-            struct claim claim = {story->words[i], id, .status = is_up ? &status : NULL};
+            struct claim claim = {story->words[i], id, is_up, .status = &status};
             if (!judge_claim(story, &claim)) {
                 return false;
             }
@@ -225,22 +227,21 @@ static bool judge_claim(struct raft_story *story, struct claim *claim)
 {
     const char *equals = strchr(claim->word, '=');
     if (strcmp(claim->word, "down") == 0 || strcmp(claim->word, "up") == 0) {
-        claim->holds = (claim->status == NULL) == (claim->word[0] == 'd');
-        (void)snprintf(claim->actual, sizeof claim->actual, "%s",
-                       claim->status == NULL ? "down" : "up");
+        judge_name(claim, claim->word, claim->is_up ? "up" : "down");
         return true;
     }
     if (strncmp(claim->word, "log=", 4) == 0) {
         return judge_log(story, claim, claim->word + 4);
     }
-    if (claim->status == NULL) {
+    if (equals == NULL) {
+        judge_name(claim, claim->word, raft_role_name(claim->status->core.role));
+    } else if (!judge_value(story, claim, equals + 1)) {
+        return false;
+    }
+    if (!claim->is_up) {
+        claim->holds = false;
         (void)snprintf(claim->actual, sizeof claim->actual, "it is down");
-        return true;
     }
-    if (equals != NULL) {
-        return judge_value(story, claim, equals + 1);
-    }
-    judge_name(claim, claim->word, raft_role_name(claim->status->core.role));
     return true;
 }
 
@@ -277,11 +278,13 @@ static bool judge_value(struct raft_story *story, struct claim *claim, const cha
         return judge_node(story, claim, value, key[0] == 'v' ? core->vote : core->leader);
     }
     if (strcmp(key, "seen") == 0) {
-        return judge_seen(story, claim, value);
+        (void)snprintf(claim->actual, sizeof claim->actual, "it was not seen");
+        return judge_substate(story, claim, value, raft_sim_process(story->sim, claim->id)->seen);
     }
     if (strcmp(key, "substate") == 0) {
-        judge_name(claim, value, raft_substate_name(core->substate));
-        return true;
+        (void)snprintf(claim->actual, sizeof claim->actual, "%s",
+                       raft_substate_name(core->substate));
+        return judge_substate(story, claim, value, UINT32_C(1) << core->substate);
     }
     return raft_story_fail(story, "no such thing to expect: %s", claim->word);
 }
@@ -344,17 +347,15 @@ static bool judge_members(struct raft_story *story, struct claim *claim, const c
     return true;
 }
 
-/* Was the node in the substate since the command began? It may last for one step only. */
-static bool judge_seen(struct raft_story *story, struct claim *claim, const char *value)
+/* The claim holds if the substate with this name is in the mask. */
+static bool judge_substate(struct raft_story *story, struct claim *claim, const char *value,
+                           uint32_t mask)
 {
-    uint32_t seen = raft_sim_process(story->sim, claim->id)->seen;
     for (int i = 0; i < RAFT_SUBSTATE_COUNT; i++) {
-        if (strcmp(value, raft_substate_name((enum raft_substate)i)) != 0) {
-            continue;
+        if (strcmp(value, raft_substate_name((enum raft_substate)i)) == 0) {
+            claim->holds = (mask >> i & 1) != 0;
+            return true;
         }
-        claim->holds = (seen >> i & 1) != 0;
-        (void)snprintf(claim->actual, sizeof claim->actual, "it was not seen");
-        return true;
     }
     return raft_story_fail(story, "no such substate: %s", value);
 }
