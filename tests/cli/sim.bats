@@ -91,6 +91,16 @@ teardown() { cluster_down; }
   assert_output --partial "no checker is called configuration"
 }
 
+@test "sim --report does not list a checker that was left out as held" {
+  printf 'nodes 3\nstart all\nwipe n1\nrun for 1ms\n' >wipe.story
+  raftctl sim --story wipe.story --report wipe.html
+  assert_equal "$(grep -Eo '"state": ?"not_checked"' wipe.html | wc -l)" 16
+  printf 'seed 1 nodes=1 time=60ms faults=none without=liveness,catch-up\n' >seed.story
+  raftctl sim --story seed.story --report seed.html
+  assert_equal "$(grep -Eo '"state": ?"not_checked"' seed.html | wc -l)" 2
+  grep -Eq '"name": ?"catch-up", ?"state": ?"not_checked"' seed.html
+}
+
 @test "sim --story plays a story" {
   run -0 raftctl sim --story "$BATS_TEST_DIRNAME/../stories/election.story"
   assert_output --partial "-> leader"

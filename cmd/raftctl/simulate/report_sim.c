@@ -29,10 +29,9 @@ static void sample_table(struct record_sim *sim, struct raft_view *view)
     record_sim_step(sim, view);
 }
 
-/* Lists the failed checker, if any, and all others as "held". For a user's program it lists only
- * the failure, because its messages may not show enough for the other checks. */
-static struct raft_json *list_checks(const struct raft_player *player,
-                                     const struct raft_guest *guest)
+/* Lists the failed checker, if any, and then all others. For a user's program it lists only the
+ * failure, because its messages may not show enough for the other checks. */
+static struct raft_json *list_checks(struct raft_player *player, const struct raft_guest *guest)
 {
     struct raft_json *checks = raft_json_array();
     const char *failed;
@@ -52,12 +51,17 @@ static struct raft_json *list_checks(const struct raft_player *player,
             raft_json_add_string(list, NULL, raft_json_string_at(messages, i));
         }
     }
+    const struct raft_sim *world = raft_player_world(player);
+    uint32_t without = world != NULL ? world->audit->without : 0;
+    const char *why =
+        without == RAFT_SIM_UNCHECKED ? "it ended at a wipe or poke" : "it was left out";
     for (uint32_t i = 0; guest == NULL && raft_check_list[i] != NULL; i++) {
         if (strcmp(failed, raft_check_list[i]->name) != 0) {
             struct raft_json *json = raft_json_add_object(checks, NULL);
             raft_json_add_string(json, "name", raft_check_list[i]->name);
-            raft_json_add_string(json, "state", "held");
-            raft_json_add_null(json, "text");
+            bool has_run = (without >> i & 1) == 0;
+            raft_json_add_string(json, "state", has_run ? "held" : "not_checked");
+            raft_json_add_string(json, "text", has_run ? NULL : why);
         }
     }
     return checks;
