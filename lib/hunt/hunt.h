@@ -44,6 +44,7 @@ struct raft_hunt_plan {
     raft_time election_timeout; /* the shortest one of the nodes: T= of the story */
     raft_time heartbeat;        /* beat= of the story */
     uint32_t snapshot_every;    /* snapshot= of the story; 0 = none */
+    char without[256];          /* without= of the story; "" = all checkers run */
     bool is_builtin_raft;       /* not a user's program: the seed also chooses its options */
 };
 

@@ -84,10 +84,11 @@ static void write_head(struct story_writer *writer)
         raft_text_append(more, sizeof more, " tries=200");
     }
     write_step(writer,
-               "nodes %u T=%" PRIu64 "ms beat=%" PRIu64 "ms seed=%" PRIu64 "%s%s%s\nstart all",
+               "nodes %u T=%" PRIu64 "ms beat=%" PRIu64 "ms seed=%" PRIu64 "%s%s%s%s%s\nstart all",
                plan->nodes, writer->timeout_ms, writer->beat_ms, plan->seed, more,
                lacks_pre_vote ? " prevote=off checkquorum=off" : "",
-               sends_singly ? " batch=1 inflight=1" : "");
+               sends_singly ? " batch=1 inflight=1" : "",
+               plan->without[0] != '\0' ? " without=" : "", plan->without);
 }
 
 char *raft_hunt_write(const struct raft_hunt_plan *plan)

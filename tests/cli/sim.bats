@@ -101,6 +101,14 @@ teardown() { cluster_down; }
   grep -Eq '"name": ?"catch-up", ?"state": ?"not_checked"' seed.html
 }
 
+@test "sim --for says what it has not checked, and its stories leave the checkers out" {
+  run -0 raftctl sim --seeds 1..1 --for 600 --without commitment,thrift
+  assert_line "Not checked: the checkers commitment,thrift."
+  printf 'nodes 3 without=thrift\nstart all\nrun for 1ms\n' >some.story
+  raftctl sim --story some.story --report some.html
+  grep -Eq '"name": ?"thrift", ?"state": ?"not_checked"' some.html
+}
+
 @test "sim --story plays a story" {
   run -0 raftctl sim --story "$BATS_TEST_DIRNAME/../stories/election.story"
   assert_output --partial "-> leader"

@@ -64,7 +64,9 @@ static void test_a_player_repeats_a_story_step_by_step(void **state)
         char message[200];
         struct raft_hunt_plan plan = make_plan(seed, 3);
         plan.kind = (enum raft_hunt_kind)(seed % RAFT_HUNT_KIND_COUNT);
+        (void)snprintf(plan.without, sizeof plan.without, "thrift");
         char *story = raft_hunt_write(&plan);
+        assert_non_null(strstr(story, " without=thrift\nstart all\n"));
         struct raft_player *player = raft_player_open(story, message, sizeof message);
         assert_string_equal(message, "");
         assert_true(raft_player_go(player, raft_player_end(player)));

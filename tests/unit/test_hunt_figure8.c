@@ -40,7 +40,12 @@ static bool fails(void *context, const char *text)
 
 static void find_and_shrink(struct hunt *hunt, enum raft_hunt_kind kind)
 {
-    struct raft_hunt_plan plan = {0, 3, kind, RAFT_HUNT_FAULTS, 100 * 1000, 20 * 1000, 0, true};
+    struct raft_hunt_plan plan = {.nodes = 3,
+                                  .kind = kind,
+                                  .faults = RAFT_HUNT_FAULTS,
+                                  .election_timeout = 100 * 1000,
+                                  .heartbeat = 20 * 1000,
+                                  .is_builtin_raft = true};
     char *story = NULL;
     do {
         free(story);

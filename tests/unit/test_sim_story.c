@@ -31,6 +31,7 @@ static const struct wrong wrongs[] = {
     {"nodes 3\nfor $x in 1..3\nstart n$x\nexpect n3 up\nend", "4: n3 is not up"},
     {"nodes 3\nfor $x in 1..z\nend", "2: not a range: 1..z"},
     {"nodes 3\nfor $x in 1..99999\nend", "2: more than 10000 rounds"},
+    {"nodes 3 without=luck", "1: no checker is called luck"},
     {"nodes 3 batch=0", "1: not a size: batch=0"},
     {"nodes 3\nuntil leader", "2: until campaign, vote, lead, append, confirm or commit, not"},
     {"nodes 3\nuntil vote within=3", "2: not a time"},

@@ -183,7 +183,7 @@ static void save(struct finding *finding)
 {
     const struct sim_search *search = finding->search;
     bool has_names = choose_names(finding);
-    if (!has_names || search->without != 0 || !write_page(finding)) {
+    if (!has_names || !write_page(finding)) {
         finding->page[0] = '\0';
     }
     append(finding->again, sizeof finding->again, "raftctl sim --story %s%s", finding->path,
@@ -258,8 +258,8 @@ static void print_finding(const struct finding *finding)
            verdicts[search->worst.verdict].word, finding->found_after);
     print_lines(stdout, head, search->worst.text, 1);
     print_lines(stdout, "  rule:    ", raft_json_string(report->verdict, "rule", ""), 1);
-    print_lines(stdout, "  causes:  ",
-                sim_causes(search->guest, find_report(search)->verdict, search->worst.checker),
+    print_lines(stdout,
+                "  causes:  ", sim_causes(search->guest, report->verdict, search->worst.checker),
                 ERROR_LINES);
     for (size_t i = 0; i < raft_json_count(messages); i++) {
         print_lines(stdout, "  message: ", raft_json_string_at(messages, i), 1);
@@ -286,6 +286,10 @@ static struct raft_json *list_unchecked(const struct sim_search *search)
     char text[200 + RAFT_LIVE_WHY_BYTES] = "the faults ";
     if (left_out != 0) {
         raft_sim_faults_text(left_out, text + strlen(text), sizeof text - strlen(text));
+        raft_json_add_string(list, NULL, text);
+    }
+    if (search->plan.without[0] != '\0') {
+        (void)snprintf(text, sizeof text, "the checkers %s", search->plan.without);
         raft_json_add_string(list, NULL, text);
     }
     text[0] = '\0';
@@ -373,8 +377,7 @@ static void print_json(const struct finding *finding)
     add_text(json, "checker", search->worst.checker);
     add_text(json, "broken", search->worst.text);
     add_text(json, "rule", raft_json_string(report->verdict, "rule", NULL));
-    add_text(json, "causes",
-             sim_causes(search->guest, find_report(search)->verdict, search->worst.checker));
+    add_text(json, "causes", sim_causes(search->guest, report->verdict, search->worst.checker));
     struct raft_json *messages = raft_json_add_array(json, "messages");
     for (size_t i = 0; i < raft_json_count(proofs); i++) {
         raft_json_add_string(messages, NULL, raft_json_string_at(proofs, i));

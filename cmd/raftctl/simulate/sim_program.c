@@ -99,6 +99,7 @@ static int read_plan(struct sim_search *search)
     const char *faults = options_text(&call->options, "faults", "all");
     struct raft_hunt_plan *plan = &search->plan;
     char wrong[400];
+    uint32_t without;
     plan->nodes = (uint32_t)options_number(&call->options, "nodes", NODES_DEFAULT);
     plan->snapshot_every = (uint32_t)options_number(&call->options, "snapshot-every", 0);
     plan->is_builtin_raft = !has_program(call);
@@ -113,10 +114,13 @@ static int read_plan(struct sim_search *search)
         return complain(call, EXIT_USAGE, "--faults: a search has only these: %s", wrong);
     }
     plan->faults &= RAFT_HUNT_FAULTS;
-    if (!raft_check_parse(options_text(&call->options, "without", "none"), &search->without, wrong,
+    if (!raft_check_parse(options_text(&call->options, "without", "none"), &without, wrong,
                           sizeof wrong)) {
         return complain(call, EXIT_USAGE, "no checker is called %s (raftctl help sim lists them)",
                         wrong);
+    }
+    if (without != 0) {
+        raft_check_text(without, plan->without, sizeof plan->without);
     }
     if (!raft_program_names_add(&search->names, options_text(&call->options, "fields", ""), wrong,
                                 sizeof wrong)) {

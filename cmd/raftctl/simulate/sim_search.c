@@ -34,7 +34,6 @@ static struct raft_story *begin_story(const struct sim_search *search, FILE *out
     story.guest = raft_guest_nodes(search->guest);
     story.out = out;
     story.seed_offset = search->seed_offset;
-    story.options.without = search->without;
     story.options.topics = out == NULL ? 0 : story.options.topics;
     if (out != NULL && options_given(&search->call->options, "trace")) {
         story.options.topics |= RAFT_SIM_MESSAGES;

@@ -68,7 +68,6 @@ struct sim_search {
     struct raft_guest *guest; /* of this process; NULL = our Raft */
     struct raft_hunt_plan plan;
     raft_time time;       /* of one seed, at least */
-    uint32_t without;     /* our Raft: checkers that do not run */
     uint32_t seed_offset; /* as in struct raft_story */
     char name[64];        /* of the files of a finding */
     char words[PATH_MAX]; /* the arguments that run the same nodes again */
