@@ -154,6 +154,24 @@ teardown() { cluster_down; }
   assert [ ! -e small ]
 }
 
+@test "sim names the options that have no effect" {
+  printf 'nodes 1\nstart all\n' >a.story
+  run -0 raftctl sim --story a.story --nodes 5 --churn
+  assert_line "--nodes has no effect with a story"
+  assert_line "--churn has no effect with a story"
+  run -0 raftctl sim a.story --report a.html --seed 3
+  assert_line "--seed has no effect with a story"
+  run -0 raftctl sim --seeds 1..1 --nodes 1 --time 10 --faults none --choices some
+  assert_line --index 0 "--choices has no effect with --seeds"
+  assert_line --index 1 --partial "1 held"
+  run -1 raftctl sim --replay nosuch --choices some
+  assert_line "--choices has no effect with --replay"
+  run -4 raftctl sim --from nosuch --faults none
+  assert_line "--faults has no effect with --from"
+  run -2 raftctl sim --for 0 -- a.story
+  assert_output --partial "a story has its own nodes and faults"
+}
+
 @test "sim refuses bad options" {
   run -2 raftctl sim --faults nosuch
   assert_output --partial 'no fault is called "nosuch"'

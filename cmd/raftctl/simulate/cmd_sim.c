@@ -129,6 +129,10 @@ enum { FROM_DEFAULT_MS = 2000 };
 enum { SHRINK_RUNS = 5000, PATH_BYTES = 512 };
 enum { CHOICES_BYTES_MAX = 256 * 1024 * 1024 };
 
+/* The options that describe the world of a seed, and those that record its run. */
+#define WORLD_OPTIONS  "nodes faults churn without "
+#define RECORD_OPTIONS "choices minimise "
+
 /* The running trial, for the message after a failed assertion. */
 static struct crash_note {
     const struct raft_sim_trial *trial;
@@ -154,6 +158,17 @@ static int write_recording(struct call *call, const struct raft_sim_recording *r
 static void print_line(void *file, const char *text);
 static void note_crash(const char *file, int line, const char *text);
 
+/* Names the given options that a mode does not use. The names have blanks between them. */
+static void warn_unused(const struct call *call, const char *mode, const char *names)
+{
+    char name[16];
+    for (int bytes = 0; sscanf(names, "%15s%n", name, &bytes) == 1; names += bytes) {
+        if (options_given(&call->options, name)) {
+            say(call, "--%s has no effect with %s", name, mode);
+        }
+    }
+}
+
 static int run_sim(struct call *call)
 {
     struct raft_sim_trial trial = {.nodes = 0};
@@ -168,6 +183,7 @@ static int run_sim(struct call *call)
         !options_given(options, "report")) {
         story = call->argv[0];
     } else if (call->argc > 0 && !is_search) {
+        warn_unused(call, "a story", WORLD_OPTIONS RECORD_OPTIONS "time seed seeds replay from");
         return sim_stories_report(call, options_text(options, "report", NULL));
     }
     bool has_seed = options_given(options, "seed");
@@ -201,6 +217,7 @@ static int run_sim(struct call *call)
         return code;
     }
     if (is_shown && replay == NULL) {
+        warn_unused(call, "--top, --svg and --report", "choices");
         return sim_open_trial(call, &trial);
     }
     return run_trials(call, &trial, replay, seeds);
@@ -288,6 +305,7 @@ static int run_seeds(struct call *call, struct raft_sim_trial *trial, const char
     struct raft_sim_result result = {.events = 0};
     uint64_t first;
     uint64_t last;
+    warn_unused(call, "--seeds", RECORD_OPTIONS);
     if (!sim_parse_range(range, &first, &last)) {
         return complain(call, EXIT_USAGE, "--seeds wants A..B, not %s", range);
     }
@@ -330,6 +348,7 @@ static int run_replay(struct call *call, struct raft_sim_trial *trial, const cha
 {
     struct raft_sim_recording recording = {0};
     struct raft_sim_result result = {.events = 0};
+    warn_unused(call, "--replay", WORLD_OPTIONS "time choices");
     int code = read_choices(call, trial, &recording, path);
     if (code != EXIT_DONE || sim_is_opened(call)) {
         raft_sim_recording_finish(&recording);
@@ -398,6 +417,7 @@ static int shrink(struct call *call, const struct raft_sim_trial *trial,
 static int run_story(struct call *call, const char *path)
 {
     char *text = NULL;
+    warn_unused(call, "a story", WORLD_OPTIONS RECORD_OPTIONS "time");
     int code = sim_read_story(call, path, &text);
     if (code == EXIT_DONE) {
         code = play_story(call, text, strcmp(path, "-") == 0 ? "stdin" : path);
@@ -420,6 +440,7 @@ static int play_story(const struct call *call, const char *text, const char *nam
 /* Plays the state of a frozen cluster as a story. Without --top, the story runs for --time. */
 static int run_from(struct call *call, const char *cluster)
 {
+    warn_unused(call, "--from", WORLD_OPTIONS RECORD_OPTIONS);
     char *story = sim_from(call, cluster);
     if (!options_given(&call->options, "top")) {
         size_t bytes = strlen(story) + 40;

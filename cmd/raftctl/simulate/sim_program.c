@@ -47,7 +47,7 @@ static const char *find_conflict(const struct call *call)
 {
     const struct options *options = &call->options;
     bool is_lab = options_given(options, "lab");
-    bool is_story = options_given(options, "story");
+    bool is_story = options_given(options, "story") || (options->argc > 0 && !has_program(call));
     bool is_many = options_given(options, "seeds") || options_given(options, "for");
     if (options->plain > 0) {
         return "a PROGRAM stands after --, and a story for it after --story";
@@ -70,8 +70,7 @@ static const char *find_conflict(const struct call *call)
     if (is_story && (is_many || options_given(options, "nodes") || options_given(options, "time") ||
                      options_given(options, "faults"))) {
         return "a story has its own nodes and faults: leave out --seeds, --for, --nodes, --time "
-               "and "
-               "--faults";
+               "and --faults";
     }
     bool is_one_run = !is_many && (is_story || options_given(options, "seed"));
     if ((options_given(options, "top") || options_given(options, "svg")) && !is_one_run) {
