@@ -282,7 +282,7 @@ static void print_finding(const struct finding *finding)
 static struct raft_json *list_unchecked(const struct sim_search *search)
 {
     struct raft_json *list = raft_json_array();
-    uint64_t left_out = RAFT_HUNT_FAULTS & ~search->plan.faults;
+    uint64_t left_out = (RAFT_HUNT_FAULTS | search->named_faults) & ~search->plan.faults;
     char text[200 + RAFT_LIVE_WHY_BYTES] = "the faults ";
     if (left_out != 0) {
         raft_sim_faults_text(left_out, text + strlen(text), sizeof text - strlen(text));

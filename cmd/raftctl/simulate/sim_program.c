@@ -108,9 +108,16 @@ static int read_plan(struct sim_search *search)
     if (!raft_sim_faults_parse(faults, &plan->faults, wrong, sizeof wrong)) {
         return complain(call, EXIT_USAGE, "--faults: %s", wrong);
     }
-    if ((plan->faults & ~(uint64_t)RAFT_HUNT_FAULTS) != 0 && strncmp(faults, "all", 3) != 0) {
+    bool has_all = strncmp(faults, "all", 3) == 0;
+    char named[1024] = ""; /* the list without its first word `all` */
+    append(named, sizeof named, "none%s%s", has_all ? "" : ",", faults + (has_all ? 3 : 0));
+    if (raft_sim_faults_parse(named, &search->named_faults, wrong, sizeof wrong) &&
+        (search->named_faults & ~(uint64_t)RAFT_HUNT_FAULTS) != 0) {
         raft_sim_faults_text(RAFT_HUNT_FAULTS, wrong, sizeof wrong);
-        return complain(call, EXIT_USAGE, "--faults: a search has only these: %s", wrong);
+        if (!has_all) {
+            return complain(call, EXIT_USAGE, "--faults: a search has only these: %s", wrong);
+        }
+        say(call, "--faults: a search has only these: %s", wrong);
     }
     plan->faults &= RAFT_HUNT_FAULTS;
     if (!raft_check_parse(options_text(&call->options, "without", "none"), &without, wrong,

@@ -67,11 +67,12 @@ struct sim_search {
     struct raft_program_names names;
     struct raft_guest *guest; /* of this process; NULL = our Raft */
     struct raft_hunt_plan plan;
-    raft_time time;       /* of one seed, at least */
-    uint32_t seed_offset; /* as in struct raft_story */
-    char name[64];        /* of the files of a finding */
-    char words[PATH_MAX]; /* the arguments that run the same nodes again */
-    size_t fields_bytes;  /* length of the --fields part at the start of words */
+    uint64_t named_faults; /* those that --faults names, also if a search lacks them */
+    raft_time time;        /* of one seed, at least */
+    uint32_t seed_offset;  /* as in struct raft_story */
+    char name[64];         /* of the files of a finding */
+    char words[PATH_MAX];  /* the arguments that run the same nodes again */
+    size_t fields_bytes;   /* length of the --fields part at the start of words */
     char unchecked[RAFT_LIVE_COUNT]
                   [RAFT_LIVE_WHY_BYTES]; /* why a check cannot be made; "" = it can */
     cpu_set_t cores;                     /* that the command may use */
