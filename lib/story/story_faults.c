@@ -175,12 +175,17 @@ static bool read_quality(struct raft_story *story, const char *word, struct raft
 bool raft_story_link_quality(struct raft_story *story)
 {
     struct raft_fault fault = {.kind = "link"};
+    bool has_link = false;
     for (unsigned i = 1; i < story->words_count; i++) {
         const char *word = story->words[i];
+        has_link |= strchr(word, '=') == NULL;
         if (strchr(word, '=') != NULL ? !read_quality(story, word, &fault.link)
                                       : !add_links(story, word, &fault)) {
             return false;
         }
+    }
+    if (!has_link) {
+        return raft_story_fail(story, "which links? n1-n2 both ways, n1:n2 one way, or all");
     }
     return raft_link_is_shaped(&fault.link)
                ? add_fault(story, &fault, 1)

@@ -75,6 +75,7 @@ static const struct wrong wrongs[] = {
     {"nodes 3\ntrace loud", "2: no such topic: loud"},
     {"nodes 3 prevote off", "1: not understood: prevote; usage: nodes N"},
     {"nodes 3 T=50ms T=60ms", "1: it stands here twice: T="},
+    {"nodes 3\nlink loss=20% delay=5ms", "2: which links?"},
     {"nodes 3\nheal n1", "2: no such fault: n1"},
     {"nodes 3\nstep", "2: the cluster is not frozen"},
     {"nodes 3\nfreeze\nstep count=0\nstep", "4: no input is left"},
