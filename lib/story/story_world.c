@@ -146,7 +146,9 @@ bool raft_story_trouble(struct raft_story *story)
     if (raft_story_world(story)->clients != NULL) {
         return raft_story_fail(story, "trouble is said once");
     }
-    raft_sim_start_workload(raft_story_world(story), &workload);
+    story->sim->healed = false; /* An earlier `calm` ends here. */
+    raft_sim_clients_rest(story->sim, false);
+    raft_sim_start_workload(story->sim, &workload);
     return true;
 }
 
