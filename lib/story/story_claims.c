@@ -363,12 +363,12 @@ static bool judge_substate(struct raft_story *story, struct claim *claim, const 
 static bool judge_log(struct raft_story *story, struct claim *claim, const char *value)
 {
     static raft_term wanted[TERMS_MAX];
-    static raft_term actual[TERMS_MAX];
+    static raft_term actual[TERMS_MAX + 1]; /* One more shows that the log is longer. */
     uint32_t wanted_count;
     if (!raft_story_terms(story, value, wanted, TERMS_MAX, &wanted_count)) {
         return false;
     }
-    uint32_t count = raft_sim_log(raft_story_world(story), claim->id, actual, TERMS_MAX);
+    uint32_t count = raft_sim_log(raft_story_world(story), claim->id, actual, TERMS_MAX + 1);
     claim->holds = count == wanted_count && memcmp(wanted, actual, count * sizeof *actual) == 0;
     size_t used = 0;
     for (uint32_t i = 0; !claim->holds && i < count && used < sizeof claim->actual; i++) {

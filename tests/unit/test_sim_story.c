@@ -128,6 +128,8 @@ static const struct wrong wrongs[] = {
     {"nodes 3\nexpect n1 n2 up", "2: n1 is not up: down"},
     {"nodes 3\nexpect packets<=5 leader", "2: not true: leader"},
     {"nodes 3\nstate n1 next=n2:1", "2: next and match are what a leader believes"},
+    {"nodes 1\nstate n1 log=1x4096\nstart n1\nrun until leader\nexpect n1 log=1x4096",
+     "5: n1 is not log=1x4096"},
     {"nodes 3\nstate n1 log=1x", "2: not terms"},
     {"nodes 3\ndeliver n1>n2 4294967297", "2: n1>n2 holds no 4294967297 messages"},
     {"nodes 3\ncopy n1>n2 all", "2: not a number: all"},
