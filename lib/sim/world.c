@@ -135,6 +135,10 @@ void raft_sim_destroy(struct raft_sim **sim)
 void raft_sim_fail(struct raft_sim *sim, const char *checker, const char *format, ...)
 {
     char text[sizeof sim->audit->failure];
+    uint32_t mask;
+    if (raft_check_parse(checker, &mask, text, sizeof text) && (mask & sim->options.without) != 0) {
+        return;
+    }
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
@@ -396,14 +400,15 @@ static bool is_stuck(struct raft_sim *sim)
         sim->storm_at = sim->now;
         sim->storm_packets = sim->counts.packets;
     }
+    sim->audit->present = "liveness"; /* Also if it is left out, since the run would not end. */
     if (++sim->stuck_steps > STUCK_STEPS_MAX) {
-        raft_sim_fail(sim, "liveness", "%d steps without time going on", STUCK_STEPS_MAX);
+        raft_audit_fail(sim->audit, "%d steps without time going on", STUCK_STEPS_MAX);
     }
     if (sim->counts.packets - sim->storm_packets >
         (uint64_t)STORM_PACKETS_MAX * sim->options.nodes) {
-        raft_sim_fail(sim, "liveness",
-                      "a storm: %d packets of each node within a heartbeat interval",
-                      STORM_PACKETS_MAX);
+        raft_audit_fail(sim->audit, "a storm: %d packets of each node within a heartbeat interval",
+                        STORM_PACKETS_MAX);
     }
+    sim->audit->present = NULL;
     return raft_sim_failure(sim) != NULL;
 }
