@@ -66,9 +66,9 @@ rename() {
 
 @test "down --wipe and up --fresh keep the user's own files" {
   data=$RAFTCTL_HOME/data
-  mkdir -p "$data/images" "$data/default/photos"
+  mkdir -p "$data/images" "$data/default/photos" "$data/default/tables"
   chmod 755 "$data"
-  touch "$data/images/a.jpg" "$data/default/notes.txt" "$data/default/photos/n1"
+  touch "$data/images/a.jpg" "$data/default/notes.txt" "$data/default/photos/n1" "$data/default/table.csv"
   kept=$(find "$data")
   run -4 raftctl status
   refute_output --partial images

@@ -31,9 +31,6 @@ static bool is_raftctl_file(const char *name)
         size_t bytes = strlen(names[i]);
         ending = strncmp(name, names[i], bytes) == 0 ? name + bytes : NULL;
     }
-    if (strncmp(name, "table", strlen("table")) == 0) { /* or table.PID, an unfinished one */
-        return true;
-    }
     for (size_t i = 0; ending != NULL && i < sizeof endings / sizeof endings[0]; i++) {
         if (strcmp(ending, endings[i]) == 0) {
             return true;
@@ -43,8 +40,8 @@ static bool is_raftctl_file(const char *name)
 }
 
 /* Walks depth first without following links or leaving the file system. The user's own files in the
- * directory stay. */
-static int remove_tree(const struct call *call, const char *path)
+ * directory stay. Only the run folder has a status table, or an unfinished one, table.PID. */
+static int remove_tree(const struct call *call, const char *path, bool is_run_folder)
 {
     char root[PATH_MAX];
     snprintf(root, sizeof root, "%s", path);
@@ -56,7 +53,8 @@ static int remove_tree(const struct call *call, const char *path)
     int code = EXIT_DONE;
     bool has_user_files = false;
     for (FTSENT *entry = fts_read(walk); entry != NULL; entry = fts_read(walk)) {
-        if (entry->fts_level == 1 && !is_raftctl_file(entry->fts_name)) {
+        bool is_table = is_run_folder && strncmp(entry->fts_name, "table", strlen("table")) == 0;
+        if (entry->fts_level == 1 && !is_table && !is_raftctl_file(entry->fts_name)) {
             if (entry->fts_info != FTS_DP) {
                 say(call, "%s stays: it is not a file of raftctl", entry->fts_path);
                 (void)fts_set(walk, entry, FTS_SKIP); /* fails only for an invalid instruction */
@@ -92,7 +90,7 @@ static int remove_data(const struct call *call)
                                : complain(call, exit_of_errno(errno), "cannot remove %s: %s", path,
                                           strerror(errno));
     }
-    int code = remove_tree(call, real);
+    int code = remove_tree(call, real, false);
     (void)unlink(path); /* the link, if it is one */
     return code;
 }
@@ -143,7 +141,7 @@ int remove_cluster(const struct call *call)
     /* This comes first: after an interruption the remaining files are no cluster. */
     raft_paths_spec(&call->paths, spec, sizeof spec);
     (void)unlink(spec); /* remove_data() complains if it stays */
-    code = has_run_files ? remove_tree(call, running.run) : EXIT_DONE;
+    code = has_run_files ? remove_tree(call, running.run, true) : EXIT_DONE;
     (void)rmdir(call->paths.runs); /* fails if other clusters run */
     int data = remove_data(call);
     raft_file_close(&lock);
