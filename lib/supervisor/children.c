@@ -61,6 +61,7 @@ void raft_child_start(struct raft_supervisor *supervisor, struct raft_child *chi
         return;
     }
     child->desired_up = true;
+    child->survived_signal = 0;
     child->backoff_ms = 0;
     if (raft_child_is_ending(child)) {
         raft_child_publish(supervisor, child); /* note_exit() starts it again. */
@@ -134,21 +135,6 @@ void raft_child_publish(struct raft_supervisor *supervisor, const struct raft_ch
     snprintf(record.name, sizeof record.name, "%s", node->name);
     snprintf(record.failure, sizeof record.failure, "%s", child->failure);
     raft_shm_service_write(supervisor->shm, child->slot, &record);
-}
-
-void raft_child_exit_text(const struct raft_child *child, char *text, size_t bytes)
-{
-    if (child->exit_signal != 0) {
-        snprintf(text, bytes, "killed by signal %d", child->exit_signal);
-    } else if (child->exit_code < 0) {
-        snprintf(text, bytes, "ended, how is not known");
-    } else if (child->exit_code == RAFT_SHM_EXIT_PROGRAM) { /* Hides the adapter's code. */
-        snprintf(text, bytes, "%s", raft_shm_exit_text(child->exit_code));
-    } else {
-        const char *meaning = raft_shm_exit_text(child->exit_code);
-        snprintf(text, bytes, "exit %d%s%s", child->exit_code, meaning != NULL ? ": " : "",
-                 meaning != NULL ? meaning : "");
-    }
 }
 
 void raft_child_report(struct raft_supervisor *supervisor, const struct raft_child *child,
@@ -332,6 +318,7 @@ void raft_child_ended(struct raft_supervisor *supervisor, struct raft_child *chi
         raft_child_ready(supervisor, child); /* Its error may still be in the pipe. */
     }
     read_exit_reason(supervisor, child);
+    raft_child_check_late_end(child);
     if (child->exit_code == RAFT_SHM_EXIT_REMOVED) { /* It is no member any more. */
         child->exit_code = 0;
         child->end_asked = true;

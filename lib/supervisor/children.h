@@ -63,6 +63,15 @@ void raft_child_poll(struct raft_supervisor *supervisor, struct raft_child *chil
 void raft_child_deadline(struct raft_supervisor *supervisor, struct raft_child *child,
                          uint64_t now);
 
+/* child_exit.c */
+
+/* The signal of `kill` has not ended the process in time, so its desired state is "up" again. */
+void raft_child_note_survival(struct raft_supervisor *supervisor, struct raft_child *child,
+                              int signal);
+
+/* After an exit: marks it as requested if the process was only slow to obey that signal. */
+void raft_child_check_late_end(struct raft_child *child);
+
 /* "killed by signal 9", "exit 65: damaged or foreign data" .. */
 void raft_child_exit_text(const struct raft_child *child, char *text, size_t bytes);
 

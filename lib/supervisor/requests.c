@@ -105,14 +105,9 @@ static void fail_node(struct raft_client_request *request, const struct raft_chi
 /* Is it one of the usual signals that end a process? */
 static bool is_deadly(int signal)
 {
-    static const int deadly[] = {SIGKILL, SIGTERM, SIGINT, SIGQUIT, SIGABRT,
-                                 SIGSEGV, SIGBUS,  SIGFPE, SIGILL};
-    for (size_t i = 0; i < sizeof deadly / sizeof deadly[0]; i++) {
-        if (deadly[i] == signal) {
-            return true;
-        }
-    }
-    return false;
+    return signal == SIGKILL || signal == SIGTERM || signal == SIGINT || signal == SIGQUIT ||
+           signal == SIGABRT || signal == SIGSEGV || signal == SIGBUS || signal == SIGFPE ||
+           signal == SIGILL;
 }
 
 static bool is_down(const struct raft_child *child)
@@ -321,8 +316,8 @@ static bool is_wait_over(const struct raft_supervisor *supervisor,
 }
 
 /* Marks a node as failed that did not reach the goal in time. */
-static void fail_late_node(const struct raft_supervisor *supervisor,
-                           struct raft_client_request *request, struct raft_child *child)
+static void fail_late_node(struct raft_supervisor *supervisor, struct raft_client_request *request,
+                           struct raft_child *child)
 {
     char why[160];
     if (request->goal == RAFT_GOAL_MEMBER) {
@@ -332,7 +327,7 @@ static void fail_late_node(const struct raft_supervisor *supervisor,
     } else if (request->goal == RAFT_GOAL_UP) {
         snprintf(why, sizeof why, "is still starting (raftctl logs n%u)", child->id);
     } else if (request->goal == RAFT_GOAL_DOWN) {
-        child->end_asked = false;
+        raft_child_note_survival(supervisor, child, request->signal);
         snprintf(why, sizeof why, "is %s still: the signal did not end it (kill without -s does)",
                  raft_shm_process_name(child->state));
     } else {

@@ -28,6 +28,7 @@ struct raft_child {
     bool desired_up;
     bool is_killed_by_break;     /* by a breakpoint; that still counts as a crash */
     bool end_asked;              /* the coming exit was requested */
+    int survived_signal;         /* of a `kill` that timed out; 0 = none */
     bool ours;                   /* our child process: its exit status is known */
     struct raft_process process; /* descriptors of -1 = none */
     /* Sockets of its ports. -1: an adopted node or another program has the port, or it has none. */

@@ -58,6 +58,15 @@ echo '{\"src\": \"n1\", \"dest\": \"n2\", \"body\": {\"type\": \"request_vote\",
   raftctl up 1 -d --folder . -- sh -c 'sh node.sh'
 }
 
+@test "own nodes: a program that ends after the timeout of kill has not crashed" {
+  write_node "trap '' TERM; trap 'exit 0' USR2" ""
+  raftctl up 1 -d --restart crash -- sh "$PWD/node.sh"
+  run -1 raftctl kill -s TERM n1 -t 0.01
+  raftctl kill -s USR2 n1
+  raftctl wait down n1 -t 60
+  assert_equal "$(raftctl status --json | json '["nodes"][0]["exit"]["asked"]')" True
+}
+
 @test "own nodes: signals reach the program, and stop gives it a grace period" {
   write_node "trap 'echo usr2 >&2' USR2; trap 'sleep 0.05 && echo clean >> $PWD/ends; exit' TERM" ""
   raftctl up 1 -d -- sh -c "trap : USR2; sh $PWD/node.sh; :"

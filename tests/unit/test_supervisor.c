@@ -168,6 +168,12 @@ static void kill_fails_if_the_signal_does_not_end_the_node(void **state)
     raft_json_add_integer(json, "timeout_ms", 20);
     assert_int_equal(send_request(place, json), 1);
     assert_non_null(strstr(error_text(place), "n1 is up still"));
+    /* A later crash was not requested. */
+    assert_int_equal(look(place, 1).desired_up, 1);
+    assert_int_equal(kill((pid_t)look(place, 1).pid, SIGUSR2), 0);
+    await(place, 1, RAFT_SHM_PROCESS_DOWN);
+    assert_int_equal(look(place, 1).exit_asked, 0);
+    assert_int_equal(look(place, 1).desired_up, 1);
     json = request("kill", 1 << 2);
     raft_json_add_integer(json, "signal", SIGTERM);
     assert_int_equal(send_request(place, json), 0);
