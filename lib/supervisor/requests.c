@@ -124,8 +124,8 @@ static void start_node(struct raft_supervisor *supervisor, struct raft_client_re
     raft_child_start(supervisor, child);
 }
 
-static void pause_node(struct raft_supervisor *supervisor, struct raft_client_request *request,
-                       struct raft_child *child)
+static void signal_if_up(struct raft_supervisor *supervisor, struct raft_client_request *request,
+                         struct raft_child *child)
 {
     if (child->state != RAFT_SHM_PROCESS_UP && child->state != RAFT_SHM_PROCESS_PAUSED) {
         char why[64];
@@ -139,8 +139,9 @@ static void pause_node(struct raft_supervisor *supervisor, struct raft_client_re
 static void signal_node(struct raft_supervisor *supervisor, struct raft_client_request *request,
                         struct raft_child *child)
 {
-    if (is_about_pause(request)) {
-        pause_node(supervisor, request, child);
+    if (is_about_pause(request) ||
+        (child->state == RAFT_SHM_PROCESS_BACKOFF && !is_deadly(request->signal))) {
+        signal_if_up(supervisor, request, child);
         return;
     }
     if (child->state == RAFT_SHM_PROCESS_DOWN) {
@@ -439,7 +440,11 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
     if (!is_finished(supervisor, request)) {
         return NULL;
     }
-    if (request->restart && !supervisor->leaving) {
+    if (request->restart && supervisor->leaving) {
+        return raft_control_error(EXIT_FALSE, "restart: cluster %s is going down",
+                                  supervisor->spec.name);
+    }
+    if (request->restart) {
         start_again(supervisor, request);
         return NULL;
     }

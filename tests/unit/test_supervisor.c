@@ -156,6 +156,41 @@ static void start_of_a_stopping_node_waits_for_its_end(void **state)
     go_down_at_once(place);
 }
 
+static void restart_fails_if_down_overtakes_it(void **state)
+{
+    struct place *place = *state;
+    static const char line[] = "{\"verb\":\"restart\",\"nodes\":[1],\"timeout_ms\":600000}\n";
+    char answer[256] = "";
+    set_mode(place, 1, "stubborn");
+    begin(place, true);
+    assert_int_equal(ask(place, "start", 0xe), 0);
+    int fd = connect_raw(place);
+    assert_int_equal(send(fd, line, sizeof line - 1, MSG_NOSIGNAL), (ssize_t)sizeof line - 1);
+    await(place, 1, RAFT_SHM_PROCESS_STOPPING);
+    go_down_at_once(place);
+    assert_true(recv(fd, answer, sizeof answer - 1, 0) > 0);
+    assert_non_null(strstr(answer, "cluster demo is going down"));
+    close(fd);
+}
+
+/* The node fails at each start, so it is in its growing backoff most of the time. */
+static void a_harmless_signal_does_not_cancel_a_backoff(void **state)
+{
+    struct place *place = *state;
+    struct raft_json *json;
+    write_restart_crash(place);
+    set_mode(place, 1, "mute");
+    begin(place, true);
+    assert_int_equal(ask(place, "start", 0xe), 1);
+    do {
+        json = request("kill", 1 << 1);
+        raft_json_add_integer(json, "signal", SIGHUP);
+    } while (send_request(place, json) == 0);
+    bool is_explained = strstr(error_text(place), "n1 is backoff, not up") != NULL;
+    go_down(place);
+    assert_true(is_explained);
+}
+
 /* The node handles the signal and continues. */
 static void kill_fails_if_the_signal_does_not_end_the_node(void **state)
 {
@@ -274,6 +309,8 @@ int main(int argc, char **argv)
         IN_PLACE(stop_sends_sigterm_then_sigkill),
         IN_PLACE(pause_and_resume_wait_for_the_kernels_state),
         IN_PLACE(start_of_a_stopping_node_waits_for_its_end),
+        IN_PLACE(restart_fails_if_down_overtakes_it),
+        IN_PLACE(a_harmless_signal_does_not_cancel_a_backoff),
         IN_PLACE(kill_fails_if_the_signal_does_not_end_the_node),
         IN_PLACE(a_taken_port_is_named),
         IN_PLACE(a_supervisor_can_be_started_as_a_daemon),
