@@ -21,11 +21,14 @@ teardown() { cluster_down; }
 }
 
 @test "up of a running cluster says so and changes nothing" {
-  cluster_up 3
+  cluster_up 3 --seed 7
   pid=$(node_pid n1)
   run -0 raftctl up -d
   assert_output --partial "runs already"
-  run -0 raftctl up 3 -d --timing lan --app kv
+  run -0 raftctl up 3 -d --timing lan --app kv --seed 7
+  refute_output --partial warning
+  run -0 raftctl up -d --seed 8
+  assert_output --partial "warning: cluster default keeps its seed 7, and 8 is ignored"
   assert_equal "$(node_pid n1)" "$pid"
 }
 

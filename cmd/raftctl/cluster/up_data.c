@@ -282,6 +282,14 @@ void up_prepare_data(struct up *up)
               "anew; -c OTHER makes another cluster)",
               name, message, name, up->runs ? "takes" : "resumes", up->runs ? "down, then " : "");
     }
+    uint64_t seed = options_number(&call->options, "seed", 0);
+    if (seed != 0 && seed != spec.seed) {
+        say(call,
+            "warning: cluster %s keeps its seed %llu, and %llu is ignored (%sup --fresh begins "
+            "anew)",
+            name, (unsigned long long)spec.seed, (unsigned long long)seed,
+            up->runs ? "down, then " : "");
+    }
     update_http_open(up, &spec);
     if (!up->runs) { /* One that runs may have its run files elsewhere. */
         must_succeed(call, raft_paths_make(&call->paths, message, sizeof message), message);
