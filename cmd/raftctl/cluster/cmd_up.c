@@ -274,5 +274,6 @@ static int print_result(struct call *call, uint64_t seq, bool resumed)
     }
     fflush(stdout);
     struct raft_top_options top = {.paths = &call->paths, .no_colour = !call->colour};
-    return raft_top_run(&top);
+    int top_code = raft_top_run(&top);
+    return code != EXIT_DONE ? code : top_code;
 }
