@@ -18,7 +18,8 @@ teardown() { cluster_down; }
   run -5 raftctl connect far.yaml
   assert_output --partial "is one of this machine"
   raftctl -c far connect far.yaml -t 60
-  raftctl -c far connect far.yaml -t 60
+  run -0 raftctl -c far connect far.yaml -t 60
+  refute_output --partial "does not watch"
   until_true raftctl -c far put colour blue
   assert_equal "$(raftctl ls --json | json '["clusters"][0]["app"], value["clusters"][1]["timing"]')" "(None, None)"
   for command in "kill n1" "partition n1" freeze chaos "member remove n1" transfer; do
@@ -56,6 +57,11 @@ teardown() { cluster_down; }
 @test "connect: watches raftctl's own nodes with another app and lease reads" {
   cluster_up 1 --app bank --lease-reads
   raftctl -c far connect "$RAFTCTL_HOME/data/default/cluster.json" -t 60
+  run -0 raftctl -c far connect "$RAFTCTL_HOME/data/default/cluster.json" -t 60
+  refute_output --partial "does not watch"
+  sed 's/127.0.0.1/127.0.0.2/' "$RAFTCTL_HOME/data/default/cluster.json" > moved.json
+  run -0 raftctl -c far connect moved.json -t 60
+  assert_output --partial "warning: far does not watch n1 at 127.0.0.2"
   run -5 raftctl -c far bank credit 1
   run -2 raftctl -c far del colour
   assert_output --partial "cluster far is only watched"

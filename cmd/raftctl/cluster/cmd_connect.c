@@ -132,6 +132,24 @@ static const struct raft_spec_file *read_file(const struct call *call, const cha
     return file;
 }
 
+/* Running watchers keep their addresses, although a new export of the cluster may have others. */
+static void warn_of_addresses(const struct call *call, const struct raft_spec *watched,
+                              const struct raft_spec *wanted)
+{
+    for (uint32_t i = 0; i < wanted->nodes_count; i++) {
+        const struct raft_spec_server *server = &wanted->nodes[i].server;
+        const struct raft_spec_node *node = raft_spec_find(watched, wanted->nodes[i].id);
+        if (node == NULL || strcmp(node->server.host, server->host) != 0 ||
+            node->server.ports[0] != server->ports[0]) {
+            say(call,
+                "warning: %s does not watch n%u at %s, port %u (raftctl -c %s down, then connect, "
+                "takes the addresses of the file)",
+                call->paths.name, wanted->nodes[i].id, server->host, server->ports[0],
+                call->paths.name);
+        }
+    }
+}
+
 /* Handles the cluster of an earlier `connect` with this name. Returns true if it still runs, for
  * the same file. Deletes it and returns false if it is stopped. */
 static bool reuse_or_remove_former(struct call *call, const struct raft_spec_file *file)
@@ -149,6 +167,9 @@ static bool reuse_or_remove_former(struct call *call, const struct raft_spec_fil
               name, name);
     }
     if (view_runs(call->view)) {
+        if (file->spec.cluster != 0) { /* An export. The digest of a recipe covers its addresses. */
+            warn_of_addresses(call, &former, &file->spec);
+        }
         return true;
     }
     raft_shm_close(&call->shm);
