@@ -70,6 +70,10 @@ teardown() { cluster_down; }
   assert_output --partial "connect FILE"
   run -0 raftctl ls
   assert_line --regexp ' far +not watched +-/1 '
+  run -0 raftctl -c far member ls
+  assert_line --partial "far: not watched"
+  assert_line --regexp '^n1 +voter +unknown '
+  assert_equal "$(raftctl -c far member ls --json | json '["members"][0]["process"]')" unknown
   assert_equal "$(raftctl ls --json | json '["clusters"][1]["health"], value["clusters"][1]["up"]')" "('unknown', None)"
 }
 

@@ -19,11 +19,13 @@ static const char *name_member(const struct call *call, const struct raft_spec_n
                                              : raft_spec_member_name(stored->member);
 }
 
-static const char *name_process(const struct call *call, raft_id id)
+static const char *name_process(const struct call *call, const struct raft_spec *spec, raft_id id)
 {
     const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
-    return node != NULL ? raft_view_process_name(node)
-                        : raft_shm_process_name(RAFT_SHM_PROCESS_DOWN);
+    if (node != NULL) {
+        return raft_view_process_name(node);
+    }
+    return raft_spec_is_watched(spec) ? "unknown" : raft_shm_process_name(RAFT_SHM_PROCESS_DOWN);
 }
 
 static struct raft_json *render(const struct call *call, const struct raft_spec *spec)
@@ -43,7 +45,7 @@ static struct raft_json *render(const struct call *call, const struct raft_spec 
         raft_json_add_id(row, "id", 'n', node->id);
         raft_json_add_string(row, "name", node->name[0] != 0 ? node->name : NULL);
         raft_json_add_string(row, "member", name_member(call, node));
-        raft_json_add_string(row, "process", name_process(call, node->id));
+        raft_json_add_string(row, "process", name_process(call, spec, node->id));
         raft_json_add_integer(row, "slot", node->slot);
         raft_endpoint_text(&node->endpoint, endpoint, sizeof endpoint);
         bool is_tcp = spec->transport == RAFT_TRANSPORT_TCP;
@@ -62,8 +64,8 @@ static void print_headline(const struct call *call, const struct raft_spec *spec
 {
     const struct raft_view *view = call->view;
     if (view == NULL) {
-        printf("%s: not running, members as of entry %" PRIu64 "\n", spec->name,
-               spec->members_index);
+        printf("%s: not %s, members as of entry %" PRIu64 "\n", spec->name,
+               raft_spec_is_watched(spec) ? "watched" : "running", spec->members_index);
         return;
     }
     printf("%s: %u voter%s, quorum %u%s", spec->name, view->voters, view->voters == 1 ? "" : "s",
@@ -84,7 +86,8 @@ static bool has_names(const struct raft_spec *spec)
     return found;
 }
 
-static void add_row(struct table *table, const struct call *call, const struct raft_spec_node *node)
+static void add_row(struct table *table, const struct call *call, const struct raft_spec *spec,
+                    const struct raft_spec_node *node)
 {
     bool leads = call->view != NULL && call->view->leader == node->id;
     char endpoint[80];
@@ -96,7 +99,7 @@ static void add_row(struct table *table, const struct call *call, const struct r
     const char *remark = lacks_vote ? ", no vote" : "";
     table_add(table, leads ? GREEN : PLAIN, "%s%s", name_member(call, node),
               leads ? ", leader" : remark);
-    table_add(table, PLAIN, "%s", name_process(call, node->id));
+    table_add(table, PLAIN, "%s", name_process(call, spec, node->id));
     table_add(table, PLAIN, "%u", node->slot);
     raft_endpoint_text(&node->endpoint, endpoint, sizeof endpoint);
     table_add(table, PLAIN, "%s", endpoint);
@@ -114,7 +117,7 @@ static void print_members(const struct call *call, const struct raft_spec *spec)
     table.right = UINT64_C(1) << 4;                        /* the column SLOT */
     print_headline(call, spec);
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        add_row(&table, call, &spec->nodes[i]);
+        add_row(&table, call, spec, &spec->nodes[i]);
     }
     table_print(&table, stdout, call->colour);
 }
