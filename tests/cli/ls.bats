@@ -31,6 +31,20 @@ teardown() { cluster_down; }
   assert_equal "$(json '["clusters"][0]["running"]' <<< "$output")" True
 }
 
+@test "ls shows what it cannot read as unknown" {
+  mkdir -p "$RAFTCTL_HOME/data/a"
+  echo broken > "$RAFTCTL_HOME/data/a/cluster.json"
+  run -0 raftctl ls
+  assert_line --regexp ' a +stopped +0/\? +- +\? +\?$'
+  assert_output --partial "a/cluster.json:1"
+  assert_equal "$(raftctl ls --json | json '["clusters"][0]["nodes"]')" None
+  ln -s table "$RAFTCTL_HOME/data/a/table" # A table that cannot be opened.
+  run -0 raftctl ls
+  assert_line --regexp ' a +unknown +-/\? '
+  assert_equal "$(raftctl ls --json | json '["clusters"][0]["running"]')" None
+  rm -r "$RAFTCTL_HOME/data/a"
+}
+
 @test "ls takes no arguments" {
   run -2 raftctl ls a
 }

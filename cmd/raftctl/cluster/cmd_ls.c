@@ -34,67 +34,61 @@ static bool is_unsafe(const struct call *call)
     return has_failed;
 }
 
-/* Adds a cluster to the table and to the JSON list. */
-static void add_cluster(const struct call *call, const char *name, bool is_current,
+static void add_flag(struct raft_json *json, const char *key, bool is_known, bool value)
+{
+    if (is_known) {
+        raft_json_add_bool(json, key, value);
+    } else {
+        raft_json_add_null(json, key);
+    }
+}
+
+/* Adds a cluster to the table and to the JSON list. spec is NULL if its file cannot be read. */
+static void add_cluster(struct call *listed, const struct raft_spec *spec, bool is_current,
                         struct table *table, struct raft_json *list)
 {
-    static struct raft_view stopped; /* without nodes and leader */
-    struct call listed;
-    struct raft_spec spec;
-    char path[PATH_MAX];
-    char message[256];
-    if (clusters_call(call, name, &listed) != EXIT_DONE || call_open(&listed, true) != EXIT_DONE) {
-        return;
-    }
-    raft_paths_spec(&listed.paths, path, sizeof path);
-    bool readable = raft_spec_read(path, &spec, message, sizeof message) == RAFT_OK;
-    bool runs = view_runs(listed.view);
-    const struct raft_view *view = runs ? listed.view : &stopped;
-    uint32_t nodes = readable ? spec.nodes_count : 0;
-    bool is_unknown = !runs && readable && raft_spec_is_watched(&spec); /* It may run elsewhere. */
+    static struct raft_view stopped;                     /* without nodes and leader */
+    bool is_open = call_open(listed, true) == EXIT_DONE; /* It prints its own errors. */
+    bool runs = is_open && view_runs(listed->view);
+    const struct raft_view *view = runs ? listed->view : &stopped;
+    /* The nodes of `connect` may run elsewhere. */
+    bool is_unknown = !is_open || (!runs && spec != NULL && raft_spec_is_watched(spec));
     enum raft_health health = is_unknown ? RAFT_HEALTH_UNKNOWN : RAFT_HEALTH_DOWN;
     const char *state = is_unknown ? "not watched" : "stopped";
-    if (runs) {
-        health = view->health;
-        state = raft_health_text(health);
-    }
+    health = runs ? view->health : health;
+    state = runs || !is_open ? raft_health_text(health) : state;
     /* Servers such as etcd have no app and no timing of raftctl. */
-    bool is_server =
-        readable && spec.recipe[0] != 0 && (raft_recipe_lacks(&spec) & RAFT_CAN_ASK_LEADER) != 0;
-    char up[16] = "-";
-    if (!is_unknown) {
-        snprintf(up, sizeof up, "%u", view->up);
-    }
+    bool has_app = spec != NULL &&
+                   (spec->recipe[0] == 0 || (raft_recipe_lacks(spec) & RAFT_CAN_ASK_LEADER) == 0);
+    const char *no_app = spec != NULL ? "-" : "?";
+    uint32_t nodes = spec != NULL ? spec->nodes_count : 0;
+    char up[16];
+    snprintf(up, sizeof up, is_unknown ? "-" : "%u", view->up);
 
     table_add(table, is_current ? BOLD : PLAIN, "%s", is_current ? "*" : " ");
-    table_add(table, is_current ? BOLD : PLAIN, "%s", name);
-    bool has_failed = runs && is_unsafe(&listed);
+    table_add(table, is_current ? BOLD : PLAIN, "%s", listed->paths.name);
+    bool has_failed = runs && is_unsafe(listed);
     table_add(table,
               has_failed ? RED
               : runs     ? GREEN
                          : DIM,
               "%s%s", has_failed ? "UNSAFE" : state, view->frozen ? ", FROZEN" : "");
-    table_add(table, PLAIN, "%s/%u", up, nodes);
+    table_add(table, PLAIN, spec != NULL ? "%s/%u" : "%s/?", up, nodes);
     table_add(table, PLAIN, view->leader != 0 ? "n%u" : "-", view->leader);
-    table_add(table, PLAIN, "%s", is_server ? "-" : readable ? spec.app : "?");
-    table_add(table, PLAIN, "%s", is_server ? "-" : readable ? spec.timing : "?");
+    table_add(table, PLAIN, "%s", has_app ? spec->app : no_app);
+    table_add(table, PLAIN, "%s", has_app ? spec->timing : no_app);
 
     struct raft_json *json = raft_json_add_object(list, NULL);
-    raft_json_add_string(json, "name", name);
+    raft_json_add_string(json, "name", listed->paths.name);
     raft_json_add_bool(json, "current", is_current);
-    raft_json_add_bool(json, "running", runs);
+    add_flag(json, "running", is_open, runs);
     raft_json_add_string(json, "health", raft_health_name(health));
-    raft_json_add_bool(json, "frozen", view->frozen);
-    raft_json_add_integer(json, "nodes", nodes);
-    if (is_unknown) {
-        raft_json_add_null(json, "up");
-    } else {
-        raft_json_add_integer(json, "up", view->up);
-    }
+    add_flag(json, "frozen", is_open, view->frozen);
+    raft_json_add_known(json, "nodes", spec != NULL, nodes);
+    raft_json_add_known(json, "up", !is_unknown, view->up);
     raft_json_add_id(json, "leader", 'n', view->leader);
-    raft_json_add_string(json, "app", readable && !is_server ? spec.app : NULL);
-    raft_json_add_string(json, "timing", readable && !is_server ? spec.timing : NULL);
-    call_close(&listed);
+    raft_json_add_string(json, "app", has_app ? spec->app : NULL);
+    raft_json_add_string(json, "timing", has_app ? spec->timing : NULL);
 }
 
 static int run_ls(struct call *call)
@@ -118,7 +112,13 @@ static int run_ls(struct call *call)
     table_begin(&table,
                 (const char *[]){"", "NAME", "HEALTH", "UP", "LEADER", "APP", "TIMING", NULL});
     for (uint32_t i = 0; i < clusters.count; i++) {
-        add_cluster(call, clusters.names[i], strcmp(clusters.names[i], current) == 0, &table, list);
+        struct call listed;
+        struct raft_spec spec;
+        if (clusters_call(call, clusters.names[i], &listed) == EXIT_DONE) {
+            add_cluster(&listed, call_spec(&listed, &spec) == EXIT_DONE ? &spec : NULL,
+                        strcmp(clusters.names[i], current) == 0, &table, list);
+            call_close(&listed);
+        }
     }
     if (call->json) {
         raft_json_print(json, stdout, false);
