@@ -331,6 +331,9 @@ n2"
   run -2 raftctl member
   run -2 raftctl member remove
   run -2 raftctl member add n7
+  assert_output --partial "add takes no node (the next id is given to it)"
+  run -2 raftctl member ls n1
+  assert_output --regexp "ls takes no node$"
   run -2 raftctl member promote n1 --learner
   run -4 raftctl member remove n9
   run -5 raftctl member remove n1 --wipe

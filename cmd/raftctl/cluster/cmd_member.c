@@ -288,8 +288,8 @@ static int run_member(struct call *call)
                         verbs[i].run == run_add ? ": an address needs raftctl connect" : "");
     }
     if (call->argc > 1 && !verbs[i].takes_node) {
-        return complain(call, EXIT_USAGE, "%s takes no node (the next id is given to it)",
-                        verbs[i].name);
+        return complain(call, EXIT_USAGE, "%s takes no node%s", verbs[i].name,
+                        verbs[i].run == run_add ? " (the next id is given to it)" : "");
     }
     if (!view_runs(call->view)) {
         must(call->view != NULL ? call_stopped(call) : call_open(call, verbs[i].works_stopped));
