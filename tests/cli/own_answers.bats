@@ -195,3 +195,11 @@ teardown() { cluster_down; }
   run -1 raftctl log
   assert_output --partial "raftctl cannot read the files of its program"
 }
+
+@test "own answers: load and bench do not count what the program refuses" {
+  echo '{"type": "error", "code": 10, "text": "no writes"}' > answer
+  run -1 raftctl bench --for 0.1 --timeout 60
+  assert_output "raftctl: bench: not done: n1 refused: no writes"
+  run -6 raftctl load --for 0.1
+  assert_line --index 0 --regexp '^0/s .* [1-9][0-9]* failed'
+}

@@ -124,6 +124,7 @@ static bool send_request(struct bench_worker *worker, uint64_t due_us)
         raft_client_call(worker->client, command, target.hint, target.only, target.timeout_ms,
                          &answer);
     }
+    workload_check(&worker->workload, number, &answer);
     return record_outcome(bench, kind, now_us() - due_us, &answer);
 }
 
@@ -206,6 +207,7 @@ static void *make_first_change(void *context)
         workload_encode(&worker->workload, 1, worker->command, sizeof worker->command);
     raft_client_call(worker->client, command, bench->first, bench->only, bench->plan.timeout_ms,
                      &worker->first);
+    workload_check(&worker->workload, 1, &worker->first);
     return NULL;
 }
 

@@ -64,6 +64,7 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
     raft_id first = asking->first == 0 && number == 1 ? call->view->leader : asking->first;
     raft_client_call(asking->client, command, first, asking->only, ANSWER_MS, &answer);
     uint64_t taken = now_us() - begun;
+    workload_check(&workload, number, &answer);
     bool is_done = answer.outcome == RAFT_CLIENT_OK;
     tally->written += is_done ? 1 : 0;
     tally->failed += is_done ? 0 : 1;

@@ -8,6 +8,7 @@
 #include "app/kv.h"
 #include "app/queue.h"
 #include "base/assert.h"
+#include "base/text.h"
 #include "data/ask.h"
 
 static size_t encode(const struct workload *workload, uint64_t number, void *buffer, size_t bytes)
@@ -42,4 +43,20 @@ struct raft_span workload_encode(const struct workload *workload, uint64_t numbe
     struct raft_span command = {buffer, encode(workload, number, buffer, bytes)};
     ASSERT(command.bytes > 0);
     return command;
+}
+
+void workload_check(const struct workload *workload, uint64_t number,
+                    struct raft_client_answer *answer)
+{
+    struct raft_kv_result result;
+    char text[120];
+    if (answer->outcome != RAFT_CLIENT_OK || strcmp(workload->app, "kv") != 0 ||
+        !raft_kv_result(answer->result, &result) || result.status == RAFT_KV_OK ||
+        (result.status == RAFT_KV_NOT_FOUND && number == WORKLOAD_READ)) {
+        return;
+    }
+    raft_text_escape(result.value, text, sizeof text);
+    *answer = (struct raft_client_answer){.outcome = RAFT_CLIENT_REFUSED, .node = answer->node};
+    snprintf(answer->why, sizeof answer->why, "n%u refused: %s", answer->node,
+             text[0] != 0 ? text : "no reason given");
 }

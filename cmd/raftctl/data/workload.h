@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/span.h"
+#include "client/client.h"
 
 struct workload {
     const char *app;        /* of the cluster */
@@ -24,5 +24,10 @@ enum { WORKLOAD_READ = 0 };
  * limit, and the buffer must have room for it and 1,000 bytes more. */
 struct raft_span workload_encode(const struct workload *workload, uint64_t number, void *buffer,
                                  size_t bytes);
+
+/* Changes the outcome to RAFT_CLIENT_REFUSED if a store has answered with an error, such as a
+ * program's "not supported". A read of a missing key is no error. */
+void workload_check(const struct workload *workload, uint64_t number,
+                    struct raft_client_answer *answer);
 
 #endif
