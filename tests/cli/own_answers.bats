@@ -19,6 +19,8 @@ for line in sys.stdin:
         answer = json.load(open("$PWD/answer"))
     elif body["type"] == "write":
         store[body["key"]] = body["value"]
+    elif body["type"] == "read" and os.path.exists("$PWD/no_read"):
+        answer = {"type": "error", "code": 10}
     elif body["type"] == "read":
         answer["value"] = store.get(body["key"])
     elif body["type"] == "cas":
@@ -202,4 +204,7 @@ teardown() { cluster_down; }
   assert_output "raftctl: bench: not done: n1 refused: no writes"
   run -6 raftctl load --for 0.1
   assert_line --index 0 --regexp '^0/s .* [1-9][0-9]* failed'
+  mv answer no_read
+  run -6 raftctl bench --for 0.1 --timeout 60 --reads 100
+  assert_line --index 0 --regexp '^0/s  none succeeded  [0-9]+ failed$'
 }

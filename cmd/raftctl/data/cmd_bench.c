@@ -137,6 +137,8 @@ static void print_second(const struct call *call, const struct bench_stats *stat
         raft_json_add_number(json, "p99_ms", percentile_ms(&all, 990));
         raft_json_add_number(json, "max_ms", (double)all.max_us / 1000);
         print_object(json);
+    } else if (all.count == 0) {
+        printf("0/s  none succeeded  %" PRIu64 " failed\n", stats->failed);
     } else {
         printf("%.0f/s  p50 %.2f ms  p99 %.2f ms  slowest %.1f ms  %" PRIu64 " failed\n", rate,
                percentile_ms(&all, 500), percentile_ms(&all, 990), (double)all.max_us / 1000,
