@@ -154,6 +154,11 @@ write_history() {
   assert_output --partial "history, line 1: column 3: "
   : > "$RAFTCTL_HOME/history"
   run -11 raftctl check --history "$RAFTCTL_HOME/history"
+  for outcome in failed unknown; do
+    write_history '"verb":"put","key":"a","value":"1";"status":"'$outcome'"'
+    run -11 raftctl check --history "$RAFTCTL_HOME/history"
+    assert_line --index 0 --regexp '^unknown: '
+  done
   run -1 raftctl check --history "$RAFTCTL_HOME/missing"
   assert_output --partial "cannot read"
   RAFTCTL_HISTORY=$RAFTCTL_HOME/no/folder run -1 raftctl put a 1

@@ -204,6 +204,8 @@ static void print_caveat(const struct call *call, const struct totals *totals)
         printf("This holds if all clients that changed the balance are in the record.\n");
     } else if (is_illegal) {
         say(call, "This holds if all clients that changed the data are in the record.");
+    } else if (totals->unknown == totals->operations) {
+        say(call, "Each request failed or has an unknown outcome, so there is nothing to judge.");
     } else if (totals->observed == 0) {
         say(call, "The record has only writes, so a lost one would not be noticed.");
     }
@@ -215,12 +217,13 @@ static int print_verdict(const struct call *call, struct totals totals)
     uint32_t illegal = totals.objects[RAFT_HISTORY_ILLEGAL];
     uint32_t undecided = totals.objects[RAFT_HISTORY_UNDECIDED];
     uint32_t all = totals.objects[RAFT_HISTORY_LINEARIZABLE] + illegal + undecided;
-    const char *verdict = illegal > 0     ? "not linearizable"
-                          : undecided > 0 ? "unknown"
-                                          : "linearizable";
+    bool is_unknown = undecided > 0 || totals.unknown == totals.operations;
+    const char *verdict = illegal > 0  ? "not linearizable"
+                          : is_unknown ? "unknown"
+                                       : "linearizable";
     if (call->json) {
         struct raft_json *json = new_object("raftctl.history/1", NULL);
-        raft_json_add_bool(json, "ok", illegal + undecided == 0);
+        raft_json_add_bool(json, "ok", illegal == 0 && !is_unknown);
         raft_json_add_string(json, "result", verdict);
         raft_json_add_integer(json, "operations", totals.operations);
         raft_json_add_integer(json, "unknown_outcomes", totals.unknown);
@@ -233,7 +236,8 @@ static int print_verdict(const struct call *call, struct totals totals)
     } else {
         printf("%s: %u operation%s on %u %s%s, %u with an unknown outcome\n", verdict,
                totals.operations, totals.operations == 1 ? "" : "s", all,
-               totals.accounts == all ? "account" : "key", all == 1 ? "" : "s", totals.unknown);
+               totals.accounts == all && all > 0 ? "account" : "key", all == 1 ? "" : "s",
+               totals.unknown);
         if (totals.foreign > 0) {
             printf("undecided: %u. Answers there show data that no recorded client wrote\n",
                    totals.foreign);
@@ -256,7 +260,7 @@ static int print_verdict(const struct call *call, struct totals totals)
         print_caveat(call, &totals);
         raft_json_free(&totals.conflict);
     }
-    return illegal > 0 ? EXIT_VIOLATED : undecided > 0 ? EXIT_INCONCLUSIVE : EXIT_DONE;
+    return illegal > 0 ? EXIT_VIOLATED : is_unknown ? EXIT_INCONCLUSIVE : EXIT_DONE;
 }
 
 static struct totals judge_objects(const struct history *record)
