@@ -162,7 +162,15 @@ static const struct raft_json *entry_at(const struct raft_json *entries, int64_t
 static bool same_entry(const struct raft_json *a, const struct raft_json *b)
 {
     return raft_json_integer(a, "term", -1) == raft_json_integer(b, "term", -2) &&
+           raft_json_integer(a, "size", 0) == raft_json_integer(b, "size", 0) &&
            strcmp(raft_json_string(a, "payload", ""), raft_json_string(b, "payload", "")) == 0;
+}
+
+/* A node ends a long value with three dots. For a long payload of another app it sends the type. */
+static bool is_shortened(const struct raft_json *entry)
+{
+    return strstr(show_payload(entry), "...") != NULL ||
+           strcmp(show_payload(entry), "command") == 0;
 }
 
 static void print_side(const char *name, const struct raft_json *entry, int64_t last)
@@ -170,8 +178,10 @@ static void print_side(const char *name, const struct raft_json *entry, int64_t 
     if (entry == NULL) {
         printf("  %s: ends at %" PRId64 "\n", name, last);
     } else {
-        printf("  %s: term %" PRId64 " %s %s\n", name, raft_json_integer(entry, "term", 0),
+        printf("  %s: term %" PRId64 " %s %s", name, raft_json_integer(entry, "term", 0),
                raft_json_string(entry, "type", "?"), show_payload(entry));
+        printf(is_shortened(entry) ? " (%" PRId64 " bytes)\n" : "\n",
+               raft_json_integer(entry, "size", 0));
     }
 }
 
@@ -188,8 +198,10 @@ static int compare(const struct call *call, const raft_id ids[2], struct raft_js
     int64_t first_b = first_index(logs[1]);
     int64_t common = lasts[0] < lasts[1] ? lasts[0] : lasts[1];
     int64_t index = first_a > first_b ? first_a : first_b;
+    bool has_shortened = false;
     while (index <= common && index > 0 &&
            same_entry(entry_at(logs[0], index), entry_at(logs[1], index))) {
+        has_shortened |= is_shortened(entry_at(logs[0], index));
         index++;
     }
     bool has_conflict = index <= common && index > 0;
@@ -211,6 +223,10 @@ static int compare(const struct call *call, const raft_id ids[2], struct raft_js
         for (int i = 0; i < 2; i++) {
             print_side(names[i], entry_at(logs[i], index), lasts[i]);
         }
+    }
+    if (has_shortened) {
+        (void)fflush(stdout); /* The result comes first. The end of the program reports an error. */
+        say(call, "long payloads were compared only by their size and by what log shows of them");
     }
     return has_conflict ? EXIT_FALSE : EXIT_DONE;
 }
