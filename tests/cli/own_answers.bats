@@ -188,6 +188,8 @@ teardown() { cluster_down; }
 }
 
 @test "own answers: log works while a node is down" {
+  run -11 raftctl log n1 --diff n1
+  assert_line "  n1: no entries were read"
   raftctl kill n1
   run -0 raftctl log
   assert_line --regexp '^n1 .* not running: it cannot answer$'

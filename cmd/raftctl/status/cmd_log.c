@@ -231,6 +231,12 @@ static int compare(const struct call *call, const raft_id ids[2], struct raft_js
     return has_conflict ? EXIT_FALSE : EXIT_DONE;
 }
 
+/* The entries of a user's program are known only from its messages. */
+static bool is_inferred(const struct call *call)
+{
+    return call->view != NULL && !raft_view_can(call->view, RAFT_CAN_MANAGE);
+}
+
 /* Whether a snapshot has replaced the first entries of this log. */
 static bool is_compacted(const struct call *call, raft_id id, const struct raft_json *entries)
 {
@@ -244,8 +250,8 @@ static bool can_compare(const struct call *call, const raft_id ids[2], struct ra
     bool overlap = first_index(logs[0]) > 0 && first_index(logs[1]) > 0 &&
                    first_index(logs[0]) <= last_index(logs[1]) &&
                    first_index(logs[1]) <= last_index(logs[0]);
-    return overlap ||
-           (!is_compacted(call, ids[0], logs[0]) && !is_compacted(call, ids[1], logs[1]));
+    return overlap || (!is_inferred(call) && !is_compacted(call, ids[0], logs[0]) &&
+                       !is_compacted(call, ids[1], logs[1]));
 }
 
 static int report_not_compared(const struct call *call, const raft_id ids[2],
@@ -264,7 +270,7 @@ static int report_not_compared(const struct call *call, const raft_id ids[2],
     printf("not compared: the logs of n%u and n%u hold no common index\n", ids[0], ids[1]);
     for (int i = 0; i < 2; i++) {
         if (first_index(logs[i]) == 0) {
-            printf("  n%u: no entries\n", ids[i]);
+            printf("  n%u: no entries%s\n", ids[i], is_inferred(call) ? " were read" : "");
         } else {
             printf("  n%u: %" PRId64 " to %" PRId64 "\n", ids[i], first_index(logs[i]),
                    last_index(logs[i]));
