@@ -15,11 +15,11 @@
 #include "base/process.h"
 #include "exit_watcher.h"
 
-enum { OUTPUT_BYTES_MAX = 1 << 20, READ_BYTES = 4096 };
+enum { READ_BYTES = 4096 };
 
 void script_child_open(const struct call *call, struct script_child *child)
 {
-    child->output = raft_malloc(OUTPUT_BYTES_MAX + 1);
+    child->output = raft_malloc(SCRIPT_OUTPUT_BYTES_MAX + 1);
     child->output[0] = 0;
     child->result = raft_spawn_result_open();
     child->signals = catch_signals();
@@ -96,7 +96,7 @@ int script_child_run(struct script_child *child, char *const *argv, char *messag
         };
         (void)poll(watched, sizeof watched / sizeof watched[0], -1); /* The loop retries. */
         forward_signals(child, process.pidfd);
-    } while (!child_collect(&process, child->shown, child->output, OUTPUT_BYTES_MAX + 1,
+    } while (!child_collect(&process, child->shown, child->output, SCRIPT_OUTPUT_BYTES_MAX + 1,
                             &child->bytes, &code));
     return code;
 }

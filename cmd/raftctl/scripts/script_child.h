@@ -11,6 +11,8 @@
 #include "command.h"
 #include "supervisor/spawn.h"
 
+enum { SCRIPT_OUTPUT_BYTES_MAX = 1 << 20 };
+
 struct script_child {
     int signals;  /* a signalfd */
     int signal;   /* the last signal that this process has caught; 0 = none */
