@@ -415,6 +415,18 @@ uint32_t call_timeout(const struct call *call, uint32_t fallback_ms)
     return ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
 }
 
+bool call_warn_ignored(const struct call *call, const struct option_row *rows, const char *use)
+{
+    bool has_any = false;
+    for (; rows->kind != OPTION_END; rows++) {
+        if (options_given(&call->options, rows->name)) {
+            (void)complain(call, EXIT_DONE, "--%s is ignored: it is for %s", rows->name, use);
+            has_any = true;
+        }
+    }
+    return has_any;
+}
+
 void call_close(struct call *call)
 {
     raft_shm_close(&call->shm);

@@ -142,7 +142,8 @@ write_history() {
   refute_output --partial "gave up"
   write_history '"verb":"get","key":"a";"status":"ok","value":"old"' '"verb":"put","key":"a","value":"1";"status":"unknown"' \
     '"verb":"get","key":"a";"status":"ok","value":"1"' '"verb":"put","key":"a","value":"2";"status":"failed"'
-  run -0 raftctl check --history "$RAFTCTL_HOME/history"
+  run -0 raftctl check --history "$RAFTCTL_HOME/history" --freeze
+  assert_line "raftctl: check: --freeze is ignored: it is for a check without --history"
 }
 
 @test "check --history names the line that is wrong, and a file that cannot be used" {

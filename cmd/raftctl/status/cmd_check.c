@@ -14,11 +14,11 @@ enum { POLL_MS = 50, FREEZE_MS = 10000 };
 static int run_check(struct call *call);
 
 static const struct option_row check_options[] = {
+    TEXT_OPTION(0, "history", "FILE", "files", "judge the answers that clients got"),
     FLAG_OPTION('f', "follow", "go on until a check fails or the cluster stops"),
     {.kind = OPTION_SECONDS, .name = "for", .metavar = "T", .help = "follow for this time"},
     FLAG_OPTION(0, "freeze", "freeze the cluster when a check fails"),
     TEXT_OPTION(0, "save", "FILE", "files", "write the evidence of a failed check here (JSON)"),
-    TEXT_OPTION(0, "history", "FILE", "files", "judge the answers that clients got"),
     {.kind = OPTION_END},
 };
 
@@ -113,6 +113,8 @@ static int run_check(struct call *call)
     struct raft_view_checks checks;
     const char *history = options_text(&call->options, "history", NULL);
     if (history != NULL) {
+        /* All options after the first one need a cluster. */
+        (void)call_warn_ignored(call, &check_options[1], "a check without --history");
         return history_judge(call, history);
     }
     must(call_open(call, false));

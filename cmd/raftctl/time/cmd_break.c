@@ -190,6 +190,11 @@ static int remove_breaks(struct call *call)
     for (int i = 1; i < call->argc; i++) {
         is_all |= read_id(call, call->argv[i]) == 0;
     }
+    if (call_warn_ignored(call, break_options, "break add") && is_all) {
+        fatal(
+            call, EXIT_USAGE,
+            "rm all would remove every breakpoint: name them (break ls), or leave the options out");
+    }
     must(call_open(call, false));
     for (int i = 1; i < call->argc; i++) {
         uint64_t id = read_id(call, call->argv[i]);
@@ -235,6 +240,7 @@ static int list_breaks(struct call *call)
     if (call->argc > 1) {
         fatal(call, EXIT_USAGE, "ls takes no argument");
     }
+    (void)call_warn_ignored(call, break_options, "break add"); /* The whole list does no harm. */
     must(call_open(call, false));
     if (!call->json) {
         print_breaks(call);
