@@ -415,6 +415,14 @@ uint32_t call_timeout(const struct call *call, uint32_t fallback_ms)
     return ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
 }
 
+uint64_t call_duration(const struct call *call)
+{
+    if (options_number(&call->options, "for", 1) == 0) {
+        (void)complain(call, EXIT_DONE, "--for 0 sets no time limit: ^C ends the command");
+    }
+    return options_number(&call->options, "for", 0);
+}
+
 bool call_warn_ignored(const struct call *call, const struct option_row *rows, const char *use)
 {
     bool has_any = false;

@@ -214,6 +214,9 @@ void call_confirm(const struct call *call, const char *format, ...)
 /* Returns --timeout in milliseconds. */
 uint32_t call_timeout(const struct call *call, uint32_t fallback_ms);
 
+/* Returns --for in milliseconds; 0 = no limit. Warns if the user gave 0. */
+uint64_t call_duration(const struct call *call);
+
 /* Warns of each of these options that was given; `use` says what it is for. True: there is one. */
 bool call_warn_ignored(const struct call *call, const struct option_row *rows, const char *use);
 

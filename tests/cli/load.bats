@@ -26,6 +26,10 @@ teardown() { cluster_down; }
 @test "load ends when its output is closed" {
   cluster_up 1
   raftctl load | head -n 1
+  for command in load check; do
+    raftctl "$command" --for 0 2> "$RAFTCTL_HOME/errors" | true || true
+    grep -q -- '--for 0 sets no time limit' "$RAFTCTL_HOME/errors"
+  done
 }
 
 @test "load refuses a bad rate, and fails without a cluster or a leader" {

@@ -108,7 +108,7 @@ static void end_tally(const struct call *call, struct load_tally *tally, struct 
 static struct load_tally write_entries(const struct call *call, const struct asking *asking)
 {
     uint64_t period_us = SECOND_US / options_number(&call->options, "rate", RATE);
-    uint64_t for_ms = options_number(&call->options, "for", 0);
+    uint64_t for_ms = call_duration(call);
     uint64_t next_us = now_us();
     uint64_t end_us = for_ms > 0 ? next_us + for_ms * 1000 : UINT64_MAX;
     struct load_tally tally = {.begun_us = next_us};

@@ -45,7 +45,7 @@ const struct command command_check = {
 /* Checks until a check fails, the time is over, the cluster stops or the output is closed. */
 static void follow(struct call *call, struct raft_view_checks *checks)
 {
-    uint64_t for_ms = options_number(&call->options, "for", 0);
+    uint64_t for_ms = call_duration(call);
     uint64_t end = raft_clock_ms() + for_ms;
     struct pollfd reader = output_reader();
     int ready = 0; /* not 0: the output is closed, or poll() failed */
