@@ -297,4 +297,6 @@ EOF
   raftctl report r.html
   assert_equal "$(data r.html '["nodes"][0]["spans"][0][1]')" candidate
   assert_equal "$(raftctl timeline --json | json '["nodes"][0]["spans"][0]["state"]')" unknown
+  run -0 raftctl events --since 1 --type fault
+  assert_output --regexp '[0-9]+ events were overwritten before they were read'
 }

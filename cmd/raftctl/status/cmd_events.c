@@ -104,6 +104,12 @@ static void print_events(struct call *call, uint64_t types, struct raft_shm_curs
             print_line(call, &event);
         }
     }
+    if (cursor->lost > 0) {
+        (void)fflush(stdout); /* The events come first. The end of the program reports an error. */
+        say(call, "%llu events were overwritten before they were read",
+            (unsigned long long)cursor->lost);
+        cursor->lost = 0;
+    }
 }
 
 /* Ends when the cluster stops or standard output is closed. */
@@ -115,13 +121,8 @@ static void follow_events(struct call *call, uint64_t types, struct raft_shm_cur
         uint32_t bell = raft_shm_bell(call->shm);
         call_refresh(call);
         exit_watcher_update(exit_watcher, call->view);
-        uint64_t lost = cursor->lost;
         print_events(call, types, cursor);
-        if (cursor->lost > lost) {
-            say(call, "%llu events were overwritten before they were read",
-                (unsigned long long)(cursor->lost - lost));
-        }
-        more = fflush(stdout) == 0 && view_runs(call->view) &&
+        more = fflush(stdout) == 0 && ferror(stdout) == 0 && view_runs(call->view) &&
                exit_watcher_wait(exit_watcher, call->shm, bell);
     }
     exit_watcher_stop(&exit_watcher);
