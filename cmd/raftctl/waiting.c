@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "exit_watcher.h"
 #include "status/explain.h"
+#include "view/condition_term.h"
 
 enum { SETTLE_MS = 1000, RECHECK_NS = 20000000 };
 enum { KEEP_WAITING = -1 }; /* in place of an exit code */
@@ -93,21 +94,53 @@ void waiting_parse(const struct call *call, int argc, const char *const *argv, u
     }
 }
 
+/* Reads the next event. cursor->lost counts only the lost events that may be after this seq. */
+static bool read_event(const struct call *call, uint64_t after, struct raft_shm_cursor *cursor,
+                       struct raft_shm_event *event)
+{
+    bool has_event = raft_shm_event_next(call->shm, cursor, event);
+    cursor->lost = has_event && event->seq - 1 <= after ? 0 : cursor->lost;
+    return has_event;
+}
+
+/* After events were lost, each `event` term without a match is unknown. Call it after
+ * raft_condition_holds(). True: there is such a term. */
+static bool mark_lost(struct raft_condition *condition, const struct raft_shm_cursor *cursor)
+{
+    bool has_marked = false;
+    for (uint32_t i = 0; cursor->lost > 0 && i < condition->terms_count; i++) {
+        struct raft_condition_term *term = &condition->terms[i];
+        if (term->kind == RAFT_CONDITION_EVENT && !term->seen) {
+            term->is_unknown = true;
+            term->holds = false;
+            has_marked = true;
+        }
+    }
+    return has_marked;
+}
+
+static bool test_condition(struct raft_condition *condition, const struct raft_view *view,
+                           const struct raft_shm_cursor *cursor)
+{
+    bool holds = raft_condition_holds(condition, view);
+    return mark_lost(condition, cursor) ? holds && raft_condition_is_holding(condition) : holds;
+}
+
 bool waiting_test(struct call *call, struct raft_condition *condition,
                   struct raft_shm_cursor *cursor)
 {
     struct raft_shm_event event;
-    while (raft_shm_event_next(call->shm, cursor, &event)) {
+    while (read_event(call, condition->after, cursor, &event)) {
         raft_condition_event(condition, &event);
     }
     call_refresh(call);
-    return raft_condition_holds(condition, call->view);
+    return test_condition(condition, call->view, cursor);
 }
 
 static void follow_events(struct wait_run *run)
 {
     struct raft_shm_event event;
-    while (raft_shm_event_next(run->call->shm, &run->cursor, &event)) {
+    while (read_event(run->call, run->waiting->after, &run->cursor, &event)) {
         raft_condition_event(run->waiting->condition, &event);
         if (run->waiting->or_fail != NULL) {
             raft_condition_event(run->waiting->or_fail, &event);
@@ -149,6 +182,9 @@ static int explain(struct wait_run *run, int code, const char *what)
 {
     complain(run->call, code, "%s", what);
     raft_condition_explain(run->waiting->condition, run->call->view, stderr);
+    if (mark_lost(run->waiting->condition, &run->cursor)) {
+        fprintf(stderr, "some events were overwritten before they were read\n");
+    }
     explain_cause(run->call);
     return code;
 }
@@ -187,7 +223,7 @@ static int decide(struct wait_run *run)
     run->tested_at = now;
     bool is_ready = (!waiting->quorum_matters || have_all_started(view)) &&
                     (waiting->is_awaited == NULL || run->has_event);
-    bool holds = raft_condition_holds(waiting->condition, view) && is_ready;
+    bool holds = test_condition(waiting->condition, view, &run->cursor) && is_ready;
     bool is_holding = raft_condition_is_holding(waiting->condition) && is_ready;
     bool stable = raft_condition_is_only_stable(waiting->condition); /* It includes the hold. */
     if (!is_holding) {
@@ -198,8 +234,13 @@ static int decide(struct wait_run *run)
     if (holds && (stable || now - run->true_since >= waiting->hold_ms * 1000000)) {
         return EXIT_DONE;
     }
-    if (waiting->or_fail != NULL && raft_condition_holds(waiting->or_fail, view)) {
+    if (waiting->or_fail != NULL && test_condition(waiting->or_fail, view, &run->cursor)) {
         return explain(run, EXIT_FALSE, "the condition of --or-fail came true");
+    }
+    if (waiting->or_fail != NULL && mark_lost(waiting->or_fail, &run->cursor) &&
+        raft_condition_may_hold(waiting->or_fail)) {
+        return explain(run, EXIT_INCONCLUSIVE,
+                       "the condition of --or-fail may have come true: events were overwritten");
     }
     /* In a cluster that is only watched, the process that died is not the server itself. */
     if (run->dead != 0 && waiting->deaths_matter && raft_view_can(view, RAFT_CAN_CONTROL)) {

@@ -299,4 +299,11 @@ EOF
   assert_equal "$(raftctl timeline --json | json '["nodes"][0]["spans"][0]["state"]')" unknown
   run -0 raftctl events --since 1 --type fault
   assert_output --regexp '[0-9]+ events were overwritten before they were read'
+  run -11 raftctl assert 'not event nosuch'
+  run -11 raftctl assert 'event nosuch'
+  run -0 raftctl assert 'event kill | event nosuch'
+  run -1 raftctl assert 'event nosuch & up n2'
+  run -11 raftctl wait 'up n1' --hold 100 --after 0 --or-fail 'event nosuch'
+  raftctl freeze
+  run -0 raftctl wait 'not event nosuch' --hold 1 --or-fail 'event nosuch'
 }

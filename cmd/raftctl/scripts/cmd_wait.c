@@ -150,6 +150,9 @@ static int run_assert(struct call *call)
     print_result(call, condition, code);
     if (!holds) {
         (void)complain(call, code, code == EXIT_FALSE ? "not true" : "not known");
+        if (code == EXIT_INCONCLUSIVE && cursor.lost > 0) {
+            fprintf(stderr, "old events are overwritten; --after SEQ leaves them out\n");
+        }
         raft_condition_explain(condition, call->view, stderr);
     }
     raft_condition_free(&condition);
