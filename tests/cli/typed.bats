@@ -109,6 +109,7 @@ n5"
   assert_line --partial "candidate -> leader"
   run -0 raftctl status -o id -o process
   assert_output $'n1\tup'
+  raftctl status -o wide --json | is_json_lines
   run -2 raftctl status -o id --json
   assert_output "raftctl: status: either --json, which prints all fields, or -o id"
   run -2 raftctl up -f one.yaml -f two.yaml
