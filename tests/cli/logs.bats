@@ -15,6 +15,19 @@ teardown() { cluster_down; }
   refute_line --regexp "^n3 "
 }
 
+@test "logs shows a last line without its end, and reports a file that it cannot open" {
+  raftctl kill n1
+  log=$RAFTCTL_HOME/data/default/n1.log
+  printf 'last words' >> "$log"
+  run -0 raftctl logs n1 -n 1
+  assert_output "n1  | last words"
+  rm "$log"
+  ln -s n1.log "$log"
+  run -1 raftctl logs n1
+  assert_output --partial "cannot read $log: "
+  rm "$log"
+}
+
 @test "a node writes down what becomes of it, and why" {
   raftctl kill leader
   raftctl wait leader

@@ -214,8 +214,11 @@ static void read_lines(const struct call *call, struct log_file *source, uint64_
     }
 }
 
-static void print_all(const struct call *call, struct sources *sources)
+/* Without -f it also prints a last line that has no end. Returns the exit code. */
+static int print_all(const struct call *call, struct sources *sources)
 {
+    int code = EXIT_DONE;
+    bool follows = options_given(&call->options, "follow");
     bool limited = options_given(&call->options, "lines");
     uint64_t limit = options_number(&call->options, "lines", 0);
     for (uint32_t i = 0; i < sources->count; i++) {
@@ -223,11 +226,20 @@ static void print_all(const struct call *call, struct sources *sources)
         uint64_t first = 0;
         if (limited) { /* Counts the lines, then rewinds the file. */
             read_lines(call, source, UINT64_MAX);
+            source->lines += !follows && source->partial > 0 ? 1 : 0;
             first = source->lines > limit ? source->lines - limit : 0;
             close_source(source);
         }
         read_lines(call, source, first);
+        if (source->file == NULL && errno != ENOENT) {
+            code = complain(call, exit_of_errno(errno), "cannot read %s: %s", source->path,
+                            strerror(errno));
+        } else if (!follows && source->partial > 0 && source->lines >= first) {
+            source->line[source->partial] = 0;
+            print_line(call, source, source->line);
+        }
     }
+    return code;
 }
 
 /* Sleeps until something changes in the watched folders. False: standard output was closed. */
@@ -282,8 +294,8 @@ static int run_logs(struct call *call)
     struct sources sources = {0};
     must(call_open(call, true));
     choose_sources(call, &sources);
-    print_all(call, &sources);
-    int code = options_given(&call->options, "follow") ? follow(call, &sources) : EXIT_DONE;
+    int code = print_all(call, &sources);
+    code = options_given(&call->options, "follow") ? follow(call, &sources) : code;
     for (uint32_t i = 0; i < sources.count; i++) {
         close_source(&sources.list[i]);
     }
