@@ -20,7 +20,9 @@ static void test_no_change_before_an_entry_of_this_term(void **state)
     assert_int_equal(fx_count(&fx, RAFT_EFFECT_PERSIST), 0);
     ack(&fx, 2, 2);
     assert_int_equal(change_one(&fx, 3, 0), RAFT_REFUSAL_NOT_READY);
+    assert_int_equal(change_one(&fx, 4, 0), RAFT_REFUSAL_NOT_READY); /* n4 is no member. */
     ack(&fx, 2, 3);
+    assert_int_equal(change_one(&fx, 4, 0), RAFT_REFUSAL_ALREADY);
     assert_int_equal(change_one(&fx, 3, 0), RAFT_REFUSAL_NONE);
     fx_finish(&fx);
 }
