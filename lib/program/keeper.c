@@ -212,6 +212,7 @@ _Noreturn static void run_keeper(const struct raft_program_options *options, int
     struct keeper keeper = {.socket = STDIN_FILENO};
     sigset_t all;
     sigfillset(&all);
+    sigdelset(&all, SIGSEGV); /* If it is blocked, a sanitizer cannot report a crash. */
     sigprocmask(SIG_BLOCK, &all, NULL);
     signal(SIGCHLD, SIG_DFL); /* If it is ignored, there is no status to wait for. */
     setsid();                 /* So kill -9 of our process group does not reach the keeper. */
