@@ -93,6 +93,9 @@ bool raft_sim_can_end_upgrade(struct raft_sim *sim, uint64_t set)
         return false;
     }
     raft_node_status(raft_sim_node(sim, leader), &status);
+    if (status.core.config.count == 1) { /* The upgrade runs with the heartbeats. */
+        return false;
+    }
     for (uint32_t i = 0; i < status.core.config.count; i++) {
         const struct raft_member *member = &status.core.config.members[i];
         const struct raft_sim_process *process = raft_sim_process(sim, member->id);

@@ -156,8 +156,8 @@ void raft_sim_folders_applied(struct raft_sim *sim, const struct raft_entry *ent
 bool raft_sim_is_founded(const struct raft_sim *sim);
 /* In a founded cluster, crashes a node of an older version (its disk has no id): it cannot join. */
 void raft_sim_stop_old_version(struct raft_sim *sim, raft_id id);
-/* Whether the disks have no ids yet, although all members run this version and are in the set.
- * A learner may also be down. */
+/* Whether the disks have no ids yet, although there are several members, which all run this
+ * version and are in the set. A learner may also be down. */
 bool raft_sim_can_end_upgrade(struct raft_sim *sim, uint64_t set);
 /* Returns the nodes whose disks have no vote yet, although they may be voters by their ids. */
 uint64_t raft_sim_unregistered(const struct raft_sim *sim);
