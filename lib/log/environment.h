@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT
+ *
  * The open LMDB environments (database files) of this process. LMDB loses its locks if a process
  * opens a file twice, so all tables (table.h) of one directory share one environment.
  *

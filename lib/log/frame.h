@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT
+ *
  * Encodes a batch of writes as the body of a frame of the journal (journal.h). The layout is:
  *
  *     for each write:  raft_frame_write

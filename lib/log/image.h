@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT
+ *
  * Stores the bytes of a snapshot (its image) in a table, as named records (pieces) of equal size.
  *
  * The names contain the snapshot's index, so that a new image is written beside the old one, in as

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT
+ *
  * The journal: a write-ahead file that is used as a ring. Each append adds one checksummed frame.
  *
  * The file is allocated and filled with zeros before its first use, so that one fdatasync() makes a

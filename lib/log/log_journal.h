@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT
+ *
  * The state of a log with a journal, for log_journal.c, journal_*.c and log_open.c. Writes go to
  * the journal (journal.h) first; a worker thread later copies them to the LMDB store (store.h).
  */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT
+ *
  * Detects that a store is a copy, such as a restored backup. A copy may lack votes and entries that
  * its node has acknowledged, so it gets another folder id (node/folders.h).
  *

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT
+ *
  * An index in memory of the newest entries of a log, [first, last], which are in the journal
  * (journal.h) and not yet in the LMDB store. Their payloads are read from the journal's file.
  */

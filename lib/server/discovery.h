@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT
+ *
  * Finds the addresses of the other nodes. A node has up to two endpoints: the one in the log, which
  * is tried first, and the given one, from this node's cluster file or from the embedding program.
  * The host of an endpoint may be a name, and a name may have several addresses.

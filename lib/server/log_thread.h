@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT
+ *
  * Implements the writer port (log/writer.h): writes and reads the log for the node, and reports
  * each result later. A thread does all that may take long. While the disk is quick, the loop's
  * thread writes small batches itself, which saves two switches between threads.

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT
+ *
  * Brings the requests of other threads to the event loop: a queue of messages under a lock, and an
  * eventfd that wakes the loop. The loop gives them to the node's gate (gate/gate.h) in their order.
  * Messages that are left when the server is freed are answered then.
