@@ -148,8 +148,9 @@ static void find_health(const struct raft_server *server, struct health *health)
     const char *warning = find_warning(server, status.core.leader, health->wait_text);
     const char *text = find_cause(server, &health->cause);
     const char *reason = NULL;
-    if (status.core.leader == 0) {
-        reason = "there is no leader";
+    bool is_unknown = (status.unknown & RAFT_KNOWN_LEADER) != 0;
+    if (status.core.leader == 0 || is_unknown) {
+        reason = is_unknown ? "the leader is not known" : "there is no leader";
         text = text != NULL ? text : warning;
     } else if (status.core.disk_full) {
         reason = "no room on the disk";
