@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "app/apps.h"
+#include "base/hash.h"
 #include "base/quote.h"
 #include "base/text.h"
 #include "control/control.h"
@@ -259,6 +260,7 @@ struct raft_json *raft_server_render_entry(const struct raft_entry *entry, struc
 {
     struct raft_json *row = raft_json_object();
     struct raft_app_words words;
+    char hash[24]; /* of the whole command, because the texts show only its beginning */
     raft_json_add_count(row, "index", entry->index);
     raft_json_add_count(row, "term", entry->term);
     /* Entry 1 lists the first members and changes none, so it is shown as a noop. */
@@ -266,6 +268,9 @@ struct raft_json *raft_server_render_entry(const struct raft_entry *entry, struc
     raft_json_add_string(row, "type",
                          raft_entry_type_name(is_founding ? RAFT_ENTRY_NOOP : entry->type));
     raft_json_add_count(row, "bytes", entry->bytes);
+    (void)snprintf(hash, sizeof hash, "%016" PRIx64,
+                   raft_hash_words(RAFT_HASH_SEED, command.data, command.bytes));
+    raft_json_add_string(row, "hash", hash);
     if (raft_app_describe(command, &words)) {
         add_command(row, &words);
         add_command_line(row, command, &words);

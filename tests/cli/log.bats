@@ -120,19 +120,19 @@ teardown() { cluster_down; }
   assert_line --index 1 "  n2: no entries"
 }
 
-@test "log --diff compares the size of long values, and says that it saw only their beginning" {
+@test "log --diff compares long values to their end" {
   raftctl down
   data=$RAFTCTL_HOME/data
   for i in 1 2; do
     raftctl -c "one$i" up 1 -d
-    raftctl -c "one$i" put key "$(printf "%0${i}000d" 0)"
+    raftctl -c "one$i" put key "$(printf %01000d "$i")"
     raftctl -c "one$i" down
     rm -r "$data/default/n$i"
     cp -r "$data/one$i/n1" "$data/default/n$i"
   done
   run -1 raftctl log n1 --diff n2
   run -0 raftctl log n1 --diff n1
-  assert_line "long payloads were compared only by their size and by what log shows of them"
+  assert_output --regexp "^n1 and n1 have the same log, up to index [0-9]+$"
 }
 
 @test "log --json is one object an entry" {

@@ -158,12 +158,20 @@ static const struct raft_json *entry_at(const struct raft_json *entries, int64_t
     return place >= 0 ? raft_json_at(entries, (size_t)place) : NULL;
 }
 
+/* A node of an older version sends no hash of the payload. */
+static bool have_hashes(const struct raft_json *a, const struct raft_json *b)
+{
+    return raft_json_string(a, "hash", NULL) != NULL && raft_json_string(b, "hash", NULL) != NULL;
+}
+
 /* Raft's Log Matching (paper 5.3): equal terms at an index mean equal entries up to there. */
 static bool same_entry(const struct raft_json *a, const struct raft_json *b)
 {
     return raft_json_integer(a, "term", -1) == raft_json_integer(b, "term", -2) &&
            raft_json_integer(a, "size", 0) == raft_json_integer(b, "size", 0) &&
-           strcmp(raft_json_string(a, "payload", ""), raft_json_string(b, "payload", "")) == 0;
+           strcmp(raft_json_string(a, "payload", ""), raft_json_string(b, "payload", "")) == 0 &&
+           (!have_hashes(a, b) ||
+            strcmp(raft_json_string(a, "hash", ""), raft_json_string(b, "hash", "")) == 0);
 }
 
 /* A node ends a long value with three dots. For a long payload of another app it sends the type. */
@@ -201,7 +209,8 @@ static int compare(const struct call *call, const raft_id ids[2], struct raft_js
     bool has_shortened = false;
     while (index <= common && index > 0 &&
            same_entry(entry_at(logs[0], index), entry_at(logs[1], index))) {
-        has_shortened |= is_shortened(entry_at(logs[0], index));
+        const struct raft_json *entry = entry_at(logs[0], index);
+        has_shortened |= is_shortened(entry) && !have_hashes(entry, entry_at(logs[1], index));
         index++;
     }
     bool has_conflict = index <= common && index > 0;

@@ -26,6 +26,7 @@ static void add_entry(struct raft_json *entries, raft_id id, const struct raft_j
     raft_json_add_integer(entry, "term", raft_json_integer(from, "term", 0));
     raft_json_add_string(entry, "type", raft_json_string(from, "type", NULL));
     raft_json_add_integer(entry, "size", raft_json_integer(from, "bytes", 0));
+    raft_json_add_string(entry, "hash", raft_json_string(from, "hash", NULL));
     raft_json_add_string(entry, "payload", raft_json_string(from, "text", NULL));
     raft_json_add_string(entry, "command", raft_json_string(from, "command", NULL));
 }
