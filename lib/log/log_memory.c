@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "log/log.h"
 #include "log/origin.h"
@@ -19,7 +20,7 @@ struct memory_log {
     struct raft_log base;
     struct raft_log_summary summary;
     struct stored_entry *records; /* the entry of index i is records[i - summary.base - 1] */
-    uint64_t room;                /* of records */
+    size_t room;                  /* of records */
     void *image;                  /* of the stored snapshot, owned; NULL = none */
     uint64_t boots;
     struct raft_log_label label;
@@ -87,75 +88,43 @@ static void drop_head(struct memory_log *self, raft_index base)
     self->summary.base = base;
 }
 
-static enum raft_error put_image(struct memory_log *self, const void *image, size_t bytes)
+static void *duplicate(const void *data, size_t bytes)
 {
-    void *copy = malloc(bytes);
-    if (copy == NULL) {
-        return RAFT_MEMORY;
-    }
-    memcpy(copy, image, bytes);
+    return data != NULL && bytes > 0 ? memcpy(raft_malloc(bytes), data, bytes) : NULL;
+}
+
+static void put_image(struct memory_log *self, const void *image, size_t bytes)
+{
+    void *copy = duplicate(image, bytes);
     free(self->image);
     self->image = copy;
-    return RAFT_OK;
 }
 
-static enum raft_error grow_records(struct memory_log *self, uint64_t wanted)
+static void append_entry(struct memory_log *self, const struct raft_entry *entry)
 {
-    uint64_t room = self->room == 0 ? 64 : self->room;
-    while (room < wanted) {
-        room *= 2;
-    }
-    if (room == self->room) {
-        return RAFT_OK;
-    }
-    struct stored_entry *records = realloc(self->records, room * sizeof *records);
-    if (records == NULL) {
-        return RAFT_MEMORY;
-    }
-    self->records = records;
-    self->room = room;
-    return RAFT_OK;
-}
-
-static enum raft_error append_entry(struct memory_log *self, const struct raft_entry *entry)
-{
-    struct stored_entry record = {.term = entry->term, .type = entry->type, .bytes = entry->bytes};
-    enum raft_error error = grow_records(self, entry->index - self->summary.base);
-    if (error != RAFT_OK) {
-        return error;
-    }
-    if (entry->bytes > 0) {
-        record.data = malloc(entry->bytes);
-        if (record.data == NULL) {
-            return RAFT_MEMORY;
-        }
-        memcpy(record.data, entry->data, entry->bytes);
-    }
+    self->records = raft_array_reserve(self->records, &self->room,
+                                       entry->index - self->summary.base, sizeof *self->records);
     self->summary.last = entry->index;
-    *find_record(self, entry->index) = record;
-    return RAFT_OK;
+    *find_record(self, entry->index) =
+        (struct stored_entry){.term = entry->term,
+                              .type = entry->type,
+                              .bytes = entry->bytes,
+                              .data = duplicate(entry->data, entry->bytes)};
 }
 
-static enum raft_error apply_write(struct memory_log *self, const struct raft_log_write *write)
+static void apply_write(struct memory_log *self, const struct raft_log_write *write)
 {
     if (raft_log_truncates(self->summary.last, write)) {
         drop_tail(self, write->truncate - 1);
     }
     if (write->install != NULL) {
-        enum raft_error error = put_image(self, write->image, write->install->bytes);
-        if (error != RAFT_OK) {
-            return error;
-        }
+        put_image(self, write->image, write->install->bytes);
         drop_tail(self, write->keep_suffix ? self->summary.last : self->summary.base);
         drop_head(self, write->install->index);
     }
     for (uint32_t i = 0; i < write->count; i++) {
-        enum raft_error error = append_entry(self, &write->entries[i]);
-        if (error != RAFT_OK) {
-            return error;
-        }
+        append_entry(self, &write->entries[i]);
     }
-    return RAFT_OK;
 }
 
 static enum raft_error write_log(struct raft_log *log, const struct raft_log_write *writes,
@@ -176,10 +145,7 @@ static enum raft_error write_log(struct raft_log *log, const struct raft_log_wri
         }
     }
     for (uint32_t i = 0; i < count; i++) {
-        enum raft_error error = apply_write(self, &writes[i]);
-        if (error != RAFT_OK) {
-            return error;
-        }
+        apply_write(self, &writes[i]);
     }
     ASSERT(self->summary.last == summary.last);
     self->summary = summary;
@@ -259,9 +225,7 @@ static enum raft_error compact_log(struct raft_log *log, const struct raft_snaps
     raft_term stored_term = has_entry ? find_stored_term(self, snapshot->index) : 0;
     enum raft_error error = raft_log_summary_compact(&summary, snapshot, first, stored_term);
     if (error == RAFT_OK) {
-        error = put_image(self, image, snapshot->bytes);
-    }
-    if (error == RAFT_OK) {
+        put_image(self, image, snapshot->bytes);
         drop_head(self, first - 1);
         self->summary = summary;
     }
@@ -315,10 +279,7 @@ static const struct raft_log_ops memory_ops = {
 struct raft_log *raft_log_memory_open(const struct raft_log_identity *identity)
 {
     (void)identity; /* a memory log is never opened again */
-    struct memory_log *self = calloc(1, sizeof *self);
-    if (self == NULL) {
-        return NULL;
-    }
+    struct memory_log *self = raft_calloc(1, sizeof *self);
     self->base.ops = &memory_ops;
     return &self->base;
 }
@@ -344,11 +305,6 @@ void raft_log_memory_lose(struct raft_log *log, raft_index last)
         self->summary.commit = self->summary.commit < last ? self->summary.commit : last;
         raft_log_summary_note_loss(&self->summary, former);
     }
-}
-
-static void *duplicate(const void *data, size_t bytes)
-{
-    return data != NULL && bytes > 0 ? memcpy(raft_malloc(bytes), data, bytes) : NULL;
 }
 
 struct raft_log *raft_log_memory_copy(struct raft_log *log, uint64_t random)

@@ -311,12 +311,8 @@ static enum raft_error open_store(struct raft_store *self,
 enum raft_error raft_store_open(const struct raft_log_lmdb_options *options,
                                 struct raft_store **store, char *message, size_t message_bytes)
 {
-    struct raft_store *self = calloc(1, sizeof *self);
+    struct raft_store *self = raft_calloc(1, sizeof *self);
     *store = NULL;
-    if (self == NULL) {
-        snprintf(message, message_bytes, "log: out of memory");
-        return RAFT_MEMORY;
-    }
     self->base.ops = &raft_store_ops;
     self->lock_fd = -1;
     self->origin.directory_fd = -1;
