@@ -146,8 +146,7 @@ static void drop_starts_of_program(struct raft_fields *fields, const struct raft
 {
     struct raft_spec_file *file = raft_spec_reading_of(fields)->file;
     if (file->has_starts && file->spec.program[0] != 0) {
-        raft_fields_notice(fields, raft_tree_find(root, "nodes"),
-                           "the start states are ignored: the nodes of a program begin empty");
+        raft_fields_notice(fields, raft_tree_find(root, "nodes"), RAFT_STARTS_IGNORED);
         raft_spec_file_finish(file);
         file->has_starts = false;
     }

@@ -46,10 +46,6 @@ static enum raft_error check_options(const struct raft_spec_options *options, ch
                strcmp(options->app, app) != 0) {
         snprintf(message, message_bytes, "the file begins with a log of the app %s, not of %s", app,
                  options->app);
-    } else if (file != NULL && file->has_starts && options->program != NULL) {
-        snprintf(message, message_bytes,
-                 "the file has start states, but the nodes of a program begin empty: leave out "
-                 "the start states or the program");
     } else {
         return RAFT_OK;
     }
@@ -81,6 +77,9 @@ static void choose_program(const struct raft_spec_options *options, struct raft_
 {
     if (options->program != NULL) {
         snprintf(spec->program, sizeof spec->program, "%s", options->program);
+    }
+    if (options->program != NULL && options->file != NULL && options->file->has_starts) {
+        fprintf(stderr, "%s\n", RAFT_STARTS_IGNORED);
     }
     if (options->program_folder != NULL) {
         snprintf(spec->program_folder, sizeof spec->program_folder, "%s", options->program_folder);
