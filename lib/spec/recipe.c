@@ -372,18 +372,29 @@ static bool has_word(const struct raft_tree *step, const char *key, const char *
     return at != NULL;
 }
 
-/* A write that does not send its values would make a correct server look unsafe. */
-static void check_sends(struct raft_fields *fields, const struct raft_tree *step, const char *what,
-                        const char *word, const char *word64)
+/* Whether the request of a step has one of these words. */
+static bool sends(const struct raft_tree *step, const char *word, const char *word64)
 {
     static const char *const keys[] = {"http", "command", "body", "send"};
-    bool is_sent = step == NULL || fields->failed;
-    for (size_t i = 0; !is_sent && i < sizeof keys / sizeof keys[0]; i++) {
-        is_sent = has_word(step, keys[i], word) || has_word(step, keys[i], word64);
+    bool is_sent = false;
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+        is_sent |= has_word(step, keys[i], word) || has_word(step, keys[i], word64);
     }
-    if (!is_sent) {
-        raft_fields_complain(fields, step, "it does not send the %s: write %s or %s in its request",
-                             what, word, word64);
+    return is_sent;
+}
+
+/* A request of a client that does not send its texts would make a correct server look unsafe. */
+static void check_sends(struct raft_fields *fields, const struct raft_tree *step)
+{
+    if (strcmp(step->key, "get") != 0 && !sends(step, "{value}", "{value64}")) {
+        raft_fields_complain(
+            fields, step, "it does not send the value: write {value} or {value64} in its request");
+    } else if (strcmp(step->key, "cas") == 0 && !sends(step, "{old}", "{old64}")) {
+        raft_fields_complain(
+            fields, step,
+            "it does not send the expected value: write {old} or {old64} in its request");
+    } else if (!sends(step, "{key}", "{key64}")) { /* A server may have only one value. */
+        raft_fields_notice(fields, step, "it does not send {key}, so all keys are the same one");
     }
 }
 
@@ -411,10 +422,10 @@ static void check_requests(struct raft_fields *fields, const struct raft_tree *r
             !has_word(step, "send", "{body}")) {
             raft_fields_complain(fields, body, "it is not sent: write {body} in send");
         }
+        if (step != NULL && strcmp(step->key, "setup") != 0) {
+            check_sends(fields, step);
+        }
     }
-    check_sends(fields, raft_tree_find(root, "put"), "value", "{value}", "{value64}");
-    check_sends(fields, raft_tree_find(root, "cas"), "value", "{value}", "{value64}");
-    check_sends(fields, raft_tree_find(root, "cas"), "expected value", "{old}", "{old64}");
 }
 
 void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *root,

@@ -295,6 +295,20 @@ static void each_error_has_its_line(void **state)
     }
 }
 
+static void a_request_without_the_key_gets_a_notice(void **state)
+{
+    (void)state;
+    use("put: {command: 'a {value}', ok: x}\nget: {command: 'a ${key}', value: x}\n"
+        "cas: {command: 'a {old} {value}', ok: '{key}'}");
+    assert_non_null(strstr(file.notices, ":1: put: it does not send {key}"));
+    assert_non_null(strstr(file.notices, ":2: get: it does not send {key}"));
+    assert_non_null(strstr(file.notices, ":3: cas: it does not send {key}"));
+    use("put: {http: 'PUT 80/', body: '{key64}={value64}', ok: x}\nsetup: {command: a, ok: x}\n"
+        "get: {http: 'GET 80/{key}', value: x}\n"
+        "cas: {tcp: 80, send: '{key} {old64} {value}', ok: x}");
+    assert_string_equal(file.notices, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -307,6 +321,7 @@ int main(void)
         cmocka_unit_test(the_way_of_saving_does_not_change_a_recipe),
         cmocka_unit_test(each_error_has_its_line),
         cmocka_unit_test(a_lack_of_free_ports_names_no_port),
+        cmocka_unit_test(a_request_without_the_key_gets_a_notice),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
