@@ -341,17 +341,12 @@ static bool find_recorded_table(const struct raft_paths *paths, struct raft_runn
 static bool find_table_of_process(struct raft_running *running, uint32_t pid)
 {
     char given[PATH_MAX];
-    struct stat given_status;
-    struct stat opened_status;
     char *path = running->table;
-    bool is_open = find_table_descriptor((pid_t)pid, path, sizeof running->table) &&
-                   stat(path, &opened_status) == 0;
+    bool is_open =
+        find_table_descriptor((pid_t)pid, path, sizeof running->table) && access(path, F_OK) == 0;
     bool given_exists = raft_processes_option(pid, "--table", given, sizeof given) &&
-                        strncmp(given, "/proc/", strlen("/proc/")) != 0 &&
-                        stat(given, &given_status) == 0;
-    bool is_same_file = is_open && given_exists && given_status.st_dev == opened_status.st_dev &&
-                        given_status.st_ino == opened_status.st_ino;
-    if (is_same_file || (given_exists && !is_open)) {
+                        strncmp(given, "/proc/", strlen("/proc/")) != 0 && access(given, F_OK) == 0;
+    if (given_exists && (!is_open || raft_file_is_same(given, path))) {
         snprintf(path, sizeof running->table, "%s", given);
         snprintf(running->run, sizeof running->run, "%.*s", (int)(strrchr(path, '/') - path), path);
         return true;

@@ -9,21 +9,14 @@
 #include "shm/abilities.h"
 #include "tree/fields.h"
 
-/* Reads an id, n2 or 2; 0 if it is not one. */
-static raft_id read_id(const char *word)
-{
-    uint64_t id = 0;
-    const char *digits = word + (word[0] == 'n' ? 1 : 0);
-    return raft_fields_digits(digits, UINT32_MAX - 1, &id) ? (raft_id)id : 0;
-}
-
 /* Finds a node by id or name. *node is NULL if there is no such node. False: the word is neither a
  * valid id nor a valid name. */
 static bool read_node(const struct raft_spec *spec, const char *word,
                       const struct raft_spec_node **node)
 {
-    raft_id id = read_id(word);
-    *node = id != 0 ? raft_spec_find(spec, id) : raft_spec_find_name(spec, word);
+    uint64_t id = 0; /* It stays 0 unless the word is n2 or 2. */
+    (void)raft_fields_digits(word + (word[0] == 'n' ? 1 : 0), UINT32_MAX - 1, &id);
+    *node = id != 0 ? raft_spec_find(spec, (raft_id)id) : raft_spec_find_name(spec, word);
     return id != 0 || raft_spec_is_node_name(word);
 }
 
