@@ -154,7 +154,8 @@ static void test_without_a_record_the_stored_name_tells_the_original(void **stat
 static void test_a_copy_gets_another_identity(void **state)
 {
     struct fixture *fixture = *state;
-    run("cd %s/one/data && cp -r course copy", fixture->root);
+    run("cd %s/one/data && cp -r course copy && cd copy && touch running ctl clients",
+        fixture->root);
     const struct raft_paths paths = find("copy");
     struct raft_spec spec = read_spec("copy");
     uint64_t former = spec.cluster;
@@ -164,6 +165,7 @@ static void test_a_copy_gets_another_identity(void **state)
         assert_true(spec.cluster != cluster && spec.cluster != former);
         assert_true(raft_spec_stores(&spec) == former);
     }
+    run("cd %s/one/data/copy && test \"$(echo *)\" = 'cluster.json n1 place'", fixture->root);
     run("cd %s/one/data && test ! -e copy/key && test -e course/key", fixture->root);
     run("cd %s/one/data && rm -r copy/n1 && ln -s ../course/n1 copy/n1", fixture->root);
     assert_int_equal(
@@ -179,6 +181,9 @@ static void test_hard_links_are_separated(void **state)
     const struct raft_paths paths = find("copy");
     assert_int_equal(raft_data_copy_hard_links(&paths, fixture->message, sizeof fixture->message),
                      RAFT_OK);
+    run("cd %s/one/data && grep -qx data copy/n1/data.mdb && "
+        "test $(stat -c %%a copy/n1/data.mdb) = $(stat -c %%a course/n1/data.mdb)",
+        fixture->root);
     run("cd %s/one/data && echo new > copy/n1/data.mdb && grep -qx data course/n1/data.mdb",
         fixture->root);
     run("cd %s/one/data && test \"$(find course copy -type f -links +1 | tr '\\n' ' ')\" = "

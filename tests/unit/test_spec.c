@@ -70,6 +70,14 @@ static void reads_back_what_was_written(void **state)
     place->spec.http_open = true;
     place->spec.snapshot_every = RAFT_SPEC_SNAPSHOT_MAX;
     place->spec.append_max = 1;
+    place->spec.stores = 5;
+    place->spec.file = 6;
+    place->spec.has_own_ports = true;
+    place->spec.program_real_time = true;
+    place->spec.pre_vote = false;
+    place->spec.founding = (enum raft_founding)1;
+    place->spec.copies = (enum raft_copies)2;
+    memcpy(place->spec.nodes[1].server.ports, (uint16_t[]){1, 2, 3, 4, 5, 6}, 12);
     assert_int_equal(
         raft_spec_write(place->path, &place->spec, place->message, sizeof place->message), RAFT_OK);
     assert_int_equal(raft_spec_read(place->path, &read, place->message, sizeof place->message),
@@ -169,6 +177,8 @@ static void knows_three_timings(void **state)
     assert_true(raft_spec_timing("lan", &election, &heartbeat));
     assert_int_equal(election, 500000);
     assert_int_equal(heartbeat, 50000);
+    assert_true(raft_spec_timing("fast", &election, &heartbeat));
+    assert_true(election == 150000 && heartbeat == 15000);
     assert_true(raft_spec_timing("wan", &election, &heartbeat));
     assert_false(raft_spec_timing("LAN", &election, &heartbeat));
 }

@@ -213,6 +213,117 @@ static void a_program_of_the_command_line_gets_the_folder_of_the_file(void **sta
     assert_non_null(strstr(place->other.notices, "program_folder: there is no folder /dev/null/x"));
 }
 
+/* Commit 76b01ab1 computed these digests, and its clusters have stored them. */
+static void a_file_keeps_the_digest_of_earlier_versions(void **state)
+{
+    static const struct {
+        uint64_t digest;
+        const char *text;
+    } files[] = {
+        {0xba892c71184523f4, "name: demo\napp: bank\ntiming: wan\nseed: 7\nnodes: 5\n"},
+        {0x4789a54d154ec55e,
+         "election_timeout_ms: 300\nheartbeat_ms: 20\nrestart: crash\nhttp_token: x\n"},
+        {0x69146186fad257b5,
+         "pre_vote: false\nhttp_open: true\ntransport: tcp\nentries_per_append: 3\n"},
+        {0xcc1fce50439b5cf1, "check_quorum: false\nsnapshot_every: 100\n"},
+        {0x97a5fe6b5fe1fc51,
+         "lease_reads: true\nnodes: [{name: a, port: 9, http: 8}, {id: 7, http: none}]\n"},
+        {0x5980d97c0d7cefe9,
+         "program: env a\nprogram_folder: /\nprogram_fields: term=t\nprogram_real_time: true\n"},
+        {0x6896edbe0b7d4fd4, "program_folder: .\n"},
+        {0x884feaab2252b0a5, "program: env\nnodes: [{start: {log: [1]}}]\n"},
+        {0x8442bfbb1da658f9, "faults: [{link: n1>n2, loss: 20%, delay: 80ms}]\n"},
+        {0x41666e1f54c730b1,
+         "nodes: [{start: {role: leader, log: [1, 2], next_index: [3], match_index: [1]}},\n"
+         "{start: {term: 2, voted_for: 1, log: [1]}}]\n"},
+        {0xae6f23826ddd5fd8, "nodes: [{start: {log: [{term: 3, command: put a b}]}}]\n"},
+        {0xc266ee39711cd21c,
+         "{\"addresses\": [{\"ip\": \"127.0.0.1\", \"port\": 8001, \"internal_port\": 9001}]}"},
+    };
+    struct place *place = *state;
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        read_text(place, &place->made, files[i].text);
+        assert_int_equal(place->made.digest, files[i].digest);
+    }
+}
+
+static void an_edit_of_one_value_is_a_difference(void **state)
+{
+    static const char *const edits[][2] = {
+        {"transport: udp", "transport: tcp"},
+        {"program: env a", "program: env b"},
+        {"program: env\nprogram_fields: term=a", "program: env\nprogram_fields: term=b"},
+        {"program: env\nprogram_folder: /", "program: env\nprogram_folder: /tmp"},
+        {"program: env\nprogram_real_time: true", "program: env\nprogram_real_time: false"},
+        {"run: env {port} a", "run: env {port} b"},
+        {"nodes: [{port: 7}]\nclient: a", "nodes: [{port: 8}]\nclient: a"},
+        {"nodes: [{port: 7, port6: 8}]\nclient: a", "nodes: [{port: 7, port6: 9}]\nclient: a"},
+        {"election_timeout_ms: 90\nheartbeat_ms: 9", "election_timeout_ms: 91\nheartbeat_ms: 9"},
+        {"faults: [{link: n1, loss: 1%}]", "faults: [{link: n2, loss: 1%}]"},
+        {"faults: [{link: n1, loss: 1%}]", "faults: [{link: n1, loss: 2%}]"},
+        {"faults: [{link: n1, loss: 1%}]", "faults: []"},
+    };
+    struct place *place = *state;
+    const struct raft_spec_options options = {.name = "demo", .file = &place->made};
+    for (size_t i = 0; i < sizeof edits / sizeof edits[0]; i++) {
+        char named[128];
+        read_text(place, &place->made, edits[i][0]);
+        assert_int_equal(raft_spec_fill(&options, &place->spec, place->message, 512), RAFT_OK);
+        snprintf(named, sizeof named, "name: other\n%s", edits[i][0]); /* has another digest */
+        read_text(place, &place->other, named);
+        assert_false(raft_spec_file_differs(&place->other, &place->spec, place->text, 256));
+        read_text(place, &place->other, edits[i][1]);
+        if (!raft_spec_file_differs(&place->other, &place->spec, place->text, 256)) {
+            fail_msg("no difference: %s", edits[i][1]);
+        }
+    }
+}
+
+static void two_paths_to_one_program_are_no_difference(void **state)
+{
+    struct place *place = *state;
+    char *path = realpath("/proc/self/exe", NULL);
+    snprintf(place->text, sizeof place->text, "program: %s -x", path);
+    free(path);
+    make(place, place->text);
+    read_text(place, &place->other, "program: /proc/self/exe -x");
+    assert_false(raft_spec_file_differs(&place->other, &place->spec, place->text, 256));
+    read_text(place, &place->other, "program: /proc/self/exe -y");
+    assert_true(raft_spec_file_differs(&place->other, &place->spec, place->text, 256));
+}
+
+static void a_setting_that_is_left_out_is_not_compared(void **state)
+{
+    struct place *place = *state;
+    make(place, "copies: trust\napp: bank\nnodes: 2\nfaults: [{link: n1, loss: 1%}]\n");
+    read_text(place, &place->other, "name: demo\n");
+    assert_false(raft_spec_file_differs(&place->other, &place->spec, place->text, 256));
+}
+
+static void a_flag_changes_only_its_setting(void **state)
+{
+    struct place *place = *state;
+    const struct raft_spec *spec = &place->spec;
+    for (int i = 0; i < 4; i++) {
+        const struct raft_spec_options options = {.name = "demo",
+                                                  .nodes = 1,
+                                                  .paper = i == 0,
+                                                  .lease_reads = i == 1,
+                                                  .http_open = i == 2,
+                                                  .restart_crash = i == 3};
+        assert_int_equal(raft_spec_fill(&options, &place->spec, place->message, 512), RAFT_OK);
+        assert_int_equal(spec->pre_vote, i != 0);
+        assert_int_equal(spec->check_quorum, i != 0);
+        assert_int_equal(spec->lease_reads, i == 1);
+        assert_int_equal(spec->http_open, i == 2);
+        assert_int_equal(spec->restart_crash, i == 3);
+    }
+    make(place, "pre_vote: false\nhttp_open: true\nseed: 8\nsnapshot_every: 60\ntiming: wan\n");
+    assert_true(!spec->pre_vote && spec->check_quorum && spec->http_open);
+    assert_true(spec->seed == 8 && spec->snapshot_every == 60);
+    assert_true(spec->election_timeout == 2000000 && spec->heartbeat_interval == 200000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -228,6 +339,15 @@ int main(void)
                                         leave_place),
         cmocka_unit_test_setup_teardown(a_program_of_the_command_line_gets_the_folder_of_the_file,
                                         enter_place, leave_place),
+        cmocka_unit_test_setup_teardown(a_file_keeps_the_digest_of_earlier_versions, enter_place,
+                                        leave_place),
+        cmocka_unit_test_setup_teardown(an_edit_of_one_value_is_a_difference, enter_place,
+                                        leave_place),
+        cmocka_unit_test_setup_teardown(two_paths_to_one_program_are_no_difference, enter_place,
+                                        leave_place),
+        cmocka_unit_test_setup_teardown(a_setting_that_is_left_out_is_not_compared, enter_place,
+                                        leave_place),
+        cmocka_unit_test_setup_teardown(a_flag_changes_only_its_setting, enter_place, leave_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -194,6 +194,32 @@ static void a_leader_needs_a_majority_with_older_logs(void **state)
                 "\"internal_port\": 9002, \"log\": [{\"term\": 1}]}]}");
 }
 
+static void a_wrong_command_is_refused(void **state)
+{
+    static const char *const cases[][2] = {
+        {"kv", "put a"},
+        {"kv", "del a b"},
+        {"kv", "get a"},
+        {"bank", "credit 0"},
+        {"bank", "credit -1"},
+        {"bank", "credit 1 2"},
+        {"bank", "pay 1"},
+        {"bank", "debit 9223372036854775808"},
+        {"queue", "create a b"},
+        {"queue", "put a"},
+        {"queue", "get a b"},
+        {"queue", "{endpoint: topic, method: GET, body: {topic: a}}"},
+        {"queue", "{endpoint: message, method: PUT, body: {topic: a}}"}};
+    struct place *place = *state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        char text[256];
+        snprintf(text, sizeof text, "app: %s\nnodes: [{start: {log: [{term: 1, command: %s}]}}]\n",
+                 cases[i][0], cases[i][1]);
+        assert_int_equal(load(place, "c.yaml", text), RAFT_INVALID);
+        assert_non_null(strstr(place->message, "log[0].command"));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -206,6 +232,7 @@ int main(void)
                                         leave_place),
         cmocka_unit_test_setup_teardown(a_leader_needs_a_majority_with_older_logs, enter_place,
                                         leave_place),
+        cmocka_unit_test_setup_teardown(a_wrong_command_is_refused, enter_place, leave_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,6 +17,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
+#include "shm/abilities.h"
 #include "spec/recipe.h"
 #include "spec/spec_file.h"
 
@@ -205,6 +206,11 @@ static void ports_are_given_or_chosen(void **state)
     assert_true(ports[0] != 0 && ports[1] != 0 && ports[0] != ports[1] && ports[2] == 0);
     assert_int_equal(make("base_port: 65500\nclient: '{port2}'", 0), RAFT_INVALID);
     assert_string_equal(message, "n1: {port2} is above 65535");
+    assert_int_equal(make("base_port: 65533\nclient: a", 0), RAFT_OK);
+    assert_int_equal(make("base_port: 65534\nclient: a", 0), RAFT_INVALID);
+    assert_int_equal(make("base_port: [5001, 8001]\nclient: '{port2}'", 6001), RAFT_OK);
+    assert_memory_equal(ports, ((uint16_t[]){6002, 6102, 0}), 3 * sizeof *ports);
+    assert_int_equal(raft_spec_base_port(&spec), 6001);
     assert_int_equal(make("client: '{port}'", 0), RAFT_INVALID);
     assert_string_equal(message, "n1: {port} is not given in nodes or by base_port");
     assert_int_equal(
@@ -279,6 +285,14 @@ static void each_error_has_its_line(void **state)
         {"files: {../a: x}", ":3: files.../a: expected a name of at most 255 bytes, without .."},
         {"files: {'a{key}': x}", ":3: files.a{key}: {key} has no meaning here"},
         {"roles: {boss: laeder}", ":3: roles.boss: expected leader, follower or candidate"},
+        {"probe: {tcp: host, role: x}", ":3: probe.tcp: expected a port"},
+        {"probe: {command: a, body: b, role: x}", ":3: probe.body: it needs http or tcp"},
+        {"probe: {command: a, until: b, role: x}", ":3: probe.until: it needs tcp"},
+        {"setup: {command: 'a {key}', ok: x}", ":3: setup.command: {key} has no meaning here"},
+        {"get: {command: 'a {bytes}', value: x}", ":3: get.command: {bytes} has no meaning"},
+        {"cas: {command: 'a {old}', ok: x}", ":3: cas: it does not send the value"},
+        {"files: {/a: x}", ":3: files./a: expected a name"},
+        {"run: env\nnodes: [{host: 127.0.0.2}]", ":4: nodes[0]: with run, the host must be"},
         {"reads: true", ":3: reads: expected linearizable or stale"},
         {"base_port: [1, 70000]", ":3: base_port[1]: expected a port"},
         {"run: env\nnodes: [{start: {term: 1}}]",
@@ -309,6 +323,92 @@ static void a_request_without_the_key_gets_a_notice(void **state)
     assert_string_equal(file.notices, "");
 }
 
+static void each_key_reaches_its_member(void **state)
+{
+    (void)state;
+    use("client: c\npackage: p\nroles: {boss: leader, idle: follower}\n"
+        "probe: [{file: log, role: a, term: b, leader: c, commit: d},\n"
+        "  {tcp: 80, until: u, applied: e, voters: f, cluster: g, self: h}]\n"
+        "cas: {command: 'c {key} {old} {value}', ok: i, missing: k, differs: l, refused: m}\n"
+        "get: {http: 'GET 80/{key}', value: j, base64: true}\nsetup: {command: s, ok: n}");
+    const struct raft_recipe_step *first = &recipe.probes[0];
+    const struct raft_recipe_step *second = &recipe.probes[1];
+    const char *const rules[] = {
+        first->rules[RAFT_RECIPE_ROLE],        first->rules[RAFT_RECIPE_TERM],
+        first->rules[RAFT_RECIPE_LEADER],      first->rules[RAFT_RECIPE_COMMIT],
+        second->rules[RAFT_RECIPE_APPLIED],    second->rules[RAFT_RECIPE_VOTERS],
+        second->rules[RAFT_RECIPE_CLUSTER],    second->rules[RAFT_RECIPE_SELF],
+        recipe.cas.rules[RAFT_RECIPE_OK],      recipe.get.rules[RAFT_RECIPE_VALUE],
+        recipe.cas.rules[RAFT_RECIPE_MISSING], recipe.cas.rules[RAFT_RECIPE_DIFFERS],
+        recipe.cas.rules[RAFT_RECIPE_REFUSED], recipe.setup.rules[RAFT_RECIPE_OK]};
+    for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
+        assert_string_equal(rules[i], ((char[]){(char)('a' + i), 0}));
+    }
+    assert_true(recipe.probes_count == 2 && recipe.get.is_base64 && recipe.get.line == 7);
+    assert_true(first->source == RAFT_RECIPE_FILE && second->source == RAFT_RECIPE_TCP);
+    assert_int_equal(recipe.put.source, RAFT_RECIPE_NONE);
+    assert_string_equal(second->until, "u");
+    assert_string_equal(recipe.client, "c");
+    assert_string_equal(recipe.roles.list[1].name, "idle");
+    assert_string_equal(recipe.roles.list[1].text, "follower");
+    assert_false(recipe.is_linearizable || recipe.is_hexadecimal || recipe.is_etcd);
+    use("reads: linearizable\nradix: 10\nwire: bytes");
+    assert_true(recipe.is_linearizable && !recipe.is_hexadecimal && !recipe.is_etcd);
+    use("reads: stale\nradix: 16");
+    assert_true(!recipe.is_linearizable && recipe.is_hexadecimal);
+}
+
+static void cas_sends_each_text_in_its_place(void **state)
+{
+    struct raft_recipe_request request;
+    (void)state;
+    use("cas: {http: 'POST {port2}/{key}/{old}/{value}', ok: x,\n"
+        "  body: '[\"{key64}\", \"{old64}\", \"{value64}\"]'}");
+    words.key = (struct raft_span){"k", 1};
+    words.old = (struct raft_span){"ol", 2};
+    words.value = (struct raft_span){"new", 3};
+    assert_int_equal(raft_recipe_request(&words, &recipe.cas, &request, message, 512), RAFT_OK);
+    assert_string_equal(request.method, "POST");
+    assert_string_equal(request.target, "http://127.0.0.1:5102/k/ol/new");
+    assert_string_equal(request.data, "[\"aw==\", \"b2w=\", \"bmV3\"]");
+    assert_int_equal(request.data_bytes, strlen(request.data));
+    assert_true(request.is_json);
+    raft_recipe_request_finish(&request);
+}
+
+static void the_keys_of_a_recipe_give_abilities(void **state)
+{
+    enum { RUNS = RAFT_CAN_STORE_TEXT | RAFT_CAN_CONTROL };
+    static const struct {
+        const char *text;
+        uint32_t abilities;
+    } cases[] = {
+        {"nodes: 1", RAFT_CAN_ALL},
+        {"program: env", RAFT_CAN_ALL & ~RAFT_PROGRAM_LACKS},
+        {"client: a", RAFT_CAN_STORE_TEXT},
+        {"run: env", RUNS},
+        {"run: env\nudp: true", RUNS | RAFT_CAN_LOSE},
+        {"run: env\nwire: etcd", RUNS | RAFT_CAN_LOSE | RAFT_CAN_SHOW_ROLE | RAFT_CAN_SHOW_VOTERS},
+        {"run: env\nprobe: {file: log, role: x}", RUNS | RAFT_CAN_SHOW_ROLE},
+        {"run: env\nprobe: [{file: log, role: x}, {file: log, voters: x}]",
+         RUNS | RAFT_CAN_SHOW_ROLE | RAFT_CAN_SHOW_VOTERS},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        use(cases[i].text);
+        assert_int_equal(raft_recipe_lacks(&spec), RAFT_CAN_ALL & ~cases[i].abilities);
+    }
+}
+
+static void a_recipe_has_at_most_six_probes(void **state)
+{
+    (void)state;
+#define TWO "{file: log, role: x}, {file: log, term: x}"
+    use("probe: [" TWO ", " TWO ", " TWO "]");
+    assert_int_equal(recipe.probes_count, 6);
+    assert_int_equal(load("probe: [" TWO ", " TWO ", " TWO ", {file: a, role: x}]"), RAFT_INVALID);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -322,6 +422,10 @@ int main(void)
         cmocka_unit_test(each_error_has_its_line),
         cmocka_unit_test(a_lack_of_free_ports_names_no_port),
         cmocka_unit_test(a_request_without_the_key_gets_a_notice),
+        cmocka_unit_test(each_key_reaches_its_member),
+        cmocka_unit_test(cas_sends_each_text_in_its_place),
+        cmocka_unit_test(the_keys_of_a_recipe_give_abilities),
+        cmocka_unit_test(a_recipe_has_at_most_six_probes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The rules that a stored cluster must follow, each from both sides.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "spec/spec.h"
+
+static struct raft_spec spec;
+
+static int make_two_nodes(void **state)
+{
+    const struct raft_spec_options options = {.name = "demo", .nodes = 2};
+    char message[256];
+    (void)state;
+    assert_int_equal(raft_spec_fill(&options, &spec, message, sizeof message), RAFT_OK);
+    for (uint16_t i = 0; i < 2; i++) {
+        spec.nodes[i].endpoint.port = (uint16_t)(11 + i);
+        spec.nodes[i].http.port = (uint16_t)(21 + i);
+    }
+    return 0;
+}
+
+/* `field` begins the message; "" = the cluster is valid. */
+static void expect(const char *field)
+{
+    char message[256] = "";
+    enum raft_error error = raft_spec_check(&spec, message, sizeof message);
+    if ((error == RAFT_OK) != (field[0] == 0) || strncmp(message, field, strlen(field)) != 0) {
+        fail_msg("expected \"%s\", got \"%s\"", field, message);
+    }
+}
+
+static void the_timing_has_limits(void **state)
+{
+    static const raft_time cases[][3] = {/* election, heartbeat, is valid */
+                                         {2000, 1000, 1},
+                                         {1999, 1000, 0},
+                                         {2000, 999, 0},
+                                         {600000000, 1000, 1},
+                                         {600000001, 1000, 0}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        spec.election_timeout = cases[i][0];
+        spec.heartbeat_interval = cases[i][1];
+        expect(cases[i][2] ? "" : "election_timeout_ms");
+    }
+}
+
+static void leases_need_check_quorum_and_raftnode(void **state)
+{
+    (void)state;
+    spec.lease_reads = true;
+    expect("");
+    spec.check_quorum = false;
+    expect("lease_reads");
+    spec.check_quorum = true;
+    snprintf(spec.program, sizeof spec.program, "env");
+    expect("lease_reads");
+    spec.lease_reads = false;
+    expect("");
+    snprintf(spec.app, sizeof spec.app, "bank");
+    expect("app");
+}
+
+static void a_server_has_no_options_of_the_core(void **state)
+{
+    (void)state;
+    snprintf(spec.program, sizeof spec.program, "env {port}");
+    snprintf(spec.recipe, sizeof spec.recipe, "{}");
+    for (int i = 0; i < 5; i++) {
+        spec.pre_vote = i != 0;
+        spec.check_quorum = i != 1;
+        spec.snapshot_every = i == 2;
+        spec.append_max = i == 3;
+        expect(i < 4 ? "raftctl cannot set" : "");
+    }
+}
+
+static void http_beyond_the_loopback_needs_a_token(void **state)
+{
+    static const char *const hosts[] = {"0.0.0.0", "::", "192.0.2.1", "db.example"};
+    (void)state;
+    for (size_t i = 0; i < sizeof hosts / sizeof hosts[0]; i++) {
+        snprintf(spec.nodes[1].http.host, sizeof spec.nodes[1].http.host, "%s", hosts[i]);
+        spec.http_token[0] = 0;
+        expect("nodes[1].http_host");
+        spec.http_token[0] = 'x';
+        expect("");
+    }
+    spec.http_open = true;
+    expect("http_open");
+}
+
+static void only_udp_shares_a_port_with_http(void **state)
+{
+    static const struct {
+        uint16_t first, second; /* the HTTP ports */
+        bool udp, tcp;          /* are they valid? */
+    } cases[] = {{21, 22, true, true},  {0, 0, true, true},    {21, 21, false, false},
+                 {21, 12, true, false}, {21, 11, true, false}, {12, 22, true, false}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        spec.nodes[0].http.port = cases[i].first;
+        spec.nodes[1].http.port = cases[i].second;
+        spec.transport = RAFT_TRANSPORT_UDP;
+        expect(cases[i].udp ? "" : "nodes[1].http_port");
+        spec.transport = RAFT_TRANSPORT_TCP;
+        expect(cases[i].tcp ? "" : "nodes[1].http_port");
+    }
+}
+
+static void founders_are_ascending(void **state)
+{
+    (void)state;
+    spec.founders[1] = 1;
+    expect("founders");
+    spec.founders_count = 1;
+    expect("");
+    spec.founders_count = 0;
+    expect("founders");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(the_timing_has_limits, make_two_nodes),
+        cmocka_unit_test_setup(leases_need_check_quorum_and_raftnode, make_two_nodes),
+        cmocka_unit_test_setup(a_server_has_no_options_of_the_core, make_two_nodes),
+        cmocka_unit_test_setup(http_beyond_the_loopback_needs_a_token, make_two_nodes),
+        cmocka_unit_test_setup(only_udp_shares_a_port_with_http, make_two_nodes),
+        cmocka_unit_test_setup(founders_are_ascending, make_two_nodes),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
