@@ -56,6 +56,7 @@ struct fixture {
     struct raft_client *client;
     struct raft_client_answer answer;
     raft_index known; /* the log index that the client starts with */
+    bool is_once;
 };
 
 static inline void send_reply(const struct node *node, raft_id id, const struct raft_packet *packet,
@@ -226,6 +227,7 @@ static inline void start(struct fixture *fixture)
         .client = {1, 2, 3},
         .seq = 100,
         .known = fixture->known,
+        .is_once = fixture->is_once,
         .serializer = raft_serializer_msgpack(),
     };
     assert_int_equal(raft_client_open(&options, &fixture->client, message, sizeof message),

@@ -5,11 +5,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -18,7 +21,9 @@
 #include "base/error.h"
 #include "base/file.h"
 #include "base/hash.h"
+#include "base/process.h"
 #include "base/random.h"
+#include "base/rto.h"
 #include "base/text.h"
 
 static jmp_buf escape;
@@ -82,6 +87,12 @@ static void test_errno_is_translated(void **state)
     assert_int_equal(raft_error_of_errno(ENAMETOOLONG), RAFT_TOO_LARGE);
     assert_int_equal(raft_error_of_errno(ENOMEM), RAFT_MEMORY);
     assert_int_equal(raft_error_of_errno(EMFILE), RAFT_LIMIT);
+    assert_int_equal(raft_error_of_errno(ENOTDIR), RAFT_NOT_FOUND);
+    assert_int_equal(raft_error_of_errno(EACCES), RAFT_PERMISSION);
+    assert_int_equal(raft_error_of_errno(EPERM), RAFT_PERMISSION);
+    assert_int_equal(raft_error_of_errno(ENOSPC), RAFT_FULL);
+    assert_int_equal(raft_error_of_errno(EFBIG), RAFT_FULL);
+    assert_int_equal(raft_error_of_errno(ENFILE), RAFT_LIMIT);
     assert_int_equal(raft_error_of_errno(EIO), RAFT_IO);
     assert_int_equal(raft_error_of_errno(0), RAFT_IO);
 }
@@ -272,6 +283,66 @@ static void a_long_timeout_does_not_overflow(void **state)
     assert_int_equal(raft_clock_left_ms(UINT64_MAX), INT32_MAX);
 }
 
+static void a_time_is_written_in_utc_or_in_the_local_zone(void **state)
+{
+    const uint64_t ns = UINT64_C(1700000000047999999);
+    char text[32];
+    (void)state;
+    assert_int_equal(setenv("TZ", "EAST-1", 1), 0);
+    tzset();
+    raft_clock_text(ns, true, text, sizeof text);
+    assert_string_equal(text, "2023-11-14T22:13:20.047Z");
+    raft_clock_text(ns, false, text, sizeof text);
+    assert_string_equal(text, "23:13:20.047");
+}
+
+/* RFC 6298, 2.3 and 5.5. */
+static void the_retransmission_timeout_follows_the_round_trips(void **state)
+{
+    struct raft_rto rto = {.trip_us = 80000, .variation_us = 8000};
+    (void)state;
+    raft_rto_add_sample(&rto, 160000);
+    assert_int_equal(rto.variation_us, 26000);
+    assert_in_range(rto.trip_us, 90000, 90001);
+    assert_int_equal(rto.wait_us, rto.trip_us + 4 * 26000);
+    raft_rto_init(&rto);
+    assert_int_equal(raft_rto_estimate(&rto), 0);
+    raft_rto_back_off(&rto);
+    assert_int_equal(rto.wait_us, 2 * RAFT_RTO_FIRST_US);
+    for (int i = 0; i < 10; i++) {
+        raft_rto_back_off(&rto);
+    }
+    assert_int_equal(rto.wait_us, RAFT_RTO_BACKOFF_MAX_US);
+    raft_rto_add_sample(&rto, 0);
+    assert_true(rto.wait_us == RAFT_RTO_MIN_US && raft_rto_estimate(&rto) != 0);
+    raft_rto_init(&rto);
+    raft_rto_add_sample(&rto, UINT64_C(1) << 32);
+    assert_in_range(rto.trip_us, RAFT_RTO_TRIP_MAX_US, RAFT_RTO_TRIP_MAX_US + 1);
+}
+
+static void a_process_is_known_by_its_pid_and_its_start(void **state)
+{
+    siginfo_t info;
+    char letter = 0;
+    uint64_t start = 0;
+    (void)state;
+    pid_t child = fork();
+    if (child == 0) {
+        _exit(raise(SIGSTOP));
+    }
+    assert_int_equal(waitid(P_PID, (id_t)child, &info, WSTOPPED), 0);
+    bool is_read = raft_process_read_state(child, &letter, &start);
+    char stopped = raft_process_state(child, start);
+    int other = raft_process_find(child, start + 1); /* as if the pid were reused */
+    pid_t parent = raft_process_parent(child);
+    assert_int_equal(kill(child, SIGKILL), 0);
+    assert_true(is_read && start != 0 && stopped == 'T' && other == -1 && parent == getpid());
+    assert_int_equal(waitid(P_PID, (id_t)child, &info, WEXITED | WNOWAIT), 0);
+    assert_int_equal(raft_process_state(child, start), 0); /* a zombie */
+    assert_int_equal(raft_process_find(child, start), -1);
+    assert_int_equal(waitpid(child, NULL, 0), child);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -292,6 +363,9 @@ int main(void)
         cmocka_unit_test(test_random_system_differs),
         cmocka_unit_test(a_cut_text_is_marked),
         cmocka_unit_test(a_long_timeout_does_not_overflow),
+        cmocka_unit_test(a_time_is_written_in_utc_or_in_the_local_zone),
+        cmocka_unit_test(the_retransmission_timeout_follows_the_round_trips),
+        cmocka_unit_test(a_process_is_known_by_its_pid_and_its_start),
     };
 
     return cmocka_run_group_tests_name("base", tests, NULL, NULL);

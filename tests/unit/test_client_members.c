@@ -8,10 +8,12 @@
 #include <stdint.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "client/members.h"
+#include "comms/datagram.h"
 
 static struct raft_client_members members;
 
@@ -154,6 +156,46 @@ static void a_new_node_replaces_a_missing_one_if_the_list_is_full(void **state)
     assert_int_equal(raft_client_members_find(&members, 100 + RAFT_NODES_MAX - 1), members.count);
 }
 
+static enum raft_client_received await_end(void)
+{
+    enum raft_client_received received = RAFT_CLIENT_NOTHING;
+    while (received == RAFT_CLIENT_NOTHING) {
+        struct pollfd watched = raft_client_members_watch(&members, 0);
+        uint8_t buffer[8];
+        size_t bytes = sizeof buffer;
+        assert_int_equal(poll(&watched, 1, -1), 1);
+        received = raft_client_members_receive(&members, 0, buffer, &bytes);
+    }
+    return received;
+}
+
+/* A request that was sent may have run. One to a closed port has not. */
+static void a_broken_connection_is_no_closed_port(void **state)
+{
+    static const uint8_t request[RAFT_HEADER_BYTES];
+    const struct raft_span datagram = {request, sizeof request};
+    union raft_socket_address address = make_place(1, "127.0.0.1", 0).address;
+    struct raft_endpoint endpoint = {.id = 1};
+    socklen_t bytes = sizeof address.v4;
+    char message[128];
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    assert_int_equal(bind(fd, &address.any, bytes), 0);
+    assert_int_equal(getsockname(fd, &address.any, &bytes), 0);
+    raft_endpoint_write(&address, &endpoint);
+    members = (struct raft_client_members){.transport = RAFT_TRANSPORT_TCP};
+    assert_int_equal(raft_client_members_open(&members, &endpoint, 1, message, 128), RAFT_OK);
+    assert_true(!raft_client_members_send(&members, 0, datagram) ||
+                await_end() == RAFT_CLIENT_CLOSED);
+    assert_int_equal(listen(fd, 1), 0);
+    assert_true(raft_client_members_send(&members, 0, datagram));
+    int accepted = accept4(fd, NULL, NULL, SOCK_CLOEXEC);
+    assert_true(raft_stream_flush(&members.list[0].stream));
+    assert_int_equal(recv(accepted, message, 1, 0), 1);
+    assert_int_equal(close(accepted), 0);
+    assert_int_equal(await_end(), RAFT_CLIENT_BROKEN);
+    assert_int_equal(close(fd) | close_all(state), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -164,6 +206,7 @@ int main(void)
                                         close_all),
         cmocka_unit_test_setup_teardown(a_new_node_replaces_a_missing_one_if_the_list_is_full,
                                         open_three, close_all),
+        cmocka_unit_test(a_broken_connection_is_no_closed_port),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

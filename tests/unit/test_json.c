@@ -212,6 +212,37 @@ static void quotes_any_bytes(void **state)
     assert_quoted("\xff\0x", 3, "\"\xef\xbf\xbd\\u0000x\"");
 }
 
+static void an_unknown_value_is_null_and_a_count_is_never_negative(void **state)
+{
+    struct raft_json *list = raft_json_array();
+    struct raft_json *more = parse("[{\"b\":1,\"a\":2}]");
+    (void)state;
+    raft_json_add_known(list, NULL, false, 5);
+    raft_json_add_known(list, NULL, true, 0);
+    raft_json_add_id(list, NULL, 'n', 0);
+    raft_json_add_id(list, NULL, 'f', 12);
+    raft_json_add_count(list, NULL, UINT64_C(1) << 63);
+    raft_json_add_bytes(list, NULL, "a\0b", 3);
+    raft_json_extend(list, more);
+    char *text = raft_json_text_sorted(list);
+    assert_string_equal(
+        text, "[null,0,null,\"f12\",9223372036854775807,\"a\\u0000b\",{\"a\":2,\"b\":1}]");
+    free(text);
+    raft_json_free(&list);
+}
+
+static void an_integer_beyond_64_bits_is_refused_or_a_number(void **state)
+{
+    const struct raft_span text = {"9223372036854775808", 19};
+    struct raft_json_mistake mistake;
+    struct raft_json *json = NULL;
+    (void)state;
+    assert_int_equal(raft_json_read(text, true, &json, &mistake), RAFT_TOO_LARGE);
+    assert_int_equal(raft_json_read(text, false, &json, &mistake), RAFT_OK);
+    assert_int_equal(raft_json_kind(json), RAFT_JSON_NUMBER);
+    raft_json_free(&json);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -224,6 +255,8 @@ int main(void)
         cmocka_unit_test(limits_size_and_depth),
         cmocka_unit_test(prints_with_and_without_indentation),
         cmocka_unit_test(quotes_any_bytes),
+        cmocka_unit_test(an_unknown_value_is_null_and_a_count_is_never_negative),
+        cmocka_unit_test(an_integer_beyond_64_bits_is_refused_or_a_number),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
