@@ -35,15 +35,14 @@ static int finish_job(struct copy *copy, const char *name, enum raft_error error
     return error == RAFT_OK ? 0 : fail_job(name, error, copy->message);
 }
 
-/* A program that embeds a node has the file state_differs beside the folder "log". */
-static bool has_different_state(const char *folder)
+/* Finds a marker such as state_differs. A program that embeds a node has it beside "log". */
+static bool find_marker(const char *folder, const char *name, char path[PATH_MAX])
 {
-    char path[PATH_MAX];
-    (void)snprintf(path, sizeof path, "%s", folder);
+    (void)snprintf(path, PATH_MAX, "%s", folder);
     bool is_embedded = strcmp(basename(path), "log") == 0;
-    (void)snprintf(path, sizeof path, "%s/state_differs", folder);
+    (void)snprintf(path, PATH_MAX, "%s/%s", folder, name);
     if (is_embedded && access(path, F_OK) != 0) {
-        (void)snprintf(path, sizeof path, "%s/../state_differs", folder);
+        (void)snprintf(path, PATH_MAX, "%s/../%s", folder, name);
     }
     return access(path, F_OK) == 0;
 }
@@ -52,7 +51,9 @@ static bool has_different_state(const char *folder)
 static enum raft_error check_source(const struct node_options *options, struct copy *copy)
 {
     const char *job = options->backup != NULL ? "backup" : "recover";
-    if (has_different_state(options->backup != NULL ? options->data : options->recover)) {
+    const char *source = options->backup != NULL ? options->data : options->recover;
+    char path[PATH_MAX];
+    if (find_marker(source, "state_differs", path)) {
         (void)fprintf(stderr,
                       "raftnode: %s: warning: the state of n%u differed from that of the majority "
                       "(file state_differs), so its snapshot may be wrong. If you can, use another "
@@ -193,10 +194,6 @@ static enum raft_error make_data_folder(struct copy *copy, const char *data, uid
                                errno == EPERM);
     enum raft_error error = is_made ? RAFT_OK : copy_fail(copy, "write in", data);
     (void)close(fd); /* Nothing was written. */
-    (void)snprintf(path, sizeof path, "%s/data_lost", data);
-    (void)unlink(path); /* A marker of the former cluster; it may be missing. */
-    (void)snprintf(path, sizeof path, "%s/state_differs", data);
-    (void)unlink(path); /* The same. */
     (void)snprintf(path, sizeof path, "%s/..", data);
     return is_made ? REFUSE(copy, raft_directory_sync(path), "cannot sync %s", path) : error;
 }
@@ -329,6 +326,11 @@ static int recover(struct node_options *options)
         static struct copy present;
         error = check_empty(&present, options->data);
         memcpy(copy.message, present.message, sizeof copy.message);
+    }
+    /* The markers of the former log would apply to the new one. */
+    while (error == RAFT_OK && (find_marker(options->data, "state_differs", file) ||
+                                find_marker(options->data, "data_lost", file))) {
+        error = unlink(file) == 0 ? RAFT_OK : copy_fail(&copy, "delete", file);
     }
     (void)snprintf(file, sizeof file, "%s/data.mdb", options->data);
     error = error == RAFT_OK ? copy_save(&copy, file, options->data, owner, group) : error;

@@ -40,8 +40,13 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
 
 @test "backup: a file, a pipe and a data folder give the same entries, and one more in a higher term" {
   raftctl down
-  raftnode --data "$DATA" --backup file
-  recover a file
+  local last
+  last=$(last_entry "$DATA" '["index"]')
+  run -0 raftnode --data "$DATA" --backup file
+  assert_output "backup of n1 up to entry $last"
+  run -0 recover a file
+  assert_line --partial "a has the data of n1 up to entry $last."
+  assert_line "n1 is expected at 127.0.0.1:$(json '["nodes"][0]["port"]' < "$SPEC")"
   raftnode --data "$DATA" --backup - | recover b -
   recover c "$DATA"
   run -64 raftnode --id 7 --data deep/er --recover a
@@ -57,6 +62,14 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   assert_output --partial "recover: warning: the state of n1 differed from that of the majority"
   run -0 raftnode --data deep/er/log/ --backup file
   assert_output --partial "backup: warning: the state of n1 differed from that of the majority"
+  # The markers of the former log go when it is replaced, and not before.
+  rm -r deep/er/log a/data.mdb
+  touch deep/er/data_lost a/data_lost
+  run -64 recover a missing
+  assert [ -e a/state_differs ]
+  recover a file
+  raftnode --id 1 --data deep/er/log --recover file
+  assert_equal "$(find a deep -name state_differs -o -name data_lost)" ""
 }
 
 # Removed members would not be called, and could found a second cluster.
