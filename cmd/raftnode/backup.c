@@ -22,6 +22,7 @@
 #include "comms/endpoint.h"
 #include "copy.h"
 #include "log/directory.h"
+#include "log/origin.h"
 #include "node/folders.h"
 #include "parts.h"
 #include "server/errors.h"
@@ -104,9 +105,12 @@ static bool is_in_store(const char *file)
 {
     char folder[PATH_MAX];
     char lock[PATH_MAX + 16];
+    char origin[PATH_MAX + 16]; /* A recovered store has no lock before its first start. */
     (void)snprintf(folder, sizeof folder, "%s", file);
-    (void)snprintf(lock, sizeof lock, "%s/owner.lock", dirname(folder));
-    return access(lock, F_OK) == 0;
+    const char *parent = dirname(folder);
+    (void)snprintf(lock, sizeof lock, "%s/owner.lock", parent);
+    (void)snprintf(origin, sizeof origin, "%s/" RAFT_ORIGIN_FIRST, parent);
+    return access(lock, F_OK) == 0 || access(origin, F_OK) == 0;
 }
 
 static int back_up(const struct node_options *options)

@@ -210,6 +210,8 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   echo half > new/data.mdb.part # as after kill -9
   recover new file
   assert_equal "$(ls -A new)" $'data.mdb\nlock.mdb\norigin.1'
+  run -64 raftnode --data "$DATA" --backup new/data.mdb # Its node has never run.
+  assert_output --partial "is in the data folder of a node"
 }
 
 @test "backup: root recovers for the owner of the folder above" {
