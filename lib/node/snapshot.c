@@ -72,8 +72,11 @@ void raft_node_snapshot_run(struct raft_native *node)
     if (raft_node_is_recovering(node)) {
         raft_node_load_run(node, &node->recovery.load, &node->recovery.image);
         if (!raft_node_is_recovering(node)) {
-            bool is_restored = finish_recovery(node);
-            ASSERT(is_restored); /* The image is as the app has written it. */
+            if (!finish_recovery(node)) {
+                raft_assert_fail(
+                    __FILE__, __LINE__,
+                    "the app has refused its stored snapshot (app.restore returned false)");
+            }
             raft_node_apply(node);
         }
     }

@@ -297,6 +297,7 @@ static inline const struct raft_packet *take_sent(struct fixture *f, enum raft_p
 /* Takes the oldest request for a chunk out of what was sent. Returns false if there is none. */
 static inline bool take_request(struct fixture *f, struct raft_packet *request)
 {
+    *request = (struct raft_packet){.to = 0};
     for (unsigned i = 0; i < f->sent_count; i++) {
         if (f->sent[i].kind == RAFT_PACKET_FETCH) {
             *request = f->sent[i];
