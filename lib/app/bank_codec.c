@@ -79,10 +79,9 @@ bool raft_bank_describe(struct raft_span command, struct raft_app_words *words)
     }
     static const char *const verbs[] = {"query", "credit", "debit"};
     *words = (struct raft_app_words){.verb = verbs[decoded.op - RAFT_BANK_QUERY]};
-    if (decoded.op == RAFT_BANK_QUERY) {
-        return true;
+    if (decoded.op != RAFT_BANK_QUERY) {
+        int bytes = snprintf(words->number, sizeof words->number, "%" PRId64, decoded.amount);
+        words->arguments[words->count++] = (struct raft_span){words->number, (size_t)bytes};
     }
-    int bytes = snprintf(words->number, sizeof words->number, "%" PRId64, decoded.amount);
-    words->arguments[words->count++] = (struct raft_span){words->number, (size_t)bytes};
     return true;
 }

@@ -316,8 +316,5 @@ static int compare_pairs(const struct raft_kv_pair *one, const struct raft_kv_pa
     }
     size_t bytes = one->key_bytes < other->key_bytes ? one->key_bytes : other->key_bytes;
     int order = memcmp(one->data, other->data, bytes);
-    if (order != 0 || one->key_bytes == other->key_bytes) {
-        return order;
-    }
-    return one->key_bytes < other->key_bytes ? -1 : 1;
+    return order != 0 ? order : one->key_bytes - other->key_bytes;
 }

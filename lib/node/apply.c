@@ -124,20 +124,15 @@ static enum raft_reply_status apply_command(struct raft_native *node,
     if (!raft_session_name_take((struct raft_span){entry->data, entry->bytes}, &name)) {
         return RAFT_REPLY_OK;
     }
-    switch (raft_sessions_judge(node->sessions, &name, answer)) {
-    case RAFT_SESSION_RUN:
+    enum raft_session_verdict verdict = raft_sessions_judge(node->sessions, &name, answer);
+    if (verdict == RAFT_SESSION_RUN) {
         answer->result.data = node->result;
         answer->result.bytes =
             app->ops->apply(app, entry->index, raft_node_command(entry), node->result);
         ASSERT(answer->result.bytes <= sizeof node->result);
         raft_sessions_note(node->sessions, &name, answer);
-        return RAFT_REPLY_OK;
-    case RAFT_SESSION_REPEAT:
-        return RAFT_REPLY_OK;
-    case RAFT_SESSION_EXPIRED:
-        return RAFT_REPLY_EXPIRED;
     }
-    return RAFT_REPLY_OK;
+    return verdict == RAFT_SESSION_EXPIRED ? RAFT_REPLY_EXPIRED : RAFT_REPLY_OK;
 }
 
 uint64_t raft_node_digest(const struct raft_native *node)

@@ -55,10 +55,8 @@ void raft_image_buffer_write(struct raft_image_buffer *buffer, struct raft_span 
     if (bytes.bytes == 0) {
         return;
     }
-    reserve(buffer, bytes.bytes);
-    memcpy(buffer->data + buffer->bytes, bytes.data, bytes.bytes);
-    buffer->bytes += bytes.bytes;
-    buffer->checksum = raft_hash_bytes(buffer->checksum, bytes.data, bytes.bytes);
+    raft_image_buffer_write_at(buffer, buffer->bytes, bytes);
+    raft_image_buffer_extend(buffer, bytes.bytes);
 }
 
 uint8_t *raft_image_buffer_fill(struct raft_image_buffer *buffer, size_t bytes)
