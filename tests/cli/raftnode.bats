@@ -241,6 +241,9 @@ end() {
   run "$RAFTNODE" --dump "$DIR/n1" --first -1 --json
   assert_success
   assert_equal "${#lines[@]}" 1
+  run -0 "$RAFTNODE" --dump "$DIR/n1" --lost
+  assert_output --regexp '^\{"term":1,"last":[1-9],"lost":0\}$'
+  run -74 bash -c '"$@" > /dev/full' - "$RAFTNODE" --dump "$DIR/n1"
   run "$RAFTNODE" --dump "$DIR/n1" --first 999
   assert_success
   assert_output ""

@@ -14,6 +14,7 @@
 
 #include "app/kv.h"
 #include "app/kv_map.h"
+#include "base/bytes.h"
 #include "base/random.h"
 
 static uint8_t command_bytes[RAFT_KV_COMMAND_BYTES_MAX];
@@ -351,6 +352,113 @@ static void an_emptied_map_is_written_in_slices(void **state)
     raft_app_destroy(&app);
 }
 
+static void each_operation_has_its_parts_and_words(void **state)
+{
+    /* The words of a command with the key k; with a value v; with an expected value e; with both.
+     */
+    static const char *const rows[][4] = {
+        [RAFT_KV_PUT] = {"put k ", "put k v", NULL, NULL},
+        [RAFT_KV_GET] = {"get k", NULL, NULL, NULL},
+        [RAFT_KV_DEL] = {"del k", NULL, NULL, NULL},
+        [RAFT_KV_CAS] = {"cas k  ", "cas k  v", "cas k e ", "cas k e v"},
+        [RAFT_KV_CAS + 1] = {NULL},
+    };
+    (void)state;
+    for (unsigned i = 0; i < 4 * sizeof rows / sizeof rows[0]; i++) {
+        const struct raft_kv_command command = {i / 4, {"k", 1}, {"e", i / 2 % 2}, {"v", i % 2}};
+        size_t bytes = raft_kv_encode(&command, command_bytes, sizeof command_bytes);
+        struct raft_app_words words;
+        char found[32];
+        assert_int_equal(bytes > 0, rows[i / 4][i % 4] != NULL);
+        if (bytes == 0) {
+            continue;
+        }
+        assert_int_equal(raft_kv_encode(&command, command_bytes, bytes), bytes);
+        assert_int_equal(raft_kv_encode(&command, command_bytes, bytes - 1), 0);
+        assert_false(raft_kv_describe((struct raft_span){command_bytes, bytes + 1}, &words));
+        assert_true(raft_kv_describe((struct raft_span){command_bytes, bytes}, &words));
+        size_t used = (size_t)snprintf(found, sizeof found, "%s", words.verb);
+        for (size_t k = 0; k < words.count; k++) {
+            used += (size_t)snprintf(found + used, sizeof found - used, " %.*s",
+                                     (int)words.arguments[k].bytes,
+                                     (const char *)words.arguments[k].data);
+        }
+        assert_string_equal(found, rows[i / 4][i % 4]);
+    }
+}
+
+static void a_result_is_checked(void **state)
+{
+    struct raft_kv_result decoded;
+    (void)state;
+    assert_false(raft_kv_result(text(""), &decoded));
+    assert_false(raft_kv_result(text("\4"), &decoded));
+    assert_true(raft_kv_result(text("\3"), &decoded));
+    assert_true(raft_kv_result(text("\2old"), &decoded));
+    assert_int_equal(decoded.status, RAFT_KV_MISMATCH);
+    assert_int_equal(decoded.value.bytes, 3);
+}
+
+static void cas_compares_the_whole_value(void **state)
+{
+    static const char *const others[] = {"", "ol", "olx", "xld", "older"};
+    struct raft_app *app = raft_app_kv_create();
+    struct raft_kv_command command = {.op = RAFT_KV_CAS, .key = text("k"), .value = text("new")};
+    (void)state;
+    put(app, 1, "k", "old");
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+        command.expected = text(others[i]);
+        assert_int_equal(run(app, 2 + i, command), 4);
+        assert_memory_equal(result, "\2old", 4);
+    }
+    raft_app_destroy(&app);
+}
+
+static void snapshots_that_break_the_rules_are_refused(void **state)
+{
+    static const struct {
+        uint8_t pairs;
+        uint16_t key_bytes;
+        uint32_t value_bytes;
+        unsigned copies; /* of the pair */
+        bool is_valid;
+    } rows[] = {{1, 512, 1 << 20, 1, true}, {1, 513, 0, 1, false}, {1, 1, (1 << 20) + 1, 1, false},
+                {1, 0, 1, 1, false},        {0, 1, 1, 1, false},   {2, 1, 1, 1, false},
+                {2, 1, 1, 2, false},        {1, 1, 0, 1, true}};
+    struct raft_app *app = raft_app_kv_create();
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        memset(command_bytes, 0, sizeof command_bytes);
+        uint8_t *at = raft_bytes_put(command_bytes + 16, rows[i].pairs, 8);
+        for (unsigned k = 0; k < rows[i].copies; k++) {
+            at = raft_bytes_put(raft_bytes_put(at, rows[i].key_bytes, 2), rows[i].value_bytes, 4);
+            at += rows[i].key_bytes + rows[i].value_bytes;
+        }
+        const struct raft_span image = {command_bytes, (size_t)(at - command_bytes)};
+        assert_int_equal(app->ops->restore(app, image), rows[i].is_valid);
+    }
+    raft_app_destroy(&app);
+}
+
+static void the_digest_has_the_end_of_a_key_and_the_history(void **state)
+{
+    static const struct {
+        const char *key, *value;
+        raft_index first, last; /* of the puts */
+    } rows[] = {{"a", "bc", 2, 2}, {"ab", "c", 2, 2}, {"a", "bc", 3, 3}, {"a", "bc", 1, 2}};
+    uint64_t digests[4];
+    (void)state;
+    for (size_t i = 0; i < 4; i++) {
+        struct raft_app *app = raft_app_kv_create();
+        for (raft_index index = rows[i].first; index <= rows[i].last; index++) {
+            put(app, index, rows[i].key, rows[i].value);
+        }
+        digests[i] = app->ops->digest(app);
+        assert_true(i == 0 || digests[i] != digests[0]);
+        raft_app_destroy(&app);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -364,6 +472,11 @@ int main(void)
         cmocka_unit_test(a_frozen_map_grows),
         cmocka_unit_test(a_map_can_have_all_buckets_at_once),
         cmocka_unit_test(an_emptied_map_is_written_in_slices),
+        cmocka_unit_test(each_operation_has_its_parts_and_words),
+        cmocka_unit_test(a_result_is_checked),
+        cmocka_unit_test(cas_compares_the_whole_value),
+        cmocka_unit_test(snapshots_that_break_the_rules_are_refused),
+        cmocka_unit_test(the_digest_has_the_end_of_a_key_and_the_history),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

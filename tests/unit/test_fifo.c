@@ -133,12 +133,31 @@ static void a_frozen_queue_keeps_what_is_not_read(void **state)
     }
 }
 
+/* A leader's snapshot can replace a queue while its own one is written. */
+static void a_frozen_queue_can_be_destroyed(void **state)
+{
+    struct raft_fifo fifo = {0};
+    (void)state;
+    for (uint64_t number = 1; number <= 200; number++) {
+        raft_fifo_put(&fifo, make_message(number));
+    }
+    raft_fifo_freeze(&fifo);
+    while (fifo.count > 100) {
+        take(&fifo);
+    }
+    assert_true(fifo.frozen->kept > 1);
+    while (raft_fifo_shrink(&fifo) > 0) {
+    }
+    assert_null(fifo.frozen);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(messages_leave_in_order),
         cmocka_unit_test(a_walk_can_start_at_any_message),
         cmocka_unit_test(a_frozen_queue_keeps_what_is_not_read),
+        cmocka_unit_test(a_frozen_queue_can_be_destroyed),
     };
     for (size_t i = 0; i < sizeof pattern; i++) {
         pattern[i] = (uint8_t)(i * 7 + i / 251);

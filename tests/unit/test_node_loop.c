@@ -2,6 +2,7 @@
  *
  * When a node sends which messages: only after the write that they promise.
  */
+#include "node/internal.h"
 #include "node_loop_fixture.h"
 
 static void second_start_is_refused(void **state)
@@ -342,6 +343,91 @@ static void trace_sentences(void **state)
     assert_string_equal(text, "election");
 }
 
+/* After a restart the log must contain what was promised, so a promise of more stops the node. */
+static void only_votes_and_acknowledgements_are_promises(void **state)
+{
+    static const struct {
+        struct raft_message sent;
+        unsigned promises;
+        raft_id vote;
+        raft_index acked;
+    } rows[] = {
+        {{.type = RAFT_MESSAGE_VOTE_REPLY, .term = 2}, 0, 0, 0},
+        {{.type = RAFT_MESSAGE_VOTE_REPLY, .term = 2, .vote_reply = {.granted = true, .pre = true}},
+         0,
+         0,
+         0},
+        {{.type = RAFT_MESSAGE_APPEND_REPLY, .term = 2, .append_reply.index = 9}, 0, 0, 0},
+        {{.type = RAFT_MESSAGE_APPEND_REPLY, .term = 2, .append_reply = {.ok = true, .index = 5}},
+         1,
+         0,
+         5},
+        {{.type = RAFT_MESSAGE_VOTE_REPLY, .term = 2, .vote_reply.granted = true}, 2, 3, 5},
+        {{.type = RAFT_MESSAGE_APPEND_REPLY, .term = 2, .append_reply = {.ok = true, .index = 4}},
+         3,
+         3,
+         5},
+        {{.type = RAFT_MESSAGE_APPEND_REPLY, .term = 1, .append_reply = {.ok = true, .index = 8}},
+         3,
+         3,
+         5},
+        {{.type = RAFT_MESSAGE_APPEND_REPLY, .term = 3, .append_reply = {.ok = true, .index = 2}},
+         4,
+         0,
+         2},
+    };
+    struct fixture *f = *state;
+    build(f, 3, 0);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct raft_message message = rows[i].sent;
+        message.to = 3;
+        raft_node_send_message(raft_native_of(f->node), &message);
+        assert_int_equal(f->promises, rows[i].promises);
+        assert_int_equal(f->promised_vote, rows[i].vote);
+        assert_int_equal(f->promised_acked, rows[i].acked);
+    }
+}
+
+static void the_newest_duplicate_gets_the_answer(void **state)
+{
+    struct fixture *f = *state;
+    const struct raft_session_name name = {.client = "bob", .seq = 7};
+    build(f, 3, 0);
+    lead_and_settle(f);
+    request(f, 0, 99, put_command("v")); /* A hello runs nothing. */
+    assert_int_equal(find_reply(f)->index, 1);
+    request(f, 7, 100, put_command("v"));
+    request(f, 7, 101, put_command("v"));
+    raft_node_submit_as(f->node, &name, put_command("v"), note_done, f);
+    assert_int_equal(f->done_status, RAFT_REPLY_BUSY);
+    complete_all(f);
+    acknowledge(f);
+    for (uint64_t id = 101; id <= 102; id++) { /* from the entry, and then from the session */
+        const struct raft_packet *answer = find_sent(f, RAFT_PACKET_REPLY, RAFT_MESSAGE_VOTE);
+        assert_int_equal(answer->id, id);
+        assert_string_equal(answer->reply.client, "bob");
+        assert_int_equal(answer->reply.seq, 7);
+        assert_int_equal(answer->reply.leader, 1);
+        assert_int_equal(answer->reply.index, 2);
+        assert_int_equal(answer->reply.term, 1);
+        assert_int_equal(answer->reply.result.bytes, 1);
+        request(f, 7, 102, put_command("v"));
+    }
+}
+
+/* It was not proposed, so its outcome is known. */
+static void a_gathered_command_is_refused_when_the_node_ends(void **state)
+{
+    struct fixture *f = *state;
+    build(f, 3, 0);
+    lead_and_settle(f);
+    raft_node_gather(f->node);
+    raft_node_submit(f->node, put_command("v"), note_done, f);
+    raft_node_destroy(&f->node);
+    assert_int_equal(f->done_calls, 1);
+    assert_int_equal(f->done_status, RAFT_REPLY_BUSY);
+}
+
 #define NODE_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -360,6 +446,9 @@ int main(void)
         NODE_TEST(committed_commands_are_applied_at_boot_from_the_log),
         NODE_TEST(a_slow_peer_gets_old_entries_without_waiting_for_a_timer),
         cmocka_unit_test(trace_sentences),
+        NODE_TEST(only_votes_and_acknowledgements_are_promises),
+        NODE_TEST(the_newest_duplicate_gets_the_answer),
+        NODE_TEST(a_gathered_command_is_refused_when_the_node_ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Apps of each version of the port, and the app that watches another one.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "app/kv.h"
+#include "app/watched.h"
+#include "unit/kept_app.h"
+
+static uint8_t result[RAFT_APP_RESULT_BYTES_MAX];
+
+static enum raft_error check(const struct raft_app_ops *ops)
+{
+    char message[128];
+    return raft_app_check(&(struct raft_app){ops}, message, sizeof message);
+}
+
+static void an_app_needs_the_functions_of_its_version(void **state)
+{
+#define X(op, error) {offsetof(struct raft_app_ops, op), error},
+    static const struct {
+        size_t offset;
+        enum raft_error without;
+    } rows[] = {
+        X(apply, RAFT_INVALID) X(query, RAFT_INVALID) X(digest, RAFT_INVALID)
+            X(snapshot, RAFT_INVALID) X(restore, RAFT_INVALID) X(destroy, RAFT_INVALID)
+                X(recall, RAFT_INVALID) X(stored, RAFT_INVALID) X(leadership, RAFT_OK)
+                    X(unrecoverable, RAFT_OK) X(freeze, RAFT_OK) X(load, RAFT_OK)
+                        X(applied, RAFT_OK)
+    };
+#undef X
+    struct raft_app_ops ops;
+    (void)state;
+    assert_int_equal(check(NULL), RAFT_INVALID);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        ops = kept_ops;
+        memset((char *)&ops + rows[i].offset, 0, sizeof ops.apply);
+        assert_int_equal(check(&ops), rows[i].without);
+    }
+    ops = kept_ops;
+    ops.recall = NULL; /* Only version 5 has it. */
+    for (ops.version = 2; ops.version <= 6; ops.version++) {
+        const enum raft_error errors[] = {RAFT_VERSION, RAFT_OK, RAFT_OK, RAFT_INVALID,
+                                          RAFT_VERSION};
+        assert_int_equal(check(&ops), errors[ops.version - 2]);
+    }
+}
+
+static bool freeze(struct raft_app *app)
+{
+    (void)app;
+    return true;
+}
+
+static bool load(struct raft_app *app, struct raft_span image, uint64_t *cursor, size_t bytes_max)
+{
+    (void)app;
+    *cursor += image.bytes + bytes_max;
+    return true;
+}
+
+static bool find_applied(struct raft_app *app, raft_index *index)
+{
+    (void)app;
+    *index = 7;
+    return true;
+}
+
+/* The struct of an older app ends before these functions. */
+static void no_function_of_a_later_version_is_called(void **state)
+{
+    struct raft_app_ops ops = {.freeze = freeze, .load = load, .applied = find_applied};
+    struct raft_app inner = {&ops};
+    (void)state;
+    for (ops.version = 3; ops.version <= 5; ops.version++) {
+        struct raft_watched_app app = raft_watched_app(&inner, NULL, NULL);
+        uint64_t cursor = 0;
+        raft_index index = 0;
+        assert_int_equal(raft_app_freeze(&app.base), ops.version >= 4);
+        assert_int_equal(raft_app_load(&app.base, (struct raft_span){"a", 1}, &cursor, 20),
+                         ops.version >= 4);
+        assert_int_equal(cursor, ops.version >= 4 ? 21 : 0);
+        assert_int_equal(raft_app_applied(&app.base, &index), ops.version == 5);
+        assert_int_equal(app.applied, ops.version == 5 ? 7 : 0);
+    }
+}
+
+static char calls[256];
+static uint64_t begins;
+
+static uint64_t begin_call(const void *context)
+{
+    assert_ptr_equal(context, calls);
+    return ++begins;
+}
+
+static void end_call(const void *context, uint64_t begin, const char *name)
+{
+    (void)context;
+    assert_int_equal(begin, begins);
+    (void)snprintf(calls + strlen(calls), sizeof calls - strlen(calls), "%s ", name);
+}
+
+static void note_overflow(const void *context, const char *name, size_t bytes)
+{
+    assert_int_equal(bytes, RAFT_APP_RESULT_BYTES_MAX + 1);
+    end_call(context, begins, name);
+    end_call(context, begins, "!");
+}
+
+static const struct raft_app_watch watch = {begin_call, end_call, note_overflow};
+
+/* A slow call is reported by its name. */
+static void the_watch_gets_the_name_of_each_call(void **state)
+{
+    struct kept_disk disk = {.every = 1};
+    struct raft_app *inner = kept_open(&disk);
+    struct raft_watched_app watched = raft_watched_app(inner, &watch, calls);
+    struct raft_app *app = &watched.base;
+    const struct raft_span bad = {"?", 1};
+    struct kept_bytes image = {.sink = {kept_write}};
+    uint64_t cursor = 0;
+    (void)state;
+    calls[0] = '\0';
+    assert_int_equal(app->ops->apply(app, 4, bad, result), 1);
+    assert_int_equal(watched.last_index, 4);
+    assert_int_equal(watched.last_result.bytes, 1);
+    assert_int_equal(app->ops->query(app, bad, result), 1);
+    assert_int_equal(app->ops->digest(app), inner->ops->digest(inner));
+    assert_false(app->ops->snapshot(app, &cursor, 1 << 20, &image.sink));
+    assert_false(app->ops->restore(app, bad));
+    assert_true(watched.has_refused);
+    assert_true(app->ops->restore(app, (struct raft_span){image.data, image.bytes}));
+    assert_false(watched.has_refused);
+    app->ops->stored(app, 6);
+    assert_int_equal(((struct kept_app *)inner)->applied, 6);
+    (void)raft_app_freeze(app);
+    cursor = 0;
+    (void)raft_app_load(app, bad, &cursor, 1);
+    assert_string_equal(calls, "app.apply app.query app.digest app.snapshot app.restore "
+                               "app.restore app.stored app.freeze app.load ");
+    free(image.data);
+    raft_app_destroy(&inner);
+    kept_erase(&disk);
+}
+
+static size_t claim_bytes(const struct raft_app *app, struct raft_span command, void *to)
+{
+    (void)app, (void)to;
+    return RAFT_APP_RESULT_BYTES_MAX + command.bytes;
+}
+
+static size_t claim_applied(struct raft_app *app, raft_index index, struct raft_span command,
+                            void *to)
+{
+    (void)index;
+    return claim_bytes(app, command, to);
+}
+
+static size_t claim_recalled(const struct raft_app *app, raft_index index, void *to)
+{
+    return claim_bytes(app, (struct raft_span){"a", index}, to);
+}
+
+static void only_a_result_above_the_limit_is_reported(void **state)
+{
+    const struct raft_app_ops ops = {
+        .apply = claim_applied, .query = claim_bytes, .recall = claim_recalled};
+    struct raft_app inner = {&ops};
+    struct raft_watched_app app = raft_watched_app(&inner, &watch, calls);
+    (void)state;
+    for (size_t excess = 0; excess < 2; excess++) {
+        calls[0] = '\0';
+        (void)app.base.ops->apply(&app.base, 1, (struct raft_span){"a", excess}, result);
+        (void)app.base.ops->query(&app.base, (struct raft_span){"a", excess}, result);
+        (void)app.base.ops->recall(&app.base, excess, result);
+        assert_string_equal(calls, excess == 0 ? "app.apply app.query "
+                                               : "app.apply app.apply ! app.query app.query ! "
+                                                 "app.recall ! ");
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_app_needs_the_functions_of_its_version),
+        cmocka_unit_test(no_function_of_a_later_version_is_called),
+        cmocka_unit_test(the_watch_gets_the_name_of_each_call),
+        cmocka_unit_test(only_a_result_above_the_limit_is_reported),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
