@@ -68,10 +68,10 @@ void raft_history_check(const struct raft_history *history, uint64_t states_max,
     }
     qsort_r(sorted, history->count, sizeof *sorted, compare_objects, (void *)(uintptr_t)history);
     *report = (struct raft_history_report){.verdict = RAFT_HISTORY_LINEARIZABLE};
-    for (uint32_t i = 0; i < history->count && report->verdict == RAFT_HISTORY_LINEARIZABLE; i++) {
-        report->object = operations[sorted[i]].object;
+    for (uint32_t i = 0; i < history->count && report->verdict != RAFT_HISTORY_ILLEGAL; i++) {
         raft_history_part_add(&part, &operations[sorted[i]], sorted[i]);
-        if (i + 1 < history->count && operations[sorted[i + 1]].object == report->object) {
+        if (i + 1 < history->count &&
+            operations[sorted[i + 1]].object == part.operations[0].object) {
             continue;
         }
         report->objects++;
@@ -181,7 +181,12 @@ static void search_part(const struct raft_history_part *part, uint64_t states_ma
 {
     uint64_t max = states_max == 0 ? STATES_DEFAULT : states_max;
     uint64_t before = report->states;
-    report->verdict = raft_history_wing_gong(part, max, &report->states);
+    enum raft_history_verdict verdict = raft_history_wing_gong(part, max, &report->states);
+    if (verdict == RAFT_HISTORY_LINEARIZABLE) {
+        return; /* An earlier object may be undecided. */
+    }
+    report->verdict = verdict;
+    report->object = part->operations[0].object;
     /* There are too many operations if the search did not begin for lack of memory, or if a single
      * order (one state per operation) uses more than half of the allowed states. */
     report->is_too_long = report->verdict == RAFT_HISTORY_UNDECIDED &&

@@ -128,8 +128,8 @@ uint32_t raft_history_count(const struct raft_history *history);
 /* Borrowed until the next add. */
 struct raft_history_operation *raft_history_at(struct raft_history *history, uint32_t number);
 
-/* Judges all objects up to the first one that is not linearizable. states_max bounds a search (0 =
- * 4 million, about 64 MB). */
+/* Judges all objects up to the first illegal one. states_max bounds a search (0 = 4 million,
+ * about 64 MB). */
 void raft_history_check(const struct raft_history *history, uint64_t states_max,
                         struct raft_history_report *report);
 

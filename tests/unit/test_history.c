@@ -259,6 +259,85 @@ static void a_long_history_is_not_blamed_for_its_orders(void **state)
     raft_history_destroy(&history);
 }
 
+static void an_undecided_object_hides_no_illegal_one(void **state)
+{
+    struct raft_history *history = raft_history_create(&raft_history_register);
+    struct raft_history_report report;
+    (void)state;
+    for (uint64_t i = 1; i <= 21; i++) { /* Object 1 has too many operations for the limit. */
+        operation put = {.call = i, .done = i, .object = 1 + i / 21, .action = RAFT_HISTORY_PUT};
+        (void)raft_history_add(history, &put);
+    }
+    raft_history_check(history, 10, &report);
+    assert_int_equal(report.verdict, RAFT_HISTORY_UNDECIDED);
+    assert_true(report.object == 1 && report.is_too_long);
+    assert_int_equal(report.objects, 2);
+
+    const operation get = {.done = 1, .object = 3, .action = RAFT_HISTORY_GET, .result = 7};
+    uint32_t number = raft_history_add(history, &get);
+    raft_history_check(history, 10, &report);
+    assert_int_equal(report.verdict, RAFT_HISTORY_ILLEGAL);
+    assert_true(report.object == 3 && report.conflict[0] == number && !report.is_too_long);
+    raft_history_destroy(&history);
+}
+
+/* The read does not see the write. That is legal only if they overlap, whatever their order. */
+static void a_given_order_must_respect_time(void **state)
+{
+    operation operations[] = {
+        {.call = 1, .done = 5, .order = 2, .action = RAFT_HISTORY_PUT, .argument = 7},
+        {.call = 5,
+         .done = 9,
+         .order = 1,
+         .reads = true,
+         .action = RAFT_HISTORY_GET,
+         .status = RAFT_HISTORY_ABSENT},
+    };
+    const struct raft_history_model *model = &raft_history_register;
+    struct raft_history_report report;
+    (void)state;
+    for (uint64_t order = 0; order <= 2; order++) { /* unknown, before the write, after it */
+        operations[1].order = order;
+        operations[1].call = 5;
+        assert_int_equal(judge(model, operations, 2, &report), RAFT_HISTORY_LINEARIZABLE);
+        assert_int_equal(report.witnessed, order == 1);
+        operations[1].call = 6;
+        assert_int_equal(judge(model, operations, 2, &report), RAFT_HISTORY_ILLEGAL);
+    }
+    operations[1] = operations[0]; /* Two changes cannot have one place. */
+    assert_int_equal(judge(model, operations, 2, &report), RAFT_HISTORY_LINEARIZABLE);
+    assert_int_equal(report.witnessed, 0);
+}
+
+static void each_outcome_has_its_text(void **state)
+{
+    static const struct {
+        enum raft_history_action action;
+        enum raft_history_status status;
+        uint64_t argument, result, done;
+        const char *text;
+    } rows[] = {
+        {RAFT_HISTORY_PUT, RAFT_HISTORY_OK, 7, 0, 4, "client 0: put 7 -> ok [0, 4]"},
+        {RAFT_HISTORY_PUT, RAFT_HISTORY_OK, 7, 0, NEVER, "client 0: put 7 -> unknown [0, ..]"},
+        {RAFT_HISTORY_GET, RAFT_HISTORY_OK, 0, 8, 4, "client 0: get -> 8 [0, 4]"},
+        {RAFT_HISTORY_POP, RAFT_HISTORY_ABSENT, 0, 0, 4, "client 0: pop -> absent [0, 4]"},
+        {RAFT_HISTORY_DEBIT, RAFT_HISTORY_REFUSED, 7, 5, 4, "client 0: debit 7 -> refused [0, 4]"},
+        {RAFT_HISTORY_CAS, RAFT_HISTORY_MISMATCH, 7, 0, 4,
+         "client 0: cas 0 by 7 -> mismatch [0, 4]"},
+    };
+    char text[100];
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const operation one = {.action = rows[i].action,
+                               .status = rows[i].status,
+                               .argument = rows[i].argument,
+                               .result = rows[i].result,
+                               .done = rows[i].done};
+        raft_history_text(&one, text, sizeof text);
+        assert_string_equal(text, rows[i].text);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -273,6 +352,9 @@ int main(void)
         cmocka_unit_test(a_search_stops_at_its_limit),
         cmocka_unit_test(a_long_history_is_not_blamed_for_its_orders),
         cmocka_unit_test(a_conflict_is_printed),
+        cmocka_unit_test(an_undecided_object_hides_no_illegal_one),
+        cmocka_unit_test(a_given_order_must_respect_time),
+        cmocka_unit_test(each_outcome_has_its_text),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -89,6 +89,12 @@ static void a_register_and_a_queue_answer_by_their_content(void **state)
     (void)state;
     check_rows(&raft_history_register, keys, sizeof keys / sizeof keys[0]);
     check_rows(&raft_history_queue, items, sizeof items / sizeof items[0]);
+
+    operation cas = DO(CAS, 9, MISMATCH, 0); /* The answer does not say what the key holds. */
+    for (cas.expected = 7; cas.expected <= 8; cas.expected++) {
+        assert_int_equal(accepts(&raft_history_register, &keys[0].first, &cas), cas.expected != 7);
+        assert_true(accepts(&raft_history_register, &keys[3].first, &cas));
+    }
 }
 
 int main(void)
