@@ -188,9 +188,10 @@ void raft_gate_call_text(const struct raft_gate_input *input, struct raft_gate_m
     const struct raft_operation *call = (const struct raft_operation *)input;
     const struct raft_log_write *write = &call->write;
     if (call->kind == RAFT_OPERATION_PERSIST) {
-        (void)snprintf(message->text, sizeof message->text,
-                       "write %llu: term %llu, vote n%u, %u entr%s", (ull)call->number,
-                       (ull)write->term, write->vote, write->count,
+        char vote[24];
+        (void)snprintf(vote, sizeof vote, write->vote != 0 ? "vote n%u" : "no vote", write->vote);
+        (void)snprintf(message->text, sizeof message->text, "write %llu: term %llu, %s, %u entr%s",
+                       (ull)call->number, (ull)write->term, vote, write->count,
                        write->count == 1 ? "y" : "ies");
     } else if (call->kind == RAFT_OPERATION_READ) {
         (void)snprintf(message->text, sizeof message->text, "read entries from %llu",

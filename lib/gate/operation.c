@@ -117,12 +117,16 @@ static void describe_write(const struct raft_log_write *write, char *text, size_
 
 static void describe(const struct raft_gate_input *input, struct raft_gate_message *message)
 {
-    static const char *const texts[] = {[RAFT_OPERATION_STORE] = "the snapshot is on disk",
-                                        [RAFT_OPERATION_IMAGE] = "a part of the snapshot was read",
-                                        [RAFT_OPERATION_SPACE_GONE] = "the disk is full",
-                                        [RAFT_OPERATION_SPACE_BACK] = "the disk has room again",
-                                        [RAFT_OPERATION_FAILED] = "the log failed"};
     const struct raft_operation *operation = (const struct raft_operation *)input;
+    bool is_ok = operation->error == RAFT_OK;
+    const char *const texts[] = {
+        [RAFT_OPERATION_STORE] =
+            is_ok ? "the snapshot is on disk" : "the snapshot could not be stored",
+        [RAFT_OPERATION_IMAGE] =
+            is_ok ? "a part of the snapshot was read" : "a part of the snapshot could not be read",
+        [RAFT_OPERATION_SPACE_GONE] = "the disk is full",
+        [RAFT_OPERATION_SPACE_BACK] = "the disk has room again",
+        [RAFT_OPERATION_FAILED] = "the log failed"};
     if (operation->kind == RAFT_OPERATION_PERSIST) {
         describe_write(&operation->write, message->text, sizeof message->text);
     } else if (operation->kind == RAFT_OPERATION_READ) {

@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: MIT */
+/* Calls of the log that wait in the gate, their outcomes, and the texts of what waits. */
+#include "gate/operation.h"
+#include "raft/known.h"
+#include "unit/gate_fixture.h"
+
+static void expect_held(const struct raft_gate *gate, const char *const *texts, uint32_t count)
+{
+    struct raft_gate_message held[8];
+    assert_int_equal(raft_gate_list(gate, held, 8), count);
+    for (uint32_t i = 0; i < count; i++) {
+        assert_string_equal(held[i].text, texts[i]);
+    }
+}
+
+static struct raft_operations calls; /* that have reached the log */
+
+static void note_call(struct raft_operation_writer *writer, struct raft_operation *call)
+{
+    (void)writer;
+    raft_operation_push(&calls, call);
+}
+
+static void calls_wait_behind_a_held_write_and_keep_their_arguments(void **state)
+{
+    static const char *const texts[] = {
+        "write 1: term 4, no vote, 0 entries", "read entries from 5", "store a snapshot of entry 8",
+        "read a piece of the snapshot of entry 9", "write 2: term 4, vote n3, 1 entry"};
+    struct fixture *f = *state;
+    struct raft_operation_writer log = {{&raft_operation_writer_ops}, note_call};
+    struct raft_node_ports ports = {.writer = &log.writer, .comms = f->comms};
+    const struct raft_gate_options options = {
+        .now = &f->now, .breaks = &f->breaks, .context = f, .count = count_hit, .hit = note_hit};
+    struct raft_gate *gate = raft_gate_create(&options);
+    const struct raft_entry entry = {.index = 6};
+    raft_gate_wrap(gate, &ports);
+    struct raft_writer *writer = ports.writer;
+    add_break(f, "before-persist", NULL, NULL, "freeze");
+    writer->ops->submit(writer, 1, &(struct raft_log_write){.term = 4});
+    writer->ops->read(writer, 11, 5, 7, 100);
+    writer->ops->store(writer, &(struct raft_snapshot){.index = 8}, texts, 3);
+    writer->ops->read_image(writer, 12, 9, 200, 300);
+    writer->ops->submit(
+        writer, 2, &(struct raft_log_write){.term = 4, .vote = 3, .entries = &entry, .count = 1});
+    expect_held(gate, texts, 5);
+    assert_null(calls.head);
+    assert_int_equal(raft_gate_unsent(gate, 0), 0);
+
+    raft_gate_open(gate); /* The second write hits the breakpoint too. */
+    expect_held(gate, texts + 4, 1);
+    raft_gate_open(gate);
+    assert_int_equal(f->hits_count, 2);
+    const struct raft_operation *call = calls.head;
+    assert_true(call->kind == RAFT_OPERATION_PERSIST && call->number == 1);
+    call = call->next;
+    assert_true(call->number == 11 && call->first == 5 && call->last == 7);
+    assert_int_equal(call->bytes_max, 100);
+    call = call->next;
+    assert_true(call->snapshot.index == 8 && call->image == texts && call->first == 3);
+    call = call->next;
+    assert_true(call->number == 12 && call->snapshot.index == 9);
+    assert_true(call->offset == 200 && call->bytes_max == 300);
+    call = call->next;
+    assert_true(call->number == 2 && call->write.entries[0].index == 6 && call->next == NULL);
+    raft_operation_free_all(&calls);
+    raft_gate_destroy(&gate);
+}
+
+static void an_outcome_says_what_the_log_has_done(void **state)
+{
+    static const char *const texts[] = {"the snapshot is on disk",
+                                        "the snapshot could not be stored",
+                                        "a part of the snapshot was read",
+                                        "a part of the snapshot could not be read",
+                                        "the disk is full",
+                                        "the disk has room again"};
+    static const enum raft_operation_kind kinds[] = {
+        RAFT_OPERATION_STORE, RAFT_OPERATION_STORE,      RAFT_OPERATION_IMAGE,
+        RAFT_OPERATION_IMAGE, RAFT_OPERATION_SPACE_GONE, RAFT_OPERATION_SPACE_BACK};
+    struct fixture *f = *state;
+    raft_gate_close(f->gate);
+    for (size_t i = 0; i < 6; i++) {
+        struct raft_operation *operation = raft_operation_make(kinds[i], 1);
+        operation->error = i == 1 || i == 3 ? RAFT_IO : RAFT_OK;
+        raft_operation_deliver(operation, NULL, f->gate);
+    }
+    expect_held(f->gate, texts, 6);
+}
+
+static void only_messages_count_as_unsent(void **state)
+{
+    struct fixture *f = *state;
+    add_break(f, "before-send", NULL, NULL, "freeze");
+    time_out(f);
+    complete(f);
+    uint64_t first = next_of(f, RAFT_GATE_OUTGOING);
+    assert_int_equal(raft_gate_unsent(f->gate, first - 1), 2); /* one for each peer */
+    assert_int_equal(raft_gate_unsent(f->gate, first), 1);
+}
+
+static void messages_show_their_fields_and_what_is_unknown(void **state)
+{
+#define REPLY(...)                                                                                 \
+    {                                                                                              \
+        .type = RAFT_MESSAGE_APPEND_REPLY, .term = 3, .append_reply = { __VA_ARGS__ }              \
+    }
+    static const struct {
+        struct raft_message message;
+        const char *text;
+    } rows[] = {
+        {REPLY(false, 9, 5, 2), "term 3, refuses 9, may agree at 5^2"},
+        {REPLY(false, 9, RAFT_UNREAD), "term 3, refuses 9"},
+        {REPLY(false, 0, RAFT_UNREAD), "term 3, refuses"},
+        {REPLY(true, 0, RAFT_UNREAD), "term 3, accepts"},
+        {REPLY(true, 0, RAFT_UNREAD, RAFT_UNREAD), "term 3, result not read"},
+        {{.type = RAFT_MESSAGE_APPEND_REPLY, .append_reply = {true, 0, RAFT_UNREAD}},
+         "no term, accepts"},
+        {{.type = RAFT_MESSAGE_APPEND, .term = 3, .append = {7, RAFT_UNREAD, RAFT_UNREAD, 2}},
+         "term 3, 2 after 7^-, commit -"},
+        {{.type = RAFT_MESSAGE_VOTE_REPLY, .term = 3, .vote_reply = {.pre = true}},
+         "term 3 pre, refused"},
+        {{.type = RAFT_MESSAGE_READ_REPLY, .term = 3, .read_reply = {.refused = true}},
+         "term 3, refuses"},
+        {{.type = RAFT_MESSAGE_SNAPSHOT, .term = 3, .snapshot = {.index = 7, .term = 2}},
+         "term 3, snapshot of 7^2"},
+    };
+    char text[RAFT_GATE_TEXT];
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        raft_gate_message_text(&rows[i].message, text, sizeof text);
+        assert_string_equal(text, rows[i].text);
+    }
+    struct raft_packet packet = {
+        .kind = RAFT_PACKET_FETCH, .from = 2, .to = 3, .fetch = {.index = 7, .offset = 8}};
+    raft_gate_describe(&packet, true, text, sizeof text);
+    assert_string_equal(text, "fetch to n3: snapshot of entry 7 from byte 8");
+    packet.kind = RAFT_PACKET_CHUNK;
+    packet.chunk = (struct raft_chunk){.index = 7, .offset = 8, .data = {"ab", 2}};
+    raft_gate_describe(&packet, false, text, sizeof text);
+    assert_string_equal(text, "chunk from n2: snapshot of entry 7 from byte 8, 2 bytes");
+}
+
+static void a_hit_has_the_state_of_the_node(void **state)
+{
+    struct fixture *f = *state;
+    receive_append(f, 0, 4, 0);
+    receive_append(f, 4, 1, 0);
+    complete(f);
+    add_break(f, "before-apply", NULL, "commit=4 & applied=3 & last=5 & leader=n2", "mark");
+    receive_append(f, 5, 0, 4);
+    assert_int_equal(f->hits_count, 1);
+    assert_int_equal(f->hits[0].moment.value, 4);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+    const struct CMUnitTest tests[] = {
+        TEST(calls_wait_behind_a_held_write_and_keep_their_arguments),
+        TEST(an_outcome_says_what_the_log_has_done),
+        TEST(only_messages_count_as_unsent),
+        TEST(messages_show_their_fields_and_what_is_unknown),
+        TEST(a_hit_has_the_state_of_the_node),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
