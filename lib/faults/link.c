@@ -120,7 +120,7 @@ static bool read_time(const char *text, uint64_t *us)
         return false;
     }
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
-        if (strcmp(text, units[i].name) == 0) {
+        if (strcmp(text, units[i].name) == 0 && number <= UINT64_MAX / units[i].us) {
             *us = number * units[i].us / MILLION;
             return true;
         }

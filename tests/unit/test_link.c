@@ -56,6 +56,8 @@ static void test_invalid_values_change_nothing(void **state)
         {RAFT_LINK_DELAY, "61s"},       {RAFT_LINK_DELAY, "5m"},
         {RAFT_LINK_DELAY, "1.0000001"}, {RAFT_LINK_DELAY, "+5"},
         {RAFT_LINK_DELAY, "nan"},       {RAFT_LINK_DELAY, "99999999999999999999"},
+        {RAFT_LINK_LOSS, "0.2"},        /* It may mean 20%. */
+        {RAFT_LINK_DELAY, "18446745s"}, /* 2^64 picoseconds and 0.9 s */
     };
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         struct raft_link shape = {.quality = {[RAFT_LINK_LOSS] = 7, [RAFT_LINK_DELAY] = 7}};
