@@ -115,15 +115,6 @@ static bool is_down(const struct raft_child *child)
     return child->state == RAFT_SHM_PROCESS_DOWN || child->state == RAFT_SHM_PROCESS_BACKOFF;
 }
 
-static void start_node(struct raft_supervisor *supervisor, struct raft_client_request *request,
-                       struct raft_child *child)
-{
-    if (raft_members_find(supervisor, child->id) == RAFT_SPEC_GONE) {
-        fail_node(request, child, "was removed from the cluster");
-    }
-    raft_child_start(supervisor, child);
-}
-
 static void signal_if_up(struct raft_supervisor *supervisor, struct raft_client_request *request,
                          struct raft_child *child)
 {
@@ -243,7 +234,7 @@ static struct raft_json *begin_nodes(struct raft_supervisor *supervisor,
         if (request->signal != 0) {
             signal_node(supervisor, request, child);
         } else if (request->goal == RAFT_GOAL_UP) {
-            start_node(supervisor, request, child);
+            raft_child_start(supervisor, child);
         }
     }
     if (request->signal == 0 && request->goal == RAFT_GOAL_DOWN) {
@@ -446,17 +437,20 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
     }
     if (request->restart) {
         start_again(supervisor, request);
+    }
+    if (!is_finished(supervisor, request)) { /* No event follows a start that fails at once. */
         return NULL;
     }
+    bool may_be_gone = request->goal == RAFT_GOAL_DOWN || request->goal == RAFT_GOAL_NONE ||
+                       request->want == RAFT_SPEC_GONE;
     for (uint32_t i = 0; i < request->count; i++) {
+        if (!may_be_gone && raft_members_find(supervisor, request->ids[i]) == RAFT_SPEC_GONE) {
+            return raft_control_error(EXIT_FALSE, "%s: n%u was removed from the cluster",
+                                      request->verb, request->ids[i]);
+        }
         fail_if_ended(request, raft_child_find(supervisor, request->ids[i]));
     }
     raft_ports_advise(supervisor, request);
-    if (request->goal == RAFT_GOAL_MEMBER && request->want != RAFT_SPEC_GONE &&
-        raft_child_find(supervisor, request->ids[0]) == NULL) {
-        return raft_control_error(EXIT_FALSE, "%s: n%u was removed meanwhile", request->verb,
-                                  request->ids[0]);
-    }
     bool is_ok = request->refused[0] == 0;
     char why[RAFT_CHILD_TEXT];
     if (request->is_add && !is_ok &&
