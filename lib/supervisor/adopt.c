@@ -71,6 +71,7 @@ static void adopt_child(struct raft_supervisor *supervisor, struct raft_child *c
     child->restarts = record.restarts;
     child->exit_code = record.exit_code;
     child->exit_signal = record.exit_signal;
+    memcpy(child->failure, record.failure, sizeof child->failure - 1);
     if (open_process(supervisor, child, &record)) {
         char state = 0;
         uint64_t ticks;
