@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# A recipe for servers/http_raft.py, for probes.bats and connect.bats.
+# A recipe for servers/http_raft.py, for probes.bats and connect*.bats.
 
 # shellcheck disable=SC2034 # The tests use it.
 STATUS="{http: 'GET {port}/status', role: .role, term: .term, leader: .leader, commit: .commit}"
@@ -21,3 +21,7 @@ END
 
 # until_true COMMAND..: the time limit of the test ends it.
 until_true() { until "$@" > /dev/null 2>&1; do raftctl wait quorum; poll_pause; done; }
+
+# far_does PATTERN COMMAND..: its output and "exit CODE", in one line, match the pattern.
+far_does() { { raftctl -c far "${@:2}" 2>&1 && echo "exit 0" || echo "exit $?"; } | tr '\n' ' ' | grep -E "$1"; }
+far_says() { { raftctl -c far "$1" 2>&1 || true; } | grep -F "$2"; }
