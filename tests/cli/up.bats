@@ -83,6 +83,8 @@ teardown() { cluster_down; }
   run -0 raftctl -c plain up 1 -d --timing fast
   run -2 raftctl -c plain up -d --lease-reads
   assert_output --partial "has no --lease-reads"
+  run -2 raftctl -c plain up -d --paper
+  assert_output --partial "has no --paper"
   run -2 raftctl -c plain up -d --snapshot-every 9
   assert_output --partial "has --snapshot-every 8192, not 9"
   run -0 raftctl -c plain up -d --snapshot-every 8192

@@ -152,6 +152,10 @@ static void conditions_compare_the_state(void **state)
         {"term<=4", true},
         {"term>3", true},
         {"term>=5", false},
+        {"term>=4", true},
+        {"term<5", true},
+        {"term<=3", false},
+        {"term>1&term>2&term>3&term>4", false},
         {"role=leader", true},
         {"role!=leader", false},
         {"substate=synced", true},
@@ -377,6 +381,33 @@ static void the_examples_of_the_manual_are_valid(void **state)
     free(page);
 }
 
+static void each_point_takes_only_the_parts_that_it_has(void **state)
+{
+    static const char *const on_messages[] = {"drop", "delay=1ms", "duplicate", "hold"};
+    struct raft_breaks breaks;
+    char why[200];
+    uint64_t id = 0;
+    (void)state;
+    for (uint32_t point = 0; point < RAFT_POINT_COUNT; point++) {
+        bool is_before = point == RAFT_POINT_BEFORE_SEND || point == RAFT_POINT_BEFORE_PROCESS;
+        bool is_after = point == RAFT_POINT_AFTER_SEND || point == RAFT_POINT_AFTER_PROCESS;
+        bool is_snapshot = point == RAFT_POINT_SNAPSHOT;
+        struct raft_break one = {.point = point, .types = 8};
+        raft_breaks_init(&breaks);
+        assert_int_equal(raft_breaks_add(&breaks, &one, &id, why, sizeof why) == RAFT_OK,
+                         is_before || is_after);
+        one = (struct raft_break){.point = point, .peers = 1};
+        assert_int_equal(raft_breaks_add(&breaks, &one, &id, why, sizeof why) == RAFT_OK,
+                         is_before || is_after || is_snapshot);
+        one.peers = 0;
+        for (size_t i = 0; i < sizeof on_messages / sizeof on_messages[0]; i++) {
+            read_text(&one, raft_break_read_action, on_messages[i]);
+            assert_int_equal(raft_breaks_add(&breaks, &one, &id, why, sizeof why) == RAFT_OK,
+                             is_before || is_snapshot);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -389,6 +420,7 @@ int main(void)
         cmocka_unit_test(parts_that_do_not_fit_together_are_refused),
         cmocka_unit_test(the_manual_has_all_words),
         cmocka_unit_test(the_examples_of_the_manual_are_valid),
+        cmocka_unit_test(each_point_takes_only_the_parts_that_it_has),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "etcd/etcd.h"
+#include "program/facts_state.h"
 #include "raft/known.h"
 
 enum { APP = 3, APP_RESP, VOTE, VOTE_RESP, BEAT = 8, BEAT_RESP, PRE_VOTE = 17, PRE_VOTE_RESP };
@@ -266,6 +267,62 @@ static void only_later_entries_change_the_members(void **state)
     assert_true(node.changes_members);
 }
 
+static void a_probe_overrules_the_messages_only_if_it_is_sure(void **state)
+{
+    (void)state;
+    GETS(2, VOTE, .term = 2, .index = 5, .log_term = 1);
+    SENDS(2, VOTE_RESP, .term = 2);
+    assert_true(raft_etcd_follow(node.facts, RAFT_ROLE_FOLLOWER, 2, true));
+    assert_true(read_status().core.vote == 2 && (read_status().unknown & RAFT_KNOWN_VOTE) == 0);
+    assert_false(raft_etcd_follow(node.facts, RAFT_ROLE_FOLLOWER, 3, false));
+    assert_int_equal(read_status().core.term, 2);
+    assert_true(raft_etcd_follow(node.facts, RAFT_ROLE_FOLLOWER, 3, true));
+    assert_int_equal(read_status().core.term, 3);
+    assert_true((read_status().unknown & RAFT_KNOWN_VOTE) != 0);
+    assert_true(raft_etcd_follow(node.facts, RAFT_ROLE_LEADER, 4, true));
+    assert_int_equal(read_status().core.leader, 1);
+    assert_int_equal(node.traces[RAFT_TRACE_WON], 0); /* Nothing has shown the election. */
+}
+
+static void a_candidate_without_a_new_term_asks_for_pre_votes(void **state)
+{
+    (void)state;
+    win_term_2();
+    assert_true(raft_etcd_follow(node.facts, RAFT_ROLE_CANDIDATE, 2, true));
+    assert_true(node.facts->asks_pre_votes);
+    assert_int_equal(read_status().core.leader, 0);
+    assert_true(raft_etcd_follow(node.facts, RAFT_ROLE_CANDIDATE, 3, true));
+    assert_false(node.facts->asks_pre_votes);
+    SENDS(2, PRE_VOTE, .term = 4, .index = 6, .log_term = 2);
+    assert_true(node.facts->asks_pre_votes);
+    assert_int_equal(read_status().core.role, RAFT_ROLE_CANDIDATE);
+    assert_int_equal(read_status().core.term, 3);
+    assert_string_equal(node.verdict, "");
+}
+
+static void only_the_log_of_a_silent_leader_is_unknown(void **state)
+{
+    follow_term_2();
+    raft_etcd_note_silence(node.facts);
+    assert_int_equal(read_status().unknown & RAFT_KNOWN_LOG, 0);
+    end(state);
+    begin(state);
+    win_term_2();
+    assert_int_equal(read_status().unknown & RAFT_KNOWN_LOG, 0);
+    raft_etcd_note_silence(node.facts);
+    assert_int_not_equal(read_status().unknown & RAFT_KNOWN_LOG, 0);
+}
+
+static void a_late_or_old_acknowledgement_changes_no_match_index(void **state)
+{
+    (void)state;
+    win_term_2();
+    GETS(2, APP_RESP, .term = 2, .index = 5);
+    GETS(2, APP_RESP, .term = 1, .index = 9);
+    assert_int_equal(read_status().core.peers[0].match, 6);
+    assert_int_equal(read_status().core.peers[0].next, 7);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -282,6 +339,10 @@ int main(void)
         TEST(a_lost_entry_is_reported_after_a_restart),
         TEST(a_new_leader_has_not_heard_its_former_followers),
         TEST(only_later_entries_change_the_members),
+        TEST(a_probe_overrules_the_messages_only_if_it_is_sure),
+        TEST(a_candidate_without_a_new_term_asks_for_pre_votes),
+        TEST(only_the_log_of_a_silent_leader_is_unknown),
+        TEST(a_late_or_old_acknowledgement_changes_no_match_index),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -168,6 +168,74 @@ static void an_endless_message_is_not_kept(void **state)
     assert_true(seen->plain.bytes > 32 * sizeof zeros);
 }
 
+static void a_length_must_be_a_number(void **state)
+{
+    expect_plain(*state, SPAN(POST "\r\n\r\n8" VOTE), "a message is not understood");
+}
+
+static void a_bad_chunk_breaks_the_stream(void **state)
+{
+    struct seen *seen = *state;
+    raft_etcd_flow_read(&seen->flow, SPAN("GET /raft/stream/message/1 HTTP/1.1"));
+    raft_etcd_flow_write(&seen->flow, SPAN(STREAM "10\r\n\0\0\0\0\0\0\0\x08" VOTE "\r\n"));
+    assert_string_equal(seen->messages, "vote: term 7, log ends with 0^0\n");
+    raft_etcd_flow_write(&seen->flow, SPAN("1;x\r\n"));
+    assert_true(seen->flow.is_broken);
+    assert_string_equal(seen->plain.data, STREAM);
+}
+
+static void malformed_messages_are_refused(void **state)
+{
+#define APPEND "\x08\x03\x30\x04" /* after entry 4 */
+    const struct {
+        struct raft_span bytes;
+        bool is_valid;
+    } rows[] = {
+        {SPAN(APPEND "\x3a\x06\x08\x00\x10\x02\x18\x05"), true},
+        {SPAN(APPEND "\x3a\x06\x08\x00\x10\x02\x18\x06"), false}, /* a gap before the entry */
+        {SPAN(APPEND "\x3a\x07\x08\x00\x10\x02\x18\x05"), false}, /* cut */
+        {SPAN(APPEND "\x3a\x02\x18\x05"), false},                 /* no term */
+        {SPAN(APPEND "\x20\xff\xff\xff\xff\xff\xff\xff\xff\x3f"), true}, /* term 2^62 - 1 */
+        {SPAN(APPEND "\x20\x80\x80\x80\x80\x80\x80\x80\x80\x40"), false},
+        {SPAN(APPEND "\x21\x01"), false},    /* wire type 1 */
+        {SPAN(APPEND "\x80\x02\x01"), true}, /* an unknown field */
+        {SPAN("\x08\x12"), true},
+        {SPAN("\x08\x13"), false},
+        {SPAN("\x08\x07"), false}, /* a snapshot */
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct raft_etcd_message message;
+        assert_int_equal(raft_etcd_read(rows[i].bytes, &message), rows[i].is_valid);
+        raft_program_message_finish(&message.common);
+    }
+}
+
+static void each_field_of_a_message_is_read(void **state)
+{
+    struct raft_etcd_message message;
+    const struct raft_message *meaning = &message.common.meaning;
+    (void)state;
+    assert_true(raft_etcd_read(SPAN(APPEND "\x10\x0b\x18\x0c\x20\x81\x01\x28\x02\x40\x03"
+                                           "\x3a\x0a\x08\x00\x10\x07\x18\x05\x22\x02hi"
+                                           "\x3a\x06\x08\x00\x10\x08\x18\x06"),
+                               &message));
+    const struct raft_entry *entries = meaning->append.entries;
+    assert_true(message.receiver == 11 && message.sender == 12 && meaning->term == 129);
+    assert_true(meaning->append.prev_term == 2 && meaning->append.commit == 3);
+    assert_int_equal(meaning->append.count, 2);
+    assert_true(entries[0].term == 7 && entries[0].type == RAFT_ENTRY_COMMAND);
+    assert_true(entries[0].bytes == 2 && memcmp(entries[0].data, "hi", 2) == 0);
+    assert_true(entries[1].term == 8 && entries[1].type == RAFT_ENTRY_NOOP);
+    raft_program_message_finish(&message.common);
+
+    assert_true(raft_etcd_read(SPAN("\x08\x04\x30\x09\x50\x01\x58\x05"), &message));
+    assert_false(meaning->append_reply.ok);
+    assert_true(meaning->append_reply.index == 9 && meaning->append_reply.hint_index == 5);
+    assert_true(raft_etcd_read(SPAN("\x08\x12\x50\x01"), &message));
+    assert_true(meaning->vote_reply.pre && !meaning->vote_reply.granted);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -179,6 +247,10 @@ int main(void)
         TEST(a_message_may_follow_a_snapshot),
         TEST(a_short_append_without_a_long_one_breaks_the_stream),
         TEST(an_endless_message_is_not_kept),
+        TEST(a_length_must_be_a_number),
+        TEST(a_bad_chunk_breaks_the_stream),
+        TEST(malformed_messages_are_refused),
+        TEST(each_field_of_a_message_is_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* The rules of a recipe, the state that their values show, and requests to a server. */
+/* The rules of a recipe, and requests to a server. */
 #include <netinet/in.h>
 #include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -12,8 +14,6 @@
 #include <cmocka.h>
 
 #include "probe/ask.h"
-#include "probe/reading.h"
-#include "raft/known.h"
 
 static void expect(const char *rule, const char *answer, const char *wanted)
 {
@@ -43,8 +43,58 @@ static void test_rules_find_values(void **state)
     expect("a(1)|b(2)", "b2", "2");
     expect("(?s)(.*)", "x\ny", "x\ny");
     expect("(.*)", "", "");
+    expect(".a", "{\"a\": \"7.0\"}", "7.0");
+    expect(".a", "{\"a\": 7.5}", "7.5");
+    expect(".a.2", "{\"a\": [1, 2]}", "(none)");
+    expect(".a.0", "{\"a\": {\"0\": 5}}", "5");
+    expect(".(b)", "ab", "b");
+    expect("007", "007", "007");
+    expect("4040", "4040", "4040");
     assert_null(raft_probe_field_make("(a", why, sizeof why));
     assert_string_equal(why, "missing closing parenthesis, at character 2 of (a");
+}
+
+static void test_lists_and_conditions(void **state)
+{
+    static const struct {
+        const char *rule;
+        const char *list;
+        bool holds;
+    } rows[] = {{".ids", "[1,2]", true},   {".count", "(none)", true}, {".ok", "(none)", false},
+                {"false", "false ", true}, {"(\\d)", "1 2 3 ", true},  {"404", "(none)", true},
+                {"x", "(none)", false}};
+    static const char answer[] = "{\"ids\": [1, 2], \"count\": 3, \"ok\": false}";
+    struct raft_probe_text text = {.bytes = {answer, sizeof answer - 1}, .status = 404};
+    struct raft_probe_list list;
+    char why[64];
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct raft_probe_field *field = raft_probe_field_make(rows[i].rule, why, sizeof why);
+        bool is_list = raft_probe_field_list(field, &text, &list);
+        assert_string_equal(is_list ? list.words : "(none)", rows[i].list);
+        assert_int_equal(raft_probe_field_holds(field, &text), rows[i].holds);
+        raft_probe_field_free(&field);
+    }
+    raft_json_free(&text.json);
+}
+
+static void test_a_value_is_whole_or_missing(void **state)
+{
+    static char words[sizeof(struct raft_probe_list)];
+    struct raft_probe_text text = {.bytes = {"a\0b", 3}};
+    struct raft_probe_list list;
+    size_t bytes = 0;
+    char why[64];
+    (void)state;
+    struct raft_probe_field *field = raft_probe_field_make("(?s).+", why, sizeof why);
+    assert_null(raft_probe_field_read(field, &text));
+    char *value = raft_probe_field_copy(field, &text, &bytes);
+    assert_int_equal(bytes, 3);
+    assert_memory_equal(value, "a\0b", 3);
+    free(value);
+    text.bytes = (struct raft_span){memset(words, 'a', sizeof words), sizeof words};
+    assert_false(raft_probe_field_list(field, &text, &list));
+    raft_probe_field_free(&field);
 }
 
 static void test_a_slow_search_ends(void **state)
@@ -53,129 +103,6 @@ static void test_a_slow_search_ends(void **state)
     (void)state;
     memset(text, 'a', sizeof text - 1);
     expect("(\\w+)+\\s", text, "(none)");
-}
-
-/* -- the state --------------------------------------------------------------------------------- */
-
-static struct raft_recipe recipe;
-static struct raft_probe_reading reading;
-static struct raft_node_status status;
-static const struct raft_spec spec = {
-    .program = "server {id}",
-    .nodes_count = 2,
-    .nodes = {{.id = 1}, {.id = 2, .name = "bob", .server = {"127.0.0.1", {7001, 7101}}}}};
-
-static void add_probe(struct raft_recipe_step step)
-{
-    char why[256];
-    reading.recipe = &recipe;
-    reading.spec = &spec;
-    reading.id = 1;
-    recipe.probes[recipe.probes_count] = step;
-    assert_true(raft_probe_rules_init(&reading.sources[recipe.probes_count++].rules, &step, why,
-                                      sizeof why));
-}
-
-static int remove_probes(void **state)
-{
-    (void)state;
-    while (recipe.probes_count > 0) {
-        raft_probe_rules_finish(&reading.sources[--recipe.probes_count].rules);
-    }
-    memset(&reading, 0, sizeof reading);
-    return 0;
-}
-
-static void give(uint32_t index, const char *answer)
-{
-    struct raft_probe_text text = {.bytes = {answer, strlen(answer)}};
-    (void)raft_probe_take(&reading, index, &text);
-    raft_json_free(&text.json);
-    raft_probe_conclude(&reading, &status);
-}
-
-static bool knows(uint32_t field)
-{
-    return (status.unknown & field) == 0;
-}
-
-static void test_a_leader_has_only_the_term_of_its_line(void **state)
-{
-    (void)state;
-    add_probe(
-        (struct raft_recipe_step){RAFT_RECIPE_FILE, .rules = {"became (\\S+)", "term (\\d+)"}});
-    give(0, "became StateLeader in term 3");
-    assert_true(status.core.role == RAFT_ROLE_LEADER && status.core.term == 3);
-    give(0, "a message of term 4");
-    assert_true(status.core.role == RAFT_ROLE_LEADER && !knows(RAFT_KNOWN_TERM));
-    give(0, "became FOLLOWER");
-    give(0, "a message of term 2");
-    assert_true(status.core.role == RAFT_ROLE_FOLLOWER && status.core.term == 4);
-    give(0, "became leader");
-    assert_false(knows(RAFT_KNOWN_TERM));
-    give(0, "became not_leader");
-    assert_false(knows(RAFT_KNOWN_ROLE));
-}
-
-static void test_a_leader_has_no_term_of_another_probe(void **state)
-{
-    (void)state;
-    add_probe((struct raft_recipe_step){RAFT_RECIPE_HTTP, .rules = {".role"}});
-    add_probe((struct raft_recipe_step){RAFT_RECIPE_HTTP, .rules = {"", ".term"}});
-    give(0, "{\"role\": \"leader\"}");
-    give(1, "{\"term\": 5}");
-    assert_true(status.core.role == RAFT_ROLE_LEADER && !knows(RAFT_KNOWN_TERM));
-}
-
-static void test_a_second_answer_confirms_a_leader(void **state)
-{
-    (void)state;
-    add_probe((struct raft_recipe_step){RAFT_RECIPE_HTTP, .rules = {".role", ".term"}});
-    give(0, "{\"role\": \"leader\", \"term\": 2}");
-    assert_false(knows(RAFT_KNOWN_ROLE));
-    give(0, "{\"role\": \"leader\", \"term\": 2}");
-    give(0, "{\"role\": \"leader\", \"term\": 3}");
-    assert_true(status.core.role == RAFT_ROLE_LEADER && status.core.term == 2);
-    give(0, "{\"role\": \"follower\", \"term\": 3}");
-    reading.sources[0].has_failed = true;
-    raft_probe_conclude(&reading, &status);
-    assert_true(!knows(RAFT_KNOWN_ROLE) && knows(RAFT_KNOWN_TERM) && status.core.term == 3);
-}
-
-static void test_names_of_a_leader(void **state)
-{
-    static const char *const names[] = {"2", "n2", "node-2", "bob", "http://localhost:7101"};
-    (void)state;
-    add_probe((struct raft_recipe_step){RAFT_RECIPE_HTTP, .rules = {"", "", "=(.*)"}});
-    give(0, "nothing");
-    assert_false(knows(RAFT_KNOWN_LEADER));
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        char answer[64];
-        (void)snprintf(answer, sizeof answer, "=%s", names[i]);
-        give(0, answer);
-        assert_true(status.core.leader == 2 && knows(RAFT_KNOWN_ROLE));
-    }
-    give(0, "=n9");
-    assert_false(knows(RAFT_KNOWN_LEADER));
-    give(0, "nothing");
-    assert_true(knows(RAFT_KNOWN_LEADER) && status.core.leader == 0 && !knows(RAFT_KNOWN_ROLE));
-    reading.sources[0].is_error = true;
-    give(0, "internal error");
-    assert_false(knows(RAFT_KNOWN_LEADER));
-}
-
-static void test_a_host_is_not_the_end_of_another(void **state)
-{
-    static const struct raft_spec far = {
-        .nodes_count = 2,
-        .nodes = {{.id = 1, .server = {"db", {7001}}}, {.id = 2, .server = {"mydb", {7001}}}}};
-    (void)state;
-    add_probe((struct raft_recipe_step){RAFT_RECIPE_HTTP, .rules = {"", "", "=(.*)"}});
-    reading.spec = &far;
-    give(0, "=mydb:7001");
-    assert_int_equal(status.core.leader, 2);
-    give(0, "=http://db:7001");
-    assert_int_equal(status.core.leader, 1);
 }
 
 /* -- requests ---------------------------------------------------------------------------------- */
@@ -290,6 +217,13 @@ static void test_a_part_of_a_header_is_no_answer(void **state)
     mock->hangs_up = true;
     run(mock, (struct raft_probe_request){.method = "GET"});
     assert_true(mock->answer.failure != NULL && mock->answer.is_sent);
+    assert_false(mock->answer.is_success);
+    mock->replies[1] = "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\n";
+    mock->replies[2] = "HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nok";
+    for (int i = 1; i <= 2; i++) {
+        run(mock, (struct raft_probe_request){.method = "GET"});
+        assert_true(mock->answer.failure != NULL && mock->answer.is_sent);
+    }
 }
 
 static void test_no_proxy_and_no_redirect(void **state)
@@ -326,7 +260,20 @@ static void test_tcp_ends_with_its_pattern(void **state)
     assert_string_equal(mock->text, "the end");
     run(mock, (struct raft_probe_request){.body = {"hi", 2}, .until = until});
     assert_non_null(mock->answer.failure);
+    mock->requests = 0;
+    mock->replies[0] = mock->replies[1] = "a part";
+    mock->replies[2] = "";
+    mock->hangs_up = true;
+    run(mock, (struct raft_probe_request){.body = {"hi", 2}, .until = until});
+    assert_true(!mock->answer.is_success && mock->answer.is_sent);
     raft_probe_field_free(&until);
+
+    /* Without a pattern, the end of the connection ends an answer that is not empty. */
+    run(mock, (struct raft_probe_request){.body = {"hi", 2}});
+    assert_true(mock->answer.is_success);
+    assert_string_equal(mock->text, "a part");
+    run(mock, (struct raft_probe_request){.body = {"hi", 2}});
+    assert_non_null(mock->answer.failure);
 }
 
 static void test_a_reset_is_not_the_end_of_an_answer(void **state)
@@ -346,6 +293,12 @@ static void test_commands_are_bounded(void **state)
     assert_string_equal(mock->text, "a\n");
     run(mock, (struct raft_probe_request){.argv = (char *[]){"yes", NULL}});
     assert_string_equal(mock->answer.failure, "the answer has more than 2 MiB");
+    assert_true(mock->answer.is_too_large && mock->answer.is_sent);
+    run(mock, (struct raft_probe_request){.argv = (char *[]){"sh", "-c", "pwd >&2", NULL}});
+    assert_true(mock->answer.is_success);
+    assert_string_equal(mock->text, "/\n");
+    run(mock, (struct raft_probe_request){.argv = (char *[]){"sh", "-c", "kill -9 $$", NULL}});
+    assert_true(mock->answer.failure != NULL && !mock->answer.is_success && mock->answer.is_sent);
     run(mock,
         (struct raft_probe_request){.argv = (char *[]){"sleep", "600", NULL}, .timeout_ms = 20});
     assert_string_equal(mock->answer.failure, "no answer within 0.02 s");
@@ -357,12 +310,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_rules_find_values),
+        cmocka_unit_test(test_lists_and_conditions),
+        cmocka_unit_test(test_a_value_is_whole_or_missing),
         cmocka_unit_test(test_a_slow_search_ends),
-        cmocka_unit_test_teardown(test_a_leader_has_only_the_term_of_its_line, remove_probes),
-        cmocka_unit_test_teardown(test_a_leader_has_no_term_of_another_probe, remove_probes),
-        cmocka_unit_test_teardown(test_a_second_answer_confirms_a_leader, remove_probes),
-        cmocka_unit_test_teardown(test_names_of_a_leader, remove_probes),
-        cmocka_unit_test_teardown(test_a_host_is_not_the_end_of_another, remove_probes),
         cmocka_unit_test_setup_teardown(test_a_write_is_not_repeated, open_mock, close_mock),
         cmocka_unit_test_setup_teardown(test_a_part_of_a_header_is_no_answer, open_mock,
                                         close_mock),

@@ -73,9 +73,7 @@ static void both_formats_give_the_same_tree(void **state)
     (void)state;
     for (int i = 0; i < 2; i++) {
         struct raft_tree *tree = parse(i == 0 ? json : yaml, i == 0);
-        if (i == 0) {
-            expect_tree(tree);
-        }
+        expect_tree(tree);
         raft_tree_free(&tree);
         tree = parse(i == 0 ? quoted : block, i == 0);
         const struct raft_tree *nodes = raft_tree_find(tree, "nodes");
@@ -148,6 +146,9 @@ static void errors_name_the_cause(void **state)
         {"a: 1\nb: 2\na: 3\n", false, "x:3: a is here twice, first in line 1"},
         {"a: &x 1\nb: *x\n", false, "x:2: an alias (*); aliases are not read, write the value out"},
         {"a: !!str 5\n", false, "x:1: a tag (!); tags are not read here"},
+        {"a: !!seq [5]\n", false, "x:1: a tag (!); tags are not read here"},
+        {"a: !!map {b: 5}\n", false, "x:1: a tag (!); tags are not read here"},
+        {"\"a\\0b\": 1\n", false, "x:1: a field's name of 3 bytes"},
         {"a: 1\n---\nb: 2\n", false,
          "x:2: a second document begins; one file describes one cluster"},
         {"? [a]\n: 1\n", false, "x:1: a list or map as a field's name"},
@@ -362,6 +363,13 @@ static void a_field_takes_its_limit_and_no_more(void **state)
     assert_true(read_limited("number: 2", &read));
     assert_true(read_limited("text: abc\nnumber: 9\nhex: ffffffffffffffff", &read));
     assert_false(read_limited("text: abcd", &read));
+    assert_false(read_limited("text: 12", &read));
+    assert_false(read_limited("text: ''", &read));
+    assert_false(read_limited("text: \"a\\n\"", &read));
+    assert_false(read_limited("number: 03", &read));
+    assert_false(read_limited("number: 3.0", &read));
+    assert_false(read_limited("hex: ''", &read));
+    assert_false(read_limited("hex: 0x1", &read));
     assert_false(read_limited("number: 1", &read));
     assert_false(read_limited("number: 10", &read));
     assert_false(read_limited("hex: a0000000000000000", &read));
