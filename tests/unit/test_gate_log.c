@@ -108,14 +108,15 @@ static void messages_show_their_fields_and_what_is_unknown(void **state)
         struct raft_message message;
         const char *text;
     } rows[] = {
-        {REPLY(false, 9, 5, 2), "term 3, refuses 9, may agree at 5^2"},
-        {REPLY(false, 9, RAFT_UNREAD), "term 3, refuses 9"},
-        {REPLY(false, 0, RAFT_UNREAD), "term 3, refuses"},
-        {REPLY(true, 0, RAFT_UNREAD), "term 3, accepts"},
-        {REPLY(true, 0, RAFT_UNREAD, RAFT_UNREAD), "term 3, result not read"},
-        {{.type = RAFT_MESSAGE_APPEND_REPLY, .append_reply = {true, 0, RAFT_UNREAD}},
+        {REPLY(.index = 9, .hint_index = 5, .hint_term = 2), "term 3, refuses 9, may agree at 5^2"},
+        {REPLY(.index = 9, .hint_index = RAFT_UNREAD), "term 3, refuses 9"},
+        {REPLY(.hint_index = RAFT_UNREAD), "term 3, refuses"},
+        {REPLY(.ok = true, .hint_index = RAFT_UNREAD), "term 3, accepts"},
+        {REPLY(.hint_index = RAFT_UNREAD, .hint_term = RAFT_UNREAD), "term 3, result not read"},
+        {{.type = RAFT_MESSAGE_APPEND_REPLY,
+          .append_reply = {.ok = true, .hint_index = RAFT_UNREAD}},
          "no term, accepts"},
-        {{.type = RAFT_MESSAGE_APPEND, .term = 3, .append = {7, RAFT_UNREAD, RAFT_UNREAD, 2}},
+        {{.type = RAFT_MESSAGE_APPEND, .term = 3, .append = {7, RAFT_UNREAD, RAFT_UNREAD, 2, NULL}},
          "term 3, 2 after 7^-, commit -"},
         {{.type = RAFT_MESSAGE_VOTE_REPLY, .term = 3, .vote_reply = {.pre = true}},
          "term 3 pre, refused"},
