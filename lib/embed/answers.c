@@ -74,8 +74,13 @@ void raft_embed_answers_give(const struct raft_embed_request *request, enum raft
     }
 }
 
+/* The node whose answers this thread delivers. NULL if a callback has closed and so freed it. */
+static _Thread_local const struct raftctl_node *dispatched;
+
 void raftctl_dispatch(struct raftctl_node *node)
 {
+    const struct raftctl_node *outer = dispatched;
+    bool is_closed_by_callback = outer == node && node->server == NULL;
     struct raft_embed_answers *answers = &node->answers;
     uint64_t ignored;
     raft_lock(&answers->lock);
@@ -87,14 +92,16 @@ void raftctl_dispatch(struct raftctl_node *node)
         (void)!read(answers->fd, &ignored, sizeof ignored);
     }
     raft_unlock(&answers->lock);
+    dispatched = node;
     while (next != NULL) {
         struct raft_embed_answer *answer = next;
         next = answer->next;
         const struct raft_embed_request *request = &answer->request;
-        if (answer->blocks_thread) {
+        if (answer->blocks_thread && dispatched == node) {
             raft_mailbox_unblock_thread(request->node->server, request->thread_slot);
         }
         request->done(request->context, answer->error, answer->result, answer->bytes);
         free(answer);
     }
+    dispatched = is_closed_by_callback ? NULL : outer;
 }

@@ -224,6 +224,34 @@ static void results_wait_in_order_and_only_refused_commands_block(void **state)
     assert_int_equal(close(fd), 0);
 }
 
+/* Does what raftctl_close does to a node without a server, and leaves a pointer that is invalid. */
+static void close_node(void *context, enum raftctl_error error, const void *result, size_t bytes)
+{
+    struct raftctl_node *node = context;
+    (void)error, (void)result, (void)bytes;
+    raftctl_dispatch(node);
+    memset(node, 0x5a, sizeof *node);
+}
+
+static void a_callback_can_close_the_node_while_a_refusal_waits(void **state)
+{
+    struct raftctl_node node = {
+        .answers = {.lock = PTHREAD_MUTEX_INITIALIZER, .fd = -1, .last = &node.answers.first}};
+    char name[] = "c", expected[32];
+    const struct raft_embed_request closing = {&node, close_node, &node, true, 0};
+    const struct raft_embed_request refused = {&node, note_done, name, true, 0};
+    const struct raft_span result = {"x", 1};
+    int fd = raftctl_fd(&node);
+    (void)state;
+    calls[0] = '\0';
+    raft_embed_answers_give(&closing, RAFTCTL_OK, result);
+    raft_embed_answers_give(&refused, RAFTCTL_BUSY, result);
+    raftctl_dispatch(&node);
+    (void)snprintf(expected, sizeof expected, "c:%d:x ", RAFTCTL_BUSY);
+    assert_string_equal(calls, expected);
+    assert_int_equal(close(fd), 0);
+}
+
 static uint64_t give_applied(void *context)
 {
     return *(const uint32_t *)context;
@@ -280,6 +308,7 @@ int main(void)
         cmocka_unit_test(port_0_does_not_remove_a_member),
         cmocka_unit_test(each_outcome_has_its_code),
         cmocka_unit_test(results_wait_in_order_and_only_refused_commands_block),
+        cmocka_unit_test(a_callback_can_close_the_node_while_a_refusal_waits),
         cmocka_unit_test(a_state_on_disk_gets_its_calls_and_has_no_digest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
