@@ -210,8 +210,8 @@ static enum raft_error adopt_store_state(struct raft_log_journal *self, enum raf
     return error;
 }
 
-static enum raft_error write_directly(struct raft_log_journal *self,
-                                      const struct raft_log_write *writes, uint32_t count)
+/* Empties the journal or starts it, before a change that goes to the store. */
+static enum raft_error prepare_direct_change(struct raft_log_journal *self)
 {
     enum raft_error error = flush_journal(self);
     if (error == RAFT_OK && self->journal != NULL && !self->is_active) {
@@ -222,6 +222,15 @@ static enum raft_error write_directly(struct raft_log_journal *self,
     }
     if (error == RAFT_OK) {
         prepare_journal_start(self);
+    }
+    return error;
+}
+
+static enum raft_error write_directly(struct raft_log_journal *self,
+                                      const struct raft_log_write *writes, uint32_t count)
+{
+    enum raft_error error = prepare_direct_change(self);
+    if (error == RAFT_OK) {
         error = adopt_store_state(self, raft_log_write(&self->store->base, writes, count));
     }
     return error;
@@ -344,9 +353,8 @@ static enum raft_error compact_log(struct raft_log *log, const struct raft_snaps
         claim_image(self, snapshot, image)) {
         return append_compaction(self, snapshot, image, first);
     }
-    enum raft_error error = self->is_broken ? RAFT_IO : flush_journal(self);
+    enum raft_error error = self->is_broken ? RAFT_IO : prepare_direct_change(self);
     if (error == RAFT_OK) {
-        prepare_journal_start(self);
         error = raft_log_compact(&self->store->base, snapshot, image, first);
     }
     return check_files(self, adopt_store_state(self, error));
