@@ -147,7 +147,7 @@ static int run_up(struct call *call)
     int code = up_start(&up, &seq);
     make_current(&up);
     must(code);
-    if (existed && !fresh && up.file != NULL && up.file->has_starts) {
+    if (existed && !fresh && up.file != NULL && up.file->has_starts && up.program[0] == 0) {
         say(call,
             "cluster %s keeps its logs; those of the file are for a new cluster (raftctl down "
             "--wipe deletes this one)",
