@@ -10,6 +10,7 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/sysinfo.h>
+#include <sys/time.h>
 #include <sys/times.h>
 #include <sys/un.h>
 
@@ -191,6 +192,7 @@ static long refused_call(long number, const union shim_word *a)
             return 0;
         }
     }
+    const struct itimerval *timer = a[1].p;
     switch (number) {
     case SYS_clone3: /* Only the C library uses these two, and it works without them. */
     case SYS_rseq: return -ENOSYS;
@@ -200,7 +202,11 @@ static long refused_call(long number, const union shim_word *a)
     case SYS_execve:
     case SYS_execveat: end_life(RAFT_VIRTUAL_CHILDREN, 0, "");
     case SYS_alarm:
-    case SYS_setitimer: end_life(RAFT_VIRTUAL_SIGNALS, SIGALRM, "");
+    case SYS_setitimer: /* The kernel may answer a call that stops the timer: none runs. */
+        if (number == SYS_alarm ? a[0].i != 0 : timer != NULL && timerisset(&timer->it_value)) {
+            end_life(RAFT_VIRTUAL_SIGNALS, SIGALRM, "");
+        }
+        return NOT_OURS;
     case SYS_timer_create: return make_timer(a[1].p, a[2].p);
     case SYS_timer_settime:
     case SYS_timer_delete: return 0;

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/ioctl.h>
 #include <sys/select.h>
 #include <sys/socket.h>
@@ -22,7 +23,9 @@ struct shim_file {
     int users; /* descriptors; 0: the slot is free */
     int clock;
     bool is_nonblocking;
-    bool has_ended;         /* its peer is closed */
+    bool is_semaphore;
+    bool is_socket;
+    bool has_ended;         /* its peer is closed, or this direction is shut down */
     struct shim_file *peer; /* gets what is written */
     char *data;             /* what can be read, from head to tail */
     long head;
@@ -75,13 +78,14 @@ long add_random(long fd)
     return add_file(fd, RANDOM, 0);
 }
 
-static long add_pair(long result, const int *fds, long flags)
+static long add_pair(long result, const int *fds, long flags, bool is_socket)
 {
     if (result == 0) {
         add_file(fds[0], STREAM, flags);
         add_file(fds[1], STREAM, flags);
         file_by_fd[fds[0]]->peer = file_by_fd[fds[1]];
         file_by_fd[fds[1]]->peer = file_by_fd[fds[0]];
+        file_by_fd[fds[0]]->is_socket = file_by_fd[fds[1]]->is_socket = is_socket;
     }
     return result;
 }
@@ -90,6 +94,12 @@ static void note_change(struct shim_file *f)
 {
     f->changes++;
     wake_file_waiters();
+}
+
+static void end_input(struct shim_file *f)
+{
+    f->has_ended = true;
+    note_change(f);
 }
 
 static void release_fd(int fd)
@@ -108,9 +118,8 @@ static void release_fd(int fd)
         }
     }
     if (f->peer != NULL) {
-        f->peer->has_ended = true;
         f->peer->peer = NULL;
-        note_change(f->peer);
+        end_input(f->peer);
     }
 }
 
@@ -170,19 +179,20 @@ static int events_of(struct shim_file *f, long *until)
         f->due = f->interval > 0 ? f->due + times * f->interval : NEVER;
     }
     *until = f->due < *until ? f->due : *until;
-    bool can_write =
-        f->peer != NULL || f->kind == STDOUT || f->kind == STDERR || f->kind == EVENTFD;
-    return (f->count != 0 || f->head < f->tail ? POLLIN : 0) | (f->has_ended ? POLLHUP : 0) |
+    bool can_write = (f->peer != NULL && !f->peer->has_ended) || f->kind == STDOUT ||
+                     f->kind == STDERR || f->kind == EVENTFD;
+    int end = (f->is_socket ? POLLIN | POLLRDHUP : 0) | (can_write ? 0 : POLLHUP);
+    return (f->count != 0 || f->head < f->tail ? POLLIN : 0) | (f->has_ended ? end : 0) |
            (can_write ? POLLOUT : 0);
 }
 
-static long read_file(struct shim_file *f, void *to, long bytes, bool may_wait)
+static long read_file(struct shim_file *f, void *to, long bytes, int flags)
 {
     if (f->kind == RANDOM || bytes == 0) {
         return fill_random(to, bytes);
     }
     for (long until = NEVER; (events_of(f, &until) & (POLLIN | POLLHUP)) == 0; until = NEVER) {
-        if (f->is_nonblocking || !may_wait) {
+        if (f->is_nonblocking || (flags & MSG_DONTWAIT) != 0) {
             return note_empty_poll(-EAGAIN);
         }
         if (!await_files(until)) {
@@ -190,17 +200,27 @@ static long read_file(struct shim_file *f, void *to, long bytes, bool may_wait)
         }
     }
     if (f->kind != STREAM) {
-        memcpy(to, &f->count, sizeof f->count);
-        f->count = 0;
-        return sizeof f->count;
+        long count = f->is_semaphore ? 1 : f->count;
+        memcpy(to, &count, sizeof count);
+        f->count -= count;
+        return sizeof count;
     }
     bytes = bytes < f->tail - f->head ? bytes : f->tail - f->head;
     memcpy(to, f->data + f->head, (size_t)bytes);
-    f->head += bytes;
+    f->head += (flags & MSG_PEEK) == 0 ? bytes : 0;
     if (f->head == f->tail) {
         f->head = f->tail = 0;
     }
     return bytes;
+}
+
+/* Fills only the first part that has room, as a short read may. */
+static long read_parts(struct shim_file *f, const struct iovec *parts, long count, int flags)
+{
+    for (; count > 1 && parts->iov_len == 0; count--) {
+        parts++;
+    }
+    return count > 0 ? read_file(f, parts->iov_base, (long)parts->iov_len, flags) : 0;
 }
 
 static long write_file(struct shim_file *f, const struct iovec *parts, long count)
@@ -212,10 +232,10 @@ static long write_file(struct shim_file *f, const struct iovec *parts, long coun
         } else if (f->kind == EVENTFD) {
             f->count += *(const long *)part->iov_base;
             note_change(f);
-        } else if (f->peer != NULL) {
+        } else if (f->peer != NULL && !f->peer->has_ended) {
             append_to_stream(f->peer, part->iov_base, (long)part->iov_len);
         } else {
-            return f->has_ended ? -EPIPE : -EBADF;
+            return f->has_ended || f->is_socket ? -EPIPE : -EBADF;
         }
         sum += (long)part->iov_len;
     }
@@ -366,20 +386,32 @@ static long control_file(struct shim_file *f, long number, const union shim_word
     return 0;
 }
 
+static long shut_down(struct shim_file *f, int how)
+{
+    if (how != SHUT_WR) {
+        end_input(f);
+    }
+    if (how != SHUT_RD && f->peer != NULL) {
+        end_input(f->peer);
+    }
+    return 0;
+}
+
 static long call_on_file(struct shim_file *f, long number, const union shim_word *a)
 {
-    const struct iovec *parts = a[1].p;
+    struct msghdr *message = a[1].p;
     switch (number) {
-    case SYS_read: return read_file(f, a[1].p, a[2].n, true);
-    case SYS_recvfrom: return read_file(f, a[1].p, a[2].n, (a[3].n & MSG_DONTWAIT) == 0);
-    case SYS_readv:
-        for (int left = a[2].i; left > 1 && parts->iov_len == 0; left--) {
-            parts++;
-        }
-        return read_file(f, parts->iov_base, (long)parts->iov_len, true);
+    case SYS_read: return read_file(f, a[1].p, a[2].n, 0);
+    case SYS_recvfrom: return read_file(f, a[1].p, a[2].n, a[3].i);
+    case SYS_readv: return read_parts(f, a[1].p, a[2].i, 0);
+    case SYS_recvmsg:
+        message->msg_controllen = message->msg_namelen = 0;
+        message->msg_flags = 0;
+        return read_parts(f, message->msg_iov, (long)message->msg_iovlen, a[2].i);
+    case SYS_shutdown: return f->is_socket ? shut_down(f, a[1].i) : NOT_OURS;
     case SYS_write:
     case SYS_sendto: return write_file(f, &(struct iovec){a[1].p, a[2].bytes}, 1);
-    case SYS_writev: return write_file(f, parts, a[2].i);
+    case SYS_writev: return write_file(f, a[1].p, a[2].i);
     case SYS_ioctl:
     case SYS_fcntl: return control_file(f, number, a);
     case SYS_close: return release_fd(a[0].fd), NOT_OURS;
@@ -408,8 +440,8 @@ long file_call(long number, const union shim_word *a)
     switch (number) {
     case SYS_pipe:
     case SYS_pipe2:
-        return add_pair(call_kernel(number, a), a[0].p, number == SYS_pipe ? 0 : a[1].n);
-    case SYS_socketpair: return add_pair(call_kernel(number, a), a[3].p, a[1].n);
+        return add_pair(call_kernel(number, a), a[0].p, number == SYS_pipe ? 0 : a[1].n, false);
+    case SYS_socketpair: return add_pair(call_kernel(number, a), a[3].p, a[1].n, true);
     case SYS_epoll_create:
     case SYS_epoll_create1: return add_file(call_kernel(number, a), EPOLL, 0);
     case SYS_eventfd2:
@@ -417,6 +449,7 @@ long file_call(long number, const union shim_word *a)
         fd = add_file(call_kernel(number, a), number == SYS_eventfd2 ? EVENTFD : TIMER, a[1].n);
         if (fd >= 0) { /* The first argument is the clock or the count. */
             file_by_fd[fd]->clock = a[0].i;
+            file_by_fd[fd]->is_semaphore = (a[1].i & EFD_SEMAPHORE) != 0;
             file_by_fd[fd]->count = number == SYS_eventfd2 ? (unsigned)a[0].i : 0;
         }
         return fd;

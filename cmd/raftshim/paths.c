@@ -8,42 +8,50 @@
 
 #include "shim.h"
 
-enum path_use { READS = 1, WRITES, OPENS /* The flags follow the path. */ };
+/* AT: the descriptor of the folder in which the next argument begins. */
+enum path_use { AT = 1, READS, WRITES, OPENS /* The flags follow the path. */ };
 
 /* For each call, the use of the arguments that are paths. */
-static const uint8_t uses[][4] = {[SYS_open] = {OPENS},
-                                  [SYS_openat] = {0, OPENS},
-                                  [SYS_stat] = {READS},
-                                  [SYS_lstat] = {READS},
-                                  [SYS_newfstatat] = {0, READS},
-                                  [SYS_statx] = {0, READS},
-                                  [SYS_access] = {READS},
-                                  [SYS_faccessat] = {0, READS},
-                                  [SYS_faccessat2] = {0, READS},
-                                  [SYS_statfs] = {READS},
-                                  [SYS_readlink] = {READS},
-                                  [SYS_readlinkat] = {0, READS},
-                                  [SYS_chdir] = {READS},
-                                  [SYS_creat] = {WRITES},
-                                  [SYS_truncate] = {WRITES},
-                                  [SYS_utimensat] = {0, WRITES},
-                                  [SYS_mkdir] = {WRITES},
-                                  [SYS_mkdirat] = {0, WRITES},
-                                  [SYS_rmdir] = {WRITES},
-                                  [SYS_mknodat] = {0, WRITES},
-                                  [SYS_unlink] = {WRITES},
-                                  [SYS_unlinkat] = {0, WRITES},
-                                  [SYS_chmod] = {WRITES},
-                                  [SYS_fchmodat] = {0, WRITES},
-                                  [SYS_chown] = {WRITES},
-                                  [SYS_fchownat] = {0, WRITES},
-                                  [SYS_rename] = {WRITES, WRITES},
-                                  [SYS_renameat] = {0, WRITES, 0, WRITES},
-                                  [SYS_link] = {READS, WRITES},
-                                  [SYS_renameat2] = {0, WRITES, 0, WRITES},
-                                  [SYS_symlink] = {0, WRITES},
-                                  [SYS_linkat] = {0, READS, 0, WRITES},
-                                  [SYS_symlinkat] = {0, 0, WRITES}};
+static const uint8_t uses[][4] = {
+    [SYS_open] = {OPENS},
+    [SYS_openat] = {AT, OPENS},
+    [SYS_stat] = {READS},
+    [SYS_lstat] = {READS},
+    [SYS_access] = {READS},
+    [SYS_statfs] = {READS},
+    [SYS_readlink] = {READS},
+    [SYS_chdir] = {READS},
+    [SYS_newfstatat] = {AT, READS},
+    [SYS_statx] = {AT, READS},
+    [SYS_faccessat] = {AT, READS},
+    [SYS_faccessat2] = {AT, READS},
+    [SYS_readlinkat] = {AT, READS},
+    [SYS_creat] = {WRITES},
+    [SYS_truncate] = {WRITES},
+    [SYS_utime] = {WRITES},
+    [SYS_utimes] = {WRITES},
+    [SYS_mkdir] = {WRITES},
+    [SYS_rmdir] = {WRITES},
+    [SYS_mknod] = {WRITES},
+    [SYS_unlink] = {WRITES},
+    [SYS_chmod] = {WRITES},
+    [SYS_chown] = {WRITES},
+    [SYS_lchown] = {WRITES},
+    [SYS_utimensat] = {AT, WRITES},
+    [SYS_futimesat] = {AT, WRITES},
+    [SYS_mkdirat] = {AT, WRITES},
+    [SYS_mknodat] = {AT, WRITES},
+    [SYS_unlinkat] = {AT, WRITES},
+    [SYS_fchmodat] = {AT, WRITES},
+    [SYS_fchownat] = {AT, WRITES},
+    [SYS_rename] = {WRITES, WRITES},
+    [SYS_renameat] = {AT, WRITES, AT, WRITES},
+    [SYS_renameat2] = {AT, WRITES, AT, WRITES},
+    [SYS_link] = {READS, WRITES},
+    [SYS_linkat] = {AT, READS, AT, WRITES},
+    [SYS_symlink] = {0, WRITES},
+    [SYS_symlinkat] = {0, AT, WRITES},
+};
 
 /* Paths with these beginnings are hidden. The first KERNEL_PATHS change by themselves, and the
  * others are shared between processes. Java looks for .hotspotrc in its folder at once, which would
@@ -54,12 +62,11 @@ enum { KERNEL_PATHS = 2 };
 static const char *const streams[] = {"/dev/stdin", "/dev/stdout", "/dev/stderr"};
 
 static char folder[PATH_MAX]; /* the real path of the node's folder */
-static bool is_outside;       /* The working folder is not in `folder`. */
 
 void paths_begin(void)
 {
     REAL(getcwd, folder, sizeof folder);
-    is_outside = REAL(chdir, channel->working) == 0;
+    REAL(chdir, channel->working); /* "" fails, and the folder stays. */
 }
 
 bool contains(const char *text, long bytes, const char *part)
@@ -172,9 +179,23 @@ static long open_fake_file(const char *path)
     return NOT_OURS;
 }
 
+/* Is this folder in that of the node? A removed one counts too: nothing can be written there. */
+static bool is_in_folder(int at)
+{
+    char real[PATH_MAX] = "";
+    long working = at != AT_FDCWD ? REAL(open, ".", O_PATH) : -1;
+    bool is_gone = (working >= 0 && REAL(fchdir, at) < 0) || REAL(getcwd, real, sizeof real) < 0;
+    if (working >= 0) {
+        REAL(fchdir, working);
+        REAL(close, working);
+    }
+    return is_gone || skip_prefix(real, folder) != NULL;
+}
+
 /* Handles the path in the argument `a`: hides it, emulates it, or replaces it by the real path.
  * Returns the result of the call, or NOT_OURS if the kernel must make the call. */
-static long resolve_path(long number, union shim_word *a, enum path_use use, char buffer[PATH_MAX])
+static long resolve_path(long number, union shim_word *a, enum path_use use, int at,
+                         char buffer[PATH_MAX])
 {
     char *path = a->p;
     long bytes = (long)strlen(path);
@@ -204,7 +225,7 @@ static long resolve_path(long number, union shim_word *a, enum path_use use, cha
     }
     a->p = replace_folder(path, RAFT_VIRTUAL_FOLDER, folder, buffer);
     bool is_inside =
-        (a->p == buffer || (*path != '/' && !is_outside)) && !contains(path, bytes, "../");
+        (a->p == buffer || (*path != '/' && is_in_folder(at))) && !contains(path, bytes, "../");
     if (writes && !is_inside && strcmp(path, "/dev/null") != 0) {
         if (contains(path, bytes, "__pycache__")) {
             return -EROFS;
@@ -252,8 +273,9 @@ long path_call(long number, union shim_word *a)
     default: break;
     }
     for (int i = 0; i < 4 && (size_t)number < sizeof uses / sizeof *uses; i++) {
-        if (uses[number][i] != 0 && a[i].p != NULL && *(char *)a[i].p != 0) {
-            long result = resolve_path(number, a + i, uses[number][i], buffers[paths++ % 2]);
+        if (uses[number][i] > AT && a[i].p != NULL && *(char *)a[i].p != 0) {
+            int at = i > 0 && uses[number][i - 1] == AT ? a[i - 1].fd : AT_FDCWD;
+            long result = resolve_path(number, a + i, uses[number][i], at, buffers[paths++ % 2]);
             if (result != NOT_OURS) {
                 return result;
             }
@@ -276,10 +298,6 @@ long path_call(long number, union shim_word *a)
         about->stx_mtime = (struct statx_timestamp){.tv_sec = date};
         about->stx_atime = about->stx_ctime = about->stx_btime = about->stx_mtime;
         about->stx_size = S_ISDIR(about->stx_mode) ? PAGE : about->stx_size;
-    } else if (number == SYS_chdir || number == SYS_fchdir) {
-        buffers[0][0] = 0;
-        REAL(getcwd, buffers[0], PATH_MAX);
-        is_outside = skip_prefix(buffers[0], folder) == NULL;
     }
     return 0;
 }

@@ -3,6 +3,7 @@
  * A program for lib/virtual. It does what each line of its input says: a word of the table below,
  * and a text for it. Its arguments are such a line too, for the time before it reads.
  */
+#include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <poll.h>
@@ -14,8 +15,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/auxv.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
+#include <sys/ioctl.h>
 #include <sys/random.h>
+#include <sys/select.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/time.h>
+#include <sys/timerfd.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -109,6 +118,151 @@ static void print_file(int fd)
     puts(read(fd, text, 5) > 0 ? text : "nothing");
 }
 
+/* The checks have the results of the real kernel: `virtual_probe calls` prints only "checked". */
+#define EXPECT(call, wanted) expect(#call, (long)(call), wanted)
+
+/* wanted: a result, or a negative errno. */
+static void expect(const char *call, long result, long wanted)
+{
+    result = result == -1 ? -errno : result;
+    if (result != wanted) {
+        printf("%s: %ld, not %ld\n", call, result, wanted);
+    }
+}
+
+static int poll_one(int fd)
+{
+    struct pollfd one = {fd, POLLIN | POLLOUT, 0};
+    return poll(&one, 1, 0) < 0 ? -1 : one.revents;
+}
+
+static long read_count(int fd)
+{
+    eventfd_t count = 0;
+    return eventfd_read(fd, &count) < 0 ? -1 : (long)count;
+}
+
+static void check_counters(void)
+{
+    int sum = eventfd(2, EFD_NONBLOCK);
+    int semaphore = eventfd(2, EFD_NONBLOCK | EFD_SEMAPHORE);
+    int timer = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK);
+    struct itimerval old = {.it_value = {1, 0}};
+    EXPECT(eventfd_write(sum, 3), 0);
+    EXPECT(poll_one(sum), POLLIN | POLLOUT);
+    EXPECT(read_count(sum), 5);
+    EXPECT(read_count(sum), -EAGAIN);
+    EXPECT(read_count(semaphore), 1);
+    EXPECT(read_count(semaphore), 1);
+    EXPECT(read_count(semaphore), -EAGAIN);
+    EXPECT(timerfd_settime(timer, 0, &(struct itimerspec){.it_value = {0, 1}}, NULL), 0);
+    EXPECT(poll(&(struct pollfd){timer, POLLIN, 0}, 1, -1), 1);
+    EXPECT(timerfd_settime(timer, 0, &(struct itimerspec){.it_value = {0, 0}}, NULL), 0);
+    EXPECT(read_count(timer), -EAGAIN);
+    EXPECT(alarm(0), 0);
+    EXPECT(setitimer(ITIMER_REAL, &(struct itimerval){.it_interval = {1, 0}}, &old), 0);
+    EXPECT(old.it_value.tv_sec, 0);
+}
+
+static void check_pipe(void)
+{
+    int ends[2] = {-1, -1};
+    int bytes = 0;
+    char text[8] = "";
+    fd_set readable;
+    EXPECT(pipe(ends), 0);
+    EXPECT(fcntl(ends[0], F_GETFL) & O_NONBLOCK, 0);
+    EXPECT(fcntl(ends[0], F_SETFL, O_NONBLOCK), 0);
+    EXPECT(fcntl(ends[0], F_GETFL) & O_NONBLOCK, O_NONBLOCK);
+    EXPECT(read(ends[0], text, 1), -EAGAIN);
+    FD_ZERO(&readable);
+    FD_SET(ends[0], &readable);
+    EXPECT(select(ends[0] + 1, &readable, NULL, NULL, &(struct timeval){0, 0}), 0);
+    EXPECT(FD_ISSET(ends[0], &readable), 0);
+    int copy = fcntl(ends[1], F_DUPFD, 0);
+    EXPECT(close(ends[1]), 0);
+    EXPECT(write(copy, "abc", 3), 3);
+    EXPECT(shutdown(copy, SHUT_WR), -ENOTSOCK);
+    EXPECT(read(ends[0], text, 1), 1);
+    EXPECT(ioctl(ends[0], FIONREAD, &bytes) + bytes, 2);
+    EXPECT(read(ends[0], text + 1, 7), 2);
+    EXPECT(strcmp(text, "abc") == 0, 1);
+    EXPECT(read(ends[0], text, 1), -EAGAIN);
+    EXPECT(close(copy), 0);
+    EXPECT(poll_one(ends[0]), POLLHUP);
+    EXPECT(read(ends[0], text, 1), 0);
+}
+
+static void check_socket_pair(void)
+{
+    int ends[2] = {-1, -1};
+    char text[8] = "";
+    struct msghdr message = {.msg_iov = &(struct iovec){text, 7}, .msg_iovlen = 1};
+    EXPECT(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
+    EXPECT(send(ends[0], "abc", 3, 0), 3);
+    EXPECT(recv(ends[1], text, 1, MSG_PEEK), 1);
+    EXPECT(recvmsg(ends[1], &message, 0), 3);
+    EXPECT(strcmp(text, "abc") == 0, 1);
+    EXPECT(recv(ends[1], text, 7, 0), -EAGAIN);
+    EXPECT(shutdown(ends[0], SHUT_WR), 0);
+    EXPECT(poll_one(ends[1]), POLLIN | POLLOUT);
+    EXPECT(recv(ends[1], text, 7, 0), 0);
+    EXPECT(send(ends[0], "a", 1, MSG_NOSIGNAL), -EPIPE);
+    EXPECT(recv(ends[0], text, 7, 0), -EAGAIN);
+    EXPECT(send(ends[1], "de", 2, 0), 2);
+    EXPECT(shutdown(ends[0], SHUT_RD), 0);
+    EXPECT(recv(ends[0], text, 7, 0), 2);
+    EXPECT(recv(ends[0], text, 7, 0), 0);
+    EXPECT(send(ends[1], "a", 1, MSG_NOSIGNAL), -EPIPE);
+    EXPECT(poll_one(ends[1]) & POLLHUP, POLLHUP);
+}
+
+static void check_epoll(void)
+{
+    static const struct {
+        uint32_t mode;
+        int again;       /* events in a second wait */
+        int after_write; /* and after a further write */
+    } modes[] = {{0, 1, 1}, {EPOLLET, 0, 1}, {EPOLLONESHOT, 0, 0}};
+    int set = epoll_create1(0);
+    int fd = eventfd(1, 0);
+    struct epoll_event got = {.events = 0};
+    EXPECT(epoll_ctl(set, EPOLL_CTL_MOD, fd, &got), -ENOENT);
+    EXPECT(epoll_ctl(set, EPOLL_CTL_ADD, fd, &got), 0);
+    EXPECT(epoll_ctl(set, EPOLL_CTL_ADD, fd, &got), -EEXIST);
+    for (int i = 0; i < 3; i++) {
+        struct epoll_event wanted = {EPOLLIN | modes[i].mode, {.fd = 70 + i}};
+        EXPECT(epoll_ctl(set, EPOLL_CTL_MOD, fd, &wanted), 0);
+        EXPECT(epoll_wait(epoll_create1(0), &got, 1, 0), 0);
+        EXPECT(epoll_wait(set, &got, 1, 0), 1);
+        EXPECT(got.events == EPOLLIN && got.data.fd == 70 + i, 1);
+        EXPECT(epoll_wait(set, &got, 1, 0), modes[i].again);
+        EXPECT(eventfd_write(fd, 1), 0);
+        EXPECT(epoll_wait(set, &got, 1, 0), modes[i].after_write);
+    }
+    EXPECT(epoll_ctl(set, EPOLL_CTL_DEL, fd, NULL), 0);
+    EXPECT(epoll_ctl(set, EPOLL_CTL_ADD, fd, &got), 0);
+    EXPECT(close(fd), 0);
+    EXPECT(epoll_wait(set, &got, 1, 0), 0);
+}
+
+/* Makes the system call "NUMBER ARGUMENT..". An argument is a number or a path; @PATH is a
+ * descriptor of that folder. */
+static void call(const char *text)
+{
+    char words[128];
+    char *rest = NULL;
+    long a[6] = {0};
+    snprintf(words, sizeof words, "%s", text);
+    char *word = strtok_r(words, " ", &rest);
+    for (int i = 0; i < 6 && word != NULL; i++, word = strtok_r(NULL, " ", &rest)) {
+        char *end = NULL;
+        long number = strtol(word, &end, 0);
+        a[i] = *end == 0 ? number : *word == '@' ? open(word + 1, O_RDONLY) : (long)word;
+    }
+    puts(syscall(a[0], a[1], a[2], a[3], a[4], a[5]) < 0 ? "failed" : "done");
+}
+
 static int is(const char *word, const char *line)
 {
     return strncmp(line, word, strlen(word)) == 0;
@@ -139,6 +293,10 @@ static void misbehave(const char *line, const char *text)
         printf("%d\n", bind(socket(AF_INET, SOCK_STREAM, 0), (void *)&address, sizeof address));
     } else if (is("alarm", line)) {
         alarm(1);
+    } else if (is("itimer", line)) {
+        setitimer(ITIMER_REAL, &(struct itimerval){.it_value = {0, 1}}, NULL);
+    } else if (is("syscall", line)) {
+        call(text);
     } else if (is("pipes", line)) {
         for (int ends[2]; pipe(ends) == 0;) {
         }
@@ -153,6 +311,12 @@ static void obey(const char *line)
         run_threads(is("race", line) ? print_name : chatter);
     } else if (is("recover", line)) {
         run_threads(survive_faults);
+    } else if (is("calls", line)) {
+        check_pipe();
+        check_socket_pair();
+        check_epoll();
+        check_counters();
+        puts("checked");
     } else if (is("say", line)) {
         puts(text);
     } else if (is("sleep", line)) {

@@ -102,6 +102,13 @@ static void each_way_to_wait_takes_virtual_time(void **state)
     }
 }
 
+static void emulated_files_behave_like_real_ones(void **state)
+{
+    (void)state;
+    begin(WORDS(probe));
+    assert_string_equal(order("calls"), "checked\n");
+}
+
 static void the_caller_keeps_the_clock(void **state)
 {
     (void)state;
@@ -198,6 +205,7 @@ int main(void)
         TEST(threads_can_handle_their_faults),
         TEST(no_two_lives_of_a_run_have_the_same_numbers),
         TEST(each_way_to_wait_takes_virtual_time),
+        TEST(emulated_files_behave_like_real_ones),
         TEST(the_caller_keeps_the_clock),
         TEST(a_program_that_polls_sleeps),
         TEST(files_outlive_a_kill_but_not_a_run),

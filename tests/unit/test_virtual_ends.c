@@ -29,6 +29,7 @@ static void each_end_has_its_cause_and_the_next_run_works(void **state)
         {"fork", RAFT_VIRTUAL_CHILDREN, "another process"},
         {"socket", RAFT_VIRTUAL_SOCKETS, "socket"},
         {"alarm", RAFT_VIRTUAL_SIGNALS, "signal 14 "},
+        {"itimer", RAFT_VIRTUAL_SIGNALS, "signal 14 "},
         {"save ../state", RAFT_VIRTUAL_FILES, "writes to ../state,"},
         {"save /nowhere/state", RAFT_VIRTUAL_FILES, "writes to /nowhere/state,"},
         {"pipes", RAFT_VIRTUAL_LIMIT, "more than 1024 open files"},
@@ -50,6 +51,46 @@ static void each_end_has_its_cause_and_the_next_run_works(void **state)
         restart(1, 0);
         assert_string_equal(order("say fine"), "fine\n");
     }
+}
+
+/* The parent of the node's folder is a temporary folder too. */
+static void each_change_outside_the_folder_is_refused(void **state)
+{
+#ifdef __x86_64__
+    static const struct {
+        int number;
+        const char *arguments;
+    } calls[] = {
+        {SYS_open, "../x 1"},          {SYS_creat, "../x"},          {SYS_truncate, "../x"},
+        {SYS_utime, "../x"},           {SYS_utimes, "../x"},         {SYS_mkdir, "../x"},
+        {SYS_rmdir, "../x"},           {SYS_mknod, "../x"},          {SYS_unlink, "../x"},
+        {SYS_chmod, "../x"},           {SYS_chown, "../x"},          {SYS_lchown, "../x"},
+        {SYS_rename, "../x y"},        {SYS_rename, "y ../x"},       {SYS_link, "y ../x"},
+        {SYS_symlink, "y ../x"},       {SYS_openat, "@.. x 64"},     {SYS_utimensat, "@.. x"},
+        {SYS_futimesat, "@.. x"},      {SYS_mkdirat, "@.. x"},       {SYS_mknodat, "@.. x"},
+        {SYS_unlinkat, "@.. x"},       {SYS_fchmodat, "@.. x"},      {SYS_fchownat, "@.. x"},
+        {SYS_renameat, "@.. x @. y"},  {SYS_renameat, "@. y @.. x"}, {SYS_renameat2, "@.. x @. y"},
+        {SYS_renameat2, "@. y @.. x"}, {SYS_linkat, "@. y @.. x"},   {SYS_symlinkat, "y @.. x"}};
+    char line[64];
+    begin(WORDS(probe));
+    for (size_t i = 0; i < sizeof calls / sizeof *calls; i++) {
+        snprintf(line, sizeof line, "syscall %d %s", calls[i].number, calls[i].arguments);
+        order(line);
+        if (end.cause != RAFT_VIRTUAL_FILES || strstr(end.text, "x,") == NULL) {
+            fail_msg("%s: cause %d, \"%s\"", line, end.cause, end.text);
+        }
+        restart(1, 0);
+    }
+    /* 83 is mkdir, 258 mkdirat, 269 faccessat, and 80 chdir. */
+    assert_string_equal(order("syscall 258 @. x 0700"), "done\n");
+    assert_string_equal(order("syscall 269 @.. 00/x"), "done\n");
+    assert_string_equal(order("syscall 83 y 0700"), "done\n");
+    assert_string_equal(order("syscall 80 .."), "done\n");
+    assert_string_equal(order("syscall 258 @" RAFT_VIRTUAL_FOLDER " z 0700"), "done\n");
+    order("syscall 83 x 0700");
+    assert_int_equal(end.cause, RAFT_VIRTUAL_FILES);
+#endif
+    (void)state;
 }
 
 static pid_t find_child(pid_t parent, int number)
@@ -198,6 +239,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(each_end_has_its_cause_and_the_next_run_works),
+        TEST(each_change_outside_the_folder_is_refused),
         TEST(a_kill_from_outside_is_no_crash),
         TEST(a_bad_start_is_explained),
         TEST(a_wrapper_is_run_once),
