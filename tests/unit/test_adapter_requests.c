@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The commands of clients for a user's own program, and its answers.
+ */
+#include "adapter_fixture.h"
+#include "app/kv.h"
+
+#define TEXT(literal)                                                                              \
+    {                                                                                              \
+        literal, sizeof(literal) - 1                                                               \
+    }
+
+static const struct raft_reply *const reply = &host.packet.reply;
+static const struct raft_kv_command put = {RAFT_KV_PUT, TEXT("k"), .value = TEXT("v")};
+static const struct raft_kv_command get = {RAFT_KV_GET, .key = TEXT("k")};
+
+/* The id of the packet counts the calls. command NULL: a hello. */
+static uint64_t submit(uint8_t client, uint64_t seq, const struct raft_kv_command *command)
+{
+    static uint64_t id;
+    uint8_t bytes[256];
+    struct raft_packet packet = {
+        .kind = RAFT_PACKET_REQUEST, .id = ++id, .request = {.client[15] = client, .seq = seq}};
+    if (command != NULL) {
+        packet.request.command =
+            (struct raft_span){bytes, raft_kv_encode(command, bytes, sizeof bytes)};
+    }
+    raft_adapter_receive(&adapter, &packet, &(struct raft_address){0});
+    return id;
+}
+
+static void answer(const char *fields)
+{
+    pass("n1", "c1", "'in_reply_to':%d,%s", (int)adapter.request_id, fields);
+}
+
+static void only_an_exact_integer_is_sent_as_one(void **state)
+{
+    static const struct {
+        struct raft_span text;
+        const char *json;
+    } rows[] = {{TEXT("0"), "0"},
+                {TEXT("-12"), "-12"},
+                {TEXT("9223372036854775807"), "9223372036854775807"},
+                {TEXT("9223372036854775808"), "'9223372036854775808'"},
+                {TEXT("007"), "'007'"},
+                {TEXT("+7"), "'+7'"},
+                {TEXT("-0"), "'-0'"},
+                {TEXT("7 "), "'7 '"},
+                {TEXT(""), "''"}};
+    char wanted[256];
+    (void)state;
+    begin();
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        submit(1, i + 1,
+               &(struct raft_kv_command){RAFT_KV_CAS, TEXT("5"), TEXT("a"), rows[i].text});
+        raft_text_format(wanted, sizeof wanted,
+                         "{'src':'c1','dest':'n1','body':{'type':'cas','from':'a','to':%s,'key':5,"
+                         "'msg_id':%zu}}",
+                         rows[i].json, i + 1);
+        assert_string_equal(host.written, wanted);
+    }
+    end();
+}
+
+/* The codes are those of raftctl-own-nodes(7). */
+static void only_a_definite_error_says_that_nothing_was_written(void **state)
+{
+    char fields[64];
+    (void)state;
+    begin();
+    for (int code = 0; code <= 31; code++) {
+        bool may_retry = code == 1 || code == 11 || code == 14 || code == 30;
+        int result = code == 20                 ? RAFT_KV_NOT_FOUND
+                     : code == 21 || code == 22 ? RAFT_KV_MISMATCH
+                     : code == 10 || code == 12 ? RAFT_KV_BAD
+                                                : -1;
+        submit(1, (uint64_t)code + 1, &put);
+        raft_text_format(fields, sizeof fields, "'type':'error','code':%d", code);
+        answer(fields);
+        assert_int_equal(reply->status, may_retry     ? RAFT_REPLY_NO_LEADER
+                                        : result >= 0 ? RAFT_REPLY_OK
+                                                      : RAFT_REPLY_UNKNOWN);
+        assert_true(result < 0 || host.result[0] == result);
+        int writes = host.writes;
+        submit(1, (uint64_t)code + 1, &put);
+        assert_int_equal(host.writes - writes, may_retry);
+    }
+    end();
+}
+
+static void the_answer_to_a_read(void **state)
+{
+    static const struct {
+        const char *fields;
+        int result; /* -1 = the outcome is unknown */
+        const char *value;
+    } rows[] = {{"'type':'read_ok','value':'a.0'", RAFT_KV_OK, "a.0"},
+                {"'type':'read_ok','value':''", RAFT_KV_OK, ""},
+                {"'type':'read_ok','value':7.0", RAFT_KV_OK, "7"},
+                {"'type':'read_ok','value':7.0625", RAFT_KV_OK, "7.0625"},
+                {"'type':'read_ok','value':[1]", RAFT_KV_OK, "[1]"},
+                {"'type':'read_ok','value':null,'term':1", RAFT_KV_NOT_FOUND, ""},
+                {"'type':'read_ok','key':'k','msg_id':4", RAFT_KV_NOT_FOUND, ""},
+                {"'type':'read_ok','val':7", -1, NULL},
+                {"'type':'write_ok','code':20", -1, NULL},
+                {"'type':'error'", -1, NULL},
+                {"'type':'error','code':'20'", -1, NULL}};
+    (void)state;
+    begin();
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        submit(1, i + 1, &get);
+        answer(rows[i].fields);
+        assert_int_equal(reply->seq, i + 1);
+        assert_int_equal(reply->status, rows[i].result < 0 ? RAFT_REPLY_UNKNOWN : RAFT_REPLY_OK);
+        if (rows[i].result >= 0) {
+            assert_int_equal(host.result[0], rows[i].result);
+            assert_string_equal(host.result + 1, rows[i].value);
+        }
+    }
+    end();
+}
+
+static void a_command_goes_to_the_program_once(void **state)
+{
+    (void)state;
+    begin();
+    submit(1, 7, &get);
+    uint64_t id = submit(1, 7, &get);
+    assert_true(host.writes == 1 && host.packets == 0);
+    pass("n2", "c1", "'type':'read_ok','in_reply_to':1,'value':'a'"); /* The leader may answer. */
+    assert_true(host.packet.id == id && reply->client[15] == 1 && reply->leader == 1);
+    answer("'type':'read_ok','value':'b'");
+    assert_int_equal(host.packets, 1);
+    id = submit(1, 7, &get);
+    assert_true(host.writes == 1 && host.packet.id == id && reply->status == RAFT_REPLY_OK);
+    assert_string_equal(host.result + 1, "a");
+    submit(2, 7, &put);
+    pass("n1", "c1", "'type':'write_ok','in_reply_to':99");
+    assert_true(host.writes == 2 && host.packets == 2);
+    restart();
+    assert_true(host.packets == 3 && reply->client[15] == 2 && reply->status == RAFT_REPLY_UNKNOWN);
+    end();
+}
+
+static void commands_that_the_program_does_not_get(void **state)
+{
+    (void)state;
+    begin();
+    submit(1, 1, &(struct raft_kv_command){RAFT_KV_DEL, .key = TEXT("k")});
+    assert_true(host.writes == 0 && host.result[0] == RAFT_KV_BAD);
+    submit(2, 1, &(struct raft_kv_command){RAFT_KV_PUT, TEXT("k"), .value = TEXT("7\0x")});
+    assert_true(host.writes == 0 && host.packets == 2 && host.result[0] == RAFT_KV_BAD);
+    submit(1, 0, NULL);
+    assert_true(host.writes == 0 && reply->status == RAFT_REPLY_OK && reply->index != 0);
+    host.is_full = true;
+    submit(1, 2, &put);
+    submit(1, 2, &put);
+    assert_true(reply->status == RAFT_REPLY_BUSY && host.writes == 2 && host.notices == 1);
+    end();
+}
+
+static void a_follower_names_its_leader(void **state)
+{
+    (void)state;
+    begin();
+    pass("n3", "n1", "'type':'append_entries','msg_id':1,'term':1");
+    pass("n1", "n3", "'type':'append_entries_res','in_reply_to':1,'term':1,'success':true");
+    submit(1, 0, NULL);
+    assert_true(reply->status == RAFT_REPLY_NOT_LEADER && reply->leader == 3);
+    submit(1, 1, &put);
+    answer("'type':'error','code':11");
+    assert_true(reply->seq == 1 && reply->status == RAFT_REPLY_NOT_LEADER && reply->leader == 3);
+    end();
+}
+
+static void the_oldest_of_too_many_requests_is_unknown(void **state)
+{
+    (void)state;
+    begin();
+    for (uint64_t seq = 1; seq <= 1025; seq++) {
+        assert_int_equal(host.packets, 0);
+        submit(1, seq, &put);
+    }
+    assert_true(host.packets == 1 && reply->seq == 1 && reply->status == RAFT_REPLY_UNKNOWN);
+    end();
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_an_exact_integer_is_sent_as_one),
+        cmocka_unit_test(only_a_definite_error_says_that_nothing_was_written),
+        cmocka_unit_test(the_answer_to_a_read),
+        cmocka_unit_test(a_command_goes_to_the_program_once),
+        cmocka_unit_test(commands_that_the_program_does_not_get),
+        cmocka_unit_test(a_follower_names_its_leader),
+        cmocka_unit_test(the_oldest_of_too_many_requests_is_unknown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
