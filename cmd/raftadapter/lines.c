@@ -81,10 +81,9 @@ static enum raft_error spawn(struct lines *lines, const struct lines_options *op
     return error;
 }
 
-static void watch(const struct lines *lines, int fd)
+void lines_watch(int set, int fd)
 {
-    int failed =
-        epoll_ctl(lines->ready, EPOLL_CTL_ADD, fd, &(struct epoll_event){.events = EPOLLIN});
+    int failed = epoll_ctl(set, EPOLL_CTL_ADD, fd, &(struct epoll_event){.events = EPOLLIN});
     ASSERT(failed == 0);
 }
 
@@ -108,11 +107,11 @@ enum raft_error lines_start(struct lines *lines, const struct lines_options *opt
         lines->ready = epoll_create1(EPOLL_CLOEXEC);
         ASSERT(lines->timer >= 0 && lines->ready >= 0);
         if (!lines->is_all_log) {
-            watch(lines, lines->output);
+            lines_watch(lines->ready, lines->output);
         }
-        watch(lines, lines->errors);
-        watch(lines, lines->timer);
-        watch(lines, raft_program_fd(lines->program));
+        lines_watch(lines->ready, lines->errors);
+        lines_watch(lines->ready, lines->timer);
+        lines_watch(lines->ready, raft_program_fd(lines->program));
     }
     return error;
 }
@@ -133,7 +132,6 @@ static bool queue_line(struct lines *lines, struct raft_span line)
     if (lines->waiting_from > 0) {
         memmove(lines->waiting, lines->waiting + lines->waiting_from, used);
         lines->waiting_from = 0;
-        lines->waiting_bytes = used;
     }
     lines->waiting = realloc(lines->waiting, used + line.bytes + 1);
     ASSERT(lines->waiting != NULL);

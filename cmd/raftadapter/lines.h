@@ -73,6 +73,8 @@ bool lines_read(struct lines *lines, struct raft_span *line);
 
 /* Waits until the program has written something, or has ended. */
 bool lines_wait(struct lines *lines, int ms);
+/* Adds a descriptor to an epoll set, for reading. */
+void lines_watch(int set, int fd);
 
 /* Asks the program to end, and waits for that. The supervisor limits the time: it kills us. */
 void lines_stop(struct lines *lines, uint64_t shown);

@@ -125,16 +125,6 @@ void adapter_note_entry(struct raft_adapter *common, uint64_t hash, const char *
 
 /* -- applied commands -------------------------------------------------------------------------- */
 
-/* Returns the note of the first node that has applied this index, or NULL. */
-static struct raft_json *read_first(int64_t index)
-{
-    struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_APPLIED, (uint64_t)index);
-    if (raft_json_integer(note, "index", -1) != index) {
-        raft_json_free(&note);
-    }
-    return note;
-}
-
 void adapter_take_applied(struct raft_adapter *common, const struct raft_program_message *message)
 {
     struct raft_program_verdict verdict;
@@ -143,13 +133,15 @@ void adapter_take_applied(struct raft_adapter *common, const struct raft_program
     if (!raft_rules_read_applied(adapter.common.facts, message, &own)) {
         return;
     }
-    struct raft_json *note = read_first(own.index);
+    /* The note is of the first node that has applied this index, or of another index. */
+    struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_APPLIED, (uint64_t)own.index);
     const struct raft_program_applied first = {.node = (raft_id)raft_json_integer(note, "node", 0),
                                                .index = own.index,
                                                .digest = raft_json_integer(note, "digest", 0),
                                                .is_uncompared =
                                                    raft_json_bool(note, "uncompared", false)};
-    if (note == NULL) {
+    if (raft_json_integer(note, "index", -1) != own.index) {
+        raft_json_free(&note);
         raft_adapter_newest(common, text, LINE_BYTES);
         note = raft_json_object();
         raft_json_add_integer(note, "index", own.index);

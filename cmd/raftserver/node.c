@@ -28,13 +28,6 @@ enum { NOTICE_MS = 100 };   /* the time for a program to notice that another has
 struct server server;
 static bool is_terminated; /* the program has got SIGTERM */
 
-void server_watch(int fd)
-{
-    int failed =
-        epoll_ctl(server.ready, EPOLL_CTL_ADD, fd, &(struct epoll_event){.events = EPOLLIN});
-    ASSERT(failed == 0);
-}
-
 /* Adds `ready` to the relay's epoll set, or removes it. A turn then checks both with one call. */
 static void link_ready(int operation)
 {

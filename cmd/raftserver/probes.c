@@ -484,7 +484,7 @@ enum raft_error probes_open(struct parts *parts)
                        parts->spec.program[0] == 0 || access(path, F_OK) == 0;
     (void)mkdir(adapter.common.folder, 0700); /* for commands; it may be there */
     note_unchecked();
-    server_watch(raft_probe_fd(probes.asker));
+    lines_watch(server.ready, raft_probe_fd(probes.asker));
     raft_probe_wake(probes.asker, 0);
     return RAFT_OK;
 }

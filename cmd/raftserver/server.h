@@ -29,9 +29,7 @@ enum raft_error start_server(const struct node_options *options, struct parts *p
 /* Returns the working folder of the program. */
 const char *server_folder(void);
 
-/* node.c: makes the node poll its parts whenever this descriptor is readable. */
-void server_watch(int fd);
-/* Runs the relay. Returns whether the program had made a socket call. */
+/* node.c: runs the relay. Returns whether the program had made a socket call. */
 bool server_poll_relay(void);
 /* While no loop runs: waits for the program or the relay (-1 = no limit), and runs the relay. */
 void server_wait(int ms);

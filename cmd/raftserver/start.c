@@ -52,11 +52,6 @@ static void launch_program(void *context)
     launch->error = lines_start(&adapter.lines, &lines, parts->message, sizeof parts->message);
 }
 
-static void report(const char *text)
-{
-    adapter_tell(&adapter.common, 0, text);
-}
-
 /* Reports traffic that faults miss, and keeps the text in a note. The commands that make faults
  * print that note again, also after a restart of the node. */
 static void report_missed(uint32_t kind, const char *text)
@@ -67,7 +62,7 @@ static void report_missed(uint32_t kind, const char *text)
     (void)snprintf(key, sizeof key, "%u", kind);
     raft_json_add_string(note, key, raft_json_string(note, key, text));
     (void)adapter_write_note(RAFT_SHM_NOTE_MISSED, adapter.slot, note); /* The event remains. */
-    report(text);
+    adapter_tell(&adapter.common, 0, text);
 }
 
 static bool is_later(struct timespec a, struct timespec b)
@@ -96,7 +91,8 @@ static int note_edited_folder(void)
         if (entry->fts_info != FTS_NS && is_later(entry->fts_statp->st_ctim, end.st_ctim)) {
             record.edited = 1;
             raft_shm_node_write(adapter.shm, adapter.slot, &record);
-            report("its folder was changed while it was down, so the checks are unknown");
+            adapter_tell(&adapter.common, 0,
+                         "its folder was changed while it was down, so the checks are unknown");
         }
     }
     if (walk != NULL) {
@@ -185,10 +181,10 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
     } else if (calls >= 0) {
         error = open_relay(parts, calls);
     } else {
-        report(why);
+        adapter_tell(&adapter.common, 0, why);
     }
     if (error == RAFT_OK) {
-        server_watch(adapter.lines.ready);
+        lines_watch(server.ready, adapter.lines.ready);
         error = await_port(parts->message, sizeof parts->message);
     }
     if (error != RAFT_OK) {

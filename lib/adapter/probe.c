@@ -47,10 +47,7 @@ struct raft_adapter_probe *raft_adapter_probe_create(void)
 }
 
 /* The file is in the node's folder, so it is removed with the cluster. */
-static void name_file(const struct raft_adapter *adapter, char *path, size_t bytes)
-{
-    (void)snprintf(path, bytes, "%s/.raftctl-vote", adapter->folder);
-}
+#define VOTE_FILE "%s/.raftctl-vote"
 
 void raft_adapter_probe_note(struct raft_adapter *adapter,
                              const struct raft_program_message *message, struct raft_span line)
@@ -86,7 +83,7 @@ void raft_adapter_probe_keep(struct raft_adapter *adapter, raft_term term, raft_
     if (adapter->folder == NULL) {
         return;
     }
-    name_file(adapter, path, sizeof path);
+    (void)snprintf(path, sizeof path, VOTE_FILE, adapter->folder);
     FILE *file = fopen(path, "we");
     if (file != NULL) {
         (void)fputs(probe->kept, file);
@@ -101,13 +98,11 @@ static struct raft_json *read_kept(const struct raft_adapter *adapter)
     char *text = adapter->probe->kept;
     struct raft_json *request = NULL;
     if (adapter->folder != NULL) {
-        name_file(adapter, path, sizeof path);
+        (void)snprintf(path, sizeof path, VOTE_FILE, adapter->folder);
         text[raft_file_read(path, text, sizeof adapter->probe->kept)] = 0;
     }
-    if (raft_json_parse(text, strcspn(text, "\n"), &request, why, sizeof why) != RAFT_OK) {
-        raft_json_free(&request);
-    }
-    return request;
+    size_t bytes = strcspn(text, "\n");
+    return raft_json_parse(text, bytes, &request, why, sizeof why) == RAFT_OK ? request : NULL;
 }
 
 /* A member that is neither this node nor the candidate; 0 = none. */

@@ -351,8 +351,7 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
     facts->now = now;
     facts->seq++;
     if (meaning->type == RAFT_MESSAGE_VOTE) {
-        raft_term term = facts->rules.asked_term;
-        facts->rules.asked_term = meaning->term > term ? meaning->term : term;
+        facts->rules.asked_term = MAX(facts->rules.asked_term, meaning->term);
         facts->rules.asked |= raft_facts_bit(facts, message->to);
     }
     if (message->from != facts->options.self || peer == NULL) {

@@ -52,9 +52,8 @@ static void take_prev(struct raft_facts *facts, struct raft_last prev)
         }
     } else if (prev.index == log->base && log->base_term == 0) {
         log->base_term = prev.term;
-    } else if (prev.index > last) {
-        skip_to(facts, prev);
-    } else if (raft_program_log_term(log, prev.index, &term) && term != prev.term) {
+    } else if (prev.index > last ||
+               (raft_program_log_term(log, prev.index, &term) && term != prev.term)) {
         skip_to(facts, prev);
     }
 }

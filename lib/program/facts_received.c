@@ -109,7 +109,6 @@ void raft_facts_received(struct raft_facts *facts, struct raft_program_message *
     struct raft_program_message *message = raft_facts_as_append(whole, &copy);
     const struct raft_message *meaning = &message->meaning;
     struct raft_program_peer *peer = raft_facts_peer(facts, message->from);
-    const struct raft_program_request *request = NULL;
     facts->now = now;
     facts->seq++;
     if (message->to != facts->options.self || peer == NULL) {
@@ -132,7 +131,7 @@ void raft_facts_received(struct raft_facts *facts, struct raft_program_message *
     }
     raft_index claimed =
         meaning->type == RAFT_MESSAGE_APPEND_REPLY ? meaning->append_reply.index : 0;
-    request = raft_program_requests_find(&peer->sent, message);
+    const struct raft_program_request *request = raft_program_requests_find(&peer->sent, message);
     /* A node of a later term does not follow this one. */
     bool is_follower = meaning->type == RAFT_MESSAGE_APPEND_REPLY && meaning->term <= facts->term;
     peer->heard = is_follower ? now : peer->heard;

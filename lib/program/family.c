@@ -93,15 +93,11 @@ bool raft_family_sleeps(pid_t pid, uint64_t *work)
     bool sleeps = true;
     while (sleeps && search.count > 0) {
         char path[64];
-        struct dirent *thread;
         pid = search.pids[--search.count];
         snprintf(path, sizeof path, "/proc/%d/task", pid);
         DIR *threads = opendir(path);
-        while (sleeps && threads != NULL && (thread = readdir(threads)) != NULL) {
-            sleeps = thread->d_name[0] == '.' || visit_thread(&search, pid, thread->d_name);
-        }
-        if (threads != NULL) {
-            closedir(threads);
+        for (const char *thread; (thread = raft_file_next(&threads)) != NULL;) {
+            sleeps = sleeps && (thread[0] == '.' || visit_thread(&search, pid, thread));
         }
     }
     *work = search.work;

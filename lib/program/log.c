@@ -34,13 +34,8 @@ bool raft_program_log_term(const struct raft_program_log *log, raft_index index,
 
 static void free_entry(struct raft_program_log *log, size_t place)
 {
-    /* Removes the const of the data pointer without a cast. */
-    union {
-        const void *borrowed;
-        void *owned;
-    } data = {.borrowed = log->entries[place].data};
     log->bytes -= log->entries[place].bytes;
-    free(data.owned);
+    free((void *)log->entries[place].data);
 }
 
 static void forget_first(struct raft_program_log *log)

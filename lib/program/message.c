@@ -15,13 +15,19 @@ enum { SHOWN_BYTES = 80 }; /* of a wrong line */
 static const char example[] =
     "{\"src\": \"n1\", \"dest\": \"n2\", \"body\": {\"type\": \"request_vote\", ..}}";
 
-/* Says why a line is no message. Most such lines are debug output. */
+/* Says why a line is no message. Most such lines are debug output. fault NULL: it is JSON. */
 static enum raft_error refuse_line(char *why, size_t why_bytes, struct raft_span line,
                                    const char *fault)
 {
     const char *text = line.data;
     char shown[SHOWN_BYTES];
     raft_text_escape(line, shown, sizeof shown);
+    if (fault == NULL) {
+        return raft_text_fail(why, why_bytes, RAFT_MALFORMED,
+                              "stdout has a line that is no message: \"%s\"; print debug output to "
+                              "stderr, and messages as %s",
+                              shown, example);
+    }
     if (line.bytes > 1 && text[0] == '{' && text[1] == '\'') {
         return raft_text_fail(
             why, why_bytes, RAFT_MALFORMED,
@@ -50,19 +56,10 @@ static enum raft_error parse_line(struct raft_span line, struct raft_json **json
             "entries at once",
             RAFT_PROGRAM_LINE_MAX);
     }
-    if (raft_json_parse(line.data, line.bytes, json, fault, sizeof fault) != RAFT_OK) {
-        return refuse_line(why, why_bytes, line, fault);
-    }
-    if (raft_json_kind(*json) == RAFT_JSON_OBJECT) {
-        return RAFT_OK;
-    }
-    char shown[SHOWN_BYTES];
-    raft_text_escape(line, shown, sizeof shown);
-    return raft_text_fail(
-        why, why_bytes, RAFT_MALFORMED,
-        "stdout has a line that is no message: \"%s\"; print debug output to stderr, and "
-        "messages as %s",
-        shown, example);
+    bool is_json = raft_json_parse(line.data, line.bytes, json, fault, sizeof fault) == RAFT_OK;
+    return is_json && raft_json_kind(*json) == RAFT_JSON_OBJECT
+               ? RAFT_OK
+               : refuse_line(why, why_bytes, line, is_json ? NULL : fault);
 }
 
 /* Returns the number of a node, "n3"; 0 for all other names. */

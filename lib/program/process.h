@@ -56,9 +56,6 @@ enum raft_error raft_program_start(const struct raft_program_options *options,
                                    struct raft_program **program, char *message,
                                    size_t message_bytes) RAFT_MUST_USE;
 
-/* Returns whether its clock can be set: has_clock was true, and the system allows it. */
-bool raft_program_has_clock(const struct raft_program *program);
-
 /* Sets the clock; returns when all threads of the program have it. While the clock stands the
  * program can go on working: it answers what it reads, but no time passes for it. Returns false if
  * the program has ended. */

@@ -161,9 +161,9 @@ bool raft_relay_is_local(const struct raft_shm_port *port);
 /* Finds the node of a local port, and the address that it really has. */
 struct raft_relay_target raft_relay_find_owner(const struct raft_relay *relay,
                                                const struct raft_shm_port *port);
-/* The same among the other nodes. */
+/* The same among the nodes other than `ignored`. */
 struct raft_relay_target raft_relay_find_other(const struct raft_relay *relay,
-                                               const struct raft_shm_port *port);
+                                               const struct raft_shm_port *port, raft_id ignored);
 /* Has a different node opened the port of this target since it was found? */
 bool raft_relay_has_moved(const struct raft_relay *relay, const struct raft_relay_target *target);
 bool raft_relay_is_peer(const struct raft_relay *relay, const struct raft_relay_target *target);

@@ -97,7 +97,7 @@ raft_id raft_relay_find_sharer(struct raft_relay *relay, int fd, const struct ra
                                const struct raft_shm_claim *former)
 {
     struct stat status = {.st_ino = 0};
-    const struct raft_relay_target other = raft_relay_find_other(relay, port);
+    const struct raft_relay_target other = raft_relay_find_other(relay, port, relay->options.self);
     const struct raft_shm_claim claim = raft_shm_claim_read(relay->options.shm, other.slot, port);
     /* If the other claim is older than our former one, it was checked then. A further socket on the
      * port would be our own. */

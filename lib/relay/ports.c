@@ -138,8 +138,8 @@ static int rank_claim(const struct raft_shm_claim *claim, const struct raft_shm_
     return takes_all ? FALLBACK_RANK : NO_RANK;
 }
 
-static struct raft_relay_target find_best(const struct raft_relay *relay,
-                                          const struct raft_shm_port *port, raft_id ignored)
+struct raft_relay_target raft_relay_find_other(const struct raft_relay *relay,
+                                               const struct raft_shm_port *port, raft_id ignored)
 {
     struct raft_relay_target target = {.port = *port};
     struct raft_shm_claim best = {.node = 0};
@@ -166,13 +166,7 @@ static struct raft_relay_target find_best(const struct raft_relay *relay,
 struct raft_relay_target raft_relay_find_owner(const struct raft_relay *relay,
                                                const struct raft_shm_port *port)
 {
-    return find_best(relay, port, 0);
-}
-
-struct raft_relay_target raft_relay_find_other(const struct raft_relay *relay,
-                                               const struct raft_shm_port *port)
-{
-    return find_best(relay, port, relay->options.self);
+    return raft_relay_find_other(relay, port, 0);
 }
 
 bool raft_relay_has_moved(const struct raft_relay *relay, const struct raft_relay_target *target)

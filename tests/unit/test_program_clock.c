@@ -35,7 +35,6 @@ static void start(struct run *run, char *const *argv, uint64_t rate)
     if (launch(run, argv, true, rate) != RAFT_OK) {
         fail_msg("%s", run->message);
     }
-    assert_true(raft_program_has_clock(run->program));
 }
 
 static void start_waits(struct run *run, const char *name, char *what, uint64_t rate)
