@@ -135,7 +135,8 @@ static inline void begin(void)
     raft_config_voters(&options.config, 3);
     memset(&host, 0, sizeof host);
     memset(&names, 0, sizeof names);
-    adapter = (struct raft_adapter){.base = {&kind}, .host = &functions, .id = 1, .names = &names};
+    adapter =
+        (struct raft_adapter){.base.kind = &kind, .host = &functions, .id = 1, .names = &names};
     (void)raft_adapter_open(&adapter, &options, &ports);
     assert_int_equal(raft_adapter_start(&adapter, &adapter.promised, 0), RAFT_OK);
 }

@@ -7,7 +7,7 @@
 
 #define TEXT(literal)                                                                              \
     {                                                                                              \
-        literal, sizeof(literal) - 1                                                               \
+        literal, sizeof literal - 1                                                                \
     }
 
 static const struct raft_reply *const reply = &host.packet.reply;
