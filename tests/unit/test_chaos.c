@@ -224,6 +224,123 @@ static void long_timeouts_of_a_program_do_not_make_faults_rare(void **state)
     assert_true(fault.at_ms < 20000);
 }
 
+static void only_a_clear_answer_counts_as_executed_or_refused(void **state)
+{
+    static const struct {
+        enum raft_history_action action;
+        enum raft_client_outcome outcome;
+        const char *result; /* a status as a digit, and the value */
+        bool is_done, is_refused;
+        uint64_t value;
+    } cases[] = {
+        {RAFT_HISTORY_GET, RAFT_CLIENT_OK, "07", true, false, 7},
+        {RAFT_HISTORY_GET, RAFT_CLIENT_OK, "07e+01", true, false, 70},
+        {RAFT_HISTORY_GET, RAFT_CLIENT_OK, "07x", true, false, 0},
+        {RAFT_HISTORY_GET, RAFT_CLIENT_OK, "0-7", true, false, 0},
+        {RAFT_HISTORY_GET, RAFT_CLIENT_OK, "1", true, false, 0},
+        {RAFT_HISTORY_GET, RAFT_CLIENT_UNKNOWN, "07", false, true, 0},
+        {RAFT_HISTORY_PUT, RAFT_CLIENT_OK, "0", true, false, 0},
+        {RAFT_HISTORY_PUT, RAFT_CLIENT_OK, "9", false, false, 0},
+        {RAFT_HISTORY_PUT, RAFT_CLIENT_REFUSED, "0", false, true, 0},
+        {RAFT_HISTORY_CAS, RAFT_CLIENT_OK, "1", false, true, 0},
+        {RAFT_HISTORY_CAS, RAFT_CLIENT_OK, "27", false, true, 0},
+        {RAFT_HISTORY_CAS, RAFT_CLIENT_UNKNOWN, "0", false, false, 0},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        char result[16];
+        struct chaos_request request = {.facts.action = cases[i].action};
+        snprintf(result, sizeof result, "%s", cases[i].result);
+        const struct raft_client_answer answer = {.outcome = cases[i].outcome,
+                                                  .result = {result, strlen(result)}};
+        result[0] -= '0';
+        assert_int_equal(chaos_answers_read(&request, &answer), cases[i].is_done);
+        assert_int_equal(request.is_refused, cases[i].is_refused);
+        assert_int_equal(request.facts.result, cases[i].value);
+    }
+}
+
+static void stale_reads_are_not_judged_and_a_missing_cas_is_not_sent(void **state)
+{
+    (void)state;
+    store.answers.has_stale_reads = true;
+    store.answers.lacks_cas = true;
+    serve(100);
+    memset(store.values, 0, sizeof store.values);
+    chaos_answers_demand(&store.answers);
+    serve(100);
+    assert_false(is_wrong());
+    assert_int_equal(store.cas_count, 0);
+}
+
+/* An answer to a request from before the demand does not show that the cluster works again. */
+static void a_demand_is_not_met_by_earlier_requests(void **state)
+{
+    const struct raft_client_answer ok = {.result = {"\0", 1}};
+    (void)state;
+    serve(100);
+    for (int i = 0; i < 50; i++) {
+        (void)chaos_answers_begin(&store.answers, 1, 1, 0);
+        chaos_answers_demand(&store.answers);
+        uint32_t missing = chaos_answers_missing(&store.answers);
+        (void)chaos_answers_end(&store.answers, 1, &ok, 0);
+        assert_int_equal(chaos_answers_missing(&store.answers), missing);
+    }
+}
+
+static void a_write_that_is_still_open_explains_a_value(void **state)
+{
+    struct raft_history_operation open = {.action = RAFT_HISTORY_GET};
+    const struct raft_client_answer refused = {.outcome = RAFT_CLIENT_REFUSED};
+    (void)state;
+    while ((open = chaos_answers_begin(&store.answers, 2, 1, 0)).action != RAFT_HISTORY_PUT) {
+        (void)chaos_answers_end(&store.answers, 2, &refused, 0);
+    }
+    store.values[open.object - FIRST_KEY] = open.argument;
+    store.ignored = 1U << RAFT_HISTORY_PUT | 1U << RAFT_HISTORY_CAS;
+    for (int i = 0; i < 30; i++) {
+        serve(1);
+        store.values[open.object - FIRST_KEY] = open.argument;
+    }
+    assert_int_equal(store.answers.keys[open.object % CHAOS_KEYS].value, open.argument);
+    assert_false(is_wrong());
+    (void)chaos_answers_end(&store.answers, 2, &refused, 0);
+    assert_true(is_wrong());
+}
+
+static void a_seed_gives_the_same_faults_within_their_limits(void **state)
+{
+    struct chaos_plan plans[2] = {{.count = 3, .ids = {4, 6, 8}}, {.count = 3, .ids = {4, 6, 8}}};
+    struct chaos_fault fault, same;
+    uint64_t last_ms = 0;
+    uint32_t sets = 0; /* bit m: the nodes of mask m were hit */
+    (void)state;
+    chaos_plan_begin(&plans[0], 7, 100);
+    chaos_plan_begin(&plans[1], 7, 100);
+    for (int i = 0; i < 2000; i++) {
+        chaos_plan_next(&plans[0], CHAOS_ALL, &fault);
+        chaos_plan_next(&plans[1], CHAOS_ALL, &same);
+        assert_true(fault.at_ms == same.at_ms && fault.nodes == same.nodes);
+        assert_string_equal(fault.words, same.words);
+        assert_in_range(fault.at_ms - last_ms, 100, 800);
+        assert_in_range(fault.for_ms, 100, 1400);
+        assert_in_range(fault.nodes, fault.kind <= CHAOS_PAUSE, 7);
+        for (const char *at = fault.words; (at = strchr(at, 'n')) != NULL; at++) {
+            assert_null(at[1] != '\0' ? strchr("0123579", at[1]) : NULL);
+        }
+        assert_true(strstr(fault.words, "n4:n4") == NULL && strstr(fault.words, "ring") == NULL);
+        sets |= 1U << fault.nodes;
+        last_ms = fault.at_ms;
+    }
+    assert_int_equal(sets, 0xff);
+    plans[0].is_stream = true;
+    for (int i = 0; i < 50; i++) {
+        chaos_plan_next(&plans[0], CHAOS_LINKS, &fault);
+        assert_true(strstr(fault.words, "delay=") != NULL && strchr(fault.words, '%') == NULL);
+    }
+    assert_false(chaos_plan_begin_program(&plans[0], CHAOS_ALL, 20000, &fault));
+}
+
 #define STORE_TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
@@ -237,6 +354,11 @@ int main(void)
         cmocka_unit_test(long_timeouts_of_a_program_do_not_make_faults_rare),
         STORE_TEST(a_store_without_cas_is_judged_without_it),
         cmocka_unit_test(exactly_the_chosen_faults_are_drawn),
+        STORE_TEST(only_a_clear_answer_counts_as_executed_or_refused),
+        STORE_TEST(stale_reads_are_not_judged_and_a_missing_cas_is_not_sent),
+        STORE_TEST(a_demand_is_not_met_by_earlier_requests),
+        STORE_TEST(a_write_that_is_still_open_explains_a_value),
+        STORE_TEST(a_seed_gives_the_same_faults_within_their_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

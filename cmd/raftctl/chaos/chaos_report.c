@@ -292,11 +292,7 @@ void chaos_report(struct chaos *chaos, int code)
     write_repeat_command(chaos, again, sizeof again);
     raft_json_add_count(json, "seed", chaos->seed);
     raft_json_add_count(json, "faults", faults);
-    if (chaos->leader != 0) {
-        raft_json_add_count(json, "leader_changes", chaos->leader_changes);
-    } else {
-        raft_json_add_string(json, "leader_changes", NULL);
-    }
+    raft_json_add_known(json, "leader_changes", chaos->leader != 0, chaos->leader_changes);
     raft_json_add_bool(json, "ok", code == EXIT_DONE);
     raft_json_add_integer(json, "exit", code);
     raft_json_add(json, "checks", status_json_checks(&chaos->checks));

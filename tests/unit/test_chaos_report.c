@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * How long `chaos` waits, which deaths it reports, and what its report claims.
+ */
+#include "chaos/chaos_report.h"
+#include "chaos/chaos_watch.h"
+#include "unit/output_fixture.h"
+#include "unit/view_fixture.h"
+
+static struct fixture fixture;
+static struct call call;
+static struct chaos chaos;
+static struct chaos_clients clients;
+static struct raft_recipe recipe;
+
+static void give_option(const char *option)
+{
+    static char word[32];
+    char message[128];
+    char *argv[] = {word, NULL};
+    snprintf(word, sizeof word, "%s", option);
+    options_free(&call.options);
+    call.options = (struct options){.count = 0};
+    options_add(&call.options, global_options);
+    options_add(&call.options, command_chaos.options);
+    assert_true(options_parse(&call.options, 1, argv, false, message, sizeof message));
+}
+
+/* A long run on a program, in which n2 took no part. */
+static int set_up(void **state)
+{
+    (void)state;
+    fixture_open(&fixture, 4);
+    (void)fixture_look(&fixture);
+    call = (struct call){.view = &fixture.view};
+    give_option("--color=never");
+    chaos = (struct chaos){.call = &call,
+                           .before.nodes = {.count = 3, .ids = {1, 3, 4}},
+                           .clients = &clients,
+                           .seed = 99,
+                           .faults = CHAOS_ALL,
+                           .made = {1, 2, 3, 5},
+                           .drawn = 10,
+                           .leader = 4,
+                           .leader_changes = 3,
+                           .readers = 5};
+    clients = (struct chaos_clients){.nodes = chaos.before.nodes, .answers.has_kept = true};
+    chaos.answered[RAFT_HISTORY_GET] = 60;
+    chaos.answered[RAFT_HISTORY_PUT] = 70;
+    chaos.answered[RAFT_HISTORY_CAS] = 8;
+    raft_view_checks_init(&chaos.checks);
+    return pthread_mutex_init(&clients.lock, NULL);
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    raft_view_checks_finish(&chaos.checks);
+    options_free(&call.options);
+    fixture_close(&fixture);
+    return pthread_mutex_destroy(&clients.lock);
+}
+
+static void report(int code, bool is_json)
+{
+    call.json = is_json;
+    output_begin();
+    chaos_report(&chaos, code);
+    output_end();
+}
+
+/* The numbers are those of --timeout in raftctl(1). */
+static void the_healed_cluster_gets_the_time_that_it_may_need(void **state)
+{
+    static const struct {
+        const char *option;
+        uint64_t election_ms, rate;
+        bool is_server;
+        uint64_t ms;
+    } cases[] = {
+        {"-q", 500, 1000000, false, 60000},    {"-q", 3000, 1000000, false, 90000},
+        {"-q", 500, 100000, false, 150000},    {"-q", 3000, 2000000, false, 90000},
+        {"-t1", 500, 1000000, false, 10000},   {"-t1", 500, 1000000, true, 35000},
+        {"-t11", 500, 1000000, false, 11000},  {"-t36", 500, 1000000, true, 36000},
+        {"-t100", 500, 1000000, true, 100000},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        give_option(cases[i].option);
+        fixture.view.cluster.election_timeout = cases[i].election_ms * 1000;
+        fixture.view.rate = cases[i].rate;
+        chaos.recipe = cases[i].is_server ? &recipe : NULL;
+        assert_int_equal(chaos_patience_ms(&chaos), cases[i].ms);
+    }
+}
+
+static int look_for_deaths(void)
+{
+    output_begin();
+    int code = chaos_look_for_deaths(&chaos);
+    output_end();
+    return code;
+}
+
+static void only_a_death_that_no_command_caused_is_reported(void **state)
+{
+    struct raft_view_node *n3 = &fixture.view.nodes[2];
+    (void)state;
+    fixture.view.nodes[1].process = RAFT_SHM_PROCESS_DOWN;
+    assert_int_equal(look_for_deaths(), 0);
+    n3->process = RAFT_SHM_PROCESS_DOWN;
+    assert_int_equal(look_for_deaths(), 20);
+    expect_output("n3 died");
+    chaos.nodes[1].until_ms = 1;
+    assert_int_equal(look_for_deaths(), 0);
+    chaos.nodes[1].until_ms = 0;
+    n3->service.exit_asked = 1;
+    assert_int_equal(look_for_deaths(), 0);
+    n3->process = RAFT_SHM_PROCESS_UP;
+    n3->service.restarts = chaos.nodes[1].restarts = 2;
+    assert_int_equal(look_for_deaths(), 0);
+    n3->service.restarts++;
+    assert_int_equal(look_for_deaths(), 20);
+}
+
+static void each_count_has_its_name(void **state)
+{
+    (void)state;
+    give_option("--faults=all,-loss");
+    report(0, true);
+    expect_output("'seed':99,'faults':11,'leader_changes':3,'ok':true,'exit':0,");
+    expect_output("'again':'raftctl chaos --seed 99 --for 60 --faults all,-loss','leader':'n1',");
+    expect_output("'tried':{'crash':1,'pause':2,'partition':3,'link':5}");
+    expect_output("'answered':{'get':60,'put':70,'cas':8}");
+    expect_output("'not_checked':{'stores':'n3 (");
+    expect_output("'leaders':'n1,n4'");
+    give_option("--for=2m");
+    chaos.leader = 0;
+    report(11, true);
+    expect_output("'leader_changes':null,'ok':false,'exit':11,");
+    expect_output("'again':'raftctl chaos --seed 99 --for 2m',");
+    expect_part("'leaders'", false);
+}
+
+static void a_stuck_cluster_shows_the_last_answers_and_the_oldest_lost_key(void **state)
+{
+    struct chaos_key *keys = clients.answers.keys;
+    (void)state;
+    snprintf(clients.last_outcome[1][0], CHAOS_SAID_BYTES, "wrote");
+    snprintf(clients.last_outcome[1][1], CHAOS_SAID_BYTES, "read");
+    keys[0] = (struct chaos_key){.number = 9, .reread_after = 1, .read_error = "newer"};
+    keys[1] = (struct chaos_key){.number = 7, .value = 4, .reread_after = 1, .read_error = "gone"};
+    keys[2] = (struct chaos_key){.number = 6, .reread_after = 1};
+    keys[3] = (struct chaos_key){.number = 5, .read_error = "was read later"};
+    report(12, true);
+    expect_output("'n3':{'put':'wrote','get':'read'}");
+    expect_output("'key':'7 had the confirmed value 4; now: gone'");
+    report(12, false);
+    expect_part("PASSED", false);
+}
+
+static void expect_unchecked(const char *key, bool has_kept_data)
+{
+    report(0, true);
+    struct raft_json *json = NULL;
+    char message[128];
+    assert_int_equal(raft_json_parse(output, strlen(output), &json, message, sizeof message), 0);
+    const struct raft_json *list = raft_json_get(json, "not_checked");
+    assert_true(key != NULL ? raft_json_get(list, key) != NULL : raft_json_key(list, 0) == NULL);
+    raft_json_free(&json);
+    report(0, false);
+    expect_output("\nPASSED: ");
+    expect_part("still has its data", has_kept_data);
+}
+
+static void a_pass_claims_only_what_was_checked(void **state)
+{
+    (void)state;
+    chaos.readers = 7;
+    expect_unchecked(NULL, true);
+    clients.answers.has_kept = false;
+    expect_unchecked(NULL, false);
+    clients.answers.has_kept = true;
+    chaos.faults = CHAOS_BIT(PAUSE);
+    expect_unchecked(NULL, false);
+    chaos.faults = CHAOS_ALL;
+    chaos.answered[RAFT_HISTORY_CAS] = 0;
+    expect_unchecked("cas", true);
+    chaos.lacks_links = true;
+    expect_unchecked("network", true);
+    expect_output("no link was cut");
+    clients.answers.undecided = "too many states";
+    expect_unchecked("answers", true);
+    chaos.lacks_files = true;
+    expect_unchecked("crash", false);
+    chaos.lacks_files = false;
+    clients.answers.has_stale_reads = true;
+    expect_unchecked("reads", false);
+    expect_part("no wrong answer", false);
+    chaos.clients = NULL;
+    expect_unchecked("answers", false);
+    expect_part("accepts writes", false);
+}
+
+static void a_short_run_is_called_short(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < 3; i++) {
+        chaos.drawn = i == 1 ? 9 : 10;
+        chaos.leader_changes = i == 2 ? 2 : 3;
+        report(0, false);
+        expect_part("little was tried: 11 faults", i > 0);
+    }
+    expect_output("(10 at random, 1 in the last tests), 2 changes");
+}
+
+#define TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(the_healed_cluster_gets_the_time_that_it_may_need),
+        TEST(only_a_death_that_no_command_caused_is_reported),
+        TEST(each_count_has_its_name),
+        TEST(a_stuck_cluster_shows_the_last_answers_and_the_oldest_lost_key),
+        TEST(a_pass_claims_only_what_was_checked),
+        TEST(a_short_run_is_called_short),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
