@@ -70,8 +70,9 @@ void explain_status(const struct call *call, const struct raft_target *only)
     if (explain_find(call, &reason) &&
         reason.kind != RAFT_REASON_FROZEN) { /* The headline of `status` shows that. */
         say(call, "%s", reason.text);
-        if (reason.more[0] != 0) {
-            say(call, "  %s", reason.more);
+        if (reason.more[0] != 0) { /* A node's failure looks like the notes of the other nodes. */
+            bool is_failure = reason.kind == RAFT_REASON_DOWN && reason.node != 0;
+            say(call, "%s%s", is_failure ? "" : "  ", reason.more);
         }
     }
     const struct raft_view_node *explained = raft_view_find(call->view, reason.node);
