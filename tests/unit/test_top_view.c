@@ -326,7 +326,7 @@ static void test_members_come_and_go(void **state)
     check_shows("n6   joining", true);
     check_shows("members change", true);
     /* The selected node has left the cluster. */
-    assert_int_equal(tf_model.selected, tf_model.view.leader);
+    assert_int_equal(tf_model.selected, 6);
     /* The slot does not show the history of n5. */
     assert_int_equal(tf_role_letter(6, 8), ' ');
     n6->member = RAFT_MEMBER_LEARNER;

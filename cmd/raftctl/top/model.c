@@ -90,8 +90,13 @@ void top_model_update(struct top_model *model, uint64_t real)
     if (model->view.commit > 0 || model->rates.column > 0) {
         top_rates_add(&model->rates, unfrozen_time(model, real) / 1000000, model->view.commit);
     }
-    if (!raft_view_find(&model->view, model->selected) && model->view.nodes_count > 0) {
-        model->selected = model->view.leader ? model->view.leader : model->view.nodes[0].id;
+    /* At first selects the leader. After a removal selects the next node, or else the last one. */
+    raft_id wanted = model->selected != 0 ? model->selected : model->view.leader;
+    for (uint32_t i = 0; i < model->view.nodes_count; i++) {
+        model->selected = model->view.nodes[i].id;
+        if (model->selected >= wanted) {
+            break;
+        }
     }
 }
 
