@@ -91,8 +91,10 @@ void top_session_add(struct top_session *session, const char *line, int exit_cod
     if (session->count > 0 && view->term > session->term && view->leader != 0) {
         raft_text_append(session->text, sizeof session->text, "wait leader\n");
     }
-    if (exit_code != EXIT_DONE || !add_topic(session, line)) {
-        add_steps(session, rename_fault(line, view), exit_code != EXIT_DONE);
+    if (exit_code != EXIT_DONE) {
+        add_steps(session, line, true);
+    } else if (!add_topic(session, line)) {
+        add_steps(session, rename_fault(line, view), false);
     }
     session->term = view->term;
     session->count++;
