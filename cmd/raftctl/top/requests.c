@@ -138,8 +138,10 @@ static void request_write(struct top_model *model, struct top_request *request)
     } else if (strcmp(app, "queue") == 0) {
         snprintf(request->text, sizeof request->text, "queue create top%u-%llu", model->writes,
                  commit);
-    } else {
+    } else if (raft_view_can(&model->view, RAFT_CAN_STORE_TEXT)) {
         snprintf(request->text, sizeof request->text, "put top%u w%llu", model->writes, commit);
+    } else { /* Only numbers. The keys of load and bench are lower, those of chaos higher. */
+        snprintf(request->text, sizeof request->text, "put 9%05u %llu", model->writes, commit);
     }
     if (top_model_is_frozen(model) && !model->simulated) {
         raft_text_append(request->text, sizeof request->text, " --timeout 1h");

@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What the dashboard keeps between keys, what it says about a node, and the script that it saves.
+ */
+#include <unistd.h>
+
+#include "top/actions.h"
+#include "top/edit.h"
+#include "top/session.h"
+#include "unit/top_fixture.h"
+
+static int set_up(void **state)
+{
+    (void)state;
+    tf_begin(5);
+    tf_update();
+    return 0;
+}
+
+static void test_write_to_a_program_has_only_numbers(void **state)
+{
+    (void)state;
+    tf_model.view.cluster.lacks = RAFT_PROGRAM_LACKS;
+    expect_run('w', "put 900001 48213");
+    expect_run('w', "put 900002 48213");
+}
+
+/* If the leader were selected instead, the next key could kill it by mistake. */
+static void test_neighbour_of_a_removed_node_is_selected(void **state)
+{
+    struct raft_view *view = &tf_model.view;
+    (void)state;
+    expect_nothing('5');
+    view->nodes_count = 4;
+    tf_update();
+    expect_run('X', "kill n4");
+    expect_nothing('1');
+    memmove(view->nodes, view->nodes + 1, --view->nodes_count * sizeof view->nodes[0]);
+    tf_update();
+    expect_run('X', "kill n2");
+}
+
+static void test_tag_belongs_to_its_node(void **state)
+{
+    (void)state;
+    tf_type("1 1 4 5 2"); /* The second Space removes the tag of n1. */
+    expect_run('x', "stop n4,n5");
+    expect_run('t', "transfer n2");
+    tf_node(5)->id = 6; /* A new node has taken the slot. */
+    expect_run('x', "stop n4");
+}
+
+static void test_editing_keys(void **state)
+{
+    enum { CTRL_A = 1, CTRL_E = 5, CTRL_U = 21, CTRL_W = 23 };
+    static const struct {
+        uint32_t keys[4];
+        const char *text;
+    } cases[] = {
+        {{CTRL_W}, "put \xce\xba "},
+        {{CTRL_W, CTRL_W}, "put "},
+        {{TOP_KEY_LEFT, CTRL_W}, "put \xce\xba b"},
+        {{TOP_KEY_LEFT, CTRL_U}, "b"},
+        {{CTRL_A, TOP_KEY_LEFT, TOP_KEY_BACKSPACE, 'x'}, "xput \xce\xba ab"},
+        {{CTRL_A, CTRL_E, TOP_KEY_DELETE, 'x'}, "put \xce\xba abx"},
+        {{CTRL_W, TOP_KEY_LEFT, TOP_KEY_LEFT, TOP_KEY_DELETE}, "put  "},
+        {{TOP_KEY_PAGE_UP, '\t', TOP_KEY_RIGHT}, "put \xce\xba ab"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct top_edit edit;
+        top_edit_set(&edit, "put \xce\xba ab");
+        for (size_t k = 0; k < 4; k++) {
+            top_edit_key(&edit, cases[i].keys[k]);
+        }
+        assert_string_equal(edit.text, cases[i].text);
+        assert_int_equal(edit.length, strlen(edit.text));
+    }
+}
+
+static void test_page_keys(void **state)
+{
+    static const struct {
+        uint32_t key;
+        int scroll;
+    } steps[] = {{' ', 10},         {TOP_KEY_PAGE_DOWN, 20},
+                 {'j', 21},         {TOP_KEY_DOWN, 22},
+                 {'b', 12},         {TOP_KEY_PAGE_UP, 2},
+                 {'k', 1},          {TOP_KEY_ENTER, 2},
+                 {'g', 0},          {' ', 10},
+                 {TOP_KEY_HOME, 0}, {' ', 10}};
+    static char text[TOP_TEXT_BYTES + 3];
+    (void)state;
+    expect_nothing('?');
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        expect_nothing(steps[i].key);
+        assert_int_equal(tf_model.text.scroll, steps[i].scroll);
+    }
+    tf_type("qm");
+    assert_int_equal(tf_model.text.scroll, 0);
+    memset(text, 'a', sizeof text);
+    text[sizeof text - 1] = 'z';
+    tf_type(" ");
+    top_model_show(&tf_model, "long", text, sizeof text); /* It keeps the end. */
+    assert_string_equal(tf_model.text.bytes + TOP_TEXT_BYTES - 3, "az");
+    assert_int_equal(tf_model.text.scroll, 0);
+}
+
+static void test_roles_of_nodes_without_a_vote(void **state)
+{
+    struct raft_view_node *node = tf_node(1);
+    (void)state;
+    node->member = RAFT_MEMBER_OLD_VOTER;
+    assert_string_equal(top_words_role(node), "follower");
+    node->member = 0;
+    assert_string_equal(top_words_role(node), "no member");
+    node->node.unknown = RAFT_SHM_POLLED; /* A server lists only its voters. */
+    assert_string_equal(top_words_role(node), "no vote");
+    node->process = RAFT_SHM_PROCESS_STOPPING;
+    assert_string_equal(top_words_role(node), "stopping");
+}
+
+static void expect_note(const char *wanted, uint8_t style)
+{
+    char text[256];
+    assert_int_equal(top_words_note(&tf_model, tf_node(1), text, sizeof text), style);
+    assert_string_equal(text, wanted);
+}
+
+static void test_notes_say_how_a_node_ended(void **state)
+{
+    struct raft_view_node *node = tf_node(1);
+    (void)state;
+    node->frozen = true;
+    expect_note("frozen", TOP_YELLOW);
+    node->process = RAFT_SHM_PROCESS_BACKOFF;
+    node->service.exit_code = 99;
+    expect_note("exit code 99, restarts soon", TOP_RED);
+    node->process = RAFT_SHM_PROCESS_DOWN;
+    node->service.exit_code = RAFT_SHM_EXIT_PROGRAM;
+    expect_note("program ended", TOP_RED);
+    node->service.exit_asked = 1;
+    expect_note("stopped", TOP_RED);
+    node->process = RAFT_SHM_PROCESS_UP;
+    tf_model.view.frozen = true;
+    expect_note("", TOP_YELLOW);
+}
+
+static void test_result_stays_for_its_time(void **state)
+{
+    (void)state;
+    top_model_ran(&tf_model, TF_NOW, "kill n9");
+    top_model_tick(&tf_model, TF_NOW + 60 * TF_SECOND);
+    assert_int_equal(tf_model.prompt.state, TOP_RUN_RUNNING);
+    top_model_result(&tf_model, TF_NOW + 60 * TF_SECOND, 4, false, "raftctl: no node\nmore\n");
+    assert_string_equal(tf_model.prompt.result, "no node (exit 4)");
+    top_model_tick(&tf_model, TF_NOW + (60 + TOP_RESULT_SECONDS) * TF_SECOND);
+    assert_int_equal(tf_model.prompt.state, TOP_RUN_FAILED);
+    top_model_tick(&tf_model, TF_NOW + (61 + TOP_RESULT_SECONDS) * TF_SECOND);
+    assert_int_equal(tf_model.prompt.state, TOP_RUN_NONE);
+}
+
+static void test_queue_of_commands_is_bounded(void **state)
+{
+    struct top_actions *actions = top_actions_create("demo");
+    char message[128];
+    (void)state;
+    assert_false(top_actions_add(actions, "put 'open", message, sizeof message));
+    for (int i = 0; i <= TOP_ACTIONS_WAITING; i++) {
+        assert_int_equal(top_actions_add(actions, "status", message, sizeof message),
+                         i < TOP_ACTIONS_WAITING);
+    }
+    top_actions_destroy(&actions);
+}
+
+static void test_script_does_what_was_done(void **state)
+{
+    static const struct {
+        const char *line;
+        int code;
+        const char *script;
+    } cases[] = {
+        {"heal f2", 0, "heal --newest\n"},
+        {"heal f1", 0, "heal f1\n"},
+        {"heal f9", 4, "! heal f9\n"},
+        {"queue create top3-48", 0, "queue create top3-$run\n"},
+        {"queue create top3-48", 1, "! queue create top3-48\n"},
+        {"queue create topic", 0, "queue create topic\n"},
+        {"put \"#$\" '$\\' a\\b", 0, "put \"#\\$\" '$\\' a\\\\b\n"},
+    };
+    static struct top_session session;
+    (void)state;
+    tf_cut(1, 2, 2);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        memset(&session, 0, sizeof session);
+        top_session_add(&session, cases[i].line, cases[i].code, &tf_model.view);
+        assert_string_equal(session.text, cases[i].script);
+    }
+}
+
+static void test_save_replaces_no_file(void **state)
+{
+    static struct top_session session;
+    char path[] = "/tmp/raftctl-session-XXXXXX";
+    char text[256] = "";
+    (void)state;
+    assert_int_equal(close(mkstemp(path)), 0);
+    top_session_add(&session, "freeze", 0, &tf_model.view);
+    int code = top_session_save(&session, "demo", path, text, sizeof text);
+    assert_int_equal(unlink(path), 0);
+    assert_int_equal(code, 1);
+    session.count = 0;
+    assert_int_equal(top_session_save(&session, "demo", path, text, sizeof text), 1);
+    assert_int_equal(unlink(path), -1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(test_write_to_a_program_has_only_numbers, set_up),
+        cmocka_unit_test_setup(test_neighbour_of_a_removed_node_is_selected, set_up),
+        cmocka_unit_test_setup(test_tag_belongs_to_its_node, set_up),
+        cmocka_unit_test_setup(test_editing_keys, set_up),
+        cmocka_unit_test_setup(test_page_keys, set_up),
+        cmocka_unit_test_setup(test_roles_of_nodes_without_a_vote, set_up),
+        cmocka_unit_test_setup(test_notes_say_how_a_node_ended, set_up),
+        cmocka_unit_test_setup(test_result_stays_for_its_time, set_up),
+        cmocka_unit_test_setup(test_queue_of_commands_is_bounded, set_up),
+        cmocka_unit_test_setup(test_script_does_what_was_done, set_up),
+        cmocka_unit_test_setup(test_save_replaces_no_file, set_up),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
