@@ -238,6 +238,11 @@ END
   wait_for state n1=leader state n2=leader
   run -10 raftctl check
   assert_output --regexp "n[12] and n[12] both lead term 1"
+  run -10 raftctl check --save missing/evidence.json
+  assert_output --partial "cannot write missing/evidence.json"
+  run -10 raftctl check --save evidence.json --json
+  assert_equal "$(json '["ok"]' <<< "$output")" False
+  assert_equal "$(json '["checks"][0]["state"], len(value["status"]["nodes"]), value["events"][0]["seq"]' < evidence.json)" "('broken', 2, 1)"
 }
 
 @test "probes: a second leader of a term is a mistake, unless a folder was changed by hand" {
@@ -290,25 +295,23 @@ END
   shows commit None
 }
 
-@test "probes: chaos does not fail a server because its log shows no end of a leader" {
-  printf '%s\n' "run: sh -c 'echo leader {id}; exec sleep 600' {port}" "election_timeout_ms: 50" \
-    "probe: {file: log, role: '^([a-z]+)', term: ' (\\d+)'}" > recipe.yaml
-  raftctl up 2 -d -f recipe.yaml -t 0.1 || true # Neither follows the other.
-  wait_for state n1=leader state n2=leader
-  run -11 raftctl chaos --faults none --for 0.1 -t 1
+# Each run waits for 30 s, the least --timeout for a server, so both run at the same time.
+@test "probes: chaos neither fails nor passes a former leader whose log shows no end" {
+  local rest=("election_timeout_ms: 50" "probe: {file: log, role: '^([a-z]+)', term: ' (\\d+)'}")
+  printf '%s\n' "run: sh -c 'echo leader {id}; exec sleep 600' {port}" "${rest[@]}" > two.yaml
+  printf '%s\n' "run: sh -c 'case {id} in 3) echo follower 2;; *) echo leader {id};; esac; exec sleep 600' {port}" \
+    "${rest[@]}" > three.yaml
+  raftctl -c two up 2 -d -f two.yaml -t 0.1 || true # Neither follows the other.
+  raftctl -c three up 3 -d -f three.yaml -t 0.1 || true # n2 has a majority, but n1 never follows.
+  RAFTCTL_CLUSTER=two wait_for state n1=leader state n2=leader
+  RAFTCTL_CLUSTER=three wait_for state n1=leader leader=n2
+  raftctl -c two chaos --faults none --for 0.1 -t 1 > two.out 2>&1 3>&- &
+  local two=$! code=0
+  run -11 raftctl -c three chaos --faults none --for 0.1 -t 1
+  wait "$two" || code=$?
+  assert_equal "$code" 11
   assert_output --partial "several nodes of the healed cluster say that they lead"
-}
-
-@test "probes: chaos does not pass a former leader that never steps down" {
-  cat > recipe.yaml << 'END'
-run: sh -c 'case {id} in 1) echo leader 1;; 2) echo leader 2;; 3) echo follower 2;; esac; exec sleep 600' {port}
-election_timeout_ms: 50
-probe: {file: log, role: '^([a-z]+)', term: ' (\d+)'}
-END
-  raftctl up 3 -d -f recipe.yaml -t 0.1 || true # n1 never follows.
-  wait_for leader=n2
-  run -11 raftctl chaos --faults none --for 0.1 -t 1
-  assert_output --partial "several nodes of the healed cluster say that they lead"
+  grep -F "several nodes of the healed cluster say that they lead" two.out
 }
 
 @test "probes: the event of a new follower has no term from before" {
