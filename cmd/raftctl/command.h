@@ -25,6 +25,8 @@
 
 struct call;
 
+enum { REAL_RATE_PPM = 1000000 }; /* view->rate if the cluster's clock runs at normal speed */
+
 enum command_flags {
     COMMAND_HIDDEN = 1,       /* internal: not in help, completion or man page */
     COMMAND_NO_CLUSTER = 2,   /* does not look at a cluster: no name is chosen for it */

@@ -12,7 +12,7 @@
 #include "chaos/chaos_choose.h"
 #include "exit_watcher.h"
 
-enum { POLL_MS = 50, JUDGE_MS = 1000, REAL_RATE = 1000000 };
+enum { POLL_MS = 50, JUDGE_MS = 1000 };
 
 /* The default of --timeout is so many election timeouts, but at least CHAOS_PATIENCE_MS. */
 enum { PATIENCE_TIMEOUTS = 30 };
@@ -125,8 +125,8 @@ static void sleep_briefly(struct chaos *chaos)
 uint64_t chaos_timeout_ms(const struct chaos *chaos)
 {
     const struct raft_view *view = chaos->call->view;
-    bool is_slow = view->rate > 0 && view->rate < REAL_RATE;
-    return view->cluster.election_timeout * 1000 / (is_slow ? view->rate : REAL_RATE);
+    bool is_slow = view->rate > 0 && view->rate < REAL_RATE_PPM;
+    return view->cluster.election_timeout * 1000 / (is_slow ? view->rate : REAL_RATE_PPM);
 }
 
 /* Gives the clients the present state of the cluster. Checks that their answers are linearizable:

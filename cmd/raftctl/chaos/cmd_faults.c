@@ -42,14 +42,12 @@ static void print_faults(const struct call *call)
     table_begin(&table, (const char *const[]){"ID", "KIND", "TARGET", "AGE", "ENDS",
                                               call->verbose ? "RULE" : NULL, NULL});
     const struct raft_view *view = call->view;
-    uint32_t count = 0;
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &view->faults.list[i];
         char text[RAFT_SIDES_TEXT];
         if (fault->id == 0) {
             continue;
         }
-        count++;
         table_add(&table, PLAIN, "f%" PRIu64, fault->id);
         table_add(&table, PLAIN, "%.*s", RAFT_FAULT_KIND, fault->kind);
         describe(view, fault, text, sizeof text);
@@ -64,7 +62,7 @@ static void print_faults(const struct call *call)
             table_add(&table, PLAIN, "%s", fault->rule);
         }
     }
-    if (count > 0) {
+    if (table.count > table.columns) { /* more than the headings */
         table_print(&table, stdout, call->colour);
     } else {
         say(call, "no faults in cluster %s", call->paths.name);

@@ -10,8 +10,6 @@
 #include "status/status_table.h"
 #include "view/fields.h"
 
-enum { REAL_RATE_PPM = 1000000 }; /* view->rate if the cluster's clock runs at normal speed */
-
 void status_json_add_link(struct raft_json *to, const struct raft_link *shape)
 {
     static const struct {

@@ -4,8 +4,6 @@
 #include "print.h"
 #include "view/fields.h"
 
-enum { REAL_RATE_PPM = 1000000 }; /* view->rate if the cluster's clock runs at normal speed */
-
 int status_exit(const struct raft_view *view)
 {
     if (view == NULL || (view->health == RAFT_HEALTH_DOWN && !view->supervised)) {

@@ -215,19 +215,17 @@ static int remove_breaks(struct call *call)
 static void print_breaks(const struct call *call)
 {
     struct table table;
-    uint32_t count = 0;
     table_begin(&table, (const char *[]){"ID", "HITS", "BREAKPOINT", NULL});
     table.right = 1 << 1; /* HITS */
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         const struct raft_break *breakpoint = &call->view->breaks.list[i];
         if (breakpoint->id != 0) {
-            count++;
             table_add(&table, PLAIN, "b%" PRIu64, breakpoint->id);
             table_add(&table, PLAIN, "%" PRIu64, call->view->hits[i]);
             table_add(&table, PLAIN, "%s", breakpoint->text);
         }
     }
-    if (count > 0) {
+    if (table.count > table.columns) { /* more than the headings */
         table_print(&table, stdout, call->colour);
     } else {
         say(call, "no breakpoints in cluster %s (raftctl break add POINT)", call->paths.name);

@@ -21,7 +21,7 @@ const struct command command_rate = {
     .run = run_rate,
 };
 
-enum { TIMEOUT_MS = 30000, PPM = 1000000 };
+enum { TIMEOUT_MS = 30000 };
 
 /* Parses "0.1", "5" or "5x". Returns the rate in parts per million of real time. */
 static int64_t read_ppm(const struct call *call)
@@ -30,18 +30,18 @@ static int64_t read_ppm(const struct call *call)
     char *end = NULL;
     double rate = strtod(text, &end);
     end += end != text && *end == 'x' ? 1 : 0;
-    if (end == text || *end != 0 || !isfinite(rate) || rate < 0 || rate > PPM) {
+    if (end == text || *end != 0 || !isfinite(rate) || rate < 0 || rate > REAL_RATE_PPM) {
         fatal(call, EXIT_USAGE, "\"%s\" is no rate: 0.1 is slow motion, 1 is real time", text);
     }
     if (rate == 0) {
         fatal(call, EXIT_USAGE, "rate 0 is raftctl freeze");
     }
-    return (int64_t)(rate * PPM + 0.5);
+    return (int64_t)(rate * REAL_RATE_PPM + 0.5);
 }
 
 static int print_rate(const struct call *call)
 {
-    double rate = (double)raft_shm_rate(call->shm) / PPM;
+    double rate = (double)raft_shm_rate(call->shm) / REAL_RATE_PPM;
     if (call->json) {
         struct raft_json *json = new_object("raftctl.rate/1", call->paths.name);
         raft_json_add_number(json, "rate", rate);
@@ -64,7 +64,7 @@ static int run_rate(struct call *call)
     struct raft_json *request = request_new(call, "rate");
     raft_json_add_integer(request, "ppm", ppm);
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
-    print_change(call, answer, NULL, "rate %g, it was %g", (double)ppm / PPM,
-                 (double)raft_json_integer(answer, "former", PPM) / PPM);
+    print_change(call, answer, NULL, "rate %g, it was %g", (double)ppm / REAL_RATE_PPM,
+                 (double)raft_json_integer(answer, "former", REAL_RATE_PPM) / REAL_RATE_PPM);
     return EXIT_DONE;
 }

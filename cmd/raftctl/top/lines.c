@@ -6,14 +6,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "command.h"
 #include "top/edit.h"
 #include "top/keys.h"
 #include "top/panes.h"
 #include "top/why.h"
 #include "top/words.h"
 #include "view/fields.h"
-
-enum { REAL_RATE_PPM = 1000000 }; /* view->rate if the cluster's clock runs at normal speed */
 
 /* Adds a piece to the summary if it fits and is not empty. The most important pieces come first. */
 __attribute__((format(printf, 3, 4))) static void add_piece(struct top_pen *pen, uint8_t style,
