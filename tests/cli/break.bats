@@ -20,6 +20,18 @@ teardown() { cluster_down; }
   assert_output "no breakpoints in cluster default (raftctl break add POINT)"
 }
 
+@test "each filter leaves out the messages that it does not name" {
+  raftctl up 3 --frozen -d
+  for filter in "-n n2 -p n1 --type vote --if term<5" "-n n1 -p n2" "-n n2 -p n3" "-n n3" "--type append" "--if term>5"; do
+    # shellcheck disable=SC2086 # several options
+    raftctl break add before-send --then mark $filter --skip 7 --count 8
+  done
+  raftctl step n2 # It asks n1 and n3 for their votes.
+  run -0 raftctl break ls --json
+  assert_equal "$(json ' and [one["hits"] for one in value["breakpoints"]]' <<< "$output")" "[1, 0, 1, 0, 0, 0]"
+  assert_output --partial '"skip":7,"count":8,"once":false'
+}
+
 @test "break --then drop, --skip and --count" {
   cluster_up 3
   seq=$(seq_of break add before-process --type append --then drop --skip 1 --count 2)

@@ -14,6 +14,12 @@ teardown() { cluster_down; }
   run -0 raftctl assert leader frozen break=b1 "not commit>=1"
   run -0 raftctl status followers -o substate
   refute_output --partial prepared
+  raftctl break rm b1
+  raftctl break add term=99 --then mark
+  raftctl break add commit=1 --count 1
+  run -0 raftctl continue --wait --json
+  assert_output --regexp '"break":"b3","node":"n[1-3]"'
+  run -1 raftctl continue --wait # b2 stops nothing, and b3 is used up.
   run -0 raftctl continue
   assert_output --regexp '^thawed  seq [0-9]+$'
   run -0 raftctl wait "commit>=1"

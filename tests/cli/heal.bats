@@ -53,13 +53,17 @@ teardown() { cluster_down; }
   assert_output --regexp '^nothing to heal: n1 has no fault  seq [0-9]+$'
   raftctl partition cut n4-n5 --add
   raftctl partition cut n1-n4 --add
-  run -4 raftctl heal f1 f99
+  run -4 raftctl heal f1 f4
   run -0 raftctl heal f1 n5
   assert_output --regexp '^healed f1,n5  seq [0-9]+$'
   run -0 raftctl faults
   assert_output --partial "n1-n4"
   refute_output --partial "n2-n3"
   refute_output --partial "n4-n5"
+  run -0 raftctl heal f1
+  assert_output --partial "nothing to heal: f1 ended before"
+  run -0 raftctl heal n2 n2,n3 --json
+  assert_equal "$(json '["nodes"]' <<< "$output")" "['n2', 'n3']"
 }
 
 @test "heal refuses an unknown fault" {

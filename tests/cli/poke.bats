@@ -14,6 +14,9 @@ terms() { raftctl log "$1" --json | grep -o '"term":[0-9]*' | cut -d: -f2 | past
   assert_equal "$(raftctl status n2 -o term,vote | tr '\t' ' ')" "5 n3"
   raftctl poke n2 log=1,1,4,4
   assert_equal "$(terms n2)" 1,1,4,4
+  assert_equal "$(raftctl status n2 -o term,vote | tr '\t' ' ')" "5 n3"
+  raftctl poke n2 log=5:5
+  assert_equal "$(terms n2)" 1,1,4,4,5
   raftctl poke n2 log=3:2,5
   assert_equal "$(terms n2)" 1,1,2,5
   run -0 raftctl poke n2 log=1,1,2,5

@@ -22,6 +22,8 @@ teardown() { cluster_down; }
   raftctl rate 1
   run -0 raftctl status
   refute_line --index 0 --partial rate
+  raftctl freeze
+  assert_equal "$(raftctl rate)/$(raftctl -q rate)/$(raftctl rate --json | json "['frozen']")" "1, frozen/1/True"
 }
 
 @test "rate refuses what is no rate, or out of bounds" {

@@ -36,6 +36,8 @@ teardown() { cluster_down; }
   assert_line --index 0 "n2 ran its election timer"
   run -0 raftctl step n3
   assert_line --index 0 --partial "n3 processed vote from n2"
+  run -0 raftctl step n1 --json
+  assert_equal "$(json '["node"], value["input"]["text"][:22], len(value["sent"])' <<< "$output")" "('n1', 'processed vote from n2', 1)"
   run -0 raftctl step -n 3 --json
   assert_equal "${#lines[@]}" 3
   is_json_lines <<< "$output"
@@ -58,6 +60,8 @@ teardown() { cluster_down; }
   run -0 raftctl step --all
   assert_output ""
   raftctl campaign n1
+  run -1 raftctl step --all --count 1
+  assert_line --partial "inputs still wait"
   run -0 raftctl step --all
   assert_line "  role candidate -> leader"
   run -0 raftctl held

@@ -109,6 +109,8 @@
     check("a paused node", $("stage").textContent.includes("paused"), true);
     check("a snapshot", $("state").textContent.includes("after index 40: 2 3"), true);
     check("a learner and a removed node", /learner.*no member/.test($("state").textContent), true);
+    const outsider = (source) => roleText({ voters: [2], learners: [], nodes: [], still: [] }, { role: "follower", source }, 0);
+    check("a server without a vote", [outsider("probes"), outsider("messages")].join(), "no vote,no member");
     check("what is inferred", ["stage", "state"].every((id) => $(id).textContent.includes("As the messages last showed it")), true);
     check("a frozen cluster", $("clock").textContent.startsWith("frozen"), true);
     show(film, 0);
