@@ -102,6 +102,22 @@ END
   wait $! || true
 }
 
+@test "trace --json says that messages were overwritten" {
+  "$RAFTCTL_BIN" --json trace --all > "$RAFTCTL_HOME/trace" 2> "$RAFTCTL_HOME/errors" 3>&- &
+  local pid=$!
+  until [[ -s $RAFTCTL_HOME/trace ]]; do poll_pause; done
+  kill -STOP "$pid"
+  "$RAFTCTL_BIN" load --rate 2000 > /dev/null 3>&- &
+  run raftctl trace --all -n 2000 # 4000 records do not fit into three rings.
+  kill -CONT "$pid"
+  kill $!
+  wait $! || true
+  raftctl down
+  wait "$pid"
+  is_json_lines < "$RAFTCTL_HOME/trace"
+  grep -q 'warning: [1-9][0-9]* messages were overwritten' "$RAFTCTL_HOME/errors"
+}
+
 @test "trace marks messages on a cut link as lost" {
   raftctl partition isolate n3
   raftctl wait leader
@@ -123,6 +139,9 @@ END
 @test "trace says why it prints nothing" {
   run -0 raftctl trace --type timeout_now --for 100ms
   assert_output --partial "no such message came"
+  refute_output --partial warning
+  run -0 raftctl trace --type vote,chunk --for 1ms
+  assert_line --regexp 'warning: .* chunk'
   raftctl freeze
   run -0 raftctl trace --for 100ms
   assert_output --partial "time stands still, so no message arrives: raftctl thaw lets it go on"

@@ -230,6 +230,13 @@ static uint32_t read_types(const struct call *call)
     if (text != NULL && raft_break_read_types(&wanted, text, message, sizeof message) != RAFT_OK) {
         fatal(call, EXIT_USAGE, "%s", message);
     }
+    for (uint32_t type = RAFT_BREAK_REQUEST; wanted.types >> type != 0; type++) {
+        if ((wanted.types >> type & 1) != 0 && type != RAFT_BREAK_HEARTBEAT) {
+            (void)complain(call, EXIT_DONE,
+                           "warning: the type %s is only for break, and is never shown here",
+                           raft_break_type_name(type));
+        }
+    }
     return (uint32_t)wanted.types;
 }
 
