@@ -373,7 +373,9 @@ static bool parse_term(struct parser *parser, struct raft_condition_term *term)
         return (term->kind == RAFT_CONDITION_FROZEN && !is_node_next(parser)) ||
                parse_node(parser, term);
     case REGEX:
-        return parse_regex(parser, term);
+        return rest[*rest == '='] == 0
+                   ? parse_regex(parser, term)
+                   : refuse(parser, "needs a space before the regular expression:", term->text);
     }
     return false;
 }

@@ -4,67 +4,69 @@
  */
 #include "condition_fixture.h"
 
+/* The value of each term in the cluster of open_mixed(). */
+static const struct {
+    const char *text;
+    bool value;
+} values[] = {
+    {"leader", true},
+    {"leader=n1", true},
+    {"leader=1", true},
+    {"leader=n2", false},
+    {"leader!=n2", true},
+    {"leader!=n1", false},
+    {"leader=n9", false},
+    {"no-leader", false},
+    {"not no-leader", true},
+    {"quorum", true},
+    {"term>=3", true},
+    {"term>=4", false},
+    {"term=3", true},
+    {"term>3", false},
+    {"term<4", true},
+    {"term<=2", false},
+    {"term!=2", true},
+    {"commit>=10", true},
+    {"commit>=11", false},
+    {"commit+0", true},
+    {"commit+1", false},
+    {"converged", false},
+    {"healed", true},
+    {"up n1", true},
+    {"up all", false},
+    {"up !n4", true},
+    {"up 1-3", true},
+    {"down n4", true},
+    {"down n4,n5", false},
+    {"down n9", false},
+    {"up n9", false},
+    {"paused n1", false},
+    {"paused paused", false},
+    {"frozen n1", false},
+    {"frozen", false},
+    {"not frozen", true},
+    {"frozen | up n1", true},
+    {"break", false},
+    {"break=b1", false},
+    {"state n1=leader", true},
+    {"state n2,n3=follower", true},
+    {"state n5=candidate", true},
+    {"state n4=follower", false},
+    {"substate n5=pre_vote", true},
+    {"substate n5=voting", false},
+    {"last !n4>=0", true},
+    {"last n1,n2,!n2!=999", true},
+    {"event nothing-like-this", false},
+};
+
 static void terms_mean_what_the_manual_says(void **state)
 {
     (void)state;
-    static const struct {
-        const char *text;
-        bool value;
-    } rows[] = {
-        {"leader", true},
-        {"leader=n1", true},
-        {"leader=1", true},
-        {"leader=n2", false},
-        {"leader!=n2", true},
-        {"leader!=n1", false},
-        {"leader=n9", false},
-        {"no-leader", false},
-        {"not no-leader", true},
-        {"quorum", true},
-        {"term>=3", true},
-        {"term>=4", false},
-        {"term=3", true},
-        {"term>3", false},
-        {"term<4", true},
-        {"term<=2", false},
-        {"term!=2", true},
-        {"commit>=10", true},
-        {"commit>=11", false},
-        {"commit+0", true},
-        {"commit+1", false},
-        {"converged", false},
-        {"healed", true},
-        {"up n1", true},
-        {"up all", false},
-        {"up !n4", true},
-        {"up 1-3", true},
-        {"down n4", true},
-        {"down n4,n5", false},
-        {"down n9", false},
-        {"up n9", false},
-        {"paused n1", false},
-        {"paused paused", false},
-        {"frozen n1", false},
-        {"frozen", false},
-        {"not frozen", true},
-        {"frozen | up n1", true},
-        {"break", false},
-        {"break=b1", false},
-        {"state n1=leader", true},
-        {"state n2,n3=follower", true},
-        {"state n5=candidate", true},
-        {"state n4=follower", false},
-        {"substate n5=pre_vote", true},
-        {"substate n5=voting", false},
-        {"last !n4>=0", true},
-        {"last n1,n2,!n2!=999", true},
-        {"event nothing-like-this", false},
-    };
     struct fixture fixture;
     open_mixed(&fixture);
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        if (holds(&fixture, rows[i].text) != rows[i].value) {
-            fail_msg("%s should be %s", rows[i].text, rows[i].value ? "true" : "false");
+    for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
+        if (holds(&fixture, values[i].text) != values[i].value) {
+            fail_msg("%s should be %s", values[i].text, values[i].value ? "true" : "false");
         }
     }
     fixture_close(&fixture);
@@ -181,6 +183,10 @@ static void an_error_names_the_wrong_word(void **state)
         {"state n1=boss", "no such state"},
         {"substate n1=boss", "no such substate"},
         {"event", "needs a regular expression"},
+        {"event=killed no-leader", "needs a space"},
+        {"break=0", "needs a breakpoint"},
+        {"not up majority", "at random"},
+        {"last n1+1", "comparison"},
         {"event (", "bad regular expression"},
         {"quorum=3", "takes no value"},
     };
@@ -207,7 +213,7 @@ static void too_many_terms_are_refused(void **state)
     }
     struct raft_condition *condition = NULL;
     char message[200] = "";
-    assert_int_equal(raft_condition_parse(40, words, 0, &condition, message, sizeof message),
+    assert_int_equal(raft_condition_parse(33, words, 0, &condition, message, sizeof message),
                      RAFT_INVALID);
     assert_int_equal(raft_condition_parse(32, words, 0, &condition, message, sizeof message),
                      RAFT_OK);
