@@ -45,11 +45,6 @@ bool raft_reasons_find(const struct raft_view *view, const struct raft_elections
            explain_candidate(&present, reason) || explain_timeout(&present, reason);
 }
 
-static bool is_up(const struct raft_view_node *node)
-{
-    return node->process == RAFT_SHM_PROCESS_UP;
-}
-
 /* Has no message passed between the nodes? The field `sent` is of no use here: it also counts the
  * hello messages between the adapters. */
 static bool are_all_silent(const struct raft_view *view)
@@ -57,8 +52,8 @@ static bool are_all_silent(const struct raft_view *view)
     bool is_silent = !view->frozen;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_shm_node *record = &view->nodes[i].node;
-        is_silent &= is_up(&view->nodes[i]) && record->received == 0 && record->held_out == 0 &&
-                     !raft_view_knows(&view->nodes[i], RAFT_KNOWN_TERM);
+        is_silent &= raft_view_is_up(&view->nodes[i]) && record->received == 0 &&
+                     record->held_out == 0 && !raft_view_knows(&view->nodes[i], RAFT_KNOWN_TERM);
         for (size_t k = 0; k < RAFT_DROP_COUNT; k++) {
             is_silent &= record->dropped[k] == 0;
         }
@@ -69,7 +64,7 @@ static bool are_all_silent(const struct raft_view *view)
 static bool explain_foundings(const struct raft_view *view, struct raft_reason *reason)
 {
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        if (is_up(&view->nodes[i]) && raft_view_has_other_founding(&view->nodes[i])) {
+        if (raft_view_is_up(&view->nodes[i]) && raft_view_has_other_founding(&view->nodes[i])) {
             *reason =
                 (struct raft_reason){.kind = RAFT_REASON_STARTING,
                                      .text = "The nodes have the data of different foundings.",
@@ -100,7 +95,7 @@ static bool explain_probes(const struct raft_view *view, struct raft_reason *rea
     bool names_other = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        answering += is_up(node) && node->cause.kind != RAFT_SHM_CAUSE_SILENT ? 1 : 0;
+        answering += raft_view_is_up(node) && node->cause.kind != RAFT_SHM_CAUSE_SILENT ? 1 : 0;
         names_other |= node->names_other;
         leaders += raft_view_has_role(node, RAFT_ROLE_LEADER) ? 1 : 0;
     }
@@ -187,7 +182,7 @@ static uint32_t count_left(const struct present *present)
             enum raft_answer answer = raft_elections_vote(present->list[c], node);
             has_voted |= answer == RAFT_ANSWER_GRANTED || answer == RAFT_ANSWER_COUNTED;
         }
-        left += is_up(node) && raft_view_is_voter(node) && !has_voted ? 1 : 0;
+        left += raft_view_is_up(node) && raft_view_is_voter(node) && !has_voted ? 1 : 0;
     }
     return left;
 }
@@ -278,7 +273,7 @@ static bool explain_candidate(const struct present *present, struct raft_reason 
         const struct raft_candidacy *candidacy = present->list[i];
         const struct raft_view_node *node = raft_view_find(present->view, candidacy->id);
         uint32_t given = count_given(present->view, candidacy);
-        if (node != NULL && is_up(node) && raft_view_knows(node, RAFT_KNOWN_VOTE) &&
+        if (node != NULL && raft_view_is_up(node) && raft_view_knows(node, RAFT_KNOWN_VOTE) &&
             candidacy->end == 0 && given > most) {
             best = candidacy;
             most = given;
@@ -325,8 +320,8 @@ static bool explain_timeout(const struct present *present, struct raft_reason *r
     bool has_timers = true;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        has_timers &= !is_up(node) || raft_view_knows(node, RAFT_KNOWN_TIMER);
-        bool waits = is_up(node) && node->has_record && raft_view_is_voter(node) &&
+        has_timers &= !raft_view_is_up(node) || raft_view_knows(node, RAFT_KNOWN_TIMER);
+        bool waits = raft_view_is_up(node) && node->has_record && raft_view_is_voter(node) &&
                      (view->frozen || !node->frozen) && node->node.election_deadline != 0 &&
                      node->node.election_deadline < NEVER;
         if (waits && (!first || node->node.election_deadline < first->node.election_deadline)) {

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "raft/config.h"
 #include "recorder/reasons.h"
 
@@ -57,11 +58,6 @@ static void set_advice(struct raft_reason *reason, const char *more)
     (void)snprintf(reason->more, sizeof reason->more, "%s", more);
 }
 
-static bool is_up(const struct raft_view_node *node)
-{
-    return node->process == RAFT_SHM_PROCESS_UP;
-}
-
 /* Names a voter that is up but has no vote, if the quorum is missing. */
 static bool explain_lost_data(const struct raft_view *view, struct raft_reason *reason)
 {
@@ -73,9 +69,10 @@ static bool explain_lost_data(const struct raft_view *view, struct raft_reason *
         const struct raft_view_node *node = &view->nodes[i];
         if (raft_view_is_voter(node)) {
             voteless = voteless == 0 && raft_view_lacks_vote(node) ? node->id : voteless;
-            able += is_up(node) && !raft_view_lacks_vote(node) ? 1 : 0;
+            able += raft_view_is_up(node) && !raft_view_lacks_vote(node) ? 1 : 0;
             has_silent |= node->is_silent;
-            can_return |= !is_up(node) && node->service.exit_code != RAFT_SHM_EXIT_CORRUPT;
+            can_return |=
+                !raft_view_is_up(node) && node->service.exit_code != RAFT_SHM_EXIT_CORRUPT;
         }
     }
     if (voteless == 0) {
@@ -108,7 +105,8 @@ static bool explain_down(const struct raft_view *view, struct raft_reason *reaso
     }
     for (uint32_t i = 0; i < view->nodes_count && reason->more[0] == '\0'; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        if (!is_up(node) && raft_view_is_voter(node) && node->service.failure[0] != '\0') {
+        if (!raft_view_is_up(node) && raft_view_is_voter(node) &&
+            node->service.failure[0] != '\0') {
             (void)snprintf(reason->more, sizeof reason->more, "n%u: %s", node->id,
                            node->service.failure);
             reason->node = node->id;
@@ -119,10 +117,10 @@ static bool explain_down(const struct raft_view *view, struct raft_reason *reaso
                           "%u of %u nodes are up, and the quorum is not known.", view->up,
                           view->nodes_count);
     }
-    return set_reason(reason, RAFT_REASON_DOWN, "%u of %u %s are up, a quorum is %u%s.",
-                      view->voters_up, view->voters,
-                      view->nodes_count != view->voters ? "voters" : "nodes", view->quorum,
-                      raft_view_premise(view));
+    return set_reason(
+        reason, RAFT_REASON_DOWN, "%u of %u %s are up, a quorum is %u%s.", view->voters_up,
+        view->voters, view->nodes_count != view->voters ? "voters" : "nodes", view->quorum,
+        view->joint ? ", and a majority of the outgoing members" : raft_view_premise(view));
 }
 
 /* -- disks and networks -------------------------------------------------------------------------*/
@@ -162,20 +160,18 @@ static bool describe_worst_cause(const struct raft_view *view, enum raft_reason_
     uint32_t count = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        if (is_up(node) && node->cause.kind != RAFT_SHM_CAUSE_NONE &&
+        if (raft_view_is_up(node) && node->cause.kind != RAFT_SHM_CAUSE_NONE &&
             (worst == NULL || node->cause.kind < worst->cause.kind)) {
             worst = node;
         }
     }
     for (uint32_t i = 0; i < view->nodes_count && worst != NULL; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        size_t used = strlen(names);
         bool is_same = node->cause.kind == worst->cause.kind &&
                        (node->cause.kind < RAFT_SHM_CAUSE_SILENT ||
                         strcmp(node->cause.text, worst->cause.text) == 0);
-        if (is_up(node) && is_same && ++count <= 3) {
-            (void)snprintf(names + used, sizeof names - used, "%sn%u", count > 1 ? ", " : "",
-                           node->id);
+        if (raft_view_is_up(node) && is_same && ++count <= 3) {
+            raft_text_append(names, sizeof names, "%sn%u", count > 1 ? ", " : "", node->id);
         }
     }
     if (worst == NULL) {
@@ -191,7 +187,7 @@ static bool explain_unable_majority(const struct raft_view *view, struct raft_re
     uint32_t able = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        able += is_up(node) && raft_view_is_voter(node) && !is_unable(view, node) ? 1 : 0;
+        able += raft_view_is_up(node) && raft_view_is_voter(node) && !is_unable(view, node) ? 1 : 0;
     }
     return able < view->quorum && describe_worst_cause(view, RAFT_REASON_NODES, reason);
 }
@@ -232,7 +228,7 @@ static bool is_frozen_alone(const struct raft_view *view, const struct raft_view
 static bool is_linked(const struct raft_view *view, const struct raft_view_node *one,
                       const struct raft_view_node *other)
 {
-    return one == other || (is_up(other) && !is_frozen_alone(view, other) &&
+    return one == other || (raft_view_is_up(other) && !is_frozen_alone(view, other) &&
                             !raft_faults_is_cut(&view->faults, view->now, one->id, other->id) &&
                             !raft_faults_is_cut(&view->faults, view->now, other->id, one->id));
 }
@@ -252,7 +248,7 @@ uint32_t raft_reasons_reached(const struct raft_view *view, const struct raft_vi
 static bool reaches_majority(const struct raft_view *view, const struct raft_view_node *node)
 {
     uint32_t old = raft_config_count(&view->config, RAFT_MEMBER_OLD_VOTER);
-    return is_up(node) && !is_frozen_alone(view, node) &&
+    return raft_view_is_up(node) && !is_frozen_alone(view, node) &&
            raft_reasons_reached(view, node, RAFT_MEMBER_VOTER) >= view->quorum &&
            (old == 0 || raft_reasons_reached(view, node, RAFT_MEMBER_OLD_VOTER) > old / 2);
 }
@@ -274,9 +270,9 @@ static bool describe_missing_majority(const struct raft_view *view, const char *
                           "No node reaches %u of %u %s%s, as a leader must%s.", view->quorum,
                           view->voters, noun, ways, raft_view_premise(view));
     }
-    if (!is_up(leader) || is_frozen_alone(view, leader)) {
+    if (!raft_view_is_up(leader) || is_frozen_alone(view, leader)) {
         return set_reason(reason, RAFT_REASON_CUT, "n%u leads, but it is %s.", leader->id,
-                          is_up(leader) ? "frozen" : raft_view_process_name(leader));
+                          raft_view_is_up(leader) ? "frozen" : raft_view_process_name(leader));
     }
     uint32_t reached = raft_reasons_reached(view, leader, RAFT_MEMBER_VOTER);
     if (reached >= view->quorum) {
@@ -304,13 +300,14 @@ static bool explain_cut(const struct raft_view *view, struct raft_reason *reason
                           raft_faults_is_cut(&view->faults, view->now, other->id, node->id);
         }
         bool votes = (node->member & RAFT_MEMBER_VOTER) != 0;
-        running += votes && is_up(node) && !node->is_silent && !is_frozen_alone(view, node) ? 1 : 0;
+        running +=
+            votes && raft_view_is_up(node) && !node->is_silent && !is_frozen_alone(view, node) ? 1
+                                                                                               : 0;
         bool can_lead = view->leader == 0 ? raft_view_is_voter(node) : node->id == view->leader;
         if (can_lead && reaches_majority(view, node)) {
             return false;
         }
     }
-    reason->more[0] = '\0';
     if (running < view->voters) {
         (void)snprintf(reason->more, sizeof reason->more, "%s%u of %u voters run%s.",
                        running < view->quorum ? "Only " : "", running, view->voters,

@@ -110,6 +110,11 @@ const char *raft_view_member_name(uint32_t flags);
 /* The name of its process state, or "silent". */
 const char *raft_view_process_name(const struct raft_view_node *node);
 
+static inline bool raft_view_is_up(const struct raft_view_node *node)
+{
+    return node->process == RAFT_SHM_PROCESS_UP;
+}
+
 /* Has the node no process? */
 static inline bool raft_view_is_down(const struct raft_view_node *node)
 {
