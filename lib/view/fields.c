@@ -185,8 +185,7 @@ const char *raft_field_headline_term(const struct raft_view *view,
     if (leader == NULL) {
         return raft_field_highest(view, RAFT_KNOWN_TERM, text);
     }
-    snprintf(text, RAFT_FIELD_NUMBER_BYTES,
-             raft_view_knows(leader, RAFT_KNOWN_TERM) ? "%" PRIu64 : "-", leader->node.term);
+    raft_field_print(raft_field_find("term", 4), view, leader, text, RAFT_FIELD_NUMBER_BYTES);
     return text;
 }
 
@@ -349,14 +348,13 @@ static void print_held(const struct raft_field_cell *cell)
 
 static void print_faults(const struct raft_field_cell *cell)
 {
-    size_t used = 0;
     write_text(cell, "-");
-    for (uint32_t i = 0; i < RAFT_FAULTS_MAX && used < cell->bytes; i++) {
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &cell->view->faults.list[i];
         if (raft_field_has_fault(fault, cell->node->slot)) {
-            int added = snprintf(cell->text + used, cell->bytes - used, "%sf%" PRIu64,
-                                 used == 0 ? "" : ",", fault->id);
-            used += added < 0 ? 0 : (size_t)added;
+            size_t used = cell->text[0] == '-' ? 0 : strlen(cell->text);
+            snprintf(cell->text + used, cell->bytes - used, "%sf%" PRIu64, used == 0 ? "" : ",",
+                     fault->id);
         }
     }
 }

@@ -244,22 +244,19 @@ static bool is_in(const struct raft_view *view, uint32_t i, const struct item *i
 
 static enum raft_error check_ids_exist(struct choice *choice, const struct item *item)
 {
-    for (raft_id id = item->first; id <= item->last; id++) {
-        if (raft_view_find(choice->view, id) == NULL) {
+    for (uint64_t id = item->first; id <= item->last; id++) {
+        if (raft_view_find(choice->view, (raft_id)id) == NULL) {
             char has[128];
             char name[sizeof item->text + 1];
             raft_target_describe(choice->view, has, sizeof has);
             /* A number that is too large for an id is shown as it was typed. */
-            snprintf(name, sizeof name, "n%u", id);
+            snprintf(name, sizeof name, "n%u", (raft_id)id);
             if (id == UINT32_MAX) {
                 snprintf(name, sizeof name, "n%s", item->text + (item->text[0] == 'n' ? 1 : 0));
             }
             snprintf(choice->message, choice->message_bytes, "no node %s in cluster %s (it has %s)",
                      name, choice->view->name, has);
             return RAFT_NOT_FOUND;
-        }
-        if (id == UINT32_MAX) {
-            break;
         }
     }
     return RAFT_OK;

@@ -223,8 +223,7 @@ void web_serve(struct web *web, struct web_connection *connection, short events)
     if ((events & (POLLIN | POLLHUP | POLLERR)) != 0 && !receive(web, connection)) {
         return;
     }
-    if ((events & POLLOUT) != 0 &&
-        (connection->phase == WEB_ANSWERING || connection->phase == WEB_STREAMING)) {
+    if ((events & POLLOUT) != 0) {
         transmit(web, connection);
     }
 }
