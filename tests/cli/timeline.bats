@@ -32,6 +32,13 @@ assert any(node["spans"][-1]["state"] == "down" for node in nodes)' <<< "$output
   raftctl pause n2
   run -0 raftctl timeline --last 1h
   assert_line --regexp '^n2 .*P\.*$'
+  run -0 raftctl --json timeline --last 1ms
+  python3 -c '
+import datetime, json, sys
+for node in json.load(sys.stdin)["nodes"]:
+    times = node["spans"][0]["from"], node["spans"][-1]["to"]
+    begin, end = (datetime.datetime.strptime(time, "%Y-%m-%dT%H:%M:%S.%f%z") for time in times)
+    assert end - begin == datetime.timedelta(milliseconds=1), times' <<< "$output"
   raftctl resume n2
 }
 

@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "raft/persist.h"
 #include "recorder/reasons.h"
 #include "shm/layout.h"
 #include "unit/view_fixture.h"
@@ -142,6 +143,60 @@ static void the_cluster_names_the_nodes_with_the_worst_trouble(void **state)
     expect_view(RAFT_REASON_DOWN, "1 of 3 nodes are up, a quorum is 2.");
 }
 
+static void each_cause_has_its_limit(void **state)
+{
+    enum { NOW = 1000000000, LONG = NOW - RAFT_DISK_HANGS * 10000000 };
+    static const struct {
+        struct raft_shm_node record;
+        enum raft_shm_cause_kind kind;
+    } rows[] = {
+        {{.send_error = EPERM, .send_failed = NOW - 999999}, RAFT_SHM_CAUSE_NETWORK},
+        {{.send_error = EPERM, .send_failed = NOW - 1000000}, RAFT_SHM_CAUSE_NONE},
+        {{.waiting = NOW - 2000000}, RAFT_SHM_CAUSE_NONE},
+        {{.waiting = NOW - 2000001}, RAFT_SHM_CAUSE_WAITS},
+        {{.waiting = LONG, .election_timeout = 10000000, .last = 1}, RAFT_SHM_CAUSE_NONE},
+        {{.waiting = LONG - 1, .election_timeout = 10000000, .last = 1}, RAFT_SHM_CAUSE_WAITS},
+        {{.waiting = RAFT_SHM_WAITS_FOR_VOTE, .lost = 1}, RAFT_SHM_CAUSE_NO_VOTE},
+        {{.waiting = RAFT_SHM_WAITS_AS_COPY}, RAFT_SHM_CAUSE_NO_VOTE},
+        {{.waiting = RAFT_SHM_WAITS_FOREIGN}, RAFT_SHM_CAUSE_FOREIGN},
+        {{.unknown = RAFT_SHM_SILENT, .disk_full = 1}, RAFT_SHM_CAUSE_SILENT},
+        {{.election_timeout = 1}, RAFT_SHM_CAUSE_JOINS},
+        {{.election_timeout = 1, .leader = 1}, RAFT_SHM_CAUSE_NONE},
+        {{.election_timeout = 1, .config.count = 1}, RAFT_SHM_CAUSE_NONE},
+        {{.election_timeout = 1, .unknown = RAFT_KNOWN_LOG}, RAFT_SHM_CAUSE_NONE},
+    };
+    (void)state;
+    raft_shm_clock_write(fixture.shm, &(struct raft_shm_clock){.epoch = 1, .base_virtual = NOW});
+    assert_int_equal(raft_shm_now(fixture.shm), NOW);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct raft_shm_cause cause;
+        raft_shm_cause(fixture.shm, 1, &rows[i].record, &cause);
+        assert_int_equal(cause.kind, rows[i].kind);
+    }
+}
+
+static void a_disk_is_judged_by_the_clock_of_the_cluster(void **state)
+{
+    struct raft_shm_disk disk;
+    struct raft_shm_node record = follower();
+    (void)state;
+    write_for(1, 900 * MS, 600 * MS, 700 * MS);
+    raft_shm_disk_read(fixture.shm, 1, &disk);
+    assert_int_equal(disk.last / 1000, 700);
+    assert_int_equal(disk.present, 0);
+    record.lost = 7;
+    expect_cause(&record, RAFT_SHM_CAUSE_REPAIRS, "the disk has lost entries up to 7");
+    record.lost = 0;
+    raft_shm_set_rate(fixture.shm, 500000); /* The election timeout takes a second. */
+    expect_cause(&record, RAFT_SHM_CAUSE_NONE, "");
+    fixture.shm->table->disks[1].count = RAFT_SHM_WRITES - 1;
+    raft_shm_disk_read(fixture.shm, 1, &disk);
+    assert_int_equal(disk.least, 0);
+    raft_shm_disk_clear(fixture.shm, 1);
+    raft_shm_disk_read(fixture.shm, 1, &disk);
+    assert_int_equal(disk.last, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -151,6 +206,9 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(other_causes_follow_from_the_record, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_cluster_names_the_nodes_with_the_worst_trouble, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(each_cause_has_its_limit, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_disk_is_judged_by_the_clock_of_the_cluster, set_up,
                                         tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -303,6 +303,50 @@ static void a_long_run_keeps_its_newest_elections(void **state)
     raft_elections_free(&elections);
 }
 
+static void the_longest_gaps_are_kept(void **state)
+{
+    static struct raft_leaderless gaps[RAFT_LEADERLESS_MAX];
+    const struct raft_leaderless_run run = {
+        .timeline = &report.timeline, .elections = &report.elections, .view = &view};
+    (void)state;
+    turn(1, RAFT_ROLE_LEADER, 1, 1);
+    for (uint64_t i = 1; i <= 30; i++) { /* The lengths are 1 to 30, in a mixed order. */
+        turn(1, RAFT_ROLE_FOLLOWER, i, 100 * i - i * 7 % 31);
+        turn(1, RAFT_ROLE_LEADER, i + 1, 100 * i);
+    }
+    raft_timeline_end(&report.timeline, &view, 4000);
+    assert_int_equal(raft_leaderless_find(&run, gaps), RAFT_LEADERLESS_MAX);
+    for (uint32_t i = 0; i < RAFT_LEADERLESS_MAX; i++) {
+        assert_int_equal(gaps[i].end - gaps[i].begin, 30 - i);
+    }
+}
+
+static void a_fault_is_named_if_it_lasts_a_fifth_of_the_gap(void **state)
+{
+    static const struct {
+        uint64_t begin, end;
+        bool is_named;
+    } rows[] = {{1, 120, true},  {1, 119, false},   {180, 0, true},
+                {181, 0, false}, {181, 900, false}, {1, 50, false}};
+    static struct raft_leaderless gaps[RAFT_LEADERLESS_MAX];
+    static struct raft_leaderless_fault fault = {.text = "loss"};
+    const struct raft_leaderless_run run = {&report.timeline, &report.elections, &view, 1, &fault};
+    (void)state;
+    turn(1, RAFT_ROLE_LEADER, 1, 1);
+    process(1, RAFT_SHM_PROCESS_PAUSED, 100); /* Two of three nodes are enough. */
+    process(1, RAFT_SHM_PROCESS_UP, 200);
+    raft_timeline_end(&report.timeline, &view, 1000);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        fault.begin = rows[i].begin;
+        fault.end = rows[i].end;
+        assert_int_equal(raft_leaderless_find(&run, gaps), 1);
+        assert_int_equal(gaps[0].count, 2 + rows[i].is_named);
+        assert_int_equal(strstr(gaps[0].reasons[1], "loss") != NULL, rows[i].is_named);
+    }
+    assert_string_equal(gaps[0].reasons[0], "n1 had led term 1. Why that ended: it was paused.");
+    assert_string_equal(gaps[0].reasons[1], "Then n1 went on as the leader of term 1.");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -320,6 +364,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_refusal_of_an_older_request_is_no_answer, begin, finish),
         cmocka_unit_test_setup_teardown(a_node_of_unknown_role_may_lead, begin, finish),
         cmocka_unit_test_setup_teardown(a_role_that_was_never_seen_is_unknown_from_the_start, begin,
+                                        finish),
+        cmocka_unit_test_setup_teardown(the_longest_gaps_are_kept, begin, finish),
+        cmocka_unit_test_setup_teardown(a_fault_is_named_if_it_lasts_a_fifth_of_the_gap, begin,
                                         finish),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -187,6 +187,83 @@ static void test_a_node_that_left_makes_room(void **state)
     raft_timeline_free(&timeline);
 }
 
+static void test_only_the_same_message_is_paired(void **state)
+{
+    static const struct raft_message sent = {
+        .type = RAFT_MESSAGE_APPEND, .from = 1, .to = 2, .term = 3, .id = 4};
+    struct raft_message others[] = {sent, sent, sent, sent};
+    struct raft_message reply = {.type = RAFT_MESSAGE_APPEND_REPLY, .from = 2, .to = 1, .id = 4};
+    (void)state;
+    others[0].type = RAFT_MESSAGE_READ;
+    others[1].from = 3;
+    others[2].to = 3;
+    others[3].id = 5;
+    (void)raft_flows_add(&traced, true, &sent, 10);
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+        assert_int_equal(raft_flows_add(&traced, false, &others[i], 20)->sent, 0);
+    }
+    assert_ptr_equal(raft_flows_request(&traced, &reply), &traced.list[0]);
+    reply.id = 6;
+    assert_null(raft_flows_request(&traced, &reply));
+}
+
+static void test_only_a_full_loss_on_its_link_drops_a_message(void **state)
+{
+    (void)state;
+    begin_case(false);
+    const struct raft_message_flow *flow = &traced.list[0];
+    struct raft_fault *fault = &fixture.view.faults.list[0];
+    *fault = (struct raft_fault){.id = 1, .row = {0, 1}}; /* from n2 to n1 */
+    assert_false(raft_flows_is_dropped(&flow->wait, &flow->message, &fixture.view));
+    fault->row[0] = 2;
+    fault->link.quality[RAFT_LINK_LOSS] = RAFT_LINK_SHARE_MAX - 1;
+    assert_false(raft_flows_is_dropped(&flow->wait, &flow->message, &fixture.view));
+    fault->link.quality[RAFT_LINK_LOSS]++;
+    assert_true(raft_flows_is_dropped(&flow->wait, &flow->message, &fixture.view));
+    fault->id = 0;
+    fixture.view.nodes[1].process = fixture.view.nodes[1].service.process = RAFT_SHM_PROCESS_DOWN;
+    fixture.view.nodes[1].service.ended = flow->sent + 1;
+    assert_false(raft_flows_is_dropped(&flow->wait, &flow->message, &fixture.view));
+    fixture.view.nodes[1].service.ended--;
+    assert_true(raft_flows_is_dropped(&flow->wait, &flow->message, &fixture.view));
+    fixture.view.supervised = false;
+    assert_false(raft_flows_is_dropped(&flow->wait, &flow->message, &fixture.view));
+}
+
+static void test_a_message_is_overdue_after_a_second_and_its_delay(void **state)
+{
+    const uint64_t limit = RAFT_FLOWS_OVERDUE_NS + 6000; /* 2 + 1 us at half speed */
+    struct raft_flows_wait wait = {.sent = 100};
+    (void)state;
+    begin_case(false);
+    const struct raft_message *message = &traced.list[0].message;
+    add_fault(0, 2);
+    fixture.view.faults.list[0].link.quality[RAFT_LINK_JITTER] = 1;
+    fixture.view.rate = 500000;
+    assert_false(raft_flows_is_overdue(&wait, message, &fixture.view, 100 + limit));
+    assert_true(raft_flows_is_overdue(&wait, message, &fixture.view, 101 + limit));
+    raft_faults_init(&fixture.view.faults); /* The message keeps its delay. */
+    fixture.view.nodes[1].frozen = true;
+    assert_false(raft_flows_is_overdue(&wait, message, &fixture.view, 2 * limit));
+    fixture.view.nodes[1].frozen = false;
+    assert_false(raft_flows_is_overdue(&wait, message, &fixture.view, 3 * limit));
+    assert_true(raft_flows_is_overdue(&wait, message, &fixture.view, 3 * limit + 1));
+}
+
+static void test_a_message_on_another_link_overtakes_nothing(void **state)
+{
+    (void)state;
+    begin_case(true);
+    traced.list[1].message.to = 3;
+    assert_string_equal(read_fates(RAFT_FLOWS_MORE), "?");
+    begin_case(true);
+    traced.list[1].message.from = 3;
+    assert_string_equal(read_fates(RAFT_FLOWS_MORE), "?");
+    begin_case(true); /* A node leaves out no record of a vote. */
+    traced.list[0].message.type = RAFT_MESSAGE_VOTE;
+    assert_string_equal(read_fates(RAFT_FLOWS_PAST), "l");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -195,6 +272,11 @@ int main(void)
         cmocka_unit_test_teardown(test_a_message_that_can_still_arrive_is_not_lost, end_cases),
         cmocka_unit_test(test_the_last_election),
         cmocka_unit_test(test_a_node_that_left_makes_room),
+        cmocka_unit_test_teardown(test_only_the_same_message_is_paired, end_cases),
+        cmocka_unit_test_teardown(test_only_a_full_loss_on_its_link_drops_a_message, end_cases),
+        cmocka_unit_test_teardown(test_a_message_is_overdue_after_a_second_and_its_delay,
+                                  end_cases),
+        cmocka_unit_test_teardown(test_a_message_on_another_link_overtakes_nothing, end_cases),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -77,6 +77,15 @@ static void a_timeout_names_the_next_one(void **state)
     expect_next(0, 0); /* The timeout of n3 had ended before. */
     follow(3, -5);
     expect_next(0, 0); /* It has ended, and n3 does not know yet. */
+    follow(3, 0);
+    expect_next(0, 0);
+    follow(3, 200);
+    follow(2, 10); /* Its own timer does not count, nor that of a learner. */
+    expect_next(3, 200);
+    assert_true(raft_shm_node_read(fixture.shm, 1, &record));
+    assert_true(raft_config_set(&record.config, 3, RAFT_MEMBER_LEARNER));
+    raft_shm_node_write(fixture.shm, 1, &record);
+    expect_next(0, 0);
 }
 
 static void a_refusal_tells_when_the_leader_was_heard(void **state)

@@ -164,6 +164,95 @@ static void a_node_is_not_down_while_it_starts(void **state)
     assert_int_equal(timeline.nodes[0].spans[1].begin, 20);
 }
 
+static void tell(raft_id id, uint32_t change, uint64_t time)
+{
+    const struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_CLUSTER, .node = id, .data.change = change};
+    raft_timeline_event(&timeline, &event, time);
+}
+
+static void a_leader_follows_what_is_seen_of_its_majority(void **state)
+{
+    (void)state;
+    turn(1, RAFT_ROLE_LEADER, 2, 10);
+    tell(1, RAFT_SHM_CHANGE_STALE, 20);
+    tell(1, RAFT_SHM_CHANGE_UNSURE, 30);
+    turn(2, RAFT_ROLE_LEADER, 9, 35); /* of other voters */
+    tell(1, RAFT_SHM_CHANGE_FOLLOWED, 40);
+    tell(1, RAFT_SHM_CHANGE_STALE, 50);
+    turn(1, RAFT_ROLE_LEADER, 10, 60);
+    expect_spans(1, "10 leader 2, 20 stale_leader 2, 30 unknown 2, 40 leader 2, 50 stale_leader 2, "
+                    "60 leader 10");
+}
+
+static void without_terms_the_majority_or_else_the_last_one_leads(void **state)
+{
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_ROLE, .b = RAFT_ROLE_LEADER, .d = 1};
+    (void)state;
+    for (event.node = 1; event.node <= 2; event.node++) {
+        raft_timeline_event(&timeline, &event, UINT64_C(10) * event.node);
+    }
+    turn(3, RAFT_ROLE_FOLLOWER, 0, 30);
+    turn(4, RAFT_ROLE_FOLLOWER, 0, 30);
+    event = (struct raft_shm_event){.type = RAFT_SHM_EVENT_LEADER, .a = 1, .d = 1};
+    for (event.node = 3; event.node <= 4; event.node++) { /* Two of four are too few. */
+        raft_timeline_event(&timeline, &event, UINT64_C(20) * event.node);
+    }
+    expect_spans(1, "10 leader 0, 20 stale_leader 0, 80 leader 0");
+    expect_spans(2, "20 leader 0, 80 stale_leader 0");
+}
+
+static void a_node_keeps_its_term_through_a_pause_and_an_exit(void **state)
+{
+    (void)state;
+    turn(1, RAFT_ROLE_LEADER, 4, 10);
+    process(1, RAFT_SHM_PROCESS_PAUSED, 20);
+    process(1, RAFT_SHM_PROCESS_PAUSED, 25);
+    process(1, RAFT_SHM_PROCESS_UP, 30);
+    process(1, RAFT_SHM_PROCESS_STOPPING, 35);
+    process(1, RAFT_SHM_PROCESS_BACKOFF, 40);
+    process(1, RAFT_SHM_PROCESS_UP, 50);
+    add(1, RAFT_SHM_EVENT_SUBSTATE, RAFT_SUBSTATE_INSTALLING_SNAPSHOT, RAFT_ROLE_FOLLOWER, 6, 60);
+    expect_spans(1, "10 leader 4, 20 paused 4, 30 leader 4, 40 down 4, 50 follower 4, 60 "
+                    "installing_snapshot 6");
+    assert_int_equal(raft_timeline_summarize(&timeline.nodes[0], 20, 30).state,
+                     RAFT_TIMELINE_PAUSED);
+    assert_int_equal(raft_timeline_summarize(&timeline.nodes[0], 19, 30).state,
+                     RAFT_TIMELINE_LEADER);
+    assert_int_equal(raft_timeline_summarize(&timeline.nodes[0], 20, 31).state,
+                     RAFT_TIMELINE_LEADER);
+    assert_int_equal(raft_timeline_summarize(&timeline.nodes[0], 0, 10).state,
+                     RAFT_TIMELINE_UNKNOWN);
+}
+
+static void a_leader_that_dies_at_once_has_led(void **state)
+{
+    (void)state;
+    turn(1, RAFT_ROLE_LEADER, 4, 10);
+    process(1, RAFT_SHM_PROCESS_DOWN, 9); /* It has read the clock earlier. */
+    expect_spans(1, "10 leader 4, 10 down 4");
+}
+
+static void after_lost_events_no_role_is_assumed(void **state)
+{
+    static struct raft_view view = {.nodes_count = 2,
+                                    .nodes = {{.id = 3,
+                                               .process = RAFT_SHM_PROCESS_UP,
+                                               .has_record = true,
+                                               .stale_leader = true,
+                                               .node = {.role = RAFT_ROLE_LEADER, .term = 5}},
+                                              {.id = 4, .process = RAFT_SHM_PROCESS_DOWN}}};
+    (void)state;
+    process(1, RAFT_SHM_PROCESS_UP, 10);
+    raft_timeline_note_lost(&timeline, 1);
+    turn(2, RAFT_ROLE_LEADER, 6, 20);
+    raft_timeline_end(&timeline, &view, 30);
+    expect_spans(1, "10 unknown 0");
+    expect_spans(2, "10 unknown 0, 20 leader 6");
+    expect_spans(3, "10 stale_leader 5");
+    assert_null(raft_timeline_find(&timeline, 4)); /* It is no member and has never run. */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -174,6 +263,11 @@ int main(void)
         TEST(samples_tell_what_events_do_not),
         TEST(old_spans_are_forgotten),
         TEST(a_new_leader_does_not_get_an_old_term),
+        TEST(a_leader_follows_what_is_seen_of_its_majority),
+        TEST(without_terms_the_majority_or_else_the_last_one_leads),
+        TEST(a_node_keeps_its_term_through_a_pause_and_an_exit),
+        TEST(a_leader_that_dies_at_once_has_led),
+        TEST(after_lost_events_no_role_is_assumed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -120,6 +120,158 @@ static void a_note_never_runs_into_the_next_one(void **state)
     assert_int_equal(raft_shm_note_read(reader, RAFT_SHM_NOTE_FOUND, 1, text), 0);
 }
 
+static enum raft_live_state read_state(struct raft_view_checks *checks, enum raft_live_check check)
+{
+    struct raft_live_result result;
+    raft_view_checks_read(checks, reader);
+    raft_live_result(checks->live, check, &result);
+    return result.state;
+}
+
+static void publish(raft_id id, struct raft_shm_node record)
+{
+    record.id = id;
+    record.written = 1;
+    raft_shm_service_write(writer, id,
+                           &(struct raft_shm_service){.id = id, .incarnation = record.incarnation});
+    raft_shm_node_write(writer, id, &record);
+}
+
+static void each_field_of_a_record_reaches_its_check(void **state)
+{
+    static const struct raft_shm_node before = {.incarnation = 1,
+                                                .role = RAFT_ROLE_LEADER,
+                                                .term = 5,
+                                                .commit = 7,
+                                                .last = 9,
+                                                .promised_term = 5,
+                                                .promised_vote = 1,
+                                                .promised_index = 8,
+                                                .boots = 3};
+    static const struct {
+        struct raft_shm_node after;
+        enum raft_live_check broken; /* COUNT = none */
+    } rows[] = {
+        {{.incarnation = 1, .role = RAFT_ROLE_LEADER, .term = 5, .commit = 7, .last = 9},
+         RAFT_LIVE_COUNT},
+        {{.incarnation = 1, .role = RAFT_ROLE_LEADER, .term = 5, .commit = 7, .last = 8},
+         RAFT_LIVE_APPEND_ONLY},
+        {{.incarnation = 1, .term = 4, .commit = 7}, RAFT_LIVE_MONOTONE},
+        {{.incarnation = 1, .term = 5, .commit = 6}, RAFT_LIVE_MONOTONE},
+        {{.incarnation = 2, .term = 5, .vote = 1, .last = 8, .boots = 4}, RAFT_LIVE_COUNT},
+        {{.incarnation = 2, .term = 4, .vote = 1, .last = 8, .boots = 4}, RAFT_LIVE_PROMISES},
+        {{.incarnation = 2, .term = 5, .vote = 0, .last = 8, .boots = 4}, RAFT_LIVE_PROMISES},
+        {{.incarnation = 2, .term = 5, .vote = 1, .last = 7, .boots = 4}, RAFT_LIVE_PROMISES},
+        {{.incarnation = 2, .term = 5, .vote = 1, .substate = RAFT_SUBSTATE_REPAIRING},
+         RAFT_LIVE_COUNT},
+        {{.incarnation = 2, .term = 5, .vote = 1, .disk_full = 1}, RAFT_LIVE_COUNT},
+        {{.incarnation = 2, .boots = 1}, RAFT_LIVE_COUNT}, /* a new store */
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct raft_view_checks checks;
+        raft_view_checks_init(&checks);
+        publish(1, before);
+        raft_view_checks_read(&checks, reader);
+        publish(1, rows[i].after);
+        for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+            assert_int_equal(read_state(&checks, check),
+                             check == rows[i].broken ? RAFT_LIVE_BROKEN : RAFT_LIVE_OK);
+        }
+        raft_view_checks_finish(&checks);
+        assert_int_equal(tear_down(state) + set_up(state), 0); /* A table keeps its verdicts. */
+    }
+}
+
+static void each_kind_of_mark_reaches_its_check(void **state)
+{
+    struct raft_view_checks checks;
+    struct raft_shm_mark mark = {.index = 5, .term = 2, .value = 7, .present = 3};
+    (void)state;
+    raft_view_checks_init(&checks);
+    publish(1, (struct raft_shm_node){.incarnation = 1, .role = RAFT_ROLE_LEADER, .term = 3});
+    publish(2, (struct raft_shm_node){.incarnation = 1});
+    raft_shm_mark_write(writer, 1, RAFT_SHM_MARK_ENTRY,
+                        &(struct raft_shm_mark){.index = 5, .term = 1});
+    raft_shm_mark_write(writer, 2, RAFT_SHM_MARK_APPLIED, &mark);
+    raft_shm_mark_write(writer, 2, RAFT_SHM_MARK_VOTE, &mark);
+    /* It was applied in term 3, so only later leaders must have it. */
+    assert_int_equal(read_state(&checks, RAFT_LIVE_COMPLETENESS), RAFT_LIVE_OK);
+    publish(1, (struct raft_shm_node){.incarnation = 1, .role = RAFT_ROLE_LEADER, .term = 4});
+    assert_int_equal(read_state(&checks, RAFT_LIVE_COMPLETENESS), RAFT_LIVE_BROKEN);
+    mark.value++;
+    raft_shm_mark_write(writer, 1, RAFT_SHM_MARK_APPLIED, &mark);
+    assert_int_equal(read_state(&checks, RAFT_LIVE_STATE_MACHINE), RAFT_LIVE_BROKEN);
+    assert_int_equal(read_state(&checks, RAFT_LIVE_VOTES), RAFT_LIVE_OK);
+    raft_shm_mark_write(writer, 2, RAFT_SHM_MARK_VOTE, &mark);
+    assert_int_equal(read_state(&checks, RAFT_LIVE_VOTES), RAFT_LIVE_BROKEN);
+    raft_view_checks_finish(&checks);
+}
+
+static void overwritten_events_are_a_gap_only_after_the_first_read(void **state)
+{
+    struct raft_view_checks checks;
+    (void)state;
+    raft_view_checks_init(&checks);
+    append(1, 7);
+    for (int round = 0; round < 2; round++) {
+        for (int i = 0; i <= RAFT_SHM_RING_EVENTS; i++) {
+            (void)raft_shm_event_write(writer, 1,
+                                       &(struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE});
+        }
+        assert_int_equal(read_state(&checks, RAFT_LIVE_ELECTION),
+                         round == 0 ? RAFT_LIVE_OK : RAFT_LIVE_UNKNOWN);
+    }
+    raft_view_checks_finish(&checks);
+}
+
+static void events_and_exits_reach_their_checks(void **state)
+{
+    struct raft_view_checks checks;
+    struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_ROLE, .node = 1, .b = RAFT_ROLE_LEADER, .c = 4};
+    (void)state;
+    raft_view_checks_init(&checks);
+    append(1, 7);
+    (void)raft_shm_event_write(writer, 1, &event);
+    event.node = 2;
+    event.b = RAFT_ROLE_CANDIDATE;
+    (void)raft_shm_event_write(writer, 2, &event);
+    assert_int_equal(read_state(&checks, RAFT_LIVE_ELECTION), RAFT_LIVE_OK);
+    event.b = RAFT_ROLE_LEADER;
+    (void)raft_shm_event_write(writer, 2, &event);
+    assert_int_equal(read_state(&checks, RAFT_LIVE_ELECTION), RAFT_LIVE_BROKEN);
+    event = (struct raft_shm_event){
+        .type = RAFT_SHM_EVENT_PROGRAM, .a = 1 + RAFT_LIVE_MONOTONE, .text = "wrong"};
+    (void)raft_shm_event_write(writer, 2, &event);
+    assert_int_equal(read_state(&checks, RAFT_LIVE_MONOTONE), RAFT_LIVE_BROKEN);
+    raft_shm_service_write(writer, 2,
+                           &(struct raft_shm_service){.id = 2, .exit_code = RAFT_SHM_EXIT_IO});
+    assert_int_equal(read_state(&checks, RAFT_LIVE_SELF), RAFT_LIVE_OK);
+    raft_shm_service_write(
+        writer, 2, &(struct raft_shm_service){.id = 2, .exit_code = RAFT_SHM_EXIT_INVARIANT});
+    assert_int_equal(read_state(&checks, RAFT_LIVE_SELF), RAFT_LIVE_BROKEN);
+    raft_view_checks_finish(&checks);
+}
+
+static void the_last_notes_of_all_kinds_do_not_overlap(void **state)
+{
+    static const uint64_t lasts[][2] = {
+        {RAFT_SHM_NOTE_PROVED, 63},  {RAFT_SHM_NOTE_FOUND, 63},
+        {RAFT_SHM_NOTE_CHECKED, 63}, {RAFT_SHM_NOTE_APPLIED, RAFT_SHM_NOTE_SMALL_SLOTS - 1},
+        {RAFT_SHM_NOTE_PROBED, 63},  {RAFT_SHM_NOTE_ENTRY, RAFT_SHM_NOTE_SMALL_SLOTS - 1},
+        {RAFT_SHM_NOTE_MISSED, 63}};
+    char text[RAFT_SHM_NOTE_BYTES];
+    (void)state;
+    for (size_t i = 0; i < sizeof lasts / sizeof lasts[0]; i++) {
+        enum raft_shm_note_kind kind = (enum raft_shm_note_kind)lasts[i][0];
+        for (uint64_t number = 0; number <= lasts[i][1]; number++) {
+            assert_int_equal(raft_shm_note_read(reader, kind, number, text), 0);
+        }
+        assert_true(raft_shm_note_write(writer, kind, lasts[i][1], "last"));
+        assert_int_equal(raft_shm_note_read(reader, kind, 2 * lasts[i][1] + 1, text), 4);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -128,6 +280,11 @@ int main(void)
         TEST(the_first_verdict_stays_until_an_adapter_has_messages),
         TEST(a_check_names_the_field_that_it_lacks),
         TEST(a_note_never_runs_into_the_next_one),
+        TEST(each_field_of_a_record_reaches_its_check),
+        TEST(each_kind_of_mark_reaches_its_check),
+        TEST(overwritten_events_are_a_gap_only_after_the_first_read),
+        TEST(events_and_exits_reach_their_checks),
+        TEST(the_last_notes_of_all_kinds_do_not_overlap),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
