@@ -90,6 +90,13 @@ fails() {
   run -0 browse start.html
   assert_output --partial 'led term'
   refute_output --partial 'was down for'
+  assert_output --partial 'Safe: all 9 checks held'
+  raftctl freeze
+  raftctl poke n2 term=99
+  raftctl report "$RAFTCTL_HOME/edited.html"
+  run -0 browse edited.html
+  refute_output --partial 'Safe: all'
+  assert_output --regexp '9 of 9 [^<]* edited by hand'
 }
 
 @test "a lesson of the course shows values, the client's answer, and questions whose answers are hidden" {

@@ -121,7 +121,7 @@ function showSummary(spans) {
   const idle = data.checks.filter((check) => check.compared === 0).length;
   if (ended >= 0) add(parent, "p", whole.steps[ended].why, "bad");
   if (failed.length > 0) failed.forEach((check) => showVerdict(parent, check));
-  else if (unknown.length > 0) add(parent, "p", `No check failed, but ${unknown.length} of ${data.checks.length} could not see all events.`);
+  else if (unknown.length > 0) add(parent, "p", `No check failed, but ${unknown.length} of ${data.checks.length} are unknown: events were overwritten, or a node was edited by hand.`);
   else if (unchecked.length > 0) add(parent, "p", `No check failed, but ${unchecked.length} of ${data.checks.length} were not checked.`);
   else if (data.checks.length > 0) add(parent, "p", `Safe: all ${data.checks.length} checks held.${idle > 0 ? ` ${idle} of them had nothing to compare.` : ""}`, "good");
   const source = sourceOf(listStepsOfRun().flatMap((step) => step.roles ?? []));
