@@ -62,6 +62,7 @@ void raft_sim_demand(struct raft_sim *sim, uint64_t set)
 {
     struct raft_check_event due = {.kind = RAFT_ON_DUE, .index = sim->audit->committed.count};
     due.set = set & find_started(sim);
+    sim->has_demanded = true;
     raft_audit_feed(sim->audit, &due);
     if (!raft_sim_is_settled(sim, due.set)) {
         raft_sim_fail(sim, "liveness", "healed, but their data is not the same: %s",

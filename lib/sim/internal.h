@@ -64,6 +64,7 @@ struct raft_sim {
     struct raft_sim_workload workload;
     bool healed;         /* no more faults are injected */
     raft_time healed_at; /* when nodes were last healed */
+    bool has_demanded;   /* raft_sim_demand() has run */
     raft_id started_max; /* the highest id that was ever started */
     raft_index named;    /* index of the newest committed configuration with disk ids; 0 = none */
     struct raft_audit *audit;

@@ -59,9 +59,13 @@ static struct raft_json *list_checks(struct raft_player *player, const struct ra
         if (strcmp(failed, raft_check_list[i]->name) != 0) {
             struct raft_json *json = raft_json_add_object(checks, NULL);
             raft_json_add_string(json, "name", raft_check_list[i]->name);
-            bool has_run = (without >> i & 1) == 0;
-            raft_json_add_string(json, "state", has_run ? "held" : "not_checked");
-            raft_json_add_string(json, "text", has_run ? NULL : why);
+            bool is_due = raft_check_list[i]->on[RAFT_ON_DUE] == NULL ||
+                          (world != NULL && world->has_demanded);
+            const char *reason =
+                is_due ? NULL : "it runs only at the end of a seed of 10 s or more";
+            reason = (without >> i & 1) != 0 ? why : reason;
+            raft_json_add_string(json, "state", reason == NULL ? "held" : "not_checked");
+            raft_json_add_string(json, "text", reason);
         }
     }
     return checks;
