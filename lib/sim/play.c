@@ -209,7 +209,9 @@ static bool check_settled(struct raft_sim_play *play)
         play->until = raft_sim_now(sim) + (play->half + SETTLE_POLLS - 1) / SETTLE_POLLS;
         return false;
     }
-    raft_sim_demand(sim, find_checked(sim, &play->swarm, play->set));
+    if (play->trial.time >= RAFT_SIM_TRIAL_US_MIN) {
+        raft_sim_demand(sim, find_checked(sim, &play->swarm, play->set));
+    }
     raft_time end = play->start + play->trial.time;
     if (raft_sim_failure(sim) != NULL || play->end == end) {
         play->phase = PHASE_OVER;

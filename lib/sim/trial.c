@@ -81,7 +81,7 @@ enum raft_error raft_sim_trial_read(struct raft_sim_trial *trial,
                                     struct raft_sim_recording *recording, const char *text,
                                     char *message, size_t message_bytes)
 {
-    char wrong[400];
+    char wrong[400] = "the note has too short a time: at least 10 s are needed";
     char command[COMMAND_BYTES];
     if (!raft_sim_recording_read(recording, text, message, message_bytes)) {
         return RAFT_MALFORMED;
@@ -89,8 +89,9 @@ enum raft_error raft_sim_trial_read(struct raft_sim_trial *trial,
     bool has_note = raft_sim_trial_parse(trial, recording->note, wrong, sizeof wrong);
     trial->seed = recording->seed;
     if (recording->version == RAFT_SIM_CHOICES_VERSION) {
-        (void)snprintf(message, message_bytes, " %s", has_note ? "" : wrong);
-        return has_note ? RAFT_OK : RAFT_MALFORMED;
+        bool good = has_note && trial->time >= RAFT_SIM_TRIAL_US_MIN;
+        (void)snprintf(message, message_bytes, " %s", good ? "" : wrong);
+        return good ? RAFT_OK : RAFT_MALFORMED;
     }
     (void)snprintf(command, sizeof command, "raftctl sim --seed %" PRIu64, trial->seed);
     if (has_note) {
@@ -132,7 +133,6 @@ static void judge(const struct raft_sim *sim, struct raft_sim_result *result)
     if (failure == NULL) {
         return;
     }
-    check = check != NULL ? check : "world";
     result->verdict = RAFT_SIM_UNSAFE;
     if (strcmp(check, "liveness") == 0 || strcmp(check, "catch-up") == 0) {
         result->verdict = RAFT_SIM_NOT_LIVE;

@@ -17,6 +17,9 @@
 #include "base/error.h"
 #include "sim/swarm.h"
 
+/* In less time the slowest worlds cannot recover after they were healed. */
+enum { RAFT_SIM_TRIAL_US_MIN = 10 * 1000 * 1000 };
+
 enum raft_sim_verdict {
     RAFT_SIM_OK,      /* no checker failed */
     RAFT_SIM_UNSAFE,  /* a safety checker failed */

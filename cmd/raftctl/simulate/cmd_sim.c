@@ -123,9 +123,7 @@ const struct command command_sim = {
     .run = run_sim,
 };
 
-/* In less time than TIME_MIN_MS the slowest worlds cannot recover after they were healed. */
-enum { NODES_DEFAULT = 5, TIME_DEFAULT_MS = 60 * 1000, TIME_MIN_MS = 10 * 1000 };
-enum { FROM_DEFAULT_MS = 2000 };
+enum { NODES_DEFAULT = 5, TIME_DEFAULT_MS = 60 * 1000, FROM_DEFAULT_MS = 2000 };
 enum { SHRINK_RUNS = 5000, PATH_BYTES = 512 };
 enum { CHOICES_BYTES_MAX = 256 * 1024 * 1024 };
 
@@ -186,12 +184,14 @@ static int run_sim(struct call *call)
         warn_unused(call, "a story", WORLD_OPTIONS RECORD_OPTIONS "time seed seeds replay from");
         return sim_stories_report(call, options_text(options, "report", NULL));
     }
-    bool has_seed = options_given(options, "seed");
+    /* RAFTCTL_SEED is only a default. The text of --seed then has the address of that variable. */
+    const char *seed = options_text(options, "seed", NULL);
+    bool has_seed = seed != NULL && seed != getenv("RAFTCTL_SEED");
     if ((story != NULL) + (replay != NULL) + (seeds != NULL) + (from != NULL) + has_seed > 1) {
         return complain(call, EXIT_USAGE,
                         "only one of --seed, --seeds, --replay, --story and --from");
     }
-    bool lacks_json = is_search ? is_shown && (story != NULL || has_seed)
+    bool lacks_json = is_search ? is_shown && (story != NULL || seed != NULL)
                                 : story != NULL || from != NULL || is_shown;
     if (lacks_json && call->json) {
         return complain(call, EXIT_USAGE, "a story has no answer in JSON: leave --json out");
@@ -248,12 +248,9 @@ static int read_trial(struct call *call, struct raft_sim_trial *trial)
     char wrong[200];
     trial->nodes = (uint32_t)options_number(options, "nodes", NODES_DEFAULT);
     trial->time = options_number(options, "time", TIME_DEFAULT_MS) * 1000;
-    trial->seed = options_number(options, "seed", 0);
-    if (!options_given(options, "seed")) {
-        trial->seed = raft_random_system() >> 32;
-    }
+    trial->seed = options_number(options, "seed", raft_random_system() >> 32);
     trial->churn = options_given(options, "churn");
-    if (trial->time < TIME_MIN_MS * 1000) {
+    if (trial->time < RAFT_SIM_TRIAL_US_MIN) {
         return complain(call, EXIT_USAGE,
                         "--time: at least 10 s are needed, else nodes that were healed are not "
                         "given the time to do their work again");

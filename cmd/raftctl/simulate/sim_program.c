@@ -421,7 +421,7 @@ static int run_seeds(struct sim_search *search)
     if (search->guest != NULL && !run_without_faults(search, &code)) {
         return code;
     }
-    if (options_given(options, "seed") && !options_given(options, "for")) {
+    if (range == NULL && options_given(options, "seed") && !options_given(options, "for")) {
         return run_seed(search, first);
     }
     uint64_t ms = options_number(options, "for", range != NULL ? 0 : FOR_DEFAULT_MS);
