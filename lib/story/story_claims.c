@@ -104,6 +104,21 @@ int raft_story_measure_term(int argc, const char *const *argv)
     return strcmp(argv[0], "converged") == 0 ? 1 : 0;
 }
 
+static void judge_converged(struct raft_sim *sim, struct raft_story_judgement *result)
+{
+    const uint32_t needs = RAFT_KNOWN_TERM | RAFT_KNOWN_LEADER | RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT;
+    struct raft_node_status status;
+    bool are_up = sim->guest != NULL && sim->options.voters > 1; /* One voter always agrees. */
+    for (raft_id id = 1; are_up && id <= sim->options.voters; id++) {
+        are_up = raft_sim_status(sim, id, &status);
+        result->is_unknown = are_up && (result->is_unknown || (status.unknown & needs) != 0);
+    }
+    result->holds = !result->is_unknown && raft_sim_is_converged(sim);
+    raft_text_format(
+        result->text, sizeof result->text, "%s",
+        result->is_unknown ? "the messages do not show whether the nodes have converged" : "");
+}
+
 bool raft_story_judge_term(struct raft_story *story, unsigned first, unsigned end,
                            struct raft_story_judgement *result)
 {
@@ -112,7 +127,7 @@ bool raft_story_judge_term(struct raft_story *story, unsigned first, unsigned en
     const char *last = story->words[end - 1];
     *result = (struct raft_story_judgement){.holds = true};
     if (strcmp(word, "converged") == 0) {
-        result->holds = raft_sim_is_converged(sim);
+        judge_converged(sim, result);
         return true;
     }
     if (strncmp(word, "hash=", 5) == 0) {
@@ -137,7 +152,7 @@ bool raft_story_judge_term(struct raft_story *story, unsigned first, unsigned en
         is_node_set(last) ? "nothing is expected of " : "not understood: ", last);
 }
 
-/* Is the claim about a field that the messages of a user's program do not show? */
+/* Is the claim about a field that the messages of a program do not show? seen= always is. */
 static bool is_unknown(const struct claim *claim)
 {
     static const struct {
@@ -148,7 +163,8 @@ static bool is_unknown(const struct claim *claim)
                  {"applied=", RAFT_KNOWN_APPLIED}, {"durable=", RAFT_KNOWN_STORE},
                  {"vote=", RAFT_KNOWN_VOTE},       {"substate=", RAFT_KNOWN_SUBSTATE},
                  {"leader=", RAFT_KNOWN_LEADER},   {"leader", RAFT_KNOWN_ROLE},
-                 {"follower", RAFT_KNOWN_ROLE},    {"candidate", RAFT_KNOWN_ROLE}};
+                 {"follower", RAFT_KNOWN_ROLE},    {"candidate", RAFT_KNOWN_ROLE},
+                 {"seen=", RAFT_KNOWN_ALL}};
     for (size_t i = 0; i < sizeof needs / sizeof needs[0]; i++) {
         if (strncmp(claim->word, needs[i].beginning, strlen(needs[i].beginning)) == 0) {
             return (claim->status->unknown & needs[i].field) != 0;

@@ -158,6 +158,11 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   sed -i '$s/.*/expect not leader follower applied=1+\nexpect not leader applied=1+/' s.story
   run -1 raftctl sim --story s.story -- "$python" "$root/clusters/own/raft.py"
   assert_output --regexp 's.story:6: the messages of n[1-3] do not show whether it is applied=1\+'
+  for condition in converged 'n1 seen=pre_vote'; do
+    printf '%s\n' 'nodes 3 T=1s beat=250ms' 'start all' "expect not $condition" > s.story
+    run -1 raftctl sim --story s.story -- "$python" "$root/clusters/own/raft.py"
+    assert_output --regexp 's.story:3: the messages .*do not show whether'
+  done
 }
 
 @test "sim PROGRAM: a hint names the first step that was not seen" {
