@@ -127,15 +127,6 @@ static bool fail_unmet(const struct expectation *expectation, const char *before
     return raft_story_fail(story, "%snot true:%s", before, text);
 }
 
-bool raft_story_expect(struct raft_story *story)
-{
-    struct expectation expectation = {.story = story, .first = 1};
-    bool good = parse(&expectation, story->words_count) && evaluate(&expectation) &&
-                (expectation.holds || fail_unmet(&expectation, ""));
-    raft_condition_free(&expectation.condition);
-    return good;
-}
-
 /* Runs the next event, or lets time pass until `stable` becomes true. Fails the story if neither
  * happens by `until`. */
 static bool advance(const struct expectation *expectation, raft_time until)
@@ -154,9 +145,31 @@ static bool advance(const struct expectation *expectation, raft_time until)
     return fail_unmet(expectation, before);
 }
 
+/* Judges the condition in the words [first, end). If `until` is given, waits for it so long. */
+static bool demand(struct raft_story *story, unsigned first, unsigned end, const raft_time *until)
+{
+    struct expectation expectation = {.story = story, .first = first};
+    char message[TEXT_BYTES];
+    bool good = parse(&expectation, end) && evaluate(&expectation);
+    while (good && !expectation.holds) {
+        good = until != NULL ? advance(&expectation, *until) && evaluate(&expectation)
+                             : fail_unmet(&expectation, "");
+    }
+    if (good && story->out != NULL &&
+        raft_condition_lacks_node(expectation.condition, &view, message, sizeof message)) {
+        fprintf(stderr, "warning: line %u: %s\n", story->line, message);
+    }
+    raft_condition_free(&expectation.condition);
+    return good && story->why[0] == '\0';
+}
+
+bool raft_story_expect(struct raft_story *story)
+{
+    return demand(story, 1, story->words_count, NULL);
+}
+
 bool raft_story_run_until(struct raft_story *story)
 {
-    struct expectation expectation = {.story = story, .first = 2};
     raft_time within = RUN_UNTIL_DEFAULT_US;
     unsigned end = story->words_count;
     if (strncmp(story->words[end - 1], "within=", 7) == 0) {
@@ -166,10 +179,5 @@ bool raft_story_run_until(struct raft_story *story)
         }
     }
     raft_time until = raft_sim_now(raft_story_world(story)) + within;
-    bool good = parse(&expectation, end) && evaluate(&expectation);
-    while (good && !expectation.holds) {
-        good = advance(&expectation, until) && evaluate(&expectation);
-    }
-    raft_condition_free(&expectation.condition);
-    return good && story->why[0] == '\0';
+    return demand(story, 2, end, &until);
 }

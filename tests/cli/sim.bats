@@ -26,6 +26,16 @@ teardown() { cluster_down; }
   assert_equal "$(json '["verdict"]' <<< "$output")" held
   assert_equal "$(json '["checker"]' <<< "$output")" None
   assert_equal "$(json '["nodes"]' <<< "$output")" 3
+  assert_equal "$(json '["replay"]' <<< "$output")" "raftctl sim --seed 3 --nodes 3 --time 10000ms --faults all"
+  # The text, and the sum over this one seed, have the same numbers.
+  one=$output
+  run -0 raftctl sim --seeds 3..3 --nodes 3 --time 10 --json
+  for key in events packets elections crashes answered refused unknown virtual_seconds; do
+    assert_equal "$(grep -Eo "\"$key\": ?[0-9.]+" <<<"$output")" "$(grep -Eo "\"$key\": ?[0-9.]+" <<<"$one")"
+  done
+  number() { grep -Po "\"$1\": ?\"?\K\w+" <<<"$one"; }
+  run -0 raftctl sim --seed 3 --nodes 3 --time 10
+  assert_output --regexp " $(number answered) operations?, $(number elections) elections?, $(number crashes) crash(es)?, hash $(number hash)$"
 }
 
 @test "sim takes and prints a seed of 64 bits as it is" {
@@ -51,6 +61,9 @@ teardown() { cluster_down; }
   run -0 raftctl sim --replay five
   assert_line --index 0 --partial "4 nodes"
   assert_equal "${output##* }" "$hash"
+  sed -i '3s/time=10000ms/time=9999ms/' five
+  run -1 raftctl sim --replay five
+  assert_output --partial "at least 10 s"
   run ! raftctl sim --seed 5 --time 10 --faults none --choices missing/five
   assert_output --partial "cannot write missing/five"
 }
@@ -99,6 +112,35 @@ teardown() { cluster_down; }
   raftctl sim --story seed.story --report seed.html
   assert_equal "$(grep -Eo '"state": ?"not_checked"' seed.html | wc -l)" 2
   grep -Eq '"name": ?"catch-up", ?"state": ?"not_checked"' seed.html
+}
+
+@test "sim --report lists liveness as held only if it was judged" {
+  printf 'nodes 3\nstart all\nrun for 1ms\n' >short.story
+  raftctl sim --story short.story --report short.html
+  assert_equal "$(grep -Eo '"(liveness|catch-up)", ?"state": ?"not_checked"' short.html | wc -l)" 2
+  raftctl sim --seed 1 --nodes 1 --time 10 --faults none --report seed.html
+  assert_equal "$(grep -Eo '"state": ?"held"' seed.html | wc -l)" 16
+}
+
+@test "sim takes RAFTCTL_SEED only where it would draw a seed" {
+  export RAFTCTL_SEED=7
+  small=(--nodes 1 --time 10 --faults none)
+  run -0 raftctl sim "${small[@]}"
+  assert_line --index 0 --regexp '^seed 7: held '
+  run -0 raftctl sim --seeds 1..2 "${small[@]}"
+  assert_line --index 0 --partial "seeds 1..2: 2 held"
+  run -2 raftctl sim --seeds 1..2 --seed 7
+  echo 'nodes 1' >a.story
+  run -0 raftctl sim --story a.story
+  assert_output "nodes 1"
+}
+
+@test "a story warns of a true condition about a node that does not exist" {
+  printf 'nodes 3\nexpect not up n3\nexpect not up n4\n' >a.story
+  run -0 --separate-stderr raftctl sim --story a.story
+  assert_output "$(cat a.story)"
+  # shellcheck disable=SC2154 # run sets it
+  assert_regex "$stderr" '^warning: line 3: not up n4 is true, but there is no '
 }
 
 @test "sim --for says what it has not checked, and its stories leave the checkers out" {

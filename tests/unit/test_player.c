@@ -388,6 +388,9 @@ static void a_search_counts_only_later_events(void **state)
     assert_int_equal(sim_until(player, "event candidate.*leader", message, sizeof message),
                      EXIT_FALSE);
     assert_int_equal(sim_until(player, "leader", message, sizeof message), EXIT_DONE);
+    assert_string_equal(message, "");
+    assert_int_equal(sim_until(player, "not up n4", message, sizeof message), EXIT_DONE);
+    assert_non_null(strstr(message, "but there is no"));
     assert_int_equal(raft_player_position(player), elected);
     raft_player_close(&player);
 }

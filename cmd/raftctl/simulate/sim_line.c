@@ -158,7 +158,7 @@ static int step_until(struct sim_line *line, const char *condition)
         return fail(line, code, "%s%s", message,
                     code == EXIT_USAGE ? " (raftctl help wait lists the conditions)" : "");
     }
-    return print_position(line, NULL);
+    return print_position(line, condition != NULL && message[0] != '\0' ? message : NULL);
 }
 
 static int run_step(struct sim_line *line, char **words)

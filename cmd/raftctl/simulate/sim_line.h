@@ -29,7 +29,7 @@ void sim_view_read(struct raft_player *player, struct raft_view *view);
 
 /* Goes forward until the condition is true. On an error the position stays, and message says why:
  * EXIT_USAGE: there is no such condition; EXIT_FALSE: it is not true within a minute of the
- * cluster's time. */
+ * cluster's time. On success, message is empty or warns of a node that does not exist. */
 int sim_until(struct raft_player *player, const char *condition, char *message,
               size_t message_bytes);
 

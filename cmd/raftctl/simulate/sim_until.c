@@ -58,6 +58,10 @@ int sim_until(struct raft_player *player, const char *condition, char *message,
         (void)snprintf(message, message_bytes,
                        "not true within the next minute of the cluster's time");
     }
+    if (code == EXIT_DONE &&
+        !raft_condition_lacks_node(search.condition, &search.view, message, message_bytes)) {
+        message[0] = '\0';
+    }
     raft_condition_free(&search.condition);
     return code;
 }
