@@ -101,9 +101,6 @@ static bool play_round(struct raft_story *story, struct loop *loop, const char *
     for (const char *at = loop->body; at < loop->end;) {
         size_t bytes = strcspn(at, "\n");
         story->line++;
-        if (bytes >= sizeof line) {
-            return raft_story_fail(story, "the line is longer than %zu", sizeof line - 1);
-        }
         if (at[0] != '[' && (!substitute(story, loop, value, at, line) ||
                              !raft_story_play_line(story, line, strlen(line)))) {
             return false;
