@@ -152,7 +152,6 @@ struct raft_audit {
     raft_time heartbeat;  /* interval; set by the world */
     uint32_t without;     /* mask of checkers that do not run (places in the table) */
     bool forged;          /* messages are forged: only local checkers run */
-    bool sessions;        /* nodes run a command once, however often it is stored */
     uint64_t states_max;  /* bounds a search for another order of the answers; 0 = the default */
     struct raft_audit_node *nodes[RAFT_AUDIT_NODES_MAX]; /* by id - 1; NULL = unknown */
     uint32_t nodes_count;                                /* the highest known id */

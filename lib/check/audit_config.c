@@ -13,7 +13,6 @@ static uint64_t members_of(const struct raft_check_config *config);
 static uint32_t count_members(uint64_t set);
 static uint32_t majority(uint64_t half);
 static bool halves_intersect(uint64_t a, uint64_t b);
-static uint32_t read_u32(const uint8_t *bytes);
 static bool would_vote(const struct raft_audit_node *node, struct raft_last last);
 
 bool raft_check_config_is_quorum(const struct raft_check_config *config, uint64_t set)
@@ -99,7 +98,7 @@ bool raft_check_config_decode(const struct raft_entry *entry, struct raft_check_
     }
     for (uint32_t i = 0; i < bytes[0]; i++) {
         const uint8_t *member = bytes + 1 + i * MEMBER_BYTES;
-        uint32_t id = read_u32(member);
+        uint32_t id = (member[1] | member[2] | member[3]) == 0 ? member[0] : 0; /* 0 = too large */
         uint8_t flags = member[4];
         if (id < 1 || id > RAFT_AUDIT_NODES_MAX || flags == 0 ||
             (flags & ~(VOTER | OLD_VOTER | LEARNER | JOINING)) != 0) {
@@ -151,12 +150,6 @@ static bool halves_intersect(uint64_t a, uint64_t b)
     uint32_t shared_needed_a = majority(a) > only_a ? majority(a) - only_a : 0;
     uint32_t shared_needed_b = majority(b) > only_b ? majority(b) - only_b : 0;
     return shared_needed_a + shared_needed_b > count_members(a & b);
-}
-
-static uint32_t read_u32(const uint8_t *bytes)
-{
-    return (uint32_t)bytes[0] | (uint32_t)bytes[1] << 8 | (uint32_t)bytes[2] << 16 |
-           (uint32_t)bytes[3] << 24;
 }
 
 struct raft_check_names raft_check_names(uint64_t set)

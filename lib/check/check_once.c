@@ -24,8 +24,7 @@ static void on_apply(struct raft_audit *audit, const struct raft_check_event *ev
         return;
     }
     *raft_check_map_at(&s->names, entry->index, 0) = name;
-    bool is_second_run = event->ran && !raft_check_map_note(&s->runs, name, 0, entry->index);
-    if (!is_second_run || !audit->sessions) {
+    if (!event->ran || raft_check_map_note(&s->runs, name, 0, entry->index)) {
         return;
     }
     (void)raft_check_map_find(&s->runs, name, 0, &first);

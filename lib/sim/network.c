@@ -17,6 +17,7 @@ enum {
     OVERHEAD_BYTES = 100,     /* of a packet on the wire, besides its body */
     QUEUE_US_MAX = 300 * 1000 /* of a link with a limited rate */
 };
+static const struct raft_address no_address;
 
 static void transmit(struct raft_sim *sim, struct raft_sim_datagram *datagram,
                      raft_time extra_delay);
@@ -52,7 +53,6 @@ void raft_sim_network_send(void *context, const struct raft_packet *packet,
                            const struct raft_address *address)
 {
     struct raft_sim_process *process = context;
-    const struct raft_address no_address = {.bytes = 0};
     if (can_send(process, packet)) {
         raft_sim_network_post(process->sim, packet, address != NULL ? address : &no_address, 0);
     }
@@ -63,7 +63,6 @@ void raft_sim_network_carry(void *context, const struct raft_packet *packet, raf
                             uint64_t dice)
 {
     struct raft_sim_process *process = context;
-    const struct raft_address no_address = {.bytes = 0};
     if (!can_send(process, packet)) {
         return;
     }
@@ -200,7 +199,6 @@ void raft_sim_link_lose(struct raft_sim *sim, raft_id from, raft_id to, enum raf
 
 void raft_sim_inject(struct raft_sim *sim, const struct raft_packet *packet)
 {
-    struct raft_address no_address = {.bytes = 0};
     push_datagram(sim, raft_sim_datagram_pack(packet, &no_address), sim->now);
 }
 

@@ -54,7 +54,6 @@ struct raft_sim *raft_sim_create(const struct raft_sim_options *options)
     raft_breaks_init(&sim->breaks);
     sim->options.voters = options->voters == 0 ? options->nodes : options->voters;
     sim->audit = raft_audit_create(UINT64_MAX >> (64 - sim->options.voters), &sim->elapsed);
-    sim->audit->sessions = true;
     sim->audit->heartbeat = options->heartbeat_interval;
     sim->audit->forged = options->forged;
     sim->audit->without = options->without;

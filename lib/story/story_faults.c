@@ -31,9 +31,6 @@ static bool add_fault(struct raft_story *story, struct raft_fault *fault, unsign
     }
     fault->made = raft_sim_now(sim);
     fault->until = time > 0 ? fault->made + time : 0;
-    for (raft_id from = 1; from <= story->options.nodes; from++) {
-        fault->row[from - 1] &= ~(UINT64_C(1) << (from - 1));
-    }
     for (unsigned i = first; i < story->words_count; i++) {
         if (strchr(story->words[i], '=') == NULL) {
             raft_text_append(fault->target, sizeof fault->target, "%s%s",
@@ -72,7 +69,7 @@ static bool read_groups(struct raft_story *story, struct raft_fault *fault)
         group = ends_group ? 0 : group;
     }
     for (uint32_t slot = 0; slot < story->options.nodes; slot++) {
-        fault->row[slot] = all_nodes(story) & ~reachable[slot];
+        fault->row[slot] = all_nodes(story) & ~reachable[slot] & ~(UINT64_C(1) << slot);
     }
     return true;
 }

@@ -203,7 +203,7 @@ static bool handle_one_message(struct raft_story *story)
     uint64_t number;
     raft_time delay = 0;
     bool good;
-    if (!raft_story_number(story, story->words[1] + (story->words[1][0] != '\0'), &number)) {
+    if (!raft_story_number(story, story->words[1] + 1, &number)) {
         return false;
     }
     if (strcmp(verb, "delay") == 0) {

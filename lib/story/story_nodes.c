@@ -156,15 +156,12 @@ static bool add_members(struct raft_story *story, const char *key, uint32_t flag
 {
     raft_story_set set = 0;
     const char *word = raft_story_value(story, key);
-    if (word == NULL) {
-        return true;
-    }
-    if (!raft_story_nodes(story, word, &set)) {
+    if (word != NULL && !raft_story_nodes(story, word, &set)) {
         return false;
     }
     for (raft_id id = 1; id <= story->options.nodes; id++) {
-        if ((set >> (id - 1) & 1) != 0 && !raft_config_set(config, id, flags)) {
-            return raft_story_fail(story, "too many members");
+        if ((set >> (id - 1) & 1) != 0) {
+            (void)raft_config_set(config, id, flags); /* All nodes fit. */
         }
     }
     return true;
@@ -172,12 +169,16 @@ static bool add_members(struct raft_story *story, const char *key, uint32_t flag
 
 /* Only with checked=1 must the leader have heard a majority of the new voters. The trace shows a
  * refusal. */
-static void request_change(struct raft_story *story, raft_id id, const struct raft_config *config)
+static bool request_change(struct raft_story *story, raft_id id, const struct raft_config *config)
 {
     const struct raft_change_request request = {
         .target = config,
         .heard_within_ms = raft_story_has(story, "checked=1") ? RAFT_HEARD_RECENTLY : 0};
+    if (!raft_config_is_valid(config)) {
+        return raft_story_fail(story, "the members need at least one voter");
+    }
     (void)raft_sim_request_change(raft_story_world(story), id, &request);
+    return true;
 }
 
 /* "change n1 voters=n1,n2 learners=n3" */
@@ -191,11 +192,7 @@ bool raft_story_change(struct raft_story *story)
         !add_members(story, "joining", RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING, &config)) {
         return false;
     }
-    if (!raft_config_is_valid(&config)) {
-        return raft_story_fail(story, "the members need at least one voter");
-    }
-    request_change(story, id, &config);
-    return true;
+    return request_change(story, id, &config);
 }
 
 /* Returns a node that has never started and is no member; 0 = there is none. */
@@ -269,15 +266,9 @@ bool raft_story_member(struct raft_story *story)
     if (!read_member(story, config, is_new, &id)) {
         return false;
     }
-    if (!raft_config_set(config, id, flags)) {
-        return raft_story_fail(story, "too many members");
-    }
-    if (!raft_config_is_valid(config)) {
-        return raft_story_fail(story, "the members need at least one voter");
-    }
+    (void)raft_config_set(config, id, flags); /* All nodes fit. */
     if (is_new) {
         raft_sim_start(sim, id);
     }
-    request_change(story, leader, config);
-    return true;
+    return request_change(story, leader, config);
 }

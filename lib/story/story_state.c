@@ -92,15 +92,11 @@ static bool is_possible(const struct given_state *given)
 static bool read_role(struct raft_story *story, raft_story_set set, struct given_state *given)
 {
     const char *role = raft_story_value(story, "role");
-    raft_id self = 1;
+    raft_id self = 1 + (raft_id)__builtin_ctzll(set);
     if (role == NULL) {
         return (raft_story_value(story, "next") == NULL &&
                 raft_story_value(story, "match") == NULL) ||
                raft_story_fail(story, "next and match are what a leader believes: add role=leader");
-    }
-    while ((set & 1) == 0) { /* Finds the lowest id. If it is the only one, set becomes 1. */
-        set >>= 1;
-        self++;
     }
     if (strcmp(role, "leader") == 0) {
         given->role = RAFT_ROLE_LEADER;
@@ -109,7 +105,7 @@ static bool read_role(struct raft_story *story, raft_story_set set, struct given
     } else {
         return raft_story_fail(story, "a role is leader or candidate");
     }
-    if (set != 1 || given->state.term == 0 || given->state.vote != self) {
+    if (__builtin_popcountll(set) > 1 || given->state.term == 0 || given->state.vote != self) {
         return raft_story_fail(story, "a role is one node's, with a term and its own vote");
     }
     if (!read_peers(story, "next", given) || !read_peers(story, "match", given)) {

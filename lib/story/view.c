@@ -44,17 +44,16 @@ static void fill_core(struct raft_shm_node *record, const struct raft_status *co
 static struct raft_shm_node read_disk(const struct raft_sim_process *process)
 {
     const struct raft_chain *chain = &process->facts->disk.chain;
-    struct raft_shm_node record = {.incarnation = process->lives + 1,
-                                   .id = process->id,
-                                   .term = process->facts->disk.term,
-                                   .vote = process->facts->disk.vote,
-                                   .commit = process->facts->disk.commit,
-                                   .first = 1,
-                                   .last = chain->count,
-                                   .durable = chain->count,
-                                   .written = process->sim->now};
-    record.last_term = chain->count > 0 ? chain->entries[chain->count - 1].term : 0;
-    return record;
+    return (struct raft_shm_node){.incarnation = process->lives + 1,
+                                  .id = process->id,
+                                  .term = process->facts->disk.term,
+                                  .vote = process->facts->disk.vote,
+                                  .commit = process->facts->disk.commit,
+                                  .first = 1,
+                                  .last = chain->count,
+                                  .durable = chain->count,
+                                  .last_term = raft_chain_last(chain).term,
+                                  .written = process->sim->now};
 }
 
 struct raft_shm_node raft_story_record(struct raft_sim_process *process)

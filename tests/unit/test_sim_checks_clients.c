@@ -79,7 +79,6 @@ static void run(struct fixture *f, const struct command *command, raft_index ind
 static void begin_served(struct fixture *f)
 {
     begin_led(f);
-    f->audit->sessions = true;
     apply(f, 1, make_entry(1, 1, NULL), 1);
 }
 
@@ -184,6 +183,52 @@ static void an_answer_with_the_index_of_another_command(void **state)
     answer(&f, &first, false, 3, done);
     expect_broken(&f, "exactly once");
     end(&f);
+}
+
+/* The key has the value "a". After each command, a read must give what a map would have. */
+static void each_command_has_one_result(void **state)
+{
+    static const struct {
+        enum raft_kv_op op;
+        const char *expected;
+        char result[3];
+        char read[3];
+    } rows[] = {{RAFT_KV_PUT, "", {RAFT_KV_OK}, {RAFT_KV_OK, 'b'}},
+                {RAFT_KV_GET, "", {RAFT_KV_OK, 'a'}, {RAFT_KV_OK, 'a'}},
+                {RAFT_KV_DEL, "", {RAFT_KV_OK}, {RAFT_KV_NOT_FOUND}},
+                {RAFT_KV_CAS, "a", {RAFT_KV_OK}, {RAFT_KV_OK, 'b'}},
+                {RAFT_KV_CAS, "b", {RAFT_KV_MISMATCH, 'a'}, {RAFT_KV_OK, 'a'}}};
+    enum { ROWS = sizeof rows / sizeof rows[0] };
+    struct command put = make_command(1, 1, RAFT_KV_PUT, "a");
+    struct command get = make_command(1, 3, RAFT_KV_GET, "");
+    (void)state;
+    for (size_t i = 0; i < ROWS * ROWS; i++) {
+        size_t row = i / ROWS;
+        size_t told = i % ROWS; /* The answers are those of this row. */
+        struct command command = make_command(1, 2, RAFT_KV_GET, "");
+        struct raft_kv_command kv = {.op = rows[row].op, .key = {"k", 1}};
+        struct fixture f;
+        kv.value = (struct raft_span){"b", kv.op == RAFT_KV_PUT || kv.op == RAFT_KV_CAS};
+        kv.expected = (struct raft_span){rows[row].expected, strlen(rows[row].expected)};
+        command.length = NAME + raft_kv_encode(&kv, command.bytes + NAME, 64);
+        assert_true(command.length > NAME);
+        begin_served(&f);
+        ask(&f, &put, false);
+        run(&f, &put, 2, true);
+        answer(&f, &put, false, 2, done);
+        ask(&f, &command, false);
+        run(&f, &command, 3, true);
+        answer(&f, &command, false, 3, rows[told].result);
+        ask(&f, &get, true);
+        answer(&f, &get, true, 3, rows[told].read);
+        if (memcmp(rows[row].result, rows[told].result, 3) == 0 &&
+            memcmp(rows[row].read, rows[told].read, 3) == 0) {
+            expect_fine(&f);
+        } else {
+            expect_broken(&f, "linearizability");
+        }
+        end(&f);
+    }
 }
 
 static void a_wrong_result(void **state)
@@ -338,6 +383,7 @@ int main(void)
         cmocka_unit_test(an_answer_to_a_command_that_was_never_executed),
         cmocka_unit_test(an_answer_with_another_clients_entry),
         cmocka_unit_test(an_answer_with_the_index_of_another_command),
+        cmocka_unit_test(each_command_has_one_result),
         cmocka_unit_test(a_wrong_result),
         cmocka_unit_test(a_search_that_gives_up_claims_no_order),
         cmocka_unit_test(a_stale_read),

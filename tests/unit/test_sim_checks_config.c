@@ -98,12 +98,10 @@ static void a_set_intersects_every_quorum_or_not(void **state)
 
 static void malformed_payloads_are_refused(void **state)
 {
-    static const uint8_t bad[][11] = {{1, 1, 0, 0, 0},
-                                      {1, 0, 0, 0, 0, 1},
-                                      {1, 65, 0, 0, 0, 1},
-                                      {1, 1, 0, 0, 0, 16},
-                                      {1, 1, 0, 0, 0, 0}};
-    static const uint32_t bytes[] = {5, 6, 6, 6, 6};
+    static const uint8_t bad[][11] = {{1, 1, 0, 0, 0},     {1, 0, 0, 0, 0, 1}, {1, 65, 0, 0, 0, 1},
+                                      {1, 1, 0, 0, 0, 16}, {1, 1, 0, 0, 0, 0}, {1, 1, 1, 0, 0, 1},
+                                      {1, 1, 0, 1, 0, 1},  {1, 1, 0, 0, 1, 1}};
+    static const uint32_t bytes[] = {5, 6, 6, 6, 6, 6, 6, 6};
     struct raft_check_config decoded;
     (void)state;
     for (size_t i = 0; i < sizeof bytes / sizeof bytes[0]; i++) {

@@ -6,6 +6,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,12 +36,9 @@ static bool find_folder(char *folder, size_t bytes)
     if (!raft_process_program(program, sizeof program)) {
         return false;
     }
-    char *slash = strrchr(program, '/');
-    if (slash != NULL) {
-        *slash = '\0';
-    }
+    const char *beside = dirname(program);
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
-        int used = snprintf(folder, bytes, "%s%s", program, places[i]);
+        int used = snprintf(folder, bytes, "%s%s", beside, places[i]);
         if (used > 0 && (size_t)used < bytes && access(folder, X_OK) == 0) {
             return true;
         }

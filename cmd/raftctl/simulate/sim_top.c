@@ -26,7 +26,6 @@ struct sim_top {
     char command[TOP_COMMAND_BYTES]; /* the one that ended last */
     char *output;
     size_t output_bytes;
-    int exit_code;
     bool has_started; /* the first waiting line was reported */
     bool has_changed;
     uint64_t life; /* changes when the player replaces its status table */
@@ -181,10 +180,9 @@ static bool work(void *context, struct top_outcome *outcome)
     free(top->output);
     top->output = NULL;
     top->line.out = open_memstream(&top->output, &top->output_bytes);
-    if (top->line.out != NULL) {
-        top->exit_code = sim_line_run(&top->line, top->command);
-        (void)fclose(top->line.out); /* A failed allocation only loses text. */
-    }
+    ASSERT(top->line.out != NULL);
+    int code = sim_line_run(&top->line, top->command);
+    (void)fclose(top->line.out); /* A failed allocation only loses text. */
     top->has_started = false;
     top->has_changed = true;
     top->clock_ms = 0;
@@ -192,7 +190,7 @@ static bool work(void *context, struct top_outcome *outcome)
                                     .has_ended = true,
                                     .output = top->output != NULL ? top->output : "",
                                     .output_bytes = top->output != NULL ? top->output_bytes : 0,
-                                    .exit_code = top->exit_code};
+                                    .exit_code = code};
     return true;
 }
 
