@@ -74,31 +74,46 @@ void raft_embed_answers_give(const struct raft_embed_request *request, enum raft
     }
 }
 
+/* Takes the oldest answer from the queue; NULL = it is empty. */
+static struct raft_embed_answer *pop_answer(struct raft_embed_answers *answers)
+{
+    raft_lock(&answers->lock);
+    struct raft_embed_answer *answer = answers->first;
+    answers->first = answer != NULL ? answer->next : NULL;
+    if (answers->first == NULL) {
+        answers->last = &answers->first;
+    }
+    raft_unlock(&answers->lock);
+    return answer;
+}
+
 /* The node whose answers this thread delivers. NULL if a callback has closed and so freed it. */
 static _Thread_local const struct raftctl_node *dispatched;
 
+/* Delivers the answers that wait at its start. Each stays in the queue until its turn, so that a
+ * callback which closes the node lets raftctl_close deliver the rest. */
 void raftctl_dispatch(struct raftctl_node *node)
 {
     const struct raftctl_node *outer = dispatched;
     bool is_closed_by_callback = outer == node && node->server == NULL;
     struct raft_embed_answers *answers = &node->answers;
+    struct raft_embed_answer *answer;
+    size_t count = 0;
     uint64_t ignored;
     raft_lock(&answers->lock);
-    struct raft_embed_answer *next = answers->first;
-    answers->first = NULL;
-    answers->last = &answers->first;
+    for (answer = answers->first; answer != NULL; answer = answer->next) {
+        count++;
+    }
     answers->blocked = 0;
     if (answers->fd >= 0) {
         (void)!read(answers->fd, &ignored, sizeof ignored);
     }
     raft_unlock(&answers->lock);
     dispatched = node;
-    while (next != NULL) {
-        struct raft_embed_answer *answer = next;
-        next = answer->next;
+    for (; count > 0 && dispatched == node && (answer = pop_answer(answers)) != NULL; count--) {
         const struct raft_embed_request *request = &answer->request;
-        if (answer->blocks_thread && dispatched == node) {
-            raft_mailbox_unblock_thread(request->node->server, request->thread_slot);
+        if (answer->blocks_thread) {
+            raft_mailbox_unblock_thread(node->server, request->thread_slot);
         }
         request->done(request->context, answer->error, answer->result, answer->bytes);
         free(answer);

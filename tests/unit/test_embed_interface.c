@@ -230,6 +230,7 @@ static void close_node(void *context, enum raftctl_error error, const void *resu
     struct raftctl_node *node = context;
     (void)error, (void)result, (void)bytes;
     raftctl_dispatch(node);
+    assert_string_not_equal(calls, ""); /* The other answers come before the close returns. */
     memset(node, 0x5a, sizeof *node);
 }
 
