@@ -206,7 +206,11 @@ static void request_change(struct change *change, struct raft_node *node,
         return;
     }
     if (adds && is_in_config(node, status, member)) {
-        change->is_appended = true;
+        /* Asks for no change, to learn whether a former leader's removal may still take effect. */
+        const struct raft_change_request same = {.target = &target};
+        change->needs_step = raft_node_request_change(node, &same, NULL) == RAFT_REFUSAL_NOT_READY;
+        change->is_appended = !change->needs_step;
+        change->error = RAFTCTL_BUSY;
         return;
     }
     if (adds && !is_address_free(change, node, status)) {
@@ -219,7 +223,7 @@ static void request_change(struct change *change, struct raft_node *node,
     enum raft_refusal refusal = raft_node_request_change(node, &request, &change->index);
     change->term = status->term;
     change->is_appended = refusal == RAFT_REFUSAL_NONE;
-    change->needs_step = refusal == RAFT_REFUSAL_NOT_HEARD_YET;
+    change->needs_step = refusal == RAFT_REFUSAL_NOT_HEARD_YET || refusal == RAFT_REFUSAL_NOT_READY;
     /* The last voter can be removed later, when a joining node has caught up. */
     bool is_too_early = refusal == RAFT_REFUSAL_NO_VOTER && target.count > 0;
     change->error = is_too_early ? RAFTCTL_BUSY : translate_refusal(refusal);

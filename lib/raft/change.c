@@ -179,8 +179,10 @@ static enum raft_refusal check_target(const struct raft *r, const struct raft_co
         }
     }
     if (!has_notes && raft_config_equals(config, target)) {
-        /* A change of a former leader may still take effect: see check_can_append(). */
-        return r->commit < r->as_leader.term_start ? RAFT_REFUSAL_NOT_READY : RAFT_REFUSAL_ALREADY;
+        /* A change of a former leader may still take effect: see check_can_append(). A leader from
+         * a start state commits nothing in its term until a client writes. */
+        bool must_wait = r->commit < r->as_leader.term_start && !r->as_leader.forced;
+        return must_wait ? RAFT_REFUSAL_NOT_READY : RAFT_REFUSAL_ALREADY;
     }
     if (!is_simple(config, target) && !make_joint(config, target, &joint)) {
         return RAFT_REFUSAL_IMPOSSIBLE; /* The joint configuration has too many members. */

@@ -106,10 +106,11 @@ static void try_change(struct raft_http_call *call, bool unused)
     struct raft_json *answer = raft_server_answer_change(server, body, heard_within_ms);
     raft_server_turn_end(server);
     const char *refusal = raft_json_string(answer, "refusal", "");
+    bool is_too_early = is_refusal(refusal, RAFT_REFUSAL_NOT_HEARD_YET) ||
+                        is_refusal(refusal, RAFT_REFUSAL_NOT_READY);
     if (!raft_json_bool(answer, "ok", false)) {
         raft_http_refuse(call, 400, raft_json_string(answer, "error", "malformed"));
-    } else if (is_refusal(refusal, RAFT_REFUSAL_NOT_HEARD_YET) &&
-               waited_ms + RETRY_MS < call->http->options.answer_ms) {
+    } else if (is_too_early && waited_ms + RETRY_MS < call->http->options.answer_ms) {
         raft_http_pause(call, RETRY_MS, try_change);
     } else if (is_refusal(refusal, RAFT_REFUSAL_NOT_LEADER)) {
         raft_http_refuse_status(call, RAFT_REPLY_NOT_LEADER);

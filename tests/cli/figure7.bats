@@ -21,6 +21,7 @@ terms() { raftctl log "$1" | awk 'NR > 1 { printf "%s%s", between, $2; between =
   assert_output --partial "start state: leader of term 8, voted for n1, log of 10 entries"
   assert_output --partial "forced by the start state: leader of term 8"
   refute_output --partial "election"
+  raftctl member promote n2 # It is a voter, and this leader has no entry of its term to wait for.
   must_put anything 1
   wait_for converged
   for node in n1 n2 n3 n4 n5 n6 n7; do
