@@ -12,7 +12,8 @@
 #include "server/errors.h"
 #include "server/internal.h"
 
-static const char no_key[] = "was started without a key: restart it with one";
+static const char no_key[] =
+    "was started without a key, or its transport cannot change keys: restart it with the key";
 
 struct key_change {
     struct raft_server *server;
@@ -39,8 +40,12 @@ static void change_keys(void *context, struct raft_node *node)
         enum raft_error error = raft_comms_change_keys(server->options.udp, &change->keys);
         const char *done =
             change->keys.count > 1 ? "accepts the new key and the former one" : "accepts one key";
-        raft_errors_say(server->errors, error == RAFT_OK ? RAFT_LINE_NOTICE : RAFT_LINE_ERROR, "%s",
-                        error == RAFT_OK ? done : no_key);
+        if (error == RAFT_OK) {
+            raft_errors_say(server->errors, RAFT_LINE_NOTICE, "%s", done);
+        } else {
+            raft_errors_say(server->errors, RAFT_LINE_ERROR,
+                            "its transport refused the new keys: %s", raft_error_text(error));
+        }
     }
     free_change(change);
 }
