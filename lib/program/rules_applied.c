@@ -66,7 +66,7 @@ raft_id raft_rules_compare_applied(const struct raft_program_applied *first,
                                    struct raft_program_verdict *verdict, char *text, size_t bytes)
 {
     const struct raft_program_applied *wrong =
- first->is_uncompared && !second->is_uncompared ? first : second;
+        first->is_uncompared && !second->is_uncompared ? first : second;
     const struct raft_program_applied *other = wrong == first ? second : first;
     if (first->digest == second->digest) {
         return 0;

@@ -403,18 +403,23 @@ static void check_sends(struct raft_fields *fields, const struct raft_tree *step
 static void check_requests(struct raft_fields *fields, const struct raft_tree *root)
 {
     static const char *const requests[] = {"put", "get", "cas", "setup"};
-    static const char *const users[][2] = {{"ok", "put, cas and setup have"},
-                                           {"value", "get has"},
-                                           {"base64", "get has"},
-                                           {"differs", "cas has"},
-                                           {"missing", "put, get and cas have"},
-                                           {"refused", "put, get and cas have"}};
+    enum { IN_PUT = 1, IN_GET = 2, IN_CAS = 4, IN_SETUP = 8 }; /* bit i: requests[i] */
+    static const struct {
+        const char *key;
+        unsigned requests;
+        const char *names;
+    } users[] = {{"ok", IN_PUT | IN_CAS | IN_SETUP, "put, cas and setup have"},
+                 {"value", IN_GET, "get has"},
+                 {"base64", IN_GET, "get has"},
+                 {"differs", IN_CAS, "cas has"},
+                 {"missing", IN_PUT | IN_GET | IN_CAS, "put, get and cas have"},
+                 {"refused", IN_PUT | IN_GET | IN_CAS, "put, get and cas have"}};
     for (size_t i = 0; !fields->failed && i < sizeof requests / sizeof requests[0]; i++) {
         const struct raft_tree *step = raft_tree_find(root, requests[i]);
         for (size_t k = 0; step != NULL && k < sizeof users / sizeof users[0]; k++) {
-            const struct raft_tree *key = raft_tree_find(step, users[k][0]);
-            if (key != NULL && strstr(users[k][1], requests[i]) == NULL) {
-                raft_fields_complain(fields, key, "only %s it", users[k][1]);
+            const struct raft_tree *key = raft_tree_find(step, users[k].key);
+            if (key != NULL && (users[k].requests >> i & 1) == 0) {
+                raft_fields_complain(fields, key, "only %s it", users[k].names);
             }
         }
         const struct raft_tree *body = step != NULL ? raft_tree_find(step, "body") : NULL;
