@@ -96,6 +96,7 @@ END
 @test "trace --election says that messages are overwritten, and shows no later ones" {
   "$RAFTCTL_BIN" load --rate 2000 > /dev/null 3>&- &
   until run raftctl trace --election; [[ $output == *"are overwritten"*"no such message"* ]]; do
+    [[ $output != *"no election was recorded"* ]] || raftctl transfer || true # Its events are overwritten too.
     raftctl trace --all -n 1000 > /dev/null # Meanwhile the nodes record all messages.
   done
   kill $!

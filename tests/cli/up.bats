@@ -144,7 +144,11 @@ teardown() { cluster_down; }
   assert_equal "$(json '["up"]' <<< "$output")" 2
   raftctl down
   # On a terminal the dashboard opens. q is typed when it is there, and the exit code stays.
-  type_q() { until grep -qs detach "$RAFTCTL_HOME/screen"; do poll_pause; done; printf q; }
+  type_q() {
+    exec 3>&-
+    until grep -qs detach "$RAFTCTL_HOME/screen" || [[ ! -d $RAFTCTL_HOME ]]; do poll_pause; done
+    printf q
+  }
   TERM=xterm run -1 script -qefc "stty cols 100 rows 30; '$RAFTCTL_BIN' up" "$RAFTCTL_HOME/screen" < <(type_q)
   assert_output --partial detach
 }

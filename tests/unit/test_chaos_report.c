@@ -30,8 +30,7 @@ static void give_option(const char *option)
 static int set_up(void **state)
 {
     (void)state;
-    fixture_open(&fixture, 4);
-    (void)fixture_look(&fixture);
+    fixture_open_healthy(&fixture, 4);
     call = (struct call){.view = &fixture.view};
     give_option("--color=never");
     chaos = (struct chaos){.call = &call,

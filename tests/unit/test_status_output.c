@@ -15,8 +15,7 @@ static const struct call call = {.view = &fixture.view};
 static int set_up(void **state)
 {
     (void)state;
-    fixture_open(&fixture, 5);
-    (void)fixture_look(&fixture);
+    fixture_open_healthy(&fixture, 5);
     return 0;
 }
 

@@ -105,6 +105,16 @@ static inline void fixture_close(struct fixture *fixture)
     raft_shm_close(&fixture->shm);
 }
 
+/* Opens it and reads the view. The clock runs, so after a long stall the view has no leader. */
+static inline void fixture_open_healthy(struct fixture *fixture, uint32_t nodes)
+{
+    fixture_open(fixture, nodes);
+    while (fixture_look(fixture)->health != RAFT_HEALTH_HEALTHY) {
+        fixture_close(fixture);
+        fixture_open(fixture, nodes);
+    }
+}
+
 /* Moves the cluster's clock ahead. */
 static inline void fixture_pass(struct fixture *fixture, uint64_t us)
 {
