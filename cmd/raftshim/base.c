@@ -8,8 +8,13 @@ uint64_t data_random;
 uint64_t thread_random;
 
 /* gate() makes a real system call. signal_return makes rt_sigreturn (15) at the end of a handler.
- * trapped_call() lies behind gate_end, so its call raises SIGSYS. swap_stacks() switches threads:
- * it saves registers and stack pointer of one thread, and loads those of the next. */
+ * Only these two reach the kernel, because they lie between gate_begin and gate_end. After
+ * trap_calls(), a system call from any other address raises SIGSYS, and the shim answers it.
+ *
+ * trapped_call() lies outside that range on purpose. calls.c uses it to test that trapping works.
+ * threads.c uses it to let other threads run while the program only reads the clock.
+ *
+ * swap_stacks() saves registers and stack pointer of one thread, and loads those of the next. */
 __asm__(".text\n"
         ".globl _start, gate, gate_begin, gate_end, signal_return, trapped_call, swap_stacks\n"
         "_start: mov %rsp, %rdi; call start\n"

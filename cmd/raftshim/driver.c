@@ -18,17 +18,17 @@ enum {
 };
 
 struct raft_channel *channel;
-long horizon;
+long horizon; /* up to this time the clock may advance without a new turn from the driver */
 bool has_line;
-long last_line;
+long last_line; /* the time of the last input or stdout line; see note_empty_poll() */
 bool is_life;
 long own_pid;
 
 static char output[RAFT_CHANNEL_OUTPUT]; /* Each life inherits what the template has written. */
 static size_t output_bytes;
 static uint32_t turns;
-static char denied[sizeof channel->denied];
-static char optional_denied[sizeof denied]; /* the newest optional denial; see deny() */
+static char denied[sizeof channel->denied]; /* the last refused file or call; see deny() */
+static char optional_denied[sizeof denied]; /* the last one with is_optional */
 
 static void copy_text(char *to, size_t room, const char *text)
 {
@@ -37,6 +37,9 @@ static void copy_text(char *to, size_t room, const char *text)
     to[bytes] = 0;
 }
 
+/* Notes the name of a file or call that the shim refuses, so that the driver can show it if the
+ * program fails. is_optional: programs usually work without it. Such a name is shown only if the
+ * program prints it on stderr (write_output()). */
 long deny(int error, const char *what, bool is_optional)
 {
     copy_text(is_optional ? optional_denied : denied, sizeof denied, what);
@@ -79,6 +82,8 @@ void driver_begin(void)
     horizon = now + START_NS;
 }
 
+/* Wakes the driver. WAITS adds 2 and ENDED adds 1. So one atomic addition both changes the counter
+ * and tells the kind: an odd value means that the life or template has ended. */
 static void reply(uint32_t kind)
 {
     channel->replies += kind;
@@ -141,7 +146,9 @@ static void serve_as_template(void)
         channel->pid = (int32_t)child;
         REAL(wait4, child, &status);
         channel->pid = (int32_t)self;
-        if (WIFSIGNALED(status) && WTERMSIG(status) == SIGSEGV) { /* else: killed from outside */
+        /* A life reports its own crash with end_life(). But if the kernel cannot run the signal
+         * handler, it kills the life with SIGSEGV. Any other signal is a kill from outside. */
+        if (WIFSIGNALED(status) && WTERMSIG(status) == SIGSEGV) {
             channel->cause = RAFT_VIRTUAL_SIGNALED;
             channel->number = WTERMSIG(status);
         }

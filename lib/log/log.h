@@ -156,7 +156,8 @@ enum raft_error raft_log_prepare(struct raft_log *log, const struct raft_snapsho
  * stored label to *label.
  * - Before raft_log_load(): the label becomes durable with that call.
  * - After it: the label is durable at once, and another thread may call this while the log is used.
- *   A log may then also accept a folder id with the same upper half as its own (origin.h).
+ *   A log that is a copy may then also take the folder id of its original. The two ids have the
+ *   same upper 32 bits (origin.h).
  * A log without this function sets both to 0: the cluster cannot notice that it was lost. */
 enum raft_error raft_log_label(struct raft_log *log, struct raft_log_label *label) RAFT_MUST_USE;
 

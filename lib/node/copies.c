@@ -14,7 +14,13 @@
  * If a majority keeps its data, one voter still has them. It refuses a candidate that lacks the
  * entry, and a second candidate in that term. An old configuration of the candidate may list that
  * voter as a learner, or not at all. So learners vote too, and all other nodes that a member knows
- * must have answered (later.c). folders.h explains the public functions.
+ * must have reported their commit indexes, to show that they have nothing newer (later.c).
+ *
+ * options.copies says when a folder counts as a copy. DETECT: if the log detects it. ASSUME: at
+ * each restart. TRUST: never; a copy takes the id of its original, and so its vote.
+ *
+ * A node "abstains" if the configuration names another folder for it: it runs on a copy, or was
+ * emptied. folders.h explains the public functions.
  */
 #include "log/origin.h"
 #include "node/internal.h"
@@ -55,7 +61,7 @@ void raft_node_copies_trust(struct raft_native *node, uint64_t registered)
         raft_folder_is_related(registered, folders->label.folder)) {
         struct raft_log_label label = {.folder = registered};
         folders->label.folder = registered;
-        folders->is_stale = true;
+        folders->is_stale = true; /* raft_node_folders_update() must compute `abstains` again. */
         /* After another error the next start still counts as a copy, which is safe. */
         if (raft_log_label(node->ports.log, &label) == RAFT_IO) {
             folders->has_failed = true;
@@ -105,6 +111,9 @@ void raft_node_copies_update(struct raft_native *node, const struct raft_config 
     copies->are_most_lost = !is_majority(&not_lost, newest);
 }
 
+/* Whether this node uses a unanimous election instead of a normal one. That must be safe, and
+ * needed: the registered folders are no majority, or this node abstains and has long been without a
+ * leader. An emptied node always waits that long. */
 bool raft_node_copies_need_all(const struct raft_native *node)
 {
     const struct raft_node_folders *folders = &node->folders;
@@ -136,5 +145,6 @@ void raft_node_copies_register(struct raft_native *node)
             voter->folder = folder;
         }
     }
+    /* Nothing waits here: `waits` also carries the warning that copies have elected this node. */
     NOTIFY(node, waits, &(struct raft_node_wait){.kind = RAFT_WAIT_ELECTED});
 }

@@ -4,6 +4,9 @@
  */
 #include "recorder/elections.h"
 
+/* GRANTED: the voter gave its vote. COUNTED: the vote has also reached the candidate. The voter's
+ * record (its present state) names its only vote of the term, even if no event has shown it. So the
+ * record overrides each answer except COUNTED, which says more. */
 enum raft_answer raft_elections_vote(const struct raft_candidacy *candidacy,
                                      const struct raft_view_node *voter)
 {
@@ -27,6 +30,8 @@ uint32_t raft_elections_votes(const struct raft_candidacy *candidacy, bool is_pr
         count += candidacy->answers[i].is_pre == is_pre &&
                  candidacy->answers[i].answer == RAFT_ANSWER_COUNTED;
     }
+    /* Prefers the count that the candidate has reported: `count` always includes its own vote,
+     * which is invalid if it removes itself. Pre-votes have no reported count. */
     return !is_pre && candidacy->counted != 0 ? candidacy->counted : count;
 }
 
@@ -57,7 +62,7 @@ bool raft_elections_has_rival(const struct raft_elections *elections,
     for (size_t i = 0; i < elections->count && candidacy->has_requested_votes; i++) {
         const struct raft_candidacy *other = &elections->list[i];
         if (other->term > candidacy->term && other->is_elected && other->end <= candidacy->asked) {
-            return false;
+            return false; /* Its term was outdated when it asked, so no rival made it lose. */
         }
         bool overlaps = (other->end == 0 || other->end >= candidacy->asked) &&
                         (candidacy->end == 0 || candidacy->end >= other->asked);
@@ -67,7 +72,8 @@ bool raft_elections_has_rival(const struct raft_elections *elections,
     return has_rival;
 }
 
-/* Counts the voters that refused a candidate although they were not seen to vote for another. */
+/* Counts the voters that refused a candidate although they were not seen to vote for another. No
+ * rival has taken these "withheld" votes. */
 static uint32_t count_withheld(const struct raft_round *round,
                                const struct raft_candidacy *candidacy)
 {
@@ -93,6 +99,8 @@ void raft_elections_round(const struct raft_elections *elections, raft_term term
     uint32_t votes = 0; /* for the rivals */
     uint32_t most = 0;  /* highest sum of a candidate's votes and count_withheld() */
     bool is_elected = false;
+    /* Is the number of voters in this term known? elections->voters is valid until the members
+     * first change (has_changed). The argument `voters` is certain only if they never changed. */
     bool is_known = elections->voters != 0 || !elections->has_changed;
     *round = (struct raft_round){.term = term};
     round->count = list_term(elections, term, round->list);
@@ -110,6 +118,8 @@ void raft_elections_round(const struct raft_elections *elections, raft_term term
         most = own > most ? own : most;
     }
     voters = is_known && elections->voters != 0 ? elections->voters : voters;
+    /* A split vote: the rivals together got a majority, but no candidate would have had one, even
+     * with its withheld votes. Otherwise refusals or missing votes explain the loss. */
     bool is_split = rivals > 1 && votes > voters / 2 && most <= voters / 2;
     round->voters = is_known ? voters : 0;
     round->result = is_elected       ? RAFT_RESULT_ELECTED

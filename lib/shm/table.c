@@ -132,7 +132,7 @@ static void fill_table(struct raft_shm_table *table, uint64_t cluster)
     table->header = make_header(cluster);
     struct raft_shm shm = {.table = table, .writable = true};
     struct raft_shm_clock clock = {.epoch = 1,
-                                   .rate = UINT64_C(1) << 32,
+                                   .rate = UINT64_C(1) << 32, /* 1.0 in fixed point: real time */
                                    .base_real = raft_shm_boottime(),
                                    .base_virtual = VIRTUAL_START};
     raft_shm_clock_write(&shm, &clock);

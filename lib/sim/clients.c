@@ -99,9 +99,9 @@ void raft_sim_request(struct raft_sim *sim, raft_id to, uint32_t number,
 }
 
 /* Starts the next operation, or sends the open one again. */
-void raft_sim_client_wake(struct raft_sim *sim, uint32_t number, uint64_t epoch)
+void raft_sim_client_wake(struct raft_sim *sim, uint32_t number, uint64_t turn)
 {
-    if (number >= sim->workload.clients || sim->clients[number].turn != epoch) {
+    if (number >= sim->workload.clients || sim->clients[number].turn != turn) {
         return;
     }
     struct raft_sim_client *client = &sim->clients[number];

@@ -6,6 +6,10 @@
  * have ids, the node then restarts empty. A disk may lose a part of any log that still exists
  * elsewhere.
  *
+ * The `epoch` of a fault's event says what to do. 0: inject the fault and plan the next one.
+ * RAFT_SIM_SINGLE_FAULT: inject it once. A higher value: run a later step of a fault in progress;
+ * the `step` function of that kind decodes the value.
+ *
  * Choice 0 is the harmless one (for the minimiser): no fault, and the next one is far away.
  */
 #include "sim/inject.h"
@@ -44,7 +48,7 @@ static void plan_end(struct raft_sim *sim, enum raft_sim_fault fault, raft_id id
 static const struct {
     void (*act)(struct raft_sim *sim);
     void (*hit)(struct raft_sim *sim, raft_id id);      /* gets a drawn node */
-    void (*step)(struct raft_sim *sim, uint64_t epoch); /* a later step: see queue.h */
+    void (*step)(struct raft_sim *sim, uint64_t epoch); /* runs a later step */
     void (*end)(struct raft_sim *sim, raft_id id);      /* at the time of plan_end() */
 } kinds[RAFT_SIM_FAULT_COUNT] = {
     [RAFT_SIM_FAULT_TAIL] = {.act = raft_sim_inject_tail},
@@ -52,6 +56,7 @@ static const struct {
     [RAFT_SIM_FAULT_PARTITION] = {.act = raft_sim_inject_partition},
     [RAFT_SIM_FAULT_CRASH] = {.act = act_crash, .end = raft_sim_start},
     [RAFT_SIM_FAULT_EFFECT] = {.hit = hit_effect},
+    /* Here `end` is the crash itself, which raft_sim_inject_elected() plans. */
     [RAFT_SIM_FAULT_LEADERS] = {.act = act_leaders, .end = crash_if_up},
     [RAFT_SIM_FAULT_PAUSE] = {.hit = hit_pause, .end = raft_sim_resume},
     [RAFT_SIM_FAULT_FREEZE] = {.hit = hit_freeze, .end = raft_sim_resume},
@@ -78,7 +83,8 @@ bool raft_sim_fault_has_period(enum raft_sim_fault fault)
     return kinds[fault].act != NULL || kinds[fault].hit != NULL;
 }
 
-/* In a random world leaders crash after their election, and not periodically. */
+/* Whether this kind of fault is injected periodically. LEADERS is not if leaders crash soon after
+ * their election instead. Only worlds that swarm.c draws have that option; stories do not. */
 static bool is_injected(const struct raft_sim *sim, uint64_t fault)
 {
     bool follows_elections =
@@ -160,6 +166,7 @@ void raft_sim_inject_crash(struct raft_sim *sim, raft_id id)
 {
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_CRASH);
     raft_time downtime = raft_sim_inject_duration(sim, RAFT_SIM_FAULT_CRASH);
+    /* The first 0 to 4 of the unfinished writes still reach the disk. The others are lost. */
     uint32_t durable_writes = (uint32_t)raft_sim_below(sim, stream, 5);
     raft_sim_crash(sim, id, durable_writes);
     if (raft_sim_chance(sim, stream, LONG_DOWN_PERMILLE)) {
@@ -341,6 +348,7 @@ static void hit_decay(struct raft_sim *sim, raft_id id)
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_DECAY);
     const struct raft_sim_process *process = raft_sim_process(sim, id);
     uint64_t count = 1 + raft_sim_below(sim, stream, UINT64_C(2) << raft_sim_below(sim, stream, 8));
+    /* The nodes (bit id - 1) whose disks are not lost (gone) and have a vote (registered). */
     uint64_t usable = ~(raft_sim_gone(sim) | raft_sim_unregistered(sim));
     if ((usable >> (id - 1) & 1) == 0) {
         return;
@@ -348,7 +356,8 @@ static void hit_decay(struct raft_sim *sim, raft_id id)
     if (process->node != NULL) {
         raft_sim_inject_crash(sim, id);
     }
-    raft_index last = process->facts->disk.chain.count;
+    raft_index last = process->facts->disk.chain.count; /* the last index on its disk */
+    /* The candidates are the other usable nodes. The voters are all usable nodes. */
     if (last > process->disk.snapshot &&
         raft_audit_can_elect(sim->audit, usable & ~(UINT64_C(1) << (id - 1)), usable)) {
         raft_index most = last - process->disk.snapshot;
@@ -382,6 +391,8 @@ static void hit_snapshot(struct raft_sim *sim, raft_id id)
 
 bool raft_sim_inject_may_lose(const struct raft_sim *sim, raft_id id)
 {
+    /* No quorum can rely on these. Gone: the disk is lost or rotten. Repairing: it waits for lost
+     * entries. Unregistered: the configuration does not give this disk a vote yet. */
     uint64_t lost = raft_sim_gone(sim) | raft_sim_repairing(sim) | raft_sim_unregistered(sim);
     uint64_t bit = UINT64_C(1) << (id - 1);
     return (lost & bit) == 0 && raft_audit_can_go_on(sim->audit, ~(lost | bit));

@@ -32,7 +32,7 @@ void raft_sim_inject_partition(struct raft_sim *sim)
     spec.random = &shuffle;
     draw_slots(sim, &spec);
     draw_shape(sim, &spec);
-    (void)raft_faults_expire(&sim->faults, sim->now); /* The number does not matter. */
+    (void)raft_faults_expire(&sim->faults, sim->now); /* It returns only a count. */
     if (raft_partition_rows(&spec, fault.row, NULL, 0) != RAFT_OK) {
         return; /* The cluster is too small for this shape. */
     }
@@ -88,7 +88,7 @@ void raft_sim_inject_tail(struct raft_sim *sim)
     uint64_t number;
     fault.until = sim->now + raft_sim_inject_duration(sim, RAFT_SIM_FAULT_TAIL);
     fault.link.quality[RAFT_LINK_JITTER] = (uint32_t)raft_sim_draw(sim, stream, 1, most);
-    (void)raft_faults_expire(&sim->faults, sim->now); /* The number does not matter. */
+    (void)raft_faults_expire(&sim->faults, sim->now); /* It returns only a count. */
     if (raft_faults_add(&sim->faults, &fault, false, &number) == RAFT_OK) {
         raft_sim_trace(sim, RAFT_SIM_WORLD, id, "has slow links");
     }
@@ -148,7 +148,7 @@ void raft_sim_inject_cut_off(struct raft_sim *sim, raft_id id, raft_time duratio
     uint64_t self = UINT64_C(1) << (id - 1);
     (void)raft_fault_add_links(&fault, kind != MUTE ? all : 0, self);
     (void)raft_fault_add_links(&fault, self, kind != DEAF ? all : 0);
-    (void)raft_faults_expire(&sim->faults, sim->now); /* The number does not matter. */
+    (void)raft_faults_expire(&sim->faults, sim->now); /* It returns only a count. */
     if (raft_faults_add(&sim->faults, &fault, false, &number) == RAFT_OK) {
         static const char *const names[CUT_KINDS] = {
             [DEAF] = "deaf", [MUTE] = "mute", [DEAF_AND_MUTE] = "cut off"};

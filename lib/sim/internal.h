@@ -119,7 +119,7 @@ void raft_sim_network_arrive(struct raft_sim *sim, struct raft_sim_datagram *dat
 
 /* clients.c */
 void raft_sim_clients_finish(struct raft_sim *sim);
-void raft_sim_client_wake(struct raft_sim *sim, uint32_t number, uint64_t epoch);
+void raft_sim_client_wake(struct raft_sim *sim, uint32_t number, uint64_t turn);
 void raft_sim_client_reply(struct raft_sim *sim, uint32_t number, raft_id from,
                            const struct raft_reply *reply);
 

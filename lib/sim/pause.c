@@ -1,6 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
  * Freezes and thaws simulated nodes, edits their state and pauses their timers (pause.h).
+ *
+ * A process has three flags that stop it. This file sets only the first:
+ * - is_frozen: raft_sim_freeze() has closed the node's gate, which holds its inputs and outputs.
+ * - paused: raft_sim_pause() has stopped the whole process, like SIGSTOP. Its clock keeps running.
+ * - suspended: it is paused and its clock stands still too, as on a suspended machine.
+ *
+ * Each action on a node calls raft_sim_hash_add(), so that runs with different actions get
+ * different hashes (raft_sim_hash()).
  */
 #include "sim/pause.h"
 
@@ -104,7 +112,7 @@ const char *raft_sim_edit(struct raft_sim *sim, raft_id id, const struct raft_ed
     if (!is_harmless) {
         sim->audit->without = RAFT_SIM_UNCHECKED;
     }
-    raft_gate_allow(process->gate);
+    raft_gate_allow(process->gate); /* Even a frozen node may send the edit's messages. */
     raft_sim_hash_add(sim, id);
     const char *refusal = raft_node_edit(node, edit);
     if (refusal != NULL) {
@@ -113,6 +121,8 @@ const char *raft_sim_edit(struct raft_sim *sim, raft_id id, const struct raft_ed
     return refusal;
 }
 
+/* Does what must wait until the nodes have completed their inputs: crashes the processes that died
+ * during an input, and freezes the cluster if a breakpoint was hit. */
 void raft_sim_end_inputs(struct raft_sim *sim)
 {
     if (sim->has_dead) {

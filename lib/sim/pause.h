@@ -5,14 +5,14 @@
  *
  *     struct raft_sim *sim = raft_sim_begin(3);                          three servers
  *     raft_id leader = raft_sim_elect(sim);                              wait for an election
- *     raft_sim_freeze(sim, RAFT_SIM_ALL);                                pause all
+ *     raft_sim_freeze(sim, RAFT_SIM_ALL);                                freeze all
  *     raft_sim_edit(sim, leader, &(struct raft_edit){.term = 9});        change the state
- *     raft_sim_thaw(sim, RAFT_SIM_ALL);                                  resume
+ *     raft_sim_thaw(sim, RAFT_SIM_ALL);                                  thaw all
  *
  * A frozen node gets no input. Its messages, finished writes and timers wait, and are processed in
  * order when it is thawed. While the whole cluster is frozen, the clocks of its nodes stand still,
- * so the pause causes no election however long it lasts. A node that is frozen alone keeps its
- * clock.
+ * so the freeze causes no election however long it lasts. The clock of a node that is frozen alone
+ * keeps running.
  *
  * A breakpoint freezes the cluster when a node reaches it, or only calls a function. raft_sim_run()
  * and raft_sim_step() return there. The node has completed its input; what it still wanted to send
