@@ -214,13 +214,19 @@ static long read_file(struct shim_file *f, void *to, long bytes, int flags)
     return bytes;
 }
 
-/* Fills only the first part that has room, as a short read may. */
+/* Without MSG_WAITALL it fills only the first part that has room, as a short read may. */
 static long read_parts(struct shim_file *f, const struct iovec *parts, long count, int flags)
 {
-    for (; count > 1 && parts->iov_len == 0; count--) {
-        parts++;
+    long sum = 0;
+    for (const struct iovec *part = parts; part < parts + count; part++) {
+        for (long at = 0, got; at < (long)part->iov_len; at += got, sum += got) {
+            got = read_file(f, (char *)part->iov_base + at, (long)part->iov_len - at, flags);
+            if (got <= 0 || (flags & (MSG_WAITALL | MSG_PEEK)) != MSG_WAITALL) {
+                return sum > 0 ? sum : got;
+            }
+        }
     }
-    return count > 0 ? read_file(f, parts->iov_base, (long)parts->iov_len, flags) : 0;
+    return sum;
 }
 
 static long write_file(struct shim_file *f, const struct iovec *parts, long count)
@@ -357,12 +363,24 @@ static long await_watches(const struct shim_file *epoll, const union shim_word *
     }
 }
 
-static long set_timer(struct shim_file *f, int flags, const struct itimerspec *timer)
+static long get_timer(struct shim_file *f, struct itimerspec *to)
 {
-    bool is_on = timer->it_value.tv_sec != 0 || timer->it_value.tv_nsec != 0;
+    events_of(f, &(long){NEVER}); /* moves `due` to the future */
+    long left = f->due != NEVER ? f->due - now : 0;
+    if (to != NULL) {
+        to->it_interval = (struct timespec){f->interval / SECOND, f->interval % SECOND};
+        to->it_value = (struct timespec){left / SECOND, left % SECOND};
+    }
+    return 0;
+}
+
+static long set_timer(struct shim_file *f, int flags, struct itimerspec timer, void *old)
+{
+    bool is_on = timer.it_value.tv_sec != 0 || timer.it_value.tv_nsec != 0;
+    get_timer(f, old);
     f->count = 0;
-    f->interval = deadline_of(&timer->it_interval, false, 0) - now;
-    f->due = is_on ? deadline_of(&timer->it_value, flags & TFD_TIMER_ABSTIME, f->clock) : NEVER;
+    f->interval = deadline_of(&timer.it_interval, false, 0) - now;
+    f->due = is_on ? deadline_of(&timer.it_value, flags & TFD_TIMER_ABSTIME, f->clock) : NEVER;
     wake_file_waiters();
     return 0;
 }
@@ -402,7 +420,7 @@ static long call_on_file(struct shim_file *f, long number, const union shim_word
     struct msghdr *message = a[1].p;
     switch (number) {
     case SYS_read: return read_file(f, a[1].p, a[2].n, 0);
-    case SYS_recvfrom: return read_file(f, a[1].p, a[2].n, a[3].i);
+    case SYS_recvfrom: return read_parts(f, &(struct iovec){a[1].p, a[2].bytes}, 1, a[3].i);
     case SYS_readv: return read_parts(f, a[1].p, a[2].i, 0);
     case SYS_recvmsg:
         message->msg_controllen = message->msg_namelen = 0;
@@ -419,7 +437,8 @@ static long call_on_file(struct shim_file *f, long number, const union shim_word
     case SYS_epoll_wait:
     case SYS_epoll_pwait: return await_watches(f, a, after_ms(a[3].i));
     case SYS_epoll_pwait2: return await_watches(f, a, deadline_of(a[3].p, false, 0));
-    case SYS_timerfd_settime: return set_timer(f, a[1].i, a[2].p);
+    case SYS_timerfd_settime: return set_timer(f, a[1].i, *(struct itimerspec *)a[2].p, a[3].p);
+    case SYS_timerfd_gettime: return get_timer(f, a[1].p);
     default: return NOT_OURS;
     }
 }
@@ -441,7 +460,10 @@ long file_call(long number, const union shim_word *a)
     case SYS_pipe:
     case SYS_pipe2:
         return add_pair(call_kernel(number, a), a[0].p, number == SYS_pipe ? 0 : a[1].n, false);
-    case SYS_socketpair: return add_pair(call_kernel(number, a), a[3].p, a[1].n, true);
+    case SYS_socketpair: /* Our streams do not keep the boundaries of messages. */
+        return (a[1].i & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)) == SOCK_STREAM
+                   ? add_pair(call_kernel(number, a), a[3].p, a[1].n, true)
+                   : deny(ESOCKTNOSUPPORT, "a datagram or seqpacket socket pair", false);
     case SYS_epoll_create:
     case SYS_epoll_create1: return add_file(call_kernel(number, a), EPOLL, 0);
     case SYS_eventfd2:

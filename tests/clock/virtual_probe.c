@@ -164,6 +164,21 @@ static void check_counters(void)
     EXPECT(old.it_value.tv_sec, 0);
 }
 
+static void check_time_left(void)
+{
+    int timer = timerfd_create(CLOCK_MONOTONIC, 0);
+    struct itimerspec left = {{0, 0}, {0, 0}};
+    struct itimerspec old = left;
+    EXPECT(timerfd_settime(timer, 0, &(struct itimerspec){{7, 5}, {9000, 0}}, NULL), 0);
+    EXPECT(timerfd_gettime(timer, &left), 0);
+    EXPECT(left.it_value.tv_sec / 1000, 8);
+    EXPECT(left.it_interval.tv_sec == 7 && left.it_interval.tv_nsec == 5, 1);
+    EXPECT(timerfd_settime(timer, 0, &(struct itimerspec){{0, 0}, {0, 0}}, &old), 0);
+    EXPECT(old.it_value.tv_sec / 1000, 8);
+    EXPECT(timerfd_gettime(timer, &left), 0);
+    EXPECT(left.it_value.tv_sec + left.it_value.tv_nsec, 0);
+}
+
 static void check_pipe(void)
 {
     int ends[2] = {-1, -1};
@@ -215,6 +230,34 @@ static void check_socket_pair(void)
     EXPECT(recv(ends[0], text, 7, 0), 0);
     EXPECT(send(ends[1], "a", 1, MSG_NOSIGNAL), -EPIPE);
     EXPECT(poll_one(ends[1]) & POLLHUP, POLLHUP);
+}
+
+static void *send_slowly(void *fd)
+{
+    for (const char *letter = "abcdefg"; *letter != 0; letter++) {
+        usleep(1000);
+        EXPECT(send(*(int *)fd, letter, 1, 0), 1);
+    }
+    close(*(int *)fd);
+    return NULL;
+}
+
+static void check_wait_for_all(void)
+{
+    int ends[2] = {-1, -1};
+    char text[16] = "";
+    struct iovec parts[] = {{text + 2, 1}, {NULL, 0}, {text + 3, 2}};
+    pthread_t sender;
+    EXPECT(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
+    EXPECT(send(ends[1], "z", 1, 0), 1);
+    EXPECT(recv(ends[0], text, 2, MSG_WAITALL | MSG_PEEK), 1);
+    EXPECT(recv(ends[0], text, 2, MSG_WAITALL | MSG_DONTWAIT), 1);
+    pthread_create(&sender, NULL, send_slowly, &ends[1]);
+    EXPECT(recv(ends[0], text, 2, MSG_WAITALL), 2);
+    EXPECT(recvmsg(ends[0], &(struct msghdr){.msg_iov = parts, .msg_iovlen = 3}, MSG_WAITALL), 3);
+    EXPECT(recv(ends[0], text + 5, 9, MSG_WAITALL), 2);
+    EXPECT(strcmp(text, "abcdefg") == 0, 1);
+    pthread_join(sender, NULL);
 }
 
 static void check_epoll(void)
@@ -291,6 +334,9 @@ static void misbehave(const char *line, const char *text)
     } else if (is("socket", line)) {
         struct sockaddr_in address = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {0}};
         printf("%d\n", bind(socket(AF_INET, SOCK_STREAM, 0), (void *)&address, sizeof address));
+    } else if (is("pair", line)) {
+        int type = (is("datagram", text) ? SOCK_DGRAM : SOCK_SEQPACKET) | SOCK_CLOEXEC;
+        puts(socketpair(AF_UNIX, type, 0, (int[2]){0}) < 0 ? "failed" : "done");
     } else if (is("alarm", line)) {
         alarm(1);
     } else if (is("itimer", line)) {
@@ -314,6 +360,8 @@ static void obey(const char *line)
     } else if (is("calls", line)) {
         check_pipe();
         check_socket_pair();
+        check_wait_for_all();
+        check_time_left();
         check_epoll();
         check_counters();
         puts("checked");

@@ -107,6 +107,8 @@ static void emulated_files_behave_like_real_ones(void **state)
     (void)state;
     begin(WORDS(probe));
     assert_string_equal(order("calls"), "checked\n");
+    assert_string_equal(order("pair datagram"), "failed\n");
+    assert_string_equal(order("pair seqpacket"), "failed\n");
 }
 
 static void the_caller_keeps_the_clock(void **state)
