@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Calls with a path, and the dates of files. The program sees its folder under a fixed name and may
- * write only there: a file elsewhere would outlive the run, and all workers would share it.
+ * write only there: a file elsewhere would outlive the run, and all workers would share it. The
+ * check does not follow symbolic links.
  */
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -10,6 +11,9 @@
 
 /* AT: the descriptor of the folder in which the next argument begins. */
 enum path_use { AT = 1, READS, WRITES, OPENS /* The flags follow the path. */ };
+
+/* Older headers lack the numbers of these calls. */
+enum { FCHMODAT2 = 452, SETXATTRAT = 463, REMOVEXATTRAT = 466 };
 
 /* For each call, the use of the arguments that are paths. */
 static const uint8_t uses[][4] = {
@@ -21,6 +25,10 @@ static const uint8_t uses[][4] = {
     [SYS_statfs] = {READS},
     [SYS_readlink] = {READS},
     [SYS_chdir] = {READS},
+    [SYS_getxattr] = {READS},
+    [SYS_lgetxattr] = {READS},
+    [SYS_listxattr] = {READS},
+    [SYS_llistxattr] = {READS},
     [SYS_newfstatat] = {AT, READS},
     [SYS_statx] = {AT, READS},
     [SYS_faccessat] = {AT, READS},
@@ -37,6 +45,10 @@ static const uint8_t uses[][4] = {
     [SYS_chmod] = {WRITES},
     [SYS_chown] = {WRITES},
     [SYS_lchown] = {WRITES},
+    [SYS_setxattr] = {WRITES},
+    [SYS_lsetxattr] = {WRITES},
+    [SYS_removexattr] = {WRITES},
+    [SYS_lremovexattr] = {WRITES},
     [SYS_utimensat] = {AT, WRITES},
     [SYS_futimesat] = {AT, WRITES},
     [SYS_mkdirat] = {AT, WRITES},
@@ -44,6 +56,9 @@ static const uint8_t uses[][4] = {
     [SYS_unlinkat] = {AT, WRITES},
     [SYS_fchmodat] = {AT, WRITES},
     [SYS_fchownat] = {AT, WRITES},
+    [FCHMODAT2] = {AT, WRITES},
+    [SETXATTRAT] = {AT, WRITES},
+    [REMOVEXATTRAT] = {AT, WRITES},
     [SYS_rename] = {WRITES, WRITES},
     [SYS_renameat] = {AT, WRITES, AT, WRITES},
     [SYS_renameat2] = {AT, WRITES, AT, WRITES},

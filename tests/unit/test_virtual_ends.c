@@ -57,6 +57,7 @@ static void each_end_has_its_cause_and_the_next_run_works(void **state)
 static void each_change_outside_the_folder_is_refused(void **state)
 {
 #ifdef __x86_64__
+    enum { FCHMODAT2 = 452, SETXATTRAT = 463, REMOVEXATTRAT = 466 };
     static const struct {
         int number;
         const char *arguments;
@@ -70,7 +71,10 @@ static void each_change_outside_the_folder_is_refused(void **state)
         {SYS_futimesat, "@.. x"},      {SYS_mkdirat, "@.. x"},       {SYS_mknodat, "@.. x"},
         {SYS_unlinkat, "@.. x"},       {SYS_fchmodat, "@.. x"},      {SYS_fchownat, "@.. x"},
         {SYS_renameat, "@.. x @. y"},  {SYS_renameat, "@. y @.. x"}, {SYS_renameat2, "@.. x @. y"},
-        {SYS_renameat2, "@. y @.. x"}, {SYS_linkat, "@. y @.. x"},   {SYS_symlinkat, "y @.. x"}};
+        {SYS_renameat2, "@. y @.. x"}, {SYS_linkat, "@. y @.. x"},   {SYS_symlinkat, "y @.. x"},
+        {SYS_setxattr, "../x"},        {SYS_lsetxattr, "../x"},      {SYS_removexattr, "../x"},
+        {SYS_lremovexattr, "../x"},    {FCHMODAT2, "@.. x"},         {SETXATTRAT, "@.. x"},
+        {REMOVEXATTRAT, "@.. x"}};
     char line[64];
     begin(WORDS(probe));
     for (size_t i = 0; i < sizeof calls / sizeof *calls; i++) {
@@ -81,7 +85,8 @@ static void each_change_outside_the_folder_is_refused(void **state)
         }
         restart(1, 0);
     }
-    /* 83 is mkdir, 258 mkdirat, 269 faccessat, and 80 chdir. */
+    /* 83 is mkdir, 258 mkdirat, 269 faccessat, 194 listxattr, and 80 chdir. */
+    assert_string_equal(order("syscall 194 " RAFT_VIRTUAL_FOLDER), "done\n");
     assert_string_equal(order("syscall 258 @. x 0700"), "done\n");
     assert_string_equal(order("syscall 269 @.. 00/x"), "done\n");
     assert_string_equal(order("syscall 83 y 0700"), "done\n");
