@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "comms/endpoint.h"
 #include "comms/family.h"
+#include "raft/known.h"
 #include "server/account.h"
 #include "server/discovery.h"
 #include "server/resolver.h"
@@ -199,9 +200,12 @@ static void print_url(const struct raft_http_call *call, const char *host, uint1
 
 /* Looks in the log, then in the options, then in the status table. The options lack the nodes that
  * were added after this one started. */
-bool raft_http_find_peer(const struct raft_http_call *call, raft_id id, char *text, size_t bytes)
+bool raft_http_find_leader(const struct raft_http_call *call, char *text, size_t bytes)
 {
     const struct raft_http *http = call->http;
+    struct raft_node_status status;
+    raft_node_status(http->server->node, &status);
+    raft_id id = (status.unknown & RAFT_KNOWN_LEADER) == 0 ? status.core.leader : 0;
     const struct raft_member_place endpoints =
         raft_discovery_endpoints(http->server->discovery, id);
     if (endpoints.http.port != 0) {

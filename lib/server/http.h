@@ -272,9 +272,9 @@ enum raft_error raft_http_open(struct raft_http *http, char *message,
                                size_t message_bytes) RAFT_MUST_USE;
 void raft_http_free(struct raft_http **http);
 
-/* Writes the "http://HOST:PORT" at which the client of this call reaches a node; false if it is not
- * known. */
-bool raft_http_find_peer(const struct raft_http_call *call, raft_id id, char *text, size_t bytes);
+/* Writes the "http://HOST:PORT" at which the client of this call reaches the leader; false if the
+ * leader or its address is not known. */
+bool raft_http_find_leader(const struct raft_http_call *call, char *text, size_t bytes);
 /* Switches the listener on again if there is room for another connection. */
 void raft_http_resume_listening(struct raft_http *http);
 void raft_http_pause_listening(struct raft_http *http);

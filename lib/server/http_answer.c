@@ -176,10 +176,8 @@ static void print_json(struct raft_http_call *call, struct raft_json *json)
 /* Writes the headers and the body of an error. */
 static void print_error(struct raft_http_call *call, const char *reason, const char *cause)
 {
-    struct raft_node_status status;
     char leader[96];
-    raft_node_status(call->http->server->node, &status);
-    if (raft_http_find_peer(call, status.core.leader, leader, sizeof leader)) {
+    if (raft_http_find_leader(call, leader, sizeof leader)) {
         raft_http_header(call, "X-Raft-Leader", leader);
     }
     raft_http_header(call, "X-Raft-Reason", reason);

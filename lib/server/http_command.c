@@ -187,10 +187,8 @@ static bool redirect(struct raft_http_call *call)
     const char *query = call->target + strcspn(call->target, "?#");
     size_t query_bytes = strcspn(query, "#");
     char leader[96];
-    struct raft_node_status status;
-    raft_node_status(call->http->server->node, &status);
     if (call->is_read || raft_http_is_redirected(call) ||
-        !raft_http_find_peer(call, status.core.leader, leader, sizeof leader)) {
+        !raft_http_find_leader(call, leader, sizeof leader)) {
         return false;
     }
     struct raft_http_text location = {.data = NULL};

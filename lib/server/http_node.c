@@ -106,7 +106,7 @@ static void answer_status(struct raft_http_call *call)
     raft_node_status(server->node, &status);
     uint32_t known = ~status.unknown;
     raft_id leader_id = known & RAFT_KNOWN_LEADER ? status.core.leader : 0;
-    bool is_known = raft_http_find_peer(call, leader_id, leader, sizeof leader);
+    bool is_known = raft_http_find_leader(call, leader, sizeof leader);
     raft_json_add_string(json, "role",
                          known & RAFT_KNOWN_ROLE ? role_names[status.core.role] : NULL);
     raft_json_add_known(json, "term", known & RAFT_KNOWN_TERM, (int64_t)status.core.term);

@@ -207,6 +207,7 @@ static void check_health(raft_id leader, uint32_t unknown, const char *reason)
     struct answer answer = call("GET", "/health", "");
     assert_int_equal(answer.code, 503);
     assert_string_equal(find_header(&answer, "X-Raft-Reason"), reason);
+    assert_int_equal(find_header(&answer, "X-Raft-Leader") != NULL, leader == ID && unknown == 0);
     forget(&answer);
 }
 
@@ -215,7 +216,8 @@ static void health_tells_an_unknown_leader_from_none(void **state)
     (void)state;
     check_health(0, 0, "there is no leader");
     check_health(0, RAFT_KNOWN_LEADER, "the leader is not known");
-    check_health(4, RAFT_KNOWN_LEADER, "the leader is not known");
+    check_health(ID, RAFT_KNOWN_LEADER, "the leader is not known");
+    check_health(ID, 0, "no room on the disk");
     check_health(4, 0, "no room on the disk");
 }
 
