@@ -108,8 +108,8 @@ static bool read_share(const char *text, uint64_t *share)
     if (!read_number(&text, &millionths)) {
         return false;
     }
-    *share = millionths / 100;
-    bool is_ambiguous = millionths > 0 && millionths < MILLION; /* 0.2 may mean 20% */
+    *share = millionths > 0 && millionths < 100 ? 1 : millionths / 100; /* never rounds to 0 */
+    bool is_ambiguous = millionths > 0 && millionths < MILLION;         /* 0.2 may mean 20% */
     return strcmp(text, "%") == 0 || (text[0] == '\0' && !is_ambiguous);
 }
 
