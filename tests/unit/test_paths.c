@@ -11,11 +11,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
+#include "spec/lock.h"
 #include "spec/paths.h"
 
 struct place {
@@ -261,10 +263,29 @@ static void the_option_overrides_the_environment_and_the_current_cluster(void **
     assert_non_null(strstr(message, "raftctl use"));
 }
 
+static void a_lock_tells_a_limit_from_a_refusal(void **state)
+{
+    struct place *place = *state;
+    struct rlimit limit;
+    char path[128];
+    int fd;
+    snprintf(path, sizeof path, "%s/lock", place->root);
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, limit.rlim_max}), 0);
+    enum raft_error error = raft_lock_take(path, &fd, place->message, sizeof place->message);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_int_equal(error, RAFT_LIMIT);
+    assert_int_equal(symlink("other", path), 0);
+    error = raft_lock_take(path, &fd, place->message, sizeof place->message);
+    assert_int_equal(error, RAFT_PERMISSION);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(accepts_only_valid_names),
+        cmocka_unit_test_setup_teardown(a_lock_tells_a_limit_from_a_refusal, enter_place,
+                                        leave_place),
         cmocka_unit_test_setup_teardown(puts_all_below_raftctl_home, enter_place, leave_place),
         cmocka_unit_test_setup_teardown(makes_a_relative_home_absolute, enter_place, leave_place),
         cmocka_unit_test_setup_teardown(follows_xdg_and_falls_back, enter_place, leave_place),
