@@ -84,8 +84,9 @@ static bool remove_break(struct raft_story *story)
         (word[0] != 'b' || !raft_story_number(story, word + 1, &number) || number == 0)) {
         return raft_story_fail(story, "not a breakpoint: %s", word);
     }
-    if (number == 0 && !raft_story_options(story, 3, "", "break rm b1|all")) {
-        return false;
+    for (unsigned i = 3; story->out != NULL && i < story->words_count; i++) {
+        fprintf(stderr, "warning: line %u: %s is ignored: it is for break add\n", story->line,
+                story->words[i]);
     }
     return raft_sim_unbreak(raft_story_world(story), number) > 0 || number == 0 ||
            raft_story_fail(story, "there is no breakpoint %s", word);

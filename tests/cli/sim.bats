@@ -143,6 +143,15 @@ teardown() { cluster_down; }
   assert_regex "$stderr" '^warning: line 3: not up n4 is true, but there is no '
 }
 
+@test "break rm in a story ignores the options of break add, with a warning" {
+  printf 'nodes 3\nbreak add term=9 node=n1\nbreak rm all node=n2\n' >a.story
+  run -0 --separate-stderr raftctl sim --story a.story
+  assert_equal "$stderr" "warning: line 3: node=n2 is ignored: it is for break add"
+  echo "break rm b1" >>a.story
+  run ! raftctl sim --story a.story
+  assert_output --partial "there is no breakpoint b1"
+}
+
 @test "sim --for says what it has not checked, and its stories leave the checkers out" {
   run -0 raftctl sim --seeds 1..1 --for 600 --without commitment,thrift --faults all,wipe,-io
   assert_line "Not checked: the faults wipe; the checkers commitment,thrift."

@@ -87,7 +87,6 @@ static const struct wrong wrongs[] = {
     {"nodes 3\nbreak add before-send node=n9", "2: no such node: n9"},
     {"nodes 3\nbreak take before-send", "2: break add or break rm, not take"},
     {"nodes 3\nbreak rm 1", "2: not a breakpoint: 1"},
-    {"nodes 3\nbreak rm all -n n2", "2: not understood: node=n2; usage: break rm b1|all"},
     {"nodes 3\nbreak rm b1", "2: there is no breakpoint b1"},
     {"nodes 3\npoke n1 term=3", "2: n1 cannot be like this: the node is down"},
     {"nodes 3\nstart n1\npoke n1 log=x:1", "3: not a log: x:1"},
