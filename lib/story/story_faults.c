@@ -222,7 +222,9 @@ bool raft_story_heal(struct raft_story *story)
     unsigned end = raft_story_first_option(story);
     uint64_t newest = 0;
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
-        newest = faults->list[i].id > newest ? faults->list[i].id : newest;
+        const struct raft_fault *fault = &faults->list[i];
+        bool is_active = fault->until == 0 || fault->until > raft_sim_now(story->sim);
+        newest = is_active && fault->id > newest ? fault->id : newest;
     }
     if (end > 1 && end < story->words_count) {
         return raft_story_fail(story, "heal some faults, or --all, or --newest");

@@ -152,6 +152,12 @@ teardown() { cluster_down; }
   assert_output --partial "there is no breakpoint b1"
 }
 
+@test "heal --newest in a story skips a fault that has expired" {
+  printf 'nodes 3\ncut n1\nlink n3 loss=1%% for=1us\nrun for 1us\nheal --newest\nheal f1\n' >a.story
+  run -1 raftctl sim --story a.story
+  assert_output --partial "no such fault: f1"
+}
+
 @test "sim --for says what it has not checked, and its stories leave the checkers out" {
   run -0 raftctl sim --seeds 1..1 --for 600 --without commitment,thrift --faults all,wipe,-io
   assert_line "Not checked: the faults wipe; the checkers commitment,thrift."
