@@ -3,14 +3,16 @@
  * The commands of a story for the messages of a link ("hold n1>n2") or for one message ("lose
  * m17"): delay, hold, release, deliver, lose, copy and drop. `inject` forges a message.
  */
+#include <stdlib.h>
 #include <string.h>
 
+#include "sim/datagram.h"
 #include "story/story.h"
 
 enum { ENTRIES_MAX = 64 };
 
 static const char inject_usage[] =
-    "inject n1>n2 TYPE [term=T] [id=K], and: vote last=3^2 pre transfer; vote_reply granted pre; "
+    "inject n1>n2 TYPE term=T [id=K], and: vote last=3^2 pre transfer; vote_reply granted pre; "
     "append prev=2^1 entries=1,1 commit=3; append_reply ok index=3 hint=2^1; snapshot last=5^1";
 
 /* The options that raft_story_inject() and read_body() read. */
@@ -78,6 +80,16 @@ bool raft_story_drop(struct raft_story *story)
     return each_link_then_run(story, story->words[1], drop_next);
 }
 
+static bool is_decodable(const struct raft_packet *packet)
+{
+    static struct raft_entry entries[RAFT_PACKET_ENTRIES_MAX];
+    struct raft_packet decoded;
+    struct raft_sim_datagram *datagram = raft_sim_datagram_pack(packet, &(struct raft_address){0});
+    bool good = raft_sim_datagram_unpack(datagram, &decoded, entries);
+    free(datagram);
+    return good;
+}
+
 bool raft_story_inject(struct raft_story *story)
 {
     struct raft_message message = {0};
@@ -108,6 +120,10 @@ bool raft_story_inject(struct raft_story *story)
                                  .to = message.to,
                                  .id = message.id,
                                  .message = message};
+    if (!is_decodable(&packet)) {
+        return raft_story_fail(story, "the message is impossible: it needs term=T from 1 on, and "
+                                      "entries and positions that a log of this term can have");
+    }
     raft_sim_inject(sim, &packet);
     raft_story_run_due(story); /* Delivers it. */
     return true;

@@ -138,6 +138,8 @@ static const struct wrong wrongs[] = {
     {"nodes 3\ntrouble clients=65", "2: clients is at most 64"},
     {"nodes 3\ninject n1>n2 vote entries=1", "2: not understood: entries=1; usage: inject"},
     {"nodes 3\ninject n1-n2 vote term=1", "2: a message has one sender and one receiver"},
+    {"nodes 3\ninject n1>n2 vote", "2: the message is impossible: it needs term="},
+    {"nodes 3\ninject n1>n2 vote term=1 last=3^2", "2: the message is impossible"},
     {"nodes 3\ninject n1>n2 snapshot", "2: a snapshot needs its last=INDEX^TERM"},
     {"nodes 3\nfor $x in 3..1\nend", "2: not a range: 3..1"},
     {"nodes 3\nfor $x in 1\nend all", "3: not understood: all; usage: end"},
