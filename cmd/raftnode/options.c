@@ -139,7 +139,13 @@ static bool is_copy_job(const struct node_options *options)
     return options->backup != NULL || options->recover != NULL;
 }
 
-/* A command serves or does one job. *job gets the option of that job; NULL = there is none. */
+static bool is_query_job(const struct node_options *options)
+{
+    return (options->check || options->status) && !is_copy_job(options);
+}
+
+/* A command serves or does one job. *job gets the option of that job; NULL = there is none.
+ * --check and --status change nothing, so a further job beside them is only a warning. */
 static bool find_job(const struct node_options *options, const char **job, char *message,
                      size_t bytes)
 {
@@ -149,17 +155,23 @@ static bool find_job(const struct node_options *options, const char **job, char 
     } jobs[] = {
         {options->backup != NULL, "--backup"},
         {options->recover != NULL, "--recover"},
-        {options->dump != NULL, "--dump"},
-        {options->status, "--status"},
         {options->check, "--check"},
+        {options->status, "--status"},
+        {options->dump != NULL, "--dump"},
         {options->accept_loss && !is_copy_job(options), "--accept-loss"},
     };
     *job = NULL;
     for (size_t i = 0; i < sizeof jobs / sizeof jobs[0]; i++) {
-        if (jobs[i].is_given && *job != NULL) {
+        if (!jobs[i].is_given) {
+            continue;
+        }
+        if (*job == NULL) {
+            *job = jobs[i].name;
+        } else if (is_query_job(options)) {
+            (void)fprintf(stderr, "raftnode: warning: %s is ignored with %s\n", jobs[i].name, *job);
+        } else {
             return REFUSE("%s does not go with %s (see --help)", *job, jobs[i].name);
         }
-        *job = jobs[i].is_given ? jobs[i].name : *job;
     }
     return true;
 }
@@ -185,14 +197,14 @@ static bool check_options(const struct node_options *options, char *message, siz
     if (!find_job(options, &job, message, bytes)) {
         return false;
     }
-    if (options->dump != NULL) {
+    if (options->dump != NULL && !is_query_job(options)) {
         return true;
     }
     warn_of_dump_options(options);
-    if (options->config != NULL && (is_copy_job(options) || options->status)) {
+    if (options->config != NULL && (is_copy_job(options) || (options->status && !options->check))) {
         return REFUSE("%s does not go with a config (see --help)", job);
     }
-    if (options->data == NULL && (is_copy_job(options) || options->accept_loss)) {
+    if (options->data == NULL && job != NULL && !is_query_job(options)) {
         return REFUSE("%s needs --data (see --help)", job);
     }
     if (is_copy_job(options) && options->table != NULL) {
@@ -216,7 +228,8 @@ static bool check_options(const struct node_options *options, char *message, siz
         return options->has_index ||
                REFUSE("INDEX is missing: which node of %s this is, from 0 on", options->config);
     }
-    if (options->spec == NULL || options->id == 0 || (options->data == NULL && !options->status)) {
+    bool needs_data = !options->status && options->dump == NULL;
+    if (options->spec == NULL || options->id == 0 || (options->data == NULL && needs_data)) {
         return REFUSE("%s is missing (see --help)", options->spec == NULL ? "--spec"
                                                     : options->id == 0    ? "--id"
                                                                           : "--data");

@@ -196,7 +196,11 @@ static int accept_loss(struct node_options *options)
     char path[PATH_MAX];
     (void)snprintf(path, sizeof path, "%s/data.mdb", options->data);
     enum raft_error error = open_table(options, &parts);
-    if (error == RAFT_OK && access(path, F_OK) != 0) { /* The open would make a new store. */
+    bool lacks_log = error == RAFT_OK && access(path, F_OK) != 0; /* The open makes a new one. */
+    if (lacks_log && options->table != NULL) {
+        (void)fprintf(stderr, "raftnode: warning: cannot find %s: %s; n%u gets a new log\n", path,
+                      strerror(errno), options->id);
+    } else if (lacks_log) {
         error = raft_text_fail(parts.message, sizeof parts.message, RAFT_NOT_FOUND,
                                "cannot find %s: %s; give the data folder of n%u as --data", path,
                                strerror(errno), options->id);

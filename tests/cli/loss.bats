@@ -124,11 +124,10 @@ fill_journal() {
   for value in a b c d; do must_put key $value; done
   wait_for converged
   raftctl kill "$node"
-  # A wrong --data changes neither that folder nor the promises in the status table.
   mkdir "$CLUSTER_HOME/wrong"
-  run "${RAFTCTL_BIN%/*}/raftnode" --accept-loss --spec "$CLUSTER_HOME/data/default/cluster.json" \
-    --id "${node#n}" --table "$CLUSTER_HOME/run/default/table" --data "$CLUSTER_HOME/wrong"
-  assert [ "$(raftctl inspect "$node" --json | json '["promised_index"]')" -gt 0 ]
+  accept=("${RAFTCTL_BIN%/*}/raftnode" --accept-loss --spec "$CLUSTER_HOME/data/default/cluster.json"
+    --id "${node#n}" --data "$CLUSTER_HOME/wrong")
+  run "${accept[@]}"
   assert_failure 64
   assert_output --partial "wrong/data.mdb: No such file or directory"
   rmdir "$CLUSTER_HOME/wrong"
@@ -137,6 +136,12 @@ fill_journal() {
   wait_for converged
   assert_regex "$(raftctl events)" "$node +trace +entries are lost"
   run -0 raftctl check
+  # With --table, a folder without a log is accepted.
+  raftctl kill "$node"
+  mkdir "$CLUSTER_HOME/wrong"
+  run -0 "${accept[@]}" --table "$CLUSTER_HOME/run/default/table"
+  assert_output --regexp '^raftnode: warning: cannot find .*/wrong/data.mdb'
+  assert_equal "$(raftctl inspect "$node" --json | json '["promised_index"]')" 0
 }
 
 @test "the only node goes on without its journal after --accept-loss" {

@@ -99,9 +99,11 @@ end() {
 
 @test "a command does one job, and names the options that it ignores" {
   local job
-  for job in --status --check --accept-loss; do
+  run -64 "$RAFTNODE" --dump "$DIR" --accept-loss
+  assert_output "raftnode: --dump does not go with --accept-loss (see --help)"
+  for job in --status --check; do
     run -64 "$RAFTNODE" --dump "$DIR" "$job"
-    assert_output "raftnode: --dump does not go with $job (see --help)"
+    assert_line "raftnode: --spec is missing (see --help)"
   done
   run -64 "$RAFTNODE" config.json 0 --status
   assert_output "raftnode: --status does not go with a config (see --help)"
@@ -110,6 +112,10 @@ end() {
   write_spec "$DIR/spec" 00000000000000aa 9000
   run -0 "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR" --check --lost
   assert_line "raftnode: warning: --lost is ignored without --dump"
+  for job in --accept-loss --status --dump=.; do
+    run -0 "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR" "$job" --check
+    assert_output "raftnode: warning: ${job%=*} is ignored with --check"$'\nok'
+  done
 }
 
 # Each start of a lone node appends one entry.
