@@ -103,14 +103,16 @@ static bool read_event(const struct call *call, uint64_t after, struct raft_shm_
     return has_event;
 }
 
-/* After events were lost, each `event` term without a match is unknown. Call it after
- * raft_condition_holds(). True: there is such a term. */
+/* After events were lost, each `event` or `substate` term without a match is unknown. Call it
+ * after raft_condition_holds(). True: there is such a term. */
 static bool mark_lost(struct raft_condition *condition, const struct raft_shm_cursor *cursor)
 {
     bool has_marked = false;
     for (uint32_t i = 0; cursor->lost > 0 && i < condition->terms_count; i++) {
         struct raft_condition_term *term = &condition->terms[i];
-        if (term->kind == RAFT_CONDITION_EVENT && !term->seen) {
+        bool is_unmatched = term->is_unknown || term->holds == term->negated;
+        if (is_unmatched &&
+            (term->kind == RAFT_CONDITION_EVENT || term->kind == RAFT_CONDITION_SUBSTATE)) {
             term->is_unknown = true;
             term->holds = false;
             has_marked = true;
