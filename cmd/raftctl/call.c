@@ -52,6 +52,18 @@ void say(const struct call *call, const char *format, ...)
     fputc('\n', stderr);
 }
 
+void call_warn(const struct call *call, const char *format, ...)
+{
+    char text[MESSAGE_BYTES];
+    va_list arguments;
+    va_start(arguments, format);
+    raft_text_vformat(text, sizeof text, format, arguments);
+    va_end(arguments);
+    if (!call->quiet && getenv("RAFTCTL_IN_RUN") == NULL) {
+        (void)complain(call, EXIT_DONE, "warning: %s", text);
+    }
+}
+
 void say_frozen(const struct call *call, const char *advice)
 {
     if (getenv("RAFTCTL_IN_TOP") == NULL) {
@@ -418,21 +430,19 @@ uint32_t call_timeout(const struct call *call, uint32_t fallback_ms)
 uint64_t call_duration(const struct call *call)
 {
     if (options_number(&call->options, "for", 1) == 0) {
-        (void)complain(call, EXIT_DONE, "--for 0 sets no time limit: ^C ends the command");
+        call_warn(call, "--for 0 sets no time limit: ^C ends the command");
     }
     return options_number(&call->options, "for", 0);
 }
 
-bool call_warn_ignored(const struct call *call, const struct option_row *rows, const char *use)
+void call_warn_ignored(const struct call *call, const char *mode, const char *names)
 {
-    bool has_any = false;
-    for (; rows->kind != OPTION_END; rows++) {
-        if (options_given(&call->options, rows->name)) {
-            (void)complain(call, EXIT_DONE, "--%s is ignored: it is for %s", rows->name, use);
-            has_any = true;
+    char name[16];
+    for (int bytes = 0; sscanf(names, "%15s%n", name, &bytes) == 1; names += bytes) {
+        if (options_typed(&call->options, name)) {
+            call_warn(call, "--%s has no effect with %s", name, mode);
         }
     }
-    return has_any;
 }
 
 void call_close(struct call *call)

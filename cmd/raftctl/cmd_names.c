@@ -196,6 +196,9 @@ static const struct {
     {"signals", print_signals, ""},
     {"apps", print_apps, ""},
     {"message-types", print_message_types, ""},
+#define X(name, number, text) text "\n"
+    {"trace-types", NULL, RAFT_MESSAGES(X) "heartbeat\n"},
+#undef X
     {"break-actions", print_break_actions, ""},
     {"breakpoints", print_breakpoints, ""},
     {"held", print_targets, "deliver\ndrop\ncopy\n"},

@@ -140,6 +140,11 @@ int complain(const struct call *call, int code, const char *format, ...)
 /* Prints a notice to stderr unless -q or --json is given. */
 void say(const struct call *call, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+/* Prints a warning to stderr, also with --json. Prints nothing with -q, or in a script of `run`,
+ * whose `expect` and `let` read stderr too. */
+void call_warn(const struct call *call, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
 /* Says that the cluster is frozen, unless the dashboard runs this command and shows that itself. */
 void say_frozen(const struct call *call, const char *advice);
 
@@ -219,8 +224,8 @@ uint32_t call_timeout(const struct call *call, uint32_t fallback_ms);
 /* Returns --for in milliseconds; 0 = no limit. Warns if the user gave 0. */
 uint64_t call_duration(const struct call *call);
 
-/* Warns of each of these options that was given; `use` says what it is for. True: there is one. */
-bool call_warn_ignored(const struct call *call, const struct option_row *rows, const char *use);
+/* Warns of each typed option that a mode does not use. The names have blanks between them. */
+void call_warn_ignored(const struct call *call, const char *mode, const char *names);
 
 void call_close(struct call *call);
 

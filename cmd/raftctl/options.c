@@ -102,7 +102,7 @@ bool options_parse(struct options *options, int argc, char *const *argv, bool st
 bool options_environment(struct options *options, char *message, size_t message_bytes)
 {
     for (uint32_t i = 0; i < options->count; i++) {
-        const struct option_value *value = &options->values[i];
+        struct option_value *value = &options->values[i];
         const char *text = value->row->env == NULL ? NULL : getenv(value->row->env);
         if (value->given || text == NULL || text[0] == 0) {
             continue;
@@ -112,6 +112,7 @@ bool options_environment(struct options *options, char *message, size_t message_
             snprintf(message, message_bytes, "%s in the environment: %s", value->row->env, why);
             return false;
         }
+        value->is_from_environment = true;
     }
     return true;
 }
@@ -136,6 +137,11 @@ static const struct option_value *find_value(const struct options *options, cons
 bool options_given(const struct options *options, const char *name)
 {
     return find_value(options, name)->given;
+}
+
+bool options_typed(const struct options *options, const char *name)
+{
+    return options_given(options, name) && !find_value(options, name)->is_from_environment;
 }
 
 const char *options_text(const struct options *options, const char *name, const char *fallback)

@@ -53,7 +53,8 @@ struct option_row {
 
 struct option_value {
     const struct option_row *row;
-    bool given;       /* on the command line or by the environment */
+    bool given; /* on the command line or by the environment */
+    bool is_from_environment;
     const char *text; /* as written */
     uint64_t number;  /* count; durations in milliseconds */
 };
@@ -84,6 +85,7 @@ void options_free(struct options *options);
 
 /* These find an option by its long name, which must be in an added table. */
 bool options_given(const struct options *options, const char *name);
+bool options_typed(const struct options *options, const char *name); /* on the command line */
 const char *options_text(const struct options *options, const char *name, const char *fallback);
 uint64_t options_number(const struct options *options, const char *name, uint64_t fallback);
 

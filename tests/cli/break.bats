@@ -55,10 +55,10 @@ teardown() { cluster_down; }
   run -0 raftctl break ls
   assert_line --regexp '^b1 +[1-9][0-9]*  after-send --type heartbeat --then mark$'
   assert_line --regexp '^b2 +0  term=99$'
-  run -2 raftctl break rm all --node n2
   run -0 raftctl break ls --node n2
-  assert_line "raftctl: break: --node is ignored: it is for break add"
-  run -0 raftctl break rm all
+  assert_line "raftctl: break: warning: --node has no effect with ls"
+  run -0 raftctl break rm all --node n2
+  assert_line "raftctl: break: warning: --node has no effect with rm"
   assert_output --partial "removed 2 breakpoints"
   raftctl break add term=98
   raftctl break add term=99

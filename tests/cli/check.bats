@@ -143,7 +143,7 @@ write_history() {
   write_history '"verb":"get","key":"a";"status":"ok","value":"old"' '"verb":"put","key":"a","value":"1";"status":"unknown"' \
     '"verb":"get","key":"a";"status":"ok","value":"1"' '"verb":"put","key":"a","value":"2";"status":"failed"'
   run -0 raftctl check --history "$RAFTCTL_HOME/history" --freeze
-  assert_line "raftctl: check: --freeze is ignored: it is for a check without --history"
+  assert_line "raftctl: check: warning: --freeze has no effect with --history"
 }
 
 @test "check --history names the line that is wrong, and a file that cannot be used" {

@@ -91,6 +91,8 @@ always"
   assert_output digest
   run -0 complete_words ps -o dig
   assert_output digest
+  run -0 complete_words trace --type re
+  assert_output $'read\nread_reply'
   run -0 complete_words events --type fa
   assert_output fault
   run -0 complete_words kill -s KI

@@ -297,13 +297,15 @@ EOF
   raftctl report r.html
   assert_equal "$(data r.html '["nodes"][0]["spans"][0][1]')" candidate
   assert_equal "$(raftctl timeline --json | json '["nodes"][0]["spans"][0]["state"]')" unknown
-  run -0 raftctl events --since 1 --type fault
+  run -0 raftctl events --since 1 --type fault --json
   assert_output --regexp '[0-9]+ events were overwritten before they were read'
   run -11 raftctl assert 'not event nosuch'
   run -11 raftctl assert 'event nosuch'
+  run -11 raftctl assert 'not substate n1=repairing'
   run -0 raftctl assert 'event kill | event nosuch'
   run -1 raftctl assert 'event nosuch & up n2'
   run -11 raftctl wait 'up n1' --hold 100 --after 0 --or-fail 'event nosuch'
   raftctl freeze
   run -0 raftctl wait 'not event nosuch' --hold 1 --or-fail 'event nosuch'
+  run -0 raftctl assert "substate n1=$(raftctl status n1 -o substate)"
 }

@@ -133,6 +133,9 @@ teardown() { cluster_down; }
   echo 'nodes 1' >a.story
   run -0 raftctl sim --story a.story
   assert_output "nodes 1"
+  run -0 raftctl sim a.story --report a.html
+  refute_output --partial "no effect"
+  run -0 raftctl sim --seeds 1..1 --time 1 --report r.html --json --for 600
 }
 
 @test "a story warns of a true condition about a node that does not exist" {
@@ -215,17 +218,17 @@ teardown() { cluster_down; }
 @test "sim names the options that have no effect" {
   printf 'nodes 1\nstart all\n' >a.story
   run -0 raftctl sim --story a.story --nodes 5 --churn
-  assert_line "--nodes has no effect with a story"
-  assert_line "--churn has no effect with a story"
+  assert_line "raftctl: sim: warning: --nodes has no effect with a story"
+  assert_line "raftctl: sim: warning: --churn has no effect with a story"
   run -0 raftctl sim a.story --report a.html --seed 3
-  assert_line "--seed has no effect with a story"
+  assert_line "raftctl: sim: warning: --seed has no effect with a story"
   run -0 raftctl sim --seeds 1..1 --nodes 1 --time 10 --faults none --choices some
-  assert_line --index 0 "--choices has no effect with --seeds"
+  assert_line --index 0 "raftctl: sim: warning: --choices has no effect with --seeds"
   assert_line --index 1 --partial "1 held"
-  run -1 raftctl sim --replay nosuch --choices some
-  assert_line "--choices has no effect with --replay"
+  run -1 raftctl sim --replay nosuch --choices some --json
+  assert_line "raftctl: sim: warning: --choices has no effect with --replay"
   run -4 raftctl sim --from nosuch --faults none
-  assert_line "--faults has no effect with --from"
+  assert_line "raftctl: sim: warning: --faults has no effect with --from"
   run -2 raftctl sim --for 0 -- a.story
   assert_output --partial "a story has its own nodes and faults"
 }

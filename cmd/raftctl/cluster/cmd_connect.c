@@ -141,11 +141,11 @@ static void warn_of_addresses(const struct call *call, const struct raft_spec *w
         const struct raft_spec_node *node = raft_spec_find(watched, wanted->nodes[i].id);
         if (node == NULL || strcmp(node->server.host, server->host) != 0 ||
             node->server.ports[0] != server->ports[0]) {
-            say(call,
-                "warning: %s does not watch n%u at %s, port %u (raftctl -c %s down, then connect, "
-                "takes the addresses of the file)",
-                call->paths.name, wanted->nodes[i].id, server->host, server->ports[0],
-                call->paths.name);
+            call_warn(call,
+                      "%s does not watch n%u at %s, port %u (raftctl -c %s down, then connect, "
+                      "takes the addresses of the file)",
+                      call->paths.name, wanted->nodes[i].id, server->host, server->ports[0],
+                      call->paths.name);
         }
     }
 }

@@ -284,11 +284,11 @@ void up_prepare_data(struct up *up)
     }
     uint64_t seed = options_number(&call->options, "seed", 0);
     if (seed != 0 && seed != spec.seed) {
-        say(call,
-            "warning: cluster %s keeps its seed %llu, and %llu is ignored (%sup --fresh begins "
-            "anew)",
-            name, (unsigned long long)spec.seed, (unsigned long long)seed,
-            up->runs ? "down, then " : "");
+        call_warn(call,
+                  "cluster %s keeps its seed %llu, and %llu is ignored (%sup --fresh begins "
+                  "anew)",
+                  name, (unsigned long long)spec.seed, (unsigned long long)seed,
+                  up->runs ? "down, then " : "");
     }
     update_http_open(up, &spec);
     if (!up->runs) { /* One that runs may have its run files elsewhere. */

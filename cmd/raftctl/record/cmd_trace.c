@@ -23,7 +23,7 @@ static int run_trace(struct call *call);
 
 static const struct option_row trace_options[] = {
     TEXT_OPTION('l', "link", "LINK", "targets", "only these links: n1:n2, n1-n2, n2 (all of its)"),
-    LIST_OPTION(0, "type", "TYPES", "message-types", "only these types: vote,append,.."),
+    LIST_OPTION(0, "type", "TYPES", "trace-types", "only these types: vote,append,.."),
     FLAG_OPTION('a', "all", "heartbeats and successful append replies too"),
     COUNT_OPTION('n', "count", "N", 1, 1000000, "end after so many messages"),
     {.kind = OPTION_SECONDS,
@@ -210,9 +210,8 @@ static void read_election(struct trace *trace, struct raft_flows *flows,
     }
     raft_flows_read(flows, &source, RAFT_FLOWS_PAST);
     if (trace->election.begin != 0 && is_overwritten(source.shm, 0, trace->election.begin)) {
-        (void)complain(
-            trace->call, EXIT_DONE,
-            "warning: older records are overwritten, so messages of the election may be missing");
+        call_warn(trace->call,
+                  "older records are overwritten, so messages of the election may be missing");
     }
     if (trace->is_empty) {
         fatal(trace->call, EXIT_FALSE, "%s (raftctl %s starts an election)",
@@ -228,13 +227,14 @@ static uint32_t read_types(const struct call *call)
     struct raft_break wanted = {.types = 0};
     char message[512];
     if (text != NULL && raft_break_read_types(&wanted, text, message, sizeof message) != RAFT_OK) {
-        fatal(call, EXIT_USAGE, "%s", message);
+        char *rest = strstr(message, ", request, "); /* Of the types from here on, one is shown. */
+        fatal(call, EXIT_USAGE, "%.*s%s", rest != NULL ? (int)(rest - message) : INT_MAX, message,
+              rest != NULL ? ", heartbeat" : "");
     }
     for (uint32_t type = RAFT_BREAK_REQUEST; wanted.types >> type != 0; type++) {
         if ((wanted.types >> type & 1) != 0 && type != RAFT_BREAK_HEARTBEAT) {
-            (void)complain(call, EXIT_DONE,
-                           "warning: the type %s is only for break, and is never shown here",
-                           raft_break_type_name(type));
+            call_warn(call, "the type %s is only for break, and is never shown here",
+                      raft_break_type_name(type));
         }
     }
     return (uint32_t)wanted.types;

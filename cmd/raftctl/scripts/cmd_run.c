@@ -272,6 +272,7 @@ static int run_script(struct call *call)
     if (timeout != NULL && setenv("RAFTCTL_TIMEOUT", timeout, 1) != 0) {
         fatal(call, EXIT_FALSE, "cannot set RAFTCTL_TIMEOUT: %s", strerror(errno));
     }
+    setenv("RAFTCTL_IN_RUN", "1", 1); /* for call_warn() in the commands that it runs */
     script_child_open(call, &run.child);
     /* $run differs each time a script runs, also after a restart of the machine. */
     script_set_number(&run.variables, "run", raft_clock_read(CLOCK_REALTIME) / 1000000);

@@ -97,7 +97,7 @@ static void print_result(const struct call *call, const struct raft_condition *c
     char message[512];
     if (code == EXIT_DONE &&
         raft_condition_lacks_node(condition, call->view, message, sizeof message)) {
-        say(call, "warning: %s", message);
+        call_warn(call, "%s", message);
     }
     if (!call->json) {
         return;

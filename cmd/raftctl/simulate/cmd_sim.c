@@ -156,17 +156,6 @@ static int write_recording(struct call *call, const struct raft_sim_recording *r
 static void print_line(void *file, const char *text);
 static void note_crash(const char *file, int line, const char *text);
 
-/* Names the given options that a mode does not use. The names have blanks between them. */
-static void warn_unused(const struct call *call, const char *mode, const char *names)
-{
-    char name[16];
-    for (int bytes = 0; sscanf(names, "%15s%n", name, &bytes) == 1; names += bytes) {
-        if (options_given(&call->options, name)) {
-            say(call, "--%s has no effect with %s", name, mode);
-        }
-    }
-}
-
 static int run_sim(struct call *call)
 {
     struct raft_sim_trial trial = {.nodes = 0};
@@ -181,17 +170,17 @@ static int run_sim(struct call *call)
         !options_given(options, "report")) {
         story = call->argv[0];
     } else if (call->argc > 0 && !is_search) {
-        warn_unused(call, "a story", WORLD_OPTIONS RECORD_OPTIONS "time seed seeds replay from");
+        call_warn_ignored(call, "a story",
+                          WORLD_OPTIONS RECORD_OPTIONS "time seed seeds replay from");
         return sim_stories_report(call, options_text(options, "report", NULL));
     }
-    /* RAFTCTL_SEED is only a default. The text of --seed then has the address of that variable. */
-    const char *seed = options_text(options, "seed", NULL);
-    bool has_seed = seed != NULL && seed != getenv("RAFTCTL_SEED");
+    bool has_seed = options_typed(options, "seed"); /* RAFTCTL_SEED is only a default. */
     if ((story != NULL) + (replay != NULL) + (seeds != NULL) + (from != NULL) + has_seed > 1) {
         return complain(call, EXIT_USAGE,
                         "only one of --seed, --seeds, --replay, --story and --from");
     }
-    bool lacks_json = is_search ? is_shown && (story != NULL || seed != NULL)
+    bool uses_seed = options_given(options, "seed") && seeds == NULL;
+    bool lacks_json = is_search ? is_shown && (story != NULL || uses_seed)
                                 : story != NULL || from != NULL || is_shown;
     if (lacks_json && call->json) {
         return complain(call, EXIT_USAGE, "a story has no answer in JSON: leave --json out");
@@ -217,7 +206,7 @@ static int run_sim(struct call *call)
         return code;
     }
     if (is_shown && replay == NULL) {
-        warn_unused(call, "--top, --svg and --report", "choices");
+        call_warn_ignored(call, "--top, --svg and --report", "choices");
         return sim_open_trial(call, &trial);
     }
     return run_trials(call, &trial, replay, seeds);
@@ -302,7 +291,7 @@ static int run_seeds(struct call *call, struct raft_sim_trial *trial, const char
     struct raft_sim_result result = {.events = 0};
     uint64_t first;
     uint64_t last;
-    warn_unused(call, "--seeds", RECORD_OPTIONS);
+    call_warn_ignored(call, "--seeds", RECORD_OPTIONS);
     if (!sim_parse_range(range, &first, &last)) {
         return complain(call, EXIT_USAGE, "--seeds wants A..B, not %s", range);
     }
@@ -345,7 +334,7 @@ static int run_replay(struct call *call, struct raft_sim_trial *trial, const cha
 {
     struct raft_sim_recording recording = {0};
     struct raft_sim_result result = {.events = 0};
-    warn_unused(call, "--replay", WORLD_OPTIONS "time choices");
+    call_warn_ignored(call, "--replay", WORLD_OPTIONS "time choices");
     int code = read_choices(call, trial, &recording, path);
     if (code != EXIT_DONE || sim_is_opened(call)) {
         raft_sim_recording_finish(&recording);
@@ -414,7 +403,7 @@ static int shrink(struct call *call, const struct raft_sim_trial *trial,
 static int run_story(struct call *call, const char *path)
 {
     char *text = NULL;
-    warn_unused(call, "a story", WORLD_OPTIONS RECORD_OPTIONS "time");
+    call_warn_ignored(call, "a story", WORLD_OPTIONS RECORD_OPTIONS "time");
     int code = sim_read_story(call, path, &text);
     if (code == EXIT_DONE) {
         code = play_story(call, text, strcmp(path, "-") == 0 ? "stdin" : path);
@@ -437,7 +426,7 @@ static int play_story(const struct call *call, const char *text, const char *nam
 /* Plays the state of a frozen cluster as a story. Without --top, the story runs for --time. */
 static int run_from(struct call *call, const char *cluster)
 {
-    warn_unused(call, "--from", WORLD_OPTIONS RECORD_OPTIONS);
+    call_warn_ignored(call, "--from", WORLD_OPTIONS RECORD_OPTIONS);
     char *story = sim_from(call, cluster);
     if (!options_given(&call->options, "top")) {
         size_t bytes = strlen(story) + 40;

@@ -117,7 +117,7 @@ static int read_plan(struct sim_search *search)
         if (!has_all) {
             return complain(call, EXIT_USAGE, "--faults: a search has only these: %s", wrong);
         }
-        say(call, "--faults: a search has only these: %s", wrong);
+        call_warn(call, "--faults: a search has only these: %s", wrong);
     }
     plan->faults &= RAFT_HUNT_FAULTS;
     if (!raft_check_parse(options_text(&call->options, "without", "none"), &without, wrong,

@@ -113,8 +113,7 @@ static int run_check(struct call *call)
     struct raft_view_checks checks;
     const char *history = options_text(&call->options, "history", NULL);
     if (history != NULL) {
-        /* All options after the first one need a cluster. */
-        (void)call_warn_ignored(call, &check_options[1], "a check without --history");
+        call_warn_ignored(call, "--history", "follow for freeze save");
         return history_judge(call, history);
     }
     must(call_open(call, false));

@@ -105,9 +105,8 @@ static void print_events(struct call *call, uint64_t types, struct raft_shm_curs
         }
     }
     if (cursor->lost > 0) {
-        (void)fflush(stdout); /* The events come first. The end of the program reports an error. */
-        say(call, "%llu events were overwritten before they were read",
-            (unsigned long long)cursor->lost);
+        call_warn(call, "%llu events were overwritten before they were read",
+                  (unsigned long long)cursor->lost);
         cursor->lost = 0;
     }
 }

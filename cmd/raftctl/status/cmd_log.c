@@ -234,8 +234,8 @@ static int compare(const struct call *call, const raft_id ids[2], struct raft_js
         }
     }
     if (has_shortened) {
-        (void)fflush(stdout); /* The result comes first. The end of the program reports an error. */
-        say(call, "long payloads were compared only by their size and by what log shows of them");
+        call_warn(call,
+                  "long payloads were compared only by their size and by what log shows of them");
     }
     return has_conflict ? EXIT_FALSE : EXIT_DONE;
 }

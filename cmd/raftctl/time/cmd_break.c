@@ -23,6 +23,7 @@ static const struct option_row break_options[] = {
     FLAG_OPTION(0, "once", "add: remove it after the next stop"),
     {.kind = OPTION_END},
 };
+static const char add_options[] = "node peer type if then skip count once";
 
 const struct command command_break = {
     .name = "break",
@@ -190,11 +191,7 @@ static int remove_breaks(struct call *call)
     for (int i = 1; i < call->argc; i++) {
         is_all |= read_id(call, call->argv[i]) == 0;
     }
-    if (call_warn_ignored(call, break_options, "break add") && is_all) {
-        fatal(
-            call, EXIT_USAGE,
-            "rm all would remove every breakpoint: name them (break ls), or leave the options out");
-    }
+    call_warn_ignored(call, "rm", add_options);
     must(call_open(call, false));
     for (int i = 1; i < call->argc; i++) {
         uint64_t id = read_id(call, call->argv[i]);
@@ -238,7 +235,7 @@ static int list_breaks(struct call *call)
     if (call->argc > 1) {
         fatal(call, EXIT_USAGE, "ls takes no argument");
     }
-    (void)call_warn_ignored(call, break_options, "break add"); /* The whole list does no harm. */
+    call_warn_ignored(call, "ls", add_options);
     must(call_open(call, false));
     if (!call->json) {
         print_breaks(call);
