@@ -196,14 +196,6 @@ static void test_script_does_what_was_done(void **state)
         top_session_add(&session, cases[i].line, cases[i].code, &tf_model.view);
         assert_string_equal(session.text, cases[i].script);
     }
-    struct top_outcome outcome = {.command = "heal f3",
-                                  .output = "nothing to heal: f3 ended before\n"};
-    memset(&session, 0, sizeof session);
-    top_session_take(&session, &outcome, &tf_model.view);
-    assert_string_equal(session.text, "");
-    outcome.output = "healed f3\n"; /* The view may lack the fault in both cases. */
-    top_session_take(&session, &outcome, &tf_model.view);
-    assert_string_equal(session.text, "heal --newest\n");
 }
 
 static void test_save_replaces_no_file(void **state)

@@ -78,19 +78,6 @@ static bool add_topic(struct top_session *session, const char *line)
     return true;
 }
 
-void top_session_take(struct top_session *session, const struct top_outcome *outcome,
-                      const struct raft_view *view)
-{
-    const char *line = outcome->command;
-    bool is_late = strncmp(line, "heal f", 6) == 0 && top_actions_is_one_step(line) &&
-                   strstr(outcome->output, " ended before") != NULL;
-    if (outcome->is_beside) {
-        top_session_remark(session, line);
-    } else if (!is_late) {
-        top_session_add(session, line, outcome->exit_code, view);
-    }
-}
-
 void top_session_add(struct top_session *session, const char *line, int exit_code,
                      const struct raft_view *view)
 {

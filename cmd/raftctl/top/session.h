@@ -5,7 +5,6 @@
 #ifndef RAFTCTL_TOP_SESSION_H
 #define RAFTCTL_TOP_SESSION_H
 
-#include "top/source.h"
 #include "view/view.h"
 
 enum { TOP_SESSION_BYTES = 64 * 1024 };
@@ -16,11 +15,6 @@ struct top_session {
     bool is_full;   /* later commands are missing */
     char text[TOP_SESSION_BYTES];
 };
-
-/* Records a command that has ended. Leaves out the healing of a fault that had ended before: its
- * replay would heal another fault. */
-void top_session_take(struct top_session *session, const struct top_outcome *outcome,
-                      const struct raft_view *view);
 
 /* Adds a line that has run. If a leader was elected since the last one, the script waits for a
  * leader first. */

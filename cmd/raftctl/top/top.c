@@ -291,8 +291,11 @@ static void work_source(struct top *top)
         top_results_take(&top->model, read_clock(top), &outcome);
         if (outcome.has_ended) {
             top->update_ms = 0; /* Reads its changes at once, so that the key u can undo them. */
-            if (top->live) {
-                top_session_take(&top->session, &outcome, &top->model.view);
+            if (outcome.is_beside) {
+                top_session_remark(&top->session, outcome.command);
+            } else if (top->live) {
+                top_session_add(&top->session, outcome.command, outcome.exit_code,
+                                &top->model.view);
             }
         }
         top->needs_redraw = true;
