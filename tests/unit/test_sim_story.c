@@ -202,8 +202,8 @@ static void stories_have_the_conditions_of_wait(void **state)
         "cut n1-n2\nexpect not healed\nfreeze\nexpect frozen n1 leader frozen n2 frozen leader\n",
         "nodes 1\nstart n1\ncalm\ntrouble clients=1\nrun until commit>=3\n",
         "nodes 3 without=liveness\nstart all\nhold *>*\nverify\n",
-        "nodes 3 without=linearizability\nstart all\nelect n1\nask n1 write\nverify\nput 1 7\n"
-        "run for 9ms\nverify\n",
+        ("nodes 3 without=linearizability\nstart all\nelect n1\nask n1 write\nverify\nput 1 7\n"
+         "run for 9ms\nverify\n"),
         "nodes 1 beat=90ms\nstart n1\nrun until leader\nrun until stable within=200ms\n",
         "nodes 3\nbreak add role=leader\nstart all\nrun until break=b1\nexpect not break=b2\n",
     };
