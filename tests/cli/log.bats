@@ -132,6 +132,7 @@ teardown() { cluster_down; }
     cp -r "$data/one$i/n1" "$data/default/n$i"
   done
   run -1 raftctl log n1 --diff n2
+  assert_line "  the payloads differ in a part that is not shown"
   run -0 raftctl log n1 --diff n1
   assert_output --regexp "^n1 and n1 have the same log, up to index [0-9]+$"
 }

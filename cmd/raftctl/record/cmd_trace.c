@@ -227,9 +227,7 @@ static uint32_t read_types(const struct call *call)
     struct raft_break wanted = {.types = 0};
     char message[512];
     if (text != NULL && raft_break_read_types(&wanted, text, message, sizeof message) != RAFT_OK) {
-        char *rest = strstr(message, ", request, "); /* Of the types from here on, one is shown. */
-        fatal(call, EXIT_USAGE, "%.*s%s", rest != NULL ? (int)(rest - message) : INT_MAX, message,
-              rest != NULL ? ", heartbeat" : "");
+        fatal(call, EXIT_USAGE, "%s", message);
     }
     for (uint32_t type = RAFT_BREAK_REQUEST; wanted.types >> type != 0; type++) {
         if ((wanted.types >> type & 1) != 0 && type != RAFT_BREAK_HEARTBEAT) {

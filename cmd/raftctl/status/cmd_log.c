@@ -164,21 +164,20 @@ static bool have_hashes(const struct raft_json *a, const struct raft_json *b)
     return raft_json_string(a, "hash", NULL) != NULL && raft_json_string(b, "hash", NULL) != NULL;
 }
 
+/* Compares what print_side() shows. */
+static bool look_the_same(const struct raft_json *a, const struct raft_json *b)
+{
+    return raft_json_integer(a, "term", -1) == raft_json_integer(b, "term", -2) &&
+           strcmp(raft_json_string(a, "payload", ""), raft_json_string(b, "payload", "")) == 0;
+}
+
 /* Raft's Log Matching (paper 5.3): equal terms at an index mean equal entries up to there. */
 static bool same_entry(const struct raft_json *a, const struct raft_json *b)
 {
-    return raft_json_integer(a, "term", -1) == raft_json_integer(b, "term", -2) &&
+    return look_the_same(a, b) &&
            raft_json_integer(a, "size", 0) == raft_json_integer(b, "size", 0) &&
-           strcmp(raft_json_string(a, "payload", ""), raft_json_string(b, "payload", "")) == 0 &&
            (!have_hashes(a, b) ||
             strcmp(raft_json_string(a, "hash", ""), raft_json_string(b, "hash", "")) == 0);
-}
-
-/* A node ends a long value with three dots. For a long payload of another app it sends the type. */
-static bool is_shortened(const struct raft_json *entry)
-{
-    return strstr(show_payload(entry), "...") != NULL ||
-           strcmp(show_payload(entry), "command") == 0;
 }
 
 static void print_side(const char *name, const struct raft_json *entry, int64_t last)
@@ -186,10 +185,8 @@ static void print_side(const char *name, const struct raft_json *entry, int64_t 
     if (entry == NULL) {
         printf("  %s: ends at %" PRId64 "\n", name, last);
     } else {
-        printf("  %s: term %" PRId64 " %s %s", name, raft_json_integer(entry, "term", 0),
+        printf("  %s: term %" PRId64 " %s %s\n", name, raft_json_integer(entry, "term", 0),
                raft_json_string(entry, "type", "?"), show_payload(entry));
-        printf(is_shortened(entry) ? " (%" PRId64 " bytes)\n" : "\n",
-               raft_json_integer(entry, "size", 0));
     }
 }
 
@@ -206,11 +203,10 @@ static int compare(const struct call *call, const raft_id ids[2], struct raft_js
     int64_t first_b = first_index(logs[1]);
     int64_t common = lasts[0] < lasts[1] ? lasts[0] : lasts[1];
     int64_t index = first_a > first_b ? first_a : first_b;
-    bool has_shortened = false;
+    bool lacks_hash = false;
     while (index <= common && index > 0 &&
            same_entry(entry_at(logs[0], index), entry_at(logs[1], index))) {
-        const struct raft_json *entry = entry_at(logs[0], index);
-        has_shortened |= is_shortened(entry) && !have_hashes(entry, entry_at(logs[1], index));
+        lacks_hash |= !have_hashes(entry_at(logs[0], index), entry_at(logs[1], index));
         index++;
     }
     bool has_conflict = index <= common && index > 0;
@@ -232,10 +228,12 @@ static int compare(const struct call *call, const raft_id ids[2], struct raft_js
         for (int i = 0; i < 2; i++) {
             print_side(names[i], entry_at(logs[i], index), lasts[i]);
         }
+        if (has_conflict && look_the_same(entry_at(logs[0], index), entry_at(logs[1], index))) {
+            printf("  the payloads differ in a part that is not shown\n");
+        }
     }
-    if (has_shortened) {
-        call_warn(call,
-                  "long payloads were compared only by their size and by what log shows of them");
+    if (lacks_hash) {
+        call_warn(call, "payloads were compared only by their size and by what log shows of them");
     }
     return has_conflict ? EXIT_FALSE : EXIT_DONE;
 }
