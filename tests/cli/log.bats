@@ -135,6 +135,12 @@ teardown() { cluster_down; }
   assert_line "  the payloads differ in a part that is not shown"
   run -0 raftctl log n1 --diff n1
   assert_output --regexp "^n1 and n1 have the same log, up to index [0-9]+$"
+  # A stopped node that has only a snapshot is not taken for an empty one.
+  raftctl -c one1 up -d
+  raftctl -c one1 put key last
+  raftctl -c one1 snapshot n1 --keep 0
+  raftctl -c one1 down
+  run -11 raftctl -c one1 log n1 --diff n1
 }
 
 @test "log --json is one object an entry" {

@@ -117,7 +117,8 @@ static void explain_empty(const struct call *call, raft_id id)
         say(call, "no entry of that range was read in the messages of n%u", id);
         return;
     }
-    if (node != NULL && raft_view_knows(node, RAFT_KNOWN_FIRST | RAFT_KNOWN_LOG)) {
+    if (node != NULL && raft_view_knows(node, RAFT_KNOWN_FIRST | RAFT_KNOWN_LOG) &&
+        node->node.first <= node->node.last) {
         snprintf(holds, sizeof holds, " (it holds %" PRIu64 " to %" PRIu64 ")", node->node.first,
                  node->node.last);
     }
@@ -244,12 +245,14 @@ static bool is_inferred(const struct call *call)
     return call->view != NULL && !raft_view_can(call->view, RAFT_CAN_MANAGE);
 }
 
-/* Whether a snapshot has replaced the first entries of this log. */
-static bool is_compacted(const struct call *call, raft_id id, const struct raft_json *entries)
+/* Whether a snapshot may have replaced the first entries of this log. */
+static bool may_be_compacted(const struct call *call, raft_id id, const struct raft_json *entries)
 {
     const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
-    return first_index(entries) > 1 ||
-           (node != NULL && raft_view_knows(node, RAFT_KNOWN_FIRST) && node->node.first > 1);
+    if (first_index(entries) > 0) {
+        return first_index(entries) > 1;
+    }
+    return node == NULL || !raft_view_knows(node, RAFT_KNOWN_FIRST) || node->node.first != 1;
 }
 
 static bool can_compare(const struct call *call, const raft_id ids[2], struct raft_json *logs[2])
@@ -257,8 +260,8 @@ static bool can_compare(const struct call *call, const raft_id ids[2], struct ra
     bool overlap = first_index(logs[0]) > 0 && first_index(logs[1]) > 0 &&
                    first_index(logs[0]) <= last_index(logs[1]) &&
                    first_index(logs[1]) <= last_index(logs[0]);
-    return overlap || (!is_inferred(call) && !is_compacted(call, ids[0], logs[0]) &&
-                       !is_compacted(call, ids[1], logs[1]));
+    return overlap || (!is_inferred(call) && !may_be_compacted(call, ids[0], logs[0]) &&
+                       !may_be_compacted(call, ids[1], logs[1]));
 }
 
 static int report_not_compared(const struct call *call, const raft_id ids[2],
