@@ -220,6 +220,9 @@ teardown() { cluster_down; }
   run -0 raftctl sim --story a.story --nodes 5 --churn
   assert_line "raftctl: sim: warning: --nodes has no effect with a story"
   assert_line "raftctl: sim: warning: --churn has no effect with a story"
+  echo $'nodes 1\nexpect leader' > false.story
+  run -0 raftctl sim false.story --report a.html
+  assert_output --partial 'false.story:2: not true: leader'
   run -0 raftctl sim a.story --report a.html --seed 3
   assert_line "raftctl: sim: warning: --seed has no effect with a story"
   run -0 raftctl sim --seeds 1..1 --nodes 1 --time 10 --faults none --choices some

@@ -158,7 +158,7 @@ int sim_stories_list(const struct call *call)
 static int record_story(const struct call *call, const char *name, size_t bytes_max,
                         struct raft_json *recordings)
 {
-    char message[1024];
+    char message[1024] = "";
     char *text = NULL;
     struct record_sim sim;
     int code = sim_read_story(call, name, &text);
@@ -169,6 +169,9 @@ static int record_story(const struct call *call, const char *name, size_t bytes_
     free(text);
     if (player == NULL) {
         return complain(call, EXIT_FALSE, "%s:%s", name, message);
+    }
+    if (message[0] != '\0') {
+        say(call, "%s:%s", name, message); /* The page shows the story up to there. */
     }
     record_sim_play(&sim, player);
     const char *slash = strrchr(name, '/');
