@@ -23,8 +23,8 @@ enum raft_error raft_lock_take(const char *path, int *fd, char *message, size_t 
     for (;;) {
         *fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
         if (*fd < 0) {
-            bool is_foreign = errno == ELOOP || errno == ENOTDIR; /* a link or file is in the way */
-            enum raft_error error = is_foreign ? RAFT_PERMISSION : raft_error_of_errno(errno);
+            bool is_in_the_way = errno == ELOOP || errno == ENOTDIR || errno == EISDIR;
+            enum raft_error error = is_in_the_way ? RAFT_PERMISSION : raft_error_of_errno(errno);
             snprintf(message, message_bytes, "cannot open %s: %s", path, strerror(errno));
             return error;
         }
