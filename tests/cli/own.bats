@@ -183,7 +183,7 @@ print(node.makefile().readline())' "$RAFTCTL_HOME/run/default/n1.sock" "{\"verb\
   run -10 raftctl chaos --for 60 --seed 1
   local rule='leads term [0-9]+ \(its message [0-9]+\) with 1 of 3 votes'
   # If two timers end together, the check may first find that two nodes lead.
-  assert_output --regexp "UNSAFE (after|.found before).* ($rule|both lead term)"
+  assert_output --regexp "UNSAFE (after|.*found before).* ($rule|both lead term)"
   assert_line --regexp '^    [{]"src": "n.*"type": "request_vote",'
   run -0 raftctl events
   assert_output --regexp "$rule"
