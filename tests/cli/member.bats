@@ -316,7 +316,7 @@ n2"
 @test "a new node does not inherit the cuts of the node that had its slot" {
   cluster_up 3 --timing fast
   raftctl partition isolate n3
-  wait_for leader
+  wait_for 'leader!=n3'
   run -0 raftctl member remove n3
   run -0 raftctl faults
   refute_output --partial isolate

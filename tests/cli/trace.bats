@@ -121,7 +121,7 @@ END
 
 @test "trace marks messages on a cut link as lost" {
   raftctl partition isolate n3
-  raftctl wait leader
+  raftctl wait 'leader!=n3'
   begin_trace trace --link n3:all -n 1
   write_until_traced $!
   run cat "$RAFTCTL_HOME/trace"
