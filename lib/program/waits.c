@@ -294,7 +294,7 @@ void raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *cloc
 
 static bool is_interrupted(const raft_tracee_registers *registers)
 {
-    long error = -(long)registers->rax;
+    unsigned long long error = 0 - registers->rax; /* Outside of a call, rax can have any value. */
     return (long)registers->orig_rax >= 0 &&
            (error == EINTR || (error >= RESTART_FIRST && error <= RESTART_LAST));
 }
