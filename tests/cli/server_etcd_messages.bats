@@ -184,12 +184,17 @@ up_with_failing_etcd() {
 
 @test "etcd: the log of a leader without connections is unknown" {
   must_put colour blue
-  raftctl wait converged
-  raftctl freeze # The leader stays.
-  old=$(leader)
-  raftctl kill "!$old"
-  raftctl thaw
-  until [[ $(raftctl status "$old" -o log) == - ]]; do poll_pause; done
+  while true; do
+    raftctl wait converged
+    raftctl freeze # The leader stays.
+    old=$(leader)
+    term=$(raftctl status "$old" -o term)
+    raftctl kill "!$old"
+    raftctl thaw
+    until [[ $(raftctl status "$old" -o log) == - || $(raftctl status "$old" -o term) != @(-|"$term") ]]; do poll_pause; done
+    [[ $(raftctl status "$old" -o log) != - ]] || break
+    raftctl start all # On a busy machine it may step down before its silence is noticed.
+  done
   run -11 raftctl assert "last $old>=1000"
   raftctl start all
   until [[ $(raftctl status "$old" -o log) == *[0-9] ]]; do raftctl put colour green -t 1 || true; done
