@@ -66,7 +66,7 @@ struct options {
     struct option_value values[OPTIONS_MAX];
     bool has_unknown;  /* options_parse failed at an option that is in no row */
     int argc;          /* arguments that are no options */
-    int plain;         /* how many of them come before the word `--`; argc if there is none */
+    int plain;         /* the number of arguments before `--`; without `--`, argc */
     const char **argv; /* freed by options_free; the texts are the caller's */
 };
 

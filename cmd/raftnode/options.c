@@ -144,8 +144,8 @@ static bool is_query_job(const struct node_options *options)
     return (options->check || options->status) && !is_copy_job(options);
 }
 
-/* A command serves or does one job. *job gets the option of that job; NULL = there is none.
- * --check and --status change nothing, so a further job beside them is only a warning. */
+/* raftnode runs a node or does one job, such as --dump. *job gets the option of that job, or NULL.
+ * --check and --status change nothing, so a second job with them only causes a warning. */
 static bool find_job(const struct node_options *options, const char **job, char *message,
                      size_t bytes)
 {

@@ -58,8 +58,8 @@ static enum style choose_style(struct raft_span bytes)
         if (piece[0] == '\\') {
             return DOLLAR;
         }
-        /* A non-ASCII character needs no quotes unless its UTF-8 begins with C2 (as the no-break
-         * space does) or E2 (other spaces, curly quotes). */
+        /* A non-ASCII character needs no quotes unless its first byte is 0xc2 (as for the no-break
+         * space) or 0xe2 (other spaces, curly quotes). */
         bool is_letter = (piece[0] & 0x80) != 0 && strchr("\xc2\xe2", piece[0]) == NULL;
         bool is_plain = is_letter || strchr(plain, piece[0]) != NULL;
         style = is_plain ? style : SINGLE;

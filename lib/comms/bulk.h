@@ -91,7 +91,7 @@ bool raft_bulk_is_sending(const struct raft_bulk *bulk, raft_id to);
 /* Whether the path to this node has lately dropped fragments of the full size. */
 bool raft_bulk_is_narrow(const struct raft_bulk *bulk, raft_id to);
 
-/* Returns the entries of the first queued append to this node; term 0 = there is none. */
+/* Returns the entries of the first queued append to this node. Term 0 = no append is queued. */
 struct raft_bulk_append raft_bulk_waiting(const struct raft_bulk *bulk, raft_id to);
 
 enum raft_bulk_taken {

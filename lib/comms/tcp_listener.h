@@ -68,7 +68,7 @@ void raft_tcp_listener_flush(struct raft_tcp_listener *listener, struct raft_tcp
 struct raft_address raft_tcp_listener_address(const struct raft_tcp_listener *listener,
                                               const struct raft_tcp_inbound *inbound);
 
-/* Returns such an address for the connection from this source; its bytes are 0 if there is none. */
+/* Returns the address of the connection from this source. Without a connection, bytes is 0. */
 struct raft_address raft_tcp_listener_find(const struct raft_tcp_listener *listener,
                                            const union raft_socket_address *source);
 

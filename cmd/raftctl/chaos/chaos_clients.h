@@ -41,7 +41,7 @@ struct chaos_clients {
     struct chaos_answers answers;
 };
 
-/* Starts the threads for these nodes. recipe is NULL if there is none. Returns an exit code. */
+/* Starts the threads for these nodes, and returns an exit code. recipe may be NULL. */
 int chaos_clients_start(struct call *call, const struct raft_target *nodes,
                         const struct raft_recipe *recipe, struct chaos_clients **clients);
 

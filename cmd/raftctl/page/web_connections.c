@@ -23,7 +23,7 @@ void web_close(struct web *web, struct web_connection *connection)
     *connection = (struct web_connection){.phase = WEB_FREE};
 }
 
-/* Returns a free connection. If there is none, closes the one that has been idle longest. */
+/* Returns a free connection. If all are in use, closes the one that has been idle longest. */
 static struct web_connection *find_place(struct web *web)
 {
     struct web_connection *oldest = NULL;

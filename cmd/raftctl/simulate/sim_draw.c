@@ -178,7 +178,7 @@ static raft_time find_idle_limit(struct raft_player *player)
     return raft_player_is_trial(player) ? UINT64_MAX : IDLE_TIMEOUTS * cluster.election_timeout;
 }
 
-/* Plays one event or command, and notes it if it is a comment. Returns false if there is none. */
+/* Plays the next event or command, and notes a comment. Returns false at the end of the run. */
 static bool play_step(struct drawing *drawing)
 {
     drawing->arrived = 0;

@@ -12,8 +12,8 @@
 
 enum { CTRL_C = 3, BELL = 7, CAN = 0x18, SUB = 0x1a, ESC = 0x1b, DEL = 0x7f };
 
-/* A C1 control character is a short form of ESC and the character C1_SHIFT lower (ECMA-48, 5.3). In
- * UTF-8 it is C1_LEAD and its own code. C1_ST ends a string. */
+/* ECMA-48 (5.3) calls the control characters 0x80 to 0x9f "C1". Code c means the same as ESC and
+ * then c - C1_SHIFT. UTF-8 writes it as the bytes C1_LEAD and c. C1_ST ends a string. */
 enum { C1_FIRST = 0x80, C1_END = 0xa0, C1_SHIFT = 0x40, C1_LEAD = 0xc2, C1_ST = 0x9c };
 enum { UTF8_LEAD_FIRST = 0xc0, FINAL_BYTE_FIRST = 0x40, PASTE_BEGIN_NUMBER = 200 };
 
