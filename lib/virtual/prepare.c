@@ -26,6 +26,7 @@
 
 enum { CALLS_MAX = 3000000, SPIN_MS = 5000, TRIAL_NS = 100000000, TAIL_BYTES = 700 };
 enum { POLL_MS = 5, SLEEP_MS = 30000, BUILD_MS = 600000, LIST_BYTES = 1 << 20, LIST_MAX = 8192 };
+enum { READER_TRIES = 100 };
 
 static void free_list(char **list)
 {
@@ -232,6 +233,22 @@ static bool take_command(struct raft_virtual_program *program, pid_t pid,
     return is_taken;
 }
 
+/* Takes the command of the process that reads. A child that was just forked has its parent's stdin
+ * and stdout until it redirects them, so this looks again if the reader has changed meanwhile. */
+static bool take_reader(struct raft_virtual_program *program, pid_t first,
+                        const struct raft_program_options *options, struct raft_virtual_end *end)
+{
+    pid_t reader = find_reader(first, options);
+    for (int tries = 1;; tries++) {
+        bool is_taken = take_command(program, reader, end);
+        pid_t taken = reader;
+        reader = find_reader(first, options);
+        if (reader == taken || tries == READER_TRIES) {
+            return is_taken;
+        }
+    }
+}
+
 /* Waits until the command has read the one byte in its stdin. It may compile for minutes first. */
 static bool await_read(const struct raft_program *running,
                        const struct raft_program_options *options, struct raft_virtual_end *end)
@@ -284,7 +301,7 @@ static bool unwrap_command(struct raft_virtual_program *program, const char *fol
     is_found = is_found &&
                raft_program_start(&options, &running, end->text, sizeof end->text) == RAFT_OK &&
                await_read(running, &options, end) &&
-               take_command(program, find_reader((pid_t)raft_program_pid(running), &options), end);
+               take_reader(program, (pid_t)raft_program_pid(running), &options, end);
     raft_program_end(&running);
     raft_file_close(&input[0]);
     raft_file_close(&input[1]);
