@@ -20,6 +20,12 @@ source "$BATS_TEST_DIRNAME/raftctl.bash"
 # For the body of a loop that waits for a condition. Without it the loop uses a whole core.
 poll_pause() { sleep 0.05; }
 
+# Slows the cluster's time, so that a process that stalls for seconds starts no election and ends no transfer.
+keep_leader() {
+  raftctl rate 0.1 > /dev/null
+  wait_for leader converged
+}
+
 # Waits until a process is gone; tail looks for it, so that the test has no loop of its own.
 await_exit() { tail --pid="$1" -s 0.01 -f /dev/null; }
 

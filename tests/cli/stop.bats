@@ -13,6 +13,7 @@ teardown() { cluster_down; }
 }
 
 @test "a leader hands over before it stops" {
+  keep_leader
   seq=$(seq_of stop leader)
   wait_for --after "$seq" 'event asked to take over' leader
   run -0 raftctl put colour blue
@@ -21,6 +22,7 @@ teardown() { cluster_down; }
 @test "a leader hands over to a node that stays" {
   export RAFTCTL_CLUSTER=five
   raftctl up 5 --detach
+  keep_leader
   read -r first _ <<< "$(followers | xargs)"
   seq=$(seq_of stop leader "$first")
   wait_for --after "$seq" 'event asked to take over' leader

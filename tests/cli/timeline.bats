@@ -7,11 +7,12 @@ teardown() { cluster_down; }
 
 @test "timeline has a strip of 80 columns for each node" {
   old=$(kill_leader)
+  new=$(leader)
   run -0 raftctl timeline
   assert_equal "${#lines[@]}" 4
   assert_equal "$(awk 'length > 80' <<< "$output")" ""
   assert_line --regexp "^$old .*L.*Dx*$"
-  assert_line --regexp "^$(leader) .*L"
+  assert_line --regexp "^$new .*L"
 }
 
 @test "timeline --json lists the roles of each node, without gaps" {
@@ -30,6 +31,8 @@ assert any(node["spans"][-1]["state"] == "down" for node in nodes)' <<< "$output
 
 @test "timeline shows a paused node" {
   raftctl pause n2
+  # L and C hide P until the pause fills the last column.
+  while raftctl timeline | grep -q '^n2 .*[LSC0-9=~]$'; do poll_pause; done
   run -0 raftctl timeline --last 1h
   assert_line --regexp '^n2 .*P\.*$'
   run -0 raftctl --json timeline --last 1ms

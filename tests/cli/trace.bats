@@ -19,9 +19,11 @@ write_until_traced() {
   write_until_traced $!
   run cat "$RAFTCTL_HOME/trace"
   assert_equal "${#lines[@]}" 4
+  # A message has no travel time if it was sent before the trace began, or if its receiver stalls.
   for line in "${lines[@]}"; do
-    assert_regex "$line" '^[0-9:.]+  n[1-3]>n[1-3] +[0-9.]+ ms  append +term [0-9]+, [1-9]'
+    assert_regex "$line" '^[0-9:.]+  n[1-3]>n[1-3] +([0-9.]+ ms|arrived|not seen)  append +term [0-9]+, [1-9]'
   done
+  assert_line --partial ' ms  append '
   run -0 raftctl trace --type heartbeat -n 1
   assert_output --regexp ' append +term [0-9]+, 0 after '
 }
@@ -138,6 +140,7 @@ END
 }
 
 @test "trace says why it prints nothing" {
+  keep_leader # A former leader gets replies that are not hidden.
   run -0 raftctl trace --type timeout_now --for 100ms
   assert_output --partial "no such message came"
   refute_output --partial warning

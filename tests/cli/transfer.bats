@@ -6,7 +6,7 @@ setup() { cluster_up 3; }
 teardown() { cluster_down; }
 
 @test "transfer hands leadership to the named node" {
-  wait_for converged
+  keep_leader
   to=$(raftctl status followers -o id | head -n 1)
   run -0 raftctl transfer "$to"
   assert_output --regexp "^$to leads now, term [0-9]+  seq [0-9]+$"
@@ -14,13 +14,14 @@ teardown() { cluster_down; }
 }
 
 @test "transfer without a name moves it somewhere" {
-  wait_for converged
+  keep_leader
   old=$(leader)
   run -0 raftctl transfer
   run -0 raftctl assert "leader!=$old"
 }
 
 @test "transfer refuses the leader, a node that is down and an unknown one" {
+  keep_leader
   run -1 raftctl transfer leader
   assert_output --partial "leads already"
   down=$(raftctl status followers -o id | head -n 1)
@@ -29,6 +30,7 @@ teardown() { cluster_down; }
   assert_output --partial "is down and cannot lead"
   run -4 raftctl transfer n9
   raftctl kill followers
+  raftctl rate 1
   raftctl wait no-leader
   run -6 raftctl transfer
 }
@@ -37,7 +39,7 @@ teardown() { cluster_down; }
   wait_for converged
   to=$(raftctl status followers -o id | head -n 1)
   raftctl partition isolate "$to"
-  run raftctl transfer "$to" --timeout 20
+  run raftctl transfer "$to" --timeout 2
   [[ $status -ne 0 ]]
   raftctl heal
   wait_for converged

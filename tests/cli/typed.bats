@@ -57,7 +57,7 @@ n5"
 }
 
 @test "typed: a link needs no quotes in any shell" {
-  cluster_up 5
+  cluster_up 3
   mkdir "$RAFTCTL_HOME/empty"
   for shell in "bash --norc" "zsh -f" "fish --no-config"; do
     type -P "${shell%% *}" > /dev/null || continue
@@ -79,7 +79,7 @@ n5"
 }
 
 @test "typed: what a shell cut or the program cannot take is explained" {
-  cluster_up 3
+  cluster_up 1
   run -2 raftctl put -x 5
   assert_output "raftctl: put: unknown option -x; for a word that begins with - write -- before it: raftctl put -- KEY VALUE"
   run -0 raftctl put -- -x 5

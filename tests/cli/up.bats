@@ -69,7 +69,7 @@ teardown() { cluster_down; }
   for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do must_put key "$i"; done
   run -0 raftctl wait "commit>=20"
   run -0 raftctl wait converged
-  run -0 raftctl inspect leader --json
+  run -0 raftctl inspect "$(leader)" --json
   assert_equal "$(json '["snapshot"]["index"] >= 8, value["log"]["first"] > 1' <<< "$output")" "(True, True)"
   assert_equal "$(json '["self"]["reads"]["by_lease"]' <<< "$output")" True
   assert_equal "$(raftctl get key)" 20
@@ -195,6 +195,7 @@ open(sys.argv[3]).read()' "${port#*:}" "$RAFTCTL_HOME/ready" "$RAFTCTL_HOME/hold
   run -1 raftctl up -d
   assert_output --partial "${port#*:}"
   echo > "$RAFTCTL_HOME/hold"
+  wait $!
   run -0 raftctl up -d
 }
 

@@ -22,6 +22,7 @@ EOF
   raftctl -c other up 1 -d
   for difference in -1 1; do
     must_put key "$difference"
+    keep_leader
     leads=$(leader)
     pids=$(raftctl status -o pid)
     play_version "$difference"

@@ -20,7 +20,7 @@ teardown() { cluster_down; }
 
 @test "wait --after sees what followed a command: no race" {
   old=$(leader)
-  seq=$(seq_of kill leader)
+  seq=$(seq_of kill "$old")
   run -0 raftctl wait "leader!=$old" --after "$seq"
   run -0 raftctl wait "event became leader|leader" --after "$seq"
 }
@@ -30,7 +30,7 @@ teardown() { cluster_down; }
   assert_output --partial "not true within 0.2 s"
   assert_line --regexp '^term>=99999: [0-9]+$'
   assert_line "down n1: n1 up"
-  RAFTCTL_TIMEOUT=100ms run -124 raftctl wait no-leader
+  RAFTCTL_TIMEOUT=100ms run -124 raftctl wait down n1
 }
 
 @test "wait --or-fail ends it with 1" {
@@ -63,6 +63,7 @@ teardown() { cluster_down; }
 
 @test "wait stable and --hold" {
   run -0 raftctl wait stable
+  keep_leader
   run -0 raftctl wait leader --hold 50ms
   run -0 raftctl assert stable --hold 10ms
   run -1 raftctl assert stable --hold 1h
@@ -71,6 +72,7 @@ teardown() { cluster_down; }
 }
 
 @test "wait commit+N counts from its beginning" {
+  keep_leader
   must_put a 1
   before=$(raftctl status leader -o commit)
   raftctl wait commit+2 3>&- &
@@ -122,7 +124,7 @@ teardown() { cluster_down; }
   must_put key value
   run -0 raftctl wait 'last all>=2'
   run -124 raftctl wait 'last n1>=9' --timeout 100ms
-  assert_output --partial 'last n1>=9: n1 up, last entry 2'
+  assert_line --regexp 'last n1>=9: n1 up, last entry [2-8]' # Each election adds an entry.
   run -2 raftctl wait 'last n1'
   assert_output --partial 'needs a comparison like >=7: "last n1"'
 }

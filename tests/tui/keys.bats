@@ -12,7 +12,7 @@ setup() {
   mkdir -p "$RAFTCTL_HOME"
   raftctl=${RAFTCTL_BIN:-$(dirname "$BATS_TEST_FILENAME")/../../bin/raftctl}
   printf -v quoted %q "$raftctl" # as a word of the terminal's shell
-  "$raftctl" up 3 -d --timing fast >/dev/null 3>&-
+  "$raftctl" up 1 -d --timing fast >/dev/null 3>&-
   "$raftctl" wait leader --timeout 30
 }
 

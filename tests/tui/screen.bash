@@ -32,6 +32,7 @@ screen_open() {
 
 screen_close() {
   screen_tmux kill-server 2>/dev/null || true
+  rm -f "$BATS_TEST_TMPDIR/tmux" # The server may still listen, and the next screen_open must not reach it.
   exec 7>&-
 }
 

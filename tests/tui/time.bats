@@ -24,6 +24,12 @@ teardown() {
   "$raftctl" down >/dev/null 2>&1 || true
 }
 
+# Slows the cluster's time, so that a node that stalls for seconds starts no election.
+keep_leader() {
+  "$raftctl" rate 0.05
+  "$raftctl" wait leader converged --timeout 60
+}
+
 # Leaves no message that was on its way when time stopped.
 process_all() {
   "$raftctl" wait frozen --timeout 30
@@ -32,6 +38,7 @@ process_all() {
 }
 
 @test "f stops time, . processes one input, and f continues with the same leader" {
+  keep_leader
   before=$("$raftctl" status --json | grep -oE '"term": ?[0-9]+' | head -n 1)
   screen_keys f
   screen_until ' FROZEN '
@@ -48,6 +55,7 @@ process_all() {
 }
 
 @test "w in a frozen cluster waits beside the other keys" {
+  keep_leader
   screen_keys f
   screen_until ' FROZEN '
   process_all
@@ -74,6 +82,7 @@ process_all() {
 }
 
 @test "held messages are delivered, repeated and dropped from a list" {
+  keep_leader
   screen_keys f
   screen_until ' FROZEN '
   process_all
@@ -96,6 +105,7 @@ process_all() {
 }
 
 @test "b breaks at the selected node, and g continues to the breakpoint" {
+  keep_leader
   leader=$("$raftctl" status --json | grep -oE '"leader": ?"n[0-9]+"' | grep -oE '[0-9]+' | head -n 1)
   node=$((leader % 3 + 1)) # heartbeats arrive there
   screen_keys $node b

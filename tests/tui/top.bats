@@ -24,6 +24,12 @@ up() {
   "$raftctl" wait leader --timeout 30
 }
 
+# Slows the cluster's time, so that a node that stalls for seconds starts no election.
+keep_leader() {
+  "$raftctl" rate 0.05
+  "$raftctl" wait leader converged --timeout 60
+}
+
 open_top() {
   screen_open 80 24 "$quoted top $*; echo exit=\$?"
   screen_until 'q detach'
@@ -40,6 +46,7 @@ leader() {
 
 @test "top -n prints plain frames, also in ASCII and with earlier commits; exit code 3 if the cluster is down" {
   up 3
+  keep_leader
   run "$raftctl" top -n 1
   [ "$status" -eq 0 ]
   [ "${#lines[@]}" -ge 10 ]
@@ -93,12 +100,15 @@ has_colour() { screen_tmux capture-pane -e -p -t screen | grep -qF '[38;5;'; }
 
 @test "X kills the leader, the next leader is shown, and s starts the node again" {
   up 3
+  keep_leader
   old=$(leader)
   open_top
   screen_until "> $old +leader"
   screen_keys X
   screen_until "^:kill $old +killed $old"
+  "$raftctl" rate 1
   "$raftctl" wait "down $old" "leader!=$old" leader --timeout 30
+  keep_leader
   screen_until "> $old +down .* killed"
   screen_until "leader $(leader) "
   screen_until "n[0-9] leads term"
@@ -110,10 +120,12 @@ has_colour() { screen_tmux capture-pane -e -p -t screen | grep -qF '[38;5;'; }
 
 @test "p pauses and resumes, i isolates and rejoins, c cuts, d delays, u and H heal, w writes" {
   up 3
+  keep_leader
   lead=$(leader)
   open_top
   screen_keys p
   "$raftctl" wait "paused $lead" --timeout 30
+  "$raftctl" rate 1
   screen_until "$lead +paused  "
   screen_keys p
   "$raftctl" wait "up $lead" leader --timeout 30
@@ -176,7 +188,7 @@ count_commands() {
 }
 
 @test "--readonly disables the keys that change the cluster" {
-  up 3
+  up 1
   before=$(count_commands)
   open_top --readonly
   screen_until 'readonly'
@@ -205,7 +217,7 @@ count_commands() {
 }
 
 @test "q restores the terminal, and the cluster keeps running" {
-  up 3
+  up 1
   screen_open 80 24 "$(between_stty)"
   screen_until 'q detach'
   screen_keys q
@@ -218,7 +230,7 @@ count_commands() {
 }
 
 @test "Q asks before it stops the cluster: only y means yes" {
-  up 3
+  up 1
   open_top
   screen_keys Q
   screen_until 'Stop the whole cluster demo'
@@ -239,7 +251,7 @@ top_pid() {
 }
 
 @test "every fatal signal restores the terminal" {
-  up 3
+  up 1
   export ASAN_OPTIONS=${ASAN_OPTIONS:-}:handle_segv=0 # the test sends the signal
   for signal in TERM HUP INT SEGV ABRT QUIT; do
     screen_open 80 24 "$(between_stty)"
@@ -255,11 +267,11 @@ top_pid() {
 }
 
 @test "the dashboard ends when its terminal is closed" {
-  up 3
+  up 1
   open_top
   pid=$(top_pid)
   [ -n "$pid" ]
   screen_close
-  timeout 20 tail --pid="$pid" -f /dev/null
+  timeout 20 tail --pid="$pid" -s 0.05 -f /dev/null
   "$raftctl" assert "up all"
 }
