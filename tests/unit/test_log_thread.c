@@ -3,6 +3,7 @@
  * The log's thread: persists complete in order, one write contains all waiting persists, a full
  * disk is retried, and any other error ends the thread.
  */
+#include "base/clock.h"
 #include "unit/log_thread_fixture.h"
 
 static void test_waiting_persists_become_one_write(void **state)
@@ -124,15 +125,25 @@ static void test_the_loop_writes_to_a_quick_log(void **state)
     assert_int_equal(told_entry.term, 3);
 }
 
+/* Lets a new thread write the first persist. Returns false if that may have taken over 2 ms: the
+ * disk then counts as slow, and the loop leaves all writes to the thread. */
+static bool thread_writes_quickly(void)
+{
+    start_quick_thread();
+    struct pollfd finished = {.fd = raft_server_log_fd(thread), .events = POLLIN};
+    submit(1);
+    uint64_t began = raft_clock_ns();
+    raft_server_log_release(thread);
+    assert_int_equal(poll(&finished, 1, -1), 1);
+    return raft_clock_ns() - began <= 2000000;
+}
+
 /* Otherwise the node would hear of the later write first. */
 static void test_the_loop_writes_after_the_outcome_of_an_earlier_write(void **state)
 {
     (void)state;
-    start_quick_thread();
-    submit(1);
-    raft_server_log_release(thread);
-    struct pollfd finished = {.fd = raft_server_log_fd(thread), .events = POLLIN};
-    assert_int_equal(poll(&finished, 1, -1), 1);
+    while (!thread_writes_quickly()) {
+    }
     raft_server_log_gather(thread);
     submit(2);
     assert_false(raft_server_log_write(thread));

@@ -90,8 +90,8 @@ static void a_new_node_gets_the_committed_role(void **state)
     assert_non_null(strstr(error_text(place), "n4 is new still"));
     say_config(place, 1, 8, true, &four);
     assert_int_equal(settle(place, 4, "joining", CALL_MS), 0);
-    say_config(place, 3, 9, true, &without_two);
     uint32_t pid = look(place, 2).pid;
+    say_config(place, 3, 9, true, &without_two);
     assert_int_equal(settle(place, 2, "gone", CALL_MS), 0);
     assert_true(is_gone(pid));
     spec = read_spec(place);
@@ -213,7 +213,7 @@ int main(int argc, char **argv)
 {
     int code = 0;
     if (is_role(argc, argv, &code)) {
-        return code;
+        _exit(code); /* A fake node needs no check for leaks. */
     }
     const struct CMUnitTest tests[] = {
         IN_PLACE(a_new_node_gets_the_committed_role),

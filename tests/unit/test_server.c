@@ -205,9 +205,15 @@ static void test_several_requests_may_arrive_together(void **state)
     assert_int_equal(fclose(file), 0);
 }
 
-static bool has_dropped(const struct raft_shm_node *node)
+/* The counters reach the record with its next refresh, for which no bell rings. */
+static struct raft_shm_node wait_for_drops(void)
 {
-    return node->dropped[RAFT_DROP_MAGIC] > 0;
+    struct raft_shm_node node;
+    do {
+        check_alive();
+        assert_true(raft_shm_node_read(world.shm, SLOT, &node));
+    } while (node.dropped[RAFT_DROP_MAGIC] == 0);
+    return node;
 }
 
 static void test_random_datagrams_are_counted_and_dropped(void **state)
@@ -236,7 +242,7 @@ static void test_random_datagrams_are_counted_and_dropped(void **state)
         }
     }
     assert_int_equal(close(fd), 0);
-    struct raft_shm_node node = wait_for(has_dropped);
+    struct raft_shm_node node = wait_for_drops();
     assert_int_equal(node.role, RAFT_ROLE_LEADER);
     assert_int_equal(node.term, 1);
 }

@@ -189,6 +189,23 @@ static void test_an_overrun_ring_does_not_affect_the_others(void **state)
     raft_shm_close(&shm);
 }
 
+/* A reader skips a number only after it has waited a second for its writer. The writer is alive, so
+ * this function asks for that number again. */
+static bool read_without_gap(const struct raft_shm *shm, struct raft_shm_cursor *cursor,
+                             struct raft_shm_event *event)
+{
+    const uint64_t wanted = cursor->next;
+    for (;; cursor->next = wanted) {
+        uint64_t began = raft_shm_boottime();
+        if (!raft_shm_event_next(shm, cursor, event)) {
+            return false;
+        }
+        if (event->seq == wanted || raft_shm_boottime() - began < UINT64_C(1000000000)) {
+            return true;
+        }
+    }
+}
+
 static void test_events_of_several_writers_have_no_gaps(void **state)
 {
     (void)state;
@@ -218,7 +235,7 @@ static void test_events_of_several_writers_have_no_gaps(void **state)
     uint64_t total = 0;
     while (total < WRITERS * EVENTS_EACH) {
         uint32_t seen = raft_shm_bell(shm);
-        while (raft_shm_event_next(shm, &cursor, &event)) {
+        while (read_without_gap(shm, &cursor, &event)) {
             total++;
             assert_int_equal(event.seq, total);
             assert_int_equal(event.a, counts[event.node - 1]++);

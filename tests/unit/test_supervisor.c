@@ -299,6 +299,10 @@ int main(int argc, char **argv)
 {
     int code = 0;
     if (is_role(argc, argv, &code)) {
+        /* A fake node skips the check for leaks, whose process would outlive a SIGKILL. */
+        if (strcmp(argv[1], "--spec") == 0) {
+            _exit(code);
+        }
         return code;
     }
     const struct CMUnitTest tests[] = {

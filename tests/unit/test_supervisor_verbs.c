@@ -312,7 +312,7 @@ int main(int argc, char **argv)
 {
     int code = 0;
     if (is_role(argc, argv, &code)) {
-        return code;
+        _exit(code); /* Skips the check for leaks, whose process would outlive a SIGKILL. */
     }
     const struct CMUnitTest tests[] = {
         IN_PLACE(bad_requests_change_nothing),

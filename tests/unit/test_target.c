@@ -9,13 +9,13 @@
 
 #include <cmocka.h>
 
-#include "unit/view_fixture.h"
+#include "unit/still_view_fixture.h"
 #include "view/target.h"
 
 /* n1 leads, n2 follows, n3 is a candidate, n4 is down, n5 follows. */
 static void open_mixed(struct fixture *fixture)
 {
-    fixture_open(fixture, 5);
+    fixture_open_still(fixture, 5);
     struct raft_shm_node record = fixture_record(fixture, 3);
     record.role = RAFT_ROLE_CANDIDATE;
     raft_shm_node_write(fixture->shm, 2, &record);
@@ -159,7 +159,7 @@ static void no_leader_is_not_found(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 3);
+    fixture_open_still(&fixture, 3);
     fixture_pass(&fixture, 2 * FIXTURE_T_US);
     struct raft_target target;
     char message[256] = "";
@@ -178,7 +178,7 @@ static void random_choices_have_their_size_and_depend_on_the_seed(void **state)
         uint32_t count;
     } rows[] = {{"follower", 1}, {"minority", 2}, {"majority", 3}};
     struct fixture fixture;
-    fixture_open(&fixture, 5);
+    fixture_open_still(&fixture, 5);
     (void)fixture_look(&fixture);
     uint64_t seen = 0;
     for (uint64_t seed = 0; seed < 200; seed++) {
@@ -210,11 +210,11 @@ static void nodes_are_described_for_a_message(void **state)
     (void)state;
     struct fixture fixture;
     char text[64];
-    fixture_open(&fixture, 1);
+    fixture_open_still(&fixture, 1);
     raft_target_describe(fixture_look(&fixture), text, sizeof text);
     assert_string_equal(text, "n1");
     fixture_close(&fixture);
-    fixture_open(&fixture, 3);
+    fixture_open_still(&fixture, 3);
     fixture_service(&fixture, 7, RAFT_SHM_PROCESS_UP, (uint32_t)getpid());
     raft_target_describe(fixture_look(&fixture), text, sizeof text);
     assert_string_equal(text, "n1, n2, n3 and n7");
@@ -230,7 +230,7 @@ static void an_empty_minority_leaves_out_no_node(void **state)
         struct raft_random random;
         char message[256] = "";
         raft_random_seed(&random, 1);
-        fixture_open(&fixture, count);
+        fixture_open_still(&fixture, count);
         assert_int_equal(raft_target_parse("!minority", fixture_look(&fixture), &random, &target,
                                            message, sizeof message),
                          RAFT_OK);

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "recorder/timeline.h"
-#include "unit/view_fixture.h"
+#include "unit/still_view_fixture.h"
 #include "view/checks.h"
 #include "view/condition.h"
 #include "view/fields.h"
@@ -20,7 +20,7 @@
 
 static struct fixture fixture;
 
-/* Changes the record of each node; the values stay as fixture_open() wrote them. */
+/* Changes the record of each node; the values stay as fixture_open_still() wrote them. */
 static const struct raft_view *set_unknown(uint32_t unknown)
 {
     for (uint32_t slot = 0; slot < fixture.nodes; slot++) {
@@ -37,7 +37,7 @@ static const struct raft_view *set_unknown(uint32_t unknown)
 static int set_up(void **state)
 {
     (void)state;
-    fixture_open(&fixture, 3);
+    fixture_open_still(&fixture, 3);
     return 0;
 }
 

@@ -12,13 +12,13 @@
 #include <cmocka.h>
 
 #include "base/process.h"
-#include "unit/view_fixture.h"
+#include "unit/still_view_fixture.h"
 
 static void healthy_cluster_is_healthy(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 3);
+    fixture_open_still(&fixture, 3);
     const struct raft_view *view = fixture_look(&fixture);
     assert_string_equal(view->name, "demo");
     assert_true(view->supervised);
@@ -30,7 +30,7 @@ static void healthy_cluster_is_healthy(void **state)
     assert_int_equal(view->quorum, 2);
     assert_int_equal(view->nodes_count, 3);
     assert_int_equal(view->nodes[0].heartbeat_age_ms, -1);
-    assert_in_range(view->nodes[1].heartbeat_age_ms, 0, FIXTURE_T_US / 1000);
+    assert_int_equal(view->nodes[1].heartbeat_age_ms, 0);
     fixture_close(&fixture);
 }
 
@@ -52,7 +52,7 @@ static void a_leader_without_a_majority_for_an_election_timeout_is_stale(void **
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 3);
+    fixture_open_still(&fixture, 3);
     fixture_pass(&fixture, 2 * FIXTURE_T_US);
     const struct raft_view *view = fixture_look(&fixture);
     assert_int_equal(view->leader, 0);
@@ -68,7 +68,7 @@ static void replies_to_the_leader_count_too(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 3);
+    fixture_open_still(&fixture, 3);
     fixture_pass(&fixture, 2 * FIXTURE_T_US);
     struct raft_shm_node record = fixture_record(&fixture, 1);
     record.role = RAFT_ROLE_LEADER;
@@ -87,7 +87,7 @@ static void in_a_frozen_cluster_the_votes_for_a_new_leader_count(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 3);
+    fixture_open_still(&fixture, 3);
     fixture_pass(&fixture, 2 * FIXTURE_T_US);
     for (raft_id id = 1; id <= 3; id++) {
         struct raft_shm_node record = fixture_record(&fixture, id);
@@ -107,7 +107,7 @@ static void of_two_leaders_the_one_with_the_lower_term_is_stale(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 5);
+    fixture_open_still(&fixture, 5);
     for (raft_id id = 2; id <= 4; id++) {
         struct raft_shm_node record = fixture_record(&fixture, id);
         record.term = 4;
@@ -127,7 +127,7 @@ static void replicas_with_different_data_are_reported(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 3);
+    fixture_open_still(&fixture, 3);
     struct raft_shm_node record = fixture_record(&fixture, 3);
     record.digest++;
     raft_shm_node_write(fixture.shm, 2, &record);
@@ -143,7 +143,7 @@ static void record_of_a_former_process_is_not_the_leader(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 1);
+    fixture_open_still(&fixture, 1);
     assert_int_equal(fixture_look(&fixture)->leader, 1);
     struct raft_shm_node record = fixture_record(&fixture, 1);
     record.role = RAFT_ROLE_LEADER;
@@ -164,7 +164,7 @@ static void the_kernel_reports_whether_a_node_is_up_paused_or_down(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 3);
+    fixture_open_still(&fixture, 3);
     pid_t pid = fork();
     assert_true(pid >= 0);
     if (pid == 0) {
@@ -194,7 +194,7 @@ static void a_starting_node_without_a_pid_is_not_down(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 3);
+    fixture_open_still(&fixture, 3);
     fixture_service(&fixture, 3, RAFT_SHM_PROCESS_STARTING, 0);
     assert_int_equal(fixture_look(&fixture)->nodes[2].process, RAFT_SHM_PROCESS_STARTING);
     fixture_service(&fixture, 3, RAFT_SHM_PROCESS_STARTING, (uint32_t)getpid());
@@ -213,7 +213,7 @@ static void a_reused_pid_is_not_the_node(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 1);
+    fixture_open_still(&fixture, 1);
     struct raft_shm_service service;
     assert_true(raft_shm_service_read(fixture.shm, 0, &service));
     service.start_ticks--;
@@ -230,7 +230,7 @@ static void minority_up_has_no_quorum(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 3);
+    fixture_open_still(&fixture, 3);
     fixture_service(&fixture, 2, RAFT_SHM_PROCESS_DOWN, 0);
     fixture_service(&fixture, 3, RAFT_SHM_PROCESS_DOWN, 0);
     const struct raft_view *view = fixture_look(&fixture);
@@ -244,7 +244,7 @@ static void faults_show_until_they_expire(void **state)
     (void)state;
     struct fixture fixture;
     static struct raft_faults faults;
-    fixture_open(&fixture, 2);
+    fixture_open_still(&fixture, 2);
     raft_faults_init(&faults);
     faults.ids[0] = 1;
     faults.ids[1] = 2;
@@ -296,7 +296,7 @@ static void lag_counts_from_the_highest_commit(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 3);
+    fixture_open_still(&fixture, 3);
     struct raft_shm_node record = fixture_record(&fixture, 3);
     record.commit = 4;
     raft_shm_node_write(fixture.shm, 2, &record);
@@ -310,7 +310,7 @@ static void a_program_that_refuses_appends_is_not_healthy(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 3);
+    fixture_open_still(&fixture, 3);
     struct raft_shm_node record = fixture_record(&fixture, 3);
     record.substate = RAFT_SUBSTATE_OUT_OF_SYNC;
     raft_shm_node_write(fixture.shm, 2, &record);
@@ -328,7 +328,7 @@ static void an_unknown_commit_index_does_not_stand_still(void **state)
     (void)state;
     struct fixture fixture;
     struct raft_shm_cause cause;
-    fixture_open(&fixture, 3);
+    fixture_open_still(&fixture, 3);
     struct raft_shm_node record = {.waiting = 1};
     fixture_pass(&fixture, 10000000);
     raft_shm_cause(fixture.shm, 0, &record, &cause);
@@ -355,7 +355,7 @@ static void learners_do_not_count_for_the_quorum(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 4);
+    fixture_open_still(&fixture, 4);
     tell_config(&fixture,
                 &(struct raft_config){
                     3, {{1, RAFT_MEMBER_VOTER}, {2, RAFT_MEMBER_VOTER}, {3, RAFT_MEMBER_LEARNER}}});
@@ -377,7 +377,7 @@ static void joint_configuration_needs_both_halves(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 5);
+    fixture_open_still(&fixture, 5);
     const struct raft_config joint = {5,
                                       {{1, RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER},
                                        {2, RAFT_MEMBER_OLD_VOTER},
@@ -402,7 +402,7 @@ static void a_leader_needs_a_majority_of_both_halves(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 5);
+    fixture_open_still(&fixture, 5);
     tell_config(&fixture, &(struct raft_config){5,
                                                 {{1, RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER},
                                                  {2, RAFT_MEMBER_OLD_VOTER},
@@ -425,7 +425,7 @@ static void an_impossible_configuration_is_ignored(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 3);
+    fixture_open_still(&fixture, 3);
     tell_config(&fixture, &(struct raft_config){2, {{3, 99}, {1, RAFT_MEMBER_VOTER}}});
     const struct raft_view *view = fixture_look(&fixture);
     assert_int_equal(view->voters, 3);
