@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * The client with three scripted nodes: real sockets, and one thread for all nodes. A script lists
- * the answers of a node, one for each request; the last answer is repeated. The node counts the
- * requests.
+ * The client with three scripted nodes on real sockets. A script lists the answers of a node, one
+ * for each request; the last answer is repeated. The node counts the requests. The nodes answer
+ * when the client waits, and only a refusal or a wait without an answer takes time.
  */
 #ifndef RAFT_TESTS_UNIT_CLIENT_FIXTURE_H
 #define RAFT_TESTS_UNIT_CLIENT_FIXTURE_H
 
 #include <arpa/inet.h>
 #include <poll.h>
-#include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,7 +16,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -26,6 +24,7 @@
 #include "client/client.h"
 #include "comms/datagram.h"
 #include "comms/endpoint.h"
+#include "unit/clock_fixture.h"
 
 enum { NODES = 3, STEPS = 12, CLUSTER = 99, SILENT = -1, GARBAGE = -2, LATE = -3 };
 
@@ -51,8 +50,6 @@ struct node {
 struct fixture {
     struct node nodes[NODES];
     struct raft_endpoint endpoints[NODES];
-    int quit;
-    pthread_t thread;
     struct raft_client *client;
     struct raft_client_answer answer;
     raft_index known; /* the log index that the client starts with */
@@ -89,6 +86,13 @@ static inline void send_garbage(const struct node *node, raft_id id,
     send_reply(node, id, &wrong, to);
     assert_int_equal(sendto(node->fd, "RFT1", 4, 0, &to->any, raft_endpoint_bytes(to)), 4);
     assert_int_equal(sendto(node->fd, "", 0, 0, &to->any, raft_endpoint_bytes(to)), 0);
+}
+
+static inline void pass_time(int ms)
+{
+    long later_ms = standing_ms + ms;
+    standing += later_ms / 1000;
+    standing_ms = later_ms % 1000;
 }
 
 static inline void answer_request(struct node *node, raft_id id)
@@ -139,33 +143,44 @@ static inline void answer_request(struct node *node, raft_id id)
         node->late_to = from;
     } else if (node->script[step].status != SILENT) {
         reply.reply.status = (enum raft_reply_status)node->script[step].status;
+        pass_time(reply.reply.status == RAFT_REPLY_OK ? 0 : 1);
         send_reply(node, id, &reply, &from);
     }
 }
 
-static inline void *play_nodes(void *context)
+static struct fixture *playing; /* NULL = the nodes do not answer */
+
+static inline int poll_now(struct pollfd *watched, nfds_t count)
 {
-    struct fixture *fixture = context;
+    return ppoll(watched, count, &(struct timespec){.tv_sec = 0}, NULL);
+}
+
+/* Answers all requests. A datagram on the loopback has arrived when send returns. */
+static inline void play_nodes(struct fixture *fixture)
+{
     const struct node *first = &fixture->nodes[0];
-    for (;;) {
-        struct pollfd watched[NODES + 1];
-        for (int i = 0; i < NODES; i++) {
-            watched[i] = (struct pollfd){.fd = fixture->nodes[i].fd, .events = POLLIN};
-        }
-        watched[NODES] = (struct pollfd){.fd = fixture->quit, .events = POLLIN};
-        assert_true(poll(watched, NODES + 1, -1) > 0);
-        for (int i = 0; i < NODES; i++) {
-            if (watched[i].revents != 0) {
-                answer_request(&fixture->nodes[i], (raft_id)i + 1);
-                if (i == 1 && first->late.id != 0) {
-                    send_reply(first, 1, &first->late, &first->late_to);
-                }
+    for (int i = 0; i < NODES; i++) {
+        struct pollfd watched = {.fd = fixture->nodes[i].fd, .events = POLLIN};
+        while (poll_now(&watched, 1) > 0) {
+            answer_request(&fixture->nodes[i], (raft_id)i + 1);
+            if (i == 1 && first->late.id != 0) {
+                send_reply(first, 1, &first->late, &first->late_to);
             }
         }
-        if (watched[NODES].revents != 0) {
-            return NULL;
-        }
     }
+}
+
+/* Replaces the function of the C library. */
+int poll(struct pollfd *watched, nfds_t count, int ms)
+{
+    if (playing != NULL) {
+        play_nodes(playing);
+    }
+    int ready = poll_now(watched, count);
+    if (ready == 0) {
+        pass_time(ms > 0 ? ms : 1);
+    }
+    return ready;
 }
 
 /* Creates a socket on a free port. */
@@ -192,7 +207,8 @@ static inline int setup(void **state)
         fixture->nodes[i].steps = 1;
         fixture->nodes[i].script[0] = (struct step){.status = RAFT_REPLY_NO_LEADER};
     }
-    fixture->quit = eventfd(0, EFD_CLOEXEC);
+    standing = 1000;
+    standing_ms = 0;
     fixture->known = 30;
     *state = fixture;
     return 0;
@@ -232,13 +248,13 @@ static inline void start(struct fixture *fixture)
     };
     assert_int_equal(raft_client_open(&options, &fixture->client, message, sizeof message),
                      RAFT_OK);
-    assert_int_equal(pthread_create(&fixture->thread, NULL, play_nodes, fixture), 0);
+    playing = fixture;
 }
 
 static inline void stop(struct fixture *fixture)
 {
-    assert_int_equal(eventfd_write(fixture->quit, 1), 0);
-    assert_int_equal(pthread_join(fixture->thread, NULL), 0);
+    play_nodes(fixture);
+    playing = NULL;
 }
 
 static inline int teardown(void **state)
@@ -248,7 +264,7 @@ static inline int teardown(void **state)
         struct node *node = &fixture->nodes[i];
         close(node->fd >= 0 ? node->fd : node->reserved);
     }
-    close(fixture->quit);
+    playing = NULL;
     raft_client_close(&fixture->client);
     free(fixture);
     return 0;

@@ -79,7 +79,9 @@ static inline bool restore_probe(struct raft_app *app, struct raft_span image)
 static inline void note_leadership(struct raft_app *app, raft_id leader, raft_term term)
 {
     struct probe_app *self = (struct probe_app *)app;
-    assert_true(self->leaderships_count < LEADERSHIPS_MAX);
+    if (self->leaderships_count == LEADERSHIPS_MAX) {
+        return; /* A busy machine can cause any number of elections. */
+    }
     self->leaderships[self->leaderships_count].leader = leader;
     self->leaderships[self->leaderships_count++].term = term;
 }

@@ -114,13 +114,18 @@ static inline bool say(int fd, const char *text)
     return say_bytes(fd, text, strlen(text));
 }
 
-/* Reads one byte; returns false at the end of the connection. A server that sends nothing for a
- * minute fails the test. */
+/* Returns how many bytes were read; 0 at the end of the connection. A server that sends nothing for
+ * a minute fails the test. */
+static inline size_t hear_some(int fd, char *data, size_t room)
+{
+    ssize_t count = recv(fd, data, room, 0);
+    assert_false(count < 0 && (errno == EAGAIN || errno == EWOULDBLOCK));
+    return count > 0 ? (size_t)count : 0;
+}
+
 static inline bool hear_byte(int fd, char *byte)
 {
-    ssize_t count = recv(fd, byte, 1, 0);
-    assert_false(count < 0 && (errno == EAGAIN || errno == EWOULDBLOCK));
-    return count == 1;
+    return hear_some(fd, byte, 1) == 1;
 }
 
 static inline bool hear_line(int fd, char *line, size_t room)
@@ -152,12 +157,13 @@ static inline const char *find_header(const struct answer *answer, const char *n
 
 static inline void hear_body(int fd, struct answer *answer, size_t bytes)
 {
+    assert_true(bytes < ANSWER_BYTES_MAX);
     while (answer->bytes < bytes) {
-        assert_true(answer->bytes + 1 < ANSWER_BYTES_MAX);
-        if (!hear_byte(fd, &answer->body[answer->bytes])) {
+        size_t count = hear_some(fd, &answer->body[answer->bytes], bytes - answer->bytes);
+        if (count == 0) {
             break;
         }
-        answer->bytes++;
+        answer->bytes += count;
     }
 }
 

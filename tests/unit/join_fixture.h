@@ -56,6 +56,7 @@ static inline struct raftctl_node *try_node(uint32_t id)
                                     .id = id,
                                     .joins = id != 1,
                                     .election_ms = election_ms,
+                                    .heartbeat_ms = election_ms != 0 ? 50 : 0,
                                     .context = &counts[id],
                                     .apply = apply,
                                     .query = query,
@@ -99,6 +100,7 @@ static inline int remove_nodes(void **state)
 {
     char folder[128];
     (void)state;
+    election_ms = 0;
     for (uint32_t id = 1; id <= 3; id++) {
         (void)snprintf(folder, sizeof folder, "%s/n%u", directory, id);
         if (access(folder, F_OK) == 0) {

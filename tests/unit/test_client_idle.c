@@ -4,7 +4,6 @@
  * names an old index.
  */
 #include "client_fixture.h"
-#include "clock_fixture.h"
 
 static void call_leader(struct fixture *fixture)
 {
@@ -16,7 +15,6 @@ static void test_the_next_command_contains_the_newest_index(void **state)
 {
     struct fixture *fixture = *state;
     set_script(fixture, 1, (struct step){.status = RAFT_REPLY_OK, .leader = 1});
-    standing = 1000;
     start(fixture);
     for (int i = 0; i < 2; i++) {
         call_leader(fixture);
@@ -31,8 +29,6 @@ static void test_after_an_idle_time_the_index_is_requested_first(void **state)
 {
     struct fixture *fixture = *state;
     set_script(fixture, 1, (struct step){.status = RAFT_REPLY_OK, .leader = 1});
-    standing = 1000;
-    standing_ms = 0;
     start(fixture);
     call_leader(fixture);
     standing_ms = 501; /* Other clients can fill the sessions between two writes of `load -r 1`. */
@@ -50,7 +46,6 @@ static void test_a_stale_read_is_no_sign_of_a_new_index(void **state)
     struct fixture *fixture = *state;
     const struct raft_client_target first = {.only = 1, .timeout_ms = 60000};
     set_script(fixture, 1, (struct step){.status = RAFT_REPLY_OK, .leader = 1});
-    standing = 1000;
     start(fixture);
     standing = 1010;
     raft_client_read(fixture->client, (struct raft_span){"g", 1}, RAFT_READ_LOCAL, &first,

@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * How often the client sends a command, and to which node. While the clock stands, no wait ends.
+ * How often the client sends a command, and to which node.
  */
 #include "client_fixture.h"
-#include "clock_fixture.h"
 
 static void an_unknown_write_is_not_repeated_without_sessions(void **state)
 {
     struct fixture *fixture = *state;
-    standing = 1000;
     fixture->is_once = true;
     set_script(fixture, 1, (struct step){.status = RAFT_REPLY_UNKNOWN});
     set_script(fixture, 2, (struct step){.status = RAFT_REPLY_OK, .leader = 2});
@@ -21,19 +19,17 @@ static void an_unknown_write_is_not_repeated_without_sessions(void **state)
 static void an_unanswered_write_is_not_repeated_without_sessions(void **state)
 {
     struct fixture *fixture = *state;
-    standing = 0;
     fixture->is_once = true;
     set_script(fixture, 1, (struct step){.status = SILENT});
     call_once(fixture, 0, 0, 400);
-    assert_in_range(count_asked(fixture), 0, 1); /* 0: the time ended during a hello */
-    assert_true(count_asked(fixture) == 0 || fixture->answer.outcome == RAFT_CLIENT_UNKNOWN);
+    assert_int_equal(count_asked(fixture), 1);
+    assert_int_equal(fixture->answer.outcome, RAFT_CLIENT_UNKNOWN);
 }
 
 static void a_refused_write_and_any_read_are_repeated_without_sessions(void **state)
 {
     struct fixture *fixture = *state;
     const struct raft_client_target second = {.hint = 2, .timeout_ms = 60000};
-    standing = 1000;
     fixture->is_once = true;
     set_script(fixture, 1, (struct step){.status = RAFT_REPLY_NOT_LEADER, .leader = 3});
     set_script(fixture, 2, (struct step){.status = RAFT_REPLY_UNKNOWN});
@@ -52,7 +48,6 @@ static void a_refused_write_and_any_read_are_repeated_without_sessions(void **st
 static void the_next_command_goes_to_the_last_leader(void **state)
 {
     struct fixture *fixture = *state;
-    standing = 1000;
     set_script(fixture, 1, (struct step){.status = RAFT_REPLY_NOT_LEADER, .leader = 3});
     set_script(fixture, 3, (struct step){.status = RAFT_REPLY_OK, .leader = 3});
     start(fixture);
@@ -69,7 +64,6 @@ static void the_next_command_goes_to_the_last_leader(void **state)
 static void a_command_that_a_node_finds_too_large_is_not_repeated(void **state)
 {
     struct fixture *fixture = *state;
-    standing = 1000;
     set_script(fixture, 1, (struct step){.status = RAFT_REPLY_TOO_LARGE});
     set_script(fixture, 2, (struct step){.status = RAFT_REPLY_OK, .leader = 2});
     call_once(fixture, 0, 0, 60000);

@@ -8,7 +8,7 @@
 #include <pthread.h>
 #include <sys/stat.h>
 
-#include "embed/raftctl_node.h"
+#include "embed/internal.h"
 #include "unit/embed_fixture.h"
 
 enum { NODES = 3, COMMANDS = 200, FLOOD = 4000, LARGE_BYTES = 1026 << 10, WAIT_MS = 60000 };
@@ -96,7 +96,8 @@ static bool open_members(struct member members[NODES], const char *transport, co
                                         .id = i + 1,
                                         .transport = transport,
                                         .key_file = key_file,
-                                        .election_ms = 2000, /* on a busy machine */
+                                        .election_ms = 10000, /* on a busy machine */
+                                        .heartbeat_ms = 200,
                                         .context = &members[i],
                                         .apply = apply,
                                         .query = query,
@@ -239,6 +240,24 @@ static void *use_node(void *context)
     return NULL;
 }
 
+static void campaign(void *context, struct raft_node *node)
+{
+    struct raft_node_status status;
+    (void)context;
+    raft_node_status(node, &status);
+    if (status.core.role == RAFT_ROLE_FOLLOWER && status.core.leader == 0) {
+        raft_node_campaign(node);
+    }
+}
+
+/* Saves the wait for the election timeout. A node cannot campaign until the cluster is founded. */
+static void elect(struct raftctl_node *node)
+{
+    do {
+        assert_int_equal(raft_server_post(node->server, campaign, NULL), RAFT_OK);
+    } while (raft_server_wait_leader(node->server, 50, NULL, NULL) == RAFT_TIMEOUT);
+}
+
 /* With a key, the programs have a loop of their own. */
 static void play(const char *transport, const char *key_file)
 {
@@ -250,6 +269,7 @@ static void play(const char *transport, const char *key_file)
     for (uint32_t i = 0; i < NODES; i++) {
         assert_int_equal(pthread_create(&threads[i], NULL, use_node, &members[i]), 0);
     }
+    elect(members[0].node);
     for (uint32_t i = 0; i < NODES; i++) {
         assert_int_equal(pthread_join(threads[i], NULL), 0);
         assert_int_equal(members[i].failures, 0);

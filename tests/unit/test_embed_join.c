@@ -16,6 +16,7 @@ static void await_members(struct raftctl_node *node, const char *expected)
 
 static void nodes_join_and_leave(void **state)
 {
+    election_ms = 10000; /* Node 1 stays the leader on a busy machine. */
     struct raftctl_node *nodes[] = {open_node(1), open_node(2), open_node(3)};
     char expected[128];
     (void)state;
@@ -41,6 +42,7 @@ static void nodes_join_and_leave(void **state)
 
 static void the_last_voter_stays_until_another_node_votes(void **state)
 {
+    election_ms = 10000; /* Node 1 stays the leader on a busy machine. */
     struct raftctl_node *nodes[] = {open_node(1), NULL};
     (void)state;
     (void)ask(nodes[0]); /* It leads. */
@@ -101,7 +103,6 @@ static void a_change_without_a_commit_is_not_ok(void **state)
     raftctl_close(nodes[0]);
     assert_int_equal(pthread_join(thread, NULL), 0);
     assert_int_equal(first.error, RAFTCTL_UNKNOWN);
-    election_ms = 0;
 }
 
 static void *move_second(void *context)
@@ -130,7 +131,6 @@ static void a_move_without_a_commit_is_not_ok(void **state)
     raftctl_close(nodes[0]);
     assert_int_equal(pthread_join(thread, NULL), 0);
     assert_int_equal(move.error, RAFTCTL_UNKNOWN);
-    election_ms = 0;
 }
 
 static void an_empty_node_follows_a_leader_that_has_moved(void **state)

@@ -269,6 +269,7 @@ static void test_a_snapshot_without_an_end_is_reported(void **state)
     struct raft_server_config config = make_config(app, make_gate());
     uint32_t newest = 0;
     (void)state;
+    config.patience.callback_ms_max = TIMEOUT_MS; /* No report of a slow callback follows. */
     ops.snapshot = return_success;
     app->base.ops = &ops;
     config.snapshot_every = 1;

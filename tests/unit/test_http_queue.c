@@ -383,7 +383,6 @@ static void test_a_large_view_comes_in_pieces(void **state)
 /* The end of the answer is the end of the connection. */
 static void test_an_http_1_0_client_gets_a_large_view(void **state)
 {
-    char byte;
     struct answer answer = {.code = 0};
     (void)state;
     serve();
@@ -394,9 +393,7 @@ static void test_an_http_1_0_client_gets_a_large_view(void **state)
     assert_int_equal(shutdown(fd, SHUT_WR), 0);
     answer = hear(fd);
     assert_null(find_header(&answer, "Transfer-Encoding"));
-    while (hear_byte(fd, &byte)) {
-        answer.body[answer.bytes++] = byte;
-    }
+    hear_body(fd, &answer, ANSWER_BYTES_MAX - 1);
     check_view(&answer);
     assert_int_equal(close(fd), 0);
 }
