@@ -49,7 +49,7 @@ teardown() {
 up_on_disks() { ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$DISK/disk.so cluster_up "$@"; }
 
 @test "a leader whose disk gets slow and then hangs hands over" {
-  up_on_disks 3 --timing fast
+  up_on_disks 3 --timing wan # Only its disk ends the leader.
   old=$(leader)
   raftctl put key 1
   touch "$DISK/$old.slow"
@@ -73,6 +73,8 @@ until_slow() {
   done
 }
 
+leader_health() { curl -fsS "http://$(raftctl status "$(leader)" -o http)/health"; }
+
 @test "disks with writes longer than an election timeout elect a leader, and are named" {
   up_on_disks 3 --timing fast
   touch "$DISK"/n{1,2,3}.slower
@@ -81,7 +83,7 @@ until_slow() {
   until_slow raftctl status
   until_slow raftctl status --json
   assert_regex "$(json '["cause"]' <<< "$output")" '^n[1-3](, n[1-3])?: the disk is slow'
-  until_slow curl -fsS "http://$(raftctl status leader -o http)/health"
+  until_slow leader_health
   run -0 raftctl events
   assert_output --regexp "cause +the disk is slow: a write takes [0-9]+ ms"
 }

@@ -34,8 +34,9 @@ manual() { sed 's/\\-/-/g' "$BATS_TEST_DIRNAME/../../man/raftctl.1"; }
   offered=$(raftctl names line -- '' | cut -f 1)
   for name in $(commands); do
     run -0 grep -qxF "$name" <<< "$offered"
+    completed=$(raftctl names line -- "$name" --)
     for option in $(options "$name"); do
-      run -0 grep -qF -- "$option"$'\t' <(raftctl names line -- "$name" --)
+      [[ $completed == *"$option"$'\t'* ]] || fail "the completion of $name lacks $option"
     done
   done
 }

@@ -7,6 +7,9 @@ teardown() { cluster_down; }
 
 folder() { echo "$CLUSTER_HOME/data/default/$1"; }
 
+# others NODE: the two other nodes of three, whatever their roles are.
+others() { printf '%s\n' n1 n2 n3 | grep -vx "$1" | xargs; }
+
 # await_vote NODE SEQ: it has caught up after this event, and the others know it.
 await_vote() {
   raftctl wait event "$1 has caught up after the loss" --after "$2" > /dev/null
@@ -35,8 +38,9 @@ await_vote() {
 
 @test "an emptied node elects no leader that lacks a write" {
   cluster_up 3 --timing fast
+  wait_for converged
   old=$(leader)
-  read -r emptied behind <<< "$(followers | xargs)"
+  read -r emptied behind <<< "$(others "$old")"
   raftctl kill "$behind"
   must_put colour red
   raftctl kill "$old" "$emptied"
@@ -107,7 +111,10 @@ await_vote() {
   touch "$(folder n3)" # no folder: n3 does not start
   sed -i '/"copies"/s/detect/trust/' "$(folder cluster.json)"
   run -1 raftctl up -d
+  raftctl rate 0.05 # A transfer fails after an election timeout.
+  wait_for leader converged
   for _ in {1..8}; do raftctl transfer; done
+  raftctl rate 1
   rm "$(folder n3)"
   mv "$CLUSTER_HOME/n3.new" "$(folder n3)"
   run raftctl start n3
@@ -207,12 +214,14 @@ await_vote() {
 }
 
 @test "a folder that comes back elects a leader with one other voter" {
-  cluster_up 3 --timing fast --paper # The leader stays.
+  cluster_up 3 --timing fast --paper
+  raftctl rate 0.05 # The leader stays, and without followers it does so at any rate.
   must_put a 1
   wait_for converged
   old=$(leader)
-  read -r emptied other <<< "$(followers | xargs)"
+  read -r emptied other <<< "$(others "$old")"
   raftctl kill "$emptied" "$other"
+  raftctl rate 1
   run -7 raftctl put b 2 --timeout 0.5 # Both are silent for an election timeout.
   mv "$(folder "$emptied")" "$CLUSTER_HOME/away"
   raftctl start "$emptied"
@@ -228,17 +237,19 @@ await_vote() {
 }
 
 @test "report has the former voters while the change for an emptied node is not committed" {
-  cluster_up 3 --timing fast --paper # The leader stays.
+  cluster_up 3 --timing fast --paper
+  raftctl rate 0.05 # The leader stays.
   must_put a 1
   wait_for converged
   old=$(leader)
-  read -r emptied other <<< "$(followers | xargs)"
+  read -r emptied other <<< "$(others "$old")"
   raftctl kill "$emptied"
   raftctl break add before-persist --node "$other" --then kill # at the change
   rm -r "$(folder "$emptied")"
   raftctl start "$emptied"
   wait_for "last $emptied>=3" "down $other"
   raftctl kill "$old"
+  raftctl rate 1
   run -6 raftctl get a --at "$emptied" --timeout 1
   raftctl report "$CLUSTER_HOME/report.html"
   run cat "$CLUSTER_HOME/report.html"

@@ -41,6 +41,7 @@ teardown() { cluster_down; }
   raftctl events -f --type command > "$RAFTCTL_HOME/events" 3>&- &
   raftctl put key value
   raftctl pause n1
+  until grep -qs "pause n1" "$RAFTCTL_HOME/events"; do poll_pause; done # It has found the cluster.
   raftctl resume n1
   raftctl down
   wait $!

@@ -60,10 +60,12 @@ harass_leaders() {
 }
 
 @test "exactly once: a command whose outcome is unknown does not harm the next one" {
+  raftctl rate 0.05 # The leader stays.
   must_put key 0
-  raftctl pause followers
+  raftctl pause "all,!$(leader)"
   run -7 raftctl cas key 0 1 --timeout 1
   assert_output --partial "it may or may not have been applied"
+  raftctl rate 1
   raftctl resume all
   raftctl wait converged
   run -0 raftctl put key 2
@@ -71,7 +73,7 @@ harass_leaders() {
 }
 
 @test "exactly once: a raftctl that was killed leaves the next one free" {
-  raftctl pause followers
+  raftctl pause "all,!$(leader)"
   "$RAFTCTL_BIN" put key 1 > /dev/null 2>&1 3>&- &
   pid=$!
   raftctl wait no-leader

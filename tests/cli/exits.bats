@@ -134,8 +134,9 @@ EOF
 }
 
 @test "7: an unknown outcome says so once, with its cause" {
-  cluster_up 3 --timing wan
-  raftctl pause followers
+  cluster_up 3
+  raftctl rate 0.1 # The leader stays.
+  raftctl pause "all,!$(leader)"
   run -7 raftctl put key value --at leader --timeout 0.3
   assert_line --index 0 "raftctl: put: outcome unknown, it may or may not have been applied: no answer in time"
 }

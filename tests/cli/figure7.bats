@@ -10,7 +10,9 @@ teardown() { cluster_down; }
 terms() { raftctl log "$1" | awk 'NR > 1 { printf "%s%s", between, $2; between = " " }'; }
 
 @test "the first entry of the new leader repairs the logs of figure 7" {
-  raftctl up -f "$BATS_TEST_DIRNAME/../../clusters/figure7.yaml" --detach > /dev/null 2>&1
+  raftctl up -f "$BATS_TEST_DIRNAME/../../clusters/figure7.yaml" --detach --frozen > /dev/null 2>&1
+  raftctl rate 0.1 # n1 stays the leader, also if a node starts late or stalls.
+  raftctl thaw
   wait_for leader=n1
   wait_for substate n5=synced
   run -0 raftctl status
@@ -31,6 +33,7 @@ terms() { raftctl log "$1" | awk 'NR > 1 { printf "%s%s", between, $2; between =
   assert_equal "$(raftctl status b,f -o id,name)" $'n3\tb\nn7\tf'
   assert_equal "$(terms f)" "1 1 1 4 4 5 5 6 6 6 8"
   # A restart uses the stored data and not the start state.
+  raftctl rate 1
   raftctl kill n1 > /dev/null
   wait_for leader
   raftctl start n1 > /dev/null

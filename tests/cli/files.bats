@@ -56,7 +56,7 @@ file() { printf '%s\n' "${@:2}" > "$RAFTCTL_HOME/$1"; }
 }
 
 @test "up -f creates the cluster of the file, starts it again, and makes it the current one" {
-  file c.yaml 'name: demo' 'app: bank' 'timing: fast' 'nodes:' '  - {id: n2}' '  - {id: n4, http: none}' \
+  file c.yaml 'name: demo' 'app: bank' 'timing: wan' 'nodes:' '  - {id: n2}' '  - {id: n4, http: none}' \
     '  - {id: n7}'
   run -0 --separate-stderr raftctl up -d -f "$RAFTCTL_HOME/c.yaml"
   assert_equal "$stderr" "demo is the current cluster now (it was default; raftctl use default goes back)"
@@ -81,7 +81,7 @@ n7"
 }
 
 @test "a node's name from the file can be used wherever n1 can" {
-  file c.yaml 'timing: fast' 'nodes: [{name: alpha}, {name: beta}, {}]'
+  file c.yaml 'timing: wan' 'nodes: [{name: alpha}, {name: beta}, {}]'
   run -0 raftctl config -f "$RAFTCTL_HOME/c.yaml"
   assert_line --index 1 --regexp '^ID +NAME +UDP'
   assert_line --index 2 --regexp '^n1 +alpha +a free port'
@@ -179,13 +179,13 @@ n4	n4"
 
 @test "options of up override the environment, which overrides ./raftctl.yaml" {
   cd "$RAFTCTL_HOME"
-  file raftctl.yaml 'name: here' 'nodes: 2' 'timing: wan' 'app: queue'
-  RAFTCTL_TIMING=fast RAFTCTL_APP=kv run -0 raftctl up -d --app bank
+  file raftctl.yaml 'name: here' 'nodes: 2' 'timing: fast' 'app: queue'
+  RAFTCTL_TIMING=wan RAFTCTL_APP=kv run -0 raftctl up -d --app bank
   run -0 raftctl status --json
   assert_equal "$(json '["cluster"], value["voters"]' <<< "$output")" "('here', 2)"
   run -0 cat "$RAFTCTL_HOME/data/here/cluster.json"
   assert_output --partial '"app": "bank"'
-  assert_output --partial '"timing": "fast"'
+  assert_output --partial '"timing": "wan"'
   # All commands in this folder use that cluster; in other folders they do not.
   raftctl -c other up 1 -d
   run -0 raftctl -c other status -o id

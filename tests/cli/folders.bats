@@ -33,7 +33,7 @@ rename() {
   raftctl up 3 -d --timing fast
   raftctl put key before
   rename two
-  pids=$(raftctl status -o pid)
+  pids=$(raftctl status -o pid) || [[ $? -eq 1 ]] # There may be no leader at this moment.
   raftctl put key after
   run -0 raftctl restart n1
   run -0 raftctl member add
@@ -47,7 +47,7 @@ rename() {
 
 @test "a cluster without supervisor is found after a folder above it was renamed" {
   raftctl up 3 -d --timing fast
-  pids=$(raftctl status -o pid)
+  pids=$(raftctl status -o pid) || [[ $? -eq 1 ]] # There may be no leader at this moment.
   slay "$(supervisor)"
   rename two
   rm "$RAFTCTL_HOME/data/default/running"

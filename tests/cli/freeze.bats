@@ -13,14 +13,17 @@ teardown() { cluster_down; }
 
 @test "freeze stops time: no election, and the same leader after thaw" {
   cluster_up 3 --timing fast
+  raftctl rate 0.05 # A stall before or after the freeze begins no election.
   must_put colour blue
   before=$(raftctl status leader -o id,term)
   run -0 raftctl freeze
   assert_output --regexp '^frozen: 3 nodes parked in .* ms  seq [0-9]+$'
+  raftctl rate 1
   # Six election timeouts pass.
   run -124 raftctl wait "not leader" --timeout 0.9
   run -0 raftctl status
   assert_line --index 0 --partial ", FROZEN, leader"
+  raftctl rate 0.05
   run -0 raftctl thaw
   assert_output --regexp '^thawed  seq [0-9]+$'
   run -0 raftctl put colour green
@@ -29,8 +32,11 @@ teardown() { cluster_down; }
 
 @test "a frozen cluster answers what only reads; a command waits for thaw" {
   cluster_up 3
+  raftctl rate 0.1 # The leader stays.
   must_put colour blue
+  wait_for converged
   raftctl freeze
+  commit=$(raftctl status leader -o commit)
   assert_equal "$(raftctl get colour --stale)" blue
   run -0 raftctl log leader
   assert_line --partial "put colour blue"
@@ -40,6 +46,7 @@ teardown() { cluster_down; }
   assert_line "  the cluster is FROZEN: raftctl thaw lets time go on"
   raftctl thaw
   # The request waited at the leader, so it was processed once time went on.
+  wait_for "commit>$commit"
   run -0 raftctl get colour
   assert_output red
 }
@@ -47,7 +54,7 @@ teardown() { cluster_down; }
 @test "a cluster that is stopped while a write waits is not called frozen" {
   cluster_up 3
   raftctl freeze
-  raftctl put a 1 -t 3 2> "$RAFTCTL_HOME/said" 3>&- &
+  raftctl put a 1 -t 6 2> "$RAFTCTL_HOME/said" 3>&- &
   local client=$!
   until raftctl held | grep -q client || ! kill -0 "$client"; do poll_pause; done
   raftctl down

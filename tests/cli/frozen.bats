@@ -10,6 +10,13 @@ teardown() { cluster_down; }
 # pass_time SECONDS: this wait never succeeds.
 pass_time() { raftctl wait "term>=1000000" --timeout "$1" || [[ $? -eq 124 ]]; }
 
+# up_steady: three nodes with a slow clock, so that the leader stays if a process stalls.
+up_steady() {
+  cluster_up 3
+  raftctl rate 0.1
+  wait_for leader converged
+}
+
 # begin_put: writes over HTTP at the leader. Sets client.
 begin_put() {
   curl -sS -o "$RAFTCTL_HOME/body" -w '%{http_code}' -X PUT -d blue "$(raftctl status leader -o http)/kv/colour" \
@@ -18,8 +25,7 @@ begin_put() {
 }
 
 @test "an HTTP request that is under way outlasts a freeze, however long it is" {
-  cluster_up 3
-  wait_for converged
+  up_steady
   raftctl break add before-process --type append_reply --once
   begin_put
   wait_for "frozen all"
@@ -31,7 +37,7 @@ begin_put() {
 }
 
 @test "held lists the requests over HTTP that wait" {
-  cluster_up 3
+  up_steady
   raftctl freeze
   leader=$(leader)
   begin_put
@@ -47,7 +53,7 @@ begin_put() {
 }
 
 @test "snapshot, transfer and member are refused while time stands still" {
-  cluster_up 3
+  up_steady
   must_put colour blue
   raftctl freeze
   for words in "snapshot leader" transfer "member add" "member remove n1"; do
@@ -74,8 +80,7 @@ begin_put() {
 }
 
 @test "hold: a message waits until it is delivered by hand, and later ones pass it" {
-  cluster_up 3
-  wait_for converged
+  up_steady
   node=$(followers | head -n 1)
   raftctl break add before-process --type append --node "$node" --then hold --count 1
   must_put colour blue
@@ -100,8 +105,7 @@ begin_put() {
 }
 
 @test "kill: the process ends before its write reaches the disk" {
-  cluster_up 3
-  wait_for converged
+  up_steady
   read -r node < <(followers)
   raftctl break add before-persist --node "$node" --then kill --count 1
   must_put colour blue
@@ -114,11 +118,10 @@ begin_put() {
 }
 
 @test "a transfer that a breakpoint interrupts is completed after the thaw" {
-  cluster_up 3
-  wait_for converged
+  up_steady
   read -r node < <(followers)
   raftctl break add before-process --type timeout_now --once
-  run -124 raftctl transfer "$node" --timeout 0.3
+  run -124 raftctl transfer "$node" --timeout 3
   assert_output --partial "is frozen: it answers when time goes on (raftctl thaw)"
   wait_for "frozen all"
   raftctl thaw
@@ -126,7 +129,7 @@ begin_put() {
 }
 
 @test "a frozen cluster outlasts the death of its supervisor" {
-  cluster_up 3
+  up_steady
   must_put colour blue
   before=$(raftctl status leader -o id,term)
   raftctl freeze

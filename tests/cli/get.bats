@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: MIT
 load cli.bash
 
-setup() { cluster_up 3; }
+setup() { cluster_home; }
 teardown() { cluster_down; }
 
 @test "get prints the value raw" {
+  cluster_up 1
   must_put key 'a  b'
   run -0 --separate-stderr raftctl get key
   assert_output 'a  b'
@@ -13,6 +14,7 @@ teardown() { cluster_down; }
 }
 
 @test "get --json also has the bytes of a value that is not UTF-8" {
+  cluster_up 1
   printf 'a\xff\n' | raftctl put key -
   run -0 raftctl get key --json
   assert_equal "$(json '["value_base64"]' <<< "$output" | base64 -d | od -An -tx1 | tr -d " \n")" 61ff0a
@@ -22,6 +24,7 @@ teardown() { cluster_down; }
 }
 
 @test "get --raw prints exactly the bytes, so that a pipe copies them" {
+  cluster_up 1
   for value in text $'two\nlines\n' $'\n' '' $'a\xff\r\n'; do
     printf %s "$value" | raftctl put one -
     raftctl get one --raw | raftctl put other -
@@ -33,6 +36,7 @@ teardown() { cluster_down; }
 }
 
 @test "get of a missing key ends with exit code 1" {
+  cluster_up 1
   run -1 --separate-stderr raftctl get nokey
   assert_output ""
   [[ $stderr == *'no key "nokey"'* ]]
@@ -41,6 +45,7 @@ teardown() { cluster_down; }
 }
 
 @test "get refuses wrong arguments" {
+  cluster_up 1
   run -2 raftctl get
   run -2 raftctl get ''
   run -2 raftctl get a b
@@ -48,7 +53,9 @@ teardown() { cluster_down; }
 }
 
 @test "get adds no entry to the log" {
+  cluster_up 3
   log='["leader"], [(node["term"], node["log"]["last"]) for node in value["nodes"]]'
+  raftctl rate 0.1 # The leader stays.
   must_put key one
   raftctl wait converged
   before=$(raftctl status --json | json "$log")
@@ -57,6 +64,7 @@ teardown() { cluster_down; }
 }
 
 @test "get from each node returns the last acknowledged value" {
+  cluster_up 3
   for value in one two three; do
     must_put key "$value"
     for node in n1 n2 n3; do
@@ -66,9 +74,10 @@ teardown() { cluster_down; }
 }
 
 @test "a node that is cut off refuses get; --stale returns its own value" {
+  cluster_up 3
   must_put key old
-  follower=$(raftctl status --json |
-    json '["leader"] and [node["id"] for node in value["nodes"] if node["id"] != value["leader"]][0]')
+  leader=$(leader)
+  follower=n$((${leader#n} % 3 + 1))
   assert_equal "$(raftctl get key --at "$follower")" old
   raftctl partition isolate "$follower"
   must_put key new
