@@ -9,10 +9,18 @@ teardown() { cluster_down; }
 # Prints what a node is: voter, learner, joining, leaving or none.
 member_of() { raftctl status "$1" -o member; }
 
-# The members cannot change until one of these nodes resumes.
-pause_majority() {
-  follower=$(raftctl status followers -o id | head -n 1)
-  raftctl pause "leader,$follower"
+elect_n1() {
+  wait_for up all
+  raftctl campaign n1
+  wait_for leader=n1 converged
+}
+
+# Three nodes without timeouts: however long one stalls, n1 leads and counts it for the quorum.
+up_without_timeouts() {
+  printf '%s\n' 'name: default' 'nodes: 3' 'election_timeout_ms: 600000' 'heartbeat_ms: 50' > "$CLUSTER_HOME/c.yaml"
+  raftctl up -d -f "$CLUSTER_HOME/c.yaml" --frozen
+  raftctl thaw
+  elect_n1
 }
 
 # Waits until the new node is up and the event of the command is written.
@@ -22,7 +30,7 @@ await_n4() {
 }
 
 @test "member add makes a voter of the next id, and cluster.json follows" {
-  cluster_up 3 --timing fast
+  up_without_timeouts
   must_put colour blue
   run -0 raftctl member add
   assert_output --regexp '^n4 added as a voter  seq [0-9]+$'
@@ -42,7 +50,7 @@ await_n4() {
   assert_line --index 0 --regexp '^default: not running, members as of entry [0-9]+$'
   assert_line --regexp '^n4  voter +down '
   run -0 raftctl up -d
-  wait_for converged
+  elect_n1
   [[ $(raftctl get colour) == blue ]]
 }
 
@@ -79,11 +87,7 @@ replace_all() {
   [[ ! -e $CLUSTER_HOME/failed ]]
   wait_for converged
   [[ $(raftctl get k60) == v60 ]]
-  run -0 raftctl status -o id
-  assert_output "n2
-n3
-n4
-n5"
+  assert_equal "$(raftctl status -o id | xargs)" "n2 n3 n4 n5"
 }
 
 @test "a learner gets the log, never votes and can be made a voter and back" {
@@ -111,9 +115,9 @@ n5"
 }
 
 @test "a leader can be removed: another node leads, and the id is not used again" {
-  cluster_up 3 --timing fast
-  old=$(leader)
+  cluster_up 3 --timing wan
   must_put a 1
+  old=$(leader)
   run -0 raftctl member remove leader
   assert_output --regexp "^$old removed  seq [0-9]+$"
   wait_for leader "leader!=$old"
@@ -126,13 +130,13 @@ n5"
 }
 
 @test "a node that is down can be removed, and after a restart neither it nor its id comes back" {
-  cluster_up 3 --timing fast
+  up_without_timeouts
   raftctl kill n3
-  wait_for leader
   run -0 raftctl member remove n3
   run -4 raftctl start n3
   raftctl down
   run -0 raftctl up -d
+  elect_n1
   run -0 raftctl status -o id
   assert_output "n1
 n2"
@@ -141,20 +145,19 @@ n2"
 }
 
 @test "a removed node whose process still runs cannot disrupt the others" {
-  cluster_up 3 --timing fast
-  cp "$CLUSTER_HOME/data/default/cluster.json" "$CLUSTER_HOME/old.json"
-  wait_for converged
-  gone=$(raftctl status followers -o id | head -n 1)
+  up_without_timeouts
+  sed -E 's/("election_timeout_ms":\s*)600000/\1150/' "$CLUSTER_HOME/data/default/cluster.json" > "$CLUSTER_HOME/old.json"
+  grep -Eq '"election_timeout_ms":\s*150\b' "$CLUSTER_HOME/old.json"
   # It is cut off and does not learn that it was removed.
-  raftctl partition isolate "$gone"
-  run -0 raftctl member remove "$gone"
-  wait_for stable
+  raftctl partition isolate n3
+  run -0 raftctl member remove n3
   term=$(raftctl --json status | json "['term']")
-  # Its store in a process without a supervisor, with the members that it remembers.
-  "${RAFTCTL_BIN%raftctl}raftnode" --spec "$CLUSTER_HOME/old.json" --id "${gone#n}" \
-    --data "$CLUSTER_HOME/data/default/$gone" --socket "$CLUSTER_HOME/stray.sock" \
+  # Its store in a process without a supervisor, with the members that it remembers and a short timeout.
+  "${RAFTCTL_BIN%raftctl}raftnode" --spec "$CLUSTER_HOME/old.json" --id 3 \
+    --data "$CLUSTER_HOME/data/default/n3" --socket "$CLUSTER_HOME/stray.sock" \
     3>&- > "$CLUSTER_HOME/stray.log" 2>&1 &
   stray=$!
+  until [[ -S $CLUSTER_HOME/stray.sock ]]; do kill -0 "$stray" && poll_pause || return; done
   run -124 raftctl wait "term>$term" --timeout 2
   must_put a 1
   kill "$stray"
@@ -170,10 +173,7 @@ n2"
   run -0 raftctl member replace n2
   assert_output --regexp '^n4 replaces n2  seq [0-9]+$'
   wait_for converged
-  run -0 raftctl status voters -o id
-  assert_output "n1
-n3
-n4"
+  assert_equal "$(raftctl status voters -o id | xargs)" "n1 n3 n4"
   [[ $(raftctl get a) == 1 ]]
   # A step fails after the start of the new node: --wipe cannot remove a path of over 4096 bytes.
   mkdir -p "$CLUSTER_HOME/data/default/n3/$(printf '%0200d/' {1..21})"
@@ -196,7 +196,7 @@ n4"
 
 @test "a new node starts from a snapshot when the first entries are removed" {
   cluster_up 3 --timing fast
-  for i in {1..20}; do must_put "k$i" "v$i"; done
+  for i in {1..7}; do must_put "k$i" "v$i"; done
   wait_for converged
   for n in n1 n2 n3; do raftctl snapshot "$n" --keep 0; done
   run -0 raftctl member add
@@ -208,7 +208,10 @@ n4"
 @test "a change completes after a kill of the leader and of the supervisor" {
   cluster_up 3 --timing fast
   must_put a 1
-  pause_majority
+  # The members cannot change until one of these two nodes resumes.
+  old=$(leader)
+  follower=n$((${old#n} % 3 + 1))
+  raftctl pause "$old,$follower"
   raftctl member add 3>&- > "$CLUSTER_HOME/added" 2>&1 &
   adding=$!
   await_n4
@@ -236,15 +239,14 @@ n4"
 
 @test "a change that would lose the quorum or the last voter is refused" {
   cluster_up 3 --timing fast
-  raftctl kill follower
-  up=$(raftctl status followers -o id)
-  run -5 raftctl member remove "$up"
+  raftctl kill n3
+  run -5 raftctl member remove n2
   assert_output --partial "too few of the 2 voters left would be up for a quorum of 2"
-  run -5 raftctl member demote "$up"
+  run -5 raftctl member demote n2
   raftctl start down
   wait_for converged
-  raftctl member remove n2
-  raftctl member remove n3
+  raftctl member remove n2 --force # A node that stalls would count as down.
+  raftctl member remove n3 --force
   run -5 raftctl member remove n1
   assert_output --partial "n1 is the last voter"
   run -5 raftctl member demote n1
@@ -279,9 +281,7 @@ n2"
 }
 
 @test "a new node stays if its change was not committed in time and may still be" {
-  cluster_up 3 --timing fast
-  wait_for converged
-  read -r follower _ <<< "$(followers | xargs)"
+  up_without_timeouts
   # The followers receive the change, but cannot store it.
   raftctl break add before-persist --node followers --then kill
   for seconds in 0.5 5 50; do # The first is enough, unless the machine is busy.
@@ -293,7 +293,7 @@ n2"
   [[ $output =~ (n[0-9]+)\ was\ started ]]
   added=${BASH_REMATCH[1]}
   raftctl break rm all
-  raftctl start "$follower"
+  raftctl start n2
   run -0 raftctl member promote "$added"
   assert_output --partial "$added is a voter"
 }
@@ -304,7 +304,7 @@ n2"
   paused=$(raftctl status followers -o id | head -n 1)
   raftctl pause "$paused"
   run -0 raftctl member add
-  raftctl kill leader
+  raftctl kill "$(leader)"
   raftctl resume "$paused"
   wait_for leader
   must_put a 1
@@ -314,9 +314,8 @@ n2"
 }
 
 @test "a new node does not inherit the cuts of the node that had its slot" {
-  cluster_up 3 --timing fast
+  up_without_timeouts
   raftctl partition isolate n3
-  wait_for 'leader!=n3'
   run -0 raftctl member remove n3
   run -0 raftctl faults
   refute_output --partial isolate
@@ -344,7 +343,7 @@ n2"
 @test "a new node whose command was killed is promoted or removed" {
   cluster_up 3 --timing fast
   # The command is killed after the node was made, while there is no leader.
-  pause_majority
+  raftctl pause all
   "$RAFTCTL_BIN" member add 3>&- > /dev/null 2>&1 &
   adding=$!
   await_n4

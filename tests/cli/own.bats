@@ -44,7 +44,7 @@ step_until() {
   assert_output --partial '"number" is not "5"'
   run -1 raftctl get nokey
   assert_output 'raftctl: get: no key "nokey"'
-  old=$(raftctl status leader -o id)
+  old=$(leader)
   seq=$(raftctl kill "$old" -q)
   raftctl wait "leader!=$old" --after "$seq" --timeout 60
   assert_equal "$(raftctl get colour)" green
@@ -58,7 +58,7 @@ step_until() {
   raftctl start all
   raftctl wait leader --timeout 60
   assert_equal "$(raftctl get colour --timeout 60)" green
-  run -0 raftctl log leader
+  run -0 raftctl log "$(leader)"
   assert_output --partial '"colour"'
   run -0 raftctl check
   assert_line --regexp '^election_safety +ok '

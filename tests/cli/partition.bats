@@ -21,12 +21,9 @@ teardown() { cluster_down; }
 }
 
 @test "partition: every kind makes the links it says" {
-  cut() { raftctl status --json | json '["links"].__len__()'; }
   check() { # links KIND ARGUMENT..
-    local links=$1
-    shift
-    raftctl partition "$@" > /dev/null
-    assert_equal "$* $(cut)" "$* $links"
+    raftctl partition "${@:2}" > /dev/null
+    printf '{"call": "%s", "links": %s, "status": %s}\n' "${*:2}" "$1" "$(raftctl status --json)" >> "$BATS_TEST_TMPDIR/rows"
   }
   check 12 halves
   check 12 random --seed 7
@@ -51,6 +48,9 @@ teardown() { cluster_down; }
   check 10 majority-ring
   check 12 star n3
   check 12 chain
+  run -0 python3 -c 'import json, sys
+for row in map(json.loads, sys.stdin):
+    assert len(row["status"]["links"]) == row["links"], row' < "$BATS_TEST_TMPDIR/rows"
 }
 
 @test "partition cut: arguments with a dash are links, else two are sides" {
@@ -87,15 +87,6 @@ teardown() { cluster_down; }
   assert_output --partial 'no kind "halfs"'
 }
 
-@test "partition complaints name things once" {
-  run -2 raftctl partition groups 1,2 2,3
-  assert_output "raftctl: partition: groups: a node is named in two groups"
-  run -2 raftctl partition cut n1-n1
-  assert_output "raftctl: partition: cut: a node stands on both sides"
-  run -2 raftctl partition star n1,n2
-  assert_output "raftctl: partition: star: name the one node that is the hub"
-}
-
 @test "partition replaces, --add stacks" {
   raftctl partition cut n1-n2
   raftctl partition cut n3-n4
@@ -126,8 +117,9 @@ teardown() { cluster_down; }
 }
 
 @test "partition isolate leader: another one leads, the old one steps down" {
-  old=$(leader)
   run -0 raftctl partition isolate leader
+  [[ $output =~ isolate:\ (n[1-5]) ]]
+  old=${BASH_REMATCH[1]}
   run -0 raftctl wait "leader!=$old"
   run -0 raftctl wait not "state $old=leader"
   raftctl heal
@@ -148,7 +140,7 @@ teardown() { cluster_down; }
   run -1 raftctl assert "state n5=leader"
 }
 
-@test "partition refuses what fits no kind" {
+@test "partition refuses what fits no kind, and its complaints name things once" {
   run -2 raftctl partition
   run -2 raftctl partition sideways
   assert_output --partial 'no kind "sideways" (there is: halves, random, isolate'
@@ -157,11 +149,14 @@ teardown() { cluster_down; }
   run -4 raftctl partition isolate n9
   run -2 raftctl partition groups
   run -2 raftctl partition groups 1,2 2,3
+  assert_output "raftctl: partition: groups: a node is named in two groups"
   run -2 raftctl partition cut n1
   run -2 raftctl partition cut n1-n1
+  assert_output "raftctl: partition: cut: a node stands on both sides"
   run -2 raftctl partition cut n1-n2-n3
   run -2 raftctl partition one-way n1-n2
   run -2 raftctl partition star n1,n2
+  assert_output "raftctl: partition: star: name the one node that is the hub"
   run -2 raftctl partition halves --for ever
   run -4 raftctl -c nosuch partition halves
   run -0 raftctl assert healed

@@ -14,8 +14,8 @@ teardown() { cluster_down; }
 }
 
 @test "pause leader: another one leads" {
-  old=$(leader)
-  seq=$(seq_of pause leader)
+  run -0 raftctl pause leader
+  read -r _ old _ seq <<< "$output"
   run -0 raftctl wait "leader!=$old" --after "$seq"
   must_put key value
 }

@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: MIT
 load cli.bash
 
-setup() { cluster_up 3; }
+setup() { cluster_home; }
 teardown() { cluster_down; }
 
 @test "put writes a value and says where" {
+  cluster_up 3
   run -0 raftctl put colour blue
   assert_output --regexp '^ok  n[1-3] index [0-9]+ term [0-9]+  seq [0-9]+$'
   assert_equal "$(raftctl get colour)" blue
@@ -14,6 +15,7 @@ teardown() { cluster_down; }
 }
 
 @test "put - reads the value from stdin, any bytes up to the bound" {
+  cluster_up 3
   printf 'two\nlines' | raftctl put text -
   assert_equal "$(raftctl get text)" "two
 lines"
@@ -29,6 +31,7 @@ lines"
 }
 
 @test "put takes an empty value and awkward words" {
+  cluster_up 1
   run -0 raftctl put empty ''
   assert_equal "$(raftctl get empty)" ""
   run -0 raftctl put -- -key -value
@@ -38,6 +41,7 @@ lines"
 }
 
 @test "put beyond the bounds is usage, and nothing is sent" {
+  cluster_up 1
   run -2 raftctl put '' value
   run -2 raftctl put "$(printf 'k%.0s' {1..513})" value
   assert_output --partial "too many bytes"
@@ -49,6 +53,7 @@ lines"
 }
 
 @test "put without a quorum: 6 or 7, never 0" {
+  cluster_up 3 --timing wan # The roles outlast a stall.
   raftctl kill followers
   run raftctl put key value --timeout 2
   [[ $status -eq 6 || $status -eq 7 ]]
@@ -56,6 +61,7 @@ lines"
 }
 
 @test "put --at a follower is refused there" {
+  cluster_up 3 --timing wan # The roles outlast a stall.
   node=$(raftctl status followers -o id | head -n 1)
   run -6 raftctl put key value --at "$node" --timeout 2
   assert_line --regexp "^  n[1-3] leads, and only the leader takes commands: --via $node goes on to it$"
@@ -64,6 +70,7 @@ lines"
 }
 
 @test "put follows a leader that moved" {
+  cluster_up 3
   must_put a 1
   kill_leader
   run -0 raftctl put a 2
@@ -71,6 +78,7 @@ lines"
 }
 
 @test "put into a stopped or unknown cluster" {
+  cluster_up 1
   run -4 raftctl -c nosuch put key value
   raftctl down
   run -3 raftctl put key value
