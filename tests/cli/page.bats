@@ -7,10 +7,13 @@ setup() {
   command -v chromium > /dev/null || skip "chromium is not installed"
   cluster_home
   pages=$BATS_TEST_DIRNAME/../page
+}
+teardown() { cluster_down; }
+
+write_reports() {
   run -0 raftctl sim --story "$BATS_TEST_DIRNAME/../stories/split_vote.story" --report "$RAFTCTL_HOME/report.html"
   run -0 raftctl sim --story "$BATS_TEST_DIRNAME/../stories/figure8_overwritten.story" --report "$RAFTCTL_HOME/figure8.html"
 }
-teardown() { cluster_down; }
 
 # browse ADDRESS [OPTION..]: prints the page as its scripts have made it, without them.
 browse() {
@@ -20,6 +23,7 @@ browse() {
 }
 
 @test "the address of a step shows its sentence, the reason and the state" {
+  write_reports
   "$pages/make" play "$RAFTCTL_HOME/report.html" "$RAFTCTL_HOME/figure8.html" > "$RAFTCTL_HOME/page.html"
   run -0 browse "page.html#1.24"
   assert_output --partial '<p class="say">n3 stores the entry at index 2 (term 2).</p>'
@@ -114,6 +118,7 @@ fails() {
 }
 
 @test "words fit on five screens; keys, buttons, swipes and paper work" {
+  write_reports
   "$pages/make" check "$RAFTCTL_HOME/report.html" "$RAFTCTL_HOME/figure8.html" "$pages/checks.js" > "$RAFTCTL_HOME/page.html"
   run -0 browse page.html
   output=$(sed 's/.*<pre id="results">//; /<iframe/,$d' <<< "$output")

@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: MIT
 load cli.bash
 
-setup() { cluster_up 3 --app queue; }
+setup() { cluster_home; }
 teardown() { cluster_down; }
 
 @test "queue: first in, first out, each message once" {
+  cluster_up 3 --app queue
   run -0 raftctl queue topics
   assert_output ""
   run -0 raftctl queue create orders
@@ -33,6 +34,7 @@ other"
 }
 
 @test "queue: what cannot be done is 1 and says why" {
+  cluster_up 1 --app queue
   raftctl queue create orders
   run -1 raftctl queue create orders
   assert_output 'raftctl: queue: topic "orders" is there already'
@@ -43,6 +45,7 @@ other"
 }
 
 @test "queue --json" {
+  cluster_up 1 --app queue
   fields='["verb"], value["topic"], value["status"], value["message"]'
   assert_equal "$(raftctl queue create a --json | json "$fields")" "('create', 'a', 'ok', None)"
   raftctl queue put a 'x "y"'
@@ -56,6 +59,7 @@ other"
 }
 
 @test "queue get --raw prints exactly the bytes" {
+  cluster_up 1 --app queue
   raftctl queue create raw
   printf 'a\nb\n' | raftctl queue put raw -
   run -2 raftctl queue view --raw
@@ -63,6 +67,7 @@ other"
 }
 
 @test "queue takes any bytes and gives them back" {
+  cluster_up 1 --app queue
   raftctl queue create raw
   printf 'a\0b\xff\n\x1b[31m' > "$RAFTCTL_HOME/message"
   raftctl queue put raw - < "$RAFTCTL_HOME/message"
@@ -81,6 +86,7 @@ other"
 }
 
 @test "queue view: a topic cannot look like a message" {
+  cluster_up 1 --app queue
   raftctl queue create '  "x"'
   raftctl queue create news
   raftctl queue put news $'\xff'
@@ -93,6 +99,7 @@ news
 }
 
 @test "queue: a view of many pages is whole" {
+  cluster_up 1 --app queue
   head -c 30000 /dev/zero | tr '\0' x > "$RAFTCTL_HOME/big"
   for topic in a b; do
     raftctl queue create "$topic"
@@ -107,6 +114,7 @@ news
 }
 
 @test "queue beyond the bounds and of nonsense is usage" {
+  cluster_up 1 --app queue
   run -2 raftctl queue
   for words in "create" "create a b" "put a" "put a b c" "get" "topics a" "view a" "pop a" "get a --stale"; do
     # shellcheck disable=SC2086
@@ -121,6 +129,7 @@ news
 }
 
 @test "queue: what was acknowledged outlives its leader" {
+  cluster_up 3 --app queue
   raftctl queue create a
   raftctl queue put a 1
   kill_leader

@@ -4,24 +4,23 @@
 
 load cli.bash
 
-setup() { cluster_up 3 --like etcd; }
+setup() { cluster_home; }
 teardown() {
   raftctl kill all &> /dev/null || true # A leader that is stopped alone waits 7 s for a successor.
   cluster_down
 }
 
-# Starts a new cluster of $1 nodes. Once the file "log" exists, etcd prints it and exits with code $2.
+# Starts a cluster of $1 nodes. Once the file "log" exists, etcd prints it and exits with code $2.
 up_with_failing_etcd() {
   cd "$BATS_TEST_TMPDIR" || return
   mkdir bin
   printf '#!/bin/sh\n[ -e %s ] && cat %s >&2 && exit %s\nexec %s "$@"\n' "$PWD/log" "$PWD/log" "$2" "$(command -v etcd)" > bin/etcd
   chmod +x bin/etcd
-  raftctl kill all
-  raftctl down --wipe --yes
   PATH=$PWD/bin:$PATH cluster_up "$1" --like etcd
 }
 
 @test "etcd: a breakpoint holds a vote, and steps elect a leader" {
+  cluster_up 3 --like etcd
   must_put colour blue
   raftctl break add before-process --type vote --once
   raftctl kill "$(leader)"
@@ -36,6 +35,7 @@ up_with_failing_etcd() {
 }
 
 @test "etcd: a removed member is no failure, and does not count for the quorum" {
+  cluster_up 3 --like etcd
   must_put colour blue
   "$RAFTCTL_BIN" chaos --faults none --for 10m > "$BATS_TEST_TMPDIR/chaos" 2>&1 3>&- &
   chaos=$!
@@ -82,6 +82,7 @@ up_with_failing_etcd() {
 }
 
 @test "etcd: with a voter that raftctl does not run, the quorum is unknown" {
+  cluster_up 3 --like etcd
   must_put colour blue
   # etcd refuses for the first 5 s.
   until [[ $(etcdctl --endpoints "$(raftctl port)" member add x4 --peer-urls http://127.0.0.1:0 2>&1) =~ added\ to|already\ exists ]]; do poll_pause; done
@@ -99,6 +100,7 @@ up_with_failing_etcd() {
 }
 
 @test "etcd: a new member with the URL of a removed node is not that node" {
+  cluster_up 3 --like etcd
   must_put colour blue
   node=$(raftctl status followers -o id | head -n 1)
   raftctl restart "$node"
@@ -115,6 +117,7 @@ up_with_failing_etcd() {
 }
 
 @test "etcd: a change of members ends the rules until the cluster is deleted" {
+  cluster_up 3 --like etcd
   must_put colour blue
   IFS=', ' read -r id _ _ url _ < <(etcdctl --endpoints "$(raftctl port)" member list | grep ' n1,')
   etcdctl --endpoints "$(raftctl port)" member update "$id" --peer-urls "$url"
@@ -129,6 +132,7 @@ up_with_failing_etcd() {
 }
 
 @test "etcd: a report tells from which step on probes replace messages" {
+  cluster_up 3 --like etcd
   cd "$BATS_TEST_TMPDIR"
   must_put colour blue
   IFS=', ' read -r id _ _ url _ < <(etcdctl --endpoints "$(raftctl port)" member list | grep ' n1,')
@@ -150,8 +154,6 @@ up_with_failing_etcd() {
 
 @test "etcd: a lone node is a candidate in each term, also in steps" {
   cd "$BATS_TEST_TMPDIR"
-  raftctl kill all
-  raftctl down --wipe --yes
   ETCD_PRE_VOTE=false cluster_up 3 --like etcd
   raftctl kill n2 n3
   term=$({ raftctl status --json || true; } | json '["term"]')
@@ -168,8 +170,6 @@ up_with_failing_etcd() {
 }
 
 @test "etcd: a node that asks for pre-votes is a candidate without a leader" {
-  raftctl kill all
-  raftctl down --wipe --yes
   ETCD_PRE_VOTE=true cluster_up 3 --like etcd
   must_put colour blue
   node=$(raftctl status followers -o id | head -n 1)
@@ -183,6 +183,7 @@ up_with_failing_etcd() {
 }
 
 @test "etcd: the log of a leader without connections is unknown" {
+  cluster_up 3 --like etcd
   must_put colour blue
   while true; do
     raftctl wait converged
@@ -201,6 +202,7 @@ up_with_failing_etcd() {
 }
 
 @test "etcd: inspect shows no timers, snapshot or sessions, which raftctl does not see" {
+  cluster_up 3 --like etcd
   run -0 raftctl inspect n1
   for field in timers.heartbeat_interval_ms timers.election_timeout_ms snapshot.bytes snapshot.taking clients reads.lease; do
     assert_line --regexp "^self.$field +-$"
